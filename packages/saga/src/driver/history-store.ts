@@ -25,6 +25,7 @@ import type { Definitions } from './definitions.ts';
 import { GroupCommit, type Together } from './group-commit.ts';
 import { JournalIndex } from './journal-index.ts';
 import type { RunIndex } from './run-index.ts';
+import { Seals } from './seals.ts';
 
 export interface HistoryStoreOptions<Tx> {
   readonly journal: Journal<Tx>;
@@ -34,6 +35,8 @@ export interface HistoryStoreOptions<Tx> {
   readonly rules: SagaRules;
   /** The service names of all choreographies, whose events have separate streams. */
   readonly services: ReadonlySet<string>;
+  /** Whether other workers may share the journal. */
+  readonly isShared: boolean;
 }
 
 /** Changes that commit atomically with the events. */
@@ -53,8 +56,6 @@ export interface TogetherWith<Tx> {
 }
 
 const IDLE = 'saga-idle';
-/** The type of the record that seals a history before it is deleted; see retention.ts. */
-export const SEAL = 'expired';
 
 /** The cache holds up to this many sagas, each with a history of at least `MIN_CACHED_EVENTS`. */
 const MAX_CACHED = 100;
@@ -75,6 +76,8 @@ export interface RecordedEvent {
 export class HistoryStore<Tx> {
   /** The latest background error. Cleared by the next successful append. */
   lastError: unknown;
+  /** Undefined unless workers share the journal. */
+  readonly seals: Seals<Tx> | undefined;
   /** Once set, failed appends are not retried. */
   #isClosed = false;
   readonly #options: HistoryStoreOptions<Tx>;
@@ -87,6 +90,7 @@ export class HistoryStore<Tx> {
     this.#options = options;
     const { journal, index } = options;
     this.#commits = index.isAsynchronous ? new GroupCommit(journal) : undefined;
+    this.seals = options.isShared ? new Seals(journal, index) : undefined;
   }
 
   get journal(): Journal<Tx> {
@@ -148,6 +152,11 @@ export class HistoryStore<Tx> {
     if (move && index instanceof JournalIndex)
       notifications = [...notifications, index.writeFor(id, move.from, move.to)];
     else if (move) together = (tx) => index.move(tx, id, move.from, move.to);
+    if (this.seals && move?.from?.state === 'ended') {
+      const guarded = await this.seals.guard(id, notifications);
+      if (guarded === undefined) throw notFound(id);
+      notifications = guarded;
+    }
     const records = events.map((event) => recordOf(event, trace));
     const write = { stream, expectedVersion: version, records };
     let isRefused = false;
@@ -221,13 +230,15 @@ export class HistoryStore<Tx> {
    * sagas exists, because that saga may still have to compensate and reads the order from the
    * events. A reused id therefore never meets old data.
    * @param endedAtMs the end of the saga that has expired, whose id another may have taken since
-   * @param seal is given the last record before the deletion, and returns false to call it off
+   * @param claim takes the lease where workers share the journal; returns false if it is taken
+   * @param isInTime whether a deletion may still begin
    * @returns false if the saga must be kept
    */
   async remove(
     id: string,
     endedAtMs: number,
-    seal?: (last: JournalRecord | undefined) => Promise<boolean>,
+    claim: (() => Promise<boolean>) | undefined,
+    isInTime: () => boolean,
   ): Promise<boolean> {
     const { journal, services } = this.#options;
     const events = `saga-event/${id}`;
@@ -237,12 +248,17 @@ export class HistoryStore<Tx> {
       }
       await journal.deleteStream(events);
     }
+    if (claim && !(await claim())) return false;
+    return this.deleteEnded(id, endedAtMs, isInTime);
+  }
+
+  /** Deletes a history that had ended by `endedAtMs`. Returns false if a history remains. */
+  async deleteEnded(id: string, endedAtMs: number, isInTime: () => boolean): Promise<boolean> {
     const last = await this.last(streamOf(id));
-    // An interrupted removal has left no history.
-    if (last !== undefined && last.type !== SEAL && !isEndBy(last, endedAtMs)) return false;
-    if (seal && !(await seal(last))) return false;
-    // Without a history there is no seal, so a deletion could only hit the next saga with this id.
-    if (last !== undefined) await journal.deleteStream(streamOf(id));
+    // An interrupted removal has left no history. A deletion could only hit the next saga.
+    if (last === undefined) return true;
+    if (!isEndBy(last, endedAtMs) || !isInTime()) return false;
+    await this.#options.journal.deleteStream(streamOf(id));
     return true;
   }
 
@@ -391,7 +407,6 @@ export class HistoryStore<Tx> {
   }
 
   async #decode(id: string, record: JournalRecord): Promise<RecordedEvent> {
-    if (record.type === SEAL) throw notFound(id);
     const event = { type: record.type, ...(record.data as object) } as SagaEvent;
     const isKept = event.type === 'ended' && event.kept;
     const result = isKept ? { result: await this.#options.index.result(id, event.step) } : {};

@@ -51,19 +51,8 @@ export class JournalIndex<Tx> implements RunIndex<Tx> {
   writeFor(id: string, from: IndexState | undefined, to: IndexState): StreamWrite {
     const { state, atMs, owner } = to;
     const records = [{ type: state, data: { atMs, owner } }];
-    return { stream: streamOf(id), records, ...(from === undefined && { expectedVersion: 0 }) };
-  }
-
-  /** The last record of a saga's entry, if it has one. */
-  async lastRecord(id: string): Promise<JournalRecord | undefined> {
-    const last = this.#journal.read({ stream: streamOf(id), reverse: true, limit: 1 });
-    for await (const [record] of last) return record;
-    return undefined;
-  }
-
-  /** Deletes the entry that an interrupted removal has left without a history. */
-  removeOrphan(id: string): Promise<void> {
-    return this.#journal.deleteStream(streamOf(id));
+    const stream = entryStreamOf(id);
+    return { stream, records, ...(from === undefined && { expectedVersion: 0 }) };
   }
 
   move(): never {
@@ -80,7 +69,7 @@ export class JournalIndex<Tx> implements RunIndex<Tx> {
     await this.#refresh();
     // Another worker may have reused the id.
     if (this.#entries.get('ended')!.get(id)?.atMs === atMs)
-      await this.#journal.deleteStream(streamOf(id));
+      await this.#journal.deleteStream(entryStreamOf(id));
   }
 
   async list({ state, untilMs, after, limit, owners }: ListOptions): Promise<readonly Entry[]> {
@@ -134,7 +123,7 @@ export class JournalIndex<Tx> implements RunIndex<Tx> {
   }
 }
 
-function streamOf(id: string): string {
+export function entryStreamOf(id: string): string {
   return `${CATEGORY}/${id}`;
 }
 

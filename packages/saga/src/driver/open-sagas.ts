@@ -145,7 +145,15 @@ export async function openWith<Tx>(
   inUse.add(journal);
   const index = given.index ?? (store ? new StoreIndex(store) : new JournalIndex(journal));
   const services = new Set(choreographies.flatMap((each) => each.services.map(({ name }) => name)));
-  const histories = new HistoryStore({ journal, index, definitions, clock, rules, services });
+  const histories = new HistoryStore({
+    journal,
+    index,
+    definitions,
+    clock,
+    rules,
+    services,
+    isShared: !store,
+  });
   const shared = store ? undefined : { journal, leaseMs, sagas: definitions.titles };
   const limits = { maxRunning, retentionMs };
   const executor = new SagaExecutor({

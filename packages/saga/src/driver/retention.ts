@@ -4,21 +4,21 @@
  * A journal deletes a stream unconditionally. So where workers share it, the deletion could hit a
  * new saga that another worker has just started under the same id. Three rules prevent that:
  *
- * 1. The remover first *seals* the history: it appends a last record, and expects the version at
- *    which the saga ended. Of the seal and a concurrent start, one conflicts.
- * 2. A sealed saga counts as absent, but a start waits until its history and its entry are deleted.
+ * 1. The remover first *seals* the saga (see seals.ts), and then checks that it is still the expired
+ *    one. Of the seal and a concurrent start with `reuseId`, one conflicts.
+ * 2. A sealed saga can be read until its history is deleted. A start that would replace it waits
+ *    until the seal is deleted too.
  * 3. The seal is a lease. The remover begins no deletion after `REMOVE_WITHIN_MS`, and a start that
- *    has waited for `TAKE_OVER_MS` completes the removal itself. A new saga is therefore safe unless
- *    a deletion is in flight for longer than the difference.
+ *    finds a seal older than `TAKE_OVER_MS` completes the removal itself. A new saga is therefore
+ *    safe unless a deletion is in flight for longer than the difference.
  */
 import { type Clock, sleep } from '@ds/clock';
 import { backoffMs } from '@ds/internal';
 import type { JournalRecord } from '@ds/journal';
 import { SagaError } from '../errors.ts';
-import { isConflict } from '../journal-conflict.ts';
-import { type HistoryStore, SEAL, streamOf } from './history-store.ts';
-import { JournalIndex } from './journal-index.ts';
+import type { HistoryStore } from './history-store.ts';
 import type { Entry, RunIndex } from './run-index.ts';
+import { endOf, isSeal, type Seals } from './seals.ts';
 
 export interface RetentionOptions<Tx> {
   readonly histories: HistoryStore<Tx>;
@@ -73,15 +73,19 @@ export class Retention<Tx> {
 
   /** Waits while another worker is removing the saga with this id. */
   async removalElsewhere(id: string): Promise<void> {
-    const { clock, isShared } = this.#options;
-    if (!isShared) return;
+    const { clock, histories } = this.#options;
+    const { seals } = histories;
+    if (seals === undefined) return;
     let seen = { position: 0, atMs: 0 };
     for (let round = 0; ; round += 1) {
-      const remainder = await this.#remainderOf(id);
+      const remainder = await this.#remainderOf(seals, id);
       if (remainder === undefined) return;
       const { position } = remainder;
       if (position !== seen.position) seen = { position, atMs: clock.monotonic() };
-      if (clock.monotonic() >= seen.atMs + TAKE_OVER_MS) await this.#takeOver(id, remainder);
+      const hasWaited = clock.monotonic() >= seen.atMs + TAKE_OVER_MS;
+      if (hasWaited || (await this.#hasLapsed(remainder))) {
+        await this.#takeOver(seals, id, remainder);
+      }
       await sleep(clock, backoffMs(round, 5, 1_000), this.#closing.signal);
     }
   }
@@ -92,54 +96,45 @@ export class Retention<Tx> {
     this.#closing.abort(new SagaError('SAGA_CLOSED', message));
   }
 
-  /** The last record of a sealed history, or of an entry whose history is gone. */
-  async #remainderOf(id: string): Promise<JournalRecord | undefined> {
-    const { histories, index } = this.#options;
+  /** A seal, or the last record of an entry whose history is gone. */
+  async #remainderOf(seals: Seals<Tx>, id: string): Promise<JournalRecord | undefined> {
     // The entry is read first, so that it is not that of a saga which has started in between.
-    const entry = index instanceof JournalIndex ? await index.lastRecord(id) : undefined;
-    const last = await histories.last(streamOf(id));
-    if (last === undefined) return entry;
-    return last.type === SEAL ? last : undefined;
+    const last = await seals.last(id);
+    if (isSeal(last)) return last;
+    return seals.isInEntry && (await this.#options.histories.version(id)) === 0 ? last : undefined;
+  }
+
+  /** Whether a record is a seal whose lease has ended, by this worker's clock and the journal's. */
+  async #hasLapsed(record: JournalRecord): Promise<boolean> {
+    const { clock, histories } = this.#options;
+    const endMs = record.recordedAt + TAKE_OVER_MS;
+    if (!isSeal(record) || clock.now() < endMs) return false;
+    // Heartbeats keep the journal's last record recent.
+    return ((await histories.last())?.recordedAt ?? 0) >= endMs;
   }
 
   /**
    * Several starts may be waiting. The one whose record follows `remainder` gets a new lease, and the
    * others wait again.
    */
-  async #takeOver(id: string, remainder: JournalRecord): Promise<void> {
-    const { histories, index } = this.#options;
+  async #takeOver(seals: Seals<Tx>, id: string, remainder: JournalRecord): Promise<void> {
+    const { histories } = this.#options;
     const isInTime = this.#beginLease();
-    if (!(await this.#seal(remainder, remainder.type))) return;
-    if (remainder.type === SEAL && isInTime()) await histories.journal.deleteStream(streamOf(id));
-    // Any other index replaces the entry when the new saga starts.
-    if (index instanceof JournalIndex && isInTime()) await index.removeOrphan(id);
+    if (!(await seals.seal(id, remainder, remainder.data))) return;
+    const isGone = await histories.deleteEnded(id, endOf(remainder), isInTime);
+    // A separate guard may have outlived its saga. The new saga then replaces the index entry.
+    if (seals.isInEntry && !isGone) return;
+    if (isInTime()) await histories.journal.deleteStream(seals.guardOf(id));
   }
 
-  /**
-   * Takes the lease for a sweep, which may find what an interrupted removal has left.
-   * @param last the last record of the history
-   */
-  async #claim(id: string, last: JournalRecord | undefined): Promise<boolean> {
-    const { index, clock } = this.#options;
-    if (last !== undefined && last.type !== SEAL) return this.#seal(last, SEAL);
-    const remainder = last ?? (index instanceof JournalIndex ? await index.lastRecord(id) : last);
-    if (remainder === undefined) return true;
-    // A waiting start may have taken over, and still hold the lease.
-    if (clock.now() < remainder.recordedAt + TAKE_OVER_MS) return false;
-    return this.#seal(remainder, remainder.type);
-  }
-
-  /** Appends a record with the data of `last` after it. Returns false if another was faster. */
-  async #seal(last: JournalRecord, type: string): Promise<boolean> {
-    const { stream, version: expectedVersion, data } = last;
-    try {
-      const records = [{ type, data }];
-      await this.#options.histories.journal.append([{ stream, expectedVersion, records }]);
-      return true;
-    } catch (error) {
-      if (isConflict(error)) return false;
-      throw error;
-    }
+  /** Takes the lease for a sweep, which may find what an interrupted removal has left. */
+  async #claim(seals: Seals<Tx>, { id, atMs }: Entry): Promise<boolean> {
+    const last = await seals.last(id);
+    if (last !== undefined && isSeal(last) && !(await this.#hasLapsed(last))) return false;
+    if (!seals.isInEntry) return seals.seal(id, last, { atMs });
+    // The entry may be gone, or belong to the next saga with this id.
+    if (last?.type !== 'ended' || endOf(last) !== atMs) return false;
+    return seals.seal(id, last, last.data);
   }
 
   /** Returns a test of whether a deletion may still begin. */
@@ -205,13 +200,14 @@ export class Retention<Tx> {
   }
 
   async #delete(entry: Entry): Promise<boolean> {
-    const { histories, index, isShared } = this.#options;
+    const { histories, index } = this.#options;
+    const { seals, journal } = histories;
     const isInTime = this.#beginLease();
-    const seal = async (last: JournalRecord | undefined) =>
-      (await this.#claim(entry.id, last)) && isInTime();
+    const claim = seals && (() => this.#claim(seals, entry));
     // The history goes first, so that an interrupted removal is found again through the index.
-    const isGone = await histories.remove(entry.id, entry.atMs, isShared ? seal : undefined);
+    const isGone = await histories.remove(entry.id, entry.atMs, claim, isInTime);
     if (!isGone || !isInTime()) return false;
+    if (seals && !seals.isInEntry) await journal.deleteStream(seals.guardOf(entry.id));
     await index.remove(entry);
     return true;
   }

@@ -63,7 +63,27 @@ describe.each(['saga:c', 'saga-index/c'])('a worker that stalls before it delete
     expect(await place.until(quick.list({ state: 'waiting' }))).toMatchObject([{ id: 'c' }]);
   });
 
-  it.each([AGAIN, {}])('does not block a start with %o for ever', async (options) => {
+  it('does not delay a start once its lease has ended', async () => {
+    const { place, quick } = await expire();
+    await place.clock.run(45_000);
+    const beforeMs = place.clock.now();
+    await place.until(quick.start(cart, 'c', 'bob', AGAIN));
+    expect(place.clock.now() - beforeMs).toBeLessThan(20_000);
+    expect(await place.until(quick.describe('c'))).toMatchObject({ input: 'bob', round: 1 });
+  });
+
+  it('writes nothing after the end of the history, which earlier releases would reject', async () => {
+    const { journal } = await expire();
+    const types: string[] = [];
+    for await (const page of journal.read({ stream: 'saga:c', reverse: true, limit: 1 })) {
+      types.push(...page.map(({ type }) => type));
+    }
+    expect(types).toEqual(stream === 'saga:c' ? ['finished'] : []);
+  });
+
+  // Until its history is deleted, the expired saga keeps its id.
+  const starts = stream === 'saga:c' ? [AGAIN] : [AGAIN, {}];
+  it.each(starts)('does not block a start with %o for ever', async (options) => {
     const { place, quick } = await expire();
     const starting = quick.start(cart, 'c', 'bob', options);
     await place.clock.run(40_000);
