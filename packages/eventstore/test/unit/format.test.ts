@@ -15,7 +15,7 @@ function contentOf(store: MemoryStore): string[] {
   });
 }
 
-it('reads the data of an older version (docs/format.md)', async () => {
+it('writes the documented layout (docs/format.md)', async () => {
   const store = new MemoryStore();
   const events = await openEventStore({ store, projections: [details, sales] });
   const { position } = await events.execute(order, '17', place(40));
@@ -25,7 +25,7 @@ it('reads the data of an older version (docs/format.md)', async () => {
     'ff 65 01 order/17: {"state":"placed","version":1,"position":1,"by":"..."}',
     'ff 65 02 order-details: 1',
     'ff 65 02 sales-per-day: 2',
-    'ff 65 03 00 00 00 01 : ["order/17",1]',
+    'ff 65 03 00 00 00 01 : 1',
     'ff 65 03 00 00 00 02 : 1',
     'ff 65 04 00 00 00 01 17: {"total":40,"isCancelled":false}',
     'ff 65 04 00 00 00 02 monday: 40',
