@@ -1,5 +1,5 @@
 import { simulation } from '@ds/sim/vitest';
-import { expect } from 'vitest';
+import { expect, it } from 'vitest';
 import { type AvailabilityRun, runAvailability } from './scenario.ts';
 
 simulation(
@@ -7,6 +7,10 @@ simulation(
   { seeds: 18, maxFailures: 3, evidence: checkCoverage },
   (seed) => runAvailability(seed),
 );
+
+it('a client keeps to the relay that works, when its other neighbour is cut off', async () => {
+  expect((await runAvailability(16_000_142)).checkedCallers).toBeGreaterThan(0);
+});
 
 function checkCoverage(runs: readonly AvailabilityRun[]): void {
   for (const field of ['checkedCallers', 'cutOffCallers', 'relayedLinks'] as const) {

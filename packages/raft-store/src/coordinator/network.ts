@@ -79,10 +79,10 @@ export class Network {
   readonly #refusal: Endpoint['refusal'];
   #lastId = 0;
   /**
-   * Picks the relaying member round-robin. It counts only relayed attempts, because with a count of
-   * all attempts, a regular pattern of retries could pick the same member every time.
+   * By shard: the member that relays a client's requests. It changes only after a failure. With a
+   * change at every request, the retries of one call could meet the same cut-off member every time.
    */
-  #relayed = 0;
+  readonly #relays = new Map<number, string>();
 
   /** @param serve given on a member, which answers the other members on the same channel */
   constructor(endpoint: Endpoint, directory: Directory, serve?: Serve) {
@@ -115,7 +115,8 @@ export class Network {
   ): Promise<Reply> {
     const refusal = this.#refusal?.();
     if (refusal) return denied({ message: refusal.message });
-    const relay = this.#isMember || this.#connected.has(member) ? undefined : this.#anyMember();
+    const isDirect = this.#isMember || this.#connected.has(member);
+    const relay = isDirect ? undefined : this.#relayOf(shard);
     const call: WireCall = [
       ++this.#lastId,
       shard,
@@ -126,8 +127,10 @@ export class Network {
     try {
       const deadline = this.#clock.monotonic() + ATTEMPT_MS;
       const result = await this.#channel.call(relay ?? member, call, deadline, signal);
+      if (result[1] === 'redirect' || result[1] === 'uncertain') this.#leave(shard, relay);
       return { status: result[1], leader: result[2], body: result[3] };
     } catch (error) {
+      this.#leave(shard, relay);
       const { code, message, wasSent = true } = error as CallFailure;
       const isFinal = code === 'TRANSPORT_MESSAGE_TOO_LARGE';
       const status = isFinal ? 'rejected' : wasSent ? 'uncertain' : 'redirect';
@@ -140,8 +143,21 @@ export class Network {
     this.#channel.close();
   }
 
-  #anyMember(): string | undefined {
-    const members = [...this.#connected];
-    return members[this.#relayed++ % members.length];
+  #relayOf(shard: number): string | undefined {
+    const relay = this.#relays.get(shard);
+    if (relay !== undefined && this.#connected.has(relay)) return relay;
+    return this.#chooseRelay(shard, shard);
+  }
+
+  /** Moves on to the next member, unless another failed request has already done so. */
+  #leave(shard: number, relay: string | undefined): void {
+    if (relay === undefined || this.#relays.get(shard) !== relay) return;
+    this.#chooseRelay(shard, [...this.#connected].indexOf(relay) + 1);
+  }
+
+  #chooseRelay(shard: number, index: number): string | undefined {
+    const relay = [...this.#connected][index % this.#connected.size];
+    if (relay !== undefined) this.#relays.set(shard, relay);
+    return relay;
   }
 }
