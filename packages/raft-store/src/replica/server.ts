@@ -424,7 +424,8 @@ export class ShardServer {
     if (input.remaining === 0) return NOTHING;
     const { maxBytes, targets } = decode(readReadRequest, input.bytes(input.remaining));
     return encode((out) => {
-      writeProgress(out, NO_PROGRESS);
+      // That of the live shard, which tells the reader whether it competes with writers.
+      writeProgress(out, this.#progress());
       out.integer(timeMs);
       writeFindings(out, pinned, targets, Math.min(maxBytes, this.#maxBytes), undefined);
     }, undefined);

@@ -6,7 +6,7 @@
  */
 import type { Timer } from '@ds/clock';
 import { eitherSignal, orAborted } from '@ds/internal';
-import { createKv, type Guarantees, type Kv, KvError } from '@ds/kv';
+import { createKv, type Entry, type Guarantees, type Kv, KvError } from '@ds/kv';
 import type { IndexQuery } from '@ds/shard';
 import { CommittedReader } from '../coordinator/committed-reader.ts';
 import type { Committer } from '../coordinator/committer.ts';
@@ -14,9 +14,14 @@ import { type Found, ItemReader, type Scan, type Scanned } from '../coordinator/
 import { CURRENT, PlainCalls } from '../coordinator/plain-calls.ts';
 import { type Call, Router } from '../coordinator/router.ts';
 import { ShardLink, TIMEOUT_MS } from '../coordinator/shard-link.ts';
-import { encode, NOTHING, textOf } from '../format/codec.ts';
+import { Decoder, encode, NOTHING, textOf } from '../format/codec.ts';
 import type { Key } from '../format/keys.ts';
-import type { Description, Level, RequestKind } from '../format/messages.ts';
+import {
+  type Description,
+  type Level,
+  type RequestKind,
+  readProgress,
+} from '../format/messages.ts';
 import {
   decodePins,
   encodeJson,
@@ -25,6 +30,7 @@ import {
   type SnapshotPins,
 } from '../format/snapshots.ts';
 import { Queries, type QueryPage } from '../indexes/queries.ts';
+import { ScanThrottle } from './scan-throttle.ts';
 import { askReplica, takeSnapshot, unpin } from './take.ts';
 
 const RENEW_MS = PIN_LEASE_MS / 4;
@@ -56,7 +62,12 @@ class PinnedLink extends ShardLink {
     for (let round = 0; ; round += 1) {
       router.closed.throwIfAborted();
       const reply = await askReplica(router, this.shard, member, 'read-pinned', request);
-      if (reply.status === 'ok') return reply.body;
+      if (reply.status === 'ok') {
+        if (body.length > 0) {
+          router.throttle.observe(this.shard, readProgress(new Decoder(reply.body)).position);
+        }
+        return reply.body;
+      }
       if (reply.status === 'denied') throw this.errorOf(reply);
       const part = `shard ${this.shard} of the snapshot of store '${router.name}' is on '${member}'`;
       const problem = `${part}: ${textOf(reply.body)}`;
@@ -72,10 +83,12 @@ class PinnedLink extends ShardLink {
 
 class PinnedRouter extends Router {
   readonly snapshot: SnapshotPins;
+  readonly throttle: ScanThrottle;
 
   constructor(live: Router, snapshot: SnapshotPins) {
     super({ ...live, config: snapshot.config });
     this.snapshot = snapshot;
+    this.throttle = new ScanThrottle(live.clock);
   }
 
   protected override linkTo(shard: number): ShardLink {
@@ -171,7 +184,7 @@ export class Snapshot {
     this.kv = createKv({
       guarantees: parts.guarantees,
       get: (key, call) => this.#whileOpen(() => calls.get(key, call)),
-      range: (page, call) => this.#whileOpen(() => calls.range(page, call)),
+      range: (page, call) => this.#page(() => calls.range(page, call), call.signal),
       write: readOnly,
       watch: readOnly,
       close: async () => this.#close('the snapshot is closed'),
@@ -185,7 +198,15 @@ export class Snapshot {
     query: IndexQuery | undefined,
     signal: AbortSignal | undefined,
   ): Promise<QueryPage> {
-    return this.#whileOpen(() => this.#queries.page(index, query, this.#router.begin(signal)));
+    return this.#page(() => this.#queries.page(index, query, this.#router.begin(signal)), signal);
+  }
+
+  #page<Page extends { readonly entries: readonly Entry[] }>(
+    read: () => Promise<Page>,
+    signal: AbortSignal | undefined,
+  ): Promise<Page> {
+    const { throttle, closed } = this.#router;
+    return throttle.page(() => this.#whileOpen(read), eitherSignal(signal, closed));
   }
 
   async #whileOpen<T>(read: () => Promise<T>): Promise<T> {
