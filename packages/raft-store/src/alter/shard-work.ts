@@ -34,11 +34,11 @@ export type Checkpoint = (keys: number, next: Key) => Promise<void>;
  * A replica applies a step in one turn of the event loop, which also holds up the other shards of
  * its process.
  */
-const COPY_ROWS = 1_000;
+const COPY_ROWS = 500;
 const LOCAL_BACKFILL_ROWS = 500;
 const CLEANUP_ROWS = 500;
 /** The chance that a step meets a write, and is repeated, grows with the square of its size. */
-const BACKFILL_ROWS = 500;
+const BACKFILL_ROWS = 250;
 const BACKFILL_SPLITS = 8;
 const BACKFILL_BYTES = 2 ** 20;
 const CONTENDED_MS = 250;

@@ -74,7 +74,9 @@ const MAX_INTERVAL_MS = 100;
  * and at least this often.
  */
 const MAX_RENEWAL_MS = 10_000;
-const LISTING_ROWS = 1_000;
+/** The pages of a listing double in size, because the first ones run code that is not optimized yet. */
+const MIN_LISTING_ROWS = 125;
+const MAX_LISTING_ROWS = 1_000;
 /** An offset for which no log has changes. */
 const PAST_THE_END = Number.MAX_SAFE_INTEGER;
 
@@ -166,10 +168,11 @@ export class ChangeFeed {
 
   async *#listing(): AsyncGenerator<FeedEvent> {
     const position = this.#position;
+    let limit = MIN_LISTING_ROWS;
     while (position.listFrom !== undefined) {
       const span = restOf(this.#span, position.listFrom);
       const spans = (layout: Layout) => shardSpansOf(layout, span);
-      const scan = { spans, limit: LISTING_ROWS, reverse: false, maxBytes: MAX_PAGE_BYTES };
+      const scan = { spans, limit, reverse: false, maxBytes: MAX_PAGE_BYTES };
       const { rows, mayContinue } = await this.#patiently(() =>
         this.#reader.scan(scan, 'linearizable', this.#router.begin(this.#signal)),
       );
@@ -178,6 +181,7 @@ export class ChangeFeed {
         yield this.#eventOf(key, item);
       }
       if (!mayContinue) position.listFrom = undefined;
+      limit = Math.min(2 * limit, MAX_LISTING_ROWS);
     }
   }
 
