@@ -16,6 +16,8 @@ import { TimeSlice } from './time-slice.ts';
 const STEPS = 8;
 /** How long `close` lets a build continue. The next writer resumes it. */
 const CLOSE_MS = 2_000;
+/** Short, because the step that ends a slice can take several times as long. */
+const SLICE_MS = 5;
 
 export class Indexer {
   readonly #log: QueueLog;
@@ -63,7 +65,7 @@ export class Indexer {
   }
 
   async #run(): Promise<void> {
-    const slice = new TimeSlice(this.#clock);
+    const slice = new TimeSlice(this.#clock, SLICE_MS);
     try {
       do await (this.#isDue ? this.#extend(slice) : this.#clear());
       while ((this.#isDue || this.#isObsolete) && this.#clock.monotonic() < this.#stopAtMs);
@@ -89,14 +91,14 @@ export class Indexer {
     for await (const page of log.read(log.stream, after)) {
       for (const record of page) {
         run.add(record.version, readChanges(record));
+        await slice.due();
         if (!run.isFull) continue;
-        manifest = await this.#index.append(manifest, run, replayFrom);
+        manifest = await this.#index.append(manifest, run, replayFrom, slice);
         run = new RunBuilder();
       }
       if (this.#clock.monotonic() >= this.#stopAtMs) break;
-      await slice.due();
     }
-    if (run.through > 0) await this.#index.append(manifest, run, replayFrom);
+    if (run.through > 0) await this.#index.append(manifest, run, replayFrom, slice);
   }
 
   #clear(): Promise<void> {

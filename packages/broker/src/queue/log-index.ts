@@ -25,6 +25,7 @@ import {
   StateIndexBuilder,
   type StateRun,
 } from './state-index.ts';
+import type { TimeSlice } from './time-slice.ts';
 
 export const idTerm = (id: string): string => `i${id}`;
 const deduplicationTerm = (deduplicationId: string): string => `d${deduplicationId}`;
@@ -145,8 +146,16 @@ export class LogIndex {
     return found;
   }
 
-  /** Stores a run that follows those of the manifest. Conflicts if another process was faster. */
-  async append(manifest: Manifest, built: RunBuilder, replayFrom: number): Promise<Manifest> {
+  /**
+   * Stores a run that follows those of the manifest. Conflicts if another process was faster.
+   * @param slice yields between the passes over the run, each of which takes some milliseconds
+   */
+  async append(
+    manifest: Manifest,
+    built: RunBuilder,
+    replayFrom: number,
+    slice: TimeSlice,
+  ): Promise<Manifest> {
     const runs = manifest.runs.filter(({ through }) => through >= replayFrom);
     const { versions, schedules, states, through } = built;
     if (states.hasBareUpdates) {
@@ -158,18 +167,21 @@ export class LogIndex {
       for (const [hash, version] of await this.#read(last.first, last.buckets)) {
         if (!versions.has(hash)) versions.set(hash, version);
       }
+      await slice.due();
       await states.absorb(await this.#openStates(last.directory, APPEND_BLOCKS));
+      await slice.due();
       schedules.unshift(...last.schedules);
       runs.pop();
     }
+    const directory = manifest.version + 1;
+    const extended = await this.#appendStates(manifest, states, slice);
     const count = Math.ceil((versions.size + 1) / BUCKET_TERMS);
     const buckets = Array.from({ length: count }, (): number[] => []);
     for (const [hash, version] of versions) buckets[hash % count]!.push(hash, version);
-    const directory = manifest.version + 1;
-    const extended = await this.#appendStates(manifest, states);
     const first = extended.version + 1;
     runs.push({ through, first, buckets: count, terms: versions.size, schedules, directory });
     const records = buckets.map((entries) => ({ type: 'bucket', data: { format: 1, entries } }));
+    await slice.due();
     return this.#replace(extended, runs, records);
   }
 
@@ -200,11 +212,17 @@ export class LogIndex {
   }
 
   /** Step 4. */
-  async #appendStates(old: Manifest, states: StateIndexBuilder): Promise<Manifest> {
+  async #appendStates(
+    old: Manifest,
+    states: StateIndexBuilder,
+    slice: TimeSlice,
+  ): Promise<Manifest> {
+    await slice.due();
     const { contents, changed, blocks } = states.build();
     const directory = { type: 'directory', data: { format: 1, changed, blocks } };
     let manifest = old;
     for (let at = 0; at === 0 || at < contents.length; at += APPEND_BLOCKS) {
+      await slice.due();
       const records = contents
         .slice(at, at + APPEND_BLOCKS)
         .map((entries) => ({ type: 'block', data: { format: 1, entries } }));
