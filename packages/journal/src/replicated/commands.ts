@@ -12,7 +12,15 @@
  * Commands from authenticated clients are still untrusted. One malformed record would make the
  * journal unreadable, so decoding validates everything again.
  */
-import { argument, assertArgument, bytes, checkJson, integer, isPlainObject } from '@ds/internal';
+import {
+  argument,
+  assertArgument,
+  bytes,
+  checkJson,
+  integer,
+  isPlainObject,
+  pooledText,
+} from '@ds/internal';
 import { ByteReader, ByteWriter } from '@ds/storage/engine';
 import { type EncodedRecord, KIND } from '../embedded/encode-record.ts';
 import { type PreparedWrite, prepare } from '../embedded/prepared-write.ts';
@@ -61,9 +69,9 @@ export function encodeAppend(writes: readonly StreamWrite[], now: number): Uint8
     else writer.varint(expectedVersion === 'exists' ? 1 : 0);
     writer.varint(records.length);
     for (const { type, kind, text, data = NOTHING } of records) {
-      writer.prefixed(encoder.encode(type));
+      writer.prefixed(pooledText(type));
       writer.varint(kind);
-      writer.prefixed(encoder.encode(text));
+      writer.prefixed(pooledText(text));
       writer.prefixed(data);
     }
   }
@@ -177,7 +185,7 @@ function decodeRecord(reader: ByteReader): EncodedRecord {
   assertArgument(isRight, 'malformed journal record');
   // Valid JSON text can be nested too deeply to be sent to any reader.
   checkJson('data', data);
-  checkJson('metadata', metadata);
+  if (hasMetadata) checkJson('metadata', metadata);
   const binary = reader.prefixed();
   return { type, id, kind, text, data: isBytes ? binary : undefined };
 }
