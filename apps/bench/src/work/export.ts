@@ -4,6 +4,11 @@ import { rateOf, setting } from './workload.ts';
 
 const BALANCE = 100;
 const BATCH = 1_000;
+/** Concurrent batches share their commits. */
+const LOADERS = 4;
+/** A baseline from code that is not optimized yet would flatter the share. */
+const WARM_UP_MS = 10_000;
+const BASELINE_MS = 5_000;
 const keys = setting('keys');
 const account = (number: number): string => `account/${number}`;
 
@@ -13,16 +18,23 @@ await withMembers(setting('members'), async (cluster) => {
     { topology: 'raft', shards: 4 },
     { encoding: 'json' },
   );
-  for (let first = 0; first < keys; first += BATCH) {
-    const length = Math.min(BATCH, keys - first);
-    await bank.batch(
-      Array.from({ length }, (_, at) => ({
-        type: 'put',
-        key: account(first + at),
-        value: BALANCE,
-      })),
-    );
-  }
+  let loaded = 0;
+  const load = async (): Promise<void> => {
+    while (loaded < keys) {
+      const first = loaded;
+      loaded = Math.min(keys, first + BATCH);
+      await bank.batch(
+        Array.from({ length: loaded - first }, (_, at) => ({
+          type: 'put',
+          key: account(first + at),
+          value: BALANCE,
+        })),
+      );
+    }
+  };
+  const loadStartMs = performance.now();
+  await Promise.all(Array.from({ length: LOADERS }, load));
+  const loadMs = performance.now() - loadStartMs;
   const transfer = (): Promise<void> => {
     const from = Math.floor(Math.random() * keys);
     const to = (from + 1 + Math.floor(Math.random() * (keys - 1))) % keys;
@@ -33,8 +45,8 @@ await withMembers(setting('members'), async (cluster) => {
     });
   };
   const alone = (ms: number): Promise<number> => rateOf(transfer, (elapsedMs) => elapsedMs >= ms);
-  await alone(4_000);
-  const before = await alone(3_000);
+  await alone(WARM_UP_MS);
+  const before = await alone(BASELINE_MS);
 
   let [accounts, total, exportMs] = [0, 0, 0];
   const exportAll = async (): Promise<void> => {
@@ -48,13 +60,14 @@ await withMembers(setting('members'), async (cluster) => {
     }
   };
   const [during] = await Promise.all([rateOf(transfer, () => exportMs > 0), exportAll()]);
-  const after = await alone(3_000);
+  const after = await alone(BASELINE_MS);
   const isExact = accounts === keys && total === BALANCE * keys;
   const share = during / ((before + after) / 2);
   console.log(
     JSON.stringify({
       accounts,
       isExact,
+      loadMs,
       exportMs,
       transfersPerSecond: { before, during, after },
       share,

@@ -5,7 +5,7 @@ import { COST, PLAIN, WITH_JOB } from './names.ts';
 export const CALLERS = 64;
 export const ORDER: { readonly item: string } = { item: 'x'.repeat(100) };
 const WARM_UP_MS = 3_000;
-const MEASURE_MS = 2_000;
+const MEASURE_MS = 1_500;
 
 export function setting(name: string): number {
   return Number(process.argv.find((each) => each.startsWith(`--${name}=`))?.split('=')[1]);
