@@ -31,7 +31,10 @@ const ITEMS = Number(GIVEN ?? 5_000);
 /** A short run is mostly unoptimized code, on a machine whose caches other tests share. */
 const LIMIT_MS = GIVEN ? 50 : 400;
 const TIMEOUT_MS = 120_000 + 5 * ITEMS;
-const PER_CALL = 500;
+/** The items of one call that loads data. A short run still needs several calls. */
+const PER_APPEND = Math.min(5_000, Math.ceil(ITEMS / 10));
+const PER_BATCH = Math.min(1_000, PER_APPEND);
+const JOBS_PER_ADD = 500;
 
 const directory = mkdtempSync(join(tmpdir(), 'ds-turns-'));
 let cluster: MemberHandle;
@@ -47,17 +50,24 @@ beforeAll(async () => {
 afterAll(async () => {
   await cluster.close();
   rmSync(directory, { recursive: true, force: true });
+  const { user, system } = process.cpuUsage();
+  if (GIVEN) process.stdout.write(`CPU time of the run: ${Math.round((user + system) / 1e6)} s\n`);
 }, TIMEOUT_MS);
 
 async function expectShortTurns(name: string, task: () => Promise<unknown>): Promise<void> {
   const turns = await measureTurns(task);
-  if (GIVEN) console.log(`${name}: ${JSON.stringify(turns)}`);
+  // Printed immediately, because a long run may be interrupted.
+  if (GIVEN) process.stdout.write(`${name}: ${JSON.stringify(turns)}\n`);
   expect.soft(turns.longestMs, name).toBeLessThanOrEqual(LIMIT_MS);
 }
 
-async function fill<T>(item: (id: number) => T, write: (items: T[]) => Promise<unknown>) {
-  for (let first = 0; first < ITEMS; first += PER_CALL) {
-    const length = Math.min(PER_CALL, ITEMS - first);
+async function fill<T>(
+  item: (id: number) => T,
+  write: (items: T[]) => Promise<unknown>,
+  perCall = PER_APPEND,
+) {
+  for (let first = 0; first < ITEMS; first += perCall) {
+    const length = Math.min(perCall, ITEMS - first);
     await write(Array.from({ length }, (_, at) => item(first + at)));
   }
 }
@@ -122,6 +132,7 @@ describe('the journal', { timeout: TIMEOUT_MS }, () => {
       fill(
         (id) => ({ data: id }),
         (jobs) => producer.addMany(jobs),
+        JOBS_PER_ADD,
       ),
     );
     await producer.close();
@@ -137,7 +148,7 @@ describe('a Raft store', { timeout: TIMEOUT_MS }, () => {
 
   beforeAll(async () => {
     [shows, shard] = await openStore('shows', { topology: 'raft', changes: true });
-    await fill(put, (writes) => shows.batch(writes));
+    await fill(put, (writes) => shows.batch(writes), PER_BATCH);
   }, TIMEOUT_MS);
 
   it.each(['followStore', 'followKv'])('rebuilding a search index with %s', async (name) => {
@@ -148,6 +159,15 @@ describe('a Raft store', { timeout: TIMEOUT_MS }, () => {
       name === 'followStore' ? followStore(shows, options) : followKv(shows, options),
     );
     expect(into.status().documents).toBe(ITEMS);
+  });
+
+  it('reading a snapshot', async () => {
+    await expectShortTurns('snapshot scan', async () => {
+      await using snapshot = await shows.snapshot();
+      let keys = 0;
+      for await (const _ of snapshot.scan()) keys += 1;
+      expect(keys).toBe(ITEMS);
+    });
   });
 
   it('a compressed and encrypted backup', async () => {
@@ -188,7 +208,7 @@ describe('a Raft store', { timeout: TIMEOUT_MS }, () => {
 
 it('deleting expired keys', { timeout: TIMEOUT_MS }, async () => {
   const [store, { reader }] = await openStore('sessions', { topology: 'raft' });
-  await fill(put, (writes) => store.batch(writes.map((each) => ({ ...each, ttlMs: HOUR_MS }))));
+  await fill(put, (writes) => store.batch(writes.map((each) => ({ ...each, ttlMs: HOUR_MS }))), PER_BATCH);
   // Reads hide an expired key immediately, so only the replica shows when it is deleted.
   const [latest] = reader.range({ prefix: bytesOf(SPACE.expiry), reverse: true, limit: 1 });
   using _ = advanceWallClock(HOUR_MS);

@@ -1,14 +1,19 @@
 /** Measures how long a task holds the event loop, in CPU time, which other processes do not inflate. */
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, openSync, readSync } from 'node:fs';
 import { constants, type PerformanceEntry, PerformanceObserver } from 'node:perf_hooks';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 
 const SCHEDSTAT = '/proc/thread-self/schedstat';
-const hasThreadTime = existsSync(SCHEDSTAT);
+/** Stays open, because it is read every millisecond. */
+const schedstat = existsSync(SCHEDSTAT) ? openSync(SCHEDSTAT, 'r') : undefined;
+const line = Buffer.alloc(64);
 
 /** Without Linux, it includes the threads that compile and collect garbage in the background. */
 function cpuMs(): number {
-  if (hasThreadTime) return Number.parseInt(readFileSync(SCHEDSTAT, 'latin1'), 10) / 1e6;
+  if (schedstat !== undefined) {
+    const length = readSync(schedstat, line, 0, line.length, 0);
+    return Number.parseInt(line.toString('latin1', 0, length), 10) / 1e6;
+  }
   const { user, system } = process.cpuUsage();
   return (user + system) / 1e3;
 }
