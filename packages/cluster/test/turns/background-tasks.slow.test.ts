@@ -208,7 +208,11 @@ describe('a Raft store', { timeout: TIMEOUT_MS }, () => {
 
 it('deleting expired keys', { timeout: TIMEOUT_MS }, async () => {
   const [store, { reader }] = await openStore('sessions', { topology: 'raft' });
-  await fill(put, (writes) => store.batch(writes.map((each) => ({ ...each, ttlMs: HOUR_MS }))), PER_BATCH);
+  await fill(
+    put,
+    (writes) => store.batch(writes.map((each) => ({ ...each, ttlMs: HOUR_MS }))),
+    PER_BATCH,
+  );
   // Reads hide an expired key immediately, so only the replica shows when it is deleted.
   const [latest] = reader.range({ prefix: bytesOf(SPACE.expiry), reverse: true, limit: 1 });
   using _ = advanceWallClock(HOUR_MS);
