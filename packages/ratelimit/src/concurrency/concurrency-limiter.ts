@@ -212,6 +212,11 @@ export class ConcurrencyLimiter {
   }
 
   #admit(): void {
+    // This runs after every call, and usually nothing is queued.
+    if (this.#queue.length === 0) {
+      this.#timer.cancel();
+      return;
+    }
     const nowMs = this.#clock.monotonic();
     for (const waiter of this.#queue.expired(nowMs)) this.#shedWaiter(waiter);
     try {
