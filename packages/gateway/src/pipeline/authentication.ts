@@ -1,5 +1,5 @@
 /** Identifies a caller by its API key, or admits it anonymously, and finds its plan. */
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 import type { AsyncLimiter, Priority } from '@ds/ratelimit';
 import { addressKey, clientAddress, type NodeMiddleware, rateLimit } from '@ds/ratelimit/http';
@@ -113,5 +113,5 @@ export function needsKey({ settings }: Route): boolean {
 
 /** Hashes an API key like `keyHash` in the settings. */
 function hashOf(key: string): string {
-  return createHash('sha256').update(key).digest('hex');
+  return hash('sha256', key, 'hex');
 }
