@@ -10,8 +10,9 @@
  * 3. If a URL that counted as public gives a personal response, the caller needs a second request
  *    with their own headers, and the URL bypasses the cache for a while. Its responses to signed-in
  *    callers evidently look public although they are not, so they no longer count in step 2.
- * 4. An API key or a header such as `User-Agent` is first assumed not to matter, so that one request
- *    fills the cache. Once it has cost a second request, it matters for the whole route (step 2).
+ * 4. Credentials, including an API key, always count as headers that may matter. A standard header
+ *    such as `User-Agent` is first assumed not to, so that one request fills the cache. Once a `Vary`
+ *    that names it has cost a second request, it matters for the whole route (step 2).
  *
  * Invariant: a caller who may be signed in never gets a cookie that was set for nobody, because it
  * would replace their session.
@@ -104,7 +105,7 @@ export class PublicPages {
   /** Whether the anonymous response is likely to suit this caller, whatever the URL. */
   #isPlain({ headers }: ProxyRequest): boolean {
     for (const name of this.#selecting) if (selects(headers, name)) return false;
-    return this.#identities.isAnonymous({ ...headers, 'x-caller': undefined });
+    return this.#identities.isAnonymous(headers);
   }
 
   /** Whether the URL's public page suits this caller. Undefined unless the URL counts as public. */
@@ -113,10 +114,10 @@ export class PublicPages {
     return vary === undefined ? undefined : !variesFor(request.headers, { vary });
   }
 
-  /** Notes which headers of a plain request the anonymous response lacked. */
-  #learnFrom(request: ProxyRequest, shared: ProxyResponse, isPublic: boolean): void {
+  /** Notes by which headers of a plain request the public page varies. */
+  #learnFrom(request: ProxyRequest, shared: ProxyResponse): void {
     if (!this.#isPlain(request)) return;
-    for (const name of isPublic ? variedNames(shared.headers) : ['x-caller']) {
+    for (const name of variedNames(shared.headers)) {
       if (variesFor(request.headers, { vary: name })) this.#selecting.add(name);
     }
   }
@@ -190,7 +191,7 @@ export class PublicPages {
     const suitsCaller = isPublic || isAnonymous || shared.status > 500;
     if (!suitsCaller || (isPublic && variesFor(request.headers, shared.headers))) {
       discard(shared);
-      this.#learnFrom(request, shared, isPublic);
+      this.#learnFrom(request, shared);
       return this.#forward(request, options);
     }
     const answer = shared.isCached || isAnonymous ? shared : withoutFields(shared, COOKIES);

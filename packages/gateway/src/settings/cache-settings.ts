@@ -26,7 +26,7 @@ export interface RouteCacheSettings {
    * headers, and serves them to all callers. A page is not cached if it says `no-store`, `no-cache`
    * or `private`, sets a cookie without saying `public`, or has a status other than 200. Such a
    * page is requested with the caller's headers instead. So is a URL that the gateway has not seen
-   * yet, if the caller has a cookie or other headers that may affect the page.
+   * yet, if the caller has a cookie, an API key or other headers that may affect the page.
    * @default no caching
    */
   readonly cacheMs?: number;

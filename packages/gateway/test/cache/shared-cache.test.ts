@@ -403,6 +403,7 @@ describe('privacy', () => {
     {},
     { cookie: 'visits=3' },
     { authorization: 'Bearer a' },
+    { 'x-caller': 'ada' },
     { 'x-caller': 'ada', cookie: 'visits=3' },
     { 'accept-language': 'de', origin: 'https://a.test' },
   ])('with cacheMs, a link is requested once for a caller with %j', async (given) => {
@@ -427,16 +428,16 @@ describe('privacy', () => {
     { status: 302 },
     { status: 500 },
     { headers: { vary: 'X-Caller' } },
-  ])('with cacheMs, a route repeats only its first request with a key after %j', async (reply) => {
+  ])('with cacheMs, no request with a key is repeated after %j', async (reply) => {
     await reopen({ route: { cacheMs: 60_000 } });
     edges.reply = ({ path }) => (path === '/news' ? {} : reply);
     for (const code of [1, 2, 3, 3]) await edge.get(`/link?code=${code}`, { 'x-caller': 'ada' });
     const callers = edges.requests.map(({ headers }) => headers['x-caller']);
-    expect(callers).toEqual([undefined, 'ada', 'ada', 'ada', 'ada']);
+    expect(callers).toEqual(['ada', 'ada', 'ada', 'ada']);
     const news = [];
     for (const name of ['ada', 'ben', 'eve'])
       news.push(await edge.text('/news', { 'x-caller': name }));
-    expect(news).toEqual(['6', '7', '7']);
+    expect(news).toEqual(['5', '6', '6']);
   });
 
   it.each([{}, { cookie: 'visits=3' }])(

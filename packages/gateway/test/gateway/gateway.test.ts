@@ -128,15 +128,13 @@ describe('the response cache', () => {
     });
     deployment.name(url);
     await deployment.open({ routes: { '/a': { cacheMs: 60_000 } } });
-    const answers = await Promise.all([
-      deployment.ask('/a'),
-      deployment.ask('/a'),
-      deployment.ask('/a'),
-    ]);
-    for (const answer of answers) expect(await answer.text()).toBe('for undefined');
-    expect(seen).toHaveLength(1);
-    expect((await deployment.ask('/a?b')).status).toBe(200);
+    const answers = await Promise.all(Array.from({ length: 4 }, () => deployment.ask('/a')));
+    const texts = await Promise.all(answers.map((answer) => answer.text()));
+    // The first request finds out that the page is public, and its response goes to nobody else.
+    expect(texts.sort()).toEqual(['for ada', 'for undefined', 'for undefined', 'for undefined']);
     expect(seen).toHaveLength(2);
+    expect((await deployment.ask('/a?b')).status).toBe(200);
+    expect(seen).toHaveLength(3);
   });
 
   it('stores neither cookies nor the original request id', async () => {
@@ -147,6 +145,7 @@ describe('the response cache', () => {
     });
     deployment.name(url);
     await deployment.open({ routes: { '/a': { cacheMs: 60_000 } } });
+    await deployment.discover('/a');
     for (const id of ['r-1', 'r-2']) {
       const { headers } = await deployment.ask('/a', { headers: { 'x-request-id': id } });
       expect([headers.get('x-request-id'), headers.get('x-own')]).toEqual([id, 'kept']);
@@ -182,14 +181,16 @@ describe('the response cache', () => {
     const size = 2 ** 26 + 1;
     const { url } = await deployment.serve((_, response) => response.end(Buffer.alloc(size)));
     deployment.name(url);
-    await deployment.open({ routes: { '/a': { cacheMs: 60_000 } } });
-    expect((await (await deployment.ask('/a')).arrayBuffer()).byteLength).toBe(size);
+    await deployment.open({ routes: { '/a': { cacheMs: 60_000, public: true } } });
+    // Without a key or a header that may select a page, the first request goes through the cache.
+    expect((await (await fetch(`${deployment.url}/a`)).arrayBuffer()).byteLength).toBe(size);
   });
 
   it('serves stale responses while the service fails', async () => {
     const { url, stop } = await deployment.serve((_, response) => response.end('fresh'));
     deployment.name(url);
     await deployment.open({ routes: { '/a': { cacheMs: 1 } } });
+    await deployment.discover('/a');
     expect(await (await deployment.ask('/a')).text()).toBe('fresh');
     await stop();
     expect(await (await deployment.ask('/a')).text()).toBe('fresh');
@@ -203,6 +204,7 @@ describe('the response cache', () => {
     );
     deployment.name(url);
     await deployment.open({ routes: { '/a': { cacheMs: 1 } } });
+    await deployment.discover('/a');
     expect(await (await deployment.ask('/a')).text()).toBe('200');
     status = 500;
     for (let i = 0; i < 3; i += 1) expect(await (await deployment.ask('/a')).text()).toBe('200');
@@ -373,6 +375,7 @@ it('counts request outcomes by caller and route', async () => {
   deployment.name((await deployment.serve((_, response) => response.end())).url);
   const plan = { limit: 2, per: 'day' } as const;
   await deployment.open({ plan, routes: { '/a': { cacheMs: 60_000 } } });
+  await deployment.discover('/a');
   for (let i = 0; i < 3; i += 1) await (await deployment.ask('/a')).text();
   const count = (outcome: string) => `{caller="ada",route="/a",outcome="${outcome}"} 1`;
   await until(async () =>

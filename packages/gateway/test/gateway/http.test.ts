@@ -112,12 +112,13 @@ describe('the cache', () => {
 
   it('reports the age, answers conditional requests and is invalidated by a write', async () => {
     await open(counting({ Age: '7', ETag: '"v"' }), CACHED);
+    await deployment.discover('/a/b?q');
     await send('/a/b?q');
     const { body, headers } = await send('/a/b?q');
-    expect([body, Number(headers.age) >= 7]).toEqual(['1', true]);
+    expect([body, Number(headers.age) >= 7]).toEqual(['2', true]);
     expect((await send('/a/b?q', { 'if-none-match': 'W/"v"' })).status).toBe(304);
     await send('/a/b', {}, { method: 'PUT' });
-    expect((await send('/a/b?q')).body).toBe('3');
+    expect((await send('/a/b?q')).body).toBe('4');
   });
 
   it('counts the time in transit towards the age', async () => {
@@ -127,11 +128,12 @@ describe('the cache', () => {
     onTestFinished(() => clock.mockRestore());
     const serve = counting({ 'Cache-Control': 'max-age=20' });
     await open((...exchange) => {
-      transitMs = 20_000;
+      transitMs += 20_000;
       return serve(...exchange);
     }, CACHED);
+    await deployment.discover('/a');
     await send('/a');
-    expect((await send('/a')).body).toBe('2');
+    expect((await send('/a')).body).toBe('3');
   });
 
   it.each<[Record<string, string>, object]>([
@@ -144,6 +146,7 @@ describe('the cache', () => {
     [{}, { 'cache-control': 'no-cache' }],
   ])('does not reuse %j for %j', async (responseHeaders, requestHeaders) => {
     await open(counting(responseHeaders), CACHED);
+    await deployment.discover('/a');
     const { body } = await send('/a');
     expect(Number((await send('/a', requestHeaders)).body)).toBeGreaterThan(Number(body));
   });

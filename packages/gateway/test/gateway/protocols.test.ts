@@ -418,6 +418,33 @@ describe.each(PROTOCOLS)('over %s', (protocol) => {
     });
   });
 
+  it("with cacheMs, a request with an API key is sent once, and its page is the caller's", async () => {
+    const names = ['ada', 'ben'];
+    const callers = names.map((name) => {
+      return [name, { plan: 'plenty', keyHash: createHash('sha256').update(name).digest('hex') }];
+    });
+    const { ask, seen } = await start(
+      ({ url, headers }, response) => {
+        response.setHeader('cache-control', url === '/news' ? 'public' : 'private');
+        response.end(headers['x-caller'] ?? 'nobody');
+      },
+      { public: false, cacheMs: 600_000 },
+      { plans: { plenty: { limit: 1_000, per: 'second' } }, callers: Object.fromEntries(callers) },
+    );
+    const visit = async (path: string): Promise<string[]> => {
+      const bodies = [];
+      for (const key of [...names, ...names]) {
+        bodies.push((await ask({ path, headers: { 'x-api-key': key } })).body);
+      }
+      return bodies;
+    };
+    expect(await visit('/account')).toEqual(['ada', 'ben', 'ada', 'ben']);
+    expect(seen.splice(0)).toHaveLength(4);
+    // The response to Ada is not stored, although the service wrongly calls it public.
+    expect(await visit('/news')).toEqual(['ada', 'nobody', 'nobody', 'nobody']);
+    expect(seen).toHaveLength(2);
+  });
+
   describe('a page of another origin', () => {
     const ALLOWED = 'access-control-allow-origin: https://app.test';
     const responseHeaders = { set: { 'Access-Control-Allow-Origin': 'https://app.test' } };

@@ -110,6 +110,11 @@ export class Deployment {
     return fetch(`${this.#gateways[gateway]!.url}${path}`, { ...init, headers });
   }
 
+  /** Shows a route with `cacheMs` that a page is public, so that the next request fills the cache. */
+  async discover(path: string): Promise<void> {
+    await (await this.ask(path, { headers: { 'x-api-key': 'ben' } })).text();
+  }
+
   askInside(path: string): Promise<Response> {
     return fetch(`http://${this.#internal[0]}${path}`);
   }
