@@ -24,7 +24,9 @@ let open: OpenNote | undefined;
 let openId: string | undefined;
 let shown: readonly Entry[] = [];
 
-function create(): void {
+function create(event: Event): void {
+  // Otherwise a space, typed before the editor has loaded, would press the button again.
+  (event.currentTarget as HTMLElement).blur();
   const id = crypto.randomUUID();
   notebook.change(({ notes }) => notes.insert(0, { id }));
   location.hash = id;
