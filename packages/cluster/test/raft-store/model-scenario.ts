@@ -40,6 +40,15 @@ export const PAIRS: readonly `${Feature}+${Feature}`[] = FEATURES.flatMap((first
   FEATURES.slice(position + 1).map((second) => `${first}+${second}` as const),
 );
 
+/**
+ * A run that fails closes its cluster, which rejects the work that it has yet to await. That must
+ * not count as an unhandled rejection. A run that goes on still gets the error when it awaits.
+ */
+function awaitedLater<T>(work: Promise<T>): Promise<T> {
+  void Promise.allSettled([work]);
+  return work;
+}
+
 export async function runModel(seed: number): Promise<ModelRun> {
   const random = seededRandom(seed, 'model');
   const members = seed % 10 === 0 ? ['a', 'b', 'c'] : ['a'];
@@ -130,7 +139,7 @@ export async function runModel(seed: number): Promise<ModelRun> {
 
   async function keepCalling(caller: Caller, until: Promise<unknown>): Promise<void> {
     let isOver = false;
-    const over = until.finally(() => (isOver = true));
+    const over = awaitedLater(until.finally(() => (isOver = true)));
     while (!isOver) {
       await caller.callAtRandom();
       await Promise.race([over, elapse(drawOne(random, [10, 10, 60, 200]))]);
@@ -154,7 +163,7 @@ export async function runModel(seed: number): Promise<ModelRun> {
     const twins = { fields: 'code', unique: true, prefix: 'twin/' };
     const changes = { ...moves, indexes: { by: indexOf(shapes[1]!), twins } };
     await store.put('twin/z', { code: 1 } as never);
-    const deleting = deleteTwinsDuringTheBuild();
+    const deleting = awaitedLater(deleteTwinsDuringTheBuild());
     await alter(moves ? ['replacement', 'resharding'] : ['replacement'], changes);
     await deleting;
   }
@@ -238,7 +247,7 @@ export async function runModel(seed: number): Promise<ModelRun> {
     // A new layout fails every transaction that has read a range, which would hide a phantom. So
     // some runs move the keys only after the transaction that spans the replacement has ended.
     const movesLater = random() < 0.25;
-    const replacing = replaceIndexes(movesLater ? undefined : layout);
+    const replacing = awaitedLater(replaceIndexes(movesLater ? undefined : layout));
     const straddling = movesLater || random() < 0.33 ? straddle(replacing) : undefined;
     const altering = movesLater ? straddling!.then(() => alter(['resharding'], layout)) : replacing;
     const failing = elapse(drawInteger(random, 0, 700)).then(fail);
