@@ -55,6 +55,7 @@ export class RaftStore {
   readonly reader: CommittedReader;
   readonly committer: Committer;
   readonly queries: Queries;
+  readonly spareControllers: AbortController[] = [];
   readonly calls: PlainCalls;
   readonly #parts: RaftStoreParts;
   readonly #limits: Guarantees;

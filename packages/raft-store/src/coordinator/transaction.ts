@@ -75,6 +75,8 @@ export interface TransactionParts {
   readonly reader: CommittedReader;
   readonly committer: Committer;
   readonly queries: Queries;
+  /** From attempts that have succeeded. They are not aborted, and nothing listens to them. */
+  readonly spareControllers: AbortController[];
 }
 
 const DATA_END = spanOf(SPACE.data).upper;
@@ -84,6 +86,7 @@ const REFUSED_VALUE: readonly KvError['code'][] = ['KV_DUPLICATE', 'KV_INVALID_V
 const NEVER = Number.POSITIVE_INFINITY;
 /** The first pause after which reads are validated early. It doubles, which bounds the repetitions. */
 const READ_PAUSE_MS = 2;
+const MAX_SPARE_CONTROLLERS = 256;
 
 export class StoreAttempt implements Attempt {
   readonly #parts: TransactionParts;
@@ -109,7 +112,7 @@ export class StoreAttempt implements Attempt {
   /** The `#readCount` at which an early validation has succeeded. */
   #validatedReads = -1;
   #failure: { readonly reason: unknown } | undefined;
-  /** Created for the first wait that an abort must end, because it costs as much as a commit. */
+  /** Taken for the first wait that an abort must end. Creating one costs as much as a commit. */
   #controller: AbortController | undefined;
 
   constructor(parts: TransactionParts, { previous, isolation }: AttemptContext) {
@@ -315,6 +318,11 @@ export class StoreAttempt implements Attempt {
     if (reason !== undefined || this.#admission) this.abort(reason);
     this.#earlyValidation?.cancel();
     this.#claims.release();
+    // A first attempt that has succeeded awaits nothing any more. A retry may still be validating.
+    if (this.#controller === undefined || this.#failure || this.#isRetry) return;
+    const { spareControllers } = this.#parts;
+    if (spareControllers.length < MAX_SPARE_CONTROLLERS) spareControllers.push(this.#controller);
+    this.#controller = undefined;
   }
 
   /** Reads the stored items whose expiry times the own writes among `rows` keep. */
@@ -485,7 +493,7 @@ export class StoreAttempt implements Attempt {
   }
 
   #call(timeoutMs: number = TIMEOUT_MS): Call {
-    this.#controller ??= new AbortController();
+    this.#controller ??= this.#parts.spareControllers.pop() ?? new AbortController();
     if (this.#failure) this.#controller.abort(this.#failure.reason);
     const deadlineMs = this.#parts.router.clock.monotonic() + timeoutMs;
     return { deadlineMs, signal: this.#controller.signal };
