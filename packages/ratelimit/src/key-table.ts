@@ -13,6 +13,8 @@ const FIRST_SIZE = 256;
 const SWEEP_SLOTS = 4;
 /** Sample size for eviction. */
 const CANDIDATES = 16;
+/** Bounds the memory of keys that have no usage, and are kept only because they are recent. */
+const MAX_KEYS_WITH_RECENT = 100_000;
 
 /** The reserved slot of unknown keys. Its usage is always 0. */
 export const NO_SLOT = 0;
@@ -21,6 +23,8 @@ export interface Usage {
   resize(slots: number): void;
   clear(slot: number): void;
   used(slot: number, now: number): number;
+  /** Whether the key was used so recently that it is likely to return, although it has no usage. */
+  isRecent?(slot: number, now: number): boolean;
 }
 
 export class Slots {
@@ -63,9 +67,12 @@ export class Slots {
   }
 
   #add(key: string, now: number): number {
+    // Removing a key and adding it again costs several decisions, so recent keys stay if they can.
+    const hasRoom = this.#slots.size < Math.min(MAX_KEYS_WITH_RECENT, this.#maxKeys / 2);
     for (let i = 0; i < SWEEP_SLOTS; i += 1) {
       const slot = this.#next();
-      if (slot !== NO_SLOT && this.#usage.used(slot, now) === 0) this.release(slot);
+      if (slot === NO_SLOT || this.#usage.used(slot, now) !== 0) continue;
+      if (!(hasRoom && this.#usage.isRecent?.(slot, now))) this.release(slot);
     }
     if (this.#slots.size === this.#maxKeys) this.#evict(now);
     const slot = this.#free.pop() ?? this.#keys.length;

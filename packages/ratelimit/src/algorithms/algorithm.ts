@@ -15,6 +15,8 @@ export interface Algorithm {
   charge(slot: number, now: number, cost: number): void;
   /** The key's current usage. At 0 the slot can be freed without changing any decision. */
   used(slot: number, now: number): number;
+  /** Given by an algorithm whose usage can return to 0 within milliseconds; see key-table.ts. */
+  isRecent?(slot: number, now: number): boolean;
 }
 
 /** Returns a copy of `column`, extended to `slots`. */

@@ -16,6 +16,8 @@ import { type Algorithm, grown } from './algorithm.ts';
 /** The largest debt that a double represents exactly. */
 export const MAX_DEBT: number = 2 ** 53 - 1;
 
+const RECENT_MS = 1_000;
+
 /** A policy converted to units of debt. */
 export interface BucketSize {
   readonly limit: number;
@@ -55,12 +57,14 @@ export function denial(size: BucketSize, debt: number, cost: number): Decision {
 
 export class TokenBucket implements Algorithm {
   readonly #size: BucketSize;
+  readonly #recentTicks: number;
   #debts = new Float64Array(0);
   /** The time at which each debt was recorded. */
   #times = new Float64Array(0);
 
   constructor(policy: Policy) {
     this.#size = sizeOf(policy);
+    this.#recentTicks = RECENT_MS * policy.ticksPerMs;
   }
 
   resize(slots: number): void {
@@ -89,6 +93,10 @@ export class TokenBucket implements Algorithm {
 
   used(slot: number, now: number): number {
     return Math.ceil(this.#debt(slot, now) / this.#size.window);
+  }
+
+  isRecent(slot: number, now: number): boolean {
+    return now - this.#times[slot]! < this.#recentTicks;
   }
 
   #debt(slot: number, now: number): number {

@@ -79,8 +79,8 @@ describe('memory', () => {
       limiter.decide(`key-${i}`);
       clock.advance(1);
     }
-    // Each key's usage is back to 0 after 34 ms.
-    expect(limiter.status().keys).toBeLessThan(100);
+    // Each key's usage is back to 0 after 34 ms, and the key is kept for a second.
+    expect(limiter.status().keys).toBeLessThan(1_100);
     expect(limiter.status().forgotten).toBe(0);
     expect(clock.pendingTimers).toBe(0);
   });
