@@ -49,8 +49,8 @@ export function rateOf(
 }
 
 /**
- * Like {@link rateOf}, over fresh pairs created outside the timed section. It runs for a tenth of
- * the time, because creating the pairs takes ten times as long as using them.
+ * Like {@link rateOf}, over fresh pairs created outside the timed section. Creating them takes
+ * most of `durationMs`.
  */
 export function rateOfPairs<T>(
   make: () => T,
@@ -60,7 +60,8 @@ export function rateOfPairs<T>(
   return async (durationMs) => {
     let seconds = 0;
     let done = 0;
-    while (seconds * 10_000 < durationMs) {
+    const began = process.cpuUsage();
+    while (cpuUsSince(began) < durationMs * 1_000) {
       const list = Array.from({ length: 2 * COUNT }, make);
       const start = process.cpuUsage();
       let sum = 0;

@@ -1,6 +1,6 @@
 /** A ring with random points: fast, but different in each process. */
 import { peer, peerVersion } from '../contender.ts';
-import { build, change, lookUp, type Placement, run } from './load.ts';
+import { build, change, imbalance, lookUp, type Placement, run } from './load.ts';
 
 interface Ring {
   add(node: string): Ring;
@@ -30,5 +30,6 @@ await run(
     'a. look-up, HashRing': lookUp(ring),
     'd. a ring of 1,000 nodes is made': build(ring),
     'e. one of 1,000 nodes leaves a ring': change(ring),
+    'f. keys on the busiest node': imbalance(ring),
   },
 );

@@ -21,6 +21,7 @@ export const bench: Bench = {
     cost('c. look-up, HashRing beside the quickest peer', 'CPU ns', 'ratio >= 1', 'node-hashring'),
     cost('d. a ring of 1,000 nodes is made', 'CPU ms', 'ratio >= 1'),
     cost('e. one of 1,000 nodes leaves a ring', 'CPU ms', 'ratio >= 0.5', 'node-hashring'),
+    cost('f. keys on the busiest node', 'x the mean'),
   ],
   instead: { growth },
 };

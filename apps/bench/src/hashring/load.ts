@@ -76,6 +76,19 @@ export function change<View>({ make, find, remove }: Placement<View>): Measureme
   };
 }
 
+/** The keys of the busiest node, divided by the mean. It shows what a cheaper lookup gives up. */
+export function imbalance<View>({ make, find }: Placement<View>): Measurements[string] {
+  return async () => {
+    const view = make(names(NODES));
+    const counts = new Map<string, number>();
+    for (const key of KEYS) {
+      const node = find(view, key);
+      counts.set(node, (counts.get(node) ?? 0) + 1);
+    }
+    return Math.max(...counts.values()) / (KEYS.length / NODES);
+  };
+}
+
 /** Runs every measurement; a short pace, as there is neither a disk nor a network to wait for. */
 export function run(
   about: Parameters<typeof runContender>[0],

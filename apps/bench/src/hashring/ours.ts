@@ -1,7 +1,7 @@
 /** The placements of this repository. */
 import { HashRing, Maglev, nextView, type View } from '@ds/hashring';
 import { ownVersion } from '../contender.ts';
-import { build, change, lookUp, type Placement, run } from './load.ts';
+import { build, change, imbalance, lookUp, type Placement, run } from './load.ts';
 
 function placement(make: Placement<View>['make']): Placement<View> {
   return {
@@ -26,5 +26,6 @@ await run(
     'c. look-up, HashRing beside the quickest peer': lookUp(ring),
     'd. a ring of 1,000 nodes is made': build(ring),
     'e. one of 1,000 nodes leaves a ring': change(ring),
+    'f. keys on the busiest node': imbalance(ring),
   },
 );
