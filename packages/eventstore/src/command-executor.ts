@@ -262,7 +262,9 @@ export class CommandExecutor {
     this.#appending.add(appending);
     try {
       const appended = await appending;
-      for (const projector of inline) projector.committed(appended.position);
+      // For a duplicate, `update` has not run, and the position may be that of a missed event.
+      if (appended.added > 0)
+        for (const projector of inline) projector.committed(appended.position);
       return appended;
     } catch (error) {
       if (error !== BACKLOG) {

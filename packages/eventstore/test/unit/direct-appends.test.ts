@@ -102,6 +102,16 @@ describe.each([
   });
 });
 
+it('a command that a direct event has made a duplicate skips no event', async () => {
+  const { journal, events, pay, expectAllInOrder } = await setUp();
+  await pay('a', 1);
+  const records = [{ type: 'paid', data: { amount: 2 }, id: 'request' }];
+  await journal.append([{ stream: 'payment/b', records }]);
+  const executed = await events.execute(payment, 'b', { amount: 2 }, { id: 'request' });
+  expect(executed.events).toEqual([]);
+  await expectAllInOrder();
+});
+
 it('commands proceed in journal order while direct writers never pause', async () => {
   const { events, pay, append, expectAllInOrder } = await setUp();
   let isDone = false;
