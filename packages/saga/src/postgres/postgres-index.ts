@@ -22,6 +22,8 @@ export async function openPostgresIndex<Client extends PostgresClient>(
 
 interface Moving {
   readonly moves: Entry[];
+  /** The ids of the new sagas among them. */
+  readonly started: string[];
   readonly done: Promise<void>;
 }
 
@@ -38,29 +40,45 @@ class PostgresIndex implements RunIndex<PostgresClient> {
   }
 
   /** Updates from the same tick and transaction share one statement. */
-  move(tx: PostgresClient, id: string, _: IndexState | undefined, to: IndexState): Promise<void> {
+  move(
+    tx: PostgresClient,
+    id: string,
+    from: IndexState | undefined,
+    to: IndexState,
+  ): Promise<void> {
     let moving = this.#moving.get(tx);
     if (moving === undefined) {
       const moves: Entry[] = [];
+      const started: string[] = [];
       const done = Promise.resolve().then(() => {
         this.#moving.delete(tx);
-        return this.#moveAll(tx, moves);
+        return this.#moveAll(tx, moves, started);
       });
-      moving = { moves, done };
+      moving = { moves, started, done };
       this.#moving.set(tx, moving);
     }
     moving.moves.push({ ...to, id });
+    if (from === undefined) moving.started.push(id);
     return moving.done;
   }
 
-  async #moveAll(tx: PostgresClient, moves: readonly Entry[]): Promise<void> {
+  async #moveAll(
+    tx: PostgresClient,
+    moves: readonly Entry[],
+    started: readonly string[],
+  ): Promise<void> {
     const column = (name: keyof Entry): unknown[] => moves.map((move) => move[name] ?? null);
+    const values: unknown[] = [column('id'), column('state'), column('atMs'), column('owner')];
+    // An id is free once its history is deleted. If the new saga then replaces the entry before
+    // `remove` runs, the results of the expired saga remain, and a replay would return them.
+    const forget = `WITH gone AS (DELETE FROM ${this.#schema}.results WHERE id = ANY($5::text[]))`;
     await tx.query(
-      `INSERT INTO ${this.#schema}.runs (id, state, at_ms, owner)
+      `${started.length > 0 ? forget : ''}
+       INSERT INTO ${this.#schema}.runs (id, state, at_ms, owner)
        SELECT * FROM unnest($1::text[], $2::text[], $3::bigint[], $4::text[])
        ON CONFLICT (id) DO UPDATE
        SET state = excluded.state, at_ms = excluded.at_ms, owner = excluded.owner`,
-      [column('id'), column('state'), column('atMs'), column('owner')],
+      started.length > 0 ? [...values, started] : values,
     );
   }
 

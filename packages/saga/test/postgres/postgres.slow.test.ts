@@ -1,6 +1,7 @@
 /** Sagas on a real PostgreSQL server, shared by several workers. */
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import type { Operation } from '@ds/internal';
+import { openPostgresJournal } from '@ds/journal/postgres';
 import pg from 'pg';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 // @boundaries-ignore the journal's tests know how to start a server
@@ -93,6 +94,21 @@ describeWithPostgres('in PostgreSQL', () => {
     const corrupt = { code: 'JOURNAL_CORRUPT' };
     await expect(sagas.signal('w', 'go', true)).rejects.toMatchObject(corrupt);
     await expect(sagas.result('w')).rejects.toMatchObject(corrupt);
+  });
+
+  it('a saga inherits no result from one whose removal was interrupted', async () => {
+    const echo = saga<string, pg.PoolClient>('echo').transaction('said', {
+      run: ({ input }) => input || undefined,
+      compensate: null,
+    });
+    await using journal = await openPostgresJournal<pg.PoolClient>({ pool, schema: 'heir' });
+    await using sagas = await openPostgresSagas({ pool, schema: 'heir', journal, sagas: [echo] });
+    expect(await (await sagas.start(echo, 'e', 'ada')).result()).toEqual({ said: 'ada' });
+    // Retention deletes the history first, and the results afterwards.
+    await journal.deleteStream('saga:e');
+    expect(await (await sagas.start(echo, 'e', '')).result()).toEqual({});
+    // The saga has left memory, so this replays it.
+    expect(await sagas.result('e')).toEqual({});
   });
 
   it('a transaction changes tables in one commit with the history', async () => {
