@@ -111,6 +111,7 @@ export class StoreAttempt implements Attempt {
   #readPauseMs = READ_PAUSE_MS;
   /** The `#readCount` at which an early validation has succeeded. */
   #validatedReads = -1;
+  #hasScanned = false;
   #failure: { readonly reason: unknown } | undefined;
   /** Taken for the first wait that an abort must end. Creating one costs as much as a commit. */
   #controller: AbortController | undefined;
@@ -149,6 +150,7 @@ export class StoreAttempt implements Attempt {
   }
 
   async range({ span: given, limit, reverse }: Scan): Promise<ResultRow[]> {
+    this.#hasScanned = true;
     const upper = given.upper === undefined ? DATA_END : SPACE.data + given.upper;
     const span = { lower: SPACE.data + given.lower, upper };
     const { count } = this.#writes;
@@ -174,6 +176,7 @@ export class StoreAttempt implements Attempt {
 
   query(request: IndexRequest): Promise<IndexRow[]> {
     const { count } = this.#writes;
+    this.#hasScanned = true;
     return replanning(() => this.#query(request, count));
   }
 
@@ -318,8 +321,10 @@ export class StoreAttempt implements Attempt {
     if (reason !== undefined || this.#admission) this.abort(reason);
     this.#earlyValidation?.cancel();
     this.#claims.release();
-    // A first attempt that has succeeded awaits nothing any more. A retry may still be validating.
-    if (this.#controller === undefined || this.#failure || this.#isRetry) return;
+    // The controller is reusable once nothing listens to it. A retry may still be validating, and
+    // the function may have left a scan running.
+    if (this.#controller === undefined || this.#failure || this.#isRetry || this.#hasScanned)
+      return;
     const { spareControllers } = this.#parts;
     if (spareControllers.length < MAX_SPARE_CONTROLLERS) spareControllers.push(this.#controller);
     this.#controller = undefined;
