@@ -88,6 +88,7 @@ const EXTENDED = [
   '{cache/test/unit,crdt/test/text}/traces.slow',
   '{replication/test,replication/test/multi-leader,shard/test/unit}/metadata-size.slow',
   '{storage-btree,storage-lsm}/test/simulation/endurance.slow',
+  'storage-btree/test/simulation/corruption.slow',
 ].map((files) => `{packages,apps}/${files}.test.ts`);
 
 const RELEASE_ONLY = [...SLOW, ...HEAVY];

@@ -13,11 +13,14 @@ import { packForRegistry } from '../../build/registry-tarballs.mjs';
 import { asEsm, runnableExamples } from '../../checks/example.mjs';
 import { publish, tagVersions } from '../../commands/release.mjs';
 import { publicPackages, ROOT, readJson, tool } from '../../setup/workspace.mjs';
+import { IS_EXTENDED } from '../../testing/extended.ts';
 import { attempt, node, run, TIMEOUT_MS, temporaryDirectory, write } from './project.ts';
 import { checkService } from './starter.ts';
 import { type Registry, startVerdaccio } from './verdaccio.ts';
 
 const REPOSITORY = 'https://example.invalid/owner/ds';
+/** All packages share one build of their types, so attw checks the others only with DS_EXTENDED. */
+const TYPE_CHECKED = ['@ds/clock', '@ds/cache', '@ds/ratelimit', '@ds/storage-lsm'];
 const MANAGERS = {
   npm: ['npm'],
   pnpm: ['npx', '--yes', readJson(join(ROOT, 'package.json')).packageManager],
@@ -41,6 +44,7 @@ for (const manifest of manifests) {
       expect(messages.map((each) => formatMessage(each, manifest, { color: false }))).toEqual([]);
     });
 
+    if (!IS_EXTENDED && !TYPE_CHECKED.includes(manifest.name)) return;
     it('passes attw', async () => {
       const tarball = new Uint8Array(readFileSync(tarballs.get(manifest.name)!));
       const analysis = await checkPackage(createPackageFromTarballData(tarball));
@@ -110,7 +114,8 @@ describe('a registry', { timeout: TIMEOUT_MS }, () => {
     expect(again).toBe('already published');
   });
 
-  describe.each(['npm', 'pnpm'] as const)('with %s', (manager) => {
+  const managers = (['npm', 'pnpm'] as const).slice(0, IS_EXTENDED ? undefined : 1);
+  describe.each(managers)('with %s', (manager) => {
     const [command, ...prefix] = MANAGERS[manager];
     const manage = (project: string, ...args: string[]) =>
       run(project, command, ...prefix, ...args);

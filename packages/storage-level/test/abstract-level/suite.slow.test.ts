@@ -1,9 +1,14 @@
 /** Runs abstract-level's complete test suite on every engine. */
 import { describe, expect, it } from 'vitest';
+// @boundaries-ignore the size of a tier is decided once, at the root
+import { IS_EXTENDED } from '../../../../scripts/testing/extended.ts';
 import { ENGINES } from '../engines.ts';
 import { runSuite } from '../tape-suite.ts';
 
-describe.each(Object.entries(ENGINES))('on %s', (name, { open, assertions: atLeast }) => {
+/** An engine on files also stands for the same engine in memory. */
+const engines = Object.entries(ENGINES).filter(([name]) => IS_EXTENDED || !/in memory/.test(name));
+
+describe.each(engines)('on %s', (name, { open, assertions: atLeast }) => {
   it('every rule of abstract-level holds', { timeout: 900_000 }, async () => {
     const engine = open();
     try {
