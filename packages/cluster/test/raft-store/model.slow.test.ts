@@ -1,5 +1,5 @@
 import { simulation } from '@ds/sim/vitest';
-import { expect } from 'vitest';
+import { expect, it } from 'vitest';
 import { type ModelRun, PAIRS, runModel } from './model-scenario.ts';
 
 simulation(
@@ -12,3 +12,7 @@ function checkPairs(runs: readonly ModelRun[]): void {
   const neverMet = PAIRS.filter((pair) => runs.every((run) => run[pair] === 0));
   expect(neverMet).toEqual([]);
 }
+
+it('a transaction reads no expired key after a stale scan of a restarted leader', async () => {
+  expect((await runModel(18_001_617)).calls).toBeGreaterThan(0);
+});

@@ -65,8 +65,10 @@ export class CommittedReader {
     let cutoffMs = 0;
     const isUnsettled = ({ key, item, nowMs }: Row): boolean =>
       this.#isUnsettled(item, live.has(key) ? 0 : Math.min(nowMs, cutoffMs));
+    let nextLevel = level;
     for (let limit = given.limit; ; limit = Math.max(limit, Math.min(8 * limit, MAX_LOOKAHEAD))) {
-      const scanned = await this.#items.scan({ ...given, limit, accepts }, level, call);
+      const isLinearizable = nextLevel === 'linearizable';
+      const scanned = await this.#items.scan({ ...given, limit, accepts }, nextLevel, call);
       const { rows } = scanned;
       if (isWeak(level)) return this.#weakScan(scanned);
       cutoffMs ||= rows.reduce((latest, row) => Math.max(latest, row.nowMs), 0);
@@ -78,7 +80,9 @@ export class CommittedReader {
       await Promise.all(
         rows.filter(isUnsettled).map(async ({ key, item }) => {
           const settlement = await this.#committer.settle(key, item, call);
-          if (settlement !== 'removed') live.add(key);
+          // A leader's unconfirmed read may be stale, and then the other write may predate this call.
+          if (settlement === 'replaced' && !isLinearizable) nextLevel = 'linearizable';
+          else if (settlement !== 'removed') live.add(key);
           // The replica that answered has a clock that is ahead.
           if (settlement === 'kept') cutoffMs = Math.min(cutoffMs, item.expiresAtMs - 1);
         }),
