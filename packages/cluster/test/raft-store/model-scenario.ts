@@ -42,7 +42,7 @@ export const PAIRS: readonly `${Feature}+${Feature}`[] = FEATURES.flatMap((first
 
 /**
  * A run that fails closes its cluster, which rejects the work that it has yet to await. That must
- * not count as an unhandled rejection. A run that goes on still gets the error when it awaits.
+ * not count as an unhandled rejection. A run that continues still gets the error when it awaits.
  */
 function awaitedLater<T>(work: Promise<T>): Promise<T> {
   void Promise.allSettled([work]);

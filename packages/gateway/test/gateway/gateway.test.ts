@@ -130,7 +130,7 @@ describe('the response cache', () => {
     await deployment.open({ routes: { '/a': { cacheMs: 60_000 } } });
     const answers = await Promise.all(Array.from({ length: 4 }, () => deployment.ask('/a')));
     const texts = await Promise.all(answers.map((answer) => answer.text()));
-    // The first request finds out that the page is public, and its response goes to nobody else.
+    // The first request shows that the page is public. Its response is not stored or shared.
     expect(texts.sort()).toEqual(['for ada', 'for undefined', 'for undefined', 'for undefined']);
     expect(seen).toHaveLength(2);
     expect((await deployment.ask('/a?b')).status).toBe(200);

@@ -83,7 +83,7 @@ describe.each(['saga:c', 'saga-index/c'])('a worker that stalls before it delete
 
   // Until its history is deleted, the expired saga keeps its id.
   const starts = stream === 'saga:c' ? [AGAIN] : [AGAIN, {}];
-  it.each(starts)('does not block a start with %o for ever', async (options) => {
+  it.each(starts)('does not block a start with %o indefinitely', async (options) => {
     const { place, quick } = await expire();
     const starting = quick.start(cart, 'c', 'bob', options);
     await place.clock.run(40_000);
