@@ -90,8 +90,13 @@ function countBlocks(store: Reader, id: number, most: number): number {
 
 /** Returns the category's index block that contains `address`, with its first position. */
 function blockWith(store: Reader, id: number, address: number): [number, number[]] | undefined {
+  const position = positionOf(address);
+  const lte = numberKey(SPACE.categoryBlock, id, position);
+  // A run of neighbours enters each further block at its start. A lookup then finds the block for a
+  // fraction of the cost of a reverse scan, which seeks in every level of an LSM tree.
+  const exact = store.get(lte);
+  if (exact !== undefined) return [position, decodeBlock(exact)];
   const gte = numberKey(SPACE.categoryBlock, id, 0);
-  const lte = numberKey(SPACE.categoryBlock, id, positionOf(address));
   for (const { key, value } of store.range({ gte, lte, reverse: true, limit: 1 })) {
     return [lastNumber(key), decodeBlock(value)];
   }

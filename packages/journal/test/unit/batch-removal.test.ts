@@ -1,5 +1,7 @@
+import { openJournal } from '@ds/journal';
+import { MemoryStore } from '@ds/storage/memory';
 import fc from 'fast-check';
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { Batch } from '../../src/embedded/batch.ts';
 import { encodeBatch } from '../../src/embedded/batch-builder.ts';
 import { encodeRecord } from '../../src/embedded/encode-record.ts';
@@ -41,4 +43,15 @@ it.each([0, 2 ** 48 - 1])('steps of retention and of a purge are maintenance at 
     encodeAppend([{ stream: '["clear"', records: [{ type: 'x' }] }], now),
   ];
   expect(commands.map(isMaintenanceCommand)).toEqual([true, true, false, false]);
+});
+
+it('retention does not scan the store for each index block of adjacent records', async () => {
+  const store = new MemoryStore();
+  await using journal = await openJournal({ store });
+  const records = Array.from({ length: 800 }, () => ({ type: 'x' }));
+  await journal.append([{ stream: 'a/1', records }]);
+  const range = vi.spyOn(store, 'range');
+  expect(await journal.retain('a/1', { maxRecords: 1 })).toBe(799);
+  // The records fill 50 blocks.
+  expect(range.mock.calls.length).toBeLessThan(20);
 });
