@@ -49,7 +49,7 @@ interface Upgrade {
 export interface BrokerOptions<Tx = Transaction> {
   /** Holds all state. Any number of brokers may share it. The broker does not close it. */
   readonly journal: Journal<Tx>;
-  /** Holds the rebuildable index of the queues' backlogs. @default a `MemoryStore` per queue */
+  /** Holds the rebuildable index of the queues' backlogs. @default up to 1 GiB per queue in memory */
   readonly store?: KeyValueStore | undefined;
   /**
    * The timeout of a journal call for topics and groups.

@@ -218,7 +218,10 @@ export class LogIndex {
     slice: TimeSlice,
   ): Promise<Manifest> {
     await slice.due();
-    const { contents, changed, blocks } = states.build();
+    const changed = states.changed();
+    const turn = slice.due();
+    if (turn) await turn;
+    const { contents, blocks } = states.build(changed);
     const directory = { type: 'directory', data: { format: 1, changed, blocks } };
     let manifest = old;
     for (let at = 0; at === 0 || at < contents.length; at += APPEND_BLOCKS) {

@@ -56,6 +56,8 @@ const KEPT_RECORDS = 128;
  */
 const MONOPOLY_RECORDS = 4;
 const MAX_UNCERTAIN = 16;
+/** From this size of the live jobs on, a replay may yield before any record. */
+const BULK_REPLAY_SIZE = 2 ** 19;
 
 /** The version of a record that is still in the outbox of the PostgreSQL journal. */
 export const UNRELAYED = 0;
@@ -158,7 +160,13 @@ export class QueueLog {
       try {
         const after = this.backlog.version || (maySkip ? await this.#skipHistory() : undefined);
         for await (const page of this.read(this.stream, after)) {
-          for (const record of page) await this.#replay(record);
+          for (const record of page) {
+            // Decoding the page has taken a part of this turn, so the first record counts too.
+            const isBulk = this.backlog.isReplaying && this.backlog.liveSize >= BULK_REPLAY_SIZE;
+            const turn = isBulk ? this.#area.due() : undefined;
+            if (turn) await turn;
+            await this.#replay(record);
+          }
         }
         this.backlog.isReplaying = false;
         return;

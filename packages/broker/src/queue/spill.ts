@@ -4,9 +4,9 @@
  * A queue whose workers keep up never writes to the store. Nothing here is durable.
  */
 import type { Clock } from '@ds/clock';
-import { sharedByCopies } from '@ds/internal';
+import { pooledText, sharedByCopies } from '@ds/internal';
 import { type KeyValueStore, prefixBounds, WriteSet } from '@ds/storage';
-import { MemoryStore } from '@ds/storage/memory';
+import { PackedStore } from './packed-store.ts';
 import { TimeSlice } from './time-slice.ts';
 
 const encoder = /* @__PURE__ */ new TextEncoder();
@@ -40,7 +40,7 @@ function keyOf(prefix: Uint8Array, first: number, second?: number): Uint8Array {
 /** The prefixes in use, so that brokers that share a store do not share an index. */
 const claimed = /* @__PURE__ */ sharedByCopies(
   'broker/spill-areas',
-  () => new WeakMap<KeyValueStore, Set<string>>(),
+  () => new WeakMap<object, Set<string>>(),
 );
 
 /** A flush of this many keys is a step of bulk work, such as a replay. */
@@ -52,16 +52,14 @@ export class SpillArea {
   pending: WriteSet;
   /** The approximate heap limit of each map. */
   readonly cacheBytes: number;
-  readonly #store: KeyValueStore;
-  readonly #isShared: boolean;
+  readonly #store: KeyValueStore | PackedStore;
   readonly #prefix: string;
   readonly #slice: TimeSlice;
 
-  /** @param shared without it, the area has a `MemoryStore` of its own */
+  /** @param shared without it, the area has a `PackedStore` of its own */
   constructor(shared: KeyValueStore | undefined, name: string, cacheBytes: number, clock: Clock) {
-    const store = shared ?? new MemoryStore();
+    const store = shared ?? new PackedStore();
     this.cacheBytes = cacheBytes;
-    this.#isShared = shared !== undefined;
     this.#slice = new TimeSlice(clock, SLICE_MS);
     const prefixes = claimed.get(store) ?? new Set();
     let slot = 0;
@@ -82,17 +80,23 @@ export class SpillArea {
     if (size === 0) return;
     await this.#store.write(this.pending.operations());
     this.pending = new WriteSet(this.#store, (bytes) => bytes);
-    const turn = size >= BULK_WRITES ? this.#slice.due() : undefined;
+    const turn = size >= BULK_WRITES ? this.due() : undefined;
     if (turn) await turn;
+  }
+
+  /** Returns a promise to await if a pass over a large backlog must yield. */
+  due(): Promise<void> | undefined {
+    return this.#slice.due();
   }
 
   async clear(): Promise<void> {
     this.pending = new WriteSet(this.#store, (bytes) => bytes);
     const prefix = this.prefix('');
-    if ([...this.#store.range({ prefix, limit: 1 })].length === 0) return;
-    // A `MemoryStore` drops all its keys in constant time, but deletes a prefix key by key.
-    const range = this.#isShared ? { prefix } : ({ all: true } as const);
-    await this.#store.write([{ type: 'deleteRange', ...range }]);
+    const store = this.#store;
+    const [first] = this.pending.range({ prefix, limit: 1 });
+    if (first === undefined) return;
+    if (store instanceof PackedStore) await store.clear();
+    else await store.write([{ type: 'deleteRange', prefix }]);
   }
 
   release(): void {
@@ -165,7 +169,7 @@ export class SpillMap<Key extends string | number, Value> {
     const { cacheBytes, pending } = this.#area;
     if (this.#cachedSize <= cacheBytes) return;
     for (const [key, value] of this.#cache) {
-      pending.put(this.#encode(key), encoder.encode(JSON.stringify(value)));
+      pending.put(this.#encode(key), pooledText(JSON.stringify(value)));
       this.#cache.delete(key);
       this.#cachedSize -= this.#sizeOf(value);
       this.#spilled += 1;

@@ -142,7 +142,7 @@ export class StateIndexBuilder {
 
   /** Takes over the current entries of the run that precedes all that this one has. */
   async absorb(older: StateRun): Promise<void> {
-    const changed = this.#changed();
+    const changed = this.changed();
     for (const [at, { section, sequences }] of older.blocks.entries()) {
       if (covers([changed], sequences)) continue;
       for (const entry of await older.read(at)) {
@@ -154,8 +154,13 @@ export class StateIndexBuilder {
     this.#absorbed = union([...this.#absorbed, ...older.changed]);
   }
 
-  /** Returns the directory, and the entries of each of its blocks. */
-  build(): Directory & { readonly contents: readonly (readonly IndexEntry[])[] } {
+  /**
+   * Returns the directory, and the entries of each of its blocks.
+   * @param changed lets a caller yield between that pass over the jobs and the others
+   */
+  build(
+    changed: readonly Range[] = this.changed(),
+  ): Directory & { readonly contents: readonly (readonly IndexEntry[])[] } {
     const sections = new Map<Section, IndexEntry[]>();
     for (const entries of this.#jobs.values()) {
       for (const [section, entry] of entries) {
@@ -173,7 +178,19 @@ export class StateIndexBuilder {
         blocks.push(describeBlock(section, content));
       }
     }
-    return { changed: this.#changed(), blocks, contents };
+    return { changed, blocks, contents };
+  }
+
+  /** The sequence numbers of the jobs that the run changes or removes. */
+  changed(): Range[] {
+    // Neighbours are joined first, because a range for each job would be slow to sort.
+    const own: Range[] = [];
+    for (const sequence of Float64Array.from(this.#jobs.keys()).sort()) {
+      const last = own.at(-1);
+      if (last?.[1] === sequence - 1) last[1] = sequence;
+      else own.push([sequence, sequence]);
+    }
+    return union([...own, ...this.#absorbed]);
   }
 
   #set(sequence: number, entries: (readonly [Section, IndexEntry])[]): void {
@@ -200,17 +217,6 @@ export class StateIndexBuilder {
         if (update) update.copyVersion ??= copyVersion;
       }
     }
-  }
-
-  #changed(): Range[] {
-    // Neighbours are joined first, because a range for each job would be slow to sort.
-    const own: Range[] = [];
-    for (const sequence of Float64Array.from(this.#jobs.keys()).sort()) {
-      const last = own.at(-1);
-      if (last?.[1] === sequence - 1) last[1] = sequence;
-      else own.push([sequence, sequence]);
-    }
-    return union([...own, ...this.#absorbed]);
   }
 }
 

@@ -28,8 +28,7 @@ export class TimeSlice {
     const nowMs = this.#clock.monotonic();
     if (nowMs < this.#endMs) return undefined;
     if (this.#timer?.check()) return new Promise((resolve) => (this.#resume = resolve));
-    this.#endMs = nowMs + this.#sliceMs;
-    this.#timer = new SharedTimer(this.#clock, 0, () => this.end());
+    this.#begin(nowMs);
     return undefined;
   }
 
@@ -39,5 +38,15 @@ export class TimeSlice {
     this.#timer = undefined;
     this.#resume?.();
     this.#resume = undefined;
+  }
+
+  #begin(nowMs: number): void {
+    this.#endMs = nowMs + this.#sliceMs;
+    this.#timer = new SharedTimer(this.#clock, 0, () => {
+      const isAwaited = this.#resume !== undefined;
+      this.end();
+      // The loop resumes now. If its next call began the slice, its first step would not count.
+      if (isAwaited) this.#begin(this.#clock.monotonic());
+    });
   }
 }

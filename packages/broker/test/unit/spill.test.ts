@@ -35,6 +35,19 @@ it('a series of large flushes lets the event loop run, even if the store answers
   expect(turn).toHaveBeenCalled();
 });
 
+it('the first step after a yield counts towards the next slice', async () => {
+  let nowMs = 0;
+  const area = new SpillArea(undefined, 'q', 1, { ...systemClock, monotonic: () => nowMs });
+  expect(area.due()).toBeUndefined();
+  for (let step = 0; step < 3; step += 1) {
+    nowMs += 10;
+    const turn = area.due();
+    expect(turn).toBeDefined();
+    await turn;
+  }
+  area.release();
+});
+
 it('clearing an area leaves the other keys of a shared store', async () => {
   const store = new MemoryStore();
   const areas = [0, 1].map(() => new SpillArea(store, 'q', 1, new ManualClock()));
