@@ -9,12 +9,14 @@ import type { Transport } from '@ds/transport';
 import { openChannel } from './coordinator/network.ts';
 import { utf8 } from './format/codec.ts';
 import type { Reply, WireCall, WireResult } from './format/messages.ts';
+import { pinMemberOf } from './format/snapshots.ts';
 import { RaftStore, type RaftStoreParts } from './raft-store.ts';
 import { ClientGuard, type StoreRights } from './replica/client-guard.ts';
 import { Janitor } from './replica/janitor.ts';
 import { Relay, type RelayJournal } from './replica/relay.ts';
 import type { ShardServer } from './replica/server.ts';
 import { SnapshotServer } from './snapshots/serve.ts';
+import { askReplica } from './snapshots/take.ts';
 import { isTransient, messageOf } from './waiting.ts';
 
 export interface HostedRaftStoreParts extends Omit<RaftStoreParts, 'serve'> {
@@ -105,7 +107,13 @@ export class HostedRaftStore {
     if (kind === 'snapshot' && !this.isStopping) return this.#snapshots.handle(body);
     const local = this.isStopping ? undefined : this.#parts.directory.local(shard);
     const mustRelay = route === 'relay' && !isPeer && !this.isStopping;
-    if (mustRelay) return this.store.router.route(shard).link.attempt(kind, body, false, true);
+    if (mustRelay) {
+      const { router } = this.store;
+      // A pin stays on its replica when another one is elected.
+      const pinMember = pinMemberOf(kind, body);
+      if (pinMember !== undefined) return askReplica(router, shard, pinMember, kind, body, true);
+      return router.route(shard).link.attempt(kind, body, false, true);
+    }
     if (local) return local.handle(kind, body, isPeer && route === 'direct');
     const cause = this.isStopping
       ? `'${this.#parts.transport.self}' is stopping`

@@ -16,11 +16,12 @@ async function start(cluster: SimulatedCluster) {
   const hosts = await cluster.run(
     Promise.all([...'abc'].map(async (id) => storeHostOf(await cluster.member(id)))),
   );
-  const pins = (): number =>
+  const servers = () =>
     hosts
       .flatMap((host) => host.hosted(host.catalog.stores.get('s')!.id)!.replicas)
-      .reduce((sum, hosted) => sum + (hosted?.replica?.server?.pins.size ?? 0), 0);
-  return { store, pins };
+      .flatMap((hosted) => hosted?.replica?.server ?? []);
+  const pins = (): number => servers().reduce((sum, server) => sum + server.pins.size, 0);
+  return { store, servers, pins };
 }
 
 it('a snapshot keeps its keys, indexes and TTLs through writes and a resharding', async () => {
@@ -53,6 +54,25 @@ it('a snapshot keeps its keys, indexes and TTLs through writes and a resharding'
   await cluster.world.runFor(100);
   expect(pins()).toBe(0);
   await expect(snapshot.get('b')).rejects.toMatchObject({ code: 'KV_CLOSED' });
+});
+
+it('a client that needs a relay reads and closes a snapshot after an election', async () => {
+  await using cluster = new SimulatedCluster();
+  const { store, servers, pins } = await start(cluster);
+  await cluster.run(store.batch([...'abcd'].map((key, n) => ({ type: 'put', key, value: { n } }))));
+  const snapshot = await cluster.run(store.snapshot());
+  const { node } = servers().find((server) => server.pins.size > 0)!;
+  cluster.world.partition([['x'], [node.self]]);
+  // Until the client has noticed that the connection is gone.
+  await cluster.world.runFor(15_000);
+  await cluster.run(node.transferLeadership());
+  await cluster.world.runFor(100);
+  expect(node.status().leader).not.toBe(node.self);
+
+  expect((await cluster.run(snapshot.range())).entries).toHaveLength(4);
+  await snapshot.close();
+  await cluster.world.runFor(100);
+  expect(pins()).toBe(0);
 });
 
 it('a snapshot is released at the end of its lifetime, and after its holder has died', async () => {

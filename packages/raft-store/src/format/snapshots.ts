@@ -1,7 +1,8 @@
 /** The messages by which a snapshot of a store is taken. They are rare, and so are JSON. */
 import { checked, list, natural, positive, record, text, within } from '@ds/internal/calls';
-import { textOf, utf8 } from './codec.ts';
+import { Decoder, textOf, utf8 } from './codec.ts';
 import { type Config, checkConfig } from './config.ts';
+import type { RequestKind } from './messages.ts';
 
 /** The first release whose replicas keep snapshots. */
 export const SNAPSHOT_RELEASE = 6;
@@ -42,6 +43,24 @@ const isPin = record({
   timeMs: natural,
   config: record({ epoch: positive }),
 });
+
+/** The id of a pin names its member, so that a relay can pass a client's request on to it. */
+export function pinIdOf(requestId: string, member: string): string {
+  return `${requestId}@${encodeURIComponent(member)}`;
+}
+
+/** The member that has the pin of a request. Undefined for other requests, and malformed ones. */
+export function pinMemberOf(kind: RequestKind, body: Uint8Array): string | undefined {
+  if (kind !== 'read-pinned' && kind !== 'unpin') return undefined;
+  try {
+    const id = kind === 'unpin' ? textOf(body) : new Decoder(body).key();
+    const at = id.lastIndexOf('@');
+    return at < 0 ? undefined : decodeURIComponent(id.slice(at + 1));
+  } catch {
+    // The shard's leader gets the request, and refuses it.
+    return undefined;
+  }
+}
 
 export function encodeJson(message: SnapshotRequest | Pin | SnapshotPins): Uint8Array {
   return utf8(JSON.stringify(message));

@@ -37,7 +37,7 @@ import {
   writeHeader,
 } from '../format/operations.ts';
 import { readOutcome } from '../format/outcomes.ts';
-import { decodeSnapshotRequest, encodeJson } from '../format/snapshots.ts';
+import { decodeSnapshotRequest, encodeJson, pinIdOf } from '../format/snapshots.ts';
 import { UnindexableError } from '../indexes/entries.ts';
 import { type Claim, Claims } from './claims.ts';
 import type { Footprint } from './locks.ts';
@@ -403,7 +403,8 @@ export class ShardServer {
   /** The pin has every transaction that was acknowledged before the request. */
   async #pin(body: Uint8Array): Promise<Uint8Array> {
     const { machine, node } = this;
-    const request = decodeSnapshotRequest(body);
+    const { id, lifetimeMs } = decodeSnapshotRequest(body);
+    const request = { id: pinIdOf(id, node.self), lifetimeMs };
     await this.confirm();
     await this.#resolutions();
     while (machine.isApplying) await this.until(QUORUM_MS, () => !machine.isApplying);

@@ -60,21 +60,25 @@ export async function takeSnapshot(
   };
 }
 
-/** One request to the replica on `member`, whether or not it leads. Never rejects. */
+/**
+ * One request to the replica on `member`, whether or not it leads. Never rejects.
+ * @param isRelayed whether it is a client's request
+ */
 export function askReplica(
   { network }: Router,
   shard: number,
   member: string,
   kind: RequestKind,
   body: Uint8Array,
+  isRelayed = false,
 ): Promise<Reply> {
-  if (member !== network.self) return network.send(member, shard, kind, body, false);
+  if (member !== network.self) return network.send(member, shard, kind, body, isRelayed);
   const absent = {
     status: 'redirect',
     leader: null,
     body: utf8('the replica is not serving'),
   } as const;
-  return network.directory.local(shard)?.handle(kind, body, true) ?? Promise.resolve(absent);
+  return network.directory.local(shard)?.handle(kind, body, !isRelayed) ?? Promise.resolve(absent);
 }
 
 export function unpin(
