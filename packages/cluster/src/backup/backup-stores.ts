@@ -19,6 +19,7 @@ import { KvError } from '@ds/kv';
 import type { Cut, ShardedKv } from '@ds/shard';
 import { bytesOfRecord } from '../backup-source/records.ts';
 import { streamSnapshot, streamState } from '../backup-source/state-format.ts';
+import { withQuorum } from '../backup-source/with-quorum.ts';
 import type { Cluster, WaitOptions } from '../cluster.ts';
 import { ClusterError } from '../errors.ts';
 import { refuseThreaded } from '../refuse-threaded.ts';
@@ -77,8 +78,9 @@ const FIELDS: Fields<BackupStoresOptions> = {
 /**
  * Streams a [backup](../../docs/backup.md) from a member. The Raft stores, the journal and the
  * cluster's keys are of one instant. Each other ordered store is of an instant of its own,
- * and every store has the writes that were acknowledged before the iteration began. Needs a
- * majority of the voters, unless `allowStale` is set. Memory: a few pages.
+ * and every store has the writes that were acknowledged before the iteration began. Unless
+ * `allowStale` is set, it rejects with `CLUSTER_TIMEOUT` after a minute without a majority of the
+ * voters. Memory: a few pages.
  *
  * @example
  * ```ts
@@ -116,9 +118,13 @@ async function* sectionsOf(
 ): AsyncGenerator<Section> {
   const host = await storeHostOf(cluster);
   const { clock, name: clusterName } = host.parts;
-  const listed = await cluster.stores.list({ signal });
+  const list = (): Promise<readonly StoreInfo[]> =>
+    withQuorum(clock, signal, (limit) => cluster.stores.list({ signal: limit }));
+  const listed = await list();
   const all = listed.map((store) => store.name);
-  const allObjectStores = hasObjects ? await host.objects.list(signal) : [];
+  const allObjectStores = hasObjects
+    ? await withQuorum(clock, signal, (limit) => host.objects.list(limit))
+    : [];
   const known = [...new Set([...all, ...allObjectStores.map((store) => store.name)])];
   const unknown = wanted?.find((store) => !known.includes(store));
   if (unknown !== undefined) throw notFound(unknown, known);
@@ -142,9 +148,7 @@ async function* sectionsOf(
     const taken = instant.claim(storeName);
     await using _ = taken?.cut;
     // Another store is listed again, because its replicas may have moved since the backup began.
-    const store =
-      taken?.store ??
-      (await cluster.stores.list({ signal })).find((each) => each.name === storeName);
+    const store = taken?.store ?? (await list()).find((each) => each.name === storeName);
     if (store === undefined && wanted) throw notFound(storeName, all);
     if (store === undefined) continue;
     yield headerOf(host, store);
@@ -154,7 +158,7 @@ async function* sectionsOf(
     }
   }
   // Last, so that the objects to which the other stores refer are in the backup.
-  for (const store of objectStores) yield* objectStoreSections(host.objects, store, signal);
+  for (const store of objectStores) yield* objectStoreSections(host, store, signal);
 }
 
 function headerOf(host: StoreHost, { name, definition }: StoreInfo): Section {
@@ -227,8 +231,9 @@ async function* contentsOf(
     yield { type: 'store-end', ...total, pausedMs: 0, warnings: [] };
     return;
   }
+  const restoring = (limit: AbortSignal) => storesBeingRestored(cluster, [store], limit);
   const isBeingRestored = async (): Promise<boolean> =>
-    stale === undefined && (await storesBeingRestored(cluster, [store], signal)).length > 0;
+    stale === undefined && (await withQuorum(host.parts.clock, signal, restoring)).length > 0;
   const wasBeingRestored = await isBeingRestored();
   const alone = async (): Promise<Cut> =>
     (await Instant.take(host, [store], false, signal)).claim(store.name)!.cut;
