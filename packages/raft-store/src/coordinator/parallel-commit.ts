@@ -36,8 +36,9 @@ export interface Decision {
 export class UncertainCommit extends KvError {
   readonly transaction: TransactionName;
 
-  constructor(cause: KvError, transaction: TransactionName) {
-    super('KV_UNCERTAIN', cause.message, { cause });
+  /** Takes the place of `failure`, which as a cause would only repeat the message. */
+  constructor(failure: KvError, transaction: TransactionName) {
+    super('KV_UNCERTAIN', failure.message, 'cause' in failure ? { cause: failure.cause } : {});
     this.transaction = transaction;
   }
 }

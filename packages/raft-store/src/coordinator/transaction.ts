@@ -525,7 +525,7 @@ const CODES: Readonly<Partial<Record<KvError['code'], TxnErrorCode>>> = {
 export function asTxnError(cause: unknown): unknown {
   if (cause instanceof UncertainCommit) {
     const id = publicId(cause.transaction);
-    const message = `the transaction may have committed: ${cause.message.replace('; read before retrying', '')}; pass its id to resolveTransaction`;
+    const message = `the transaction may have committed, because a shard did not confirm its commit; pass its id '${id}' to resolveTransaction`;
     return new TxnError('TXN_UNCERTAIN', message, { cause, id });
   }
   if (!(cause instanceof KvError)) return cause;
