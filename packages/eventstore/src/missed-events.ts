@@ -19,6 +19,8 @@ export interface OrderedJournal {
     readonly after: number;
     readonly limit: number;
   }): Preceding;
+  /** The `after` option that continues from a position, also in a category that began later. */
+  cursorIn(category: string, position: number): number | undefined;
 }
 
 export function asOrdered(journal: Journal): OrderedJournal | undefined {
@@ -57,7 +59,8 @@ export async function* readCategories(
 ): AsyncGenerator<readonly JournalRecord[]> {
   const before = (await lastPosition(journal, {})) + 1;
   const cursors = (await changedSince(journal, categories, after)).map((category) => {
-    const pages = journal.read({ category, after: after || undefined, before });
+    const from = asOrdered(journal)?.cursorIn(category, after) ?? (after || undefined);
+    const pages = journal.read({ category, after: from, before });
     return { pages: pages[Symbol.asyncIterator](), unread: [] as readonly JournalRecord[] };
   });
   try {

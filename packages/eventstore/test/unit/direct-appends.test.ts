@@ -32,12 +32,14 @@ function portOf(journal: Journal): Journal {
 
 async function setUp(wrap = (journal: Journal) => journal, store = new MemoryStore()) {
   // With the system clock, readers yield to timers, which writers that never pause would starve.
-  const journal = await openJournal({ store, clock: new ManualClock() });
+  const clock = new ManualClock();
+  const journal = await openJournal({ store, clock });
   const events = await openEventStore({ store, journal: wrap(journal), projections: [ledger] });
   const append = (stream: string, type: string, ...data: object[]) =>
     journal.append([{ stream, records: data.map((each) => ({ type, data: each })) }]);
   return {
     store,
+    clock,
     journal,
     events,
     append,
@@ -110,6 +112,52 @@ it('a command that a direct event has made a duplicate skips no event', async ()
   const executed = await events.execute(payment, 'b', { amount: 2 }, { id: 'request' });
   expect(executed.events).toEqual([]);
   await expectAllInOrder();
+});
+
+it('a direct event may share a commit with the commands before and after it', async () => {
+  let direct: Promise<unknown> | undefined;
+  const { events, pay, expectAllInOrder } = await setUp(
+    (journal) =>
+      new Proxy(journal, {
+        get: (target, name) => {
+          if (name !== 'append') return Reflect.get(target, name)?.bind?.(target) ?? target.store;
+          return (...given: Parameters<Journal['append']>) => {
+            const appending = target.append(...given);
+            direct ??= pay('direct', 2);
+            return appending;
+          };
+        },
+      }),
+  );
+  await Promise.all([1, 3, 4].map((amount) => events.execute(payment, `${amount}`, { amount })));
+  await direct;
+  await expectAllInOrder();
+});
+
+describe.each(['a command', 'model'])('a tombstone that has expired before %s', (next) => {
+  async function expire(stream: string) {
+    const { clock, journal, events, append, pay } = await setUp();
+    for (const id of ['a', 'b']) await events.execute(order, id, place(1));
+    await append('other/a', 'noted', {});
+    await journal.deleteStream(stream);
+    await clock.advance(31 * 24 * 3_600_000);
+    // A deletion expires the old tombstones.
+    await append('other/b', 'noted', {});
+    await journal.deleteStream('other/b');
+    await (stream === 'other/a' ? pay('a', 2) : append('order/c', 'placed', { total: 2 }));
+    if (next === 'a command') await events.execute(order, 'd', place(3));
+    return (await events.model(ledger)).get('hash');
+  }
+
+  it('does not matter in another category', async () => {
+    expect(await expire('other/a')).toBe(
+      (next === 'model' ? [1, 1, 2] : [1, 1, 2, 3]).reduce(fold),
+    );
+  });
+
+  it('is reported if the projection has missed it', async () => {
+    await expect(expire('order/a')).rejects.toMatchObject({ code: 'JOURNAL_REMOVED' });
+  });
 });
 
 it('commands proceed in journal order while direct writers never pause', async () => {

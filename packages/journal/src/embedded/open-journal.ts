@@ -41,7 +41,12 @@ import { clearDeleted, expireTombstones, pendingDeletions } from './delete-strea
 import { GroupCommit } from './group-commit.ts';
 import { idKey, MAX_KEY_BYTES, nameKey, SPACE } from './keys.ts';
 import { PageReader, type Source } from './page-reader.ts';
-import { type Preceding, type PrecedingOptions, precedingRecords } from './preceding-records.ts';
+import {
+  cursorIn,
+  type Preceding,
+  type PrecedingOptions,
+  precedingRecords,
+} from './preceding-records.ts';
 import { prepare } from './prepared-write.ts';
 import { removeOldest } from './retention.ts';
 import { lastPosition, readList, STREAM } from './stream-index.ts';
@@ -204,6 +209,11 @@ export class EmbeddedJournal implements Journal {
   /** Valid only inside `with`. `@ds/eventstore` finds this method by its name. */
   precedingRecords(options: PrecedingOptions): Preceding {
     return precedingRecords(this.#source, this.#writer.appender, options);
+  }
+
+  /** `@ds/eventstore` finds this method by its name. */
+  cursorIn(category: string, position: number): number | undefined {
+    return cursorIn(this.store, category, position);
   }
 
   async deleteStream(stream: string): Promise<void> {

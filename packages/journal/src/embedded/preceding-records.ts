@@ -5,10 +5,12 @@
  * A group starts only after the previous one is durable. So each preceding record is either readable
  * in the store, or belongs to the open group and shares the fate of the append.
  */
+import type { Reader } from '@ds/storage';
 import type { JournalRecord } from '../journal.ts';
 import { categoryOf } from '../validate.ts';
 import type { Appender } from './appender.ts';
 import { PageReader, type Source } from './page-reader.ts';
+import { CATEGORY, readList } from './stream-index.ts';
 
 export interface PrecedingOptions {
   readonly categories: readonly string[];
@@ -36,8 +38,10 @@ export function precedingRecords(
   if (changed.length === 0) return { end, records };
   // Appends in flight finish although the journal is closing.
   const open = { ...source, isClosed: () => false };
-  for (const category of changed) {
-    for (const page of new PageReader(open, { category, after: after || undefined }).pagesNow()) {
+  // If `after` is in the open group, a reader of the store would reject it as past the end.
+  for (const category of after < source.end().position ? changed : []) {
+    const options = { category, after: cursorIn(source.store, category, after) };
+    for (const page of new PageReader(open, options).pagesNow()) {
       if (records.push(...page) > limit) return { end, records: undefined };
     }
   }
@@ -46,4 +50,17 @@ export function precedingRecords(
     if (changed.includes(categoryOf(record.stream)!)) records.push(record);
   }
   return { end, records };
+}
+
+/**
+ * The `after` option by which a reader that has reached a position continues in one category.
+ *
+ * A category that has begun since then is read from its start. Its index inherits the position of
+ * the last expired tombstone of any category (see `forgottenIn`), so the position itself could be
+ * rejected although the reader has missed nothing. With 0, retention is still reported.
+ * @param position 0 for all retained records
+ */
+export function cursorIn(store: Reader, category: string, position: number): number | undefined {
+  if (position === 0) return undefined;
+  return (readList(store, CATEGORY, category)?.id ?? 0) > position ? 0 : position;
 }
