@@ -7,7 +7,7 @@
  * 1. The remover first *seals* the saga (see seals.ts), and then checks that it is still the expired
  *    one. Of the seal and a concurrent start with `reuseId`, one conflicts.
  * 2. A sealed saga can be read until its history is deleted. A start that would replace it waits
- *    until the seal is deleted too.
+ *    until then, and if the seal is in the index entry, until that is deleted too.
  * 3. The seal is a lease. The remover begins no deletion after `REMOVE_WITHIN_MS`, and a start that
  *    finds a seal older than `TAKE_OVER_MS` completes the removal itself. A new saga is therefore
  *    safe unless a deletion is in flight for longer than the difference.
@@ -100,8 +100,13 @@ export class Retention<Tx> {
   async #remainderOf(seals: Seals<Tx>, id: string): Promise<JournalRecord | undefined> {
     // The entry is read first, so that it is not that of a saga which has started in between.
     const last = await seals.last(id);
-    if (isSeal(last)) return last;
-    return seals.isInEntry && (await this.#options.histories.version(id)) === 0 ? last : undefined;
+    if (last === undefined) return undefined;
+    const { histories } = this.#options;
+    if (seals.isInEntry)
+      return isSeal(last) || (await histories.version(id)) === 0 ? last : undefined;
+    // A separate seal holds back starts only while the history that it was made for exists.
+    const isSealed = isSeal(last) && (await histories.endPosition(id, endOf(last))) !== undefined;
+    return isSealed ? last : undefined;
   }
 
   /** Whether a record is a seal whose lease has ended, by this worker's clock and the journal's. */
