@@ -3,7 +3,7 @@
  * measurements and the inventory.
  *
  * A problem concerns the cluster, and makes `status` fail. A warning, such as a dead letter, concerns
- * the application's work, or is a gap in this report.
+ * the application's work, announces a problem, or is a gap in this report.
  */
 import type { Clock } from '@ds/clock';
 import type { Cluster } from '../cluster.ts';
@@ -13,6 +13,7 @@ import type { MemberStatus, ReplicaStatus, StoreStatus } from '../stores/store.t
 import { type ClusterReport, reportOf, stallsOf } from './health.ts';
 import type { WorkReport } from './inspector.ts';
 import { bytesIn, type Inventory, inventoryOf, type ObjectStoreReport } from './inventory.ts';
+import { showBytes } from './tables.ts';
 
 /** A position in a Raft log. */
 interface LogPosition {
@@ -41,6 +42,9 @@ export interface Overview extends ClusterReport, Partial<WorkReport> {
 
 /** A repair report lists no more keys than this. */
 const MAX_LOST = 1_000;
+/** A disk is nearly full while less than this share of it is free, and less than `AMPLE_BYTES`. */
+const LOW_SHARE = 0.1;
+const AMPLE_BYTES = 5e9;
 
 /** Needs no quorum. Problems and warnings quote no key, because the status page needs no token. */
 export async function overviewOf(
@@ -107,9 +111,24 @@ function problemsOf({ objectStores, work }: Inventory): string[] {
   return problems;
 }
 
+/**
+ * The alert about a full disk ends as soon as writes succeed, which a compaction of the member's own
+ * files can achieve. This depends only on the free space, so it also lasts through a restart.
+ */
+function isNearlyFull({ bytes, freeBytes, volumeBytes }: DiskUsage): boolean {
+  if (freeBytes === undefined) return false;
+  return freeBytes < Math.min(LOW_SHARE * (volumeBytes ?? bytes + freeBytes), AMPLE_BYTES);
+}
+
 function warningsOf({ vitals, objectStores, work, workError }: Inventory): string[] {
   const warnings: string[] = [];
-  for (const [member, { diskError }] of vitals) {
+  for (const [member, { disk, diskError }] of vitals) {
+    if (disk && isNearlyFull(disk)) {
+      const free = showBytes(disk.freeBytes!);
+      warnings.push(
+        `${member}: its disk is nearly full, with ${free} free; delete data or enlarge it`,
+      );
+    }
     if (diskError) warnings.push(`${member}: its directory was not measured: ${diskError}`);
   }
   for (const { name, repairErrors } of objectStores) {

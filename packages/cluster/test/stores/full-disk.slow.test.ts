@@ -1,6 +1,8 @@
 /** What an operator can still do while one member's disk is full. */
 import { expect, it } from 'vitest';
+import { overviewOf } from '../../src/admin/overview.ts';
 import { backupStores, verifyBackup } from '../../src/admin.ts';
+import { storeHostOf } from '../../src/stores/lazy-stores.ts';
 import { SimulatedCluster } from './simulated-cluster.ts';
 
 const VALUE = 'x'.repeat(40_000);
@@ -36,4 +38,21 @@ it('the cluster serves, takes a backup and creates a store beside a full disk', 
   await cluster.world.runFor(10_000);
   const { stores } = await cluster.run(b.stores.status());
   expect(stores.flatMap(({ problems }) => problems)).toEqual([]);
+});
+
+it('status warns of a nearly full disk on any member, until it has space again', async () => {
+  await using cluster = new SimulatedCluster();
+  const a = await cluster.member('a');
+  await cluster.run(a.store('s', { topology: 'raft' }));
+  const { clock } = (await storeHostOf(a)).parts;
+  const { disk } = cluster.world.node('b');
+  const warningsAt = async (usedShare: number) => {
+    disk.configure({ capacityBytes: Math.ceil(disk.status().bytes / usedShare) });
+    await cluster.world.runFor(1_000);
+    const overview = await cluster.run(overviewOf(a, clock, new AbortController().signal));
+    expect(overview.problems).toEqual([]);
+    return overview.warnings?.filter((warning) => warning.includes('disk'));
+  };
+  expect(await warningsAt(0.97)).toEqual([expect.stringMatching(/^b: its disk is nearly full/)]);
+  expect(await warningsAt(0.5)).toEqual([]);
 });
