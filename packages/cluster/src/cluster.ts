@@ -422,9 +422,8 @@ export interface Cluster extends ClusterClient {
   status(): ClusterStatus;
   /**
    * Streams a consistent backup of the keys and the journal, for `restoreCluster`. It includes
-   * every write that completed before the iteration began. Writes continue. It rejects with
-   * `CLUSTER_TIMEOUT` if no quorum answers within a minute; the streaming itself has no time limit.
-   * Stores have [their own backups](../docs/backup.md).
+   * every write that completed before the iteration began. Needs a quorum; writes continue. Stores
+   * have [their own backups](../docs/backup.md).
    */
   backup(options?: WaitOptions): AsyncIterable<Uint8Array>;
   /**

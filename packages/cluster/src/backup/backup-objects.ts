@@ -9,8 +9,8 @@
  * Memory: the first piece of each object that is read ahead.
  */
 import type { ObjectContent, ObjectStore } from '@ds/objects';
-import { withQuorum } from '../backup-source/with-quorum.ts';
 import type { StoreHost } from '../stores/host/host.ts';
+import type { HostedObjects } from '../stores/host/hosted-objects.ts';
 import { within } from '../waiting.ts';
 import type { Section } from './format.ts';
 import { type ObjectPiece, PieceCounter } from './object-pieces.ts';
@@ -35,14 +35,14 @@ interface Source {
 }
 
 export async function* objectStoreSections(
-  { objects: hosted, parts: { clock } }: StoreHost,
+  hosted: HostedObjects,
   { name, replicas }: Named,
   signal: AbortSignal,
 ): AsyncGenerator<Section> {
   const isBeingRestored = async (): Promise<boolean> =>
-    (await withQuorum(clock, signal, (limit) => hosted.restoreMarks(limit))).has(name);
+    (await hosted.restoreMarks(signal)).has(name);
   const wasBeingRestored = await isBeingRestored();
-  const store = await withQuorum(clock, signal, (limit) => hosted.open(name, limit));
+  const store = await hosted.open(name, signal);
   yield { type: 'object-store', name, replicas };
   const { objects, bytes, warnings } = yield* pagesOf({ store }, signal);
   if (wasBeingRestored || (await isBeingRestored())) {

@@ -19,7 +19,6 @@ import { KvError } from '@ds/kv';
 import type { Cut, ShardedKv } from '@ds/shard';
 import { bytesOfRecord } from '../backup-source/records.ts';
 import { streamSnapshot, streamState } from '../backup-source/state-format.ts';
-import { withQuorum } from '../backup-source/with-quorum.ts';
 import type { Cluster, WaitOptions } from '../cluster.ts';
 import { ClusterError } from '../errors.ts';
 import { refuseThreaded } from '../refuse-threaded.ts';
@@ -78,9 +77,8 @@ const FIELDS: Fields<BackupStoresOptions> = {
 /**
  * Streams a [backup](../../docs/backup.md) from a member. The Raft stores, the journal and the
  * cluster's keys are of one instant. Each other ordered store is of an instant of its own,
- * and every store has the writes that were acknowledged before the iteration began. Unless
- * `allowStale` is set, it rejects with `CLUSTER_TIMEOUT` after a minute without a majority of the
- * voters. Memory: a few pages.
+ * and every store has the writes that were acknowledged before the iteration began. Needs a
+ * majority of the voters, unless `allowStale` is set. Memory: a few pages.
  *
  * @example
  * ```ts
@@ -118,13 +116,9 @@ async function* sectionsOf(
 ): AsyncGenerator<Section> {
   const host = await storeHostOf(cluster);
   const { clock, name: clusterName } = host.parts;
-  const list = (): Promise<readonly StoreInfo[]> =>
-    withQuorum(clock, signal, (limit) => cluster.stores.list({ signal: limit }));
-  const listed = await list();
+  const listed = await cluster.stores.list({ signal });
   const all = listed.map((store) => store.name);
-  const allObjectStores = hasObjects
-    ? await withQuorum(clock, signal, (limit) => host.objects.list(limit))
-    : [];
+  const allObjectStores = hasObjects ? await host.objects.list(signal) : [];
   const known = [...new Set([...all, ...allObjectStores.map((store) => store.name)])];
   const unknown = wanted?.find((store) => !known.includes(store));
   if (unknown !== undefined) throw notFound(unknown, known);
@@ -148,7 +142,9 @@ async function* sectionsOf(
     const taken = instant.claim(storeName);
     await using _ = taken?.cut;
     // Another store is listed again, because its replicas may have moved since the backup began.
-    const store = taken?.store ?? (await list()).find((each) => each.name === storeName);
+    const store =
+      taken?.store ??
+      (await cluster.stores.list({ signal })).find((each) => each.name === storeName);
     if (store === undefined && wanted) throw notFound(storeName, all);
     if (store === undefined) continue;
     yield headerOf(host, store);
@@ -158,7 +154,7 @@ async function* sectionsOf(
     }
   }
   // Last, so that the objects to which the other stores refer are in the backup.
-  for (const store of objectStores) yield* objectStoreSections(host, store, signal);
+  for (const store of objectStores) yield* objectStoreSections(host.objects, store, signal);
 }
 
 function headerOf(host: StoreHost, { name, definition }: StoreInfo): Section {
@@ -231,9 +227,8 @@ async function* contentsOf(
     yield { type: 'store-end', ...total, pausedMs: 0, warnings: [] };
     return;
   }
-  const restoring = (limit: AbortSignal) => storesBeingRestored(cluster, [store], limit);
   const isBeingRestored = async (): Promise<boolean> =>
-    stale === undefined && (await withQuorum(host.parts.clock, signal, restoring)).length > 0;
+    stale === undefined && (await storesBeingRestored(cluster, [store], signal)).length > 0;
   const wasBeingRestored = await isBeingRestored();
   const alone = async (): Promise<Cut> =>
     (await Instant.take(host, [store], false, signal)).claim(store.name)!.cut;

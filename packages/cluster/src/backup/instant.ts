@@ -7,7 +7,6 @@ import type { MachineSnapshot } from '@ds/raft';
 import { type CutSource, takeCut } from '@ds/raft-store/host';
 import type { Cut } from '@ds/shard';
 import type { ReplicaReader } from '../backup-source/replica-readers.ts';
-import { withQuorum } from '../backup-source/with-quorum.ts';
 import type { StoreHost } from '../stores/host/host.ts';
 import { infoOf } from '../stores/records.ts';
 import type { StoreInfo } from '../stores/store.ts';
@@ -39,7 +38,7 @@ export class Instant {
     hasState: boolean,
     signal: AbortSignal,
   ): Promise<Instant> {
-    const { node, machine, clock } = host.parts;
+    const { node, machine } = host.parts;
     const snapshotState = async (until: AbortSignal) => {
       await node.readIndex({ signal: until });
       const snapshot = machine.snapshot();
@@ -50,7 +49,7 @@ export class Instant {
     );
     const instant = new Instant(host);
     if (covered.length === 0) {
-      if (hasState) instant.state = (await withQuorum(clock, signal, snapshotState)).snapshot;
+      if (hasState) instant.state = (await snapshotState(signal)).snapshot;
       return instant;
     }
     const sources = covered.map((store) => sourceOf(host, store, signal));

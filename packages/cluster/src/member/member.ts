@@ -28,7 +28,6 @@ import { serveLimited } from '../access/raft-requests.ts';
 import { ClusterApi, WAIT } from '../api/cluster-api.ts';
 import { openMemberJournal } from '../api/cluster-journal.ts';
 import { streamState } from '../backup-source/state-format.ts';
-import { withQuorum } from '../backup-source/with-quorum.ts';
 import type {
   AddMemberOptions,
   Change,
@@ -208,7 +207,7 @@ export class ClusterMember extends ClusterApi implements MemberHandle {
   async *#backup(given: AbortSignal): AsyncGenerator<Uint8Array> {
     const { node, machine, clock } = this.#parts;
     const signal = this.callSignal(given);
-    await withQuorum(clock, signal, (limit) => node.readIndex({ signal: limit }));
+    await node.readIndex({ signal });
     yield* streamState(machine, clock, signal);
   }
 
