@@ -21,6 +21,8 @@ import type { Table } from '../table/table.ts';
 /** Short, because a pending timer keeps the process alive. */
 const DELAY_MS = 2_000;
 const SAMPLES = 48;
+/** Each sample may have to open tables, which takes milliseconds, so sampling yields in between. */
+const SLICE_MS = 4;
 const MIN_DELETED_SHARE = 1 / 3;
 /** Smaller tables are not worth the syncs of a compaction. */
 const MIN_TABLE_BYTES = 2 ** 20;
@@ -89,7 +91,23 @@ export class DeletionTrigger {
     this.#isDue = false;
     this.#isCompacting = true;
     try {
-      if (this.#deletedShare() < MIN_DELETED_SHARE) return;
+      const clock = this.#options.clock!;
+      const cursor = new BlockSampler();
+      let sliceEndMs = clock.monotonic() + SLICE_MS;
+      let deleted = 0;
+      for (let sample = 0; sample < SAMPLES; sample += 1) {
+        if (this.#isDeletedAt(cursor, (sample + 0.5) / SAMPLES)) deleted += 1;
+        if (clock.monotonic() < sliceEndMs) continue;
+        await new Promise<void>((resolve) => clock.setTimer(0, resolve));
+        if (this.#isStopped) return;
+        sliceEndMs = clock.monotonic() + SLICE_MS;
+      }
+      if (deleted / SAMPLES < MIN_DELETED_SHARE) return;
+      // A snapshot was taken between two slices. Its release schedules another attempt.
+      if (this.#options.hasSnapshots()) {
+        this.#isDue = true;
+        return;
+      }
       // Before the compaction, so that its new segment is not a recycled one of the full size.
       this.#options.removeSpareSegments();
       await this.#options.compactAll();
@@ -104,24 +122,21 @@ export class DeletionTrigger {
     }
   }
 
-  /** Samples at equal distances within the bytes of all tables. */
-  #deletedShare(): number {
+  /** Samples the key at `share` of the bytes of all tables, which may change between samples. */
+  #isDeletedAt(cursor: BlockSampler, share: number): boolean {
     const layers = this.#options.layers();
     const { version, tables } = layers;
-    if (version.bytes < MIN_TABLE_BYTES) return 0;
-    const cursor = new BlockSampler();
-    const stride = version.bytes / SAMPLES;
-    let offset = stride / 2;
-    let deleted = 0;
+    if (version.bytes < MIN_TABLE_BYTES) return false;
+    let offset = share * version.bytes;
     for (const file of version.levels.flat()) {
       const { bytes, entries } = file.facts;
-      for (; offset < bytes; offset += stride) {
+      if (offset < bytes) {
         const key = entries === 0 ? undefined : cursor.keyAt(tables.reader(file), offset / bytes);
-        if (key === undefined || !hasAt(layers, key, this.#options.lastSequence())) deleted += 1;
+        return key === undefined || !hasAt(layers, key, this.#options.lastSequence());
       }
       offset -= bytes;
     }
-    return deleted / SAMPLES;
+    return false;
   }
 }
 

@@ -12,13 +12,13 @@ const deletionsOf = (keys: readonly Uint8Array[]) =>
   keys.map((key) => ({ type: 'delete', key }) as const);
 
 /** A store with 4 MB in its tables. */
-async function openFilled() {
+async function openFilled(monotonic = () => systemClock.monotonic()) {
   const directory = mkdtempSync(join(tmpdir(), 'deletions-'));
   onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
   const clock = new ManualClock();
   // The short timers, with which the engine yields, run in real time.
   const mixed = {
-    monotonic: () => systemClock.monotonic(),
+    monotonic,
     setTimer: (delayMs: number, fire: () => void) =>
       (delayMs < 1_000 ? systemClock : clock).setTimer(delayMs, fire),
   };
@@ -65,11 +65,25 @@ it('the write-ahead log shrinks with the tables', async () => {
 });
 
 it('many tombstones that hide little cause no compaction', async () => {
-  const { store, clock } = await openFilled();
+  // While time stands still, sampling never yields.
+  const { store, clock } = await openFilled(() => 0);
   const compact = vi.spyOn(store, 'compactRange');
   const absent = Array.from({ length: 2_000 }, (_, n) => Uint8Array.of(2, n >> 8, n & 255));
   await store.write(deletionsOf([...absent, ...KEYS.slice(0, 20)]));
   clock.advance(10_000);
   expect(compact).not.toHaveBeenCalled();
   await store.close();
+});
+
+it('slow sampling yields to the event loop, and stops if the store is closed meanwhile', async () => {
+  let nowMs = 0;
+  const { store, clock, open } = await openFilled(() => (nowMs += 5));
+  const compact = vi.spyOn(store, 'compactRange');
+  await store.write(deletionsOf(KEYS));
+  clock.advance(2_000);
+  await store.close();
+  await using reopened = await open();
+  clock.advance(2_000);
+  await untilEmpty(reopened);
+  expect(compact).not.toHaveBeenCalled();
 });
