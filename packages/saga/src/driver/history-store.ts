@@ -153,7 +153,7 @@ export class HistoryStore<Tx> {
       notifications = [...notifications, index.writeFor(id, move.from, move.to)];
     else if (move) together = (tx) => index.move(tx, id, move.from, move.to);
     if (this.seals && move?.from?.state === 'ended') {
-      const guarded = await this.seals.guard(id, move.from.atMs, notifications);
+      const guarded = await this.seals.guard(id, notifications);
       if (guarded === undefined) throw notFound(id);
       notifications = guarded;
     }
@@ -262,13 +262,10 @@ export class HistoryStore<Tx> {
     return true;
   }
 
-  /** The journal position of the event that ended the saga. Undefined unless it had ended `byMs`. */
-  async endPosition(
-    id: string,
-    byMs: number = Number.POSITIVE_INFINITY,
-  ): Promise<number | undefined> {
+  /** The journal position of the event that ended the saga. Undefined unless it has ended. */
+  async endPosition(id: string): Promise<number | undefined> {
     const last = await this.last(streamOf(id));
-    return last && isEndBy(last, byMs) ? last.position : undefined;
+    return last && isEndBy(last, Number.POSITIVE_INFINITY) ? last.position : undefined;
   }
 
   /** Whether the services of a choreography have recorded events under this id. */

@@ -7,7 +7,7 @@
  * 1. The remover first *seals* the saga (see seals.ts), and then checks that it is still the expired
  *    one. Of the seal and a concurrent start with `reuseId`, one conflicts.
  * 2. A sealed saga can be read until its history is deleted. A start that would replace it waits
- *    until then, and if the seal is in the index entry, until that is deleted too.
+ *    until the seal is deleted too.
  * 3. The seal is a lease. The remover begins no deletion after `REMOVE_WITHIN_MS`, and a start that
  *    finds a seal older than `TAKE_OVER_MS` completes the removal itself. A new saga is therefore
  *    safe unless a deletion is in flight for longer than the difference.
@@ -100,13 +100,8 @@ export class Retention<Tx> {
   async #remainderOf(seals: Seals<Tx>, id: string): Promise<JournalRecord | undefined> {
     // The entry is read first, so that it is not that of a saga which has started in between.
     const last = await seals.last(id);
-    if (last === undefined) return undefined;
-    const { histories } = this.#options;
-    if (seals.isInEntry)
-      return isSeal(last) || (await histories.version(id)) === 0 ? last : undefined;
-    // A separate seal holds back starts only while the history that it was made for exists.
-    const isSealed = isSeal(last) && (await histories.endPosition(id, endOf(last))) !== undefined;
-    return isSealed ? last : undefined;
+    if (isSeal(last)) return last;
+    return seals.isInEntry && (await this.#options.histories.version(id)) === 0 ? last : undefined;
   }
 
   /** Whether a record is a seal whose lease has ended, by this worker's clock and the journal's. */
@@ -132,14 +127,17 @@ export class Retention<Tx> {
     if (isInTime()) await histories.journal.deleteStream(seals.guardOf(id));
   }
 
-  /** Takes the lease for a sweep, which may find what an interrupted removal has left. */
-  async #claim(seals: Seals<Tx>, { id, atMs }: Entry): Promise<boolean> {
+  /**
+   * Takes the lease for a sweep, which may find what an interrupted removal has left.
+   * @returns the version of the seal, or undefined without the lease
+   */
+  async #claim(seals: Seals<Tx>, { id, atMs }: Entry): Promise<number | undefined> {
     const last = await seals.last(id);
-    if (last !== undefined && isSeal(last) && !(await this.#hasLapsed(last))) return false;
-    if (!seals.isInEntry) return seals.seal(id, last, { atMs });
+    if (last !== undefined && isSeal(last) && !(await this.#hasLapsed(last))) return undefined;
     // The entry may be gone, or belong to the next saga with this id.
-    if (last?.type !== 'ended' || endOf(last) !== atMs) return false;
-    return seals.seal(id, last, last.data);
+    if (seals.isInEntry && (last?.type !== 'ended' || endOf(last) !== atMs)) return undefined;
+    const isSealed = await seals.seal(id, last, seals.isInEntry ? last!.data : { atMs });
+    return isSealed ? (last?.version ?? 0) + 1 : undefined;
   }
 
   /** Returns a test of whether a deletion may still begin. */
@@ -208,10 +206,22 @@ export class Retention<Tx> {
     const { histories, index } = this.#options;
     const { seals, journal } = histories;
     const isInTime = this.#beginLease();
-    const claim = seals && (() => this.#claim(seals, entry));
+    let sealVersion: number | undefined;
+    const claim =
+      seals &&
+      (async () => {
+        sealVersion = await this.#claim(seals, entry);
+        return sealVersion !== undefined;
+      });
     // The history goes first, so that an interrupted removal is found again through the index.
     const isGone = await histories.remove(entry.id, entry.atMs, claim, isInTime);
-    if (!isGone || !isInTime()) return false;
+    if (!isInTime()) return false;
+    if (!isGone) {
+      // The id has passed to the next saga, whose reuse the seal would delay.
+      if (sealVersion !== undefined && !seals!.isInEntry)
+        await seals!.release(entry.id, sealVersion);
+      return false;
+    }
     if (seals && !seals.isInEntry) await journal.deleteStream(seals.guardOf(entry.id));
     await index.remove(entry);
     return true;

@@ -6,9 +6,8 @@
  * guard is not the history, because releases before 0.6.0 reject any record after a saga's end.
  * With a `JournalIndex` it is the saga's entry, whose metadata those releases ignore.
  *
- * A separate guard can keep a seal after the id has passed to the next saga: the remover has found
- * that saga, or has crashed after deleting the history. A remover deletes only a history that had
- * ended by the time in its seal, so such a leftover does not hold back the start of later sagas.
+ * A start waits even for the seal of an earlier saga with its id. That seal's remover may yet delete
+ * the guard, whose versions then begin again, so the start would not conflict with the next seal.
  */
 import type { Journal, JournalRecord, StreamWrite } from '@ds/journal';
 import { isConflict } from '../journal-conflict.ts';
@@ -37,9 +36,37 @@ export class Seals<Tx> {
   }
 
   /** Appends a seal with `data` after `last`. Returns false if another worker was faster. */
-  async seal(id: string, last: JournalRecord | undefined, data: unknown): Promise<boolean> {
-    const records = sealOf(data);
-    const expectedVersion = last?.version ?? 0;
+  seal(id: string, last: JournalRecord | undefined, data: unknown): Promise<boolean> {
+    const records = [{ type: 'ended', data, metadata: { sealed: true } }];
+    return this.#append(id, last?.version ?? 0, records);
+  }
+
+  /** Ends the lease of the seal with this version in a separate guard, unless it was taken over. */
+  async release(id: string, version: number): Promise<void> {
+    await this.#append(id, version, REUSED);
+  }
+
+  /**
+   * Makes the other writes of a start that replaces an ended saga conflict with a concurrent seal.
+   * Returns undefined if the saga is already sealed.
+   */
+  async guard(id: string, writes: readonly StreamWrite[]): Promise<StreamWrite[] | undefined> {
+    const last = await this.last(id);
+    if (isSeal(last)) return undefined;
+    const stream = this.guardOf(id);
+    const records = writes.find((write) => write.stream === stream)?.records ?? REUSED;
+    if (!this.isInEntry && last !== undefined) {
+      await this.#journal.retain(stream, { maxRecords: 1 });
+    }
+    const others = writes.filter((write) => write.stream !== stream);
+    return [...others, { stream, records, expectedVersion: last?.version ?? 0 }];
+  }
+
+  async #append(
+    id: string,
+    expectedVersion: number,
+    records: StreamWrite['records'],
+  ): Promise<boolean> {
     try {
       await this.#journal.append([{ stream: this.guardOf(id), expectedVersion, records }]);
       return true;
@@ -48,37 +75,9 @@ export class Seals<Tx> {
       throw error;
     }
   }
-
-  /**
-   * Makes the other writes of a start that replaces an ended saga conflict with a concurrent seal.
-   * Returns undefined if the saga is already sealed.
-   */
-  async guard(
-    id: string,
-    endedAtMs: number,
-    writes: readonly StreamWrite[],
-  ): Promise<StreamWrite[] | undefined> {
-    const last = await this.last(id);
-    const seal = isSeal(last) ? last : undefined;
-    if (seal && (this.isInEntry || endedAtMs <= endOf(seal))) return undefined;
-    const stream = this.guardOf(id);
-    // A leftover is repeated, because its remover may yet delete the guard, and with it the seal of
-    // any other remover that had been admitted.
-    const own = seal ? sealOf(seal.data) : REUSED;
-    const records = writes.find((write) => write.stream === stream)?.records ?? own;
-    if (!this.isInEntry && last !== undefined) {
-      await this.#journal.retain(stream, { maxRecords: 1 });
-    }
-    const others = writes.filter((write) => write.stream !== stream);
-    return [...others, { stream, records, expectedVersion: last?.version ?? 0 }];
-  }
 }
 
 const REUSED: StreamWrite['records'] = [{ type: 'reused' }];
-
-function sealOf(data: unknown): StreamWrite['records'] {
-  return [{ type: 'ended', data, metadata: { sealed: true } }];
-}
 
 export function isSeal(record: JournalRecord | undefined): boolean {
   return record?.metadata?.sealed === true;

@@ -111,33 +111,6 @@ describeWithPostgres('in PostgreSQL', () => {
     expect(await sagas.result('e')).toEqual({});
   });
 
-  it('only the seal of the same saga delays the reuse of its id', async () => {
-    const echo = saga<string, pg.PoolClient>('echo').step('said', {
-      run: ({ input }) => input,
-      compensate: null,
-    });
-    await using journal = await openPostgresJournal<pg.PoolClient>({ pool, schema: 'seal' });
-    await using sagas = await openPostgresSagas({ pool, schema: 'seal', journal, sagas: [echo] });
-    const run = async (input: string) =>
-      (await sagas.start(echo, 'e', input, { reuseId: true })).result();
-    const seal = (atMs: number) => {
-      const records = [{ type: 'ended', data: { atMs }, metadata: { sealed: true } }];
-      return journal.append([{ stream: 'saga-seal:e', records }]);
-    };
-    await run('ada');
-    await seal(1);
-    for (const said of ['bob', 'cy']) expect(await run(said)).toEqual({ said });
-    expect(await sagas.describe('e')).toMatchObject({ round: 3 });
-
-    await seal(Number.MAX_SAFE_INTEGER);
-    const waiting = run('di');
-    // The remover continues. Had the start not waited, this would delete the new saga.
-    for (let read = 0; read < 10; read += 1) await sagas.describe('e');
-    await journal.deleteStream('saga:e');
-    expect(await waiting).toEqual({ said: 'di' });
-    expect(await sagas.describe('e')).toMatchObject({ input: 'di', round: 1 });
-  }, 20_000);
-
   it('a transaction changes tables in one commit with the history', async () => {
     const sagas = await open([order]);
     const good = await sagas.start(order, 'o1', 'tea');
