@@ -34,7 +34,10 @@ describe('status and the metrics', () => {
       const { stdout, exitCode } = await run('status');
       expect(stdout).toMatch(/^emails +active +1 +0 +0 +1 +0$/m);
       expect(stdout).toMatch(/^events +1 +2 +0 +-$/m);
-      expect(stdout).toMatch(/WARNINGS\nqueue 'emails' has 1 dead letter.*\n1 saga is parked/);
+      // A warning about this machine's disk may come first.
+      expect(stdout).toMatch(
+        /WARNINGS\n(.*nearly full.*\n)*queue 'emails' has 1 dead letter.*\n1 saga is parked/,
+      );
       expect(exitCode).toBe(0);
       expect((await metrics()).split('\n')).toEqual(
         expect.arrayContaining([
