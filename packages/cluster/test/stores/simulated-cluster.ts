@@ -37,7 +37,11 @@ export class SimulatedCluster {
         members: members.includes(environment.self) ? members : [],
         storesModule: hostModule,
         leaseMs: 2_000,
-        onProblem: (problem) => this.alerts.push(`${environment.self}: ${problem}`),
+        onProblem: (problem) => {
+          // A crash rejects the node's pending calls, but a dead process could not report them.
+          if (this.world.node(environment.self).state === 'crashed') return;
+          this.alerts.push(`${environment.self}: ${problem}`);
+        },
         ...options?.(environment.self),
         ...more,
       });
