@@ -58,6 +58,11 @@ export function serves({ layout, previous }: Config, shard: number, key: Key): b
   return shardOf(layout, key) === shard && (!previous || shardOf(previous, key) === shard);
 }
 
+/** Whether `shard` owns keys in the layout, or still hands keys over in a cutover. */
+export function isInLayout({ layout, previous }: Config, shard: number): boolean {
+  return shard < layout.shards || shard < (previous?.shards ?? 0);
+}
+
 /** Whether a stored item belongs to `shard`. A local index entry belongs with its record. */
 export function isOwn(layout: Layout, shard: number, key: Key, item: Item): boolean {
   const placed = key[0] === SPACE.localIndex ? SPACE.data + byteString(item.value) : key;

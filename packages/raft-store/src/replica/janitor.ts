@@ -17,6 +17,7 @@ import { readChange } from '../format/items.ts';
 import type { Key } from '../format/keys.ts';
 import type { Transaction } from '../format/operations.ts';
 import { ABORTED } from '../format/outcomes.ts';
+import { isInLayout } from '../format/placement.ts';
 import { partRecords } from './commit-protocol.ts';
 import { Expirer } from './expirer.ts';
 import type { ShardServer } from './server.ts';
@@ -99,20 +100,36 @@ export class Janitor {
     for (const { key, transaction } of prepared.values()) {
       const lease = leaseOf(transaction.id);
       if (lease === undefined) this.#recoverIfOverdue(transaction, nowMs - seenMs.get(key)!);
-      else if (nowMs - renewedMs.get(lease.holder)! >= lease.termMs)
-        this.#abortBarrier(transaction);
+      else if (nowMs - renewedMs.get(lease.holder)! >= lease.termMs) this.#abort(transaction);
     }
   }
 
   #recoverIfOverdue(transaction: Transaction, ageMs: number): void {
     if (ageMs < RECOVERY_MS + RECOVERY_MS_PER_PART * transaction.participants.length) return;
+    if (this.#namesRemovedShard(transaction)) {
+      this.#abort(transaction);
+      return;
+    }
     this.#start(transaction.id, () =>
       this.#committer.protocol.recover(transaction, this.#router.begin()),
     );
   }
 
-  /** A barrier never commits, so it needs no inquiry. */
-  #abortBarrier({ id, part }: Transaction): void {
+  /**
+   * A removed shard answers no inquiry, but such a transaction cannot have committed. The
+   * configuration does not change while a part is prepared, so this part was prepared after the
+   * other shard had left the layout. By then that shard had resolved all its parts, which needs
+   * this one for a commit, and it has accepted none since.
+   */
+  #namesRemovedShard({ participants }: Transaction): boolean {
+    const config = this.#server.machine.state.config!;
+    return participants.some(
+      (shard) => !isInLayout(config, shard) && this.#router.isRemoved(shard),
+    );
+  }
+
+  /** For a part that can never commit, such as a barrier, and so needs no inquiry. */
+  #abort({ id, part }: Transaction): void {
     const { batcher } = this.#router.route(this.#server.machine.state.shard);
     const { deadlineMs } = this.#router.begin();
     this.#start(id, () =>

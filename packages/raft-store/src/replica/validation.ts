@@ -13,7 +13,7 @@ import {
   UNCHECKED,
 } from '../format/operations.ts';
 import { type Invalid, NEEDS_ENTRIES, type Refusal, type Unsettled } from '../format/outcomes.ts';
-import { serves } from '../format/placement.ts';
+import { isInLayout, serves } from '../format/placement.ts';
 import {
   dependsOnPairing,
   entriesOf,
@@ -35,6 +35,10 @@ export function isRoutedHere({ config, shard }: ShardState, commit: Commit): boo
   // over, a key could appear in that range on a shard that does not validate it.
   const hasSameLayout = commit.layoutEpoch === config.layout.epoch && !config.previous;
   if (commit.spans.length > 0 && !hasSameLayout) return false;
+  // The part on a shard outside the layout would be refused. If that shard has been removed, no
+  // recovery could learn so, and this part would keep its locks. Replicas of 0.5.0 accept it.
+  const participants = config.release === undefined ? undefined : commit.transaction?.participants;
+  if (participants?.some((other) => !isInLayout(config, other))) return false;
   // Only the shard that owns a key knows its current version, and may write it.
   for (const { key } of commit.checks) if (!serves(config, shard, key)) return false;
   for (const { key } of commit.writes) if (!serves(config, shard, key)) return false;
