@@ -27,8 +27,11 @@ interface Opened {
   update: Uint8Array;
 }
 
-function open(): Opened {
+function open(agent: number): Opened {
   const doc = new yjs.Doc();
+  // The ids order concurrent insertions, so random ones could give another text than the trace's.
+  // These take five bytes, as most random ones do.
+  doc.clientID = 2 ** 31 + agent;
   const opened: Opened = { doc, text: doc.getText('text'), update: new Uint8Array(0) };
   doc.on('update', (update) => {
     opened.update = update;
@@ -50,7 +53,7 @@ await runContender(
     text: ({ text }) => text.toString(),
     save: ({ doc }) => yjs.encodeStateAsUpdateV2(doc),
     load(bytes) {
-      const { doc, text } = open();
+      const { doc, text } = open(7);
       yjs.applyUpdateV2(doc, bytes);
       return text.toString();
     },
