@@ -35,11 +35,13 @@ export async function measure(
     }
     return times.sort((a, b) => a - b)[Math.floor(times.length / 2)]!;
   };
+  // Rows a and b compare one figure with different peers.
+  let measured: number | undefined;
   await runContender(
     about,
     {
-      'a. sagas, 64 in flight': rate(run),
-      'b. the same beside bare rows': rate(run),
+      'a. sagas, 64 in flight': async (durationMs) => (measured = await rate(run)(durationMs)),
+      'b. the same beside bare rows': async (durationMs) => measured ?? rate(run)(durationMs),
       'c. one saga alone, p50, beside five syncs': alone,
       ...(onPostgres && {
         'd. 64 in flight, both on PostgreSQL': rate(onPostgres),
