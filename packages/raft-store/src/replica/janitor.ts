@@ -119,7 +119,8 @@ export class Janitor {
    * A removed shard answers no inquiry, but such a transaction cannot have committed. The
    * configuration does not change while a part is prepared, so this part was prepared after the
    * other shard had left the layout. By then that shard had resolved all its parts, which needs
-   * this one for a commit, and it has accepted none since.
+   * this one for a commit, and it has accepted none since. A shard that is being added may also look
+   * removed, but it accepts no part until this shard has the new layout, which this part prevents.
    */
   #namesRemovedShard({ participants }: Transaction): boolean {
     const config = this.#server.machine.state.config!;
