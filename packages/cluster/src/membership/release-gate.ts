@@ -13,8 +13,8 @@ import { invokeSafely } from '@ds/internal';
 import type { Channel, PeerEvent, Transport, Unsubscribe } from '@ds/transport';
 import { warn } from '../errors.ts';
 
-/** Releases are numbered by their minor version, so 6 is 0.6.0. */
-export const RELEASE = 6;
+/** Releases are numbered by their minor version, so 7 is 0.7.0. */
+export const RELEASE = 7;
 /** The newest release that cannot be told from its predecessors. */
 export const RELEASE_3_OR_EARLIER = 3;
 

@@ -213,7 +213,7 @@ describe('on one member', () => {
     await expect((await client.store('s')).put('a/1', '1')).rejects.toThrow("index 'email'");
   });
 
-  it('no token is created while a member has not reported this release', async () => {
+  it('no token is created while a member has not reported release 0.6.0', async () => {
     const { member, tokens } = await start();
     const host = await storeHostOf(member);
     const layout = host.layout();

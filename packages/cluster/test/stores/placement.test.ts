@@ -1,6 +1,8 @@
 import { drawInteger, drawOne, seededRandom } from '@ds/sim';
 import { expect, it } from 'vitest';
+import { RELEASE } from '../../src/membership/release-gate.ts';
 import {
+  commonRelease,
   type Layout,
   nextPlacement,
   placeStore,
@@ -123,4 +125,19 @@ it.each([8, 64])('the preferred leaders of %i Raft shards are spread evenly', (s
   const leaders = model.stores.get('s')!.shards.map(({ members }) => members[0]);
   const counts = model.members.map((member) => leaders.filter((id) => id === member).length);
   expect(Math.max(...counts) - Math.min(...counts)).toBeLessThanOrEqual(1);
+});
+
+it.each([
+  [[RELEASE, RELEASE], RELEASE],
+  [[RELEASE, RELEASE - 1], RELEASE - 1],
+  [[RELEASE + 1, RELEASE + 1], RELEASE],
+  [[RELEASE, undefined], undefined],
+])('members of the releases %j give a Raft store the release %s', (releases, expected) => {
+  const model = new Model();
+  for (const [i, release] of releases.entries()) {
+    const name = `m${i}`;
+    model.join(name);
+    model.hosts.set(name, { ...model.hosts.get(name)!, ...(release && { release }) });
+  }
+  expect(commonRelease(model)).toBe(expected);
 });

@@ -8,7 +8,6 @@
  */
 
 import { configureShards } from '@ds/raft-store/host';
-import { RELEASE } from '../../membership/release-gate.ts';
 import { messageOf } from '../../waiting.ts';
 import type { StoreHost } from '../host/host.ts';
 import { gateOf } from '../layered/open-store.ts';
@@ -16,7 +15,7 @@ import { createRouter } from '../layered/router.ts';
 import { randomId, type StoreRecord, withoutShardsFrom } from '../records.ts';
 import { AlterationRunner } from './alter-runner.ts';
 import { CAN_PLAN } from './heartbeats.ts';
-import { type Layout, membersBefore, nextPlacement, placeStore } from './placement.ts';
+import { commonRelease, type Layout, nextPlacement, placeStore } from './placement.ts';
 
 export class Planner {
   /** By store id: why its creation has not finished. */
@@ -86,17 +85,19 @@ export class Planner {
   }
 
   /**
-   * Tells the shards of a Raft store that all members run this release. As in an alteration, the
-   * configuration is recorded before any shard gets it. An alteration that begins meanwhile builds
-   * on it, and installs a later one.
+   * Tells the shards of a Raft store which release all members have reached. As in an alteration,
+   * the configuration is recorded before any shard gets it. An alteration that begins meanwhile
+   * builds on it, and installs a later one.
    */
   async #upgrade({ name, id }: StoreRecord): Promise<void> {
     const host = this.#host;
     const { catalog, closed } = host;
     const propose = (store: StoreRecord | undefined): StoreRecord | undefined => {
-      if (store?.id !== id || store.pending || !isUpgradeDue(store, host.layout())) return store;
+      const layout = host.layout();
+      if (store?.id !== id || store.pending || !isUpgradeDue(store, layout)) return store;
       const { config } = store;
-      return { ...store, pending: { ...config!, epoch: config!.epoch + 1, release: RELEASE } };
+      const release = commonRelease(layout);
+      return { ...store, pending: { ...config!, epoch: config!.epoch + 1, release } };
     };
     await catalog.updateStore(name, propose, closed);
     const store = catalog.stores.get(name);
@@ -170,5 +171,5 @@ export class Planner {
 
 function isUpgradeDue({ isReady, config, alteration }: StoreRecord, layout: Layout): boolean {
   if (!isReady || config === undefined || alteration !== undefined) return false;
-  return (config.release ?? 0) < RELEASE && membersBefore(RELEASE, layout).length === 0;
+  return (config.release ?? 0) < (commonRelease(layout) ?? 0);
 }

@@ -32,7 +32,7 @@ import {
   OBJECT_STORES_SHIFT,
 } from '../control-plane/heartbeats.ts';
 import { MoveProgress } from '../control-plane/move-progress.ts';
-import { type Layout, membersBefore, placeStore } from '../control-plane/placement.ts';
+import { commonRelease, type Layout, placeStore } from '../control-plane/placement.ts';
 import { Planner } from '../control-plane/planner.ts';
 import {
   checkSameDefinition,
@@ -494,8 +494,7 @@ export class StoreHost {
         `store: indexes and changes need release 0.5.0 on every member; upgrade ${names}`,
       );
     }
-    const release = membersBefore(RELEASE, layout).length === 0 ? RELEASE : undefined;
-    const kind = isRaftStore ? { config: initialConfig(definition, release) } : {};
+    const kind = isRaftStore ? { config: initialConfig(definition, commonRelease(layout)) } : {};
     const shards = this.placeShards(definition, kind);
     if (shards === undefined) {
       const needs = merge === undefined ? '' : `, and have the merge function '${merge}'`;
