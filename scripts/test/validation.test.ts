@@ -8,6 +8,8 @@ it.each(packagePages().map(({ folder }) => folder))(
   (folder) => {
     const file = `${folder}/test/unit/validation.test.ts`;
     const advice = `${file} is missing: call sweepValidation of @ds/internal/sweep, see CONTRIBUTING.md`;
-    expect(existsSync(join(ROOT, file)), advice).toBe(true);
+    const names = ['.test', '.heavy.test', '.slow.test'].map((tier) => file.replace('.test', tier));
+    const hasSweep = names.some((name) => existsSync(join(ROOT, name)));
+    expect(hasSweep, advice).toBe(true);
   },
 );
