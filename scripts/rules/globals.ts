@@ -61,13 +61,13 @@ const ALLOWED = [
   // The migration tool's access to the host: directory walks, and the lock of old releases.
   /^packages\/migrate\/src\/(node-host|old-lock)\.ts$/,
   // Deleting the directory of a replica, which the file system port cannot do.
-  /^packages\/cluster\/src\/member\/remove-tree\.ts$/,
+  /^packages\/cluster\/src\/member\/files\/remove-tree\.ts$/,
   // The permissions of a member's directory, and the secrets of new tokens.
-  /^packages\/cluster\/src\/(member\/member-file-system|admin\/tokens)\.ts$/,
+  /^packages\/cluster\/src\/(member\/files\/member-file-system|operator\/admin\/tokens)\.ts$/,
   // A member on a worker thread, and the ports to it.
-  /^packages\/cluster\/src\/(member-worker|thread\/[\w-]+)\.ts$/,
+  /^packages\/cluster\/src\/(member-worker|api\/thread\/[\w-]+)\.ts$/,
   // The salt of an encrypted backup, which must not be predictable.
-  /^packages\/cluster\/src\/backup\/envelope\.ts$/,
+  /^packages\/cluster\/src\/operator\/backup\/envelope\.ts$/,
   // The gzip streams of a batch job, which are deterministic.
   /^packages\/streams\/src\/batch\/formats\/compression\.ts$/,
   // The threads, local files and job file of a batch job.
@@ -79,6 +79,7 @@ const ALLOWED = [
   // Command-line entry points, and what they share.
   /^packages\/internal\/src\/command\/[\w-]+\.ts$/,
   /^packages\/[\w-]+\/src\/bin(\/[\w-]+)?\.ts$/,
+  /^packages\/cluster\/src\/operator\/cli\/[\w-]+\.ts$/,
 ];
 
 /** Deterministic, side-effect-free imports from Node's modules. */

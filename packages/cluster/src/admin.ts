@@ -4,11 +4,11 @@ export {
   type AdminHandler,
   type AdminHandlerOptions,
   createAdminHandler,
-} from './admin/handler.ts';
-export { type TokenInfo, type Tokens, tokensOf } from './admin/tokens.ts';
-export { type BackupStoresOptions, backupStores } from './backup/backup-stores.ts';
-export type { BackupKeyOptions } from './backup/envelope.ts';
-export type { RestoredObjectStore } from './backup/restore-objects.ts';
+} from './operator/admin/handler.ts';
+export { type TokenInfo, type Tokens, tokensOf } from './operator/admin/tokens.ts';
+export { type BackupStoresOptions, backupStores } from './operator/backup/backup-stores.ts';
+export type { BackupKeyOptions } from './operator/backup/envelope.ts';
+export type { RestoredObjectStore } from './operator/backup/restore-objects.ts';
 export {
   type RestoredStore,
   type RestoreProgress,
@@ -16,11 +16,11 @@ export {
   type RestoreStoresResult,
   restoreStores,
   type SiblingMerge,
-} from './backup/restore-stores.ts';
+} from './operator/backup/restore-stores.ts';
 export {
   type BackedUpObjectStore,
   type BackedUpStore,
   type BackupSummary,
   extractClusterState,
   verifyBackup,
-} from './backup/verify-backup.ts';
+} from './operator/backup/verify-backup.ts';

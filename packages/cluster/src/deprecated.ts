@@ -1,11 +1,11 @@
 /** Former names of public exports, kept for compatibility. */
 
+import type { LockHandle } from './interfaces/cluster.ts';
 import {
   type ForceNewClusterOptions,
   type ForceNewClusterResult,
   forceNewCluster,
-} from './backup/force-new-cluster.ts';
-import type { LockHandle } from './cluster.ts';
+} from './operator/backup/force-new-cluster.ts';
 
 /** @deprecated Use {@link LockHandle}. */
 export type Held = LockHandle;

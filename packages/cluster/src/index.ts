@@ -1,15 +1,17 @@
-export type { AuditEntry } from './access/audit-log.ts';
+export { type ConnectClusterOptions, connectCluster } from './api/client/connect-cluster.ts';
+export type {
+  ClusterTls,
+  OpenClusterOptions,
+  OpenClusterWithTransportOptions,
+} from './api/embedded/default-stack.ts';
+export { openCluster } from './api/open-cluster.ts';
 export {
-  type ForceNewClusterOptions,
-  type ForceNewClusterResult,
-  forceNewCluster,
-} from './backup/force-new-cluster.ts';
-export {
-  type RestoreClusterOptions,
-  type RestoreClusterResult,
-  restoreCluster,
-} from './backup/restore-cluster.ts';
-export { type ConnectClusterOptions, connectCluster } from './client/connect-cluster.ts';
+  type ContinueAloneOptions,
+  type ContinuedAlone,
+  continueAlone,
+  type Held,
+} from './deprecated.ts';
+export { ClusterError, type ClusterErrorCode, type ClusterErrorOptions } from './errors.ts';
 export type {
   AddMemberOptions,
   BatchOperation,
@@ -36,37 +38,8 @@ export type {
   TryLockResult,
   WaitOptions,
   WriteOptions,
-} from './cluster.ts';
-export type * from './collections/api.ts';
-export {
-  type CollectionDefinition,
-  type CollectionIndexOptions,
-  type CollectionOptions,
-  collection,
-} from './collections/collection.ts';
-export type {
-  CollectionQuery,
-  FieldPath,
-  IndexKeyOf,
-  IndexShape,
-  LeadingKey,
-  WholeKey,
-} from './collections/index-types.ts';
-export { openCollections } from './collections/open-collections.ts';
-export {
-  type ContinueAloneOptions,
-  type ContinuedAlone,
-  continueAlone,
-  type Held,
-} from './deprecated.ts';
-export { ClusterError, type ClusterErrorCode, type ClusterErrorOptions } from './errors.ts';
-export type {
-  ClusterTls,
-  OpenClusterOptions,
-  OpenClusterWithTransportOptions,
-} from './member/open-cluster.ts';
-export { openCluster } from './open-cluster.ts';
-export type { SchemaIssue, SchemaResult, StandardSchema } from './stores/standard-schema.ts';
+} from './interfaces/cluster.ts';
+export type { SchemaIssue, SchemaResult, StandardSchema } from './interfaces/standard-schema.ts';
 export type {
   AlterationInfo,
   AlterOptions,
@@ -102,4 +75,31 @@ export type {
   StoreTransaction,
   TtlOptions,
   TypedStoreOptions,
-} from './stores/store.ts';
+} from './interfaces/store.ts';
+export type { AuditEntry } from './member/access/audit-log.ts';
+export {
+  type ForceNewClusterOptions,
+  type ForceNewClusterResult,
+  forceNewCluster,
+} from './operator/backup/force-new-cluster.ts';
+export {
+  type RestoreClusterOptions,
+  type RestoreClusterResult,
+  restoreCluster,
+} from './operator/backup/restore-cluster.ts';
+export type * from './stores/collections/api.ts';
+export {
+  type CollectionDefinition,
+  type CollectionIndexOptions,
+  type CollectionOptions,
+  collection,
+} from './stores/collections/collection.ts';
+export type {
+  CollectionQuery,
+  FieldPath,
+  IndexKeyOf,
+  IndexShape,
+  LeadingKey,
+  WholeKey,
+} from './stores/collections/index-types.ts';
+export { openCollections } from './stores/collections/open-collections.ts';

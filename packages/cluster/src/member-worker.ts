@@ -1,5 +1,5 @@
-/** The program of a member's worker thread. See thread/open-threaded.ts. */
+/** The program of a member's worker thread. See api/thread/open-threaded.ts. */
 import { workerData } from 'node:worker_threads';
-import { serveMember } from './thread/serve-member.ts';
+import { serveMember } from './api/thread/serve-member.ts';
 
 serveMember(workerData);

@@ -4,10 +4,10 @@ import { type Clock, systemClock } from '@ds/clock';
 import { arrayOf, CLOCK, checkOptions, type Fields, name } from '@ds/internal';
 import { MemoryFileSystem } from '@ds/storage/memory';
 import { MemoryNetwork } from '@ds/transport/memory';
-import { RemoteClient } from './client/remote-client.ts';
-import type { ClusterHandle, MemberHandle } from './cluster.ts';
-import { openMember } from './member/open-member.ts';
-import { LEASE_TTL } from './validators.ts';
+import { RemoteClient } from './api/client/remote-client.ts';
+import { openMember } from './api/embedded/open-member.ts';
+import type { ClusterHandle, MemberHandle } from './interfaces/cluster.ts';
+import { LEASE_TTL } from './interfaces/validators.ts';
 
 /** Options of {@link openMemoryCluster}. */
 export interface MemoryClusterOptions {

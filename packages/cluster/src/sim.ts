@@ -3,4 +3,4 @@ export {
   openSimulatedMember,
   type SimulatedEnvironment,
   type SimulatedMemberOptions,
-} from './member/simulated-member.ts';
+} from './api/embedded/simulated-member.ts';

@@ -5,8 +5,8 @@
 
 import { deadline } from '@ds/clock';
 import { type CaughtBug, hunt, type SoakOptions } from '@ds/sim';
+import { ClusterMember, type MemberParts } from '../src/api/embedded/member.ts';
 import type { FenceOptions, LockHandle, WaitOptions, WriteOptions } from '../src/index.ts';
-import { ClusterMember, type MemberParts } from '../src/member/member.ts';
 import { BACKUP_PLANTS } from './backup/plants.ts';
 import { NETWORK_PLANTS } from './networks/plants.ts';
 import { OPERATIONS_PLANTS } from './operations/plants.ts';

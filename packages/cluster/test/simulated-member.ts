@@ -1,10 +1,10 @@
 /** Members a, b and c of a simulated cluster, and its clients. */
 import type { NodeEnvironment, World } from '@ds/sim';
 import type { Transport } from '@ds/transport';
-import { RemoteClient, type RemoteClientOptions } from '../src/client/remote-client.ts';
+import { RemoteClient, type RemoteClientOptions } from '../src/api/client/remote-client.ts';
+import type { ClusterMember } from '../src/api/embedded/member.ts';
+import { type OpenMemberOptions, openMember } from '../src/api/embedded/open-member.ts';
 import type { ClusterHandle, MemberHandle } from '../src/index.ts';
-import type { ClusterMember } from '../src/member/member.ts';
-import { type OpenMemberOptions, openMember } from '../src/member/open-member.ts';
 
 export const MEMBERS: readonly string[] = ['a', 'b', 'c'];
 

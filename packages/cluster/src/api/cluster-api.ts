@@ -39,6 +39,7 @@ import {
   type Lease,
   openLease,
 } from '@ds/raft/coordination';
+import { ClusterError, warn } from '../errors.ts';
 import type {
   BatchOperation,
   BatchOptions,
@@ -56,17 +57,18 @@ import type {
   TryLockResult,
   WaitOptions,
   WriteOptions,
-} from '../cluster.ts';
-import { ClusterError, warn } from '../errors.ts';
-import { SEND_WINDOW_BYTES } from '../keys/backpressure.ts';
-import { batchOperations } from '../keys/batch.ts';
-import { ExpiringKeys, type KeyLease } from '../keys/expiring-keys.ts';
-import { keyOf, lockOf, valueToPut } from '../keys/values.ts';
-import { CONDITION, type Expectation, expectationOf } from '../keys/write-conditions.ts';
-import { acquireNested, runLocked } from '../locks/critical-section.ts';
-import { LockAcquirer } from '../locks/lock-acquirer.ts';
-import type { Due, Turn } from '../locks/lock-queues.ts';
-import { expiryOf } from '../locks/lock-ticket.ts';
+} from '../interfaces/cluster.ts';
+import type { StoreDefinition } from '../interfaces/store.ts';
+import { NAME, PREFIX, VERSION } from '../interfaces/validators.ts';
+import { SEND_WINDOW_BYTES } from '../member/keys/backpressure.ts';
+import { batchOperations } from '../member/keys/batch.ts';
+import { ExpiringKeys, type KeyLease } from '../member/keys/expiring-keys.ts';
+import { keyOf, lockOf, valueToPut } from '../member/keys/values.ts';
+import { CONDITION, type Expectation, expectationOf } from '../member/keys/write-conditions.ts';
+import { acquireNested, runLocked } from '../member/locks/critical-section.ts';
+import { LockAcquirer } from '../member/locks/lock-acquirer.ts';
+import type { Due, Turn } from '../member/locks/lock-queues.ts';
+import { expiryOf } from '../member/locks/lock-ticket.ts';
 import type { LeaderCaller } from '../services/leader-calls.ts';
 import {
   closeServices,
@@ -75,10 +77,8 @@ import {
 } from '../services/service-context.ts';
 import type { AnyStore } from '../stores/client/access.ts';
 import type { StoreRequest } from '../stores/definition.ts';
-import type { StoreDefinition } from '../stores/store.ts';
-import { NAME, PREFIX, VERSION } from '../validators.ts';
+import { joiningTransactions } from '../stores/transaction-outbox.ts';
 import { CallSignals } from './call-signals.ts';
-import { joiningTransactions } from './transaction-outbox.ts';
 
 export interface ClusterApiParts {
   readonly self: string;

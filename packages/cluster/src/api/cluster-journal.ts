@@ -8,8 +8,8 @@ import {
   type ReplicatedJournalOptions,
 } from '@ds/journal/machine';
 import { RaftError } from '@ds/raft';
-import type { ClusterJournal, FenceOptions } from '../cluster.ts';
-import { MAX_BYTES } from '../keys/values.ts';
+import type { ClusterJournal, FenceOptions } from '../interfaces/cluster.ts';
+import { MAX_BYTES } from '../member/keys/values.ts';
 import { FENCE, FENCE_NAMES, RENAMED_OPTIONS } from './cluster-api.ts';
 
 type Propose = ReplicatedJournalOptions<FenceOptions>['propose'];

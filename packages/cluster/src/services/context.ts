@@ -1,8 +1,8 @@
 /** The steps that the opening of every service shares. */
 import { argument, eitherSignal, type Validator, validator } from '@ds/internal';
-import { idOfClient } from '../access/token-format.ts';
-import type { ClusterClient } from '../cluster.ts';
 import { ClusterError } from '../errors.ts';
+import type { ClusterClient } from '../interfaces/cluster.ts';
+import { idOfClient } from '../member/access/token-format.ts';
 import { type ServiceContext, serviceContexts } from './service-context.ts';
 
 const CLUSTER: Validator<ClusterClient> = validator(

@@ -9,9 +9,9 @@
 import { type Clock, deadline, sleep } from '@ds/clock';
 import { RaftError, type RaftNode } from '@ds/raft';
 import { Requests, type Transport, TransportError } from '@ds/transport';
-import type { AccessControl } from '../access/access-control.ts';
-import { checkLeaderCall } from '../access/service-requests.ts';
 import { ClusterError } from '../errors.ts';
+import type { AccessControl } from '../member/access/access-control.ts';
+import { checkLeaderCall } from './service-requests.ts';
 import type { SharedState } from './shared-state.ts';
 
 export type LeaderCall = readonly unknown[];

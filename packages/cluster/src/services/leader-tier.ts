@@ -25,8 +25,8 @@ import {
 } from '@ds/cache/redis';
 import { sleep } from '@ds/clock';
 import { argument, eitherSignal, validator } from '@ds/internal';
-import { MAX_BYTES } from '../keys/values.ts';
-import { NAME } from '../validators.ts';
+import { NAME } from '../interfaces/validators.ts';
+import { MAX_BYTES } from '../member/keys/values.ts';
 import { type CacheReply, type FoundValue, POLL_MS } from './cache-server.ts';
 import type { LeaderCall } from './leader-calls.ts';
 import type { ServiceContext } from './service-context.ts';

@@ -15,7 +15,7 @@ import {
 import { argument, isPlainObject, sharedByCopies, validator } from '@ds/internal';
 import { openSagas as openSagasOn, type Sagas, type SagasOptions } from '@ds/saga';
 import { MemoryStore } from '@ds/storage/memory';
-import type { ClusterClient } from '../cluster.ts';
+import type { ClusterClient } from '../interfaces/cluster.ts';
 import { adopt, contextOf } from './context.ts';
 import { replaceEarlier, replacingWorkers } from './reloads.ts';
 

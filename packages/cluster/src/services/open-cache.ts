@@ -1,8 +1,8 @@
 /** Opens a two-tier cache whose shared tier is the cluster's leader. */
 import { TieredCache, type TieredCacheOptions } from '@ds/cache/redis';
 import { argument, isPlainObject, positive, signal, validator } from '@ds/internal';
-import type { ClusterClient, WaitOptions } from '../cluster.ts';
-import { NAME } from '../validators.ts';
+import type { ClusterClient, WaitOptions } from '../interfaces/cluster.ts';
+import { NAME } from '../interfaces/validators.ts';
 import { adopt, awaitLeader, contextOf } from './context.ts';
 import { LeaderTier } from './leader-tier.ts';
 

@@ -18,9 +18,9 @@ import {
   RateLimiter,
   type RateLimiterOptions,
 } from '@ds/ratelimit';
-import type { ClusterClient, WaitOptions } from '../cluster.ts';
 import { ClusterError } from '../errors.ts';
-import { NAME } from '../validators.ts';
+import type { ClusterClient, WaitOptions } from '../interfaces/cluster.ts';
+import { NAME } from '../interfaces/validators.ts';
 import { awaitLeader, contextOf } from './context.ts';
 import type { LimiterOperation } from './limiter-server.ts';
 import type { ServiceContext } from './service-context.ts';

@@ -2,7 +2,7 @@
 import { Cache } from '@ds/cache';
 import { argument } from '@ds/internal';
 import { RaftError } from '@ds/raft';
-import { NAME } from '../validators.ts';
+import { NAME } from '../interfaces/validators.ts';
 import { CacheServer } from './cache-server.ts';
 import type { LeaderCall, LeaderServerParts } from './leader-calls.ts';
 import { LimiterServer } from './limiter-server.ts';

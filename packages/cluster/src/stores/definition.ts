@@ -20,8 +20,8 @@ import { checkIndex, STORE_NAME } from '@ds/raft-store/host';
 import { compareBytes } from '@ds/storage';
 import type { Encoding } from '@ds/txn';
 import { ClusterError } from '../errors.ts';
-import type { StandardSchema } from './standard-schema.ts';
-import type { OpenStoreOptions, StoreDefinition, StoreIndex } from './store.ts';
+import type { StandardSchema } from '../interfaces/standard-schema.ts';
+import type { OpenStoreOptions, StoreDefinition, StoreIndex } from '../interfaces/store.ts';
 
 /** A definition with its defaults. Options that its topology lacks are absent. */
 export interface Definition extends StoreDefinition {

@@ -12,13 +12,13 @@ import type { CoordinationMachine } from '@ds/raft/coordination';
 import type { FileSystem } from '@ds/storage';
 import type { LsmStoreOptions } from '@ds/storage-lsm';
 import { auxiliary, type Channel, Requests, type Transport } from '@ds/transport';
-import type { AccessControl } from '../access/access-control.ts';
-import type { Cluster } from '../cluster.ts';
 import { ClusterError } from '../errors.ts';
-import type { Fitness } from '../network/leadership.ts';
+import type { Cluster } from '../interfaces/cluster.ts';
+import type { MergeFunction, Stores, StoresHandle } from '../interfaces/store.ts';
+import type { AccessControl } from '../member/access/access-control.ts';
+import type { Fitness } from '../member/network/leadership.ts';
 import type { StoreHost } from './host/host.ts';
 import { CLIENT_CHANNEL, decodeText } from './keys-and-channels.ts';
-import type { MergeFunction, Stores, StoresHandle } from './store.ts';
 
 type HostModule = typeof import('./host/host.ts');
 

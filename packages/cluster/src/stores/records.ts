@@ -12,9 +12,9 @@
 import { arrayOf, integer, name as nameKind, oneOf, text } from '@ds/internal';
 import type { Guarantees } from '@ds/kv';
 import { type Config, checkConfig } from '@ds/raft-store/host';
+import type { StoreInfo } from '../interfaces/store.ts';
 import { type Alteration, type AlterationResult, alterationInfoOf } from './alteration.ts';
 import { checkDefinition, type Definition, STORE_NAME } from './definition.ts';
-import type { StoreInfo } from './store.ts';
 
 /** The format of a Raft store's record. A member of 0.4.0 ignores it, and says so. */
 export const RAFT_STORE_FORMAT = 2;

@@ -2,10 +2,10 @@ import { ManualClock } from '@ds/clock/memory';
 import { MemoryFileSystem } from '@ds/storage/memory';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { AuditLog } from '../../src/access/audit-log.ts';
-import { covers, parseGrant } from '../../src/access/grants.ts';
-import { SealedIds } from '../../src/access/sealed-ids.ts';
-import { decodeTokenRecord, hashOf } from '../../src/access/token-table.ts';
+import { AuditLog } from '../../src/member/access/audit-log.ts';
+import { covers, parseGrant } from '../../src/member/access/grants.ts';
+import { SealedIds } from '../../src/member/access/sealed-ids.ts';
+import { decodeTokenRecord, hashOf } from '../../src/member/access/token-table.ts';
 
 const SEEDED = { seed: 1, numRuns: 200 };
 

@@ -3,9 +3,9 @@ import { simulation } from '@ds/sim/vitest';
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 // @boundaries-ignore the bugs are planted in this class
 import { ClientGuard } from '../../../raft-store/src/replica/client-guard.ts';
-import type { Resource } from '../../src/access/grants.ts';
-import { Rights } from '../../src/access/rights.ts';
-import { SealedIds } from '../../src/access/sealed-ids.ts';
+import type { Resource } from '../../src/member/access/grants.ts';
+import { Rights } from '../../src/member/access/rights.ts';
+import { SealedIds } from '../../src/member/access/sealed-ids.ts';
 import { Site } from './scenario.ts';
 
 vi.setConfig({ testTimeout: 300_000, hookTimeout: 120_000 });

@@ -31,10 +31,10 @@ import { shardOf } from '../../../raft-store/src/format/placement.ts';
 import { decodePins, encodeJson } from '../../../raft-store/src/format/snapshots.ts';
 // @boundaries-ignore these tests write the wire format by hand
 import { entryPrefix } from '../../../raft-store/src/indexes/entries.ts';
-import { idOfToken } from '../../src/access/token-format.ts';
 import { tokensOf } from '../../src/admin.ts';
 import type { ClusterHandle } from '../../src/index.ts';
-import { encodeQuery } from '../../src/reads/read-messages.ts';
+import { idOfToken } from '../../src/member/access/token-format.ts';
+import { encodeQuery } from '../../src/member/reads/read-messages.ts';
 import { openCache, openQueue, openRateLimiter, openTopic } from '../../src/services.ts';
 import { storeHostOf } from '../../src/stores/lazy-stores.ts';
 import type { StoreRecord } from '../../src/stores/records.ts';

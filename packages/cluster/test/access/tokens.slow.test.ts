@@ -8,15 +8,12 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { saga } from '@ds/saga';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { accessControls } from '../../src/access/access-control.ts';
 import {
   backupStores,
   createAdminHandler,
   extractClusterState,
   tokensOf,
 } from '../../src/admin.ts';
-import { backupKeyOf } from '../../src/bin/backup-key.ts';
-import { createProgram } from '../../src/bin/program.ts';
 import {
   collection,
   connectCluster,
@@ -24,6 +21,9 @@ import {
   openCollections,
   restoreCluster,
 } from '../../src/index.ts';
+import { accessControls } from '../../src/member/access/access-control.ts';
+import { backupKeyOf } from '../../src/operator/cli/backup-key.ts';
+import { createProgram } from '../../src/operator/cli/program.ts';
 import { openCache, openQueue, openSagas, openTopic } from '../../src/services.ts';
 import { storeHostOf } from '../../src/stores/lazy-stores.ts';
 import { KEY, Members, PLAIN } from './members.ts';

@@ -12,10 +12,10 @@ import { Decoder, encode, NOTHING } from '../../../raft-store/src/format/codec.t
 import type { Reply, RequestKind } from '../../../raft-store/src/format/messages.ts';
 // @boundaries-ignore these tests write the wire format by hand
 import { type Operation, writeOperation } from '../../../raft-store/src/format/operations.ts';
-import { identityOf, idOfToken } from '../../src/access/token-format.ts';
-import { CLIENT, clientUrl } from '../../src/member/client-listener.ts';
-import { view } from '../../src/transport-view.ts';
-import { pause } from '../../src/waiting.ts';
+import { identityOf, idOfToken } from '../../src/member/access/token-format.ts';
+import { CLIENT, clientUrl } from '../../src/member/clients/client-listener.ts';
+import { view } from '../../src/member/transport-view.ts';
+import { pause } from '../../src/member/waiting.ts';
 
 export interface Tag {
   readonly session: number;

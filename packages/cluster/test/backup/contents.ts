@@ -1,5 +1,5 @@
 /** Backups in memory, and their records as text. */
-import { visitBackup } from '../../src/backup/verify-backup.ts';
+import { visitBackup } from '../../src/operator/backup/verify-backup.ts';
 
 export const textOf = (bytes: Uint8Array): string => Buffer.from(bytes).toString('latin1');
 

@@ -3,8 +3,8 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { seal, unseal } from '../../src/backup/envelope.ts';
-import { verifyBackup } from '../../src/backup/verify-backup.ts';
+import { seal, unseal } from '../../src/operator/backup/envelope.ts';
+import { verifyBackup } from '../../src/operator/backup/verify-backup.ts';
 import { collect } from './contents.ts';
 
 const golden = (name: string): Buffer => readFileSync(join(import.meta.dirname, '../golden', name));

@@ -7,10 +7,14 @@ import {
   readSections,
   type Section,
   writeSections,
-} from '../../src/backup/format.ts';
-import { decodePieces, encodePieces, type ObjectPiece } from '../../src/backup/object-pieces.ts';
-import { extractClusterState, verifyBackup } from '../../src/backup/verify-backup.ts';
-import { decodeRecords, encodeRecords } from '../../src/backup-source/records.ts';
+} from '../../src/operator/backup/format.ts';
+import {
+  decodePieces,
+  encodePieces,
+  type ObjectPiece,
+} from '../../src/operator/backup/object-pieces.ts';
+import { extractClusterState, verifyBackup } from '../../src/operator/backup/verify-backup.ts';
+import { decodeRecords, encodeRecords } from '../../src/stores/backup-source/record-pages.ts';
 import { collect } from './contents.ts';
 
 const bytes = (text: string): Uint8Array => Uint8Array.from(Buffer.from(text, 'latin1'));

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { IndexCheck } from '../../src/backup/index-check.ts';
-import type { StoreRecord } from '../../src/backup-source/records.ts';
+import { IndexCheck } from '../../src/operator/backup/index-check.ts';
+import type { StoreRecord } from '../../src/stores/backup-source/record-pages.ts';
 
 const NOW_MS = 1_000;
 

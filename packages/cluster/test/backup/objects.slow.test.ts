@@ -11,13 +11,13 @@ import type { FileSystem } from '@ds/storage';
 import { MemoryFileSystem } from '@ds/storage/memory';
 import { MemoryNetwork } from '@ds/transport/memory';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { reportOf } from '../../src/admin/health.ts';
 import { backupStores, createAdminHandler, restoreStores, verifyBackup } from '../../src/admin.ts';
-import { readSections } from '../../src/backup/format.ts';
-import { MemberObjectsTarget } from '../../src/backup/objects-target.ts';
-import { createProgram } from '../../src/bin/program.ts';
+import { openMember } from '../../src/api/embedded/open-member.ts';
 import type { Cluster } from '../../src/index.ts';
-import { openMember } from '../../src/member/open-member.ts';
+import { reportOf } from '../../src/operator/admin/health.ts';
+import { readSections } from '../../src/operator/backup/format.ts';
+import { MemberObjectsTarget } from '../../src/operator/backup/objects-target.ts';
+import { createProgram } from '../../src/operator/cli/program.ts';
 import { collect } from './contents.ts';
 
 const TOKEN = 't'.repeat(32);

@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 // @boundaries-ignore the test reaches into the store's protocol
 import { takeCut } from '../../../raft-store/src/coordinator/cut.ts';
 import { backupStores } from '../../src/admin.ts';
-import { visitBackup } from '../../src/backup/verify-backup.ts';
+import { visitBackup } from '../../src/operator/backup/verify-backup.ts';
 import { storeHostOf } from '../../src/stores/lazy-stores.ts';
 import { SimulatedCluster } from '../stores/simulated-cluster.ts';
 import { textOf } from './contents.ts';

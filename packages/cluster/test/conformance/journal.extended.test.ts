@@ -5,9 +5,9 @@ import { SimDisk, seededRandom } from '@ds/sim';
 import type { Transport } from '@ds/transport';
 import { MemoryNetwork } from '@ds/transport/memory';
 import { describe, expect, it } from 'vitest';
-import { RemoteClient } from '../../src/client/remote-client.ts';
+import { RemoteClient } from '../../src/api/client/remote-client.ts';
+import { openMember } from '../../src/api/embedded/open-member.ts';
 import type { Cluster, ClusterClient, ClusterJournal } from '../../src/index.ts';
-import { openMember } from '../../src/member/open-member.ts';
 
 const NAMES = ['a', 'b', 'c'];
 

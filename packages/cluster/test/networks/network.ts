@@ -1,9 +1,9 @@
 /** A simulated cluster with the timeouts and the peer monitor of `openCluster`. */
 import type { WorldOptions } from '@ds/sim';
-import { RemoteClient } from '../../src/client/remote-client.ts';
+import { RemoteClient } from '../../src/api/client/remote-client.ts';
+import type { OpenMemberOptions } from '../../src/api/embedded/open-member.ts';
 import type { ClusterHandle, MemberHandle } from '../../src/index.ts';
-import type { OpenMemberOptions } from '../../src/member/open-member.ts';
-import { followMembers } from '../../src/membership/member-discovery.ts';
+import { followMembers } from '../../src/member/membership/member-discovery.ts';
 import * as sharedStateModule from '../../src/services/shared-state.ts';
 import * as storesModule from '../../src/stores/client/client-stores.ts';
 import { apart } from '../simulated-member.ts';

@@ -1,7 +1,7 @@
 import type { Clock } from '@ds/clock';
 import { describe, expect, it } from 'vitest';
-import { reportOf, stallsOf } from '../../src/admin/health.ts';
 import type { ClusterHandle } from '../../src/index.ts';
+import { reportOf, stallsOf } from '../../src/operator/admin/health.ts';
 import { serviceContexts } from '../../src/services/service-context.ts';
 import { openQueue, openRateLimiter } from '../../src/services.ts';
 import { exactly, FIVE, Network, THREE } from './network.ts';

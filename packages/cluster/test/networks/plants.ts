@@ -1,6 +1,6 @@
 /** Mutants of the relays and the comparison of clocks, which `runAvailability` must detect. */
-import { AgreedClock } from '../../src/network/agreed-clock.ts';
-import { Paths } from '../../src/network/paths.ts';
+import { AgreedClock } from '../../src/member/network/agreed-clock.ts';
+import { Paths } from '../../src/member/network/paths.ts';
 import { runAvailability } from './scenario.ts';
 
 type Run = (seed: number) => Promise<{ events: number }>;

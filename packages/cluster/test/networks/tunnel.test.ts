@@ -4,7 +4,7 @@ import { measurePlain } from '@ds/transport';
 import { MemoryNetwork } from '@ds/transport/memory';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { decodeTunnelMessage, Tunnel } from '../../src/network/tunnel.ts';
+import { decodeTunnelMessage, Tunnel } from '../../src/member/clients/client-tunnel.ts';
 
 const MAX_BYTES = 16_384;
 const CLIENT = 'client/1';

@@ -3,10 +3,10 @@
  * docs/operations.md until the site can become healthy again.
  */
 import { drawInteger, drawOne } from '@ds/sim';
-import { whyNotReady } from '../../src/admin/health.ts';
 import { backupStores } from '../../src/admin.ts';
-import { forceNewClusterOn } from '../../src/backup/force-new-cluster.ts';
 import type { StoreChanges, StoreInfo } from '../../src/index.ts';
+import { whyNotReady } from '../../src/operator/admin/health.ts';
+import { forceNewClusterOn } from '../../src/operator/backup/force-new-cluster.ts';
 import { checkDefinition, hasLeader } from '../../src/stores/definition.ts';
 import { storeHostOf } from '../../src/stores/lazy-stores.ts';
 import { collect, contentsOf } from '../backup/contents.ts';

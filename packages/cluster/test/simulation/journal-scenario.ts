@@ -14,8 +14,8 @@
 import { sleep } from '@ds/clock';
 import type { Appended, JournalRecord, StreamWrite } from '@ds/journal';
 import { chaos, drawFaults, type NodeEnvironment, seededRandom, skewClocks, World } from '@ds/sim';
+import type { ClusterMember } from '../../src/api/embedded/member.ts';
 import type { Cluster, ClusterClient, ClusterJournal } from '../../src/index.ts';
-import type { ClusterMember } from '../../src/member/member.ts';
 import { connectSimulated, endWorld, MEMBERS, openSimulated } from '../simulated-member.ts';
 
 const NO_MEMBER = 'client';

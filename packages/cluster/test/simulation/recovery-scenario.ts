@@ -6,11 +6,11 @@
 import { sleep } from '@ds/clock';
 import type { RaftError } from '@ds/raft';
 import { chaos, drawFaults, type NodeEnvironment, seededRandom, World } from '@ds/sim';
+import type { Cluster } from '../../src/index.ts';
 import {
   type ForceNewClusterResult,
   forceNewClusterOn,
-} from '../../src/backup/force-new-cluster.ts';
-import type { Cluster } from '../../src/index.ts';
+} from '../../src/operator/backup/force-new-cluster.ts';
 import { copyDirectory } from '../copy-directory.ts';
 import { endWorld, MEMBERS, openSimulated } from '../simulated-member.ts';
 

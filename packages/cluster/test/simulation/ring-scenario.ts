@@ -5,8 +5,8 @@
  *  3. After the faults, a down member loses its keys and regains some when it returns.
  */
 import { chaos, drawFaults, type NodeEnvironment, seededRandom, World } from '@ds/sim';
+import type { ClusterMember } from '../../src/api/embedded/member.ts';
 import type { Cluster } from '../../src/index.ts';
-import type { ClusterMember } from '../../src/member/member.ts';
 import { endWorld, MEMBERS, openSimulated } from '../simulated-member.ts';
 
 const CHAOS_MS = 12_000;

@@ -11,8 +11,8 @@
  */
 import { sleep } from '@ds/clock';
 import { chaos, drawFaults, type NodeEnvironment, seededRandom, skewClocks, World } from '@ds/sim';
+import type { ClusterMember } from '../../src/api/embedded/member.ts';
 import type { ClusterClient, LockHandle } from '../../src/index.ts';
-import type { ClusterMember } from '../../src/member/member.ts';
 import { connectSimulated, endWorld, MEMBERS, openSimulated } from '../simulated-member.ts';
 
 const CLIENT = 'client';

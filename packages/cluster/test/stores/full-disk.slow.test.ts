@@ -1,7 +1,7 @@
 /** What an operator can still do while one member's disk is full. */
 import { expect, it } from 'vitest';
-import { overviewOf } from '../../src/admin/overview.ts';
 import { backupStores, verifyBackup } from '../../src/admin.ts';
+import { overviewOf } from '../../src/operator/admin/overview.ts';
 import { storeHostOf } from '../../src/stores/lazy-stores.ts';
 import { SimulatedCluster } from './simulated-cluster.ts';
 

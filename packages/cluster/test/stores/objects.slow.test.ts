@@ -3,9 +3,9 @@ import type { FileSystem } from '@ds/storage';
 import { MemoryFileSystem } from '@ds/storage/memory';
 import { MemoryNetwork } from '@ds/transport/memory';
 import { expect, it, onTestFinished } from 'vitest';
-import { restoreClusterOn } from '../../src/backup/restore-cluster.ts';
+import { openMember } from '../../src/api/embedded/open-member.ts';
 import type { Cluster } from '../../src/index.ts';
-import { openMember } from '../../src/member/open-member.ts';
+import { restoreClusterOn } from '../../src/operator/backup/restore-cluster.ts';
 
 /** Returns a function that starts or restarts a member. The first letter of its id is its zone. */
 function starter(

@@ -1,7 +1,7 @@
 /** Runs the commands of `ds-cluster` on one member of a simulated cluster. */
-import { reportOf } from '../../src/admin/health.ts';
-import { OPERATIONS, type Operations } from '../../src/admin/operations.ts';
-import type { Call, Progress } from '../../src/admin/protocol.ts';
+import { reportOf } from '../../src/operator/admin/health.ts';
+import { OPERATIONS, type Operations } from '../../src/operator/admin/operations.ts';
+import type { Call, Progress } from '../../src/operator/admin/protocol.ts';
 import { storeHostOf } from '../../src/stores/lazy-stores.ts';
 import type { SimulatedCluster } from './simulated-cluster.ts';
 

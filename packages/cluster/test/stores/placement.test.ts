@@ -1,6 +1,6 @@
 import { drawInteger, drawOne, seededRandom } from '@ds/sim';
 import { expect, it } from 'vitest';
-import { RELEASE } from '../../src/membership/release-gate.ts';
+import { RELEASE } from '../../src/member/membership/release-gate.ts';
 import {
   commonRelease,
   type Layout,

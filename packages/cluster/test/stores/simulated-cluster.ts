@@ -1,7 +1,7 @@
 /** A simulated cluster that hosts stores. */
 import { type NodeEnvironment, World, type WorldOptions } from '@ds/sim';
+import type { OpenMemberOptions } from '../../src/api/embedded/open-member.ts';
 import type { ClusterHandle, MemberHandle } from '../../src/index.ts';
-import type { OpenMemberOptions } from '../../src/member/open-member.ts';
 import * as clientModule from '../../src/stores/client/client-stores.ts';
 import * as hostModule from '../../src/stores/host/host.ts';
 import { connectSimulated, endWorld, MEMBERS, openSimulated } from '../simulated-member.ts';

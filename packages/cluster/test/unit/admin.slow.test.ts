@@ -4,10 +4,10 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { sweepValidation } from '@ds/internal/sweep';
 import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
-import { OPERATIONS } from '../../src/admin/operations.ts';
-import { statusPage } from '../../src/admin/status-page.ts';
 import * as admin from '../../src/admin.ts';
 import { openMemoryCluster } from '../../src/memory.ts';
+import { OPERATIONS } from '../../src/operator/admin/operations.ts';
+import { statusPage } from '../../src/operator/admin/status-page.ts';
 import { collect } from '../backup/contents.ts';
 
 const token = 'the-token-of-the-administration-0123456789';

@@ -4,7 +4,7 @@ import { type Kv, openKv } from '@ds/kv';
 import { RaftClient } from '@ds/raft';
 import { MemoryStore } from '@ds/storage/memory';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { withBackpressure } from '../../src/keys/backpressure.ts';
+import { withBackpressure } from '../../src/member/keys/backpressure.ts';
 import { openManualCluster } from '../manual-cluster.ts';
 
 const large = (): Uint8Array => new Uint8Array(6_000).fill(1);

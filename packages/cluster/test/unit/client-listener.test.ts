@@ -1,7 +1,7 @@
 import { ManualClock } from '@ds/clock/memory';
 import { openClientTransport, openWebSocketTransport } from '@ds/transport-ws';
 import { expect, it, vi } from 'vitest';
-import { CLIENT, clientUrl, listenForClients } from '../../src/member/client-listener.ts';
+import { CLIENT, clientUrl, listenForClients } from '../../src/member/clients/client-listener.ts';
 
 const token = 'a token of the clients, 32 characters or more';
 

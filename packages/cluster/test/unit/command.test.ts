@@ -4,7 +4,7 @@ import { createServer, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { beforeEach, expect, it, onTestFinished, vi } from 'vitest';
-import { createProgram } from '../../src/bin/program.ts';
+import { createProgram } from '../../src/operator/cli/program.ts';
 
 const member = { name: 'b', address: '', isReachable: true, replicas: 0, setAside: ['/old/0'] };
 const REPORT = { self: 'b', leader: 'b', members: [member], stores: [], problems: [] };

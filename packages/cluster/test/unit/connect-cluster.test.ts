@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { inspect } from 'node:util';
 import { ManualClock } from '@ds/clock/memory';
 import { afterAll, expect, it, onTestFinished } from 'vitest';
-import { connectWithClock } from '../../src/client/connect-cluster.ts';
+import { connectWithClock } from '../../src/api/client/connect-cluster.ts';
 import { type Cluster, connectCluster, openCluster } from '../../src/index.ts';
 import { freeAddress } from '../free-address.ts';
 

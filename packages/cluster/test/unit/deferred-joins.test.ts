@@ -2,9 +2,9 @@ import { ManualClock } from '@ds/clock/memory';
 import type { RaftNode } from '@ds/raft';
 import { encodeCommand } from '@ds/raft/coordination';
 import { expect, it } from 'vitest';
-import { TICKET_PREFIX, ticketOf } from '../../src/keys/values.ts';
-import { deferringJoins } from '../../src/locks/deferred-joins.ts';
-import type { LockQueues } from '../../src/locks/lock-queues.ts';
+import { TICKET_PREFIX, ticketOf } from '../../src/member/keys/values.ts';
+import { deferringJoins } from '../../src/member/locks/deferred-joins.ts';
+import type { LockQueues } from '../../src/member/locks/lock-queues.ts';
 
 const joinOf = (lock: string): Uint8Array =>
   encodeCommand({ kind: 'put', key: TICKET_PREFIX + ticketOf(lock, 1, 0), value: 'a' });

@@ -1,7 +1,7 @@
 import { ManualClock } from '@ds/clock/memory';
 import { SimDisk, seededRandom } from '@ds/sim';
 import { expect, it } from 'vitest';
-import { withDeferredWrites } from '../../src/member/deferred-writes.ts';
+import { withDeferredWrites } from '../../src/member/files/deferred-writes.ts';
 
 function openFullFile() {
   const disk = new SimDisk({ random: seededRandom(1) });

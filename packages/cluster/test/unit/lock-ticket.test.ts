@@ -2,8 +2,8 @@ import { ManualClock } from '@ds/clock/memory';
 import { RaftClient } from '@ds/raft';
 import { openLease } from '@ds/raft/coordination';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { ticketOf } from '../../src/keys/values.ts';
-import { Ticket } from '../../src/locks/lock-ticket.ts';
+import { ticketOf } from '../../src/member/keys/values.ts';
+import { Ticket } from '../../src/member/locks/lock-ticket.ts';
 import { openManualCluster } from '../manual-cluster.ts';
 
 /** Queues a ticket behind a holder. Its own clock then ends its lease, which the cluster keeps. */

@@ -1,8 +1,8 @@
 import { RaftClient } from '@ds/raft';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { ClusterClient, LockHandle } from '../../src/index.ts';
-import { Ticket } from '../../src/locks/lock-ticket.ts';
-import { ReadServer } from '../../src/reads/read-server.ts';
+import { Ticket } from '../../src/member/locks/lock-ticket.ts';
+import { ReadServer } from '../../src/member/reads/read-server.ts';
 import { openManualCluster } from '../manual-cluster.ts';
 
 describe('waiters', () => {

@@ -1,7 +1,7 @@
 /** How a client acts on stale, uncommitted and foreign membership announcements. */
 import type { Channel } from '@ds/transport';
 import { expect, it } from 'vitest';
-import { type Announcement, followMembers } from '../../src/membership/member-discovery.ts';
+import { type Announcement, followMembers } from '../../src/member/membership/member-discovery.ts';
 
 function follow(given: Record<string, string>) {
   const urls = { ...given };

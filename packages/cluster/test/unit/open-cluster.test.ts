@@ -7,8 +7,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { reservePorts } from '@ds/internal/reserve-ports';
 import { afterAll, expect, it } from 'vitest';
+import { listenAt } from '../../src/api/embedded/default-stack.ts';
 import { type OpenClusterOptions, openCluster } from '../../src/index.ts';
-import { listenAt } from '../../src/member/open-cluster.ts';
 
 const data = mkdtempSync(join(tmpdir(), 'ds-cluster-'));
 afterAll(() => rmSync(data, { recursive: true, force: true }));

@@ -3,8 +3,8 @@ import { ManualClock } from '@ds/clock/memory';
 import { openCoordinationMachine } from '@ds/raft/coordination';
 import { MemoryStore } from '@ds/storage/memory';
 import { expect, it } from 'vitest';
-import { decodePage, encodeQuery } from '../../src/reads/read-messages.ts';
-import { ReadServer } from '../../src/reads/read-server.ts';
+import { decodePage, encodeQuery } from '../../src/member/reads/read-messages.ts';
+import { ReadServer } from '../../src/member/reads/read-server.ts';
 
 async function member(self: string): Promise<ReadServer> {
   const machine = await openCoordinationMachine({ store: new MemoryStore() });

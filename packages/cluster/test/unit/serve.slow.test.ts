@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { serve } from '../../src/bin/serve.ts';
+import { serve } from '../../src/operator/cli/serve.ts';
 
 it('a member handles SIGHUP without stopping, and logs why it stops', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'ds-cluster-'));

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { loadSettings } from '../../src/bin/settings.ts';
+import { loadSettings } from '../../src/operator/cli/settings.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'ds-settings-'));
 afterAll(() => rmSync(directory, { recursive: true, force: true }));

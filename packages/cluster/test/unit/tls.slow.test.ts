@@ -11,9 +11,9 @@ import { connect } from 'node:tls';
 import { ManualClock } from '@ds/clock/memory';
 import { Certificates } from '@ds/transport-ws';
 import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { createProgram } from '../../src/bin/program.ts';
-import { connectWithClock } from '../../src/client/connect-cluster.ts';
+import { connectWithClock } from '../../src/api/client/connect-cluster.ts';
 import { type Cluster, connectCluster, openCluster } from '../../src/index.ts';
+import { createProgram } from '../../src/operator/cli/program.ts';
 import { freeAddress } from '../free-address.ts';
 
 const KEY = 'a key of the members, 32 characters or more';

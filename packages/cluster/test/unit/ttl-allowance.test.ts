@@ -4,7 +4,7 @@ import { encodeCommand, openCoordinationMachine } from '@ds/raft/coordination';
 import { MemoryStore } from '@ds/storage/memory';
 import { MemoryNetwork } from '@ds/transport/memory';
 import { expect, it } from 'vitest';
-import { enableTtlAllowance, TTL_ALLOWANCE } from '../../src/keys/ttl-allowance.ts';
+import { enableTtlAllowance, TTL_ALLOWANCE } from '../../src/member/keys/ttl-allowance.ts';
 
 it('the limits change only once every member has answered, and only once', async () => {
   const clock = new ManualClock();

@@ -5,8 +5,8 @@ import { encodeCommand } from '@ds/raft/coordination';
 import { MemoryFileSystem } from '@ds/storage/memory';
 import { MemoryNetwork } from '@ds/transport/memory';
 import { expect, it } from 'vitest';
-import { RemoteClient } from '../../src/client/remote-client.ts';
-import { openMember } from '../../src/member/open-member.ts';
+import { RemoteClient } from '../../src/api/client/remote-client.ts';
+import { openMember } from '../../src/api/embedded/open-member.ts';
 
 it('an undecodable value crashes no reader and is returned as bytes', async () => {
   const memberNetwork = new MemoryNetwork();

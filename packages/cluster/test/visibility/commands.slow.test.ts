@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { scan } from '@ds/kv';
 import fc from 'fast-check';
 import { afterAll, describe, expect, it, vi } from 'vitest';
-import { accessControls } from '../../src/access/access-control.ts';
+import { accessControls } from '../../src/member/access/access-control.ts';
 import { openQueue } from '../../src/services.ts';
 import { addWork, dsCluster, loseObject, openSite, PATIENT, runCommand } from './site.ts';
 

@@ -8,9 +8,9 @@ import { stallFreeClock } from '@ds/internal/stall-free-clock';
 import { NonRetryableError, saga } from '@ds/saga';
 import { vi } from 'vitest';
 import { createAdminHandler } from '../../src/admin.ts';
-import { createProgram } from '../../src/bin/program.ts';
-import type { MemberHandle } from '../../src/cluster.ts';
+import type { MemberHandle } from '../../src/interfaces/cluster.ts';
 import { type MemoryCluster, openMemoryCluster } from '../../src/memory.ts';
+import { createProgram } from '../../src/operator/cli/program.ts';
 import { openQueue, openSagas, openTopic } from '../../src/services.ts';
 import { storeHostOf } from '../../src/stores/lazy-stores.ts';
 

@@ -5,7 +5,7 @@ import { Router } from '../../../raft-store/src/coordinator/router.ts';
 import { StoreAttempt } from '../../../raft-store/src/coordinator/transaction.ts';
 // @boundaries-ignore the test reaches into the store's protocol
 import { Relay } from '../../../raft-store/src/replica/relay.ts';
-import { Instant } from '../../src/backup/instant.ts';
+import { Instant } from '../../src/operator/backup/instant.ts';
 import { replacing } from '../raft-store/plants.ts';
 import { runWork } from './scenario.ts';
 

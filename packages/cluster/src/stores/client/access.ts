@@ -3,11 +3,11 @@ import type { Clock } from '@ds/clock';
 import type { Input } from '@ds/kv';
 import { RaftStoreError } from '@ds/raft-store';
 import { openHandle as openPlainHandle, type StoreAccess } from '@ds/raft-store/host';
-import { SCOPE } from '../../api/transaction-outbox.ts';
 import { ClusterError } from '../../errors.ts';
+import type { StoreHandle } from '../../interfaces/store.ts';
 import { checkDefinition, type StoreRequest } from '../definition.ts';
 import type { StoreRecord } from '../records.ts';
-import type { StoreHandle } from '../store.ts';
+import { SCOPE } from '../transaction-outbox.ts';
 import { withSchema } from './schema-validation.ts';
 
 export type { StoreAccess } from '@ds/raft-store/host';

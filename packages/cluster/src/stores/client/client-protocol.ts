@@ -9,9 +9,8 @@
  * `zones` lists `[member, zone]`, and is absent before 0.6.0. `format` is the latest that the client can use. A client of 0.4.0 sends none.
  */
 import { arrayOf, text } from '@ds/internal';
-import type { Rights } from '../../access/rights.ts';
-import { maySee } from '../../access/store-requests.ts';
 import { ClusterError, type ClusterErrorCode } from '../../errors.ts';
+import type { Rights } from '../../member/access/rights.ts';
 import { checkRequest, checkSameDefinition, type StoreRequest } from '../definition.ts';
 import type { StoreHost } from '../host/host.ts';
 import {
@@ -22,6 +21,7 @@ import {
   RAFT_STORE_FORMAT,
   type StoreRecord,
 } from '../records.ts';
+import { maySee } from '../store-requests.ts';
 
 /** The other failures concern one member, so the client asks the next. */
 const FINAL: readonly string[] = [

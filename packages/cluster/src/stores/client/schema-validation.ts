@@ -8,9 +8,13 @@
 import { argument, callable, show } from '@ds/internal';
 import { type Input, KvError, type Write } from '@ds/kv';
 import { TxnError } from '@ds/txn';
-import { SCOPE } from '../../api/transaction-outbox.ts';
-import type { SchemaIssue, SchemaResult, StandardSchema } from '../standard-schema.ts';
-import type { StoreHandle, StoreTransaction } from '../store.ts';
+import type {
+  SchemaIssue,
+  SchemaResult,
+  StandardSchema,
+} from '../../interfaces/standard-schema.ts';
+import type { StoreHandle, StoreTransaction } from '../../interfaces/store.ts';
+import { SCOPE } from '../transaction-outbox.ts';
 
 type Handle = StoreHandle<unknown, Input>;
 type Transaction = StoreTransaction<unknown, Input>;

@@ -17,9 +17,23 @@ import {
 } from '@ds/internal';
 import type { IndexReport } from '@ds/raft-store';
 import { auditIndexes } from '@ds/raft-store/host';
-import type { WaitOptions } from '../../cluster.ts';
 import { ClusterError } from '../../errors.ts';
-import { messageOf, pause, until } from '../../waiting.ts';
+import type { WaitOptions } from '../../interfaces/cluster.ts';
+import type {
+  AlterOptions,
+  CheckIndexesOptions,
+  MoveOptions,
+  PromoteStoreOptions,
+  RepairStoreOptions,
+  ReplicaStatus,
+  ShardOptions,
+  StoreChanges,
+  StoreInfo,
+  StoreLostWrite,
+  StoresHandle,
+  StoresStatus,
+} from '../../interfaces/store.ts';
+import { messageOf, pause, until } from '../../member/waiting.ts';
 import { checkChanges } from '../alteration.ts';
 import { type Definition, hasLeader, isRaft, STORE_NAME } from '../definition.ts';
 import type { StoreHost } from '../host/host.ts';
@@ -39,20 +53,6 @@ import {
   serversOf,
   withLeader,
 } from '../records.ts';
-import type {
-  AlterOptions,
-  CheckIndexesOptions,
-  MoveOptions,
-  PromoteStoreOptions,
-  RepairStoreOptions,
-  ReplicaStatus,
-  ShardOptions,
-  StoreChanges,
-  StoreInfo,
-  StoreLostWrite,
-  StoresHandle,
-  StoresStatus,
-} from '../store.ts';
 import { withoutMember } from '../topologies/raft.ts';
 import { alter, cancelAlteration } from './alter-calls.ts';
 import { isIntact, quorumOf } from './availability.ts';

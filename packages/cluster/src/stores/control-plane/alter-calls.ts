@@ -1,7 +1,8 @@
 /** `stores.alter` and `stores.cancelAlteration`. They change the record and wait for the planner. */
 import { invokeSafely } from '@ds/internal';
 import { ClusterError } from '../../errors.ts';
-import { until } from '../../waiting.ts';
+import type { AlterOptions, StoreChanges } from '../../interfaces/store.ts';
+import { until } from '../../member/waiting.ts';
 import {
   type Alteration,
   type AlterationResult,
@@ -12,7 +13,6 @@ import {
 import { type Definition, isRaft } from '../definition.ts';
 import type { StoreHost } from '../host/host.ts';
 import { canHostRaftStores, randomId, type StoreRecord } from '../records.ts';
-import type { AlterOptions, StoreChanges } from '../store.ts';
 import { cancelled } from './alter-runner.ts';
 import { quorumOf } from './availability.ts';
 import { eligibleFor, type Layout } from './placement.ts';

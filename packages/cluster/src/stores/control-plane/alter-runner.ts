@@ -7,7 +7,7 @@
  */
 import { eitherSignal } from '@ds/internal';
 import { Driver, UnindexableError } from '@ds/raft-store/host';
-import { codeOf, messageOf, pause } from '../../waiting.ts';
+import { codeOf, messageOf, pause } from '../../member/waiting.ts';
 import type { AlteredRecord } from '../alteration.ts';
 import {
   type Alteration,

@@ -1,6 +1,7 @@
 /** Diagnoses the shards that cannot serve and the moves that cannot finish, and names the remedy. */
+
+import type { ReplicaStatus, ShardInfo } from '../../interfaces/store.ts';
 import { type Definition, hasLeader } from '../definition.ts';
-import type { ReplicaStatus, ShardInfo } from '../store.ts';
 
 /** What is known of one shard. */
 export interface ShardView {

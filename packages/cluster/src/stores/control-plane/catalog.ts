@@ -11,7 +11,7 @@ import { eitherSignal } from '@ds/internal';
 import { type Kv, KvError, scan, type Write } from '@ds/kv';
 import { createRaftKv } from '@ds/raft/kv';
 import { ClusterError } from '../../errors.ts';
-import { isTransient, messageOf, pause } from '../../waiting.ts';
+import { isTransient, messageOf, pause } from '../../member/waiting.ts';
 import { AUTHORITIES, RECORDS } from '../keys-and-channels.ts';
 import type { HostParts } from '../lazy-stores.ts';
 import {

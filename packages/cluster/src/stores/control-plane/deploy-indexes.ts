@@ -1,6 +1,6 @@
 /** `buildIndexes`: opening a store with a definition that has new indexes builds them. */
 import { eitherSignal } from '@ds/internal';
-import { pause } from '../../waiting.ts';
+import { pause } from '../../member/waiting.ts';
 import type { Definition } from '../definition.ts';
 import type { StoreHost } from '../host/host.ts';
 import type { StoreRecord } from '../records.ts';

@@ -4,8 +4,8 @@
  * commands that wait for them.
  */
 import type { Clock } from '@ds/clock';
+import type { ReplicaStatus } from '../../interfaces/store.ts';
 import { isMoving, leaversOf, type StoreRecord } from '../records.ts';
-import type { ReplicaStatus } from '../store.ts';
 import { type Layout, nextPlacement } from './placement.ts';
 
 const SAMPLE_INTERVAL_MS = 2_000;

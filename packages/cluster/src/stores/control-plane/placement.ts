@@ -13,7 +13,7 @@
  * shard's replicas per zone, a store's replicas per member, all replicas per member, and the leaders
  * per member.
  */
-import { RELEASE } from '../../membership/release-gate.ts';
+import { RELEASE } from '../../member/membership/release-gate.ts';
 import { type Definition, hasLeader, mergeOf } from '../definition.ts';
 import {
   canHostRaftStores,

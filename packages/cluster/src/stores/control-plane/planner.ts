@@ -8,7 +8,7 @@
  */
 
 import { configureShards } from '@ds/raft-store/host';
-import { messageOf } from '../../waiting.ts';
+import { messageOf } from '../../member/waiting.ts';
 import type { StoreHost } from '../host/host.ts';
 import { gateOf } from '../layered/open-store.ts';
 import { createRouter } from '../layered/router.ts';

@@ -1,10 +1,10 @@
 /** Combines the catalog with the reports of all reachable members. */
 
-import { pause } from '../../waiting.ts';
+import type { MemberStatus, ReplicaStatus, StoresStatus } from '../../interfaces/store.ts';
+import { pause } from '../../member/waiting.ts';
 import type { StoreHost } from '../host/host.ts';
 import type { MemberReport } from '../host/member-calls.ts';
 import { infoOf, isMoving, leaversOf, type StoreRecord } from '../records.ts';
-import type { MemberStatus, ReplicaStatus, StoresStatus } from '../store.ts';
 import { type Diagnosis, describeDiagnoses, diagnose } from './availability.ts';
 import { shardKey } from './move-progress.ts';
 import { type Layout, wantedReplicas } from './placement.ts';

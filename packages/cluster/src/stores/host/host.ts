@@ -14,11 +14,12 @@ import type { RaftGroups } from '@ds/raft/kv';
 import { initialConfig } from '@ds/raft-store/host';
 import type { ShardedKv } from '@ds/shard';
 import type { KeyValueStore } from '@ds/storage';
-import { ReplicaReaders } from '../../backup-source/replica-readers.ts';
 import { ClusterError } from '../../errors.ts';
-import { RELEASE } from '../../membership/release-gate.ts';
-import { wasRemoved } from '../../membership/removed-members.ts';
-import { messageOf, pause, until, within } from '../../waiting.ts';
+import type { ReplicaStatus } from '../../interfaces/store.ts';
+import { RELEASE } from '../../member/membership/release-gate.ts';
+import { wasRemoved } from '../../member/membership/removed-members.ts';
+import { messageOf, pause, until, within } from '../../member/waiting.ts';
+import { ReplicaReaders } from '../backup-source/replica-readers.ts';
 import { type AnyStore, openHandle } from '../client/access.ts';
 import { answerClient } from '../client/client-protocol.ts';
 import { UniqueIndexWatch } from '../client/unique-index-watch.ts';
@@ -53,7 +54,6 @@ import {
   type ShardRecord,
   type StoreRecord,
 } from '../records.ts';
-import type { ReplicaStatus } from '../store.ts';
 import { isFull } from '../topologies/raft.ts';
 import type { Replica } from '../topologies/replica.ts';
 import { DiskMeter } from './disk-usage.ts';

@@ -17,9 +17,9 @@ import {
 import { type Kv, scan } from '@ds/kv';
 import type { RepairReport, ReplicatedObjects } from '@ds/objects';
 import type { Transport } from '@ds/transport';
-import type { ObjectsOptions } from '../../cluster.ts';
 import { ClusterError } from '../../errors.ts';
-import { codeOf, isTransient, messageOf, pause, until, within } from '../../waiting.ts';
+import type { ObjectsOptions } from '../../interfaces/cluster.ts';
+import { codeOf, isTransient, messageOf, pause, until, within } from '../../member/waiting.ts';
 import { delegate } from '../client/shard-route.ts';
 import { OBJECT_STORES_SHIFT } from '../control-plane/heartbeats.ts';
 import { OBJECTS } from '../keys-and-channels.ts';

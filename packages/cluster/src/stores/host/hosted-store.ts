@@ -17,8 +17,7 @@ import {
   serveKv,
 } from '@ds/kv';
 import { HostedRaftStore } from '@ds/raft-store/host';
-import { checkShardAccess } from '../../access/store-requests.ts';
-import { messageOf } from '../../waiting.ts';
+import { messageOf } from '../../member/waiting.ts';
 import type { StoreAccess } from '../client/access.ts';
 import {
   channelOf,
@@ -33,6 +32,7 @@ import { type Converted, followConversion } from '../legacy/converted-access.ts'
 import { openOldShardView } from '../legacy/old-shard-view.ts';
 import { waitingOutSeals } from '../legacy/seal.ts';
 import { placementOf, type StoreRecord, serversOf } from '../records.ts';
+import { checkShardAccess } from '../store-requests.ts';
 import { type Duplex, duplex } from '../topologies/channels.ts';
 import { HostedReplica, type Hosting } from './hosted-replica.ts';
 

@@ -2,11 +2,11 @@
 import { integer, oneOf } from '@ds/internal';
 import { type Guarantees, KvError } from '@ds/kv';
 import { Requests } from '@ds/transport';
-import { fittest } from '../../network/leadership.ts';
+import type { ReplicaStatus } from '../../interfaces/store.ts';
+import { fittest } from '../../member/network/leadership.ts';
 import { hasLeader } from '../definition.ts';
 import { decodeText } from '../keys-and-channels.ts';
 import { isStoreId, type StoreRecord } from '../records.ts';
-import type { ReplicaStatus } from '../store.ts';
 import type { StoreHost } from './host.ts';
 import { hasFiles } from './replica-directories.ts';
 import { type Vitals, vitalsOf } from './vitals.ts';

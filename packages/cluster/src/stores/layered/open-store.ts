@@ -6,7 +6,7 @@ import { orAborted } from '@ds/internal';
 import { createKv, type Kv, KvError, textKv, update } from '@ds/kv';
 import type { ShardedKv } from '@ds/shard';
 import { type DistributedTransactions, type Encoding, TxnError } from '@ds/txn';
-import { isTransient, pause } from '../../waiting.ts';
+import { isTransient, pause } from '../../member/waiting.ts';
 import type { StoreAccess } from '../client/access.ts';
 import { isRaft } from '../definition.ts';
 import type { StoreRecord } from '../records.ts';

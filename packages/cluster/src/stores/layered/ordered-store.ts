@@ -35,8 +35,8 @@ import {
   TOMBSTONE,
 } from '@ds/kv/intents';
 import { type DistributedTransactions, type Encoding, openTransactions, TxnError } from '@ds/txn';
-import { codeOf, isTransient, messageOf, pause } from '../../waiting.ts';
-import type { StoreLostWrite } from '../store.ts';
+import type { StoreLostWrite } from '../../interfaces/store.ts';
+import { codeOf, isTransient, messageOf, pause } from '../../member/waiting.ts';
 import { PutBatcher } from './put-batcher.ts';
 import { PutCoalescer } from './put-coalescer.ts';
 import type { Ports } from './router.ts';

@@ -1,6 +1,6 @@
 /** A shard as a chain, whose authority is the control plane. */
 import { openChain } from '@ds/replication';
-import { until, within } from '../../waiting.ts';
+import { until, within } from '../../member/waiting.ts';
 import { hasSameMembers, isMoving, type ShardRecord, serversOf } from '../records.ts';
 import { changesOf, isCoordinator, type Replica, type ReplicaContext } from './replica.ts';
 

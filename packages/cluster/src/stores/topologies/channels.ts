@@ -1,6 +1,6 @@
 /** Views of a transport that give each store and shard channels of its own. */
 import type { Channel, Transport } from '@ds/transport';
-import { view } from '../../transport-view.ts';
+import { view } from '../../member/transport-view.ts';
 
 export function withPrefix(transport: Transport, prefix: string): Transport {
   return view(transport, (name, decode) => transport.channel(prefix + name, decode));

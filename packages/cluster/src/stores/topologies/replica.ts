@@ -5,8 +5,8 @@ import type { ShardServer } from '@ds/raft-store/host';
 import type { Conflicts } from '@ds/replication';
 import type { KeyValueStore } from '@ds/storage';
 import type { Transport } from '@ds/transport';
-import { wasRemoved } from '../../membership/removed-members.ts';
-import { betterLeader, type Fitness, fittest } from '../../network/leadership.ts';
+import { wasRemoved } from '../../member/membership/removed-members.ts';
+import { betterLeader, type Fitness, fittest } from '../../member/network/leadership.ts';
 import type { HostParts } from '../lazy-stores.ts';
 import type { ShardRecord, StoreRecord } from '../records.ts';
 

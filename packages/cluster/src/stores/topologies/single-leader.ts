@@ -1,7 +1,7 @@
 /** A shard with a single leader, which a lock of the control plane nominates. */
 import { openSingleLeader } from '@ds/replication';
-import { STORE_LOCKS } from '../../keys/values.ts';
-import { codeOf, messageOf, pause, until, within } from '../../waiting.ts';
+import { STORE_LOCKS } from '../../member/keys/values.ts';
+import { codeOf, messageOf, pause, until, within } from '../../member/waiting.ts';
 import { hasSameMembers, isMoving } from '../records.ts';
 import { changesOf, PreferredLeader, type Replica, type ReplicaContext } from './replica.ts';
 

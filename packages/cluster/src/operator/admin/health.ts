@@ -1,0 +1,127 @@
+/** What probes, the status page and `ds-cluster status` say about a member and its cluster. */
+import { type Clock, deadline } from '@ds/clock';
+import type { Cluster, ClusterProblem } from '../../interfaces/cluster.ts';
+import type { StoresStatus } from '../../interfaces/store.ts';
+import { storeHostOf } from '../../stores/lazy-stores.ts';
+import { storesBeingRestored } from '../backup/restore-target.ts';
+
+export interface ClusterReport extends StoresStatus {
+  /** The member that answered. */
+  readonly self: string;
+  /** The leader of the control plane, as `self` knows it. */
+  readonly leader: string | null;
+  /** Everything that needs an operator. Empty for a healthy cluster. */
+  readonly problems: readonly string[];
+}
+
+/** Below the default timeout of a Kubernetes probe. */
+const READY_MS = 800;
+const QUORUM_MS = 3_000;
+
+/**
+ * Undefined if the member may be relied on, so that the next one can be restarted. It reads through
+ * the leader, because a member that knows one may still be partitioned from it, or behind.
+ */
+export async function whyNotReady(cluster: Cluster, clock: Clock): Promise<string | undefined> {
+  using limit = deadline(clock, READY_MS);
+  const { self } = cluster;
+  try {
+    const stores = await cluster.stores.list({ signal: limit.signal });
+    const local = cluster.stores.localStatus();
+    for (const { name, shards } of stores) {
+      for (const { shard, members, joining } of shards) {
+        if (!members.includes(self) || joining.includes(self)) continue;
+        const replica = local.find((each) => each.store === name && each.shard === shard);
+        if (replica?.isServing) continue;
+        const state = replica?.error ?? replica?.problems[0]?.message ?? replica?.role ?? 'opening';
+        return `shard ${shard} of store '${name}' is not serving: ${state}`;
+      }
+    }
+    return undefined;
+  } catch (error) {
+    if (!limit.signal.aborted) return (error as Error).message;
+    return cluster.status().problem ?? `no majority of the voters answered within ${READY_MS} ms`;
+  }
+}
+
+/** Completes an alert about a member on a new or restored disk with the commands that replace it. */
+export function withCommands(alert: string, cluster: Cluster): string {
+  const { self, problems = [] } = cluster.status().raft;
+  const problem = problems.find(({ kind, message }) => kind === 'stale-data' && message === alert);
+  if (problem === undefined) return alert;
+  const member = problem.node ?? self;
+  const remove = `\`ds-cluster members remove ${member} --no-wait\``;
+  const add = `\`ds-cluster members add ${member}\``;
+  return `${alert}. To replace '${member}', keep it running on an empty directory, and at another member's endpoint run ${remove} and then ${add}`;
+}
+
+function describeMissingQuorum({ members }: StoresStatus): string {
+  const voters = members.filter(({ isVoter }) => isVoter);
+  const reachable = voters.filter(({ isReachable }) => isReachable);
+  const lastResort =
+    'run `ds-cluster backup FILE --allow-stale`, stop this member and run `ds-cluster force-new-cluster`';
+  if (reachable.length <= voters.length / 2) {
+    return `cannot reach a majority of the voters; start them or, if they are lost, ${lastResort}`;
+  }
+  return `a majority of the voters is up, but did not confirm a read within ${QUORUM_MS} ms; check their disk space, load and connections. Only if most voters have lost their data, ${lastResort}`;
+}
+
+/** All that the member knows of, except stalls: those are common on a busy host, and only warnings. */
+function problemsOfMember(cluster: Cluster): string[] {
+  const { self, problem, raft, problems: ofNetwork = [] } = cluster.status();
+  const alerts = new Set([
+    problem,
+    raft.problem,
+    ...(raft.problems ?? []).map(({ message }) => message),
+  ]);
+  // `problem` may repeat one of them, without its remedy.
+  for (const { message } of ofNetwork) alerts.delete(message);
+  return [
+    ...[...alerts].flatMap((alert) => (alert ? [`${self}: ${withCommands(alert, cluster)}`] : [])),
+    ...ofNetwork.filter(({ kind }) => kind !== 'stalling').map(withRemedy),
+  ];
+}
+
+/** The members whose event loops keep being blocked. */
+export function stallsOf(cluster: Cluster): string[] {
+  const { problems = [] } = cluster.status();
+  return problems.filter(({ kind }) => kind === 'stalling').map(withRemedy);
+}
+
+function withRemedy({ message, remedy }: ClusterProblem): string {
+  return `${message}; ${remedy}`;
+}
+
+/** Needs no quorum. */
+export async function reportOf(
+  cluster: Cluster,
+  clock: Clock,
+  signal: AbortSignal,
+): Promise<ClusterReport> {
+  const status = await cluster.stores.status({ signal });
+  const problems: string[] = [];
+  using limit = deadline(clock, QUORUM_MS, signal);
+  try {
+    const restoring = await storesBeingRestored(cluster, status.stores, limit.signal);
+    const objectStores = await (await storeHostOf(cluster)).objects.restoreMarks(limit.signal);
+    for (const store of [...restoring, ...objectStores.keys()]) {
+      problems.push(`${store}: its restore is not finished; if it was interrupted, run it again`);
+    }
+  } catch (error) {
+    signal.throwIfAborted();
+    if (!limit.signal.aborted) throw error;
+    problems.push(`${cluster.self}: ${describeMissingQuorum(status)}`);
+  }
+  const { self, leader = null } = cluster.status();
+  problems.push(...problemsOfMember(cluster));
+  for (const { name, isReachable, setAside } of status.members) {
+    if (!isReachable) problems.push(`${name}: unreachable; start it, or replace it`);
+    for (const directory of setAside) {
+      problems.push(`${name}: '${directory}' is set aside; delete it unless you need its data`);
+    }
+  }
+  for (const store of status.stores) {
+    problems.push(...store.problems.map((each) => `${store.name}: ${each}`));
+  }
+  return { ...status, self, leader, problems };
+}
