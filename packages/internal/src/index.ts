@@ -93,6 +93,12 @@ export { decimalText, floorOf, parseDecimal, signedBigEndian } from './encoding/
 export { showBytes, toHex } from './encoding/hex.ts';
 export { concat, equalBytes, prefixEnd, prefixedKey, showKey, successor } from './encoding/keys.ts';
 export { fitsDate, NanosecondDate, nanosecondsOf } from './encoding/nanosecond-date.ts';
+export {
+  decodeOrderedKey,
+  encodeKeyParts,
+  encodeOrderedKey,
+  encodePartPrefix,
+} from './encoding/ordered-key.ts';
 export { pooledText } from './encoding/pooled-text.ts';
 export { encodeVarint, varintBytes, writeVarint } from './encoding/varint.ts';
 export { copyWireData, measureWireData, WireDataError } from './encoding/wire-data.ts';
