@@ -26,5 +26,21 @@ export type {
 export { checkLimits, DEFAULT_LIMITS, type Limits } from './limits.ts';
 export { openDirectory } from './open-directory.ts';
 export type { Transaction } from './transaction.ts';
+export type { Key, KeyPart, TypedBounds, TypedDeleteRange, TypedKeyRange } from './typed/keys.ts';
+export {
+  type TypedEntry,
+  type TypedRange,
+  type TypedReader,
+  type TypedTransaction,
+  typedReader,
+  typedTransaction,
+} from './typed/reader.ts';
+export {
+  type TypedOperation,
+  type TypedSnapshot,
+  type TypedStore,
+  typedStore,
+} from './typed/store.ts';
+export type { Encoding, TypedOptions, ValueOf } from './typed/values.ts';
 export { checkBatch, checkBounds, checkKey, checkKeys, checkValue, isDurable } from './validate.ts';
 export { WriteSet } from './write-set.ts';

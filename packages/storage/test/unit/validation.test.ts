@@ -122,6 +122,9 @@ sweepValidation(storage, {
   withinBounds: FOR_ENGINES,
   checkLimits: FOR_ENGINES,
   WriteSet: { args: () => [new MemoryStore()] },
+  typedStore: { args: () => [new MemoryStore(), { encoding: 'text' }] },
+  typedReader: { args: () => [new MemoryStore(), { encoding: 'text' }] },
+  typedTransaction: { args: () => [new storage.WriteSet(new MemoryStore()), { encoding: 'text' }] },
   openDirectory: { args: () => [disk(), '/b/c'] },
 });
 

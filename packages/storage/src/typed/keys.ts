@@ -1,0 +1,165 @@
+/** The keys and ranges of a typed view, and their translation to bytes. */
+import {
+  decodeOrderedKey,
+  encodeKeyParts,
+  encodeOrderedKey,
+  encodePartPrefix,
+  messageOf,
+  show,
+  showKey,
+  unknownKey,
+} from '@ds/internal';
+import { StorageError, type StorageErrorCode } from '../errors.ts';
+import type { Bounds, DeleteRange } from '../key-value-store.ts';
+
+/**
+ * One part of a key. Numbers, bigints and dates sort by value, and strings by code point. Parts of
+ * different types sort in this order: `null`, booleans, numbers, bigints, dates, strings, bytes.
+ */
+export type KeyPart = null | boolean | number | bigint | string | Date | Uint8Array;
+
+/**
+ * One part, or a tuple such as `['user', 7]`. Tuples sort part by part, and before their own
+ * extensions. `x` and `[x]` are the same key, which a range returns as `x`.
+ */
+export type Key = KeyPart | readonly KeyPart[];
+
+/** The keys that fulfil all the given bounds. A side without a bound is open. */
+export interface TypedKeyRange {
+  /** Exclusive lower bound. At most one of `gt` and `gte` may be given. */
+  readonly gt?: Key | undefined;
+  /** Inclusive lower bound. */
+  readonly gte?: Key | undefined;
+  /** Exclusive upper bound. At most one of `lt` and `lte` may be given. */
+  readonly lt?: Key | undefined;
+  /** Inclusive upper bound. */
+  readonly lte?: Key | undefined;
+  /**
+   * A tuple selects the keys with these leading parts: `['user']` matches `['user', 7]`, but not
+   * `['users', 7]`. A string or bytes select the keys whose first part begins with them: `'user:'`
+   * matches `'user:7'`.
+   */
+  readonly prefix?: Key;
+}
+
+/** Selects the entries of a scan and their order. Without bounds, selects all entries. */
+export interface TypedBounds extends TypedKeyRange {
+  /** From the last key to the first. @default false */
+  readonly reverse?: boolean | undefined;
+  /** Maximum number of entries, a non-negative integer. @default no limit */
+  readonly limit?: number | undefined;
+}
+
+/** The keys to delete: at least one bound, none of them `undefined`, or `all: true` alone. */
+export interface TypedDeleteRange extends TypedKeyRange {
+  /** Deletes every key. */
+  readonly all?: true | undefined;
+}
+
+const SIDES = { gt: true, gte: true, lt: true, lte: true, prefix: true } as const;
+const BOUNDS = {
+  gt: true,
+  gte: true,
+  lt: true,
+  lte: true,
+  prefix: true,
+  reverse: true,
+  limit: true,
+} as const;
+
+/** @throws {StorageError} `STORAGE_INVALID_KEY` */
+export function encodeKey(key: Key): Uint8Array {
+  if (Array.isArray(key) && key.length === 0) {
+    throw new StorageError('STORAGE_INVALID_KEY', 'a key must have at least one part, got []');
+  }
+  return encodeOrThrow(encodeOrderedKey, key, 'STORAGE_INVALID_KEY');
+}
+
+/** @throws {StorageError} `STORAGE_WRONG_ENCODING` unless {@link encodeKey} produced the bytes */
+export function decodeKey(bytes: Uint8Array): Key {
+  let decoded: ReturnType<typeof decodeOrderedKey>;
+  try {
+    decoded = decodeOrderedKey(bytes);
+  } catch (cause) {
+    throw writtenAsRawBytes(`the key ${showKey(bytes)}`, cause);
+  }
+  const { parts, rest } = decoded;
+  if (parts.length === 0 || rest.length > 0) throw writtenAsRawBytes(`the key ${showKey(bytes)}`);
+  return parts.length === 1 ? parts[0]! : parts;
+}
+
+export function writtenAsRawBytes(what: string, cause?: unknown): StorageError {
+  const remedy = 'read it through the byte API, such as openLsmStore or openBtreeStore';
+  const message = `wrong encoding: ${what} was written as raw bytes, not by a typed store; ${remedy}`;
+  return new StorageError('STORAGE_WRONG_ENCODING', message, cause ? { cause } : {});
+}
+
+/**
+ * Translates the keys among `bounds`. The store validates the other fields.
+ * @throws {StorageError} `STORAGE_INVALID_RANGE`
+ */
+export function encodeBounds(bounds: TypedBounds = {}): Bounds {
+  const unknown = unknownKey(checkRange(bounds), BOUNDS);
+  if (unknown === undefined) return encodeSides(bounds);
+  throw invalidRange(
+    `a range has no '${unknown}'; valid fields are ${Object.keys(BOUNDS).join(', ')}`,
+  );
+}
+
+/**
+ * Like {@link encodeBounds}, but rejects every bound that would silently delete more than intended.
+ * @throws {StorageError} `STORAGE_INVALID_RANGE`
+ */
+export function encodeDeleteRange(range: TypedDeleteRange): DeleteRange {
+  for (const [side, bound] of Object.entries(checkRange(range))) {
+    if (bound === undefined && side in SIDES) {
+      throw invalidRange(`${side} of a deleteRange must be a key, got undefined; leave it out`);
+    }
+  }
+  if ((range.prefix as { length?: number } | null | undefined)?.length === 0) {
+    throw invalidRange('the prefix of a deleteRange is empty; to delete every key use all: true');
+  }
+  return { ...encodeSides(range), type: 'deleteRange' };
+}
+
+function checkRange<Range extends object>(range: Range): Range {
+  // A key passed instead of bounds must not mean "no bounds".
+  const isObject = Object.prototype.toString.call(range) === '[object Object]';
+  if (isObject) return range;
+  throw invalidRange(`bounds must be an object such as { prefix: ['user'] }, got ${show(range)}`);
+}
+
+function encodeSides(range: TypedKeyRange): Bounds {
+  const encoded: Record<string, unknown> = { ...range };
+  for (const side of ['gt', 'gte', 'lt', 'lte'] as const) {
+    const bound = range[side];
+    if (bound === undefined) continue;
+    encoded[side] = encodeOrThrow(encodeOrderedKey, bound, 'STORAGE_INVALID_RANGE');
+  }
+  // A prefix that is present but undefined is rejected, because it would select every key.
+  if ('prefix' in range) {
+    encoded.prefix = encodeOrThrow(encodePrefix, range.prefix!, 'STORAGE_INVALID_RANGE');
+  }
+  return encoded;
+}
+
+function encodePrefix(prefix: Key): Uint8Array {
+  const isPartial = typeof prefix === 'string' || prefix instanceof Uint8Array;
+  return isPartial ? encodePartPrefix(prefix) : encodeKeyParts(prefix);
+}
+
+function encodeOrThrow(
+  encode: (key: Key) => Uint8Array,
+  key: Key,
+  code: StorageErrorCode,
+): Uint8Array {
+  try {
+    return encode(key);
+  } catch (cause) {
+    throw new StorageError(code, messageOf(cause), { cause });
+  }
+}
+
+function invalidRange(message: string): StorageError {
+  return new StorageError('STORAGE_INVALID_RANGE', message);
+}
