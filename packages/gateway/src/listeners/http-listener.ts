@@ -147,7 +147,7 @@ export class HttpListener extends Listening {
     this.#certificates = { ...this.#certificates, byDefault: new X509Certificate(tls.cert!) };
   };
 
-  /** Sets the certificates of further hosts, and whether a host without one is refused. */
+  /** Sets the certificates of further hosts, and whether a misdirected request is refused. */
   useHosts(further: HostCertificates, isStrict: boolean): void {
     this.#certificates = { ...this.#certificates, further, isStrict };
   }

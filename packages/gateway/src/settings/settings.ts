@@ -121,7 +121,7 @@ export interface TlsSettings {
   /**
    * Answers 421 to every request whose connection's certificate is not valid for its host. Health
    * checks on `listen` must then name such a host too. It has no effect with `trustedProxies`.
-   * @default false, which serves a host that has no certificate here
+   * @default false
    */
   readonly strictHosts?: boolean;
   /** Offers HTTP/2 to callers. @default true */

@@ -1,9 +1,9 @@
 /**
  * Whether a request has arrived on a connection whose certificate is not valid for its host.
  *
- * RFC 9110, 7.4 rejects all of them. By default the gateway rejects only those that would get a valid
- * certificate on a new connection. The other clients have chosen to trust this server by their own
- * means, as a health check by IP address does, and nginx serves them too.
+ * RFC 9110, 7.4 rejects all of them, but the gateway does so only with `strictHosts`. A CDN or load
+ * balancer sends the requests for many hosts over connections that it opened under one name, and a
+ * health check names an IP address. Neither would repeat a request after a 421.
  */
 import type { X509Certificate } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
@@ -26,14 +26,10 @@ export function isMisdirected(
   request: IncomingMessage,
   { byDefault, further, isStrict }: ServedCertificates,
 ): boolean {
-  if (!byDefault || !(isStrict || further?.size)) return false;
+  if (!byDefault || !isStrict) return false;
   const { servername } = request.socket as TLSSocket & { servername?: string | false };
   const host = hostnameOf(hostOfTarget(request.url!) ?? hostOf(request) ?? '');
-  // A client that has named no host (SNI) would name none on a new connection either.
-  if (!isStrict && (!servername || host === servername)) return false;
-  const certificateFor = (name: string): X509Certificate => further?.leafFor(name) ?? byDefault;
-  if (isValidFor(certificateFor(servername || ''), host)) return false;
-  return isStrict || (!isAddress(host) && isValidFor(certificateFor(host), host));
+  return !isValidFor(further?.leafFor(servername || '') ?? byDefault, host);
 }
 
 function isValidFor(certificate: X509Certificate, host: string): boolean {

@@ -379,18 +379,22 @@ describe.each(PROTOCOLS)('over %s', (protocol) => {
       expect(gateway.cacheStatus().responses).toBe(0);
     });
 
-    it('that name a host with another certificate get 421', async () => {
+    it('that name a host with another certificate get 421 only with strictHosts', async () => {
       const write = files();
       const certificates = [
         { certFile: write('cert', OTHER_CERTIFICATE), keyFile: write('key', OTHER_KEY) },
       ];
-      const { gateway } = await start(echoLines, {}, { gateways: tlsGateways({ certificates }) });
+      const gateways = tlsGateways({ certificates });
+      const { gateway, settings } = await start(echoLines, {}, { gateways });
       const statusOf = async (servername: string, host: string) =>
         (await callerOf(protocol, gateway.url, servername).ask({ headers: { host } })).status;
+      expect(await statusOf('localhost', 'shop.test')).toBe(200);
+      expect(await statusOf('shop.test', 'localhost')).toBe(200);
+      const strict = tlsGateways({ certificates, strictHosts: true });
+      await gateway.reload({ ...settings, gateways: strict });
       expect(await statusOf('localhost', 'SHOP.test:443')).toBe(421);
       expect(await statusOf('shop.test', 'localhost')).toBe(421);
       expect(await statusOf('shop.test', 'shop.test')).toBe(200);
-      expect(await statusOf('localhost', 'without-certificate.test')).toBe(200);
       if (protocol === 'HTTP/2') return;
       const { ask } = callerOf(protocol, gateway.url);
       const absolute = async (path: string, host: string) =>
