@@ -4,14 +4,25 @@
  * A member whose `log` directory is open to other users keeps creating files by the umask, because a
  * backup job under another account may depend on that. `chmod -R go= DIRECTORY` makes it private.
  */
-import { statSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
+import { dirname } from 'node:path';
 import type { FileSystem } from '@ds/storage';
 import { nodeFileSystem, privateFileSystem } from '@ds/storage/node';
 
 const OTHER_USERS = 0o077;
 
 export function memberFileSystem(directory: string): FileSystem {
-  return (modeOf(`${directory}/log`) & OTHER_USERS) === 0 ? privateFileSystem() : nodeFileSystem();
+  const shared = nodeFileSystem();
+  if ((modeOf(`${directory}/log`) & OTHER_USERS) !== 0) return shared;
+  const fileSystem = privateFileSystem();
+  const { mkdir } = fileSystem;
+  const parent = dirname(shared.resolve(directory));
+  // The directories above the member's belong to the application, so they follow the umask.
+  fileSystem.mkdir = (path) => {
+    if (!existsSync(parent)) shared.mkdir(parent);
+    mkdir(path);
+  };
+  return fileSystem;
 }
 
 function modeOf(path: string): number {
