@@ -4,8 +4,9 @@
  * Invariants: calls reach the attempt in call order; the first failure aborts the attempt; no call
  * is accepted after the function has ended; no returned promise causes an unhandled rejection.
  */
-import { checkOptions, type Fields, flag, integer } from '@ds/internal';
+import { orAborted } from '@ds/internal';
 import type { Attempt, IndexRequest, JournalAppend, Maybe, Scan, Value } from './attempt.ts';
+import { type CallOptions, checkCallOptions } from './call-options.ts';
 import type { Codec } from './codec.ts';
 import { TxnError } from './errors.ts';
 import type { Key } from './keys.ts';
@@ -29,19 +30,7 @@ export interface Environment {
 /** A call of `tx`, after validation. */
 type Operation<A, B> = (execution: Execution, first: A, second: B) => Maybe<unknown>;
 
-interface Expiry {
-  readonly ttlMs?: number | undefined;
-  readonly keepTtl?: boolean | undefined;
-}
-
 export const RESOLVED: Promise<void> = /* @__PURE__ */ Promise.resolve();
-const PUT_FIELDS: Fields<Expiry> = {
-  // At most a hundred years.
-  ttlMs: /* @__PURE__ */ integer(1, 100 * 366 * 86_400_000),
-  keepTtl: flag,
-};
-/** The options of a `Kv` write that a transaction expresses by a read. */
-const CONDITIONS: readonly string[] = ['if', 'replaces', 'fence'];
 const ignore = (): void => {};
 /** A loop of calls that never wait starves the timers, so calls check the deadline too. */
 const CALLS_PER_CLOCK_READ = 256;
@@ -108,8 +97,7 @@ export class Execution {
     return this.#submit(write, key, value);
   }
 
-  writeExpiring(givenKey: unknown, givenValue: unknown, options: Expiry): Maybe<unknown> {
-    const { ttlMs, keepTtl } = checkOptions('put', options, PUT_FIELDS);
+  put(givenKey: unknown, givenValue: unknown, { ttlMs, keepTtl }: CallOptions): Maybe<unknown> {
     if (ttlMs === undefined && !keepTtl) return this.write(givenKey, givenValue, true);
     const key = this.codec.key(givenKey);
     const value = this.codec.encode(key, givenValue);
@@ -225,21 +213,6 @@ function claimOnce({ attempt }: Execution, name: string): Promise<void> {
 
 type Method = 'get' | 'range' | 'query' | 'put' | 'delete' | 'append';
 
-/**
- * An ignored option could lose data, as `if: 'absent'` would. Only a plain object counts as options,
- * because `keys.map(tx.get, tx)` passes a position and an array.
- */
-function rejectOptions(method: Method, options: unknown, known: object = {}): void {
-  if (typeof options !== 'object' || options === null || Array.isArray(options)) return;
-  for (const [name, value] of Object.entries(options)) {
-    if (value === undefined || Object.hasOwn(known, name)) continue;
-    const remedy = CONDITIONS.includes(name)
-      ? 'read the key with tx.get instead: the transaction commits only if it is unchanged'
-      : 'remove it';
-    throw new TypeError(`tx.${method} has no option '${name}'; ${remedy}`);
-  }
-}
-
 function call(
   execution: Execution,
   method: Method,
@@ -249,18 +222,33 @@ function call(
 ): unknown {
   try {
     execution.check();
-    if (options !== undefined && options !== null) {
-      rejectOptions(method, options, method === 'put' ? PUT_FIELDS : undefined);
-      if (method === 'put') return execution.writeExpiring(first, second, options);
-    }
-    if (method === 'get') return execution.get(first);
-    if (method === 'append') return execution.append(first as JournalAppend);
-    if (method === 'range') return execution.range(first as RangeOptions | undefined);
-    if (method === 'query') return execution.query(first, second as IndexQuery | undefined);
-    return execution.write(first, second, method === 'put');
+    const checked = checkCallOptions(method, options);
+    const { signal } = checked;
+    signal?.throwIfAborted();
+    const result = dispatch(execution, method, first, second, checked);
+    if (signal === undefined || !(result instanceof Promise)) return result;
+    // An aborted call has failed, so it aborts the attempt.
+    const waiting = orAborted(result, signal);
+    execution.dependOn(waiting);
+    return waiting;
   } catch (error) {
     throw execution.refuse(error);
   }
+}
+
+function dispatch(
+  execution: Execution,
+  method: Method,
+  first: unknown,
+  second: unknown,
+  options: CallOptions,
+): Maybe<unknown> {
+  if (method === 'get') return execution.get(first);
+  if (method === 'put') return execution.put(first, second, options);
+  if (method === 'append') return execution.append(first as JournalAppend);
+  if (method === 'range') return execution.range(first as RangeOptions | undefined);
+  if (method === 'query') return execution.query(first, second as IndexQuery | undefined);
+  return execution.write(first, undefined, false);
 }
 
 export class AsyncTx implements DistributedTransaction<Encoding> {

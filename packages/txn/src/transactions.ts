@@ -72,6 +72,9 @@ export interface Entry<E extends Encoding = 'bytes'> {
  * attempt's own writes. A call that fails aborts the attempt, even if the function catches the
  * error. After the function has ended, calls reject with `TXN_ENDED`. The commit waits for calls
  * that were not awaited, and none causes an unhandled rejection.
+ *
+ * A helper that is written for a `Kv` may pass its options. `signal` aborts the call, `consistency`
+ * gives way to the isolation level, and a condition such as `if` is rejected.
  */
 export interface Transaction<E extends Encoding = 'bytes'> {
   /** 1 for the first attempt. */
