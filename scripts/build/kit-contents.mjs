@@ -27,6 +27,21 @@ export function entryPoints(from = kitMembers()) {
 }
 
 /**
+ * The source file for Node of each entry point that has one of its own, by the same paths.
+ * @returns {Map<string, string>}
+ */
+export function nodeEntryPoints() {
+  const entries = new Map();
+  for (const { name, dir, manifest } of kitMembers()) {
+    for (const [path, target] of Object.entries(manifest.exports ?? {})) {
+      const source = target.node?.['@ds/source'];
+      if (source !== undefined) entries.set(name + path.slice(1), join(dir, source));
+    }
+  }
+  return entries;
+}
+
+/**
  * The source file of each command, by its name. Legacy names such as `raft` are left out.
  * @returns {Map<string, string>}
  */

@@ -6,6 +6,9 @@
 //   dist/bin  the commands.
 //   dist/starter  the template of `ds new`.
 //
+// An entry point with a version for Node is bundled twice, and imported as `#platform/NAME`. The
+// root's `imports` leave the choice to the user's runtime or bundler.
+//
 // It needs only the root's dependencies: npm installs no others when it prepares a git dependency.
 import { cpSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { isBuiltin } from 'node:module';
@@ -15,24 +18,28 @@ import { dts } from 'rolldown-plugin-dts';
 import { build as vite } from 'vite';
 import { members, ROOT, readJson } from '../setup/workspace.mjs';
 import { withoutDynamicImports, withRequireProvided } from './interop.mjs';
-import { APP, commands, entryPoints, siblingPrograms } from './kit-contents.mjs';
+import { APP, commands, entryPoints, nodeEntryPoints, siblingPrograms } from './kit-contents.mjs';
 
 const DIST = join(ROOT, 'dist');
 const LIB = join(DIST, 'lib');
 const { dependencies, peerDependencies } = readJson(join(ROOT, 'package.json'));
 const DEPENDENCIES = Object.keys({ ...dependencies, ...peerDependencies });
+const NODE_ENTRIES = nodeEntryPoints();
 
 export async function buildKit() {
   rmSync(DIST, { recursive: true, force: true });
   const entries = entryPoints();
   const api = Object.fromEntries([...entries].map(([path, file]) => [flatName(path), file]));
+  const forNode = Object.fromEntries(
+    [...NODE_ENTRIES].map(([path, file]) => [`node-${flatName(path)}`, file]),
+  );
   // A file can be the source of only one entry, and `server` is also a command.
   const programs = new Map([...commands(), ...siblingPrograms()].map((pair) => pair.toReversed()));
   programs.set(join(ROOT, 'scripts/build/ds-command.mjs'), 'ds');
   const executables = Object.fromEntries([...programs].map((pair) => pair.toReversed()));
 
-  const chunks = await bundle({ ...api, ...executables }, 'esm');
-  await bundle(api, 'cjs');
+  const chunks = await bundle({ ...api, ...forNode, ...executables }, 'esm');
+  await bundle({ ...api, ...forNode }, 'cjs');
   await writeDeclarations(api);
   await vite({
     root: join(APP.dir, 'web'),
@@ -67,6 +74,25 @@ function workspaceSources() {
   };
 }
 
+/** Keeps the imports of entry points that depend on the platform. */
+function platformImports() {
+  return {
+    name: 'platform-imports',
+    resolveId: {
+      order: 'pre',
+      filter: { id: /^@ds\// },
+      handler(/** @type {string} */ id) {
+        const path = id.slice('@ds/'.length);
+        return NODE_ENTRIES.has(path) ? { id: platformImport(path), external: true } : undefined;
+      },
+    },
+  };
+}
+
+function platformImport(path) {
+  return `#platform/${flatName(path)}`;
+}
+
 /** Node's modules and the kit's declared dependencies stay imports. All else is bundled. */
 function isExternal(id) {
   return isBuiltin(id) || DEPENDENCIES.some((name) => id === name || id.startsWith(`${name}/`));
@@ -95,7 +121,7 @@ async function bundle(input, format) {
   const chunks = await generate(
     {
       input,
-      plugins: [workspaceSources()],
+      plugins: [platformImports(), workspaceSources()],
       // `node` provides `import.meta.url` in CommonJS; `neutral` keeps ESM usable in browsers.
       platform: format === 'esm' ? 'neutral' : 'node',
       transform: { target: 'es2023' },
@@ -133,9 +159,10 @@ function writeEntryPoint(path, hasDefault) {
     `export * from '${target}.${extension}';\n` +
     (hasDefault ? `export { default } from '${target}.${extension}';\n` : '');
   const file = join(DIST, 'api', path);
-  write(`${file}.js`, reexport('js'));
+  const conditional = NODE_ENTRIES.has(path) ? platformImport(path) : undefined;
+  write(`${file}.js`, conditional ? `export * from '${conditional}';\n` : reexport('js'));
   write(`${file}.d.ts`, reexport('js'));
-  write(`${file}.cjs`, `module.exports = require('${target}.cjs');\n`);
+  write(`${file}.cjs`, `module.exports = require('${conditional ?? `${target}.cjs`}');\n`);
   write(`${file}.d.cts`, reexport('cjs'));
 }
 

@@ -13,14 +13,22 @@ const interop: NonNullable<Options['plugins']>[number] = {
   },
 };
 
+interface Target {
+  readonly '@ds/source'?: string;
+  /** The version of the entry for Node, if it has one of its own. */
+  readonly node?: Target;
+}
+
 /** Builds a package. The entries are the `@ds/source` targets of its `exports`. */
 export default function config(more: Options = {}): Options[] {
   const manifest = JSON.parse(readFileSync('package.json', 'utf8')) as {
-    exports: Record<string, string | { '@ds/source'?: string }>;
+    exports: Record<string, string | Target>;
     ds?: { entries?: string[]; browserSafe?: boolean };
   };
   const sources = Object.values(manifest.exports).flatMap((target) =>
-    typeof target === 'object' && target['@ds/source'] ? [target['@ds/source']] : [],
+    typeof target === 'object'
+      ? [target, target.node].flatMap((each) => each?.['@ds/source'] ?? [])
+      : [],
   );
   const both: Options = {
     entry: [...sources, ...(manifest.ds?.entries ?? [])],

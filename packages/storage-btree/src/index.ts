@@ -2,6 +2,7 @@ export { type BtreeForest, type ForestOperation, openBtreeForest } from './fores
 export type { ForestTransaction, TreeInTransaction } from './forest/forest-transaction.ts';
 export type { NamedTree } from './forest/named-tree.ts';
 export { openBtreeStore } from './open.ts';
+export { type BtreeOptions, openBtree } from './open-btree.ts';
 export type { BtreeStoreOptions, ReadOnlyBtreeStoreOptions } from './options.ts';
 export type { BackupOptions } from './persistence/backup.ts';
 export type { BtreeSnapshot } from './read/snapshot.ts';
@@ -11,4 +12,5 @@ export type { ReadOnlyBtreeStore } from './read-only-store.ts';
 export type { BtreeStatus } from './status.ts';
 export type { BtreeStore } from './store.ts';
 export type { Savepoint, Transaction } from './transactions/transaction.ts';
+export type { TypedBtree, TypedBtreeTransaction } from './typed.ts';
 export type { BulkLoadOptions } from './write/bulk-load.ts';

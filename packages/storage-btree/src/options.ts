@@ -86,25 +86,26 @@ export interface ResolvedOptions extends Required<Omit<BtreeStoreOptions, 'readO
 }
 
 /** The validator of each option. */
-const FIELDS: Fields<Omit<BtreeStoreOptions, 'readOnly'> & { readonly readOnly?: boolean }> = {
-  directory: required(name),
-  fileSystem: required(
-    object<BasicFileSystem>('a FileSystem, such as nodeFileSystem()', 'open', 'lock'),
-  ),
-  readOnly: flag,
-  maxValueBytes: integer(0, 512 * MIB),
-  pageBytes: validator(
-    'a power of two from 512 to 32768',
-    (value) => typeof value === 'number' && isPageSize(value),
-    'number',
-  ),
-  cacheBytes: integer(0, 64 * KIB * MIB),
-  extentBytes: integer(0, 512 * MIB),
-  bufferBytes: integer(KIB, 512 * MIB),
-  logPreallocateBytes: integer(0, 512 * MIB),
-  logBufferBytes: integer(0, 64 * MIB),
-  blockingSync: flag,
-};
+export const FIELDS: Fields<Omit<BtreeStoreOptions, 'readOnly'> & { readonly readOnly?: boolean }> =
+  {
+    directory: required(name),
+    fileSystem: required(
+      object<BasicFileSystem>('a FileSystem, such as nodeFileSystem()', 'open', 'lock'),
+    ),
+    readOnly: flag,
+    maxValueBytes: integer(0, 512 * MIB),
+    pageBytes: validator(
+      'a power of two from 512 to 32768',
+      (value) => typeof value === 'number' && isPageSize(value),
+      'number',
+    ),
+    cacheBytes: integer(0, 64 * KIB * MIB),
+    extentBytes: integer(0, 512 * MIB),
+    bufferBytes: integer(KIB, 512 * MIB),
+    logPreallocateBytes: integer(0, 512 * MIB),
+    logBufferBytes: integer(0, 64 * MIB),
+    blockingSync: flag,
+  };
 
 /** @throws {TypeError | RangeError} naming the invalid option */
 export function resolveOptions(

@@ -63,7 +63,7 @@ export interface ResolvedOptions extends Required<HashStoreOptions> {
   readonly storeId: number;
 }
 
-const FIELDS: Fields<HashStoreOptions> = {
+export const FIELDS: Fields<HashStoreOptions> = {
   directory: required(name),
   fileSystem: required(
     object<BasicFileSystem>('a FileSystem, such as nodeFileSystem(),', 'open', 'lock'),

@@ -12,6 +12,7 @@ export { type RunJobOptions, runJob } from './job-runner.ts';
 export { type InspectOptions, inspect } from './maintenance/inspect.ts';
 export type { VerifyOptions, VerifyProgress, VerifyReport } from './maintenance/verification.ts';
 export { openLsmStore } from './open.ts';
+export { type LsmOptions, openLsm } from './open-lsm.ts';
 export type { LsmStoreOptions, ReadOnlyLsmStoreOptions } from './options.ts';
 export type { ReadOnlyLsmStore } from './read-only-store.ts';
 export type { CompactionStatus, LsmStatus } from './status.ts';

@@ -180,7 +180,7 @@ export interface ResolvedOptions extends Settings {
 }
 
 /** Validators for all options. */
-const FIELDS: Fields<Omit<CurrentOptions, 'readOnly'> & { readonly readOnly?: boolean }> = {
+export const FIELDS: Fields<Omit<CurrentOptions, 'readOnly'> & { readonly readOnly?: boolean }> = {
   directory: required(name),
   fileSystem: required(
     object<BasicFileSystem>('a FileSystem, such as nodeFileSystem(),', 'open', 'lock'),

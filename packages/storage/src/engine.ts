@@ -133,3 +133,7 @@ export {
   type SortedEntries,
   walk,
 } from './persistent-tree.ts';
+export { encodeBounds, encodeDeleteRange } from './typed/keys.ts';
+export { openTyped } from './typed/open.ts';
+export { TypedTransaction } from './typed/reader.ts';
+export { TypedStore } from './typed/store.ts';

@@ -27,6 +27,7 @@ export { checkLimits, DEFAULT_LIMITS, type Limits } from './limits.ts';
 export { openDirectory } from './open-directory.ts';
 export type { Transaction } from './transaction.ts';
 export type { Key, KeyPart, TypedBounds, TypedDeleteRange, TypedKeyRange } from './typed/keys.ts';
+export type { OpenerOptions } from './typed/open.ts';
 export {
   type TypedEntry,
   type TypedRange,

@@ -19,6 +19,10 @@ const options = (): object => ({
 });
 
 sweepValidation(btree, {
+  openBtree: {
+    args: () => ['d', { fileSystem: new MemoryFileSystem(), encoding: 'text', maxValueBytes: 100 }],
+    close: (db: { close(): Promise<void> }) => db.close(),
+  },
   openBtreeStore: {
     args: () => [options()],
     close: (store: btree.BtreeStore) => store.close(),

@@ -11,6 +11,10 @@ const batch = [
 const bounds = { gte: key, lt: new Uint8Array([9]), reverse: true, limit: 2 };
 
 sweepValidation(lsm, {
+  openLsm: {
+    args: () => ['d', { fileSystem: new MemoryFileSystem(), encoding: 'text', maxValueBytes: 100 }],
+    close: (db: { close(): Promise<void> }) => db.close(),
+  },
   openLsmStore: {
     args: () => [
       {

@@ -1,0 +1,39 @@
+/** Opens a store of ordinary keys and values in one call. */
+import type { Encoding, Key, OpenerOptions, ValueOf } from '@ds/storage';
+import { openTyped } from '@ds/storage/engine';
+import { openPlatformFileSystem } from '@ds/storage/platform';
+import { openBtreeStore } from './open.ts';
+import { type BtreeStoreOptions, FIELDS } from './options.ts';
+import { TypedBtree } from './typed.ts';
+
+/** The options of {@link openBtree}. */
+export interface BtreeOptions<E extends Encoding = Encoding>
+  extends OpenerOptions<E>,
+    Omit<BtreeStoreOptions, 'directory' | 'fileSystem' | 'readOnly'> {}
+
+/**
+ * Opens or creates the store in `directory`, with keys of type `K` and JSON values of type `V`.
+ * A write that has resolved survives a crash of the process. With `durable: true`, it also survives
+ * a power loss.
+ * @throws {StorageError} `STORAGE_WRONG_ENCODING`, or as {@link openBtreeStore} does
+ *
+ * @example
+ * ```ts
+ * const db = await openBtree<{ name: string }>('data');
+ * await db.put(['user', 7], { name: 'Ada' });
+ * db.get(['user', 7])?.name;
+ * await db.close();
+ * ```
+ */
+export function openBtree<V = unknown, K extends Key = Key, E extends Encoding = 'json'>(
+  directory: string,
+  options?: BtreeOptions<E>,
+): Promise<TypedBtree<ValueOf<E, V>, K>> {
+  return openTyped(directory, options, {
+    who: 'openBtree',
+    fields: FIELDS,
+    openPlatformFileSystem,
+    open: (given: BtreeStoreOptions) => openBtreeStore(given),
+    View: TypedBtree<ValueOf<E, V>, K>,
+  });
+}

@@ -1,0 +1,39 @@
+/** Opens a store of ordinary keys and values in one call. */
+import type { Encoding, Key, OpenerOptions, ValueOf } from '@ds/storage';
+import { openTyped, TypedStore } from '@ds/storage/engine';
+import { openPlatformFileSystem } from '@ds/storage/platform';
+import { openHashStore } from './open.ts';
+import { FIELDS, type HashStoreOptions } from './options.ts';
+import type { HashStore } from './store.ts';
+
+/** The options of {@link openHash}. */
+export interface HashOptions<E extends Encoding = Encoding>
+  extends OpenerOptions<E>,
+    Omit<HashStoreOptions, 'directory' | 'fileSystem'> {}
+
+/**
+ * Opens or creates the store in `directory`, with keys of type `K` and JSON values of type `V`.
+ * A write that has resolved survives a crash of the process. With `durable: true`, it also survives
+ * a power loss.
+ * @throws {StorageError} `STORAGE_WRONG_ENCODING`, or as {@link openHashStore} does
+ *
+ * @example
+ * ```ts
+ * const db = await openHash<{ name: string }>('data');
+ * await db.put(['user', 7], { name: 'Ada' });
+ * db.get(['user', 7])?.name;
+ * await db.close();
+ * ```
+ */
+export function openHash<V = unknown, K extends Key = Key, E extends Encoding = 'json'>(
+  directory: string,
+  options?: HashOptions<E>,
+): Promise<TypedStore<ValueOf<E, V>, K, HashStore>> {
+  return openTyped(directory, options, {
+    who: 'openHash',
+    fields: FIELDS,
+    openPlatformFileSystem,
+    open: (given: HashStoreOptions) => openHashStore(given),
+    View: TypedStore<ValueOf<E, V>, K, HashStore>,
+  });
+}

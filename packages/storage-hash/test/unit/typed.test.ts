@@ -1,0 +1,17 @@
+import { MemoryFileSystem } from '@ds/storage/memory';
+import { expect, it } from 'vitest';
+import { openHash } from '../../src/index.ts';
+
+it('typed data reopens in key order, and only with its own encoding', async () => {
+  const fileSystem = new MemoryFileSystem();
+  const first = await openHash('d', { fileSystem, encoding: 'text' });
+  await first.put(['user', 10], 'Grace');
+  await first.put(['user', 9], 'Ada');
+  await first.close();
+
+  await expect(openHash('d', { fileSystem })).rejects.toThrow("pass { encoding: 'text' }");
+  const second = await openHash('d', { fileSystem, encoding: 'text' });
+  const names: string[] = Array.from(second.range({ prefix: ['user'] }), ({ value }) => value);
+  expect(names).toEqual(['Ada', 'Grace']);
+  await second.close();
+});

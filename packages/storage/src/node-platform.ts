@@ -1,0 +1,9 @@
+/** `@ds/storage/platform` on Node, Deno and Bun. */
+import { nodeFileSystem } from './node-file-system.ts';
+import type { OpenPlatformFileSystem } from './platform-file-system.ts';
+
+/** @private */
+export const openPlatformFileSystem: OpenPlatformFileSystem = async () => ({
+  fileSystem: nodeFileSystem(),
+  close: async () => {},
+});

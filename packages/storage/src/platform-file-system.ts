@@ -1,0 +1,18 @@
+/**
+ * The file system that an engine's opener uses when the caller passes none. `@ds/storage/platform`
+ * provides it: the export condition `node` selects node-platform.ts, and all else platform.ts.
+ */
+import type { BasicFileSystem } from './file-system.ts';
+
+/** @private */
+export interface PlatformFileSystem {
+  readonly fileSystem: BasicFileSystem;
+  /** Releases the file system. Called after the store has closed, or has failed to open. */
+  close(): Promise<void>;
+}
+
+/**
+ * Opens a file system that holds `directory`, for one store.
+ * @private
+ */
+export type OpenPlatformFileSystem = (directory: string) => Promise<PlatformFileSystem>;

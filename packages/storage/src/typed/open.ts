@@ -1,0 +1,63 @@
+/** The steps that the one-call openers of all engines share. */
+import { argument, checkOptions, name, type Validator } from '@ds/internal';
+import type { BasicFileSystem } from '../file-system.ts';
+import type { KeyValueStore } from '../key-value-store.ts';
+import type { OpenPlatformFileSystem } from '../platform-file-system.ts';
+import { ENCODING, type Encoding, type TypedOptions } from './values.ts';
+
+/** The options that every opener, such as `openLsm`, takes beside those of its engine. */
+export interface OpenerOptions<E extends Encoding = Encoding> extends TypedOptions<E> {
+  /**
+   * Any `FileSystem`, such as a `MemoryFileSystem` or a simulated disk. The store does not close it.
+   * @default the platform's own
+   */
+  readonly fileSystem?: BasicFileSystem | undefined;
+}
+
+/** @private */
+export interface TypedEngine<Options, Store extends KeyValueStore, View> {
+  /** The name of the opener, for error messages. */
+  readonly who: string;
+  /** The validators of the engine's options. */
+  readonly fields: Readonly<Record<string, Validator>> & { readonly fileSystem: Validator };
+  /** Passed in, so that `@ds/storage/engine` itself is the same on every platform. */
+  readonly openPlatformFileSystem: OpenPlatformFileSystem;
+  open(options: Options): Promise<Store>;
+  readonly View: new (store: Store, encoding: Encoding, afterClose?: () => Promise<void>) => View;
+}
+
+/**
+ * Opens an engine in `directory` and returns its typed view. If a step fails, everything that was
+ * opened before it is closed.
+ * @private
+ */
+export async function openTyped<Options, Store extends KeyValueStore, View>(
+  directory: string,
+  options: OpenerOptions | undefined,
+  engine: TypedEngine<Options, Store, View>,
+): Promise<View> {
+  argument(`${engine.who}: the directory`, directory, name);
+  const {
+    directory: _,
+    readOnly: __,
+    fileSystem: { words, accepts },
+    ...own
+  } = engine.fields;
+  const fields = { encoding: ENCODING, fileSystem: { words, accepts }, ...own };
+  const { encoding = 'json', fileSystem, ...rest } = checkOptions(engine.who, options, fields);
+
+  const platform = fileSystem ? undefined : await engine.openPlatformFileSystem(directory);
+  let store: Store | undefined;
+  try {
+    const located = { ...rest, directory, fileSystem: fileSystem ?? platform!.fileSystem };
+    store = await engine.open(located as Options);
+    return new engine.View(store, encoding, platform && (() => platform.close()));
+  } catch (error) {
+    try {
+      await store?.close();
+    } finally {
+      await platform?.close();
+    }
+    throw error;
+  }
+}
