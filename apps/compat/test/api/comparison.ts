@@ -57,7 +57,9 @@ export class Comparison {
   /** The public names of the release's types. */
   readonly #names = new Map<ts.Symbol, string>();
   readonly #ids = new Map<ts.Type, number>();
-  #visited = new Set<string>();
+  readonly #visited = new Set<string>();
+  /** The keys of `#visited` in order, so that a failed candidate can be undone. */
+  readonly #trail: string[] = [];
   readonly #flows = new Map<ts.Type, Set<Flow>>();
   readonly #breaks: Break[] = [];
 
@@ -136,6 +138,7 @@ export class Comparison {
       const key = `${this.#idOf(was)} ${this.#idOf(is)} ${flow}`;
       if (this.#visited.has(key)) return;
       this.#visited.add(key);
+      this.#trail.push(key);
     }
     const isClassObject = was.symbol && was.getConstructSignatures().length > 0;
     const at = (!isClassObject && this.#names.get(was.aliasSymbol ?? was.symbol)) || path;
@@ -171,7 +174,11 @@ export class Comparison {
     const { aliasSymbol, aliasTypeArguments } = type;
     if (aliasSymbol && aliasTypeArguments && !aliasSymbol.declarations?.some(this.#isForeignNode)) {
       const generic = this.#checker.getDeclaredTypeOfSymbol(aliasSymbol);
-      if (generic !== type) return { generic, arguments: aliasTypeArguments };
+      // The compiler lists only the arguments that were written, so the defaults are added.
+      const parameters = aliasSymbol.declarations?.find(ts.isTypeAliasDeclaration)?.typeParameters;
+      const omitted = (parameters ?? []).slice(aliasTypeArguments.length);
+      const defaults = omitted.map((node) => this.#checker.getTypeFromTypeNode(node.default!));
+      if (generic !== type) return { generic, arguments: [...aliasTypeArguments, ...defaults] };
     }
     if (!isReference(type) || type.target === type) return undefined;
     const count = type.target.typeParameters?.length ?? 0;
@@ -246,11 +253,11 @@ export class Comparison {
   #firstCompatible<T>(candidates: readonly T[], compare: (candidate: T) => void): T | undefined {
     const count = this.#breaks.length;
     for (const candidate of candidates.length > 1 ? candidates : []) {
-      const visited = this.#visited.size;
+      const visited = this.#trail.length;
       compare(candidate);
       if (this.#breaks.length === count) return candidate;
       this.#breaks.length = count;
-      this.#visited = new Set([...this.#visited].slice(0, visited));
+      for (const key of this.#trail.splice(visited)) this.#visited.delete(key);
     }
     if (candidates[0] !== undefined) compare(candidates[0]);
     return candidates[0];

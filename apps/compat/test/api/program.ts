@@ -18,6 +18,9 @@ const COMPILER_OPTIONS: ts.CompilerOptions = {
   typeRoots: [join(ROOT, 'node_modules/@types')],
 };
 
+/** Entry points that only `@ds/cluster` uses, and that say they may change in any release. */
+const UNSTABLE: readonly string[] = ['@ds/raft-store/host', '@ds/raft-store/legacy'];
+
 /** The breaks of the current sources against each report, by release. */
 export function findBreaks(reports: readonly Report[]): Map<string, Break[]> {
   const packages = publicPackages(ROOT);
@@ -28,7 +31,8 @@ export function findBreaks(reports: readonly Report[]): Map<string, Break[]> {
     host: createHost(reports),
   });
   const breaksOf = (report: Report): Break[] => {
-    const pairs = Object.entries(report.entries).map(([entry, file]) => ({
+    const stable = Object.entries(report.entries).filter(([entry]) => !UNSTABLE.includes(entry));
+    const pairs = stable.map(([entry, file]) => ({
       entry,
       released: join(report.directory, file),
       current: sources.get(entry),

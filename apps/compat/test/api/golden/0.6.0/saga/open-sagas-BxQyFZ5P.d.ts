@@ -1,0 +1,18 @@
+import { B as Definition, b as RunIndex, s as Sagas } from "./sagas-iZizBYNt.js";
+import { KeyValueStore, Transaction } from "@ds/storage";
+import { Journal } from "@ds/journal";
+import { Clock } from "@ds/clock";
+interface SagasOptions<Tx = Transaction> {
+    readonly store?: KeyValueStore | undefined;
+    readonly sagas: readonly Definition[];
+    readonly journal?: Journal<Tx> | undefined;
+    readonly index?: RunIndex<Tx> | undefined;
+    readonly leaseMs?: number | undefined;
+    readonly maxRunning?: number | undefined;
+    readonly retentionMs?: number | undefined;
+    readonly keepEndedMs?: number | undefined;
+    readonly clock?: Clock | undefined;
+    readonly random?: (() => number) | undefined;
+}
+declare function openSagas<Tx = Transaction>(options: SagasOptions<Tx>): Promise<Sagas<Tx>>;
+export { openSagas as n, SagasOptions as t };
