@@ -34,6 +34,10 @@ const SEALED: Record<string, { readonly lines: number; readonly sha256: string }
     lines: 15,
     sha256: '6ca3049a6919d2f65e498c5b3ee1da2c6b997941edd3e2e2c250421558d61bb7',
   },
+  '0.6.0': {
+    lines: 463,
+    sha256: 'c2a79ec7c97e8d472b824f1f5c029dcaaafab28f0091df2407807a252a66f6b3',
+  },
 };
 
 const manifestOf = (release: string): string[] =>
