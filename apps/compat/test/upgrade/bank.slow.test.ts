@@ -12,6 +12,8 @@ import { bundle, extractRelease, hasRelease } from './bundle.ts';
 
 /** The last release whose Raft stores were layered. */
 const LAYERED = '0.4.0';
+/** The first release whose clients talk to the shards of a Raft store themselves. */
+const FIRST_RAFT_STORES = '0.5.0';
 const NAMES = ['a', 'b', 'c'];
 const KEY = 'a secret of more than 32 characters';
 const TOKEN = 'a token of more than 32 characters';
@@ -130,8 +132,9 @@ async function openBank(context: TestContext, releases: readonly string[], hasSh
 }
 
 test(`Raft stores lose no transfer in a rolling upgrade from ${PREVIOUS_RELEASE}, beside old clients`, async (context) => {
-  const bank = await openBank(context, [LAYERED, PREVIOUS_RELEASE], true);
+  const bank = await openBank(context, [LAYERED, FIRST_RAFT_STORES, PREVIOUS_RELEASE], true);
   await Promise.all([...NAMES, 'client'].map((self) => bank.start(self, PREVIOUS_RELEASE)));
+  await bank.start('older-client', FIRST_RAFT_STORES);
   // It comes later, because it would create a layered store.
   await bank.start('oldest-client', LAYERED);
   await bank.progress();

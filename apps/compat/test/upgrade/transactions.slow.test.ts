@@ -17,7 +17,7 @@ import { bundle, extractRelease, hasRelease } from './bundle.ts';
 import * as current from './released-transactions.ts';
 
 /** Coordinators are clients of a store, and leave intents in it, so older ones stay supported. */
-const RELEASES = ['0.3.0', '0.4.0', PREVIOUS_RELEASE];
+const RELEASES = ['0.3.0', '0.4.0', '0.5.0', PREVIOUS_RELEASE];
 const KEYS = ['ada', 'kim', 'zoe'];
 const text = (bytes: Uint8Array): string => String.fromCharCode(...bytes);
 /** As 0.3.0 requires, the function ignores intents and reserved keys. */

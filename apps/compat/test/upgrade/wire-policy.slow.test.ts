@@ -1,6 +1,6 @@
 /**
- * A member that is two releases behind is refused, limits hold beside the previous release,
- * and clients of every release are served.
+ * A member that is two releases behind is refused, the features and limits of the previous release
+ * hold beside it, and clients of every release are served.
  */
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
@@ -9,13 +9,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { openCluster } from '@ds/cluster';
 import { tokensOf } from '@ds/cluster/admin';
+import { openQueue } from '@ds/cluster/services';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { PREVIOUS_RELEASE } from '../api/releases.ts';
 import { freeAddresses } from './addresses.ts';
 import { bundle, extractRelease, hasRelease } from './bundle.ts';
 
 /** Releases before 0.4.0 cannot be told apart, so one stands for them. */
-const TOO_OLD = ['0.3.0', '0.4.0'];
+const TOO_OLD = ['0.3.0', '0.4.0', '0.5.0'];
 const RELEASES = ['0.2.0', ...TOO_OLD, PREVIOUS_RELEASE];
 const KEY = 'a secret of more than 32 characters';
 const TOKEN = 'a token of more than thirty-two characters';
@@ -58,19 +59,36 @@ describe.skipIf(!RELEASES.every(hasRelease) && process.env.CI !== 'true')('the w
     };
   }
 
-  test('creates no named token until the last member of 0.5.0 is upgraded', async () => {
+  test(`the features of ${PREVIOUS_RELEASE} work beside its members, and after their upgrade`, async () => {
     const members = await freeAddresses(['a', 'b']);
     const optionsOf = (self: string) => {
-      const directory = join(work, 'tokens', self);
+      const directory = join(work, 'features', self);
       return { name: 'mixed', self, members, key: KEY, directory, onProblem: () => {} };
     };
-    const old = await startMember('0.5.0', optionsOf('a'));
+    const old = await startMember(PREVIOUS_RELEASE, optionsOf('a'));
     await using b = await openCluster(optionsOf('b'));
-    const create = () => tokensOf(b).create('app', ['read:key:k']);
-    await expect(create()).rejects.toMatchObject({ code: 'CLUSTER_UNSAFE_CHANGE' });
+    // With two replicas, nothing commits unless both releases accept it.
+    const shop = await b.store('shop', { topology: 'raft', replicas: 2 }, { encoding: 'text' });
+    const queue = await openQueue(b, 'orders');
+    async function order(id: string): Promise<void> {
+      const body: Parameters<typeof shop.transaction>[0] = async (tx) => {
+        await tx.put(id, 'placed');
+        await queue.add(id, { transaction: tx });
+      };
+      await vi.waitFor(() => shop.transaction(body), PATIENT);
+      await vi.waitFor(async () => {
+        await using snapshot = await shop.snapshot();
+        expect((await snapshot.get(id))?.value).toBe('placed');
+      }, PATIENT);
+      await vi.waitFor(() => tokensOf(b).create(id, ['read:key:k']), PATIENT);
+    }
+    await order('mixed');
     await old.stop();
     await using _upgraded = await openCluster(optionsOf('a'));
-    await vi.waitFor(create, PATIENT);
+    await order('upgraded');
+    await vi.waitFor(async () => {
+      expect((await queue.counts()).waiting).toBeGreaterThanOrEqual(2);
+    }, PATIENT);
   });
 
   test.for(TOO_OLD)('refuses a member of %s until it is upgraded', async (release) => {
