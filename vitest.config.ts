@@ -106,6 +106,7 @@ export default defineConfig({
     env: {
       DS_SEEDS: DS_SEEDS || (tier ? TIER_SEEDS : '1'),
       DS_FIRST_SEED: DS_FIRST_SEED || '0',
+      DS_REQUIRE_EVIDENCE: '1',
     },
     ...(tier && !hasWorkersFlag && { maxWorkers: availableParallelism() + spareWorkers }),
     sequence: { setupFiles: 'list', sequencer: ByMember },

@@ -2,7 +2,8 @@
  * Vitest integration: runs many seeds as one test, and reports how to replay a failure.
  *
  * `DS_SEED`, `DS_SEEDS` and `DS_FIRST_SEED` select the seeds (see seeds.ts). `DS_ARTIFACTS=folder`
- * saves the trace and space-time diagram of the shrunk failure.
+ * saves the trace and space-time diagram of the shrunk failure. `DS_REQUIRE_EVIDENCE=1` checks
+ * coverage however few seeds `DS_SEEDS` selects.
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
@@ -10,6 +11,7 @@ import { argument, callable, checkOptions, type Fields, name, positive } from '@
 import { test } from 'vitest';
 import { collectFailures, type ExploreSettings, type Scenario } from './runner/explore.ts';
 import { throwFailures } from './runner/failure.ts';
+import { seedRange } from './runner/seeds.ts';
 import { EXPLORE } from './validators.ts';
 
 /** The options of {@link simulation}. */
@@ -23,8 +25,14 @@ export interface SimulationOptions<Result>
   /** Wall-clock timeout for all seeds together. @default one hour */
   readonly timeoutMs?: number;
   /**
+   * The number of seeds that `evidence` needs. At least this many run, whatever `DS_SEEDS` is.
+   * @default none
+   */
+  readonly minSeeds?: number;
+  /**
    * Receives all results once every run has passed. Throw if their coverage is insufficient. Not
-   * called if the environment selected fewer seeds than `seeds`.
+   * called when `DS_SEED` replays one seed. If `DS_SEEDS` selects fewer seeds than `seeds`, it is
+   * called only with `minSeeds` or `DS_REQUIRE_EVIDENCE=1`.
    */
   readonly evidence?: (results: readonly Result[]) => void;
 }
@@ -34,6 +42,7 @@ const HOUR_MS = 3_600_000;
 const { seeds: count, firstSeed, maxFailures, shrinkRuns } = EXPLORE;
 const SIMULATION: Fields<SimulationOptions<unknown>> = {
   seeds: count,
+  minSeeds: count,
   firstSeed,
   maxFailures,
   shrinkRuns,
@@ -64,17 +73,20 @@ export function simulation<Result>(
   argument('simulation: the title', title, name);
   argument('simulation: the scenario', scenario, callable);
   const given: SimulationOptions<Result> = checkOptions<object>('simulation', options, SIMULATION);
-  const { seeds = 100, timeoutMs = HOUR_MS, evidence, onRun, ...settings } = given;
+  const { seeds = 100, minSeeds, timeoutMs = HOUR_MS, evidence, onRun, ...settings } = given;
   test(title, { timeout: timeoutMs }, async ({ task, signal }) => {
     const { env } = process;
     const { artifacts = env.DS_ARTIFACTS } = given;
     const written: string[] = [];
     const results: Result[] = [];
+    const isReplay = Boolean(env.DS_SEED);
+    const selected = seedRange({ ...settings, seeds, environment: env });
     const exploration = await collectFailures({
       ...settings,
       scenario,
-      seeds,
-      environment: env,
+      seeds: Math.max(selected.count, minSeeds ?? 1),
+      // The count above is scaled already.
+      environment: { ...env, DS_SEEDS: undefined },
       command: commandFor(task.file.filepath, title),
       signal,
       onRun: (seed, result) => {
@@ -90,7 +102,8 @@ export function simulation<Result>(
       }),
     });
     throwFailures(exploration, written.map((file) => `\nwritten: ${file}`).join(''));
-    if (results.length >= seeds) evidence?.(results);
+    const isRequired = minSeeds !== undefined || env.DS_REQUIRE_EVIDENCE === '1';
+    if (results.length >= seeds || (isRequired && !isReplay)) evidence?.(results);
   });
 }
 

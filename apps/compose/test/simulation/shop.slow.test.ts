@@ -5,7 +5,7 @@ import { type Counts, runShop } from './scenario.ts';
 
 simulation(
   'every package keeps its guarantee while they share a faulty network',
-  { seeds: 30, evidence: metEnough },
+  { seeds: 30, minSeeds: 14, evidence: metEnough },
   (seed) => runShop(seed),
 );
 

@@ -14,7 +14,7 @@ simulation(
   {
     seeds: 100,
     evidence: (runs: readonly BroadcastRun[]) => {
-      expect(runs.filter(({ gaps }) => gaps > 3).length).toBeGreaterThan(20);
+      expect(runs.filter(({ gaps }) => gaps > 3).length).toBeGreaterThan(runs.length / 5);
     },
   },
   (seed) => runBroadcast(seed),

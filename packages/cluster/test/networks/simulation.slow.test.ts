@@ -4,7 +4,7 @@ import { type AvailabilityRun, runAvailability } from './scenario.ts';
 
 simulation(
   'every caller that reaches a majority is served during a lasting fault',
-  { seeds: 18, maxFailures: 3, evidence: checkCoverage },
+  { seeds: 18, minSeeds: 6, maxFailures: 3, evidence: checkCoverage },
   (seed) => runAvailability(seed),
 );
 

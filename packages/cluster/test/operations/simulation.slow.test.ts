@@ -4,7 +4,7 @@ import { type OperationsRun, runOperations } from './scenario.ts';
 
 simulation(
   'every command ends, and a store of any topology keeps its writes through the work of its operator',
-  { seeds: 11, maxFailures: 3, evidence: checkCoverage },
+  { seeds: 11, minSeeds: 5, maxFailures: 3, evidence: checkCoverage },
   (seed) => runOperations(seed),
 );
 

@@ -4,7 +4,7 @@ import { type BackupRun, runBackup } from './backup-scenario.ts';
 
 simulation(
   'a backup holds whole transactions, and every one acknowledged before it',
-  { seeds: 4, evidence: checkCoverage },
+  { seeds: 4, minSeeds: 4, evidence: checkCoverage },
   (seed) => runBackup(seed),
 );
 

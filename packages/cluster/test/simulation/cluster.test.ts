@@ -4,7 +4,7 @@ import { type ClusterRun, runCluster } from './scenario.ts';
 
 simulation(
   'a job has one holder at a time, fails over, and fences former holders',
-  { seeds: 20, evidence: checkCoverage },
+  { seeds: 20, minSeeds: 6, evidence: checkCoverage },
   (seed) => runCluster(seed),
 );
 

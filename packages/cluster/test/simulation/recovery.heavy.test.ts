@@ -4,7 +4,7 @@ import { type RecoveryRun, runRecovery } from './recovery-scenario.ts';
 
 simulation(
   'forceNewCluster, also from a backup, retains every write up to keptVersion',
-  { seeds: 20, evidence: checkCoverage },
+  { seeds: 20, minSeeds: 6, evidence: checkCoverage },
   (seed) => runRecovery(seed),
 );
 

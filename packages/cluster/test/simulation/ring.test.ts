@@ -4,7 +4,7 @@ import { type RingRun, runRing } from './ring-scenario.ts';
 
 simulation(
   "members agree on a key's owner, and down members own no keys",
-  { seeds: 20, evidence: checkCoverage },
+  { seeds: 20, minSeeds: 20, evidence: checkCoverage },
   (seed) => runRing(seed),
 );
 

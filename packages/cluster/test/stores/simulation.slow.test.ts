@@ -4,7 +4,7 @@ import { runStores, type StoresRun } from './scenario.ts';
 
 simulation(
   'a store keeps its acknowledged writes while members fail, drain and leave',
-  { seeds: 8, maxFailures: 8, evidence: checkCoverage },
+  { seeds: 8, minSeeds: 8, maxFailures: 8, evidence: checkCoverage },
   (seed) => runStores(seed),
 );
 

@@ -4,7 +4,7 @@ import { runWork, type WorkRun } from './scenario.ts';
 
 simulation(
   'jobs equal committed transactions, and snapshots and backups are one instant, while members fail',
-  { seeds: 20, maxFailures: 3, evidence: checkCoverage },
+  { seeds: 20, minSeeds: 3, maxFailures: 3, evidence: checkCoverage },
   (seed) => runWork(seed),
 );
 

@@ -22,7 +22,8 @@ for (const kind of kinds) {
   simulation(
     `${kind.name}: connected replicas converge to the join of all changes`,
     {
-      seeds: /^(text|document)/.test(kind.name) ? 40 : 8,
+      seeds: /^(text|document)/.test(kind.name) ? 40 : 20,
+      minSeeds: 12,
       evidence: (runs: readonly ConvergenceRun[]) => expectCoverage(kind, runs),
     },
     (seed) => runConvergence(kind, seed),

@@ -6,6 +6,7 @@ simulation(
   'OT clients converge through reconnects and server kills, with no edit lost or applied twice',
   {
     seeds: 40,
+    minSeeds: 8,
     evidence: (runs: readonly OtRun[]) => {
       const mean = (name: keyof OtRun): number =>
         runs.reduce((total, run) => total + run[name], 0) / runs.length;

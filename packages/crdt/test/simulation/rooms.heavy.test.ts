@@ -6,6 +6,7 @@ simulation(
   'a room keeps acknowledged changes across crashes, and its clients converge',
   {
     seeds: 12,
+    minSeeds: 8,
     evidence: (runs: readonly RoomsRun[]) => {
       const sum = (count: (run: RoomsRun) => number): number =>
         runs.reduce((total, run) => total + count(run), 0);

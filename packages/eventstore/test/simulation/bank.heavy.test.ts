@@ -4,7 +4,7 @@ import { type BankRun, runBank } from './scenario.ts';
 
 simulation(
   'under crashes and disk faults, no decision is stale and read models match the events',
-  { seeds: 60, evidence: metEnough },
+  { seeds: 60, minSeeds: 10, evidence: metEnough },
   (seed) => runBank(seed),
 );
 

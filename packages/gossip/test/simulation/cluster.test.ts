@@ -4,7 +4,7 @@ import { type Counts, runCluster } from './scenario.ts';
 
 simulation(
   'views converge after crashes, partitions and clock faults',
-  { seeds: 15, evidence: metEnough },
+  { seeds: 15, minSeeds: 4, evidence: metEnough },
   (seed) => runCluster(seed),
 );
 

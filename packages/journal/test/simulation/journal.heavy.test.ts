@@ -4,7 +4,7 @@ import { type JournalRun, runJournal } from './scenario.ts';
 
 simulation(
   'under crashes and disk faults, no acknowledged record is lost, duplicated or skipped',
-  { seeds: 60, evidence: metEnough },
+  { seeds: 60, minSeeds: 28, evidence: metEnough },
   (seed) => runJournal(seed),
 );
 

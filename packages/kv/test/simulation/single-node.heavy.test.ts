@@ -5,7 +5,7 @@ import { runSingleNode, type SingleNodeRun } from './single-node.ts';
 
 simulation(
   'under power loss and disk faults, nothing that a caller has seen is undone',
-  { seeds: 20, evidence },
+  { seeds: 20, minSeeds: 8, evidence },
   (seed) => runSingleNode(seed),
 );
 

@@ -13,6 +13,7 @@ simulation(
   'an object of a restored name node stays readable, wherever repairs have moved its chunks',
   {
     seeds: 60,
+    minSeeds: 10,
     evidence(runs: readonly RestoreRun[]) {
       const adopting = runs.filter(({ adoptedCopies }) => adoptedCopies > 0);
       expect(adopting.length).toBeGreaterThan(runs.length / 3);

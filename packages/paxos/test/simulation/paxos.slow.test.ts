@@ -2,7 +2,7 @@ import { simulation } from '@ds/sim/vitest';
 import { expect, it } from 'vitest';
 import { type Counts, runMultiPaxos, runRegisters, runSlowLinks } from './scenarios.ts';
 
-const options = { seeds: 100, shrinkRuns: 0, evidence };
+const options = { seeds: 100, minSeeds: 25, shrinkRuns: 0, evidence };
 
 simulation('duelling proposers choose one value for each register', options, (seed) =>
   runRegisters(seed),
@@ -14,6 +14,7 @@ simulation('Multi-Paxos is linearizable, and recovers from every fault', options
 
 const large = {
   seeds: 6,
+  minSeeds: 4,
   shrinkRuns: 0,
   evidence: (runs: readonly Counts[]) => expect(runs.some((run) => run.transfers! > 0)).toBe(true),
 };
@@ -24,7 +25,7 @@ simulation('Multi-Paxos is linearizable with large proposals', large, (seed) =>
 
 simulation(
   'large proposals on slow links neither cause nor block a failover',
-  { ...large, seeds: 2 },
+  { ...large, seeds: 2, minSeeds: 2 },
   (seed) => runSlowLinks(seed),
 );
 

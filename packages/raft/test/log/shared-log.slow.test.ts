@@ -7,6 +7,7 @@ simulation(
   'groups that share their syncs keep every synced entry through crashes and disk faults',
   {
     seeds: 100,
+    minSeeds: 20,
     evidence(runs: readonly { sharedSyncs: number; faults: number; brokenGroups: number }[]) {
       expect(runs.filter(({ sharedSyncs }) => sharedSyncs > 0).length).toBeGreaterThan(
         runs.length / 2,

@@ -6,7 +6,7 @@ import { plantedLogs } from './planted-logs.ts';
 
 simulation(
   'the log keeps synced data and never reports a crash as corruption, wherever a fault occurs',
-  { seeds: 100, evidence: expectCoverage },
+  { seeds: 100, minSeeds: 30, evidence: expectCoverage },
   (seed) => sweepLog(seed),
 );
 

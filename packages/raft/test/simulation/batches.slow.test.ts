@@ -6,6 +6,7 @@ simulation(
   'batched proposals are applied once, and each caller gets its own result',
   {
     seeds: 50,
+    minSeeds: 10,
     evidence(runs: readonly { batches: number }[]) {
       expect(runs.reduce((sum, { batches }) => sum + batches, 0)).toBeGreaterThan(runs.length);
     },

@@ -4,7 +4,7 @@ import { type CoordinationRun, runCoordination } from './coordination-scenario.t
 
 simulation(
   'concurrent reads, writes and compare-and-sets are linearizable under faults',
-  { seeds: 30, evidence: expectCoverage },
+  { seeds: 30, minSeeds: 5, evidence: expectCoverage },
   (seed) => runCoordination(seed),
 );
 

@@ -7,6 +7,7 @@ simulation(
   'groups keep their writes through faults, quiesce, and notice lost members while idle',
   {
     seeds: 12,
+    minSeeds: 6,
     evidence(runs: readonly GroupsRun[]) {
       expect(runs.some(({ acknowledged, crashes }) => acknowledged > 10 && crashes > 0)).toBe(true);
     },

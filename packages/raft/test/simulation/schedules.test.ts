@@ -4,7 +4,7 @@ import { runSchedule, type ScheduleRun } from '../schedules/run-schedule.ts';
 
 simulation(
   'no order of deliveries, losses, syncs, crashes and membership changes violates safety',
-  { seeds: 250, evidence: expectCoverage },
+  { seeds: 250, minSeeds: 100, evidence: expectCoverage },
   async (seed) => {
     const run = await runSchedule(seed);
     if (run.broken !== undefined) throw run.broken;

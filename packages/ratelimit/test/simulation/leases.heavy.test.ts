@@ -6,7 +6,7 @@ import { type LeasesRun, runLeases } from './scenario.ts';
 
 simulation(
   'the bound is never exceeded, and all nodes are served after the faults end',
-  { seeds: 60, evidence: metEnough },
+  { seeds: 60, minSeeds: 16, evidence: metEnough },
   (seed) => runLeases(seed),
 );
 

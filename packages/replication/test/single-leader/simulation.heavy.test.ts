@@ -12,6 +12,7 @@ simulation<SingleLeaderRun>(
   'failovers lose no synchronous write, list the asynchronous ones, and keep sessions intact',
   {
     seeds: 40,
+    minSeeds: 20,
     shrinkRuns: 0,
     evidence(runs) {
       const missing = REACHED.filter((name) => runs.every((run) => run[name] === 0));

@@ -10,14 +10,18 @@ import { afterAll, describe, expect, it } from 'vitest';
 const ROOT = fileURLToPath(new URL('../../../../', import.meta.url));
 const manifest = createRequire(import.meta.url).resolve('vitest/package.json');
 const FIXTURE = 'packages/sim/test/runner/fixture/broken.simulation.ts';
+const IDLE = 'packages/sim/test/runner/fixture/idle.simulation.ts';
 
-/** Runs the fixture in a separate vitest process and returns its output. */
-function runFixture(environment: Record<string, string>): Promise<{ code: unknown; out: string }> {
+/** Runs a fixture in a separate vitest process and returns its output. */
+function runFixture(
+  environment: Record<string, string>,
+  fixture = FIXTURE,
+): Promise<{ code: unknown; out: string }> {
   const config = 'packages/sim/test/runner/fixture/vitest.config.ts';
   const args = [join(manifest, '../vitest.mjs'), 'run', '--no-color', '--config', config];
   const env = { ...process.env, DS_SEEDS: '', DS_FIRST_SEED: '', ...environment };
   return new Promise((resolve, reject) => {
-    const child = spawn(process.execPath, [...args, '--root', ROOT], { cwd: ROOT, env });
+    const child = spawn(process.execPath, [...args, '--root', ROOT, fixture], { cwd: ROOT, env });
     let out = '';
     child.stdout.on('data', (data) => (out += data));
     child.stderr.on('data', (data) => (out += data));
@@ -51,10 +55,25 @@ describe('a simulation that fails', () => {
   });
 });
 
+describe('a simulation that does nothing', () => {
+  it("fails with a tenth of its seeds, under this repository's settings", async () => {
+    const { code, out } = await runFixture({ DS_SEEDS: '0.1' }, IDLE);
+    expect(code).toBe(1);
+    expect(out).toContain('no event in 2 runs');
+    expect(out).toContain('no event in 5 runs');
+  });
+
+  it('fails with minSeeds even if the environment does not require evidence', async () => {
+    const { out } = await runFixture({ DS_SEEDS: '0.1', DS_REQUIRE_EVIDENCE: '' }, IDLE);
+    expect(out).toContain('no event in 5 runs');
+    expect(out).toContain('1 failed | 1 passed');
+  });
+});
+
 const ran: number[] = [];
 simulation(
   'a passing simulation reports its results in seed order',
-  { seeds: 5, firstSeed: 2, onRun: (seed) => ran.push(seed), evidence: judge },
+  { seeds: 5, minSeeds: 5, firstSeed: 2, onRun: (seed) => ran.push(seed), evidence: judge },
   (seed) => seed * 2,
 );
 

@@ -10,7 +10,7 @@ const BUG_SEEDS = 400;
 describe('a replicated register', () => {
   simulation(
     'is linearizable and live under chaos',
-    { seeds: SEEDS, evidence: metEnough },
+    { seeds: SEEDS, minSeeds: 20, evidence: metEnough },
     (seed) => runRegister(seed),
   );
 
