@@ -41,7 +41,7 @@ const [connecting, adding, removing] = [signals(), signals(), signals()];
 sweepValidation(cluster, {
   ClusterError: 'constructed only by the package',
   collection: { args: () => [{ prefix: 'user/', ttlMs: 1_000 }] },
-  openCollections: 'needs a running cluster; collections.slow.test.ts checks its arguments',
+  openCollections: 'needs a running cluster; collections.heavy.test.ts checks its arguments',
   continueAlone: 'a deprecated alias of forceNewCluster',
   forceNewCluster: {
     args: async () => {
