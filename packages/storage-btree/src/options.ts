@@ -128,7 +128,7 @@ export function resolveOptions(
   return { ...settings, fileSystem, decisions, isForest };
 }
 
-/** Capped at 1 GiB, because each page is an object and more would slow garbage collection. */
+/** Capped at 1 GiB, because each page also has an object, and more would slow garbage collection. */
 function cacheFor({ memoryBytes = 0 }: FileSystem): number {
   return Math.min(Math.max(32 * MIB, Math.floor(memoryBytes / 8)), 1024 * MIB);
 }

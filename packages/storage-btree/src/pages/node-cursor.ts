@@ -50,6 +50,11 @@ export class NodeCursor {
     this.#descend(0, (page) => page.childFor(key, start, end));
   }
 
+  /** Like `seek`, for readers, whose branches outlive many searches. */
+  route(key: Uint8Array): void {
+    this.#descend(0, (page) => page.route(key));
+  }
+
   first(): void {
     this.#descend(0, () => 0);
   }
@@ -120,7 +125,7 @@ export class NodeCursor {
 
 /**
  * Loads a page, checks that it is non-empty and at `level`, and pins it until {@link release}. A
- * page that is never released is garbage-collected instead of recycled.
+ * page that is never released is never recycled.
  */
 export function loadNode(pager: Pager, id: number, checksum: number, level: number): Page {
   return pin(ofLevel(level, pager.load(id, checksum), pager));
@@ -139,6 +144,7 @@ function pin(page: Page): Page {
 /** Unpins a page. Call it once per {@link loadNode} or {@link loadChild}. */
 export function release(page: Page): void {
   page.pins -= 1;
+  page.recycler?.recycle(page);
 }
 
 /** Returns `page`, or throws `STORAGE_CORRUPT` if it is empty or not at `level`. */

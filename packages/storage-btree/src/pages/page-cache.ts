@@ -9,20 +9,27 @@
  * Cost: amortised O(1). Source: Corbato, "A Paging Experiment with the Multics System" (1968).
  */
 import type { Page } from './page.ts';
+import type { PageArena } from './page-arena.ts';
 
 export class PageCache {
   readonly #capacity: number;
+  readonly #arena: PageArena;
   readonly #slots: (Page | undefined)[] = [];
   readonly #slotOf = new Map<number, number>();
   readonly #vacant: number[] = [];
   #hand = 0;
 
-  constructor(capacity: number) {
+  constructor(capacity: number, arena: PageArena) {
     this.#capacity = capacity;
+    this.#arena = arena;
   }
 
   get size(): number {
     return this.#slotOf.size;
+  }
+
+  get isFull(): boolean {
+    return this.size === this.#capacity;
   }
 
   get(id: number): Page | undefined {
@@ -77,7 +84,8 @@ export class PageCache {
       const slot = this.#hand;
       const page = this.#slots[slot]!;
       this.#hand = slot + 1 === this.#capacity ? 0 : slot + 1;
-      if (page.referenced) {
+      const wasSearched = page.isIndexed && this.#arena.takeReference(page.frame);
+      if (page.referenced || wasSearched) {
         page.referenced = false;
         continue;
       }

@@ -39,12 +39,8 @@ export const CHILD_BYTES = 14;
 export const OVERFLOW = 16_383;
 export const OVERFLOW_BYTES = 14;
 export const SLOT_BYTES = 2;
-/** Exceeds every offset in a page. */
-const OFFSETS = 0x1_0000;
-/** The numbers of the search index that share a processor cache line. */
-const PER_LINE = 8;
-/** `find` samples every cache line of a search index up to this length. */
-const MAX_SAMPLED = 128;
+/** The frame of a page whose memory is not in the arena. */
+export const NO_FRAME = -1;
 
 /** Key and cell size limits for a page size, chosen so that two maximal cells always fit. */
 export function pageLimits(pageBytes: number): { maxKeyBytes: number; maxCellBytes: number } {
@@ -60,6 +56,8 @@ export const tagBytes = (tag: number): number => (tag < 0x80 ? 1 : 2);
 export class Page {
   id = 0;
   readonly bytes: Uint8Array;
+  /** Its place in the arena, or `NO_FRAME`. */
+  readonly frame: number;
   level = 0;
   count = 0;
   prefixLength = 0;
@@ -71,14 +69,16 @@ export class Page {
   referenced = true;
   /** Pin count. While it is non-zero, the buffer is not recycled for another page. */
   pins = 0;
-  /**
-   * The search index: for each cell, the first four bytes of its suffix times `OFFSETS`, plus its
-   * offset. These bytes decide most comparisons without a look at the page.
-   */
-  #words: number[] = [];
-  #hasWords = false;
+  /** Set if the page was evicted while pinned. The last reader to unpin it then recycles it. */
+  recycler: { recycle(page: Page): void } | undefined = undefined;
+  /** Whether the arena has a search index of this leaf. */
+  isIndexed = false;
+  /** Whether a reader has searched this leaf since it was loaded. */
+  wasSearched = false;
   /** The children that are linked to this branch; see {@link link}. */
   #children: (Page | undefined)[] | undefined;
+  /** The frames of the linked children that are indexed leaves; see {@link linkFrame}. */
+  #childFrames: Int32Array | undefined;
   #parent: Page | undefined;
   #indexInParent = 0;
   /** The calls of `route` before it had `#separators`. */
@@ -90,8 +90,9 @@ export class Page {
   valueStart = 0;
   valueEnd = 0;
 
-  constructor(bytes: Uint8Array) {
+  constructor(bytes: Uint8Array, frame: number = NO_FRAME) {
     this.bytes = bytes;
+    this.frame = frame;
     this.reset();
   }
 
@@ -99,7 +100,8 @@ export class Page {
   reset(): void {
     const { bytes } = this;
     this.referenced = true;
-    this.#hasWords = false;
+    this.isIndexed = false;
+    this.wasSearched = false;
     this.#routed = 0;
     this.#separators = undefined;
     this.checksum = getU32(bytes, 0);
@@ -120,7 +122,6 @@ export class Page {
     if (contentEnd > slotsStart || PAGE_HEADER_BYTES + prefixLength > contentEnd) {
       return 'prefix, cells and slots overlap';
     }
-    const words = this.#roomForWords();
     let end = PAGE_HEADER_BYTES + prefixLength;
     for (let index = 0; index < count; index += 1) {
       if (this.cellStart(index) < end) return `cell ${index} overlaps the previous cell`;
@@ -129,9 +130,7 @@ export class Page {
       if (this.valueStart < this.keyStart) return `cell ${index} has a value longer than the cell`;
       if (this.level > 0 && this.tag !== CHILD_BYTES)
         return `cell ${index} is not a child reference`;
-      words[index] = wordOf(bytes, this.keyStart, this.valueStart) + this.cellStart(index);
     }
-    this.#hasWords = true;
     return undefined;
   }
 
@@ -146,10 +145,8 @@ export class Page {
    * Decodes cell `index` into `tag`, `keyStart`, `valueStart` (the suffix's end) and `valueEnd`.
    */
   readCell(index: number): void {
-    this.#decodeCell(this.cellStart(index), this.cellStart(index + 1));
-  }
-
-  #decodeCell(start: number, end: number): void {
+    const start = this.cellStart(index);
+    const end = this.cellStart(index + 1);
     const { bytes } = this;
     const first = bytes[start]!;
     let tag = first;
@@ -179,66 +176,39 @@ export class Page {
    * its index. On a miss, returns the bitwise complement of the insertion point.
    */
   search(key: Uint8Array, start: number, end: number, low = 0): number {
-    const { bytes, prefixLength, count } = this;
+    const order = this.comparePrefix(key, start, end);
+    if (order !== 0) return order < 0 ? ~low : ~this.count;
+    return this.searchSuffix(key, start + this.prefixLength, end, low, this.count);
+  }
+
+  /** 0 if `key[start, end)` begins with the page's prefix, or else its order relative to all cells. */
+  comparePrefix(key: Uint8Array, start: number, end: number): number {
+    const { bytes, prefixLength } = this;
     const shared = Math.min(prefixLength, end - start);
     for (let i = 0; i < shared; i += 1) {
       const difference = key[start + i]! - bytes[PAGE_HEADER_BYTES + i]!;
-      if (difference !== 0) return difference < 0 ? ~low : ~count;
+      if (difference !== 0) return difference;
     }
-    if (shared < prefixLength) return ~low;
-    const from = start + prefixLength;
-    const word = wordOf(key, from, end);
-    if (!this.#hasWords) this.#readWords();
-    const words = this.#words;
+    return shared - prefixLength;
+  }
+
+  /** Like `search`, for the suffix `key[from, end)` among the cells `[low, high)`. */
+  searchSuffix(key: Uint8Array, from: number, end: number, low: number, high: number): number {
     let left = low;
-    let right = count;
+    let right = high;
     while (left < right) {
       const middle = (left + right) >>> 1;
-      const other = words[middle]!;
-      if (other >= word + OFFSETS) right = middle;
-      else if (other < word) left = middle + 1;
-      else {
-        const order = this.#compareRest(middle, key, from, end);
-        if (order === 0) return middle;
-        if (order < 0) left = middle + 1;
-        else right = middle;
-      }
+      const order = this.#compareSuffix(middle, key, from, end);
+      if (order === 0) return middle;
+      if (order < 0) left = middle + 1;
+      else right = middle;
     }
     return ~left;
   }
 
-  /**
-   * Whether the page has `key`; if so, decodes its cell. A leaf of a large tree is rarely in the
-   * processor's cache, so this waits for fewer loads than `search`: it reads the lines of the search
-   * index side by side, and reads only a cell whose first bytes match.
-   */
-  find(key: Uint8Array): boolean {
-    const { count, prefixLength } = this;
-    if (count > MAX_SAMPLED || !this.#hasWords) return this.search(key, 0, key.length) >= 0;
-    if (key.length < prefixLength) return false;
-    const words = this.#words;
-    const { bytes } = this;
-    // No branch depends on the prefix yet, so its load overlaps with those of the search index.
-    let differences = 0;
-    for (let i = 0; i < prefixLength; i += 1)
-      differences |= key[i]! ^ bytes[PAGE_HEADER_BYTES + i]!;
-    const word = wordOf(key, prefixLength, key.length);
-    let index = 0;
-    for (let last = PER_LINE - 1; last < count; last += PER_LINE) {
-      index += PER_LINE * Number(words[last]! < word);
-    }
-    while (index < count && words[index]! < word) index += 1;
-    if (index === count || words[index]! >= word + OFFSETS) return false;
-    const isAmbiguous = index + 1 < count && words[index + 1]! < word + OFFSETS;
-    if (isAmbiguous) return this.search(key, 0, key.length, index) >= 0;
-    return (differences | this.#compareRest(index, key, prefixLength, key.length)) === 0;
-  }
-
   /** Decodes cell `index`, and compares its key suffix with the suffix `key[start, end)`. */
-  #compareRest(index: number, key: Uint8Array, start: number, end: number): number {
-    const words = this.#words;
-    const cellEnd = index + 1 < this.count ? offsetIn(words[index + 1]!) : this.contentEnd;
-    this.#decodeCell(offsetIn(words[index]!), cellEnd);
+  #compareSuffix(index: number, key: Uint8Array, start: number, end: number): number {
+    this.readCell(index);
     const { bytes, keyStart, valueStart } = this;
     const length = end - start;
     const common = Math.min(length, valueStart - keyStart);
@@ -249,21 +219,6 @@ export class Page {
     return valueStart - keyStart - length;
   }
 
-  /** Allocates the search index at its final size, because growing it would leave garbage. */
-  #roomForWords(): number[] {
-    if (this.#words.length < this.count) this.#words = new Array<number>(this.count);
-    return this.#words;
-  }
-
-  #readWords(): void {
-    const words = this.#roomForWords();
-    for (let index = 0; index < this.count; index += 1) {
-      this.readCell(index);
-      words[index] = wordOf(this.bytes, this.keyStart, this.valueStart) + this.cellStart(index);
-    }
-    this.#hasWords = true;
-  }
-
   /** Returns the index of the child whose range contains `key[start, end)`. */
   childFor(key: Uint8Array, start: number, end: number): number {
     const found = this.search(key, start, end);
@@ -271,7 +226,7 @@ export class Page {
     return found === -1 ? 0 : ~found - 1;
   }
 
-  /** Like `childFor`, for point reads. A branch that serves many of them gets a faster index. */
+  /** Like `childFor`, for readers. A branch that serves many of them gets a faster index. */
   route(key: Uint8Array): number {
     if (this.#separators === undefined) {
       this.#routed += 1;
@@ -313,16 +268,33 @@ export class Page {
     this.#children[index] = child;
   }
 
+  /** The frame of child `index` if point reads can search it there, or else `NO_FRAME`. */
+  childFrame(index: number): number {
+    return this.#childFrames === undefined ? NO_FRAME : this.#childFrames[index]!;
+  }
+
+  /** Lets point reads reach this indexed leaf by its frame, for as long as it stays linked. */
+  linkFrame(): void {
+    const parent = this.#parent;
+    if (parent === undefined) return;
+    parent.#childFrames ??= new Int32Array(parent.count).fill(NO_FRAME);
+    parent.#childFrames[this.#indexInParent] = this.frame;
+  }
+
   /** Removes all links to and from a page that leaves the cache. */
   unlink(): void {
     this.#unlinkFromParent();
     if (this.#children === undefined) return;
     for (const child of this.#children) if (child !== undefined) child.#parent = undefined;
     this.#children = undefined;
+    this.#childFrames = undefined;
   }
 
   #unlinkFromParent(): void {
-    if (this.#parent !== undefined) this.#parent.#children![this.#indexInParent] = undefined;
+    const parent = this.#parent;
+    if (parent === undefined) return;
+    parent.#children![this.#indexInParent] = undefined;
+    if (parent.#childFrames !== undefined) parent.#childFrames[this.#indexInParent] = NO_FRAME;
     this.#parent = undefined;
   }
 
@@ -340,21 +312,4 @@ export class Page {
   childHasOverflow(index: number): boolean {
     return (this.bytes[this.cellStart(index + 1) - CHILD_BYTES + 8]! & 1) === 1;
   }
-}
-
-/**
- * Packs the first four key bytes, zero-padded, into a multiple of `OFFSETS` that preserves their order.
- */
-function wordOf(bytes: Uint8Array, start: number, end: number): number {
-  const left = end - start;
-  const first = left > 0 ? bytes[start]! << 24 : 0;
-  const second = left > 1 ? bytes[start + 1]! << 16 : 0;
-  const third = left > 2 ? bytes[start + 2]! << 8 : 0;
-  const fourth = left > 3 ? bytes[start + 3]! : 0;
-  return ((first | second | third | fourth) >>> 0) * OFFSETS;
-}
-
-/** The cell offset in a number of the search index. `&` takes the low bits of any safe integer. */
-function offsetIn(word: number): number {
-  return word & (OFFSETS - 1);
 }

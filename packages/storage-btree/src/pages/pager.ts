@@ -2,21 +2,26 @@
  * Loads pages from the cache or the file, and verifies their checksums.
  *
  * The caller passes the expected checksum, which the parent page stores. This detects misdirected
- * writes, lost writes and bit flips. Cost of a cache miss: one read call and one CRC. The buffers
- * of evicted pages are recycled, because the garbage collector is slow to free thousands of arrays.
+ * writes, lost writes and bit flips. Cost of a cache miss: one read call and one CRC.
+ *
+ * Pages live in the frames of an arena, and an evicted page's frame is recycled once no reader pins
+ * it. A reader that is abandoned never unpins its pages. When the arena has no frame left, a page
+ * therefore gets a buffer of its own, so the cache keeps its capacity.
  */
 import { crc32 } from '@ds/storage';
 import { corrupt, getU32 } from '@ds/storage/engine';
 import type { SafetyDecisions } from '../safety-rules.ts';
-import { Page } from './page.ts';
+import { NO_FRAME, Page } from './page.ts';
+import { PageArena } from './page-arena.ts';
 import { PageCache } from './page-cache.ts';
 import type { TreeFile } from './tree-file.ts';
 
-/** Maximum number of page buffers kept for recycling. */
+/** The pages beyond the cache's capacity, for those being loaded, replaced or pinned. */
 const MAX_SPARE_PAGES = 64;
 
 export class Pager {
   readonly file: TreeFile;
+  readonly arena: PageArena;
   readonly #cache: PageCache;
   readonly #decisions: SafetyDecisions;
   readonly #spare: Page[] = [];
@@ -32,7 +37,10 @@ export class Pager {
   ) {
     this.#classify = classify;
     this.file = file;
-    this.#cache = new PageCache(Math.floor(cacheBytes / file.pageBytes));
+    const capacity = Math.floor(cacheBytes / file.pageBytes);
+    // Without a cache, nothing would return a loaded page to the arena.
+    this.arena = new PageArena(file.pageBytes, capacity === 0 ? 0 : capacity + MAX_SPARE_PAGES);
+    this.#cache = new PageCache(capacity, this.arena);
     this.#decisions = decisions;
   }
 
@@ -62,6 +70,22 @@ export class Pager {
     return linked;
   }
 
+  /**
+   * Indexes a leaf that a reader is about to search, and returns whether it has an index. When the
+   * data exceeds the cache, most leaves are evicted after one search, which does not repay an index.
+   */
+  index(leaf: Page): boolean {
+    if (leaf.isIndexed || leaf.frame === NO_FRAME) return leaf.isIndexed;
+    if (leaf.wasSearched || !this.#cache.isFull) this.arena.index(leaf);
+    leaf.wasSearched = true;
+    return leaf.isIndexed;
+  }
+
+  /** Like `Page.search`, but with the leaf's index where that pays. */
+  searchLeaf(leaf: Page, key: Uint8Array): number {
+    return this.index(leaf) ? this.arena.search(leaf, key) : leaf.search(key, 0, key.length);
+  }
+
   #linkChild(branch: Page, index: number): Page {
     const page = this.load(branch.childPage(index), branch.childChecksum(index));
     // The load may have evicted the branch.
@@ -76,9 +100,11 @@ export class Pager {
     return { page: this.#expect(cached, checksum), wasCached: true };
   }
 
-  /** Keeps the buffer of an uncached page for reuse, unless the page is pinned. */
+  /** Keeps the buffer of an uncached page for reuse, as soon as the page is not pinned. */
   recycle(page: Page): void {
-    if (page.pins === 0 && this.#spare.length < MAX_SPARE_PAGES) this.#spare.push(page);
+    page.recycler = page.pins > 0 ? this : undefined;
+    if (page.pins > 0) return;
+    if (page.frame !== NO_FRAME || this.#spare.length < MAX_SPARE_PAGES) this.#spare.push(page);
   }
 
   /** Reads and verifies a page of any kind, bypassing the cache. */
@@ -123,6 +149,7 @@ export class Pager {
   close(): void {
     this.file.file.close();
     this.#cache.clear();
+    this.arena.close();
     this.#spare.length = 0;
   }
 
@@ -138,16 +165,23 @@ export class Pager {
 
   /** Returns a recycled or new page. The caller must fill it and call `reset`. */
   #unused(): Page {
-    return this.#spare.pop() ?? new Page(new Uint8Array(this.file.pageBytes));
+    return (
+      this.#spare.pop() ?? this.arena.allocate() ?? new Page(new Uint8Array(this.file.pageBytes))
+    );
   }
 
   #readPage(id: number, checksum: number): Page {
     const page = this.#unused();
-    this.#readInto(page.bytes, id, checksum);
-    page.reset();
-    const fault = page.fault();
-    if (fault !== undefined) throw this.corruption(id, `page ${id}: ${fault}`);
-    return page;
+    try {
+      this.#readInto(page.bytes, id, checksum);
+      page.reset();
+      const fault = page.fault();
+      if (fault !== undefined) throw this.corruption(id, `page ${id}: ${fault}`);
+      return page;
+    } catch (error) {
+      this.recycle(page);
+      throw error;
+    }
   }
 
   #expect(page: Page, checksum: number): Page {

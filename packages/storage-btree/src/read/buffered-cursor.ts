@@ -12,13 +12,13 @@ import { probesOf, type View } from './view.ts';
 
 export class BufferedCursor implements EntryCursor {
   readonly #view: View;
-  readonly #pages: PageSource;
+  readonly #inTree: TreeCursor;
   #entries: VisibleCursor | undefined;
   #run: TombstoneSkipper | undefined;
 
   constructor(view: View, pages: PageSource) {
     this.#view = view;
-    this.#pages = pages;
+    this.#inTree = new TreeCursor(view.tree, pages);
   }
 
   get valid(): boolean {
@@ -76,12 +76,13 @@ export class BufferedCursor implements EntryCursor {
     return viewOf(valueBytes, valueStart, valueEnd);
   }
 
+  release(): void {
+    this.#inTree.release();
+  }
+
   #begin(place: (cursor: Cursor) => void, isReverse: boolean): void {
-    const { tree, memtables, sequence, gaps } = this.#view;
-    const cursors = [
-      ...memtables.map((each) => each.cursorAt(sequence)),
-      new TreeCursor(tree, this.#pages),
-    ];
+    const { memtables, sequence, gaps } = this.#view;
+    const cursors = [...memtables.map((each) => each.cursorAt(sequence)), this.#inTree];
     for (const cursor of cursors) place(cursor);
     this.#entries = new VisibleCursor(cursors, probesOf(this.#view), sequence, isReverse);
     this.#run = new TombstoneSkipper(gaps, sequence, isReverse);

@@ -110,6 +110,7 @@ class RangeIterator implements IterableIterator<Entry> {
   #end(): void {
     if (this.#hasEnded) return;
     this.#hasEnded = true;
+    this.#cursor.release();
     this.#release();
   }
 

@@ -60,9 +60,9 @@ export class TreeCursor implements Cursor, EntryCursor {
   /** Moves to the first entry with a key >= `key`. */
   seek(key: Uint8Array): void {
     if (this.#isEmpty()) return;
-    this.#nodes.seek(key);
+    this.#nodes.route(key);
     const leaf = this.#load();
-    const found = leaf.search(key, 0, key.length);
+    const found = this.#pager.searchLeaf(leaf, key);
     const index = found < 0 ? ~found : found;
     if (index < leaf.count) this.#enter(index);
     else if (this.#nodes.next()) this.#enter(0);
@@ -72,9 +72,9 @@ export class TreeCursor implements Cursor, EntryCursor {
   /** Moves to the last entry with a key < `key`. */
   seekBefore(key: Uint8Array): void {
     if (this.#isEmpty()) return;
-    this.#nodes.seek(key);
+    this.#nodes.route(key);
     const leaf = this.#load();
-    const found = leaf.search(key, 0, key.length);
+    const found = this.#pager.searchLeaf(leaf, key);
     const index = found < 0 ? ~found : found;
     if (index > 0) this.#enter(index - 1);
     else if (this.#nodes.previous()) this.#enterLast();
@@ -125,6 +125,15 @@ export class TreeCursor implements Cursor, EntryCursor {
 
   get valueEnd(): number {
     return this.#tag === OVERFLOW ? this.#overflow().length : this.#valueEnd;
+  }
+
+  release(): void {
+    this.#nodes.release();
+    if (this.#leafBefore !== undefined) release(this.#leafBefore);
+    if (this.#leaf !== undefined) release(this.#leaf);
+    this.#leafBefore = undefined;
+    this.#leaf = undefined;
+    this.valid = false;
   }
 
   #overflow(): Uint8Array {

@@ -6,7 +6,7 @@
 import { copyOf } from '@ds/storage/engine';
 import { ofLevel } from '../pages/node-cursor.ts';
 import { readOverflow } from '../pages/overflow.ts';
-import { OVERFLOW, type Page } from '../pages/page.ts';
+import { NO_FRAME, OVERFLOW, type Page } from '../pages/page.ts';
 import type { Pager } from '../pages/pager.ts';
 import type { TreeReference } from '../pages/tree-reference.ts';
 import type { SafetyDecisions } from '../safety-rules.ts';
@@ -23,15 +23,24 @@ export function getValue(
   key: Uint8Array,
   { pager, decisions }: PageSource,
 ): Uint8Array | undefined {
+  if (tree.page === 0) return undefined;
   const leaf = leafFor(tree, key, pager);
-  if (leaf === undefined || !leaf.find(key)) return undefined;
-  return valueHere(leaf, pager, decisions);
+  if (typeof leaf !== 'number') {
+    return leaf.search(key, 0, key.length) < 0 ? undefined : valueHere(leaf, pager, decisions);
+  }
+  const { arena } = pager;
+  if (!arena.find(leaf, key)) return undefined;
+  const value = arena.value(leaf);
+  return arena.isOverflow ? readOverflow(value, 0, pager, decisions) : value;
 }
 
 /** Whether `key` exists. Cost: one page per level. */
 export function hasKey(tree: TreeReference, key: Uint8Array, { pager }: PageSource): boolean {
+  if (tree.page === 0) return false;
   const leaf = leafFor(tree, key, pager);
-  return leaf?.find(key) === true;
+  return typeof leaf === 'number'
+    ? pager.arena.find(leaf, key)
+    : leaf.search(key, 0, key.length) >= 0;
 }
 
 /** Returns a copy of the value of the cell that `page` decoded last. */
@@ -40,13 +49,18 @@ export function valueHere(page: Page, pager: Pager, decisions: SafetyDecisions):
   return copyOf(page.bytes, page.valueStart, page.valueEnd);
 }
 
-function leafFor(tree: TreeReference, key: Uint8Array, pager: Pager): Page | undefined {
-  if (tree.page === 0) return undefined;
+/** Returns the leaf for `key` in a non-empty tree: its frame if it is indexed, or else its page. */
+function leafFor(tree: TreeReference, key: Uint8Array, pager: Pager): Page | number {
   let page = rootOf(tree, pager);
   while (page.level > 0) {
-    page = childOf(page, page.route(key), pager);
+    const child = page.route(key);
+    const frame = page.childFrame(child);
+    if (frame !== NO_FRAME) return frame;
+    page = childOf(page, child, pager);
   }
-  return page;
+  if (!pager.index(page)) return page;
+  page.linkFrame();
+  return page.frame;
 }
 
 function rootOf(tree: TreeReference, pager: Pager): Page {
@@ -74,11 +88,11 @@ export function rankOf(tree: TreeReference, key: Uint8Array, { pager }: PageSour
   let before = 0;
   let page = rootOf(tree, pager);
   while (page.level > 0) {
-    const child = page.childFor(key, 0, key.length);
+    const child = page.route(key);
     before += page.entriesBefore(child);
     page = childOf(page, child, pager);
   }
-  const found = page.search(key, 0, key.length);
+  const found = pager.searchLeaf(page, key);
   return before + (found < 0 ? ~found : found);
 }
 

@@ -70,4 +70,6 @@ export interface EntryCursor {
   /** `keyView` and `valueView` return read-only views that are valid until the cursor moves. */
   keyView(): Uint8Array;
   valueView(): Uint8Array;
+  /** Unpins the cursor's pages. Neither it nor its views may be used afterwards. */
+  release(): void;
 }

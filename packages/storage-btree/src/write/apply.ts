@@ -10,7 +10,7 @@
  * O'Neil et al. (1996) for batches in key order.
  */
 
-import { loadNode } from '../pages/node-cursor.ts';
+import { loadNode, release } from '../pages/node-cursor.ts';
 import type { PageWriter } from '../pages/page-writer.ts';
 import { EMPTY_TREE, type TreeReference } from '../pages/tree-reference.ts';
 import type { SafetyDecisions } from '../safety-rules.ts';
@@ -68,9 +68,11 @@ function topOf(children: NewChild[], writer: PageWriter): TreeReference {
   // Collapse roots that have only one child.
   while (top.level > 0) {
     const page = loadNode(writer.pager, top.page, top.checksum, top.level);
-    if (page.count > 1) break;
+    const onlyChild = page.count > 1 ? undefined : page.child(0);
+    release(page);
+    if (onlyChild === undefined) break;
     writer.space.free(top.page);
-    top = page.child(0);
+    top = onlyChild;
   }
   return top;
 }

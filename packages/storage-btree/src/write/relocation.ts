@@ -8,7 +8,7 @@
  */
 
 import { setU32 } from '@ds/storage/engine';
-import { loadNode } from '../pages/node-cursor.ts';
+import { loadNode, release } from '../pages/node-cursor.ts';
 import { overflowPages, readOverflow, writeOverflow } from '../pages/overflow.ts';
 import { CHILD_BYTES, OVERFLOW, type Page } from '../pages/page.ts';
 import type { PageWriter } from '../pages/page-writer.ts';
@@ -48,6 +48,14 @@ class Relocation {
     if (tree.page === 0 || !this.#mayMove()) return tree;
     if (tree.level === 0 && !tree.hasOverflow && !isHigh) return tree;
     const page = loadNode(this.#source.pager, tree.page, tree.checksum, tree.level);
+    try {
+      return this.#movePage(tree, page, isHigh);
+    } finally {
+      release(page);
+    }
+  }
+
+  #movePage(tree: TreeReference, page: Page, isHigh: boolean): TreeReference {
     const changed = tree.level > 0 ? this.#moveChildren(page) : this.#moveValues(page);
     if (changed === undefined && !isHigh) return tree;
     const { space } = this.#writer;

@@ -1,3 +1,4 @@
+import { countWhile } from '@ds/internal';
 import { drawInteger, drawOne, seededRandom } from '@ds/sim';
 import { MemoryFileSystem } from '@ds/storage/memory';
 import { expect, it } from 'vitest';
@@ -6,10 +7,11 @@ import { seedsFrom } from '../seeds.ts';
 import { text, toText } from '../text.ts';
 
 // A leaf is searched by the four bytes after its prefix, padded with zeros, so the keys differ only
-// before those bytes, after them, or in trailing zeros.
-it.each(seedsFrom(1, 4))(
-  'get tells apart keys that share their search bytes (seed %i)',
-  async (seed) => {
+// before those bytes, after them, or in trailing zeros. The values' length decides whether its
+// index has room for every cell, and whether they overflow.
+it.each(seedsFrom(1, 4).flatMap((seed) => [0, 60, 600].map((longest) => [seed, longest] as const)))(
+  'get and rank tell apart keys that share their search bytes (seed %i, values of up to %i)',
+  async (seed, longest) => {
     const random = seededRandom(seed);
     const drawKey = (): string =>
       drawOne(random, ['a', 'shared prefix', 'shared prefiy']) +
@@ -23,10 +25,15 @@ it.each(seedsFrom(1, 4))(
     };
     const stored = new Set(Array.from({ length: 1000 }, drawKey));
     await using store = await openBtreeStore(place);
-    await store.bulkLoad([...stored].sort().map((key) => ({ key: text(key), value: text(key) })));
-    const wrong = Array.from({ length: 3000 }, drawKey).filter((key) => {
+    const sorted = [...stored].sort();
+    const values = new Map(
+      sorted.map((key) => [key, key.padEnd(longest).slice(-drawInteger(random, 1, longest + 1))]),
+    );
+    await store.bulkLoad(sorted.map((key) => ({ key: text(key), value: text(values.get(key)!) })));
+    const wrong = Array.from({ length: 1500 }, drawKey).filter((key) => {
       const value = store.get(text(key));
-      return (value && toText(value)) !== (stored.has(key) ? key : undefined);
+      const rank = countWhile(sorted, (each) => each < key);
+      return (value && toText(value)) !== values.get(key) || store.rank(text(key)) !== rank;
     });
     expect(wrong).toEqual([]);
   },

@@ -1,10 +1,11 @@
 /** A page's buffer is recycled only when the page is not pinned. */
 import { DeletedRangeCache } from '@ds/storage/engine';
 import { MemoryFileSystem } from '@ds/storage/memory';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { openBtreeStore } from '../../src/index.ts';
 import { resolveOptions } from '../../src/options.ts';
 import type { Page } from '../../src/pages/page.ts';
+import { PageArena } from '../../src/pages/page-arena.ts';
 import { Pager } from '../../src/pages/pager.ts';
 import type { TreeReference } from '../../src/pages/tree-reference.ts';
 import { openDataFileToRead } from '../../src/persistence/data-file.ts';
@@ -134,10 +135,40 @@ describe('the page under a cursor', () => {
 describe('evicted pages', () => {
   it('are recycled, so a long range allocates no pages', async () => {
     const { tree, pages } = await open(Pager);
-    const memories = new Set<ArrayBufferLike>();
+    const allocate = vi.spyOn(pages.pager.arena, 'allocate');
     const cursor = new TreeCursor(tree, pages);
-    for (cursor.first(); cursor.valid; cursor.next()) memories.add(cursor.valueView().buffer);
+    for (cursor.first(); cursor.valid; ) cursor.next();
     expect(pages.pager.reads).toBeGreaterThan(30);
-    expect(memories.size).toBeLessThan(CACHED_PAGES + 5);
+    expect(allocate.mock.calls.length).toBeLessThan(CACHED_PAGES + 5);
+  });
+
+  it('return to the arena after ranges, checkpoints and compactions', async () => {
+    const allocate = vi.spyOn(PageArena.prototype, 'allocate');
+    onTestFinished(() => allocate.mockRestore());
+    await using store = await openBtreeStore({
+      directory: 'd',
+      fileSystem: new MemoryFileSystem(),
+      pageBytes: PAGE_BYTES,
+      cacheBytes: CACHED_PAGES * PAGE_BYTES,
+    });
+    await store.bulkLoad(
+      Array.from({ length: ENTRIES }, (_, n) => ({ key: keyOf(n), value: keyOf(n) })),
+    );
+    for (let n = 0; n < 100; n += 1) {
+      const key = keyOf((n * 97) % ENTRIES);
+      await store.write([{ type: 'put', key, value: key }]);
+      for (const _ of store.range({ gte: key, limit: 2 })) await store.compact();
+      await store.compact();
+    }
+    expect(allocate.mock.calls.length).toBeLessThan(25);
+  });
+
+  it('get buffers of their own once abandoned cursors pin the whole arena', async () => {
+    const { tree, pages } = await open(Pager);
+    for (let n = 0; n < 100; n += 1) new TreeCursor(tree, pages).seek(keyOf((n * 97) % ENTRIES));
+    expect(pages.pager.arena.allocate()).toBeUndefined();
+    for (let n = 0; n < ENTRIES; n += 7) {
+      expect(getValue(tree, keyOf(n), pages)).toEqual(text(valueText(n)));
+    }
   });
 });
