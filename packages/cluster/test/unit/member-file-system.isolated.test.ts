@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { memberFileSystem } from '../../src/member/member-file-system.ts';
+import { memberFileSystem } from '../../src/member/files/member-file-system.ts';
 
 it.skipIf(process.platform === 'win32')("nothing above a member's directory is private", () => {
   const root = mkdtempSync(join(tmpdir(), 'ds-modes-'));
