@@ -91,21 +91,44 @@ export class LazyStores {
     list: async (...args) => (await this.#administration()).list(...args),
     status: async (...args) => (await this.#administration()).status(...args),
     localStatus: () => this.host?.localStatus() ?? [],
-    alter: (...args) => this.#recorded('alter store', args[0], (it) => it.alter(...args)),
+    alter: (...args) => this.#recorded('alter store', args[0], (it) => it.alter(...args), args[1]),
     cancelAlteration: (...args) =>
       this.#recorded('cancel the alteration of store', args[0], (it) =>
         it.cancelAlteration(...args),
       ),
-    checkIndexes: async (...args) => (await this.#administration()).checkIndexes(...args),
+    checkIndexes: async (...args) =>
+      args[1]?.repair
+        ? this.#recorded('repair the indexes of store', args[0], (it) => it.checkIndexes(...args))
+        : (await this.#administration()).checkIndexes(...args),
     drop: (...args) => this.#recorded('drop store', args[0], (it) => it.drop(...args)),
     drain: (...args) => this.#recorded('drain member', args[0], (it) => it.drain(...args)),
     undrain: (...args) => this.#recorded('undrain member', args[0], (it) => it.undrain(...args)),
     settle: async (...args) => (await this.#administration()).settle(...args),
-    promote: (...args) =>
-      this.#recorded('promote a replica of store', args[0], (it) => it.promote(...args)),
-    repair: (...args) => this.#recorded('repair store', args[0], (it) => it.repair(...args)),
-    rebuild: (...args) =>
-      this.#recorded('rebuild a replica of store', args[0], (it) => it.rebuild(...args)),
+    promote: (store, member, options) =>
+      this.#recorded(
+        'promote a replica of store',
+        store,
+        (it) => it.promote(store, member, options),
+        {
+          member,
+          shard: options?.shard,
+          force: options?.force,
+        },
+      ),
+    repair: (store, options) =>
+      this.#recorded('repair store', store, (it) => it.repair(store, options), {
+        acceptDataLoss: options?.acceptDataLoss,
+      }),
+    rebuild: (store, member, options) =>
+      this.#recorded(
+        'rebuild a replica of store',
+        store,
+        (it) => it.rebuild(store, member, options),
+        {
+          member,
+          shard: options?.shard,
+        },
+      ),
     lostWrites: (...args) => this.#lostWrites(...args),
     clearLostWrites: (...args) =>
       this.#recorded('clear the lost writes of store', args[0], (it) =>
@@ -183,9 +206,12 @@ export class LazyStores {
     action: string,
     subject: string,
     change: (administration: StoresHandle) => Promise<T>,
+    details: object = {},
   ): Promise<T> {
     const result = await change(await this.#administration());
-    this.#parts.access.parts.audit.changed(`${action} '${subject}'`);
+    const shown = JSON.stringify(details);
+    const more = shown === '{}' ? '' : ` ${shown}`;
+    this.#parts.access.parts.audit.changed(`${action} '${subject}'${more}`);
     return result;
   }
 

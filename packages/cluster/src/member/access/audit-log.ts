@@ -8,6 +8,7 @@
 import type { Clock } from '@ds/clock';
 import { invokeSafely } from '@ds/internal';
 import type { FileSystem } from '@ds/storage';
+import { withoutSecrets } from './token-format.ts';
 
 /** One line of a member's audit log. It never contains a secret or a value. */
 export interface AuditEntry {
@@ -104,7 +105,8 @@ export class AuditLog {
   #record(event: AuditEntry['event'], action: string, facts: Partial<AuditEntry>): void {
     const { clock, onAudit, onProblem } = this.#parts;
     const time = new Date(clock.now()).toISOString();
-    const entry = { time, event, action: action.slice(0, MAX_ACTION_LENGTH), ...facts };
+    const shown = withoutSecrets(action).slice(0, MAX_ACTION_LENGTH);
+    const entry = { time, event, action: shown, ...facts };
     if (onAudit) invokeSafely('cluster', onAudit, entry);
     try {
       this.#append(FILES[event], new TextEncoder().encode(`${JSON.stringify(entry)}\n`));

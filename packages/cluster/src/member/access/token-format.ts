@@ -24,6 +24,21 @@ export function idOfToken(token: string): string | undefined {
   return TOKEN.exec(token)?.[1];
 }
 
+/** Hides the secret part of each token in `text`, also of one that was cut off. */
+export function withoutSecrets(text: string): string {
+  return text.replace(/(dst_[0-9a-z]{7}_)[0-9a-f]+/gi, '$1(secret)');
+}
+
+/** @throws {RangeError} if `value` holds a token, which any other error about it would quote */
+export function refuseSecret(subject: string, value: unknown): void {
+  const shown = /dst_([0-9a-z]{7})_[0-9a-f]{8}/i.exec([value].flat().filter(isText).join(' '));
+  if (shown === null) return;
+  const remedy = `pass a name instead; \`ds-cluster tokens\` lists that of the id ${shown[1]}`;
+  throw new RangeError(`${subject} must not be a token, which is secret; ${remedy}`);
+}
+
+const isText = (value: unknown): boolean => typeof value === 'string';
+
 export function identityOf(id: string): string {
   return IDENTITY + id;
 }

@@ -56,11 +56,17 @@ const UNRECORDED = new Set([
   ...['query', 'count', 'broker', 'import'],
 ]);
 /** The arguments that name what is changed. The others may hold values. */
-const SUBJECTS = ['store', 'member', 'shard', 'force', 'repair', 'acceptDataLoss', 'key'];
+const SUBJECTS = [
+  ...['store', 'member', 'shard', 'key', 'definition', 'changes'],
+  ...['force', 'repair', 'acceptDataLoss', 'voter'],
+];
 
 /** What the audit log says about a request. Undefined if it is not recorded. */
 export function describeRequest(operation: string, given: unknown): string | undefined {
   if (UNRECORDED.has(operation)) return undefined;
   const subjects = Object.entries(Object(given)).filter(([field]) => SUBJECTS.includes(field));
+  // A backup lists the names of its stores, and a restore their plans.
+  const { stores } = Object(given);
+  if (Array.isArray(stores)) subjects.push(['stores', stores.map((each) => each?.name ?? each)]);
   return `request ${operation} ${JSON.stringify(Object.fromEntries(subjects))}`;
 }

@@ -220,7 +220,7 @@ class Routes {
       );
       // Only on request, because a client of 0.4.0 cannot read them.
       const objects = url.searchParams.get('objects') === 'true';
-      audit.changed(describeRequest(operation, {})!, actor);
+      audit.changed(describeRequest(operation, options)!, actor);
       return this.#sendBackup({ ...options, objects }, response, signal);
     }
     if (!Object.hasOwn(OPERATIONS, operation)) {

@@ -3,6 +3,7 @@ import type { Clock } from '@ds/clock';
 import type { MemberHandle } from '../../interfaces/cluster.ts';
 import type { AlterationInfo } from '../../interfaces/store.ts';
 import type { Actor } from '../../member/access/audit-log.ts';
+import { withoutSecrets } from '../../member/access/token-format.ts';
 
 export const ADMIN_PATH = '/admin/v1/';
 /** A running call sends a blank line this often, so that silence means a lost member. */
@@ -46,7 +47,9 @@ export type Line =
   | { readonly error: WireError };
 
 export function wireError(error: unknown): WireError {
-  const { code, message = String(error) } = Object(error) as { code?: unknown; message?: string };
+  const { code, message: text = error } = Object(error) as { code?: unknown; message?: unknown };
+  // Errors quote their arguments, and an operator may have pasted a token in place of any of them.
+  const message = withoutSecrets(String(text));
   if (typeof code === 'string') return { code, message };
   const isMistake = [TypeError, RangeError, SyntaxError].some((kind) => error instanceof kind);
   return { code: isMistake ? 'INVALID_ARGUMENT' : 'INTERNAL', message };

@@ -11,7 +11,7 @@ import {
 import { printable } from '@ds/internal/terminal';
 import type { Entry } from '@ds/kv';
 import type { MemberHandle } from '../../interfaces/cluster.ts';
-import { indexKeyOf } from './index-keys.ts';
+import { indexKeyOf, type TypedIndexKey } from './index-keys.ts';
 
 interface BrowserCall {
   readonly call: 'stores' | 'entries' | 'value';
@@ -60,16 +60,29 @@ export async function browse(
     const entries = page.entries.map((entry) => shown(entry, PREVIEW_BYTES));
     return { entries, next: page.more ? entries.at(-1)?.id : undefined };
   }
+  // The cursor is the number of the prefix, a space, and the store's cursor within that prefix.
+  const prefixes = prefixesOf(search);
+  const [, at = '0', within] = /^(\d) (.+)$/s.exec(from ?? '') ?? [];
+  const entries: object[] = [];
+  for (let [step, cursor] = [Number(at), within]; step < prefixes.length; step += 1) {
+    const bound = search === '' ? {} : { prefix: prefixes[step]! };
+    const limit = Math.max(1, PAGE_ENTRIES - entries.length);
+    const page = await handle.query(index, { ...bound, cursor, limit }, { signal });
+    for (const entry of page.entries) {
+      const indexKey = printable(new TextEncoder().encode(JSON.stringify(entry.indexKey)));
+      entries.push({ ...shown(entry, PREVIEW_BYTES), indexKey });
+    }
+    if (page.cursor !== undefined) return { entries, next: `${step} ${page.cursor}` };
+    cursor = undefined;
+  }
+  return { entries };
+}
+
+/** `10115` or `true` may be that value, or the beginning of a text. Both are listed, in index order. */
+function prefixesOf(search: string): (string | Extract<TypedIndexKey, unknown[]>)[] {
   const key = indexKeyOf(search);
   // Only a string can be the beginning of a part.
-  const prefix = typeof key === 'string' || Array.isArray(key) ? key : [key];
-  const query = { ...(search !== '' && { prefix }), cursor: from, limit: PAGE_ENTRIES };
-  const page = await handle.query(index, query, { signal });
-  const entries = page.entries.map((entry) => ({
-    ...shown(entry, PREVIEW_BYTES),
-    indexKey: printable(new TextEncoder().encode(JSON.stringify(entry.indexKey))),
-  }));
-  return { entries, next: page.cursor };
+  return typeof key === 'string' || Array.isArray(key) ? [key] : [[key], search];
 }
 
 /** Control characters, bidirectional overrides and binary data are escaped, so that they are visible. */

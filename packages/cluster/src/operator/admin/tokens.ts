@@ -19,7 +19,7 @@ import type { Cluster, WaitOptions } from '../../interfaces/cluster.ts';
 import { type AccessControl, accessControls } from '../../member/access/access-control.ts';
 import type { Actor } from '../../member/access/audit-log.ts';
 import { parseGrant } from '../../member/access/grants.ts';
-import { ID_DIGITS, TOKENS, tokenText } from '../../member/access/token-format.ts';
+import { ID_DIGITS, refuseSecret, TOKENS, tokenText } from '../../member/access/token-format.ts';
 import { hashOf, type Token, type TokenRecord } from '../../member/access/token-table.ts';
 import { until, within } from '../../member/waiting.ts';
 import { membersBefore } from '../../stores/control-plane/placement.ts';
@@ -97,7 +97,7 @@ export class ClusterTokens implements Tokens {
   }
 
   async create(name: string, grants: readonly string[], options?: WaitOptions): Promise<string> {
-    argument('create: the grants', grants, GRANTS).forEach(parseGrant);
+    grantsOf('create', grants).forEach(parseGrant);
     let id: string;
     do
       id = randomInt(36 ** ID_DIGITS)
@@ -130,7 +130,7 @@ export class ClusterTokens implements Tokens {
   }
 
   async grant(name: string, grants: readonly string[], options?: WaitOptions): Promise<TokenInfo> {
-    argument('grant: the grants', grants, GRANTS).forEach(parseGrant);
+    grantsOf('grant', grants).forEach(parseGrant);
     return this.#change('grant', name, grants, options, async (former, host, signal) => {
       const record = valid(name, former);
       const all = [...new Set([...record.grants, ...grants])];
@@ -144,7 +144,7 @@ export class ClusterTokens implements Tokens {
     grants: readonly string[],
     options?: WaitOptions,
   ): Promise<TokenInfo> {
-    argument('ungrant: the grants', grants, GRANTS);
+    grantsOf('ungrant', grants);
     return this.#change('ungrant', name, grants, options, async (former) => {
       const record = valid(name, former);
       // A misspelt grant must not pass for a removed one.
@@ -175,6 +175,7 @@ export class ClusterTokens implements Tokens {
       signal: AbortSignal,
     ) => Promise<TokenRecord>,
   ): Promise<TokenInfo> {
+    refuseSecret(`${verb}: the name`, name);
     argument(`${verb}: the name`, name, NAME);
     const given = checkOptions(verb, options, { signal: signalKind });
     const host = await storeHostOf(this.#cluster);
@@ -208,6 +209,11 @@ export class ClusterTokens implements Tokens {
   #unreadableVersion(name: string): number {
     return this.#access.parts.machine.lookup(TOKENS + name)?.version ?? 0;
   }
+}
+
+function grantsOf(verb: string, given: readonly string[]): readonly string[] {
+  refuseSecret(`${verb}: a grant`, given);
+  return argument(`${verb}: the grants`, given, GRANTS);
 }
 
 function valid(name: string, record: TokenRecord | undefined): TokenRecord {

@@ -137,12 +137,24 @@ async function readHeader(
     return { isCompressed };
   }
   if (secret === undefined) throw invalid('is encrypted', 'pass --key-file, or encryptionKey');
-  const { key, check } = keysOf(
-    secret,
-    Buffer.concat([MAGIC, fields, await input.take(SALT_BYTES)]),
-  );
-  if (check.equals(await input.take(CHECK_BYTES))) return { isCompressed, key };
+  const header = Buffer.concat([MAGIC, fields, await input.take(SALT_BYTES)]);
+  const storedCheck = await input.take(CHECK_BYTES);
+  for (const spelling of spellingsOf(secret)) {
+    const { key, check } = keysOf(spelling, header);
+    if (check.equals(storedCheck)) return { isCompressed, key };
+  }
   throw invalid('was encrypted with another key, or its header is corrupt', 'pass its own key');
+}
+
+/**
+ * A key file usually ends in a line break, and on Windows it may begin with a byte order mark. The
+ * command removes both, and a program that passes the file's text does not. Either may have written
+ * the backup.
+ */
+function spellingsOf(secret: string): Set<string> {
+  const bare = secret.trim();
+  const ended = ['', '\n', '\r\n'].map((ending) => bare + ending);
+  return new Set([secret, ...ended, ...[secret, ...ended].map((text) => `\ufeff${text}`)]);
 }
 
 /** The check is stored, and tells a wrong secret from a corrupt block. */

@@ -67,7 +67,8 @@ async function backup(
   options: Selection & { allowStale?: true; compress?: true },
 ): Promise<void> {
   const { store: stores, objects, allowStale, compress } = options;
-  const encryptionKey = backupKeyOf(options);
+  // Earlier releases of this command try only the trimmed text.
+  const encryptionKey = backupKeyOf(options)?.trim();
   const location = await openLocation(where);
   const { client } = session;
   if (await location.exists()) await session.confirm(`This replaces the backup '${where}'.`);

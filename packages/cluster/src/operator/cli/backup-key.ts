@@ -11,10 +11,15 @@ export const KEY_FILE: readonly [flags: string, description: string] = [
   'holds the secret of an encrypted backup',
 ];
 
+/**
+ * The whole text of the file, as a program would pass it. A reader also tries it without the white
+ * space around it.
+ */
 export function backupKeyOf({ keyFile }: KeyFileOption): string | undefined {
   if (keyFile === undefined) return undefined;
-  const [secret = '', ...others] = secretsOf(readSecrets('--key-file', keyFile));
-  if (secret.length >= 32 && others.length === 0) return secret;
+  const text = readSecrets('--key-file', keyFile);
+  const [secret = '', ...others] = secretsOf(text);
+  if (secret.length >= 32 && others.length === 0) return text;
   throw invalid(
     `--key-file: '${keyFile}' must hold one secret of at least 32 characters: openssl rand -hex 32`,
   );

@@ -4,6 +4,7 @@
  * Invariant: any key and value survive both formats byte for byte, and no cell of CSV is a formula.
  */
 import { isUtf8 } from 'node:buffer';
+import { show } from '@ds/internal';
 import { printableJson } from '@ds/internal/terminal';
 import type { DataEntry } from '../admin/data-operations.ts';
 import { entryJson } from './terminal.ts';
@@ -43,7 +44,8 @@ function cellOf(text: string): string {
 
 /**
  * @param given the fields of a line of JSON, or the cells of a row by column
- * @returns undefined unless `export` could have written them
+ * @returns undefined unless `export` writes fields with these names
+ * @throws {RangeError} if it could not have written one of their values
  */
 export function parseExported(
   given: Readonly<Record<string, unknown>>,
@@ -53,13 +55,29 @@ export function parseExported(
   // Another file that happens to have a key and a value must not lose its other fields.
   const known = isTable ? CSV_COLUMNS : JSON_FIELDS;
   if (!Object.keys(fields).every((name) => known.includes(name))) return undefined;
-  const [key, value] = [fields.key, fields.value].map((field) =>
-    bytesOf(isTable ? fromCell(field, fields.encoding) : field),
-  );
-  if (key === undefined || value === undefined) return undefined;
+  // A table without these, or JSON with other values, was never an export.
+  const needed = isTable ? ['key', 'value', 'encoding'] : ['key', 'value'];
+  if (!needed.every((name) => fields[name] !== undefined)) return undefined;
+  if (!isTable && ![fields.key, fields.value].every(isTextOrBase64)) return undefined;
+  const wrong = (name: string, expected: string): RangeError =>
+    new RangeError(`${name} must be ${expected}, got ${show(fields[name])}; correct that field`);
+  if (isTable && fields.encoding !== 'text' && fields.encoding !== 'base64') {
+    throw wrong('encoding', "'text' or 'base64'");
+  }
+  const [key, value] = ['key', 'value'].map((name) => {
+    const field = isTable ? fromCell(fields[name], fields.encoding) : fields[name];
+    const bytes = bytesOf(field);
+    if (bytes) return bytes;
+    throw wrong(name, typeof field === 'string' ? 'well-formed text' : 'valid base64');
+  }) as [Buffer, Buffer];
   const expiry = String(fields.expiresAtMs ?? '');
   if (expiry === '') return { key, value };
-  return /^\d{1,15}$/.test(expiry) ? { key, value, expiresAtMs: Number(expiry) } : undefined;
+  if (/^\d{1,15}$/.test(expiry)) return { key, value, expiresAtMs: Number(expiry) };
+  throw wrong('expiresAtMs', 'a time in milliseconds with all its digits, or empty');
+}
+
+function isTextOrBase64(field: unknown): boolean {
+  return typeof field === 'string' || String(Object.keys(Object(field))) === 'base64';
 }
 
 /** Ignores the case of the names, and spaces around them. */

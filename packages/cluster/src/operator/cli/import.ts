@@ -147,6 +147,7 @@ function entryAt(record: DataRecord, options: ImportOptions, format: RecordForma
       "not a record of 'ds-cluster export'; for other records, --key must name the field that becomes the key",
     );
   } catch (error) {
-    throw error instanceof InputError ? invalid(`line ${record.line}: ${error.message}`) : error;
+    const isOfFile = error instanceof InputError || error instanceof RangeError;
+    throw isOfFile ? invalid(`line ${record.line}: ${error.message}`) : error;
   }
 }

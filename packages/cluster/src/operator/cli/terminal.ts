@@ -3,6 +3,7 @@ import { isUtf8 } from 'node:buffer';
 import { createInterface } from 'node:readline';
 import { columns } from '@ds/internal/command';
 import { escapeControls, printable, printableJson } from '@ds/internal/terminal';
+import { refuseSecret } from '../../member/access/token-format.ts';
 import type { WireEntry } from '../admin/operations.ts';
 import type { Table } from '../admin/tables.ts';
 import { CommandError } from './failure.ts';
@@ -45,6 +46,7 @@ export function entryJson(entry: WireEntry): Record<string, unknown> {
 
 /** Has the operator type `answer`. Without a terminal, only `--yes` confirms. */
 export async function confirm(consequence: string, answer = 'yes'): Promise<void> {
+  refuseSecret('an argument', `${consequence} ${answer}`);
   if (!process.stdin.isTTY) {
     throw new CommandError('NOT_CONFIRMED', `${consequence} Pass --yes to confirm.`);
   }

@@ -42,7 +42,9 @@ export async function buildMissingIndexes(
     );
     if (missing.length === 0) return;
     try {
-      await alter(host, name, { indexes: Object.fromEntries(missing) }, undefined, signal);
+      const changes = { indexes: Object.fromEntries(missing) };
+      await alter(host, name, changes, undefined, signal);
+      host.parts.access.parts.audit.changed(`alter store '${name}' ${JSON.stringify(changes)}`);
     } catch (error) {
       // It was refused because of another alteration, such as that of another version of the program.
       if (signal.aborted || !host.catalog.stores.get(name)?.alteration) throw error;
