@@ -1,4 +1,5 @@
 /** Opens topics and queues on a journal, and lists them in a catalog stream. */
+
 import { type Clock, recoveringClock } from '@ds/clock';
 import {
   argument,
@@ -23,12 +24,11 @@ import { QueueLog, type QueuePorts } from './queue/log.ts';
 import { type QueueSettings, queueSettings } from './queue/options.ts';
 import { openQueue, startArchiving } from './queue/queue.ts';
 import { dataOf, FORMAT, link, Session } from './session.ts';
+import { CATALOG, UPGRADES } from './stream-names.ts';
 import { TopicLog } from './topic/log.ts';
 import { listStreamJobs, type StreamJobStatus } from './topic/stream-jobs.ts';
 import { Topic } from './topic/topic.ts';
 
-const CATALOG = 'ds-broker/catalog';
-const UPGRADES = 'ds-broker/upgrades';
 const CONCURRENT_READS = 16;
 const NAME = /* @__PURE__ */ word(100);
 const TOPIC_NAME = /* @__PURE__ */ validator(

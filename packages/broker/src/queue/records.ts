@@ -8,8 +8,10 @@
  * Format 2 marks records that a reader of format 1 would misread, so that it stops instead. A log
  * stays in format 1 until it needs format 2, and never returns.
  */
+
 import type { JournalRecord } from '@ds/journal';
 import { BrokerError } from '../errors.ts';
+import { QUEUE_STREAMS } from '../stream-names.ts';
 import type { QueueBackoff } from './api.ts';
 
 export type Format = 1 | 2;
@@ -17,10 +19,10 @@ export const MAX_RESULT_BYTES: number = 32 * 1024;
 export const MAX_PROGRESS_BYTES = 1024;
 export const MAX_JOB_BYTES: number = 256 * 1024;
 
-export const logStream = (name: string): string => `ds-queue/${name}`;
-export const inboxStream = (name: string): string => `ds-inbox/${name}`;
-export const archiveStream = (name: string): string => `ds-completed/${name}`;
-export const indexStream = (name: string): string => `ds-queue-index/${name}`;
+export const logStream = (name: string): string => `${QUEUE_STREAMS.log}/${name}`;
+export const inboxStream = (name: string): string => `${QUEUE_STREAMS.inbox}/${name}`;
+export const archiveStream = (name: string): string => `${QUEUE_STREAMS.archive}/${name}`;
+export const indexStream = (name: string): string => `${QUEUE_STREAMS.index}/${name}`;
 
 /** A job as its producer submits it. */
 export interface Submission {

@@ -11,9 +11,11 @@
  * Invariant: every offset in (after, through] that is absent from the current snapshot has a later
  * message of its key, or belongs to an expired tombstone.
  */
+
 import type { JournalRecord, NewRecord, ReadOptions } from '@ds/journal';
 import { BrokerError } from '../errors.ts';
 import { codeOf, dataOf, FORMAT, type Session } from '../session.ts';
+import { TOPIC_STREAMS } from '../stream-names.ts';
 
 interface Snapshot {
   readonly id: string;
@@ -43,7 +45,7 @@ export class CompactedLog {
   constructor(session: Session<never>, topic: string, partition: number) {
     this.#session = session;
     this.#path = `${topic}/${partition}`;
-    this.#stream = `ds-topic/${this.#path}`;
+    this.#stream = `${TOPIC_STREAMS.messages}/${this.#path}`;
   }
 
   /** Like `Journal.read` on the partition. The snapshot is consulted only for removed offsets. */
@@ -206,14 +208,14 @@ export class CompactedLog {
   }
 
   async #state(): Promise<State & { version: number }> {
-    const record = await this.#session.last(`ds-compaction/${this.#path}`);
+    const record = await this.#session.last(`${TOPIC_STREAMS.compaction}/${this.#path}`);
     if (record === undefined) return { current: null, obsolete: [], version: 0 };
     return { ...dataOf<State>(record, 'compaction'), version: record.version };
   }
 
   /** Returns false if the state has changed since `version`. */
   async #write(state: State, version: number): Promise<boolean> {
-    const stream = `ds-compaction/${this.#path}`;
+    const stream = `${TOPIC_STREAMS.compaction}/${this.#path}`;
     const records = [{ type: 'compaction', data: { format: FORMAT, ...state } }];
     try {
       await this.#session.append([{ stream, records, expectedVersion: version }]);
@@ -232,7 +234,7 @@ export class CompactedLog {
   }
 
   #streamOf(id: string): string {
-    return `ds-compacted/${this.#path}/${id}`;
+    return `${TOPIC_STREAMS.compacted}/${this.#path}/${id}`;
   }
 }
 

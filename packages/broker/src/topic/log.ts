@@ -1,8 +1,10 @@
 /** The streams of a topic: its partitions, and the committed offsets of its groups. */
+
 import { integer, isPlainObject, number, type Validator, validator } from '@ds/internal';
 import type { ReadOptions, StreamWrite } from '@ds/journal';
 import { BrokerError } from '../errors.ts';
 import { codeOf, dataOf, FORMAT, link, type Session } from '../session.ts';
+import { GROUP_STREAMS, TOPIC_STREAMS } from '../stream-names.ts';
 import { CompactedLog } from './compaction.ts';
 import { decodeMessage, type Message } from './messages.ts';
 
@@ -52,7 +54,7 @@ export class TopicLog<Tx> {
   }
 
   stream(partition: number): string {
-    return `ds-topic/${this.name}/${partition}`;
+    return `${TOPIC_STREAMS.messages}/${this.name}/${partition}`;
   }
 
   partition(partition: number): CompactedLog {
@@ -60,11 +62,11 @@ export class TopicLog<Tx> {
   }
 
   membersStream(group: string): string {
-    return `ds-members/${this.name}/${group}`;
+    return `${GROUP_STREAMS.members}/${this.name}/${group}`;
   }
 
   offsetStream(group: string, partition: number): string {
-    return `ds-offset/${this.name}/${group}/${partition}`;
+    return `${GROUP_STREAMS.offset}/${this.name}/${group}/${partition}`;
   }
 
   /** Runs `work` concurrently for every partition. */
@@ -158,11 +160,11 @@ export class TopicLog<Tx> {
 
   registration(group: string): StreamWrite {
     const records = [{ type: 'group-created', id: group, data: { format: FORMAT, name: group } }];
-    return { stream: `ds-groups/${this.name}`, records };
+    return { stream: `${GROUP_STREAMS.groups}/${this.name}`, records };
   }
 
   async groupNames(): Promise<string[]> {
-    const records = await this.session.records({ stream: `ds-groups/${this.name}` });
+    const records = await this.session.records({ stream: `${GROUP_STREAMS.groups}/${this.name}` });
     const names = records.map((record) => dataOf<{ name: string }>(record, 'group-created').name);
     const commits = await Promise.all(names.map((name) => this.committed(name, 0)));
     return names.filter((_, index) => commits[index]!.exists);

@@ -3,9 +3,9 @@
  * packages share a layer, so this file follows the format page of `@ds/streams` instead of
  * importing its code.
  */
-import { dataOf, type Session } from '../session.ts';
 
-const CATALOG = 'ds-streams-catalog';
+import { dataOf, type Session } from '../session.ts';
+import { STREAM_JOBS } from '../stream-names.ts';
 
 /** An entry of {@link Broker.streamJobs}. */
 export interface StreamJobStatus {
@@ -40,7 +40,7 @@ interface Commit {
 
 async function entries(session: Session): Promise<Entry[]> {
   const jobs = new Map<string, Entry>();
-  for (const record of await session.records({ stream: CATALOG })) {
+  for (const record of await session.records({ stream: STREAM_JOBS })) {
     const entry = dataOf<Entry>(record, 'job', 'job-deleted');
     if (record.type === 'job') jobs.set(entry.name, entry);
     else jobs.delete(entry.name);
