@@ -1,6 +1,6 @@
 /** A broker's access to its journal: timeouts, retry policy and shutdown of background tasks. */
 import { type Clock, sleep } from '@ds/clock';
-import { backoffMs, jitterMs, offAbort, onAbort } from '@ds/internal';
+import { backoffMs, finalCauseOf, jitterMs, offAbort, onAbort } from '@ds/internal';
 import type { Appended, Journal, JournalRecord, ReadOptions, StreamWrite } from '@ds/journal';
 import { emit } from './diagnostics.ts';
 import { BrokerError } from './errors.ts';
@@ -14,7 +14,7 @@ export const codeOf = (error: unknown): unknown => (error as { code?: unknown } 
 export function isFatal(error: unknown): boolean {
   if (error instanceof BrokerError)
     return !['BROKER_TIMEOUT', 'BROKER_FENCED'].includes(error.code);
-  if (error instanceof TypeError || error instanceof RangeError) return true;
+  if (error instanceof TypeError || error instanceof RangeError || finalCauseOf(error)) return true;
   return codeOf(error) === 'JOURNAL_CLOSED' || codeOf(error) === 'JOURNAL_CORRUPT';
 }
 

@@ -33,3 +33,15 @@ export abstract class CodedError<Code extends string> extends Error {
 export function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }
+
+/**
+ * The first error in the chain of causes that says `isFinal`, which means that neither this call nor
+ * any later one can succeed. A loop that retries other failures must end with such an error.
+ */
+export function finalCauseOf(error: unknown): Error | undefined {
+  // The bound guards against a cycle of causes.
+  for (let each = Object(error), depth = 0; depth < 8; each = Object(each.cause), depth += 1) {
+    if (each.isFinal === true) return each;
+  }
+  return undefined;
+}

@@ -56,7 +56,7 @@ export {
 } from './arguments/validators.ts';
 export { isWriteDenied } from './calls/denied-writes.ts';
 export { CLUSTER_TRANSACTION, partOfTransaction } from './calls/part-of-transaction.ts';
-export { CodedError, messageOf } from './coded-error.ts';
+export { CodedError, finalCauseOf, messageOf } from './coded-error.ts';
 export { countWhile } from './collections/binary-search.ts';
 export { type Link, LinkedQueue } from './collections/linked-queue.ts';
 export { MinHeap } from './collections/min-heap.ts';

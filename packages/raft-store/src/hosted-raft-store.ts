@@ -22,7 +22,7 @@ import { isTransient, messageOf } from './waiting.ts';
 export interface HostedRaftStoreParts extends Omit<RaftStoreParts, 'serve'> {
   readonly clock: Clock;
   readonly clientTransport: Transport | undefined;
-  /** Undefined for a client that may do everything. */
+  /** Undefined for a client that may do everything. The same object until its grants change. */
   rightsOf?(client: string): StoreRights | undefined;
   /** The servers of all open local replicas. */
   servers(): readonly ShardServer[];
@@ -97,9 +97,15 @@ export class HostedRaftStore {
     const rights = this.#parts.rightsOf?.(client);
     if (rights === undefined) return this.#serve(call, false);
     const [id, shard, kind, route, body] = call;
-    return this.#guard.serve(rights, shard, kind, body, (checked) =>
+    const served = this.#guard.serve(rights, shard, kind, body, (checked) =>
       this.#serve([id, shard, kind, route, checked], false),
     );
+    if (kind !== 'changes' && kind !== 'read') return served;
+    // These wait for writes. If the grants have changed meanwhile, the new ones decide.
+    return served.then((reply) => {
+      const isOutdated = reply.status === 'ok' && this.#parts.rightsOf?.(client) !== rights;
+      return isOutdated ? this.#serveClient(call, client) : reply;
+    });
   }
 
   /** A relayed request keeps the rights of the client that sent it. */

@@ -9,7 +9,7 @@
  * workers, an `Excerpt` replaces a large backlog.
  */
 import { type Clock, sleep } from '@ds/clock';
-import { backoffMs, DeadlineTimer, runUntraced } from '@ds/internal';
+import { backoffMs, DeadlineTimer, finalCauseOf, runUntraced } from '@ds/internal';
 import { BrokerError } from '../errors.ts';
 import { codeOf } from '../session.ts';
 import { Archive } from './archive.ts';
@@ -277,6 +277,7 @@ export class Dispatcher implements WorkerHost {
     if (code === 'BROKER_TIMEOUT') this.#calls.rejectAll(error);
     const isPermanent =
       PERMANENT.test(code) ||
+      finalCauseOf(error) !== undefined ||
       STORE_IS_GONE.test(String(codeOf((error as Error | null)?.cause))) ||
       // With no call to reject, the next decision would be the same.
       (code === 'BROKER_TOO_LARGE' && batch.length === 0) ||

@@ -313,13 +313,11 @@ export abstract class ClusterApi implements ClusterHandle {
       const result = await this.#track(working);
       // This checks the clock, because no timer fires while the host is suspended.
       if (!expiryOf(held).aborted) return result;
-      const message = `lock '${lock}' was lost before its critical section finished`;
-      throw new ClusterError('CLUSTER_LOCK_LOST', message);
+      throw lockLost(held, `lock '${lock}' was lost before its critical section finished`);
     } catch (error) {
       // An aborted callback often throws. Report the lost lock as the reason.
       if (!held.lost.aborted || error instanceof ClusterError) throw error;
-      const message = `lock '${lock}' was lost, and its critical section was aborted`;
-      throw new ClusterError('CLUSTER_LOCK_LOST', message, { cause: error });
+      throw lockLost(held, `lock '${lock}' was lost, and its critical section was aborted`, error);
     } finally {
       this.#heldLocks -= 1;
       await held.release();
@@ -644,6 +642,13 @@ function conflict(key: string, version: number): ClusterError {
   const now = version === 0 ? 'the key does not exist' : `its version is ${version}`;
   const message = `version conflict: '${key}' does not match ifVersion: ${now}`;
   return new ClusterError('CLUSTER_CONFLICT', message, { version, key });
+}
+
+/** If the members have refused to renew the lease, their reason is the cause. */
+function lockLost(held: HeldLock, message: string, thrown?: unknown): ClusterError {
+  const refusal: Error | undefined = expiryOf(held).reason?.cause;
+  const text = refusal ? `${message}: ${refusal.message}` : message;
+  return new ClusterError('CLUSTER_LOCK_LOST', text, { cause: refusal ?? thrown });
 }
 
 function fenceRejected(): ClusterError {

@@ -3,22 +3,18 @@
  * memory. A client asks a member, and a follower forwards.
  *
  * This is the only code for them that every member loads. The rest is imported at the first call.
- *
- *     call: [service, ...arguments]
  */
 import { type Clock, deadline, sleep } from '@ds/clock';
 import { RaftError, type RaftNode } from '@ds/raft';
 import { Requests, type Transport, TransportError } from '@ds/transport';
 import { ClusterError } from '../errors.ts';
 import type { AccessControl } from '../member/access/access-control.ts';
-import { checkLeaderCall } from './service-requests.ts';
+import { type LeaderCall, type LeaderRequest, requireNeedOf } from './leader-requests.ts';
 import type { SharedState } from './shared-state.ts';
-
-export type LeaderCall = readonly unknown[];
 
 export interface LeaderCaller {
   /** Retries only while the call has had no effect. */
-  ask(call: LeaderCall, timeoutMs: number, signal?: AbortSignal): Promise<unknown>;
+  ask(call: LeaderRequest, timeoutMs: number, signal?: AbortSignal): Promise<unknown>;
   close(): void;
 }
 
@@ -58,8 +54,12 @@ export class LeaderServer implements LeaderCaller {
     this.#clients = access.checked && openRequests({ transport: access.checked, clock, random });
     this.#clients?.serve(async (from, call, { signal }) => {
       const rights = access.rightsOf(from);
-      if (rights) checkLeaderCall(rights, call);
-      return this.#route(call, signal);
+      if (rights === undefined) return this.#route(call, signal);
+      const need = requireNeedOf(rights, call);
+      const answer = await this.#route(call, signal);
+      // A poll may have outlasted its grant.
+      if (need.access === 'read') access.rightsOf(from)!.require('read', need.resource, need.name);
+      return answer;
     });
   }
 

@@ -28,7 +28,7 @@ import { argument, eitherSignal, validator } from '@ds/internal';
 import { NAME } from '../interfaces/validators.ts';
 import { MAX_BYTES } from '../member/keys/values.ts';
 import { type CacheReply, type FoundValue, POLL_MS } from './cache-server.ts';
-import type { LeaderCall } from './leader-calls.ts';
+import type { CacheCall } from './leader-requests.ts';
 import type { ServiceContext } from './service-context.ts';
 
 interface Session {
@@ -58,7 +58,7 @@ export class LeaderTier implements Tier {
   readonly #closed: AbortSignal;
   readonly #claims = new Set<string>();
   /** The invalidations that failed. They are repeated before the next read is sent. */
-  readonly #unsent = new Map<string, LeaderCall>();
+  readonly #unsent = new Map<string, CacheCall>();
   /** The leader does not report a change to its author. */
   #author: string;
   /** Whether the last call to end was answered. It may be true while `problem` is still set. */
@@ -168,7 +168,7 @@ export class LeaderTier implements Tier {
     this.#session?.lease.end();
   }
 
-  async #invalidate(call: LeaderCall, repeat: LeaderCall = call): Promise<void> {
+  async #invalidate(call: CacheCall, repeat: CacheCall = call): Promise<void> {
     try {
       if (this.problem !== undefined && !this.#isAnswering) throw this.problem;
       await this.#send(call, this.#timeoutMs);
@@ -176,7 +176,7 @@ export class LeaderTier implements Tier {
       if (isDenied(error)) throw error;
       const isFull = this.#unsent.size >= MAX_UNSENT;
       if (isFull) this.#unsent.clear();
-      const unsent = isFull ? ['clear', ''] : [...repeat];
+      const unsent: CacheCall = isFull ? ['clear', ''] : [...repeat];
       this.#unsent.set(String(unsent), unsent);
       throw error;
     }
@@ -198,7 +198,7 @@ export class LeaderTier implements Tier {
   }
 
   /** Fails fast during an outage, which the next successful poll ends. */
-  async #call(call: LeaderCall): Promise<{ result: unknown; lease: Lease }> {
+  async #call(call: CacheCall): Promise<{ result: unknown; lease: Lease }> {
     if (this.problem !== undefined) throw this.problem;
     const [epoch, sequence, result] = await this.#send(call, this.#timeoutMs).catch((cause) => {
       // A token that may only read then loads this one value alone.
@@ -209,7 +209,7 @@ export class LeaderTier implements Tier {
     return { result, lease: isFollowed ? session.lease : new Lease() };
   }
 
-  async #send(call: LeaderCall, timeoutMs: number): Promise<CacheReply> {
+  async #send(call: CacheCall, timeoutMs: number): Promise<CacheReply> {
     const { leader, random } = this.#context;
     try {
       const reply = await leader().ask(
@@ -239,7 +239,7 @@ export class LeaderTier implements Tier {
       await this.#replayUnsent();
       const sent = instant(clock);
       const { epoch = '', position = 0 } = this.#session ?? {};
-      const call = ['poll', epoch, position, [...this.#claims]];
+      const call: CacheCall = ['poll', epoch, position, [...this.#claims]];
       this.#follow(await this.#send(call, POLL_MS + this.#timeoutMs)).extend(sent, this.maxStaleMs);
       if (this.#unsent.size > 0 || this.problem === undefined) return;
       this.problem = undefined;

@@ -11,9 +11,9 @@ import { Cache } from '@ds/cache';
 import type { Timer } from '@ds/clock';
 import { argument, oneOf, text } from '@ds/internal';
 import { type Decision, RateLimiter } from '@ds/ratelimit';
-import type { LeaderCall, LeaderServerParts } from './leader-calls.ts';
+import type { LeaderServerParts } from './leader-calls.ts';
+import type { LeaderCall, LimiterOperation } from './leader-requests.ts';
 
-export type LimiterOperation = 'decide' | 'peek' | 'refund' | 'penalize' | 'block' | 'reset';
 export type Send = (member: string, calls: readonly LeaderCall[]) => Promise<unknown>;
 
 const OPERATION = oneOf<LimiterOperation>('decide', 'peek', 'refund', 'penalize', 'block', 'reset');

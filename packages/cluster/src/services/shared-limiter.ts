@@ -22,7 +22,7 @@ import { ClusterError } from '../errors.ts';
 import type { ClusterClient, WaitOptions } from '../interfaces/cluster.ts';
 import { NAME } from '../interfaces/validators.ts';
 import { awaitLeader, contextOf } from './context.ts';
-import type { LimiterOperation } from './limiter-server.ts';
+import type { LimiterOperation } from './leader-requests.ts';
 import type { ServiceContext } from './service-context.ts';
 
 /** Options of {@link openRateLimiter}: the policy of a `RateLimiter`, and the handling of outages. */
@@ -189,7 +189,7 @@ class LeaderLimiter implements SharedLimiter {
       this.#nextProbeMs = clock.monotonic() + PROBE_INTERVAL_MS;
     }
     try {
-      const call = ['limiter', this.#id, operation, key, amount];
+      const call = ['limiter', this.#id, operation, key, amount] as const;
       const answer = await leader().ask(call, this.#timeoutMs, closed);
       this.#outage = undefined;
       return answer;

@@ -4,7 +4,8 @@ import { argument } from '@ds/internal';
 import { RaftError } from '@ds/raft';
 import { NAME } from '../interfaces/validators.ts';
 import { CacheServer } from './cache-server.ts';
-import type { LeaderCall, LeaderServerParts } from './leader-calls.ts';
+import type { LeaderServerParts } from './leader-calls.ts';
+import type { LeaderCall } from './leader-requests.ts';
 import { LimiterServer } from './limiter-server.ts';
 
 /** The service with which a leader copies state to its followers. */

@@ -8,6 +8,7 @@ import { byteString } from '@ds/internal';
 import type { KvAccess } from '@ds/kv';
 import { covers, type Grant } from '../member/access/grants.ts';
 import type { Rights } from '../member/access/rights.ts';
+import type { Token } from '../member/access/token-table.ts';
 import type { StoreRecord } from './records.ts';
 
 /** For the `Kv` of a shard, through which a Raft store serves only watches. */
@@ -23,6 +24,28 @@ export function checkShardAccess(rights: Rights, record: StoreRecord, access: Kv
 /** Whether the client may learn the store's definition and placement. */
 export function maySee(rights: Rights, name: string): boolean {
   return rights.ofStore(name).read.length > 0;
+}
+
+/** Whether the client may read all keys under `prefix`. */
+export function mayRead({ token }: Rights, store: string, prefix = ''): boolean {
+  return token.grants.some(
+    (grant) => covers(grant, 'read', 'store', store) && prefix.startsWith(grant.prefix),
+  );
+}
+
+/**
+ * The grants that members refuse to honour in a store. They were enforceable when they were given:
+ * since then the store was created or altered, or the token has lost another grant.
+ */
+export function grantProblemsOf(tokens: readonly Token[], store: StoreRecord): string[] {
+  return tokens.flatMap(({ record, grants }) =>
+    grants.flatMap((grant, index) => {
+      const why = whyUnenforceable(grant, grants, store);
+      return why
+        ? `token '${record.name}' cannot use its grant ${record.grants[index]}: ${why}`
+        : [];
+    }),
+  );
 }
 
 /** Why members cannot enforce `grant`, which is one of `grants`, in an existing store. */

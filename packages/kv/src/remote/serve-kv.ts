@@ -299,6 +299,8 @@ class Server implements KvServer {
         case POLL: {
           const room = this.#room(request[4]);
           const page = await this.#watches.poll(from, request, room, this.#oversize(from), isPlain);
+          // The client may have lost its access while the poll waited.
+          if (this.#authorize) authorize(this.#authorize, from, request);
           return [true, page, null];
         }
         case PIECE: {

@@ -37,6 +37,8 @@ export interface Endpoint {
   readonly storeId: string;
   /** On a client: the reason, while the members refuse its token. */
   readonly refusal?: (() => Error | undefined) | undefined;
+  /** On a client: the `cause` for the error of a request that was denied with `reason`. */
+  readonly causeOfDenial?: ((reason: string) => Error | undefined) | undefined;
 }
 
 export type Serve = (call: WireCall, from: string) => Promise<Reply>;
@@ -71,6 +73,7 @@ export class Network {
   readonly directory: Directory;
   /** The largest request or reply. */
   readonly maxBytes: number;
+  readonly causeOfDenial: Endpoint['causeOfDenial'];
   readonly #clock: Clock;
   readonly #channel: CallChannel<WireCall, WireResult>;
   readonly #connected: Set<string>;
@@ -91,6 +94,7 @@ export class Network {
     this.directory = directory;
     this.#clock = clock;
     this.#refusal = endpoint.refusal;
+    this.causeOfDenial = endpoint.causeOfDenial;
     this.#isMember = serve !== undefined;
     this.#channel = openChannel(endpoint, serve);
     this.maxBytes = Math.min(this.#channel.room, 2 ** 20) - 256;

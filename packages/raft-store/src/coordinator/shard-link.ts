@@ -125,7 +125,11 @@ export class ShardLink {
   /** The error of a request that had no effect. */
   errorOf(reply: Reply): KvError {
     const { status, body, leader } = reply;
-    if (status === 'denied') return new PermissionDenied('KV_REJECTED', readDenial(reply).message);
+    if (status === 'denied') {
+      const { message } = readDenial(reply);
+      const cause = this.#parts.network.causeOfDenial?.(message);
+      return new PermissionDenied('KV_REJECTED', message, { cause });
+    }
     const cause = textOf(body);
     if (status === 'invalid-bookmark') return new KvError('KV_INVALID_BOOKMARK', cause);
     if (status === 'rejected') {

@@ -307,8 +307,10 @@ class Lock implements HeldLock {
   }
 
   readonly #lose = (): void => {
-    offAbort(this.#state.lease.lost, this.#lose);
-    this.#lost.abort(new RaftError('RAFT_UNCERTAIN', 'the lock may be held by another owner'));
+    const { lost } = this.#state.lease;
+    offAbort(lost, this.#lose);
+    const message = 'the lock may be held by another owner';
+    this.#lost.abort(new RaftError('RAFT_UNCERTAIN', message, { cause: lost.reason?.cause }));
   };
 
   async #release(): Promise<void> {

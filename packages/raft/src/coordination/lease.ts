@@ -14,6 +14,7 @@ import {
   callable,
   checkOptions,
   type Fields,
+  finalCauseOf,
   integer,
   orAborted,
   required,
@@ -45,7 +46,7 @@ export interface LeaseOptions {
 export interface Lease extends AsyncDisposable {
   /** Pass it as `lease` in a put. */
   readonly id: number;
-  /** Aborts before the lease can expire, and when it is released. */
+  /** Aborts before the lease can expire, when it is released, and when its renewal is refused. */
   readonly lost: AbortSignal;
   /**
    * Revokes the lease and deletes its keys. Idempotent; resolves by the lease's expiry at the
@@ -182,7 +183,10 @@ class RenewingLease implements Lease {
       await sleep(clock, ttlMs / 3, signal).catch(() => {});
       if (signal.aborted) return;
       const since = this.#time.now();
-      const answer = await executeCommand(this.#execute, keepAlive, signal).catch(() => undefined);
+      const answer = await executeCommand(this.#execute, keepAlive, signal).catch((error) => {
+        // Other failures may pass before the TTL does.
+        if (Object(error).code === 'RAFT_REFUSED' || finalCauseOf(error)) this.#lose(error);
+      });
       if (answer?.status === 'ok') this.#time.beginAt(since);
       if (answer?.status === 'no-lease') this.#lose();
     }
@@ -194,9 +198,10 @@ class RenewingLease implements Lease {
     else this.#end = clock.setTimer(leftMs, () => this.#expire());
   }
 
-  #lose(): void {
+  #lose(cause?: unknown): void {
     if (this.#lost.signal.aborted) return;
     this.#end?.cancel();
-    this.#lost.abort(new RaftError('RAFT_UNCERTAIN', 'the lease may have expired'));
+    const options = cause === undefined ? {} : { cause };
+    this.#lost.abort(new RaftError('RAFT_UNCERTAIN', 'the lease may have expired', options));
   }
 }

@@ -52,6 +52,7 @@ import { decodeLeaseTotals, type SecondAllowance } from './lease-table.ts';
 import { type CoordinationEvent, CoordinationMap } from './map.ts';
 import { type CoordinationReader, type EntriesOptions, entriesIn, lookupIn } from './reader.ts';
 import {
+  attachedTo,
   type CoordinationRecord,
   decodeNumbers,
   EXPIRY_KEY_BYTES,
@@ -99,6 +100,12 @@ export interface CoordinationMachineOptions {
   readonly apply?: (transaction: Transaction, command: Uint8Array) => Uint8Array;
   /** Whether a command for `apply` does so much work that it should end its batch. @default none does */
   readonly isCostly?: (command: Uint8Array) => boolean;
+  /**
+   * Whether a command is admitted while the disks are full, as deletions of keys are. Such commands
+   * use up a small reserve, so they must be rare or free space.
+   * @default no other command is
+   */
+  readonly isDeletion?: (command: Uint8Array) => boolean;
 }
 
 /** Reads return this member's local state. For a linearizable read, await `readIndex` first. */
@@ -109,6 +116,8 @@ export interface CoordinationMachine extends KvStateMachine, CoordinationReader 
   readonly leases: number;
   /** The TTL with which a live lease was granted. */
   ttlOf?(lease: number): number | undefined;
+  /** The keys that are attached to a lease. */
+  keysOf?(lease: number): Uint8Array[];
   /** Takes a consistent snapshot of the keys. Call its `release()` when done. */
   snapshot(): CoordinationSnapshot;
 }
@@ -141,6 +150,7 @@ const FIELDS: Fields<CoordinationMachineOptions> = {
   countsBytes: flag,
   writeBackMs: number(0),
   isCostly: callable,
+  isDeletion: callable,
   apply: callable,
 };
 
@@ -160,6 +170,7 @@ class Coordinator extends KeyValueMachine implements CoordinationMachine {
       maxKeyBytes: Math.max(maxKeyBytes + KEY_OVERHEAD_BYTES, EXPIRY_KEY_BYTES),
       writeBackMs: options.writeBackMs ?? 0,
       apply: apply ?? (() => NOTHING),
+      ...(options.isDeletion && { isDeletion: options.isDeletion }),
     });
     const secondAllowance = options.secondAllowance && {
       prefix: bytesOf('secondAllowance.prefix', options.secondAllowance.prefix).slice(),
@@ -189,6 +200,11 @@ class Coordinator extends KeyValueMachine implements CoordinationMachine {
     argument('ttlOf: the lease', lease, integer(0));
     const stored = this.get(numbered(SPACE.lease, lease));
     return stored && decodeNumbers(stored)[0];
+  }
+
+  keysOf(lease: number): Uint8Array[] {
+    argument('keysOf: the lease', lease, integer(0));
+    return Array.from(this.range(attachedTo(lease)), ({ key }) => key.slice(KEY_OVERHEAD_BYTES));
   }
 
   lookup(key: Text): CoordinationRecord | undefined {
@@ -231,6 +247,7 @@ class Coordinator extends KeyValueMachine implements CoordinationMachine {
   }
 
   override isDeletion(bytes: Uint8Array): boolean {
+    if (super.isDeletion(bytes)) return true;
     const command = decodeCommand(bytes);
     if (command?.kind !== 'batch') return command?.kind === 'revoke';
     return command.operations.every(({ type }) => type !== 'put');

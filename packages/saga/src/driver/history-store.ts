@@ -4,7 +4,7 @@
  */
 
 import type { Clock } from '@ds/clock';
-import { freshFrozenCopy, type TraceContext, traceContextOf } from '@ds/internal';
+import { finalCauseOf, freshFrozenCopy, type TraceContext, traceContextOf } from '@ds/internal';
 import {
   type Journal,
   JournalError,
@@ -450,6 +450,7 @@ function isRemoved(error: unknown): boolean {
 
 /** Whether a retry may succeed, as after a full disk or a network failure. */
 export function isTransient(error: unknown): boolean {
+  if (finalCauseOf(error)) return false;
   if (error instanceof JournalError) {
     // A failed storage engine stays failed until it is reopened, but a database can recover.
     const isUnavailable = error.code === 'JOURNAL_FAILED' && !(error.cause instanceof StorageError);

@@ -13,6 +13,7 @@ import { compareBytes } from '@ds/storage';
 import type { Transport } from '@ds/transport';
 import { isRefusal } from '../../errors.ts';
 import type { Change, ClusterJournal, Entry, LockHolder } from '../../interfaces/cluster.ts';
+import { denialOf, throwWithDenial } from '../../member/access/denials.ts';
 import type { Admission } from '../../member/clients/admission.ts';
 import { SEND_WINDOW_BYTES, withBackpressure } from '../../member/keys/backpressure.ts';
 import type { KeyLease } from '../../member/keys/expiring-keys.ts';
@@ -109,8 +110,8 @@ export class RemoteClient extends ClusterApi {
         ...given,
         signal: eitherSignal(given?.signal, admission.signal),
       });
-      client.propose = (command, given) => propose(command, limited(given));
-      client.query = (question, given) => query(question, limited(given));
+      client.propose = (command, given) => propose(command, limited(given)).catch(throwWithDenial);
+      client.query = (question, given) => query(question, limited(given)).catch(throwWithDenial);
     }
     super({ self: self ?? transport.self, client, clock, agreedClock, random, leaseMs, onProblem });
     this.#client = client;
@@ -206,7 +207,7 @@ export class RemoteClient extends ClusterApi {
   protected async findHolder(key: string, signal: AbortSignal): Promise<LockHolder | undefined> {
     const question = encodeQuery({ kind: 'holder', key });
     const response = await this.#read(question, signal).catch((cause: unknown) => {
-      if (!isRefusal(cause)) throw cause;
+      if (!isUnknownQuery(cause)) throw cause;
       const message = 'lockHolder: the member does not support this query; upgrade the members';
       throw new RaftError('RAFT_REFUSED', message, { cause });
     });
@@ -219,7 +220,7 @@ export class RemoteClient extends ClusterApi {
     try {
       return decodeKeyLease(await this.#read(question, signal));
     } catch (error) {
-      if (!isRefusal(error)) throw error;
+      if (!isUnknownQuery(error)) throw error;
       return undefined;
     }
   }
@@ -230,7 +231,7 @@ export class RemoteClient extends ClusterApi {
       const options = { signal, preferLeader: true, ...(turn.ticket !== 0 && RECENT) };
       return decodeDue(await this.#client.query(question, options));
     } catch (error) {
-      if (!isRefusal(error)) throw error;
+      if (!isUnknownQuery(error)) throw error;
       // A member of release 0.2.0 does not know this query, so poll the lock itself.
       if (turn.ticket !== 0) await sleep(this.#clock, POLL_MS * (0.5 + this.#random()), signal);
       return { token: 0 };
@@ -319,6 +320,11 @@ export class RemoteClient extends ClusterApi {
       }
     }
   }
+}
+
+/** Whether a member has refused a query because it runs an earlier release. */
+function isUnknownQuery(error: unknown): boolean {
+  return isRefusal(error) && denialOf(error) === undefined;
 }
 
 function leaderFirst(servers: readonly string[], leader: string | undefined): readonly string[] {

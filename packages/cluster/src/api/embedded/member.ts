@@ -135,9 +135,10 @@ export class ClusterMember extends ClusterApi implements MemberHandle {
         authorize: (command) => authorizeClient(machine, command),
         intercept: (from, request, serve) => {
           const rights = access.rightsOf(from);
-          return rights
-            ? serveLimited({ client, clock: agreedClock }, rights, request, serve)
-            : serve(request);
+          if (rights === undefined) return serve(request);
+          const currentRights = () => access.rightsOf(from)!;
+          const limits = { client, machine, clock: agreedClock, from, currentRights };
+          return serveLimited(limits, rights, request, serve);
         },
       },
       transport,
@@ -254,7 +255,7 @@ export class ClusterMember extends ClusterApi implements MemberHandle {
     const { voter = !this.#parts.nonVoters.includes(node) } = given;
     const signal = this.callSignal(given.signal);
     await this.#changes.change({ type: voter ? 'voter' : 'learner', id: node }, signal);
-    this.#parts.audit.changed(`add member '${node}'`);
+    this.#parts.audit.changed(`add member '${node}'${voter ? '' : ' without a vote'}`);
     await this.#lazyStores.host?.administration.readmit(node, signal);
     if (isMarkedRemoved(node, this.#parts.machine)) {
       await this.#client.propose(unmarkRemoved(node), { signal });

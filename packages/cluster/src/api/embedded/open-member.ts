@@ -17,6 +17,7 @@ import type { ReleaseGate } from '../../member/membership/release-gate.ts';
 import { mayJoin } from '../../member/membership/removed-members.ts';
 import { PeerMonitor } from '../../member/network/peer-monitor.ts';
 import type { StoreSettings } from '../../stores/lazy-stores.ts';
+import { isRemedy } from './full-disk-remedies.ts';
 import { ClusterMember, type MemberParts } from './member.ts';
 
 export interface OpenMemberOptions
@@ -135,6 +136,7 @@ function openMonitored(
     machine: {
       apply: applyJournal,
       isCostly: isMaintenanceCommand,
+      isDeletion: isRemedy,
       secondAllowance: TTL_ALLOWANCE,
     },
     raft: {

@@ -16,6 +16,13 @@ const RESOURCES = ['store', 'queue', 'topic', 'saga', 'cache', 'limiter', 'lock'
 export type Access = (typeof LEVELS)[number];
 export type Resource = (typeof RESOURCES)[number];
 
+/** What a request needs. */
+export interface Need {
+  readonly access: Access;
+  readonly resource: Resource;
+  readonly name: string;
+}
+
 export interface Grant {
   readonly access: Access;
   readonly resource: Resource;

@@ -4,6 +4,13 @@
  *
  * The ids of sessions and leases are sealed (sealed-ids.ts). So a lock is handed over directly only
  * between clients of one token. Otherwise the holder releases it, and the next waiter takes it.
+ *
+ * Removing a grant also ends what the client has begun under it:
+ *
+ * - A lease is renewed only while the token may write all its keys. The holder learns of the refusal
+ *   before the lease expires, so its critical sections have the rest of the TTL to stop.
+ * - Releasing a lock or leaving its queue needs no grant, and so keeps the rest of the lease alive.
+ * - A query may wait for a write. Its answer is withheld if the grants no longer allow it.
  */
 import { Buffer } from 'node:buffer';
 import { type Clock, deadline } from '@ds/clock';
@@ -11,6 +18,7 @@ import { show } from '@ds/internal';
 import { notLaterThan, withoutContents } from '@ds/journal/machine';
 import { type RaftClient, RaftError } from '@ds/raft';
 import {
+  type CoordinationMachine,
   type DecodedOperation,
   decodeCommand,
   decodeResult,
@@ -18,7 +26,7 @@ import {
 } from '@ds/raft/coordination';
 import { type ClientRequest, type ClientResponse, encodeResult } from '@ds/raft/server';
 import { ClusterError } from '../../errors.ts';
-import { keyOf, LOCK_PREFIX, lockOfTicket, TICKET_PREFIX } from '../keys/values.ts';
+import { keyOf, LOCK_PREFIX, lockOfTicket, ownerOf, TICKET_PREFIX } from '../keys/values.ts';
 import {
   decodeKeyLease,
   decodeQuery,
@@ -33,7 +41,11 @@ type Serve = (request: ClientRequest) => Promise<ClientResponse>;
 export interface RaftRequestParts {
   /** The member's own. */
   readonly client: Pick<RaftClient, 'propose'>;
+  readonly machine: CoordinationMachine;
   readonly clock: Clock;
+  /** The name of the requesting client. */
+  readonly from: string;
+  readonly currentRights: () => Rights;
 }
 
 const SESSION = 'session';
@@ -51,7 +63,14 @@ export function serveLimited(
   try {
     if (rights.token.grants.length === 0) throw rights.deny('do anything');
     if (request.kind === 'propose') return propose(parts, rights, request, serve);
-    if (request.kind === 'query') return query(rights, request, serve);
+    if (request.kind === 'query') {
+      return query(rights, request, serve).then((response) => {
+        const current = parts.currentRights();
+        if (current.token === rights.token) return response;
+        // A repeated query changes nothing: a cursor keeps its last page.
+        return serveLimited(parts, current, request, serve);
+      });
+    }
     return serve(request).then((response) => {
       if (response.kind !== 'session') return response;
       return { ...response, session: rights.token.ids.seal(SESSION, response.session) };
@@ -75,16 +94,28 @@ function propose(
   const send = (command: Uint8Array) => serve({ kind: 'propose', command, tag });
   const command = decodeCommand(request.command);
   switch (command?.kind) {
-    case 'batch':
+    case 'batch': {
+      const released = releaseWithoutGrant(parts, rights, command.operations, send);
+      if (released) return released;
       for (const operation of command.operations) checkOperation(rights, operation);
       if (command.lease === undefined) return send(request.command);
       return send(encodeCommand({ ...command, lease: ids.unseal(LEASE, command.lease) }));
+    }
     case 'grant':
       if (!rights.hasAny('write', 'lock', 'key')) throw rights.deny('write any lock or key');
       return grantLease(parts, rights, request.command);
     case 'keep-alive':
-    case 'revoke':
-      return send(encodeCommand({ ...command, lease: ids.unseal(LEASE, command.lease) }));
+    case 'revoke': {
+      // The keys are unreadable meanwhile. The client asks again.
+      if (parts.machine.isRestoring)
+        return Promise.resolve({ kind: 'not-leader', leader: undefined });
+      const lease = ids.unseal(LEASE, command.lease);
+      for (const key of parts.machine.keysOf!(lease)) {
+        const isReleased = command.kind === 'revoke' && isOfLock(key);
+        if (!isReleased) checkOperation(rights, { type: 'delete', key });
+      }
+      return send(encodeCommand({ ...command, lease }));
+    }
     case 'apply': {
       if (command.check) checkOperation(rights, command.check);
       checkJournalCommand(rights, command.command);
@@ -120,7 +151,45 @@ async function grantLease(
   }
 }
 
-function checkOperation(rights: Rights, { type, key }: DecodedOperation): void {
+/**
+ * Serves a batch that gives up a lock or a queue key for which the token has no grant any more.
+ * Returns undefined for any other batch.
+ */
+function releaseWithoutGrant(
+  { machine, from }: RaftRequestParts,
+  rights: Rights,
+  operations: readonly DecodedOperation[],
+  send: (command: Uint8Array) => Promise<ClientResponse>,
+): Promise<ClientResponse> | undefined {
+  const last = operations.at(-1);
+  const isRelease = operations.every(({ type, key }) => type === 'delete' && isOfLock(key));
+  if (!isRelease || last?.condition?.type !== 'version' || machine.isRestoring) return undefined;
+  const name = decoder.decode(last.key.subarray(1));
+  if (rights.has('write', 'lock', name.includes('\0') ? lockOfTicket(name) : name))
+    return undefined;
+  // This member may lag, and cannot know who has written a later version.
+  if (last.condition.version > machine.appliedIndex) return undefined;
+  const own = operations.flatMap((operation) => {
+    const record = machine.lookup(operation.key);
+    if (record === undefined || ownerOf(record.value) !== from) return [];
+    const condition = { type: 'version', version: record.version } as const;
+    return operation === last ? last : { ...operation, condition };
+  });
+  if (own.includes(last)) return send(encodeCommand({ kind: 'batch', operations: own }));
+  if (machine.lookup(last.key)?.version === last.condition.version) return undefined;
+  // The key is gone already, as after an attempt whose response was lost.
+  const result = encodeResult({ status: 'conflict', number: 0 });
+  return Promise.resolve({ kind: 'result', result });
+}
+
+function isOfLock(key: Uint8Array): boolean {
+  return key[0] === LOCK_PREFIX.charCodeAt(0) || key[0] === TICKET_PREFIX.charCodeAt(0);
+}
+
+function checkOperation(
+  rights: Rights,
+  { type, key }: Pick<DecodedOperation, 'type' | 'key'>,
+): void {
   const access = type === 'check' ? 'read' : 'write';
   const text = decoder.decode(key);
   const [space, name] = [text[0], text.slice(1)];

@@ -1,10 +1,12 @@
 /** What one client may do, by the current grants of its named token. */
 import { byteString, show } from '@ds/internal';
 import type { StoreRights } from '@ds/raft-store/host';
-import { ClusterError } from '../../errors.ts';
+import { REQUESTS as SAGA_REQUESTS } from '@ds/saga/access';
+import type { ClusterError } from '../../errors.ts';
 import type { Actor, AuditLog } from './audit-log.ts';
+import { permissionDenied } from './denials.ts';
 import { type Access, covers, type Resource } from './grants.ts';
-import { ownerOfStream, SAGA_REQUESTS } from './journal-requests.ts';
+import { needOfOutbox } from './journal-requests.ts';
 import type { Token } from './token-table.ts';
 
 const encoder = new TextEncoder();
@@ -58,9 +60,7 @@ export class Rights {
   deny(action: string): ClusterError {
     this.#audit.refused(action, this.#actor);
     const { name, revokedAtMs } = this.token.record;
-    const remedy = revokedAtMs === undefined ? 'see `ds-cluster tokens`' : 'it is revoked';
-    const message = `permission denied: token '${name}' may not ${action}; ${remedy}`;
-    return new ClusterError('CLUSTER_PERMISSION_DENIED', message);
+    return permissionDenied(name, action, revokedAtMs !== undefined);
   }
 
   ofStore(name: string): StoreRights {
@@ -78,8 +78,8 @@ export class Rights {
         seal: (scope, id) => ids.seal(scope, id),
         unseal: (scope, sealed) => ids.unseal(scope, sealed),
         mayWriteStream: (stream) => {
-          const owner = ownerOfStream(stream);
-          return owner !== undefined && this.has('write', ...owner);
+          const need = needOfOutbox(stream);
+          return need !== undefined && this.has(need.access, need.resource, need.name);
         },
         mayAppendTo: (to) =>
           this.has('write', 'queue', to) ||

@@ -5,7 +5,7 @@
 import { eitherSignal, isPlainObject } from '@ds/internal';
 import { type Kv, KvError } from '@ds/kv';
 import type { Transport } from '@ds/transport';
-import { ClusterError } from '../../errors.ts';
+import { throwWithDenial, unauthenticated } from '../access/denials.ts';
 
 export class Admission {
   #refused = new AbortController();
@@ -29,18 +29,16 @@ export class Admission {
     );
     const [connected] = transport.peers();
     if (connected === undefined && refusing.length >= (isNamed ? 1 : members.length)) {
-      const remedy = isNamed ? 'see `ds-cluster tokens`' : "pass the members' current token";
-      const message = `authentication failed: this client's token is revoked or unknown, says '${refusing[0]}'; ${remedy}`;
-      const cause = new ClusterError('CLUSTER_UNAUTHENTICATED', message);
+      const cause = unauthenticated(refusing[0]!, isNamed);
       this.#refused.abort(cause);
-      this.#rejected.abort(new KvError('KV_REJECTED', message, { cause }));
+      this.#rejected.abort(new KvError('KV_REJECTED', cause.message, { cause }));
     } else if (connected !== undefined && this.signal.aborted) {
       this.#refused = new AbortController();
       this.#rejected = new AbortController();
     }
   }
 
-  /** Returns `kv` with calls and watches that end when the token is refused. */
+  /** Returns `kv` with calls and watches that end when the token is refused, and keep a denial as their cause. */
   guard(kv: Kv): Kv {
     const limited = <Options extends { signal?: AbortSignal | undefined }>(options?: Options) => {
       const given = options?.signal;
@@ -51,14 +49,29 @@ export class Admission {
     };
     return {
       ...kv,
-      get: (key, options) => kv.get(key, limited(options)),
-      range: (bounds, options) => kv.range(bounds, limited(options)),
-      put: (key, value, options) => kv.put(key, value, limited(options)),
-      delete: (key, options) => kv.delete(key, limited(options)),
-      batch: (writes, options) => kv.batch(writes, limited(options)),
-      watch: (prefix, options) => kv.watch(prefix, limited(options)),
+      get: (key, options) => kv.get(key, limited(options)).catch(throwWithDenial),
+      range: (bounds, options) => kv.range(bounds, limited(options)).catch(throwWithDenial),
+      put: (key, value, options) => kv.put(key, value, limited(options)).catch(throwWithDenial),
+      delete: (key, options) => kv.delete(key, limited(options)).catch(throwWithDenial),
+      batch: (writes, options) => kv.batch(writes, limited(options)).catch(throwWithDenial),
+      watch: (prefix, options) => withDenials(kv.watch(prefix, limited(options))),
     };
   }
+}
+
+/** Not a generator, whose `return` would wait for a pending `next`. */
+function withDenials<T>(changes: AsyncIterable<T>): AsyncIterable<T> {
+  return {
+    [Symbol.asyncIterator]() {
+      const source = changes[Symbol.asyncIterator]();
+      const iterator: AsyncIterableIterator<T> = {
+        [Symbol.asyncIterator]: () => iterator,
+        next: () => source.next().catch(throwWithDenial),
+        return: async () => (await source.return?.()) ?? { done: true, value: undefined },
+      };
+      return iterator;
+    },
+  };
 }
 
 function isOptions(options: unknown): boolean {

@@ -136,7 +136,10 @@ export class Ticket implements HeldLock {
   readonly #lose = (): void => {
     if (this.#lost === undefined) return;
     offAbort(this.expired, this.#lose);
-    this.#lost.abort(new RaftError('RAFT_UNCERTAIN', 'the lock may be held by another owner'));
+    const { cause } = Object(this.expired.reason);
+    this.#lost.abort(
+      new RaftError('RAFT_UNCERTAIN', 'the lock may be held by another owner', { cause }),
+    );
   };
 
   async #release(): Promise<void> {
@@ -210,7 +213,9 @@ export class Ticket implements HeldLock {
       const signal = lease.lost;
       try {
         return decodeResult(await orAborted(Promise.resolve(execute(command, { signal })), signal));
-      } catch {
+      } catch (error) {
+        // A client that has lost its grant may still release a lock, but not hand it over.
+        if (attachTo !== undefined && isRefusal(error)) return undefined;
         // Repeating is safe, because every batch here has a version condition.
         backoff ??= new Backoff({ ...RETRY, random });
         await sleep(clock, backoff.nextMs(), signal).catch(() => {});

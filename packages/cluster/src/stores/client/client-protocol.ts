@@ -11,7 +11,12 @@
 import { arrayOf, text } from '@ds/internal';
 import { ClusterError, type ClusterErrorCode } from '../../errors.ts';
 import type { Rights } from '../../member/access/rights.ts';
-import { checkRequest, checkSameDefinition, type StoreRequest } from '../definition.ts';
+import {
+  checkRequest,
+  checkSameDefinition,
+  type IndexSpec,
+  type StoreRequest,
+} from '../definition.ts';
 import type { StoreHost } from '../host/host.ts';
 import {
   checkStoreRecord,
@@ -21,7 +26,7 @@ import {
   RAFT_STORE_FORMAT,
   type StoreRecord,
 } from '../records.ts';
-import { maySee } from '../store-requests.ts';
+import { mayRead, maySee } from '../store-requests.ts';
 
 /** The other failures concern one member, so the client asks the next. */
 const FINAL: readonly string[] = [
@@ -73,7 +78,10 @@ export async function answerClient(
   }
 }
 
-/** Without the grant to create the store, a definition is only compared with the stored one. */
+/**
+ * Without the grant to create the store, a definition is only compared with the stored one. It may
+ * omit the indexes that the token cannot query, which belong to other services.
+ */
 async function openLimited(
   host: StoreHost,
   rights: Rights,
@@ -83,7 +91,6 @@ async function openLimited(
 ): ReturnType<StoreHost['ready']> {
   const { name, definition, buildIndexes } = request;
   if (!maySee(rights, name)) throw rights.deny(`read store '${name}'`);
-  if (buildIndexes) rights.require('create', 'store', name);
   if (rights.has('create', 'store', name)) {
     if (definition && (buildIndexes || !host.catalog.stores.has(name))) {
       const operation = buildIndexes ? 'build-indexes' : 'create';
@@ -96,7 +103,20 @@ async function openLimited(
     throw isAbsent && definition ? rights.deny(`create store '${name}'`) : error;
   });
   if (hosted.record.config === undefined) rights.require('read', 'store', name);
-  if (definition) checkSameDefinition(name, definitionsOf(hosted.record), definition);
+  if (definition === undefined) return hosted;
+  const { indexes: stored = {} } = hosted.record.definition;
+  const { indexes: own = {} } = definition;
+  const missing = Object.keys(own).find((index) => !Object.hasOwn(stored, index));
+  if (buildIndexes && missing !== undefined) {
+    throw rights.deny(`create store '${name}', as building the index '${missing}' needs`);
+  }
+  const isOmitted = ([index, { prefix }]: [string, IndexSpec]): boolean =>
+    !Object.hasOwn(own, index) && (buildIndexes || !mayRead(rights, name, prefix));
+  const compared = definitionsOf(hosted.record).map(({ indexes = {}, ...others }) => {
+    const kept = Object.entries(indexes).filter((entry) => !isOmitted(entry));
+    return kept.length === 0 ? others : { ...others, indexes: Object.fromEntries(kept) };
+  });
+  checkSameDefinition(name, compared, definition);
   return hosted;
 }
 

@@ -7,6 +7,7 @@ import type { Timer } from '@ds/clock';
 import { eitherSignal, orAborted } from '@ds/internal';
 import { RaftStore } from '@ds/raft-store/host';
 import { auxiliary, Requests, type Transport, TransportError } from '@ds/transport';
+import { denialIn } from '../../member/access/denials.ts';
 import { idOfClient } from '../../member/access/token-format.ts';
 import type { Admission } from '../../member/clients/admission.ts';
 import { messageOf, pause } from '../../member/waiting.ts';
@@ -173,6 +174,7 @@ export class ClientStores {
       guarantees,
       owner: idOfClient(transport.self),
       refusal: this.#parts.admission?.refusal,
+      causeOfDenial: (reason) => denialIn(reason) ?? this.#parts.admission?.refusal(),
       transport,
       clock,
       random,

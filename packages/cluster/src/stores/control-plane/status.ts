@@ -5,6 +5,7 @@ import { pause } from '../../member/waiting.ts';
 import type { StoreHost } from '../host/host.ts';
 import type { MemberReport } from '../host/member-calls.ts';
 import { infoOf, isMoving, leaversOf, type StoreRecord } from '../records.ts';
+import { grantProblemsOf } from '../store-requests.ts';
 import { type Diagnosis, describeDiagnoses, diagnose } from './availability.ts';
 import { shardKey } from './move-progress.ts';
 import { type Layout, wantedReplicas } from './placement.ts';
@@ -69,6 +70,7 @@ export async function surveyOf(host: StoreHost, signal: AbortSignal): Promise<Su
       ...(store.isReady ? describeDiagnoses(own) : [creationProblem(host, store)]),
       ...(host.moves.unplanned().includes(store.name) ? [plannerProblem(host)] : []),
       ...problemsOf(store, replicas, layout, (member) => reports.has(member)),
+      ...grantProblemsOf(host.parts.access.tokens.all(), store),
     ];
     return { ...infoOf(store), replicas, problems };
   });

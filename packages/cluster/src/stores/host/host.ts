@@ -57,6 +57,7 @@ import {
 import { isFull } from '../topologies/raft.ts';
 import type { Replica } from '../topologies/replica.ts';
 import { DiskMeter } from './disk-usage.ts';
+import { GrantWatch } from './grant-watch.ts';
 import { HostedObjects } from './hosted-objects.ts';
 import { HostedStore } from './hosted-store.ts';
 import { MemberCalls } from './member-calls.ts';
@@ -95,6 +96,7 @@ export class StoreHost {
   setAside: readonly string[] = [];
   /** By store id. */
   readonly #uniqueIndexes = new UniqueIndexWatch((problem) => this.parts.onProblem(problem));
+  readonly #grants: GrantWatch;
   readonly #stores = new Map<string, HostedStore>();
   readonly #stopping = new Map<HostedStore, Promise<void>>();
   #isStarted = false;
@@ -110,6 +112,7 @@ export class StoreHost {
 
   constructor(parts: HostParts) {
     this.parts = parts;
+    this.#grants = new GrantWatch(parts.access.tokens, parts.onProblem);
     this.catalog = new Catalog(parts, this.closed, () => {
       this.#isSweepDue = true;
       this.#tick();
@@ -356,6 +359,7 @@ export class StoreHost {
       store.tick(record);
       if (record === catalog.stores.get(record.name)) this.#uniqueIndexes.check(record);
     }
+    this.#grants.check([...catalog.stores.values()]);
     this.#isFull =
       isFull(problems) ||
       this.#replicas().some(({ replica }) => isFull(replica?.state().problems ?? []));
@@ -512,7 +516,7 @@ export class StoreHost {
       ...(keepsHistory && { formerDefinitions }),
     };
     await this.catalog.updateStore(name, (existing) => existing ?? fresh, signal);
-    this.parts.access.parts.audit.changed(`create store '${name}'`);
+    this.parts.access.parts.audit.changed(`create store '${name}' ${JSON.stringify(definition)}`);
     return 'its replicas have not started';
   }
 
