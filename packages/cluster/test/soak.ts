@@ -5,6 +5,7 @@
 
 import { type SoakOptions, type SoakResult, soak } from '@ds/sim';
 import { runAvailability } from './networks/scenario.ts';
+import { runGrants } from './operations/grants-scenario.ts';
 import { runOperations } from './operations/scenario.ts';
 import { runConversion } from './raft-store/conversion-scenario.ts';
 import { runModel } from './raft-store/model-scenario.ts';
@@ -21,6 +22,7 @@ import { runWork } from './work/scenario.ts';
 const COSTLY: Readonly<Record<string, [run: (seed: number) => Promise<object>, every: number]>> = {
   availability: [runAvailability, 10],
   operations: [(seed) => runOperations(seed), 20],
+  grants: [(seed) => runGrants(seed), 20],
   'raft-store': [runRaftStore, 50],
   work: [runWork, 50],
   features: [runModel, 50],
