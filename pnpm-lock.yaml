@@ -359,6 +359,9 @@ importers:
       '@ds/eventstore':
         specifier: workspace:*
         version: link:../../packages/eventstore
+      '@ds/gateway':
+        specifier: workspace:*
+        version: link:../../packages/gateway
       '@ds/hashring':
         specifier: workspace:*
         version: link:../../packages/hashring

@@ -1,0 +1,67 @@
+/** A difference from the release before, which UPGRADING.md must list. */
+export interface Difference {
+  /** The names of the probes. */
+  readonly probes: RegExp;
+  /** Their new outcome. Any other is still a failure. */
+  readonly outcome: RegExp;
+  /** The words by which the release's section of UPGRADING.md lists it. */
+  readonly listedAs: string;
+}
+
+/** By the release that makes the change. */
+export const ACCEPTED_DIFFERENCES: Readonly<Record<string, readonly Difference[]>> = {
+  '0.6.0': [
+    {
+      probes: /^cluster: store\.query with eq: undefined$/,
+      outcome: /TypeError$/,
+      listedAs: 'A query rejects `eq: undefined`',
+    },
+    {
+      probes: /^cluster: tx\.\w+ with (a condition|an unknown option|a number as options)$/,
+      outcome: /TypeError$/,
+      listedAs: 'reject options that they cannot honour',
+    },
+    {
+      probes: /^cluster: the (mode of a new directory$|modes of the )/,
+      outcome: /^\[?"[67]00"\]?$/,
+      listedAs: 'readable only by its owner',
+    },
+    {
+      probes: /^gateway: the attempts of a slow GET$/,
+      outcome: /^2$/,
+      listedAs: 'also goes to another backend',
+    },
+    {
+      probes: /^gateway: the attempts of a GET (that gets 503|whose connection breaks)$/,
+      outcome: /^3$/,
+      listedAs: 'may reach a third backend',
+    },
+  ],
+  '0.7.0': [
+    {
+      probes: /^cluster: the mode of the parent of a new directory$/,
+      outcome: /^"755"$/,
+      listedAs: "The missing parents of a member's directory",
+    },
+    {
+      probes: /^cluster: tx\.\w+ with (a signal|a consistency|an ack)$/,
+      outcome: /^"accepted"$/,
+      listedAs: 'options of a store that they can honour',
+    },
+    {
+      probes: /^cluster: tx\.put with (false as options|options of a class)$/,
+      outcome: /^"accepted"$/,
+      listedAs: 'a falsy value or any object as options',
+    },
+    {
+      probes: /^cluster: tx\.\w+ with an aborted signal$/,
+      outcome: /^rejects with AbortError/,
+      listedAs: 'an aborted `signal` fails the call',
+    },
+    {
+      probes: /^gateway: the host shop\.test with the TLS server name 'localhost'$/,
+      outcome: /^200$/,
+      listedAs: '`Host` differs from the TLS server name',
+    },
+  ],
+};

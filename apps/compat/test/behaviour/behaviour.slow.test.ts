@@ -1,0 +1,73 @@
+/**
+ * Runs the same probes against the previous release and this checkout, and compares the outcomes.
+ * `DS_FROM` and `DS_TO` name other releases to compare.
+ */
+import { fork } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { PREVIOUS_RELEASE, ROOT } from '../api/releases.ts';
+import { bundle, extractRelease, hasRelease } from '../upgrade/bundle.ts';
+import { ACCEPTED_DIFFERENCES, type Difference } from './accepted-differences.ts';
+import type { Outcomes } from './observe.ts';
+
+const FROM = process.env.DS_FROM || PREVIOUS_RELEASE;
+const TO = process.env.DS_TO || undefined;
+
+const minorOf = (version: string): number => Number(version.split('.')[1]);
+
+/** @param release undefined for this checkout */
+async function outcomesOf(release: string | undefined): Promise<Outcomes> {
+  const work = mkdtempSync(join(tmpdir(), 'ds-behaviour-'));
+  onTestFinished(() => rmSync(work, { recursive: true, force: true, maxRetries: 5 }));
+  const [program, cwd] = [join(work, 'probes.mjs'), join(work, 'run')];
+  const checkout = release === undefined ? ROOT : join(work, 'release');
+  if (release !== undefined) extractRelease(release, checkout);
+  await bundle(join(import.meta.dirname, 'main.ts'), checkout, program);
+  mkdirSync(cwd);
+  const child = fork(program, { cwd, execArgv: [] });
+  onTestFinished(() => void child.kill('SIGKILL'));
+  const [[outcomes], [code]] = await Promise.all([
+    Promise.race([once(child, 'message'), once(child, 'close')]),
+    once(child, 'close'),
+  ]);
+  expect(code, `the exit code of the probes of ${release ?? 'this checkout'}`).toBe(0);
+  return outcomes;
+}
+
+test.skipIf(!hasRelease(FROM) && process.env.CI !== 'true')(
+  `${TO ?? 'this checkout'} behaves as ${FROM}, except where UPGRADING.md says otherwise`,
+  async () => {
+    const [before, after] = await Promise.all([outcomesOf(FROM), outcomesOf(TO)]);
+    expect(Object.keys(after).sort()).toEqual(Object.keys(before).sort());
+    const last = TO === undefined ? Number.POSITIVE_INFINITY : minorOf(TO);
+    const accepted = Object.entries(ACCEPTED_DIFFERENCES)
+      .filter(([release]) => minorOf(release) > minorOf(FROM) && minorOf(release) <= last)
+      .flatMap(([, differences]) => differences);
+    const covers = ({ probes, outcome }: Difference, name: string): boolean =>
+      probes.test(name) && outcome.test(after[name]!);
+
+    const changed = Object.keys(before).filter((name) => before[name] !== after[name]);
+    const unlisted = changed
+      .filter((name) => !accepted.some((difference) => covers(difference, name)))
+      .map((name) => `${name}: was ${before[name]}, is ${after[name]}`);
+    const remedy = 'undo each change, or list it in UPGRADING.md and accepted-differences.ts';
+    expect(unlisted.sort(), remedy).toEqual([]);
+
+    // Over several releases, a later change may undo an earlier one.
+    if (FROM !== PREVIOUS_RELEASE) return;
+    const gone = accepted.filter((difference) => !changed.some((name) => covers(difference, name)));
+    expect(gone, 'accepted differences that no probe finds').toEqual([]);
+  },
+);
+
+test.for(Object.entries(ACCEPTED_DIFFERENCES))(
+  'UPGRADING.md lists the accepted differences of %s',
+  ([release, differences]) => {
+    const sections = readFileSync(join(ROOT, 'UPGRADING.md'), 'utf8').split(/^## /m);
+    const section = sections.find((text) => text.startsWith(release)) ?? '';
+    expect(differences.filter(({ listedAs }) => !section.includes(listedAs))).toEqual([]);
+  },
+);
