@@ -22,7 +22,12 @@ import { hasCode, MARKER, Workload } from './workload.ts';
 
 const CHAOS_MS = 2_000;
 const OPERATION_EVERY_MS = 12;
-const MODES = ['semi-synchronous', 'asynchronous', 'semi-synchronous', 'synchronous'] as const;
+export const MODES = [
+  'semi-synchronous',
+  'asynchronous',
+  'semi-synchronous',
+  'synchronous',
+] as const;
 const NODES = ['n1', 'n2', 'n3', 'n4', 'n5'];
 
 /** How often each fault, operation and anomaly occurred. */

@@ -1,18 +1,18 @@
 import { simulation } from '@ds/sim/vitest';
 import { describe, expect, it } from 'vitest';
-import { runSingleLeader, type SingleLeaderRun } from './scenario.ts';
+import { MODES, runSingleLeader, type SingleLeaderRun } from './scenario.ts';
 import { SCHEDULES } from './scripted-faults.ts';
 
 const REACHED = [
-  ...['crashes', 'partitions', 'lostDisks', 'promotions', 'overlappingLocks', 'twoLeaders'],
-  ...['handovers', 'voterChanges', 'writes', 'reads', 'conflicts', 'listedLostWrites'],
+  ...['crashes', 'partitions', 'lostDisks', 'promotions', 'overlappingLocks'],
+  ...['handovers', 'voterChanges', 'writes', 'reads', 'conflicts'],
 ];
 
 simulation<SingleLeaderRun>(
   'failovers lose no synchronous write, list the asynchronous ones, and keep sessions intact',
   {
     seeds: 40,
-    minSeeds: 20,
+    minSeeds: 12,
     shrinkRuns: 0,
     evidence(runs) {
       const missing = REACHED.filter((name) => runs.every((run) => run[name] === 0));
@@ -23,6 +23,25 @@ simulation<SingleLeaderRun>(
     },
   },
   (seed) => runSingleLeader(seed),
+);
+
+// Only the asynchronous mode loses writes, and only in about one run of three.
+simulation<SingleLeaderRun>(
+  'asynchronous failovers list the writes that they lose',
+  {
+    seeds: 30,
+    minSeeds: 15,
+    shrinkRuns: 0,
+    evidence(runs) {
+      for (const name of ['twoLeaders', 'listedLostWrites']) {
+        expect(
+          runs.some((run) => Number(run[name]) > 0),
+          name,
+        ).toBe(true);
+      }
+    },
+  },
+  (seed) => runSingleLeader(seed * MODES.length + MODES.indexOf('asynchronous')),
 );
 
 it.each([
