@@ -1,7 +1,6 @@
 // Tests come in two tiers, selected by DS_TIER: `quick` for `npm test`, `release` for
 // `npm run test:release`. Without DS_TIER, as in `npx vitest packages/raft`, every test runs.
 // A file's name or folder selects its tier and its process: see "Tests" in CONTRIBUTING.md.
-import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
@@ -12,7 +11,7 @@ const SLOW = [
   '**/test/{browser,release,nats,redis,postgres}/**/*.test.ts',
 ];
 
-/** Release tier, because each file computes for seconds. These share processes, as quick tests do. */
+/** Release tier. These only compute, and share processes, which saves them seconds of warm-up. */
 const HEAVY = ['**/*.heavy.test.ts'];
 
 /** Release tier, and only with DS_EXTENDED, so that `.ci/run` ends within an hour on two cores. */
@@ -53,12 +52,6 @@ const conditions = ['@ds/source', 'node'];
 /** These mock or reload modules, which only Vite's module runner can do on Node 20. */
 const MOCKING = anywhere(['**/*.mocked.test.ts']);
 
-// The projects' own value would override this flag.
-const hasWorkersFlag = process.argv.some((argument) => /^--max-?workers/i.test(argument));
-
-/** These fill the time in which others wait for I/O or, in the release tier, for real timeouts. */
-const spareWorkers = tier === 'release' ? 2 : 1;
-
 const SETUP = 'scripts/testing/setup.ts';
 
 /** Simulations allocate fast, and most of it is garbage by the next collection. */
@@ -80,17 +73,24 @@ const nativeImports = {
 };
 
 /**
+ * In the release tier, tests that only compute use the time in which the others wait (see
+ * vitest-task.mjs). They yield the processor to those, and so may take several times as long.
+ */
+const background =
+  tier === 'release'
+    ? { env: { DS_BACKGROUND: '1' }, testTimeout: 1_800_000, hookTimeout: 1_800_000 }
+    : {};
+
+/**
  * Keeps a member's files together, so that its result is known early. Within a project the
  * order depends only on the paths, so a run is repeatable. The longest files are in `scripts` and
- * `apps`, which therefore come first.
+ * `apps`, and in the project `computing`, which therefore come first.
  */
 class ByMember extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const keyOf = ({ project, moduleId }: TestSpecification): string => {
       const path = moduleId.slice(this.ctx.config.root.length);
-      // Tests that compute fill the time in which their neighbours wait.
-      const group = project.name === 'computing' ? 'isolated' : project.name;
-      return `${group} ${path.startsWith('/scripts/') ? 0 : 1} ${path}`;
+      return `${project.name} ${path.startsWith('/scripts/') ? 0 : 1} ${path}`;
     };
     return files.toSorted((a, b) => (keyOf(a) < keyOf(b) ? -1 : 1));
   }
@@ -108,13 +108,13 @@ export default defineConfig({
       DS_FIRST_SEED: DS_FIRST_SEED || '0',
       DS_REQUIRE_EVIDENCE: '1',
     },
-    ...(tier && !hasWorkersFlag && { maxWorkers: availableParallelism() + spareWorkers }),
     sequence: { setupFiles: 'list', sequencer: ByMember },
     projects: [
       {
         extends: true,
         test: {
           ...nativeImports,
+          ...background,
           name: 'shared',
           isolate: false,
           execArgv: [LARGE_NURSERY, ...(tier ? LATE_OPTIMIZATION : [])],
@@ -137,6 +137,7 @@ export default defineConfig({
         extends: true,
         test: {
           ...nativeImports,
+          ...background,
           name: 'computing',
           execArgv: [LARGE_NURSERY, ...LATE_OPTIMIZATION],
           include: computing,

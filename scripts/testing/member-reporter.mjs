@@ -10,22 +10,78 @@ import { taskLine, writeReport } from './report.mjs';
  * @typedef {{ dir: string, unfinished: number, files: FileResult[] }} Member
  */
 
-export class MemberReporter {
+/** Collects the results of each member from all the vitest runs of a tier. */
+export class MemberResults {
   /** @type {Member[]} */
   #members;
   #tier;
+  #unstartedRuns;
+  #isReusable = true;
+
+  /**
+   * @param {string[]} dirs the members' absolute directories
+   * @param {string} tier
+   * @param {number} runs how many vitest runs contribute
+   */
+  constructor(dirs, tier, runs) {
+    this.#members = dirs.map((dir) => ({ dir, unfinished: 0, files: [] }));
+    this.#tier = tier;
+    this.#unstartedRuns = runs;
+  }
+
+  /** @param {string[]} files the absolute paths of all the files of one run */
+  expect(files) {
+    this.#unstartedRuns -= 1;
+    for (const file of files) {
+      const member = this.#memberOf(file);
+      if (member) member.unfinished += 1;
+    }
+  }
+
+  /**
+   * @param {string} file
+   * @param {FileResult} result
+   * @returns {string | undefined} the member's line, if this was its last file
+   */
+  add(file, result) {
+    const member = this.#memberOf(file);
+    if (member === undefined) return undefined;
+    member.files.push(result);
+    member.unfinished -= 1;
+    if (member.unfinished > 0) return undefined;
+    const task = { task: nameOf(member.dir), ok: true, files: member.files };
+    return taskLine(task, process.env.CI === 'true');
+  }
+
+  /** Keeps the next run from reusing any member's result. */
+  distrust() {
+    this.#isReusable = false;
+  }
+
+  write() {
+    for (const { dir, unfinished, files } of this.#members) {
+      // A worker that dies leaves its file unfinished.
+      const ok = unfinished === 0 && this.#unstartedRuns === 0;
+      writeReport(dir, this.#tier, { ok, isReusable: this.#isReusable, files });
+    }
+  }
+
+  /** @param {string} file */
+  #memberOf(file) {
+    return this.#members.find(({ dir }) => !relative(dir, file).startsWith(`..${sep}`));
+  }
+}
+
+export class MemberReporter {
+  #results;
   /** @type {import('vitest/node').Vitest} */
   #vitest;
   /** @type {Map<string, string[]>} the console output of each running file that is not yet shown */
   #logs = new Map();
 
-  /**
-   * @param {string[]} dirs the members' absolute directories
-   * @param {string} tier
-   */
-  constructor(dirs, tier) {
-    this.#members = dirs.map((dir) => ({ dir, unfinished: 0, files: [] }));
-    this.#tier = tier;
+  /** @param {MemberResults} results */
+  constructor(results) {
+    this.#results = results;
   }
 
   /** @param {import('vitest/node').Vitest} vitest */
@@ -35,10 +91,7 @@ export class MemberReporter {
 
   /** @param {readonly import('vitest/node').TestSpecification[]} specifications */
   onTestRunStart(specifications) {
-    for (const { moduleId } of specifications) {
-      const member = this.#memberOf(moduleId);
-      if (member) member.unfinished += 1;
-    }
+    this.#results.expect(specifications.map(({ moduleId }) => moduleId));
   }
 
   /** @param {import('vitest').UserConsoleLog} log */
@@ -63,13 +116,8 @@ export class MemberReporter {
     if (errors.length > 0) this.#printFailure(module, '', errors);
     this.#logs.delete(module.moduleId);
 
-    const member = this.#memberOf(module.moduleId);
-    if (member === undefined) return;
-    member.files.push(resultOf(module, errors[0]?.message));
-    member.unfinished -= 1;
-    if (member.unfinished > 0) return;
-    const result = { task: nameOf(member.dir), ok: true, files: member.files };
-    this.#vitest.logger.log(taskLine(result, process.env.CI === 'true'));
+    const line = this.#results.add(module.moduleId, resultOf(module, errors[0]?.message));
+    if (line !== undefined) this.#vitest.logger.log(line);
   }
 
   /**
@@ -77,18 +125,10 @@ export class MemberReporter {
    * @param {readonly unknown[]} unhandledErrors
    */
   onTestRunEnd(_modules, unhandledErrors) {
-    if (unhandledErrors.length > 0) this.#vitest.logger.printUnhandledErrors(unhandledErrors);
-    for (const { dir, unfinished, files } of this.#members) {
-      // A worker that dies leaves its file unfinished. An unhandled error may come from any file
-      // that its worker ran before, so no member's result can be trusted on the next run.
-      const report = { ok: unfinished === 0, isReusable: unhandledErrors.length === 0, files };
-      writeReport(dir, this.#tier, report);
-    }
-  }
-
-  /** @param {string} file */
-  #memberOf(file) {
-    return this.#members.find(({ dir }) => !relative(dir, file).startsWith(`..${sep}`));
+    if (unhandledErrors.length === 0) return;
+    this.#vitest.logger.printUnhandledErrors(unhandledErrors);
+    // Such an error may come from any file that its worker ran before.
+    this.#results.distrust();
   }
 
   /**
@@ -126,5 +166,6 @@ function resultOf(module, message) {
   });
   const name = relative(ROOT, module.moduleId);
   const durationMs = Math.round(module.diagnostic().duration);
-  return { name, status: module.state(), message, durationMs, assertionResults };
+  const { cpuMs } = /** @type {{ cpuMs?: number }} */ (module.meta());
+  return { name, status: module.state(), message, durationMs, cpuMs, assertionResults };
 }

@@ -10,7 +10,7 @@ const MAX_CAUSE_COLUMNS = 300;
  * @typedef {{ passed: number, failed: string[], skipped: string[] }} Totals
  * @typedef {{ status: string, fullName: string, failureMessages?: string[] | null }} TestResult
  * @typedef {{ name: string, status: string, message?: string, durationMs?: number,
- *   assertionResults: TestResult[] }} FileResult
+ *   cpuMs?: number, assertionResults: TestResult[] }} FileResult
  * @typedef {{ task: string, ok: boolean, files?: FileResult[] }} TaskResult
  * @typedef {{ ok: boolean, isReusable: boolean, files: FileResult[], hash?: string }} Report
  *   One member's results of one tier. `hash` covers the inputs of a run that passed.

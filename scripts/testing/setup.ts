@@ -4,6 +4,7 @@ import { relative } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, beforeEach, expect } from 'vitest';
 import { disableAsyncContexts } from './async-contexts.ts';
+import { takeCpuMs } from './cpu-time.ts';
 
 const { DS_SEED, DS_FIRST_SEED } = process.env;
 const seed = Number(DS_SEED || DS_FIRST_SEED);
@@ -32,3 +33,5 @@ function reseed(scope: string): void {
 reseed(relative(process.cwd(), expect.getState().testPath ?? ''));
 beforeEach(({ task }) => reseed(task.id));
 afterAll(disableAsyncContexts);
+// biome-ignore lint/correctness/noEmptyPattern: vitest requires a pattern for the fixtures
+afterAll(({}, file) => void Object.assign(file.meta, { cpuMs: takeCpuMs() }));

@@ -1,13 +1,29 @@
 // Runs one tier of the tests of some workspace members with the root vitest.config.ts, and writes
-// the reports that `npm test` counts. All members share one vitest, so that the modules which they
+// the reports that `npm test` counts. All members run together, so that the modules which they
 // have in common are loaded and optimized once per worker.
 //
 // usage: node vitest-task.mjs quick|release [--quiet] [FOLDER...]   (default: the working directory)
+import { availableParallelism } from 'node:os';
 import { join, relative, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { startVitest } from 'vitest/node';
 import { ROOT } from '../setup/workspace.mjs';
-import { MemberReporter } from './member-reporter.mjs';
+import { MemberReporter, MemberResults } from './member-reporter.mjs';
+
+const cores = availableParallelism();
+
+/**
+ * The groups of projects that run side by side, each in its own vitest. Most isolated release tests
+ * wait for servers, downloads and real timeouts. In one queue, they would at times hold every worker
+ * while the cores idle. So the tests that only compute have their own workers, at a lower priority.
+ */
+const LANES = {
+  quick: [{ maxWorkers: cores + 1 }],
+  release: [
+    { project: ['isolated'], maxWorkers: cores + 2 },
+    { project: ['computing', 'shared'], maxWorkers: cores },
+  ],
+};
 
 const { values, positionals } = parseArgs({
   options: { quiet: { type: 'boolean', default: false } },
@@ -19,11 +35,17 @@ const dirs = (folders.length > 0 ? folders : ['.']).map((folder) => resolve(fold
 // Tests resolve paths such as DS_DATA against the repository root.
 process.chdir(ROOT);
 process.env.DS_TIER = tier;
-const reporter = new MemberReporter(dirs, tier);
+const results = new MemberResults(dirs, tier, LANES[tier].length);
 // Without the trailing separator, packages/storage would also match packages/storage-lsm.
 const filters = dirs.map((dir) => join(relative(ROOT, dir), '/'));
-await startVitest('test', filters, {
-  run: true,
-  passWithNoTests: true,
-  reporters: values.quiet ? [reporter] : ['default', reporter],
+const runs = LANES[tier].map((lane) => {
+  const reporter = new MemberReporter(results);
+  return startVitest('test', filters, {
+    ...lane,
+    run: true,
+    passWithNoTests: true,
+    reporters: values.quiet ? [reporter] : ['default', reporter],
+  });
 });
+await Promise.all(runs);
+results.write();

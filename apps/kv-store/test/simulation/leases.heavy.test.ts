@@ -19,9 +19,7 @@ it('under faults, a lease never expires early and always expires eventually', {
   expect(kept).toBeGreaterThan(SEEDS);
 });
 
-it('the simulation notices a leader whose clock runs four times as fast', {
-  timeout: 600_000,
-}, async () => {
+it('the simulation notices a leader whose clock runs four times as fast', async () => {
   const open: OpenNode = (options) =>
     openPlanted(options, {
       machine: (machine) =>

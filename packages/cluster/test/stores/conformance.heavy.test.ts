@@ -61,7 +61,7 @@ for (const [number, { definition, hasTransacted }] of CASES.entries()) {
   const elapse = (ms: number) => new Promise<void>((resolve) => world.after(ms, resolve));
   const runner = {
     describe,
-    it: (title: string, test: () => Promise<void>) => it(title, () => cluster.run(test()), 60_000),
+    it: (title: string, test: () => Promise<void>) => it(title, () => cluster.run(test())),
   };
 
   describe(`${JSON.stringify(definition)}${hasTransacted ? ' after a transaction' : ''}`, () => {

@@ -26,5 +26,4 @@ it.each([1, 2])(
     const { entries } = await cluster.run(client.range());
     expect(entries.map(({ key }) => Buffer.from(key).toString())).toEqual(['k']);
   },
-  60_000,
 );

@@ -24,7 +24,7 @@ it('10,000 locks requested together are granted, and one more is refused by name
   release();
   await settled(Promise.all(calls));
   expect(await settled(waiting)).toBe('served');
-}, 240_000);
+});
 
 it('10,000 keys with a TTL take no room from locks, and can be refreshed at their limit', async () => {
   const { a, settled, hold } = await openManualCluster();
@@ -39,4 +39,4 @@ it('10,000 keys with a TTL take no room from locks, and can be refreshed at thei
   await release();
   const locks = Array.from({ length: 900 }, (_, i) => a.lock(`job/${i}`, () => i));
   expect(await settled(Promise.all(locks))).toHaveLength(900);
-}, 240_000);
+});

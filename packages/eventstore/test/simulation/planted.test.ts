@@ -15,6 +15,6 @@ describe('the oracle detects that', () => {
       // The failure must not come from the simulator's determinism guard.
       expect(message).not.toMatch(/its port in the environment/);
       expect(caught).toBe(true);
-    }, 240_000);
+    });
   }
 });

@@ -6,13 +6,9 @@ simulation('a purge reaches every gateway despite crashes and partitions', { see
   runPurges(seed),
 );
 
-it.each(Object.entries(MUTANTS))(
-  'a gateway that %s is caught',
-  async (_name, mutate) => {
-    const explore = async (): Promise<void> => {
-      for (let seed = 1; seed <= 300; seed += 1) await runPurges(seed, mutate);
-    };
-    await expect(explore()).rejects.toThrow('trusts an old');
-  },
-  120_000,
-);
+it.each(Object.entries(MUTANTS))('a gateway that %s is caught', async (_name, mutate) => {
+  const explore = async (): Promise<void> => {
+    for (let seed = 1; seed <= 300; seed += 1) await runPurges(seed, mutate);
+  };
+  await expect(explore()).rejects.toThrow('trusts an old');
+});

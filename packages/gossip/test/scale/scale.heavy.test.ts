@@ -3,13 +3,12 @@ import { expect, it } from 'vitest';
 import { falsePositives, firstDetection, messageLoad } from './experiments.ts';
 
 const FULL = process.env.DS_FULL_SCALE === '1';
-const TIMEOUT_MS = 600_000;
 
 function print(name: string, figures: unknown): void {
   if (FULL) process.stdout.write(`${name}: ${JSON.stringify(figures)}\n`);
 }
 
-it('the messages per node do not depend on the cluster size', { timeout: TIMEOUT_MS }, () => {
+it('the messages per node do not depend on the cluster size', () => {
   for (const size of FULL ? [10, 100, 1_000] : [10, 100]) {
     const load = messageLoad(size, 180);
     print(`messages per node and period, ${size} nodes`, load);
@@ -18,9 +17,7 @@ it('the messages per node do not depend on the cluster size', { timeout: TIMEOUT
   }
 });
 
-it('Lifeguard reports healthy nodes dead at least ten times less often', {
-  timeout: TIMEOUT_MS,
-}, () => {
+it('Lifeguard reports healthy nodes dead at least ten times less often', () => {
   for (const blockedMs of FULL ? [4_000, 16_000, 32_000] : [16_000]) {
     const [on, off] = [true, false].map((each) =>
       falsePositives(each, blockedMs, FULL ? 120_000 : 48_000),
@@ -36,12 +33,8 @@ it('Lifeguard reports healthy nodes dead at least ten times less often', {
 it.each([
   ['aligned', 1.58],
   ['staggered', 2],
-])(
-  'with %s periods, a crash is first suspected after about %d periods',
-  { timeout: TIMEOUT_MS },
-  (periods, expected) => {
-    const result = firstDetection(FULL ? 1_000 : 100, FULL ? 20 : 100, periods === 'aligned');
-    print(`first detection, ${periods}`, result);
-    expect(Math.abs(result.mean / expected - 1)).toBeLessThan(0.1);
-  },
-);
+])('with %s periods, a crash is first suspected after about %d periods', (periods, expected) => {
+  const result = firstDetection(FULL ? 1_000 : 100, FULL ? 20 : 100, periods === 'aligned');
+  print(`first detection, ${periods}`, result);
+  expect(Math.abs(result.mean / expected - 1)).toBeLessThan(0.1);
+});

@@ -26,4 +26,4 @@ it('new streams skip the store lookup, and no existing stream is taken for a new
   get.mockRestore();
   await appendTo(0, scanned + 1_000, 1);
   await journal.close();
-}, 60_000);
+});

@@ -30,20 +30,16 @@ const bugs: Record<string, (store: KeyValueStore) => Partial<KeyValueStore>> = {
   }),
 };
 
-it.each(Object.entries(bugs))(
-  'the scenario catches %s',
-  async (_, bug) => {
-    const plant = (store: KeyValueStore) =>
-      new Proxy(store, {
-        get(_, name: keyof KeyValueStore) {
-          const member = bug(store)[name] ?? store[name];
-          return typeof member === 'function' ? member.bind(store) : member;
-        },
-      });
-    const explore = async () => {
-      for (let seed = 1; seed <= 100; seed += 1) await runSingleNode(seed, plant);
-    };
-    await expect(explore()).rejects.toThrow(/fell|was lost|two increments|bookmark/);
-  },
-  60_000,
-);
+it.each(Object.entries(bugs))('the scenario catches %s', async (_, bug) => {
+  const plant = (store: KeyValueStore) =>
+    new Proxy(store, {
+      get(_, name: keyof KeyValueStore) {
+        const member = bug(store)[name] ?? store[name];
+        return typeof member === 'function' ? member.bind(store) : member;
+      },
+    });
+  const explore = async () => {
+    for (let seed = 1; seed <= 100; seed += 1) await runSingleNode(seed, plant);
+  };
+  await expect(explore()).rejects.toThrow(/fell|was lost|two increments|bookmark/);
+});

@@ -3,10 +3,6 @@ import { hunt, plantedBugs } from '../planted.ts';
 
 const options = { firstSeed: 1, seeds: 1000, signal: new AbortController().signal, progress() {} };
 
-it.each(Object.keys(plantedBugs))(
-  'the simulation detects that %s',
-  { timeout: 600_000 },
-  async (name) => {
-    expect((await hunt(name, options)).caught).toBe(true);
-  },
-);
+it.each(Object.keys(plantedBugs))('the simulation detects that %s', async (name) => {
+  expect((await hunt(name, options)).caught).toBe(true);
+});

@@ -65,17 +65,13 @@ const KNOWN: Readonly<Record<string, number>> = {
 const BUDGET = 300;
 
 describe('the disk fault sweep detects that', () => {
-  it.each(plantedLogs)(
-    '$name',
-    async (bug) => {
-      const { caught } = await findLogBug(bug, {
-        firstSeed: KNOWN[bug.name]!,
-        seeds: BUDGET,
-        signal: new AbortController().signal,
-        progress: () => {},
-      });
-      expect(caught).toBe(true);
-    },
-    300_000,
-  );
+  it.each(plantedLogs)('$name', async (bug) => {
+    const { caught } = await findLogBug(bug, {
+      firstSeed: KNOWN[bug.name]!,
+      seeds: BUDGET,
+      signal: new AbortController().signal,
+      progress: () => {},
+    });
+    expect(caught).toBe(true);
+  });
 });

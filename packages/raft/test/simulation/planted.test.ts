@@ -41,20 +41,16 @@ it('every planted bug has a known seed', () => {
 });
 
 describe('the schedule search detects, with a short schedule, that', () => {
-  it.each(plantedBugs)(
-    '$name',
-    async (bug) => {
-      const { caught, events, shrunk } = await findBug(bug, {
-        firstSeed: KNOWN[bug.name]!,
-        seeds: BUDGET,
-        enough: MAX_EVENTS,
-        signal: new AbortController().signal,
-        progress: () => {},
-      });
-      expect(caught).toBe(true);
-      const steps = shrunk?.actions.map(describeAction).join('\n');
-      expect(events, steps).toBeLessThanOrEqual(MAX_EVENTS);
-    },
-    600_000,
-  );
+  it.each(plantedBugs)('$name', async (bug) => {
+    const { caught, events, shrunk } = await findBug(bug, {
+      firstSeed: KNOWN[bug.name]!,
+      seeds: BUDGET,
+      enough: MAX_EVENTS,
+      signal: new AbortController().signal,
+      progress: () => {},
+    });
+    expect(caught).toBe(true);
+    const steps = shrunk?.actions.map(describeAction).join('\n');
+    expect(events, steps).toBeLessThanOrEqual(MAX_EVENTS);
+  });
 });

@@ -47,14 +47,10 @@ it.each([0.5, 2])(
 const KNOWN: Readonly<Record<string, number>> = { 'two owners lend in two epochs': 130 };
 
 describe('the simulation notices that', () => {
-  it.each(Object.keys(plantedBugs))(
-    '%s',
-    async (name) => {
-      const { signal } = new AbortController();
-      const firstSeed = KNOWN[name] ?? 1;
-      const options = { firstSeed, seeds: 200, signal, progress: () => {} };
-      expect(await huntLeases(name, options)).toMatchObject({ caught: true });
-    },
-    600_000,
-  );
+  it.each(Object.keys(plantedBugs))('%s', async (name) => {
+    const { signal } = new AbortController();
+    const firstSeed = KNOWN[name] ?? 1;
+    const options = { firstSeed, seeds: 200, signal, progress: () => {} };
+    expect(await huntLeases(name, options)).toMatchObject({ caught: true });
+  });
 });

@@ -18,7 +18,7 @@ it('sagas end correctly after a crash at any point', async () => {
     );
     expect(fault).toBe(undefined);
   }
-}, 600_000);
+});
 
 it('of two workers one owns a saga, and the other takes over when heartbeats stop', async () => {
   const first = Number(DS_SEED ?? DS_FIRST_SEED);
@@ -28,7 +28,7 @@ it('of two workers one owns a saga, and the other takes over when heartbeats sto
       expect([seed, run.name, (await run(seed)).faults]).toEqual([seed, run.name, []]);
     }
   }
-}, 600_000);
+});
 
 it('regression seeds pass', async () => {
   const crashes = [
@@ -51,12 +51,8 @@ it('regression seeds pass', async () => {
   }
 });
 
-it.each(Object.keys(PLANTS))(
-  'the oracle detects that %s',
-  async (name) => {
-    const options = { firstSeed: 1, seeds: 40, signal: new AbortController().signal };
-    const { caught } = await huntSagaBug(name, { ...options, progress: () => {} });
-    expect(caught).toBe(true);
-  },
-  600_000,
-);
+it.each(Object.keys(PLANTS))('the oracle detects that %s', async (name) => {
+  const options = { firstSeed: 1, seeds: 40, signal: new AbortController().signal };
+  const { caught } = await huntSagaBug(name, { ...options, progress: () => {} });
+  expect(caught).toBe(true);
+});

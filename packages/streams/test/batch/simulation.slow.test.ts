@@ -13,12 +13,8 @@ it('a batch job under faults publishes the exact result', async () => {
   if (seeds < 100) return;
   expect(coverage.batchRecomputed).toBeGreaterThan(seeds);
   expect(coverage.batchesWithoutWorkers ?? 0).toBeLessThan(seeds / 10);
-}, 600_000);
+});
 
-it.each(Object.keys(BATCH_MUTANTS))(
-  'the simulation detects that %s',
-  async (name) => {
-    expect((await huntBatch(name, { ...quiet, firstSeed: 1, seeds: 100 })).caught).toBe(true);
-  },
-  600_000,
-);
+it.each(Object.keys(BATCH_MUTANTS))('the simulation detects that %s', async (name) => {
+  expect((await huntBatch(name, { ...quiet, firstSeed: 1, seeds: 100 })).caught).toBe(true);
+});

@@ -12,17 +12,13 @@ it('a job under faults gives the results of an undisturbed run', async () => {
     'jobs',
   );
   expect(failed.map(({ seed, message }) => `DS_SEED=${seed}: ${message}`)).toEqual([]);
-}, 600_000);
+});
 
 it('a savepoint loses nothing when a task passes to a worker that knows only an older request', async () => {
   const { failed } = await run({ ...quiet, firstSeed: 8_001_524, seeds: 1 }, 'jobs');
   expect(failed).toEqual([]);
 });
 
-it.each(Object.keys(PLANTS))(
-  'the simulation detects that %s',
-  async (name) => {
-    expect((await hunt(name, { ...quiet, firstSeed: 1, seeds: 200 })).caught).toBe(true);
-  },
-  600_000,
-);
+it.each(Object.keys(PLANTS))('the simulation detects that %s', async (name) => {
+  expect((await hunt(name, { ...quiet, firstSeed: 1, seeds: 200 })).caught).toBe(true);
+});
