@@ -1,4 +1,4 @@
-// `npm test` and `npm run test:release`: runs the checks through turbo and the tests in one vitest,
+// `npm test` and `npm run test:release`: runs the checks through turbo and the tests in one task,
 // then counts the results of all of them. A member whose inputs have passed before is not run again.
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -66,17 +66,25 @@ export async function run(args) {
 export function parse(args) {
   const all = [...members('packages'), ...members('apps')];
   const usage =
-    'usage: npm test|run test:release [-- NAME... --force --json --verbose]\n' +
+    'usage: npm test|run test:release [-- NAME... --force --json --verbose --shard 2/6]\n' +
     `Names: ${[...CHECKS, 'scripts', ...new Set(all.map(({ name }) => name))].join(', ')}.`;
   const flag = /** @type {const} */ ({ type: 'boolean', default: false });
-  const options = { release: flag, force: flag, json: flag, verbose: flag, help: flag };
+  const text = /** @type {const} */ ({ type: 'string', default: '1/1' });
+  const options = {
+    release: flag,
+    force: flag,
+    json: flag,
+    verbose: flag,
+    help: flag,
+    shard: text,
+  };
   let parsed;
   try {
     parsed = parseArgs({ args, options, allowPositionals: true });
   } catch (error) {
     throw new Stop(`${error.message.split('. ')[0]}.\n${usage}`);
   }
-  const { release, force, json, verbose, help } = parsed.values;
+  const { release, force, json, verbose, help, shard } = parsed.values;
   if (help) throw new Stop(usage);
 
   const tests = release ? 'test:release' : 'test';
@@ -96,7 +104,23 @@ export function parse(args) {
   };
   const defaults = release ? ['tests'] : [...CHECKS, 'tests'];
   const names = parsed.positionals.length > 0 ? parsed.positionals : defaults;
-  return { selection: names.flatMap(tasksOf), force, json, verbose };
+  return { selection: shardOf(names.flatMap(tasksOf), shard), force, json, verbose };
+}
+
+/**
+ * Deals the tasks out to parallel jobs, so that each runs in exactly one.
+ * @param {string[]} tasks
+ * @param {string} shard the job's number and the number of jobs, such as `2/6`
+ * @returns {string[]}
+ */
+function shardOf(tasks, shard) {
+  const [, number, count] = (/^(\d+)\/(\d+)$/.exec(shard) ?? []).map(Number);
+  if (!(number >= 1 && number <= count)) {
+    throw new Stop(
+      `--shard must be a job's number and the number of jobs, such as 2/6, got '${shard}'.`,
+    );
+  }
+  return tasks.filter((_, index) => index % count === number - 1);
 }
 
 /**

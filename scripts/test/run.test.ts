@@ -119,3 +119,11 @@ it('npm run docs rejects an invalid port and an unknown flag', () => {
   expect(() => parseDocs(['--port', '70000'])).toThrow("from 0 to 65535, got '70000'");
   expect(() => parseDocs(['--biuld'])).toThrow('usage: npm run docs');
 });
+
+it('runs each task in exactly one shard', () => {
+  const shards = ['1/3', '2/3', '3/3'].map((shard) => parse(['--shard', shard]).selection);
+  expect(shards.flat().sort()).toEqual(parse([]).selection.sort());
+  for (const shard of ['0/3', '4/3', 'half']) {
+    expect(() => parse(['--shard', shard])).toThrow(`got '${shard}'`);
+  }
+});
