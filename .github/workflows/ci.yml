@@ -2,8 +2,17 @@ name: CI
 
 on:
   pull_request:
-  # The release workflow runs these jobs for each push to main.
+  # The release workflow runs these jobs for each push to main, and the nightly one with fresh seeds.
   workflow_call:
+    inputs:
+      first-seed:
+        description: DS_FIRST_SEED of the full suite
+        type: string
+        default: ""
+      seeds:
+        description: DS_SEEDS of the full suite
+        type: string
+        default: ""
 
 permissions:
   contents: read
@@ -50,6 +59,10 @@ jobs:
       - run: npm pack
 
   full:
+    strategy:
+      fail-fast: false
+      matrix:
+        shard: [1, 2, 3, 4, 5, 6]
     runs-on: ubuntu-latest
     timeout-minutes: 180
     # .ci/run installs Debian's servers and browser, as root.
@@ -65,6 +78,8 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
-      - run: .ci/run
+      - run: .ci/run --shard ${{ matrix.shard }}/${{ strategy.job-total }}
         env:
           DS_EXTENDED: "1"
+          DS_FIRST_SEED: ${{ inputs.first-seed }}
+          DS_SEEDS: ${{ inputs.seeds }}

@@ -1,0 +1,19 @@
+# Other runs use a tenth of the fixed seeds, so that a commit always gets the same result. This one
+# searches for new failures. Each failure prints the command that replays it.
+name: Nightly
+
+on:
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  fresh-seeds:
+    uses: ./.github/workflows/ci.yml
+    with:
+      # The run's number times 100,000, so that no two nights share a seed.
+      first-seed: ${{ github.run_number }}00000
+      seeds: "1"
