@@ -11,8 +11,6 @@ import { BACKUP_PLANTS } from './backup/plants.ts';
 import { NETWORK_PLANTS } from './networks/plants.ts';
 import { OPERATIONS_PLANTS } from './operations/plants.ts';
 import { CONVERSION_PLANTS } from './raft-store/conversion-plants.ts';
-import { MODEL_PLANTS } from './raft-store/model-plants.ts';
-import { RAFT_STORE_PLANTS } from './raft-store/plants.ts';
 import { runJournal } from './simulation/journal-scenario.ts';
 import { runRecovery, type Tell } from './simulation/recovery-scenario.ts';
 import { runRing } from './simulation/ring-scenario.ts';
@@ -142,9 +140,7 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
   'a down member leaves the ring without a new epoch': plant(runRing, ChangesItsRingWithoutAnEpoch),
   'recovery reports no loss although the survivor was behind': plant(runRecovery, reportsNoLoss),
   ...BACKUP_PLANTS,
-  ...RAFT_STORE_PLANTS,
   ...WORK_PLANTS,
-  ...MODEL_PLANTS,
   ...CONVERSION_PLANTS,
   ...OPERATIONS_PLANTS,
   ...NETWORK_PLANTS,

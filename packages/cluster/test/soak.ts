@@ -8,8 +8,7 @@ import { runAvailability } from './networks/scenario.ts';
 import { runGrants } from './operations/grants-scenario.ts';
 import { runOperations } from './operations/scenario.ts';
 import { runConversion } from './raft-store/conversion-scenario.ts';
-import { runModel } from './raft-store/model-scenario.ts';
-import { runRaftStore } from './raft-store/scenario.ts';
+import { runBankOnCluster, runModelOnCluster } from './raft-store/on-cluster.ts';
 import { runBackup } from './simulation/backup-scenario.ts';
 import { runJournal } from './simulation/journal-scenario.ts';
 import { runRecovery } from './simulation/recovery-scenario.ts';
@@ -23,9 +22,9 @@ const COSTLY: Readonly<Record<string, [run: (seed: number) => Promise<object>, e
   availability: [runAvailability, 10],
   operations: [(seed) => runOperations(seed), 20],
   grants: [(seed) => runGrants(seed), 20],
-  'raft-store': [runRaftStore, 50],
+  'raft-store': [runBankOnCluster, 50],
   work: [runWork, 50],
-  features: [runModel, 50],
+  features: [runModelOnCluster, 50],
   stores: [runStores, 50],
   conversion: [runConversion, 100],
   backup: [runBackup, 100],

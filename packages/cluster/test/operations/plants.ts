@@ -2,8 +2,6 @@
  * Mutants of the operator's commands, which `runOperations` must detect. Each runs the step that it
  * affects, on the topology that its seeds are mapped to.
  */
-// @boundaries-ignore the test reaches into the store's protocol
-import { ShardWork } from '../../../raft-store/src/alter/shard-work.ts';
 import { Administration } from '../../src/stores/control-plane/administration.ts';
 import { replace as replaceMethod, type StoresBug } from '../stores/plants.ts';
 import { DEFINITIONS, runOperations } from './scenario.ts';
@@ -25,15 +23,7 @@ function plant(topology: string, step: Step, bug: StoresBug): { spoiled: Run; so
   return { spoiled, sound };
 }
 
-const addIndex: Step = async (site) => {
-  const indexes = { email: { fields: 'email', unique: true } };
-  await site.command('alter', { store: 's', changes: { indexes } });
-};
-
 export const OPERATIONS_PLANTS: Readonly<Record<string, { spoiled: Run; sound: Run }>> = {
-  'a new global index gets no entries for existing records': plant('raft', addIndex, () =>
-    replaceMethod(ShardWork.prototype, 'backfillGlobal', () => async () => {}),
-  ),
   'a member is removed without handing over its replicas': plant('single', replace, () =>
     replaceMethod(Administration.prototype, 'evacuate', () => async () => {}),
   ),

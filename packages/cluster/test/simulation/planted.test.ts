@@ -12,18 +12,12 @@ const OPTIONS = {
 /** Bugs that no seed in the common range exposes, or whose runs take seconds. */
 const FIRST_SEEDS: Record<string, number> = {
   'close keeps its locks until the lease expires': 50,
-  'a read does not wait for a prepared write': 0,
-  'a prepared part does not lock what it has read': 2,
-  'a cutover does not replay the last changes': 4,
   'a converted store reuses versions': 0,
   'a backup ignores the commit records': 125,
-  'a new global index gets no entries for existing records': 0,
   'a member is removed without handing over its replicas': 1,
   'a command waits for moves that are complete': 0,
   'a new leader relays the entries that its receipt covers': 92,
   'a backup does not wait for the outboxes': 91,
-  "a transaction's range returns expired keys": 97,
-  'a put makes an expiring key permanent': 95,
   'a move settles before its data is copied': 93,
   'a member never looks for a relay': 0,
   'a path through two relays is ignored': 26,

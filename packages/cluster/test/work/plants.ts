@@ -5,8 +5,9 @@ import { Router } from '../../../raft-store/src/coordinator/router.ts';
 import { StoreAttempt } from '../../../raft-store/src/coordinator/transaction.ts';
 // @boundaries-ignore the test reaches into the store's protocol
 import { Relay } from '../../../raft-store/src/replica/relay.ts';
+// @boundaries-ignore the store's tests plant their bugs in the same way
+import { replacing } from '../../../raft-store/test/simulation/plant.ts';
 import { Instant } from '../../src/operator/backup/instant.ts';
-import { replacing } from '../raft-store/plants.ts';
 import { runWork } from './scenario.ts';
 
 export const WORK_PLANTS: Readonly<Record<string, ReturnType<typeof replacing>>> = {

@@ -3,11 +3,9 @@
  * transaction is delayed until a recovery has inquired about it, and then overtakes the recovery's
  * decision. The transaction must still take effect on both shards or on neither.
  */
-// @boundaries-ignore the test reaches into the store's protocol
-import { Batcher } from '../../../raft-store/src/coordinator/batcher.ts';
-// @boundaries-ignore the test reaches into the store's protocol
-import type { Operation } from '../../../raft-store/src/format/operations.ts';
-import { SimulatedCluster } from '../stores/simulated-cluster.ts';
+import { Batcher } from '../../src/coordinator/batcher.ts';
+import type { Operation } from '../../src/format/operations.ts';
+import { SimulatedStores } from './simulated-stores.ts';
 
 type Submit = (operation: Operation, deadlineMs: number, signal?: AbortSignal) => Promise<unknown>;
 
@@ -34,12 +32,10 @@ function reorderSecondPart(): Disposable {
 }
 
 export async function runLatePart(seed: number): Promise<{ events: number }> {
-  await using cluster = new SimulatedCluster({ world: { seed } });
-  const { world } = cluster;
-  const client = await cluster.connect('x');
-  const store = await cluster.run(
-    client.store('s', { topology: 'raft', splitAt: ['m'] }, { encoding: 'text' }),
-  );
+  await using stores = new SimulatedStores({ world: { seed } });
+  const { world } = stores;
+  await stores.run(stores.create('s', { splitAt: ['m'] }));
+  const store = await stores.open<string>('x', 's');
   using _ = reorderSecondPart();
   let attempt = 0;
   const committing = store.transaction(async (tx) => {
@@ -48,9 +44,9 @@ export async function runLatePart(seed: number): Promise<{ events: number }> {
     await tx.get(`a${attempt}`);
     return Promise.all([tx.put(`a${attempt}`, ''), tx.put(`z${attempt}`, '')]);
   });
-  await cluster.run(committing);
+  await stores.run(committing);
   await world.runFor(3_000);
-  const keys = String((await cluster.run(store.range({}))).entries.map(({ key }) => key));
+  const keys = String((await stores.run(store.range({}))).entries.map(({ key }) => key));
   if (keys !== `a${attempt},z${attempt}`) {
     throw world.violated('the acknowledged attempt is applied whole, and no other at all', keys);
   }

@@ -1,32 +1,12 @@
 /** Indexes beside 0.5.0, and their replacement under readers, on a simulated member. */
 import { describe, expect, it, vi } from 'vitest';
-import { storeHostOf } from '../../src/stores/lazy-stores.ts';
-import { SimulatedCluster } from '../stores/simulated-cluster.ts';
+import { startStore } from './start-store.ts';
 
-/** The member reports no release, as one of 0.5.0 does. */
 async function start(scope: 'local' | 'global', fields = ['slot']) {
-  const cluster = new SimulatedCluster({ members: ['a'] });
-  const a = await cluster.member('a');
-  const host = await cluster.run(storeHostOf(a));
-  const { catalog } = host;
-  await cluster.until(() => catalog.hosts.has('a'));
-  const { release: _, ...record } = catalog.hosts.get('a')!;
-  const updateHost = catalog.updateHost.bind(catalog);
-  vi.spyOn(catalog, 'updateHost').mockResolvedValue(undefined as never);
-  await cluster.run(updateHost('a', () => record, host.closed));
   const indexes = { bySlot: { fields, scope } };
-  const store = await cluster.run(
-    a.store('s', { topology: 'raft', indexes }, { encoding: 'json' }),
-  );
-  const inner = host.hosted(catalog.stores.get('s')!.id)!.raft!.store;
-  expect(inner.router.config.release).toBeUndefined();
-  return {
-    store,
-    inner,
-    replace: () => a.stores.alter('s', { indexes: { bySlot: { fields: ['slot', 'n'], scope } } }),
-    run: <T>(work: () => Promise<T>) => cluster.run(work()),
-    [Symbol.asyncDispose]: () => cluster[Symbol.asyncDispose](),
-  };
+  const test = await startStore({ indexes }, { node: 'a', isBesideOldMembers: true });
+  const replace = () => test.alter({ indexes: { bySlot: { fields: ['slot', 'n'], scope } } });
+  return { ...test, replace };
 }
 
 describe.each(['local', 'global'] as const)('beside 0.5.0, a replaced %s index', (scope) => {

@@ -1,26 +1,16 @@
 /** An answer that ends a call must hold in one state of the store, whatever changes meanwhile. */
 import { expect, it } from 'vitest';
-import type { StoreDefinition } from '../../src/index.ts';
-import { SimulatedCluster } from '../stores/simulated-cluster.ts';
+import type { StoreOptions } from '../simulation/deployment.ts';
+import { startStore } from './start-store.ts';
 
-const JSON_VALUES = { encoding: 'json' } as const;
 const indexes = { email: { fields: 'email', unique: true } } as const;
 const UNINDEXABLE = 'x'.repeat(600);
 
-async function start(cluster: SimulatedCluster, definition: Partial<StoreDefinition>) {
-  const member = await cluster.member('a');
-  const client = await cluster.connect('x');
-  const store = await cluster.run(
-    client.store('s', { topology: 'raft', shards: 3, ...definition }, JSON_VALUES),
-  );
-  const run = (work: () => Promise<void>) => cluster.run(work());
-  const elapse = (ms: number) => new Promise<void>((resolve) => cluster.world.after(ms, resolve));
-  return { member, store, run, elapse };
-}
+const start = (definition: StoreOptions) => startStore({ shards: 3, ...definition });
 
 it('concurrent batches that hand over the same unique key are no duplicates', async () => {
-  await using cluster = new SimulatedCluster();
-  const { store, run, elapse } = await start(cluster, { indexes });
+  await using test = await start({ indexes });
+  const { store, run, elapse } = test;
   await run(async () => {
     for (let delayMs = 0; delayMs < 30; delayMs += 1) {
       const value = { email: `${delayMs}` };
@@ -40,8 +30,8 @@ it('concurrent batches that hand over the same unique key are no duplicates', as
 });
 
 it('a failed condition is reported before a duplicate, on whichever shard it is', async () => {
-  await using cluster = new SimulatedCluster();
-  const { store, run } = await start(cluster, { indexes });
+  await using test = await start({ indexes });
+  const { store, run } = test;
   await run(async () => {
     for (const email of 'abcdefgh') {
       await store.put(`holder/${email}`, { email });
@@ -55,11 +45,11 @@ it('a failed condition is reported before a duplicate, on whichever shard it is'
 it.each(['local', 'global'] as const)(
   'a transaction runs again if stale reads gave a value that a %s index cannot hold',
   async (scope) => {
-    await using cluster = new SimulatedCluster();
-    const { store, run } = await start(cluster, {
+    await using test = await start({
       indexes: { email: { fields: 'email', scope } },
       splitAt: ['b', 'c'],
     });
+    const { store, run } = test;
     await run(async () => {
       await store.put('a', UNINDEXABLE);
       await store.transaction(async (tx) => {
@@ -76,10 +66,10 @@ it.each(['local', 'global'] as const)(
 );
 
 it('an index that another process has just dropped refuses no write', async () => {
-  await using cluster = new SimulatedCluster();
-  const { member, store, run } = await start(cluster, { indexes });
+  await using test = await start({ indexes });
+  const { alter, store, run } = test;
   await run(async () => {
-    await member.stores.alter('s', { indexes: { email: null } });
+    await alter({ indexes: { email: null } });
     await Promise.all([
       store.put('a', { email: UNINDEXABLE }),
       store.batch(['b', 'c'].map((key) => ({ type: 'put', key, value: { email: 'same' } }))),
@@ -89,8 +79,8 @@ it('an index that another process has just dropped refuses no write', async () =
 });
 
 it('a shard that was removed and added again reports no commit as aborted', async () => {
-  await using cluster = new SimulatedCluster();
-  const { member, store, run, elapse } = await start(cluster, { shards: 2, splitAt: ['m'] });
+  await using test = await start({ splitAt: ['m'] });
+  const { alter, store, run, elapse } = test;
   /** Resolves with the id of a transaction that timed out while it was committed. */
   async function commitUncertainly(keys: readonly string[]): Promise<string> {
     for (const key of keys) await store.put(key, 0);
@@ -105,8 +95,8 @@ it('a shard that was removed and added again reports no commit as aborted', asyn
   await run(async () => {
     const onBoth = await commitUncertainly(['a', 'y']);
     const onRemoved = await commitUncertainly(['z']);
-    await member.stores.alter('s', { shards: 1, splitAt: null });
-    await member.stores.alter('s', { shards: 2, splitAt: ['m'] });
+    await alter({ shards: 1 });
+    await alter({ splitAt: ['m'] });
     await expect(store.resolveTransaction(onRemoved)).rejects.toThrow('was removed');
     for (let round = 0; round < 5; round += 1) {
       expect(await store.resolveTransaction(onBoth)).toBe('committed');
@@ -117,13 +107,14 @@ it('a shard that was removed and added again reports no commit as aborted', asyn
 it.each(['range', 'get'])(
   'a %s on a follower whose clock is ahead finds a key whose TTL is being renewed',
   async (read) => {
-    await using cluster = new SimulatedCluster();
-    const { member, store, run } = await start(cluster, { shards: 1 });
+    await using test = await start({ shards: 1 });
+    const { store, run } = test;
     const renew = () => store.put('session', 1, { ttlMs: 60_000 });
-    await cluster.run(renew());
-    await cluster.run(member.stores.promote('s', 'b'));
-    const follower = await cluster.run(member.store('s'));
-    cluster.world.node('a').clock.step(120_000);
+    await run(renew());
+    const leader = await run(test.stores.leaderOf('s', 0));
+    const ahead = leader === 'a' ? 'b' : 'a';
+    const follower = await test.open(ahead);
+    test.world.node(ahead).clock.step(120_000);
     await run(async () => {
       let reads = 0;
       const renewing = async (): Promise<void> => {
@@ -146,11 +137,11 @@ it.each(['range', 'get'])(
 it.each(['store', 'transaction'])(
   'the query of a %s uses an index that another process has just replaced',
   async (caller) => {
-    await using cluster = new SimulatedCluster();
-    const { member, store, run } = await start(cluster, { indexes });
+    await using test = await start({ indexes });
+    const { alter, store, run } = test;
     await run(async () => {
       await store.put('a', { email: 'old', address: 'new' });
-      await member.stores.alter('s', { indexes: { email: { fields: 'address' } } });
+      await alter({ indexes: { email: { fields: 'address' } } });
       const entries = await (caller === 'store'
         ? store.query('email', { eq: 'new' }).then((page) => page.entries)
         : store.transaction((tx) => tx.query('email', { eq: 'new' })));
@@ -160,24 +151,24 @@ it.each(['store', 'transaction'])(
 );
 
 it.each([
-  ['expires if its shard was removed and added again', 5_000, 'CLUSTER_POSITION_EXPIRED'],
+  ['expires if its shard was removed and added again', 5_000, 'RAFT_STORE_POSITION_EXPIRED'],
   ['continues if its shard was emptied and filled again', 600_000, 'unread'],
 ])('a paused feed %s', async (_, retentionMs, expected) => {
-  await using cluster = new SimulatedCluster();
-  const split = { shards: 2, splitAt: ['m'] };
-  const { member, store, run, elapse } = await start(cluster, {
+  const split = { splitAt: ['m'] };
+  await using test = await start({
     ...split,
     changes: { retentionMs },
   });
+  const { alter, store, run, elapse } = test;
   await run(async () => {
     const feed = store.changes({ from: 'now' })[Symbol.asyncIterator]();
     await feed.next();
     await store.put('read', 1);
     await feed.next();
     await store.put('unread', 1);
-    await member.stores.alter('s', { shards: 1, splitAt: null });
+    await alter({ shards: 1 });
     await elapse(8_000);
-    await member.stores.alter('s', split);
+    await alter(split);
     await store.put('z', 1);
     const next = await feed.next().then(
       ({ value }) => value.key,
@@ -189,12 +180,12 @@ it.each([
 });
 
 it('a feed that starts during an outage waits for its end', async () => {
-  await using cluster = new SimulatedCluster();
-  const { store, run } = await start(cluster, { shards: 1, changes: true });
+  await using test = await start({ shards: 1, changes: true });
+  const { store, run } = test;
   await run(async () => {
     await store.put('a', 1);
-    cluster.world.partition([['a'], ['b'], ['c']]);
-    cluster.world.after(25_000, () => cluster.world.heal());
+    test.world.partition([['a'], ['b'], ['c']]);
+    test.world.after(25_000, () => test.world.heal());
     const feed = store.changes()[Symbol.asyncIterator]();
     expect((await feed.next()).value).toMatchObject({ type: 'put', key: 'a' });
     await feed.return?.();

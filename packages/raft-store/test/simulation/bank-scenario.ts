@@ -12,8 +12,16 @@
 import { scan } from '@ds/kv';
 import { chaos, drawInteger, drawOne, seededRandom } from '@ds/sim';
 import type { ValueOf } from '@ds/txn';
-import type { ClusterHandle, StoreChanges, StoreDefinition, StoreHandle } from '../../src/index.ts';
-import { SimulatedCluster } from '../stores/simulated-cluster.ts';
+import type { RaftStoreHandle } from '../../src/index.ts';
+import {
+  AlterationRefused,
+  awaitedLater,
+  type Deploy,
+  MEMBERS,
+  type StoreChanges,
+} from './deployment.ts';
+
+type Store = RaftStoreHandle<ValueOf<'json'>>;
 
 const CHAOS_MS = 5_000;
 const ACCOUNTS = ['acct/a', 'acct/b', 'acct/c', 'acct/d'];
@@ -25,10 +33,10 @@ const ALTERATIONS: readonly StoreChanges[] = [
   { shards: 1 },
   { splitAt: ['acct/c', 'put/5'] },
   { shards: 3, indexes: { city: { fields: ['city', 'email'] } } },
-  { replicas: 2, indexes: { city: { fields: 'city', scope: 'global' } } },
+  { indexes: { city: { fields: 'city', scope: 'global' } } },
 ];
 
-export interface RaftStoreRun {
+export interface BankRun {
   readonly transfers: number;
   readonly uncertain: number;
   readonly alterations: number;
@@ -37,31 +45,28 @@ export interface RaftStoreRun {
   readonly events: number;
 }
 
-export async function runRaftStore(seed: number): Promise<RaftStoreRun> {
+export async function runBank(deploy: Deploy, seed: number): Promise<BankRun> {
   const random = seededRandom(seed, 'raft-store');
-  await using cluster = new SimulatedCluster({ world: { seed } });
-  const { world } = cluster;
+  await using deployment = deploy({ seed });
+  const { world } = deployment;
   const elapse = (ms: number) => new Promise<void>((resolve) => world.after(ms, resolve));
   const check = (holds: boolean, invariant: string, detail: unknown): void => {
     if (!holds) throw world.violated(invariant, JSON.stringify(detail), 'x');
   };
-  const definition: StoreDefinition = {
-    topology: 'raft',
-    shards: 2,
-    changes: true,
-    indexes: { email: EMAIL },
-  };
-  const open = (via: ClusterHandle) => via.store('s', definition, { encoding: 'json' });
-  const client = await cluster.run(open(await cluster.connect('x')));
+  const open = (node: string): Promise<Store> => deployment.open(node, 's');
+  await deployment.run(
+    deployment.create('s', { shards: 2, changes: true, indexes: { email: EMAIL } }),
+  );
+  const client = await deployment.run(open('x'));
   // It is never crashed, so that its calls settle.
-  const operator = await cluster.add('d', await cluster.member('a'), false);
-  const local = await cluster.run(open(operator));
+  await deployment.run(deployment.addOperator());
+  const local = await deployment.run(open('d'));
   const initial = [
     ...ACCOUNTS.map((key) => [key, 100] as const),
     ['duty/a', 1],
     ['duty/z', 1],
   ] as const;
-  await cluster.run(client.batch(initial.map(([key, value]) => ({ type: 'put', key, value }))));
+  await deployment.run(client.batch(initial.map(([key, value]) => ({ type: 'put', key, value }))));
 
   let isWriting = true;
   const repeat = async (name: string, work: (id: string) => Promise<unknown>): Promise<void> => {
@@ -76,7 +81,7 @@ export async function runRaftStore(seed: number): Promise<RaftStoreRun> {
   const committed = new Set<string>();
   const failed = new Set<string>();
   const uncertain = new Map<string, string>();
-  const move = (store: StoreHandle<ValueOf<'json'>>, id: string, timeoutMs?: number) => {
+  const move = (store: Store, id: string, timeoutMs?: number) => {
     const [from, to] = [drawOne(random, ACCOUNTS), drawOne(random, ACCOUNTS)];
     return store.transaction(
       async (tx) => {
@@ -87,7 +92,7 @@ export async function runRaftStore(seed: number): Promise<RaftStoreRun> {
       { timeoutMs },
     );
   };
-  const transfer = (store: StoreHandle<ValueOf<'json'>>) => async (id: string) => {
+  const transfer = (store: Store) => async (id: string) => {
     try {
       // A short timeout ends some transactions in the middle of their commit.
       await move(store, id, random() < 0.3 ? drawInteger(random, 5, 60) : undefined);
@@ -111,7 +116,7 @@ export async function runRaftStore(seed: number): Promise<RaftStoreRun> {
     const rows = await client.transaction((tx) => tx.range({ prefix: 'acct/' }));
     check(rows.reduce((sum, { value }) => sum + value, 0) === TOTAL, 'audits have the total', rows);
   };
-  const leaveDuty = (store: StoreHandle<ValueOf<'json'>>, own: string, other: string) =>
+  const leaveDuty = (store: Store, own: string, other: string) =>
     store.transaction(async (tx) => {
       if (await tx.get(other)) await tx.put(own, 0);
     });
@@ -184,14 +189,13 @@ export async function runRaftStore(seed: number): Promise<RaftStoreRun> {
   const feed = follow().catch((error) => {
     if (!following.signal.aborted) throw error;
   });
-  await cluster.run(Promise.race([listed, feed]));
+  await deployment.run(Promise.race([listed, feed]));
 
   /** A client that dies in the middle of its transactions. */
   const dieRepeatedly = async (): Promise<void> => {
     for (let life = 0; isWriting; life += 1) {
       const id = `y${life}`;
-      const handle = await cluster.startClient(id, elapse);
-      const working = open(handle).then(async (store) => {
+      const working = open(id).then(async (store) => {
         for (let serial = 0; ; serial += 1) await move(store, `${id}-${serial}`);
       });
       await Promise.race([Promise.allSettled([working]), elapse(drawInteger(random, 150, 400))]);
@@ -201,24 +205,26 @@ export async function runRaftStore(seed: number): Promise<RaftStoreRun> {
   };
 
   let alterations = 0;
+  const indexes = ['email'];
   const alter = async (): Promise<void> => {
-    const isRefused = (error: { code?: string }): void => {
-      if (error.code !== 'CLUSTER_UNSAFE_CHANGE') throw error;
+    const isRefused = (error: unknown): void => {
+      if (!(error instanceof AlterationRefused)) throw error;
     };
     const changes = drawOne(random, ALTERATIONS);
-    const altering = operator.stores.alter('s', { splitAt: null, ...changes }).then(() => {
+    const altering = deployment.alter('s', changes).then(() => {
       alterations += 1;
+      indexes.push(...Object.keys(changes.indexes ?? {}));
     }, isRefused);
     void Promise.allSettled([altering]);
     if (random() < 0.25) {
       await elapse(drawInteger(random, 100, 3_000));
-      await operator.stores.cancelAlteration('s').catch(isRefused);
+      await deployment.cancelAlteration('s');
     }
     await altering;
   };
 
   const pace = { crashEveryMs: 2_500, partitionEveryMs: 4_000, pauseEveryMs: 5_000 };
-  const nemesis = chaos(world, { ...pace, nodes: [...'abc'], durationMs: CHAOS_MS });
+  const nemesis = chaos(world, { ...pace, nodes: MEMBERS, durationMs: CHAOS_MS });
   const workers = [
     repeat('c', transfer(client)),
     repeat('m', transfer(local)),
@@ -226,18 +232,16 @@ export async function runRaftStore(seed: number): Promise<RaftStoreRun> {
     ...[audit, skew, increment, signUp].map((work) => repeat('', work)),
     dieRepeatedly(),
   ];
-  const altering = alter();
-  // It is awaited below, unless the run fails before that.
-  void Promise.allSettled([altering]);
-  await cluster.run(Promise.race([...workers, feed, elapse(CHAOS_MS)]));
+  const altering = awaitedLater(alter());
+  await deployment.run(Promise.race([...workers, feed, elapse(CHAOS_MS)]));
   nemesis.stop();
-  await cluster.run(Promise.race([...workers, feed, altering]));
+  await deployment.run(Promise.race([...workers, feed, altering]));
   isWriting = false;
-  await cluster.run(Promise.all(workers));
+  await deployment.run(Promise.all(workers));
   await world.runFor(2_500);
 
   const stored = new Map<string, { value: unknown; version: number }>();
-  await cluster.run(
+  await deployment.run(
     (async () => {
       for await (const { key, value, version, expiresAtMs } of scan(client)) {
         check(expiresAtMs === undefined, 'keys expire', key);
@@ -250,7 +254,7 @@ export async function runRaftStore(seed: number): Promise<RaftStoreRun> {
       const users = [...stored].filter(([key]) => key.startsWith('user/'));
       const emails = users.map(([, { value }]) => (value as { email: string }).email);
       check(new Set(emails).size === emails.length, 'addresses are unique', users);
-      for (const index of Object.keys(local.definition.indexes!)) {
+      for (const index of indexes) {
         const keys = (await client.transaction((tx) => tx.query(index)))
           .map(({ key }) => key)
           .sort();
@@ -280,7 +284,7 @@ export async function runRaftStore(seed: number): Promise<RaftStoreRun> {
   ]);
   for (const put of puts) check(seen.has(put), 'the feed misses nothing', put);
   following.abort();
-  await cluster.run(feed);
+  await deployment.run(feed);
   const { events, crashes } = world.counts();
   return {
     transfers: committed.size,

@@ -1,36 +1,16 @@
 /** The places where two features of a Raft store meet, one at a time, on a simulated member. */
 import { update } from '@ds/kv';
-import { seededRandom } from '@ds/sim';
 import type { ValueOf } from '@ds/txn';
 import { describe, expect, it, vi } from 'vitest';
-// @boundaries-ignore the test damages the entries of an index
-import { utf8 } from '../../../raft-store/src/format/codec.ts';
-// @boundaries-ignore the test damages the entries of an index
-import { dataKey, after as keyAfter, userKeyOf } from '../../../raft-store/src/format/keys.ts';
-// @boundaries-ignore the test damages the entries of an index
-import { entriesOf } from '../../../raft-store/src/indexes/entries.ts';
-import type { StoreDefinition } from '../../src/index.ts';
-import { storeHostOf } from '../../src/stores/lazy-stores.ts';
-import { replicaFiles, SimulatedCluster } from '../stores/simulated-cluster.ts';
+import { utf8 } from '../../src/format/codec.ts';
+import { dataKey, after as keyAfter, userKeyOf } from '../../src/format/keys.ts';
+import { entriesOf } from '../../src/indexes/entries.ts';
+import type { StoreOptions } from '../simulation/deployment.ts';
+import { startStore } from './start-store.ts';
 
 const EMAIL = { fields: 'email', unique: true } as const;
 
-async function start(definition: Partial<StoreDefinition> = {}) {
-  const cluster = new SimulatedCluster({ members: ['a'] });
-  const a = await cluster.member('a');
-  const opening = a.store('s', { topology: 'raft', ...definition }, { encoding: 'json' });
-  const store = await cluster.run(opening);
-  const host = await storeHostOf(a);
-  return {
-    cluster,
-    a,
-    store,
-    inner: host.hosted(host.catalog.stores.get('s')!.id)!.raft!.store,
-    run: <T>(work: () => Promise<T>) => cluster.run(work()),
-    elapse: (ms: number) => new Promise<void>((resolve) => cluster.world.after(ms, resolve)),
-    [Symbol.asyncDispose]: () => cluster[Symbol.asyncDispose](),
-  };
-}
+const start = (definition: StoreOptions = {}) => startStore(definition, { node: 'a' });
 
 const keysOf = (rows: readonly { key: string }[]): string[] => rows.map(({ key }) => key);
 
@@ -86,7 +66,7 @@ describe('indexes', () => {
   it('writes, queries and the check agree that a key with a null is no duplicate', async () => {
     const indexes = { seat: { fields: ['row', 'seat'], unique: true } };
     await using test = await start({ shards: 2, indexes });
-    const { a, store } = test;
+    const { stores, store } = test;
     const eq = [1, null];
     await test.run(async () => {
       await store.put('absent', { row: 1 });
@@ -104,7 +84,7 @@ describe('indexes', () => {
       });
       expect(keysOf(seen)).toEqual(['empty', 'null', 'seated']);
       expect((await store.query('seat', { eq })).entries).toMatchObject(seen);
-      expect(await a.stores.checkIndexes('s')).toMatchObject({ entries: 4, found: 0 });
+      expect(await stores.checkIndexes('s')).toMatchObject({ entries: 4, found: 0 });
     });
   });
 
@@ -136,7 +116,7 @@ describe('indexes', () => {
       shards: 2,
       indexes: { email: EMAIL, city: { fields: 'city' } },
     });
-    const { a, store, inner } = test;
+    const { stores, store, inner } = test;
     const { router, committer } = inner;
     const entryOf = (key: string, value: object) =>
       entriesOf(router.config.indexes, dataKey(utf8(key)), utf8(JSON.stringify(value)))[0]!.key;
@@ -171,7 +151,7 @@ describe('indexes', () => {
       await store.put('heir', { email: 'h' });
 
       const check = async (repair: boolean) => {
-        const { problems } = await a.stores.checkIndexes('s', { repair });
+        const { problems } = await stores.checkIndexes('s', { repair });
         return problems
           .map(({ kind, indexKey, isRepaired }) => `${kind} ${indexKey} ${isRepaired}`)
           .sort();
@@ -292,7 +272,7 @@ describe('expiry', () => {
       ),
     );
     const commit = vi.spyOn(test.inner.committer, 'commit');
-    await test.cluster.world.runFor(1_500);
+    await test.world.runFor(1_500);
     expect(commit.mock.calls.map(([{ writes }]) => writes.length)).toEqual([500, 500]);
   });
 
@@ -316,31 +296,5 @@ describe('expiry', () => {
       expect((await resumed.next()).value).toMatchObject({ key: 'plan/pro' });
       await resumed.return?.();
     });
-  });
-
-  it.each(['deleted', 'expired'])('%s keys free the space of the Raft log', async (how) => {
-    await using test = await start();
-    const { cluster, store } = test;
-    const fileSystem = cluster.world.node('a').disk.fileSystem();
-    const usedBytes = (): number =>
-      replicaFiles(cluster, 'a')
-        .filter((path) => path.includes('/log/'))
-        .reduce((sum, path) => {
-          const file = fileSystem.open(path, { mode: 'read' });
-          const bytes = file.size();
-          file.close();
-          return sum + bytes;
-        }, 0);
-    const random = seededRandom(1, 'values');
-    const text = Array.from({ length: 4_000 }, () => random().toString(36).slice(2)).join('');
-    const writes = puts(80, () => text, how === 'expired' ? () => 10_000 : undefined);
-    await test.run(async () => {
-      for (const write of writes) await store.batch([write]);
-    });
-    const fullBytes = usedBytes();
-    if (how === 'deleted')
-      await test.run(() => store.batch(writes.map(({ key }) => ({ type: 'delete', key }))));
-    await cluster.world.runFor(25_000);
-    expect(usedBytes()).toBeLessThan(fullBytes / 10);
   });
 });

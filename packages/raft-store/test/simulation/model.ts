@@ -84,7 +84,7 @@ export class Model {
     shapes: readonly Shape[],
     observed: Results,
   ): Results[] | undefined {
-    const next = new Map<string, State>();
+    const next: State[] = [];
     const possible: Results[] = [];
     for (const before of this.states.flatMap((state) => afterExpiries(state, during))) {
       for (const shape of shapes) {
@@ -93,12 +93,11 @@ export class Model {
         const isRefused = hasDuplicate(state);
         possible.push(isRefused ? 'duplicate' : results);
         if (!agree(possible.at(-1)!, observed)) continue;
-        const after = isRefused ? before : state;
-        next.set(JSON.stringify([...after].sort()), after);
+        next.push(isRefused ? before : state);
       }
     }
-    if (next.size === 0) return possible;
-    this.states = [...next.values()];
+    if (next.length === 0) return possible;
+    this.states = next.length === 1 ? next : distinct(next);
     return undefined;
   }
 
@@ -113,6 +112,10 @@ export class Model {
 /** Sorts as the entries of the index do, because all parts and keys have one length. */
 export function positionOf({ indexKey, key }: Row): string {
   return `${indexKey}/${key}`;
+}
+
+function distinct(states: readonly State[]): State[] {
+  return [...new Map(states.map((state) => [JSON.stringify([...state].sort()), state])).values()];
 }
 
 function afterExpiries(state: State, { fromMs, toMs }: Interval): State[] {
@@ -199,5 +202,5 @@ function isSameRow(
 }
 
 function isEqual(a: unknown, b: unknown): boolean {
-  return JSON.stringify(a) === JSON.stringify(b);
+  return a === b || JSON.stringify(a) === JSON.stringify(b);
 }

@@ -1,6 +1,6 @@
 /** Draws calls that mix the features of a Raft store, makes them one at a time, and checks each against a model. */
 import { drawInteger, drawOne, type World } from '@ds/sim';
-import type { StoreHandle, StoreTransaction } from '../../src/index.ts';
+import type { RaftStoreHandle, StoreTransaction } from '../../src/index.ts';
 import {
   type Expiry,
   type Interval,
@@ -31,7 +31,10 @@ export const FEATURES = [
 ] as const;
 
 export type Feature = (typeof FEATURES)[number];
-export type Store = StoreHandle<Value>;
+export type Store = RaftStoreHandle<Value>;
+
+/** Handles in two processes. A caller writes through the first, and reads through both. */
+export type Stores = readonly [own: Store, other: Store];
 
 /** What the callers of one run share. */
 export interface Run {
@@ -48,32 +51,61 @@ export interface Run {
 }
 
 const SKUS = ['p', 'q', 'r'];
+/** Six orders and a counter. */
+const NAMES = [...'012345c'];
+const KEYS_READ_BACK = 4;
 
 export class Caller {
   readonly model: Model = new Model();
   readonly #run: Run;
   readonly #owner: string;
-  store: Store;
+  #stores: Stores;
+  /** The keys that the latest calls have written, or tried to. */
+  #written: string[] = [];
   /** The last page of a query that has more. */
   #page:
     | { step: Step & { type: 'query' }; cursor: string; shape: Shape; fromMs: number }
     | undefined;
 
-  /** @param owner one letter, with which all its keys begin */
-  constructor(run: Run, owner: string, store: Store) {
+  /** @param owner the start of all its keys, of one length for all callers */
+  constructor(run: Run, owner: string, stores: Stores) {
     this.#run = run;
     this.#owner = owner;
-    this.store = store;
+    this.#stores = stores;
   }
 
-  /** Continues on a store that was restored from a backup with the model's `states`. */
-  moveTo(store: Store, states: Model['states']): void {
-    this.store = store;
-    this.model.states = states;
-    this.#page = undefined;
+  /** A caller that continues on a store restored from a backup, which has one of `states`. */
+  restoredOn(stores: Stores, states: Model['states']): Caller {
+    const restored = new Caller(this.#run, this.#owner, stores);
+    restored.model.states = states;
+    return restored;
   }
 
-  callAtRandom(): Promise<unknown> {
+  /**
+   * Makes a random call. The other process then gets the keys that the call has written and some
+   * that it has not, and makes a random read. It has none of the writer's state, and on a member it
+   * reads from a follower.
+   */
+  async callAndReadBack(): Promise<void> {
+    this.#written = [];
+    await this.#callAtRandom();
+    const [, other] = this.#stores;
+    const keys = new Set(this.#written);
+    while (keys.size < KEYS_READ_BACK) keys.add(this.#key(drawOne(this.#run.random, NAMES)));
+    await Promise.all(Array.from(keys, (key) => this.#readThrough(other, { type: 'get', key })));
+    await this.#readThrough(other, this.#read());
+  }
+
+  readAll(): Promise<unknown> {
+    const reverse = this.#run.random() < 0.5;
+    return this.#readThrough(this.#store, { type: 'range', limit: 100, reverse });
+  }
+
+  get #store(): Store {
+    return this.#stores[0];
+  }
+
+  #callAtRandom(): Promise<unknown> {
     const { random } = this.#run;
     const draw = random();
     if (draw < 0.42) {
@@ -85,7 +117,9 @@ export class Caller {
     if (draw < 0.5) return this.transact(this.#refusedSteps());
     if (draw < 0.7) return this.writeBatch();
     if (draw < 0.8) return this.increment();
-    return draw < 0.9 && this.#page ? this.nextPage() : this.readPlainly(this.#read());
+    return draw < 0.9 && this.#page
+      ? this.nextPage()
+      : this.#readThrough(this.#store, this.#read());
   }
 
   writeBatch(count: number = drawInteger(this.#run.random, 1, 3)): Promise<unknown> {
@@ -95,21 +129,21 @@ export class Caller {
 
   write(writes: readonly Write[]): Promise<unknown> {
     return this.#check(writes, () =>
-      this.store.batch(writes).then(() => writes.map(() => undefined)),
+      this.#store.batch(writes).then(() => writes.map(() => undefined)),
     );
   }
 
   increment(): Promise<unknown> {
     const step = { type: 'increment', key: this.#key('c'), ttlMs: this.#expiry().ttlMs } as const;
     return this.#check([step], async () => [
-      await this.store.increment(step.key, 1, { ttlMs: step.ttlMs }),
+      await this.#store.increment(step.key, 1, { ttlMs: step.ttlMs }),
     ]);
   }
 
   /** @param meanwhile runs in the first attempt, before its last step */
   transact(steps: readonly Step[], meanwhile?: () => Promise<unknown>): Promise<unknown> {
     return this.#check(steps, (restart) =>
-      this.store.transaction(
+      this.#store.transaction(
         async (tx) => {
           restart();
           const results: Exclude<Results, string> = [];
@@ -126,7 +160,7 @@ export class Caller {
 
   /** Reads the first page of a query that has more, if the caller has two entries. */
   firstPage(): Promise<unknown> {
-    return this.readPlainly({
+    return this.#readThrough(this.#store, {
       type: 'query',
       sku: undefined,
       limit: 1,
@@ -140,15 +174,14 @@ export class Caller {
     const { step, cursor, shape, fromMs } = this.#page;
     this.#page = undefined;
     try {
-      await this.readPlainly({ ...step, limit: 3 }, cursor, shape);
+      await this.#readThrough(this.#store, { ...step, limit: 3 }, cursor, shape);
     } catch (error) {
       const wasReplaced = this.#run.shapesSince(fromMs).length > 1;
       if (!(error instanceof RangeError && wasReplaced)) throw error;
     }
   }
 
-  readPlainly(step: Step, cursor?: string, shape?: Shape): Promise<unknown> {
-    const { store } = this;
+  #readThrough(store: Store, step: Step, cursor?: string, shape?: Shape): Promise<unknown> {
     const fromMs = this.#run.nowMs();
     const read = async (): Promise<Results> => {
       if (step.type === 'get') return [(await store.get(step.key))?.value];
@@ -212,8 +245,10 @@ export class Caller {
       const detail = JSON.stringify({ steps, during, observed, possible: possible.slice(0, 2) });
       throw run.world.violated('every call agrees with the model', detail, 'x');
     }
-    for (const step of observed === 'duplicate' ? [] : steps) {
-      if (step.type === 'put') run.committed.add((step.value as Order).serial);
+    for (const step of steps) {
+      if ('key' in step && step.type !== 'get') this.#written.push(step.key);
+      if (step.type === 'put' && observed !== 'duplicate')
+        run.committed.add((step.value as Order).serial);
     }
     run.meet(featuresOf(steps, observed), fromMs);
   }

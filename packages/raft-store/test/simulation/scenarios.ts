@@ -1,0 +1,17 @@
+/** The simulations of the store, by name. The name selects what replicates the shards. */
+import { type BankRun, runBank } from './bank-scenario.ts';
+import { type ModelRun, runModel } from './model-scenario.ts';
+import { onIdealLogs, onRaft } from './simulated-stores.ts';
+
+export const SCENARIOS = {
+  /** At least 12,500 checked calls. */
+  features: (seed: number): Promise<ModelRun> =>
+    runModel(onIdealLogs, { callers: 100, rounds: 2, callsPerRound: 6_250 }, seed),
+  /** Few calls beside many alterations, backups and faults. */
+  alterations: (seed: number): Promise<ModelRun> =>
+    runModel(onIdealLogs, { callers: 4, rounds: 4, callsPerRound: 200 }, seed),
+  'features-on-raft': (seed: number): Promise<ModelRun> =>
+    runModel(onRaft, { callers: 24, rounds: 1, callsPerRound: 2_000 }, seed),
+  bank: (seed: number): Promise<BankRun> => runBank(onIdealLogs, seed),
+  'bank-on-raft': (seed: number): Promise<BankRun> => runBank(onRaft, seed),
+};
