@@ -1,6 +1,7 @@
 /**
  * One keep-alive connection to a backend. Unlike undici alone, it tolerates an unrequested
- * `100 Continue`, reads an early response to an upload, and never takes a reset for a body's end.
+ * `100 Continue`, reads an early response to an upload, never takes a reset for a body's end, and
+ * delivers all that it has received when the backend closes.
  *
  * A pool gives a client one request at a time, so a response starts with the first bytes that are
  * read after `dispatch`.
@@ -11,7 +12,21 @@ import { InterimResponses } from './interim-responses.ts';
 
 type WriteCallback = (error?: NodeJS.ErrnoException | null) => void;
 
+/** The receiver of a response, which may have paused it for a slow caller. */
+export interface ResponseReader {
+  /** Takes the rest of the received bytes synchronously, without backpressure. */
+  drain(): void;
+}
+
+/** A pool passes the options on to its connection unchanged, but wraps the handler. */
+export interface BackendDispatch extends Dispatcher.DispatchOptions {
+  readonly reader: ResponseReader;
+  /** undici reads it, although its types omit it. */
+  readonly servername: string | undefined;
+}
+
 export class BackendConnection extends Client {
+  #reader: ResponseReader | undefined;
   #socket: Socket | undefined;
   readonly #interim = new InterimResponses();
 
@@ -31,10 +46,8 @@ export class BackendConnection extends Client {
     this.on('disconnect', () => (this.#socket = undefined));
   }
 
-  override dispatch(
-    options: Dispatcher.DispatchOptions,
-    handler: Dispatcher.DispatchHandler,
-  ): boolean {
+  override dispatch(options: BackendDispatch, handler: Dispatcher.DispatchHandler): boolean {
+    this.#reader = options.reader;
     this.#interim.expectResponse();
     return super.dispatch(options, handler);
   }
@@ -51,11 +64,30 @@ export class BackendConnection extends Client {
     socket._write = (chunk, encoding, done) =>
       write(chunk, encoding, this.#readFirst(socket, done));
     socket._writev = (chunks, done) => writev(chunks, this.#readFirst(socket, done));
+    this.#drainBeforeClose(socket);
     // Rename the error code, so that undici reports a failure. On ECONNRESET it would treat a body
     // without a declared length as complete, although the reset has cut it off (RFC 9112, 8).
     socket.prependListener('error', (error: NodeJS.ErrnoException) => {
       if (error.code === 'ECONNRESET') error.code = 'ECONNABORTED';
     });
+  }
+
+  /**
+   * A backend that has sent its whole response may close the connection, which it regards as idle,
+   * while undici's parser is paused for a slow caller. undici would then fail the response without
+   * parsing the rest. That rest is at most the socket's read buffer.
+   */
+  #drainBeforeClose(socket: Socket): void {
+    const drain = (): void => {
+      if (this.#socket === socket) this.#reader?.drain();
+    };
+    socket.prependListener('end', drain);
+    // A reset destroys the socket before any event, and undici parses nothing after that.
+    const destroy = socket.destroy.bind(socket);
+    socket.destroy = (error?: NodeJS.ErrnoException) => {
+      if (error?.syscall === 'read') drain();
+      return destroy(error);
+    };
   }
 
   /**

@@ -21,7 +21,11 @@ import {
 import { withSplitLines } from '../http/field-lines.ts';
 import { endToEnd } from '../http/forwarding.ts';
 import type { TlsMaterial } from '../tls/tls-files.ts';
-import { BackendConnection } from './backend-connection.ts';
+import {
+  BackendConnection,
+  type BackendDispatch,
+  type ResponseReader,
+} from './backend-connection.ts';
 import { MASKED_CONTINUE } from './interim-responses.ts';
 
 /** One process of a service. */
@@ -37,6 +41,12 @@ export interface Backend {
   readonly authorization?: string;
   /** Its relative share of the requests. @default 1 */
   readonly weight?: number;
+}
+
+/** Lets one attempt be cancelled while its caller still waits for another. */
+export interface Cancellable {
+  /** Set by the client once the attempt has begun. */
+  abort: (() => void) | undefined;
 }
 
 /** Minimum time for which a body may stall. */
@@ -85,13 +95,15 @@ export class BackendClient {
     request: ProxyRequest,
     options: ForwardOptions,
     timeoutMs: number,
+    attempt?: Cancellable,
   ): Promise<ProxyResponse> {
     return new Promise((resolve, reject) => {
       const { method, path, body, upgrade = null, connection } = request;
       const given = withSplitLines(request.headers);
       const headers = authorization ? { authorization, ...given } : given;
       const handler = new ResponseHandler(request, options, timeoutMs, resolve, reject);
-      const dispatched = {
+      if (attempt) attempt.abort = handler.cancel;
+      const dispatched: BackendDispatch = {
         method,
         path,
         headers: host === undefined ? headers : { host, ...headers },
@@ -100,6 +112,7 @@ export class BackendClient {
         // undici takes any async iterable, although its types omit them.
         body: Buffer.isBuffer(body) ? body : (handler.upload(body) as unknown as Readable),
         upgrade,
+        reader: handler,
       };
       const pools = connection ? this.#privatePoolsOf(connection) : this.#pools;
       this.#poolOf(address, pools).dispatch(dispatched, handler);
@@ -158,7 +171,7 @@ function hostnameOf(url: string): string {
 }
 
 /** Turns the callbacks of one request into a {@link ProxyResponse}. One timer runs at a time. */
-class ResponseHandler implements Dispatcher.DispatchHandler {
+class ResponseHandler implements Dispatcher.DispatchHandler, ResponseReader {
   readonly #request: ProxyRequest;
   readonly #options: ForwardOptions;
   readonly #timeoutMs: number;
@@ -173,6 +186,7 @@ class ResponseHandler implements Dispatcher.DispatchHandler {
   readonly #chunks: Buffer[] = [];
   #stream: Readable | undefined;
   #isDone = false;
+  #isDraining = false;
 
   constructor(
     request: ProxyRequest,
@@ -187,7 +201,7 @@ class ResponseHandler implements Dispatcher.DispatchHandler {
     this.#resolve = resolve;
     this.#reject = reject;
     this.#timer = setTimeout(this.#timeOut, timeoutMs);
-    onCancel(options, this.#cancel);
+    onCancel(options, this.cancel);
   }
 
   /** Streams a body. Time spent waiting for the caller does not count against the backend. */
@@ -253,6 +267,12 @@ class ResponseHandler implements Dispatcher.DispatchHandler {
     this.#fail(error);
   }
 
+  drain(): void {
+    if (this.#isDone) return;
+    this.#isDraining = true;
+    this.#controller?.resume();
+  }
+
   get #idleMs(): number {
     return Math.max(IDLE_MS, this.#timeoutMs);
   }
@@ -263,7 +283,7 @@ class ResponseHandler implements Dispatcher.DispatchHandler {
 
   /** Time spent waiting for the caller does not count against the backend. */
   #awaitReader(controller: Dispatcher.DispatchController): void {
-    if (this.#isDone) return;
+    if (this.#isDone || this.#isDraining) return;
     controller.pause();
     this.#setTimer(this.#abandon, STALLED_READER_MS);
   }
@@ -308,7 +328,7 @@ class ResponseHandler implements Dispatcher.DispatchHandler {
 
   readonly #abandon = (): void => this.#fail(new Error('the caller has stopped reading'));
 
-  readonly #cancel = (): void => this.#fail(new DOMException('cancelled', 'AbortError'));
+  readonly cancel = (): void => this.#fail(new DOMException('cancelled', 'AbortError'));
 
   #fail(error: Error): void {
     if (this.#isDone) return;
@@ -322,7 +342,7 @@ class ResponseHandler implements Dispatcher.DispatchHandler {
   #finish(): void {
     this.#isDone = true;
     this.#setTimer(this.#timeOut, undefined);
-    offCancel(this.#options, this.#cancel);
+    offCancel(this.#options, this.cancel);
   }
 
   #setTimer(callback: () => void, delayMs: number | undefined): void {
