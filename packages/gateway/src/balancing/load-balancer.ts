@@ -3,7 +3,7 @@
  *
  * ```
  * load shedding, lowest priority first; the streams of HTTP/2 wait before it (stream-queue.ts)
- *   └─ retries and hedging, with a budget of 10% of calls (retries.ts)
+ *   └─ retries (retries.ts) and hedging (hedging.ts), each with a budget of 10% of calls
  *        └─ the backend with the fewest outstanding requests, or that of the affinity key
  *             └─ its breaker ( bulkhead ( timeout ( request )))
  * ```
@@ -28,6 +28,7 @@ import { Problem } from '../http/problem.ts';
 import type { BreakerSettings } from '../settings/settings.ts';
 import { affinityKey, fallbackKey } from './affinity.ts';
 import { BackendCircuit, type Verdict } from './backend-circuit.ts';
+import { type Attempt, Hedging } from './hedging.ts';
 import { type History, isUnavailable, NO_BACKEND, Retries, type RetryOptions } from './retries.ts';
 import { StreamQueue } from './stream-queue.ts';
 
@@ -36,6 +37,7 @@ export interface ServiceOptions extends RetryOptions {
   readonly client: BackendClient;
   /** Timeout per attempt. */
   readonly timeoutMs: number;
+  readonly hedgeAfterMs?: number | false | undefined;
   readonly breaker?: BreakerSettings | false | undefined;
   /** Maximum concurrent requests per backend. */
   readonly maxConcurrent: number;
@@ -50,7 +52,10 @@ interface Member {
   readonly bulkhead: Bulkhead;
 }
 
+const NONE: readonly string[] = [];
 const MAX_PINNED_KEYS = 100_000;
+/** A backend gets a hedged copy only while less than this fraction of its slots is in use. */
+const SPARE_BELOW = 0.75;
 
 export class Service {
   readonly name: string;
@@ -58,6 +63,7 @@ export class Service {
   readonly #concurrency: ConcurrencyLimiter;
   readonly #streams: StreamQueue;
   readonly #retries: Retries;
+  readonly #hedging: Hedging | undefined;
   #balancer: LeastOutstanding | undefined;
   /** Maps affinity keys to backends, alike on all gateways. Built on first use. */
   #owners: Rendezvous | undefined;
@@ -69,10 +75,19 @@ export class Service {
   constructor(options: ServiceOptions) {
     this.name = options.name;
     this.#options = options;
-    this.#retries = new Retries(options, {
-      size: () => this.size,
-      askOne: (request, forward, history) => this.#askOne(request, forward, history),
-    });
+    const hasQueue = (address: string): boolean =>
+      (this.#members.get(address)?.bulkhead.status().waiting ?? 0) > 0;
+    this.#hedging = options.hedgeAfterMs ? new Hedging(options.hedgeAfterMs, hasQueue) : undefined;
+    this.#retries = new Retries(
+      options,
+      {
+        size: () => this.size,
+        askOne: (request, forward, history, attempt) =>
+          this.#askOne(request, forward, history, attempt),
+        hasSpareSlot: (tried) => this.#unfitForCopy(tried).length < this.size,
+      },
+      this.#hedging,
+    );
     // The limit scales with the number of backends, so a failure sheds low-priority requests first.
     const limit = (): number => options.maxConcurrent * Math.max(1, this.size);
     this.#concurrency = new ConcurrencyLimiter({ limit });
@@ -99,6 +114,7 @@ export class Service {
     );
     this.#balancer = rebalance(this.#balancer, backends);
     this.#owners = undefined;
+    this.#streams.advance();
   }
 
   /** Whether `url` names a backend. */
@@ -146,11 +162,13 @@ export class Service {
     request: ProxyRequest,
     options: ForwardOptions,
     history: History,
+    attempt: Attempt | undefined,
   ): Promise<ProxyResponse> {
     const { client, timeoutMs, maxConcurrent, breaker } = this.#options;
     const key = affinityKey(request);
-    const { member, end } = this.#choose(key, history.tried);
+    const { member, end } = this.#choose(key, history.tried, attempt?.isCopy === true);
     const { backend, circuit, bulkhead } = member;
+    if (attempt) attempt.backend = backend.address;
     const hasBreaker = key === undefined && breaker !== false;
     // A request counts once against a backend, however often it is retried there.
     const isRepeated = history.tried.includes(backend.address);
@@ -163,13 +181,15 @@ export class Service {
     };
     const send = (): Promise<ProxyResponse> => {
       if (isCancelled(options)) throw options.signal.reason;
+      if (attempt?.isCancelled) throw new DOMException('cancelled', 'AbortError');
       wasAsked = true;
       if (request.observer) request.observer.backend = backend.address;
-      return client.ask(backend, request, options, timeoutMs);
+      return client.ask(backend, request, options, timeoutMs, attempt);
     };
     try {
       if (hasBreaker) permit = circuit.admit(request);
       const mustQueue = bulkhead.status().running >= maxConcurrent;
+      if (mustQueue) this.#hedging?.evict(backend.address);
       const wait = mustQueue ? { signal: AbortSignal.timeout(Math.ceil(timeoutMs)) } : undefined;
       const answer = await bulkhead.run(send, wait);
       history.sent += 1;
@@ -180,13 +200,17 @@ export class Service {
       return answer;
     } catch (error) {
       // A `Problem` comes from the caller's upload.
-      const isCallersFault = isCancelled(options) || error instanceof Problem;
+      const isBlameless = isCancelled(options) || attempt?.isCancelled || error instanceof Problem;
       const wasSent = wasAsked && !wasNotSent(error);
       if (wasSent) history.sent += 1;
-      if (!wasAsked || isCallersFault) report('unknown');
+      if (!wasAsked || isBlameless) report('unknown');
       else report(wasSent ? 'failure' : 'unreachable');
       if (key !== undefined && wasNotSent(error)) this.#pinned?.delete(key);
-      end({ failed: !isCallersFault || history.isAnswered });
+      // An evicted copy must not cost its request the retry on that backend.
+      if (attempt?.isCopy && attempt.isCancelled) {
+        history.tried.splice(history.tried.indexOf(backend.address), 1);
+      }
+      end({ failed: !isBlameless || attempt?.isOvertaken === true });
       throw error;
     }
   }
@@ -194,23 +218,46 @@ export class Service {
   #choose(
     key: string | undefined,
     tried: readonly string[],
+    isCopy: boolean,
   ): { member: Member; end: ReturnType<LeastOutstanding['begin']>['end'] } {
     if (!this.#balancer) throw NO_BACKEND;
     if (key !== undefined) return { member: this.#ownerOf(key), end: () => {} };
-    const { node, end } = beginElsewhere(this.#balancer, this.#avoided(tried));
+    const avoided = isCopy ? this.#unfitForCopy(tried) : this.#avoided(tried);
+    const { node, end } = beginElsewhere(this.#balancer, avoided);
     return { member: this.#members.get(node)!, end };
   }
 
   /**
-   * The backends that the next attempt should avoid: those that the request has tried, and those
-   * with an open circuit. If that would be all of them, only the tried ones are avoided.
+   * The backends that the next attempt should avoid: those that the request has tried, those with
+   * an open circuit, and those without a free slot. The balancer cannot see the last, because it
+   * also counts responses that are being streamed, which hold no slot. If no backend would be left,
+   * the reasons are dropped from the last to the first.
    */
   #avoided(tried: readonly string[]): readonly string[] {
-    let avoided = tried;
-    for (const [address, { circuit }] of this.#members) {
-      if (circuit.state === 'open' && !avoided.includes(address)) avoided = [...avoided, address];
+    if (this.size === 1) return tried;
+    let unusable = tried;
+    let full: readonly string[] = NONE;
+    for (const [address, { circuit, bulkhead }] of this.#members) {
+      if (tried.includes(address)) continue;
+      if (circuit.state === 'open') unusable = [...unusable, address];
+      else if (this.#isFull(address, bulkhead)) full = [...full, address];
     }
-    return avoided.length < this.size ? avoided : tried;
+    if (full.length > 0 && unusable.length + full.length < this.size) return [...unusable, ...full];
+    return unusable.length < this.size ? unusable : tried;
+  }
+
+  #isFull(address: string, bulkhead: Bulkhead): boolean {
+    const isTaken = bulkhead.status().running >= this.#options.maxConcurrent;
+    return isTaken && !this.#hedging?.hasSurplus(address);
+  }
+
+  #unfitForCopy(tried: readonly string[]): readonly string[] {
+    const busy = SPARE_BELOW * this.#options.maxConcurrent;
+    const isUnfit = ({ backend, circuit, bulkhead }: Member): boolean =>
+      tried.includes(backend.address) ||
+      circuit.state === 'open' ||
+      bulkhead.status().running >= busy;
+    return [...this.#members.values()].filter(isUnfit).map(({ backend }) => backend.address);
   }
 
   #ownerOf(key: string): Member {

@@ -4,8 +4,8 @@
  * A request is retried only if it was never sent or its method is idempotent. If no retry follows,
  * the last response is passed on, whatever its status. A retry avoids the backends that the request
  * has tried. Otherwise the balancer could keep choosing a dead backend, to test whether it has
- * recovered, and use up all the request's attempts. A hedged attempt (hedging.ts) counts like a
- * retry.
+ * recovered, and use up all the request's attempts. A hedged copy (hedging.ts) counts as an
+ * attempt, unless it is evicted.
  */
 import { sleep, systemClock } from '@ds/clock';
 import { RateLimitError } from '@ds/ratelimit';
@@ -20,19 +20,25 @@ import {
 } from '../http/exchange.ts';
 import { Problem } from '../http/problem.ts';
 import type { RetrySettings } from '../settings/settings.ts';
-import { hedged, isHedgeable } from './hedging.ts';
+import { type Attempt, type Hedging, isHedgeable } from './hedging.ts';
 
 export interface RetryOptions {
   /** Undefined for the default, under which a backend receives a request at most twice. */
   readonly attempts: number | undefined;
   readonly retry?: RetrySettings | undefined;
-  readonly hedgeAfterMs?: number | false | undefined;
 }
 
 interface Backends {
   size(): number;
   /** Makes one attempt, and adds it to `history`. */
-  askOne(request: ProxyRequest, options: ForwardOptions, history: History): Promise<ProxyResponse>;
+  askOne(
+    request: ProxyRequest,
+    options: ForwardOptions,
+    history: History,
+    attempt?: Attempt,
+  ): Promise<ProxyResponse>;
+  /** Whether a backend outside `tried` has room for a copy. */
+  hasSpareSlot(tried: readonly string[]): boolean;
 }
 
 /** What has happened to one request so far. */
@@ -41,8 +47,8 @@ export interface History {
   readonly tried: string[];
   /** The number of attempts that a backend has received. */
   sent: number;
-  /** Set once a backend has answered, which shows that the attempts still running were too slow. */
-  isAnswered: boolean;
+  /** Whether hedging has sent its one copy. */
+  isCopied: boolean;
 }
 
 export const ATTEMPTS = 3;
@@ -73,8 +79,10 @@ export class Retries {
   readonly #options: RetryOptions;
   readonly #backends: Backends;
   readonly #budget: RetryBudget;
+  readonly #hedging: Hedging | undefined;
 
-  constructor(options: RetryOptions, backends: Backends) {
+  constructor(options: RetryOptions, backends: Backends, hedging: Hedging | undefined) {
+    this.#hedging = hedging;
     this.#options = options;
     this.#backends = backends;
     this.#budget = new RetryBudget({ capacity: 100, ratio: options.retry?.budget });
@@ -82,8 +90,9 @@ export class Retries {
 
   async run(request: ProxyRequest, options: ForwardOptions): Promise<ProxyResponse> {
     this.#budget.call();
+    this.#hedging?.count();
     let backoff: Backoff | undefined;
-    const history: History = { tried: [], sent: 0, isAnswered: false };
+    const history: History = { tried: [], sent: 0, isCopied: false };
     for (;;) {
       try {
         const answer = await this.#ask(request, options, history);
@@ -102,25 +111,25 @@ export class Retries {
   }
 
   #ask(request: ProxyRequest, options: ForwardOptions, history: History): Promise<ProxyResponse> {
-    const { hedgeAfterMs } = this.#options;
-    if (!hedgeAfterMs || this.#backends.size() < 2 || !isHedgeable(request)) {
-      return this.#backends.askOne(request, options, history);
+    const backends = this.#backends;
+    if (!this.#hedging || history.isCopied || backends.size() < 2 || !isHedgeable(request)) {
+      return backends.askOne(request, options, history);
     }
-    /** By attempt, like `history.tried`. */
-    const answers: ProxyResponse[] = [];
-    const attempt = async (): Promise<ProxyResponse> => {
-      const index = history.tried.length;
-      const answer = await this.#backends.askOne(request, options, history);
-      answers[index] = answer;
-      history.isAnswered ||= answer.status < 500;
-      return answer;
-    };
-    const mayHedge = (): boolean =>
-      !isCancelled(options) && this.#hasUntried(history) && this.#takeRetry(history);
-    return hedged(attempt, mayHedge, hedgeAfterMs).then((winner) => {
-      if (request.observer) request.observer.backend = history.tried[answers.indexOf(winner)];
-      return winner;
+    return this.#hedging.run({
+      send: (attempt) => {
+        history.isCopied ||= attempt.isCopy;
+        return backends.askOne(request, options, history, attempt);
+      },
+      mayCopy: () =>
+        !isCancelled(options) && this.#hasAttempt(history) && backends.hasSpareSlot(history.tried),
+      onWinner: ({ backend }) => {
+        if (request.observer) request.observer.backend = backend;
+      },
     });
+  }
+
+  #hasAttempt({ tried }: History): boolean {
+    return tried.length < (this.#options.attempts ?? ATTEMPTS);
   }
 
   #hasUntried({ tried }: History): boolean {
@@ -144,7 +153,7 @@ export class Retries {
 
   #takeRetry(history: History): boolean {
     const { attempts } = this.#options;
-    if (history.tried.length >= (attempts ?? ATTEMPTS)) return false;
+    if (!this.#hasAttempt(history)) return false;
     const isAllowed =
       attempts !== undefined || history.sent < DEFAULT_SENDS || this.#hasUntried(history);
     return isAllowed && this.#budget.take();

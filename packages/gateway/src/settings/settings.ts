@@ -195,8 +195,9 @@ export interface RetrySettings {
   /** Whether to retry after `timeoutMs`. @default only on another backend, unless `attempts` is set */
   readonly afterTimeout?: boolean;
   /**
-   * After this time without a response to a GET, HEAD or OPTIONS, another backend is asked too, and
-   * the first success wins. It counts as an attempt. `false` turns it off.
+   * After this time without a response to a GET, HEAD or OPTIONS, another backend with spare slots
+   * gets one copy, and the first success wins. It counts as an attempt. Copying stops on a route
+   * whose copies are no faster than the originals. `false` turns it off.
    * @default 2_000, unless `timeoutMs` is set or `afterTimeout` is false
    */
   readonly hedgeAfterMs?: number | false;
