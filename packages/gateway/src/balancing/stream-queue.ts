@@ -3,12 +3,17 @@
  *
  * Over HTTP/1.1 a browser sends six requests at a time, and queues the rest itself. Over HTTP/2 it
  * sends hundreds, which load shedding would take for a crowd. So only a connection's first request
- * competes for a slot as usual. Further ones start while the service has spare slots, and otherwise
- * wait here, where the connections take turns.
+ * competes for a slot as usual. Further ones start if a slot is free, and otherwise wait here, where
+ * the connections take turns.
  *
- * Invariants: further requests leave a quarter of the slots to other callers. A connection with a
- * waiting request has a running one, whose end starts the next. A queue is no longer than the
- * connection's limit of streams, because a cancelled request leaves it.
+ * Up to six requests of a connection may take any free slot, so a message never waits for its own
+ * user's long poll. Beyond six, a connection may hold three times as many slots as are still free.
+ * This dynamic threshold shrinks as the service fills, and needs no count of the connections.
+ *
+ * Invariants: the further requests of one connection leave a quarter of the slots to other callers,
+ * unless they are among its first six. A connection with a waiting request has a running one, whose
+ * end starts the next. A queue is no longer than the connection's limit of streams, because a
+ * cancelled request leaves it.
  */
 import { isCancelled, offCancel, onCancel } from '../http/disconnect.ts';
 import type { ForwardOptions } from '../http/exchange.ts';
@@ -25,9 +30,9 @@ interface Load {
   readonly running: number;
 }
 
-const SHARED_FRACTION = 0.75;
-/** A high-priority caller competes with as many requests as a browser does over HTTP/1.1. */
-const HIGH_PRIORITY_REQUESTS = 6;
+/** What a browser sends over HTTP/1.1. A high-priority caller competes with all of them. */
+const BROWSER_REQUESTS = 6;
+const HELD_PER_FREE_SLOT = 3;
 
 export class StreamQueue {
   readonly #load: () => Load;
@@ -46,23 +51,29 @@ export class StreamQueue {
     let streams = this.#connections.get(connection);
     if (!streams) this.#connections.set(connection, (streams = { running: 0, waiting: new Set() }));
     const competing =
-      options.priority === 'high' ? Math.min(HIGH_PRIORITY_REQUESTS, this.#load().limit) : 1;
-    const mayStart = streams.running < competing || (this.#turns.size === 0 && this.#hasSpareSlot);
+      options.priority === 'high' ? Math.min(BROWSER_REQUESTS, this.#load().limit) : 1;
+    const mayStart =
+      streams.running < competing || (streams.waiting.size === 0 && this.#hasRoom(streams));
     return mayStart ? this.#start(streams, work) : this.#wait(streams, options, work);
   }
 
-  /** Gives the spare slots to waiting requests. Call it when a slot has become free. */
+  /** Gives the free slots to waiting requests. Call it when a slot has become free. */
   readonly advance = (): void => {
     if (this.#turns.size === 0) return;
     for (const streams of this.#turns) {
-      if (!this.#hasSpareSlot) return;
-      this.#startNext(streams);
+      if (this.#freeSlots <= 0) return;
+      if (this.#hasRoom(streams)) this.#startNext(streams);
     }
   };
 
-  get #hasSpareSlot(): boolean {
+  get #freeSlots(): number {
     const { running, limit } = this.#load();
-    return running < SHARED_FRACTION * limit;
+    return limit - running;
+  }
+
+  #hasRoom({ running }: Streams): boolean {
+    const free = this.#freeSlots;
+    return free > 0 && running < Math.max(BROWSER_REQUESTS, HELD_PER_FREE_SLOT * free);
   }
 
   async #start<T>(streams: Streams, work: () => Promise<T>): Promise<T> {

@@ -127,7 +127,9 @@ export class Http2Connection {
     if (stream.headersSent) stream.destroy(new Error('the request was refused'));
     else {
       stream.respond({ ':status': status }, { endStream: true });
-      stream.resume().close();
+      stream.resume();
+      // Node 26 drops the headers of a stream that is closed in the same turn.
+      if (!stream.endAfterHeaders) setImmediate(() => stream.close());
     }
   }
 

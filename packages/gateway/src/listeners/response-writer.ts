@@ -32,10 +32,11 @@ function writeHttp2Head(
     response.writeHead(status, lines);
   } catch (error) {
     // Node refuses to repeat a field such as `X-Content-Type-Options`, which services do.
+    // Equal lines become one, because a `Location` or a date is no list.
     if (Object(error).code !== 'ERR_HTTP2_HEADER_SINGLE_VALUE') throw error;
     for (const name in lines) {
       if (name !== 'set-cookie' && name !== 'www-authenticate')
-        lines[name] = [lines[name]!.join(', ')];
+        lines[name] = [[...new Set(lines[name])].join(', ')];
     }
     response.writeHead(status, lines);
   }
