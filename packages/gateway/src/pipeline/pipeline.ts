@@ -5,7 +5,7 @@
  * ```
  * framing          400   framing.ts
  * certificate      421   if the connection's does not cover the host (misdirection.ts)
- * preflight        204   of a browser, on a route that needs a key (preflight.ts)
+ * preflight        204   of a browser, on a route whose rules allow its origin (preflight.ts)
  * authentication   401   by the X-Api-Key header, unless the route needs none (authentication.ts)
  * routing          404   by host and path prefix (route-table.ts)
  * rate limit       429   shared by all gateways (shared-rate-limits.ts)
@@ -19,7 +19,7 @@ import { Http2ServerRequest } from 'node:http2';
 import type { Readable } from 'node:stream';
 import type { AsyncLimiter } from '@ds/ratelimit';
 import { CallerOptions } from '../http/disconnect.ts';
-import { NO_BODY } from '../http/exchange.ts';
+import { discard, NO_BODY, type ProxyResponse } from '../http/exchange.ts';
 import {
   droppedHeaders,
   publicHost,
@@ -35,7 +35,7 @@ import {
   declaresBody,
   receiveBody,
 } from '../http/framing.ts';
-import { allowsOrigin, isPreflight, preflightResponse } from '../http/preflight.ts';
+import { allowsOrigin, isPreflight, preflightResponse, speaksCors } from '../http/preflight.ts';
 import { Problem } from '../http/problem.ts';
 import { RouteTable } from '../http/route-table.ts';
 import { normalizePath, parseTarget } from '../http/target.ts';
@@ -115,12 +115,12 @@ export class Pipeline {
     visit.host = publicHost(request, host, this.#trustedHosts);
     const match = this.#routes.find(visit.host, path);
     // Set first, because a page of another origin can read a refusal only with these.
-    visit.headerRules = match?.route.settings.responseHeaders;
+    visit.headerRules = match?.route.responseRules;
     // A proxy in front sends the requests for all hosts over its connections.
     if (this.#trustedProxies === 0 && misdirectedRequests.has(request)) {
       throw new Problem(421, 'the certificate of this connection is not valid for the host');
     }
-    if (match && isPreflight(request) && isAnsweredHere(request, match.route)) {
+    if (match && !match.route.settings.public && isOwnPreflight(request, match.route)) {
       visit.answer(preflightResponse(request, visit.headerRules));
       return;
     }
@@ -173,19 +173,31 @@ export class Pipeline {
         observer: visit,
       } as const;
       const answer = ask(forwarded, visit.options!);
-      if (answer instanceof Promise) answer.then(visit.answer, visit.fail);
-      else visit.answer(answer);
+      const respond = isOwnPreflight(request, route) ? completePreflight(visit) : visit.answer;
+      if (answer instanceof Promise) answer.then(respond, visit.fail);
+      else respond(answer);
     } catch (error) {
       visit.fail(error);
     }
   }
 }
 
-/** Whether the gateway answers a preflight itself, so that none is forwarded without a key. */
-function isAnsweredHere({ headers }: IncomingMessage, route: Route): boolean {
-  const { forwardPreflights, responseHeaders } = route.settings;
-  const lacksKey = needsKey(route) && !headers['x-api-key'];
-  return lacksKey && !forwardPreflights && allowsOrigin(responseHeaders);
+/**
+ * Whether this is a preflight that the route's rules answer. Unless the route is public, it is then
+ * never forwarded: it has no key, and would use up the anonymous plan on behalf of a keyed caller.
+ */
+function isOwnPreflight(request: IncomingMessage, { settings }: Route): boolean {
+  if (!isPreflight(request) || request.headers['x-api-key']) return false;
+  return !settings.forwardPreflights && allowsOrigin(settings.responseHeaders);
+}
+
+/** A public route's service may answer preflights itself. If it does not, the gateway does. */
+function completePreflight(visit: Visit): (answer: ProxyResponse) => void {
+  return (answer) => {
+    if (speaksCors(answer)) return visit.answer(answer);
+    discard(answer);
+    visit.answer(preflightResponse(visit.request, visit.headerRules));
+  };
 }
 
 async function receive({ request, response }: Visit, route: Route): Promise<Buffer | Readable> {

@@ -14,7 +14,9 @@ import {
   type ProxyResponse,
   type Responder,
 } from '../http/exchange.ts';
-import { applyHeaderRules } from '../http/header-rules.ts';
+import { joinLines, splitLines } from '../http/field-lines.ts';
+import { applyHeaderRules, type HeaderRules } from '../http/header-rules.ts';
+import { withExposedHeaders } from '../http/preflight.ts';
 import { parsePattern } from '../http/route-table.ts';
 import { isBelow, normalizePath, prefixOf, replacePrefix, splitTarget } from '../http/target.ts';
 import {
@@ -38,6 +40,8 @@ export class Route {
   readonly host: string;
   readonly prefix: string;
   readonly settings: RouteSettings;
+  /** The changes to every response of this route. */
+  readonly responseRules: HeaderRules | undefined;
   /** The service, and then the fallback if there is one. */
   readonly services: readonly Service[];
   /** Answers from the cache or a service. */
@@ -60,6 +64,7 @@ export class Route {
     this.path = path;
     ({ host: this.host, prefix: this.prefix } = parsePattern(path));
     this.settings = settings;
+    this.responseRules = withExposedHeaders(settings.responseHeaders);
     this.services = (fallback === undefined ? [service] : [service, fallback]).map(
       (name) =>
         new Service({
@@ -89,7 +94,11 @@ export class Route {
       : this.#split(forwarded, options));
     for (const name of LOCATIONS) {
       const location = answer.headers[name];
-      if (location) answer.headers[name] = this.#publicLocation(location, request.headers);
+      if (!location) continue;
+      const lines = [splitLines(location)].flat();
+      answer.headers[name] = joinLines(
+        lines.map((url) => this.#publicLocation(url, request.headers)),
+      );
     }
     return answer;
   };

@@ -152,6 +152,21 @@ describe.each(PROTOCOLS)('over %s', (protocol) => {
       await busy;
     });
 
+    it("lets a message pass its user's own long poll while a slot is free", async () => {
+      const polls: (() => void)[] = [];
+      const serve: RequestListener = ({ method }, response) => {
+        if (method === 'GET') polls.push(() => response.end());
+        else response.end('sent');
+      };
+      const { ask, gateway } = await start(serve, { maxConcurrent: 8 });
+      const other = callerOf(protocol, gateway.url);
+      const waiting = [ask(), ask(), ask(), ask(), ask(), other.ask(), other.ask()];
+      await until(() => polls.length === 7);
+      expect((await ask(POST)).body).toBe('sent');
+      for (const release of polls) release();
+      await Promise.all(waiting);
+    });
+
     it('lets a page load 300 images, while another caller is served', async () => {
       const held: (() => void)[] = [];
       let isHolding = true;
@@ -284,6 +299,15 @@ describe.each(PROTOCOLS)('over %s', (protocol) => {
   );
 
   describe('headers', () => {
+    it('that repeat a Location lead to that URL', async () => {
+      const { ask } = await start(({ headers }, response) => {
+        const url = `http://${headers.host}/next`;
+        response.writeHead(302, ['location', url, 'location', url]).end();
+      });
+      const locations = (await ask()).lines.filter((line) => line.startsWith('location'));
+      expect(new Set(locations)).toEqual(new Set(['location: /next']));
+    });
+
     it('with whitespace around their values arrive without it', async () => {
       const fields = ['set-cookie', 'a=1; ', 'set-cookie', 'b=2\t', 'x-service', 'c '];
       const responseHeaders = { set: { 'x-set': ' d; ' }, add: { 'set-cookie': 'e=5 ' } };
@@ -480,6 +504,30 @@ describe.each(PROTOCOLS)('over %s', (protocol) => {
       expect(await ask({ headers: { 'x-api-key': 'old' } })).toMatchObject({ status: 401, lines });
       expect(await ask({ headers: { 'x-api-key': 'key' } })).toMatchObject({ status: 200, lines });
       expect(seen).toEqual(['GET /']);
+    });
+
+    it('passes its preflights without using the anonymous plan, and can read Retry-After', async () => {
+      const route = { public: false, anonymousPlan: 'one', responseHeaders };
+      const { ask, seen } = await start(echoLines, route, keyed);
+      const statuses = [await ask(PREFLIGHT), await ask(), await ask(PREFLIGHT)];
+      expect(statuses.map(({ status }) => status)).toEqual([204, 200, 204]);
+      expect(await ask()).toMatchObject({
+        status: 429,
+        lines: expect.arrayContaining([
+          expect.stringMatching(/^retry-after: \d/),
+          expect.stringMatching(/^access-control-expose-headers: .*Retry-After, RateLimit,/),
+        ]),
+      });
+      expect(seen).toEqual(['GET /']);
+    });
+
+    it.each([
+      [{}, 'access-control-allow-methods: PUT'],
+      [{ 'access-control-allow-methods': 'GET' }, 'access-control-allow-methods: GET'],
+    ])('on a public route whose service answers %j gets %s', async (fields, line) => {
+      const serve: RequestListener = (_, response) => void response.writeHead(200, fields).end();
+      const { ask } = await start(serve, { responseHeaders });
+      expect((await ask(PREFLIGHT)).lines).toEqual(expect.arrayContaining([ALLOWED, line]));
     });
 
     it.each([
