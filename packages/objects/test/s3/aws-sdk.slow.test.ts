@@ -429,7 +429,7 @@ it.each([1, 2, 1_000])('uploads are listed by key and time, in pages of %i', asy
   const all = created.toSorted(([a], [b]) => Buffer.compare(Buffer.from(a), Buffer.from(b)));
   expect(await listAll({})).toEqual(all);
   expect(await listAll({ KeyMarker: 'b' })).toEqual(all.slice(4));
-  expect(await listAll({ UploadIdMarker: 'f' })).toEqual(all);
+  expect(await listAll({ UploadIdMarker: 'no id' })).toEqual(all);
   expect(await listAll({ Prefix: 'd/', Delimiter: '/' })).toEqual(all.slice(4, 6));
   const grouped = await listAll({ Delimiter: '/' });
   expect(grouped.filter(Array.isArray)).toEqual(all.filter(([key]) => !key.includes('/')));
@@ -437,6 +437,70 @@ it.each([1, 2, 1_000])('uploads are listed by key and time, in pages of %i', asy
     { Prefix: 'd/' },
     { Prefix: 'e/' },
   ]);
+});
+
+it.each([1, 2, 3, 1_000])(
+  'every paginator ends with all items, in pages of %i',
+  async (pageSize) => {
+    const at = { Bucket, Key: 'k' };
+    const create = async () => ({ ...at, UploadId: (await s3.createMultipartUpload(at)).UploadId });
+    const [upload, empty] = [await create(), await create()];
+    for (const PartNumber of [1, 2, 7])
+      await s3.uploadPart({ ...upload, PartNumber, Body: 'part' });
+    for (const Key of ['a', 'b/1', 'b/2']) await s3.putObject({ Bucket, Key, Body: Key });
+    async function all<Page>(
+      pages: AsyncIterable<Page>,
+      itemsOf: (page: Page) => unknown[] | undefined,
+    ) {
+      const found: unknown[][] = [];
+      for await (const page of pages) expect(found.push(itemsOf(page) ?? [])).toBeLessThan(5);
+      return found.flat();
+    }
+    const config = { client: s3, pageSize };
+    // A paginator writes its marker into the input, so each gets a copy.
+    const parts = (input: sdk.ListPartsRequest) =>
+      all(sdk.paginateListParts(config, { ...input }), (it) => it.Parts?.map((p) => p.PartNumber));
+    const keys = (Delimiter?: string) =>
+      all(sdk.paginateListObjectsV2(config, { Bucket, Delimiter }), (page) => [
+        ...(page.Contents ?? []).map(({ Key }) => Key),
+        ...(page.CommonPrefixes ?? []).map(({ Prefix }) => Prefix),
+      ]);
+    expect(await parts(upload)).toEqual([1, 2, 7]);
+    expect(await parts({ ...upload, MaxParts: 0 })).toEqual([]);
+    expect(await parts(empty)).toEqual([]);
+    expect([await keys(), await keys('/')]).toEqual([
+      ['a', 'b/1', 'b/2'],
+      ['a', 'b/'],
+    ]);
+    const buckets = sdk.paginateListBuckets(config, {});
+    expect(await all(buckets, (it) => it.Buckets?.map(({ Name }) => Name))).toEqual([
+      'files',
+      'other',
+    ]);
+    // The other two are for directory buckets and annotations, which are not served.
+    expect(Object.keys(sdk).filter((name) => name.startsWith('paginate'))).toHaveLength(5);
+  },
+);
+
+it("a part has its upload's checksum, however it was made", async () => {
+  const at = { Bucket, Key: 'parts' };
+  const { UploadId } = await s3.createMultipartUpload({ ...at, ChecksumAlgorithm: 'SHA256' });
+  const upload = { ...at, UploadId };
+  await s3.putObject({ Bucket, Key: 'source', Body: 'a part' });
+  const copied = { CopySource: 'files/source', CopySourceRange: 'bytes=2-5' };
+  const presigned = new sdk.UploadPartCommand({ ...upload, PartNumber: 3 });
+  const put = await fetch(await getSignedUrl(s3, presigned), { method: 'PUT', body: 'part' });
+  const answered = [
+    (await s3.uploadPartCopy({ ...upload, ...copied, PartNumber: 1 })).CopyPartResult,
+    // The SDK sends a CRC-32 by default.
+    await s3.uploadPart({ ...upload, PartNumber: 2, Body: 'part' }),
+    { ChecksumSHA256: put.headers.get('x-amz-checksum-sha256') },
+  ];
+  const right = { ChecksumSHA256: createHash('sha256').update('part').digest('base64') };
+  const { Parts } = await s3.listParts(upload);
+  expect([...answered, ...Parts!]).toMatchObject(new Array(6).fill(right));
+  const done = await s3.completeMultipartUpload({ ...upload, MultipartUpload: { Parts } });
+  expect(done.ChecksumSHA256).toMatch(/-3$/);
 });
 
 it("a part's checksum is listed, and a wrong one fails the completion", async () => {

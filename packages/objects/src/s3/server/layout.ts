@@ -12,7 +12,7 @@ import { parseRecord } from '../../files/block-file.ts';
 import type { ObjectInfo } from '../../object-store.ts';
 import { MAX_ANNOTATION_BYTES } from '../../validate.ts';
 import type { XmlFields } from '../encoding.ts';
-import { algorithmOf, CHECKSUM_PREFIX, isAlgorithm } from './checksums.ts';
+import { algorithmOf, CHECKSUM_PREFIX, checksumFor, isAlgorithm } from './checksums.ts';
 
 export interface StoredChecksum {
   /** In lower case, such as `crc32`. */
@@ -51,6 +51,24 @@ export function annotationOf({ checksum, parts, partChecksums }: Layout): string
 export function annotationOfBody(checksums: ReadonlyMap<string, string>): string | undefined {
   const [first] = checksums;
   return first && annotationOf({ checksum: { algorithm: algorithmOf(first[0]), value: first[1] } });
+}
+
+/** Passes `source` through as `body`, and sets `checksum` at its end if there is an `algorithm`. */
+export function summed(
+  source: AsyncIterable<Uint8Array>,
+  algorithm: string | undefined,
+): { body: AsyncIterable<Uint8Array>; checksum?: StoredChecksum } {
+  const sum: ReturnType<typeof summed> = { body: source };
+  async function* pieces(algorithm: string): AsyncGenerator<Uint8Array> {
+    const running = checksumFor(CHECKSUM_PREFIX + algorithm);
+    for await (const piece of source) {
+      running.update(piece);
+      yield piece;
+    }
+    sum.checksum = { algorithm, value: running.digest().toString('base64') };
+  }
+  if (algorithm !== undefined) sum.body = pieces(algorithm);
+  return sum;
 }
 
 /** Ignores an annotation that another program has written. */

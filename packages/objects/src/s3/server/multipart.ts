@@ -29,16 +29,17 @@ import { COMPLETION_TOKEN } from '../../validate.ts';
 import { elementsOf, encodePath, etagOf, textOf, versionOf, type XmlFields } from '../encoding.ts';
 import { Assembly, type ChecksumSettings } from './assembly.ts';
 import { pageLimit } from './bucket-operations.ts';
-import { CHECKSUM_PREFIX, requestedAlgorithm } from './checksums.ts';
+import { algorithmOf, CHECKSUM_PREFIX, requestedAlgorithm } from './checksums.ts';
 import { type Exchange, isoTime, UPLOADS_PREFIX } from './exchange.ts';
 import { type Attributes, attributesOf, parseRange, writeCondition } from './headers.ts';
 import {
-  annotationOfBody,
+  annotationOf,
   checksumElement,
   checksumFields,
   layoutOf,
   MAX_PARTS,
   type StoredChecksum,
+  summed,
 } from './layout.ts';
 import { openCopySource } from './object-operations.ts';
 import { statedChecksums, verifiedPart } from './part-checksums.ts';
@@ -100,26 +101,47 @@ function checksumTypeOf({ checksumType, checksumAlgorithm }: ChecksumSettings): 
 export async function uploadPart(exchange: Exchange): Promise<void> {
   const { store, query, headers, service, authenticated, reply, signal } = exchange;
   const number = valid('partNumber', decimal(query.get('partNumber')), integer(1, MAX_PARTS));
-  const key = partKey((await findUpload(exchange)).id, number);
+  const { id, checksumAlgorithm } = await findUpload(exchange);
+  const key = partKey(id, number);
+  // A part has the checksum that its upload asked for, whether or not the client has sent it.
   if (!headers.has('x-amz-copy-source')) {
     const { body, size, md5, checksums } = payloadOf(
       exchange,
       authenticated,
       service.maxObjectBytes,
     );
-    const annotation = (): string | undefined => annotationOfBody(checksums);
-    const { version } = await store.put(key, body, { size, md5, annotation, signal });
-    return reply.empty(200, { etag: etagOf(version), ...Object.fromEntries(checksums) });
+    const [first] = checksums.keys();
+    const algorithm = checksumAlgorithm ?? (first && algorithmOf(first));
+    const header = `${CHECKSUM_PREFIX}${algorithm}`;
+    const sum = summed(body, checksums.has(header) ? undefined : algorithm);
+    // A trailing checksum is known only after the body.
+    const checksum = (): StoredChecksum | undefined =>
+      algorithm && checksums.has(header)
+        ? { algorithm, value: checksums.get(header)! }
+        : sum.checksum;
+    const annotation = (): string | undefined => annotationOf({ checksum: checksum() });
+    const { version } = await store.put(key, sum.body, { size, md5, annotation, signal });
+    const computed = sum.checksum && { [header]: sum.checksum.value };
+    return reply.empty(200, {
+      etag: etagOf(version),
+      ...Object.fromEntries(checksums),
+      ...computed,
+    });
   }
   const asked = headers.get('x-amz-copy-source-range');
   const range = parseRange(asked);
   if (asked !== undefined && !(range && range.start >= 0)) {
     throw new S3Error('InvalidArgument', 'x-amz-copy-source-range must be bytes=FIRST-LAST');
   }
-  const { body } = await openCopySource(exchange, range);
-  const { version } = await reply.keepAlive(service.clock, store.put(key, body, { signal }));
-  const LastModified = isoTime(service.clock.now());
-  reply.document('CopyPartResult', { ETag: etagOf(version), LastModified });
+  const sum = summed((await openCopySource(exchange, range)).body, checksumAlgorithm);
+  const annotation = (): string | undefined => annotationOf({ checksum: sum.checksum });
+  const copy = store.put(key, sum.body, { annotation, signal });
+  const { version } = await reply.keepAlive(service.clock, copy);
+  reply.document('CopyPartResult', {
+    ETag: etagOf(version),
+    LastModified: isoTime(service.clock.now()),
+    ...(sum.checksum && { [checksumElement(sum.checksum.algorithm)]: sum.checksum.value }),
+  });
 }
 
 export async function completeUpload(exchange: Exchange): Promise<void> {
@@ -229,14 +251,16 @@ export async function listParts(exchange: Exchange): Promise<void> {
     const batch = page.slice(at, at + CONCURRENT_READS);
     Part.push(...(await Promise.all(batch.map((part) => partFields(exchange, part)))));
   }
+  // Paginators continue for as long as there is a marker, so an empty page must have none.
+  const isTruncated = page.length > 0 && cursor !== undefined;
   reply.document('ListPartsResult', {
     Bucket: bucket,
     Key: key,
     UploadId: id,
     PartNumberMarker: marker,
-    NextPartNumberMarker: page.length > 0 ? numberOf(page.at(-1)!) : marker,
+    NextPartNumberMarker: isTruncated ? numberOf(page.at(-1)!) : undefined,
     MaxParts: limit,
-    IsTruncated: cursor !== undefined || objects.length > limit,
+    IsTruncated: isTruncated,
     Part,
     ...detailsOf(upload),
   });

@@ -1,16 +1,10 @@
 import type { ByteRange } from '../../create-store.ts';
 import type { ObjectContent } from '../../object-store.ts';
 import { etagOf } from '../encoding.ts';
-import { CHECKSUM_PREFIX, checksumFor, requestedAlgorithm } from './checksums.ts';
+import { requestedAlgorithm } from './checksums.ts';
 import { checkKey, type Exchange, isoTime, storeOf } from './exchange.ts';
 import { attributesOf, deleteCondition, readCondition, writeCondition } from './headers.ts';
-import {
-  annotationOf,
-  annotationOfBody,
-  checksumFields,
-  layoutOf,
-  type StoredChecksum,
-} from './layout.ts';
+import { annotationOf, annotationOfBody, checksumFields, layoutOf, summed } from './layout.ts';
 import { assertSize, payloadOf } from './payload.ts';
 import { decode, splitPath } from './request.ts';
 import { conditionFailed, found, notImplemented, S3Error } from './s3-error.ts';
@@ -33,23 +27,14 @@ export async function copyObject(exchange: Exchange): Promise<void> {
   const { body, size, contentType, metadata } = source;
   // A copy has one part, so a composite checksum does not carry over.
   const algorithm = requestedAlgorithm(headers) ?? layoutOf(source).checksum?.algorithm;
-  let checksum: StoredChecksum | undefined;
-  async function* summed(algorithm: string): AsyncGenerator<Uint8Array> {
-    const running = checksumFor(CHECKSUM_PREFIX + algorithm);
-    for await (const piece of body) {
-      running.update(piece);
-      yield piece;
-    }
-    checksum = { algorithm, value: running.digest().toString('base64') };
-  }
-  const annotation = (): string | undefined => annotationOf({ checksum });
-  const content = algorithm === undefined ? body : summed(algorithm);
-  const copy = store.put(key, content, { size, contentType, metadata, annotation, ...options });
+  const sum = summed(body, algorithm);
+  const annotation = (): string | undefined => annotationOf({ checksum: sum.checksum });
+  const copy = store.put(key, sum.body, { size, contentType, metadata, annotation, ...options });
   const { version } = await reply.keepAlive(service.clock, copy);
   reply.document('CopyObjectResult', {
     ETag: etagOf(version),
     LastModified: isoTime(service.clock.now()),
-    ...checksumFields(checksum),
+    ...checksumFields(sum.checksum),
   });
 }
 

@@ -125,15 +125,16 @@ export async function getAttributes(exchange: Exchange): Promise<void> {
     Size: end - start,
     ...(checksum && { [checksumElement(checksum.algorithm)]: partChecksums?.[index] }),
   }));
+  const isTruncated = limit > 0 && marker + limit < (parts?.length ?? 0);
   const attributes = {
     ETag: info.version,
     Checksum: checksum && checksumFields(checksum),
     ObjectParts: parts && {
       PartsCount: parts.length,
       PartNumberMarker: marker,
-      NextPartNumberMarker: Math.min(marker + limit, parts.length),
+      NextPartNumberMarker: isTruncated ? marker + limit : undefined,
       MaxParts: limit,
-      IsTruncated: marker + limit < parts.length,
+      IsTruncated: isTruncated,
       Part: parts.slice(marker, marker + limit),
     },
     StorageClass: 'STANDARD',

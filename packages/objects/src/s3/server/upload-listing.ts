@@ -33,7 +33,8 @@ export async function replyWithUploads(
   const { bucket, query, reply } = exchange;
   const text = (name: string): string => valid(name, query.get(name) ?? '', KEY_PART);
   const [prefix, delimiter, keyMarker] = [text('prefix'), text('delimiter'), text('key-marker')];
-  const idMarker = query.get('upload-id-marker') ?? '';
+  // S3 ignores the id marker without a key marker, whatever its form.
+  const idMarker = keyMarker === '' ? '' : (query.get('upload-id-marker') ?? '');
   if (!/^[0-9a-f]{0,32}$/.test(idMarker)) throw new S3Error('InvalidArgument', 'invalid upload id');
   const limit = Math.max(1, pageLimit(exchange, 'max-uploads'));
   const marker = Buffer.from(keyMarker);
