@@ -106,7 +106,7 @@ export { xxh32 } from './encoding/xxh32.ts';
 export { RepeatedKeys } from './input-files/repeated-keys.ts';
 export { containerOf } from './input-files/signatures.ts';
 export { decodeTextFile } from './input-files/text-file.ts';
-export { parseExactJson } from './json/exact-json.ts';
+export { isPrintedInteger, parseExactJson } from './json/exact-json.ts';
 export {
   checkJson,
   deepCopy,

@@ -17,6 +17,8 @@ export function parseExactJson(
   text: string,
   options?: {
     readonly keepsNegativeZero?: boolean;
+    /** Accepts what {@link isPrintedInteger} does, which `JSON.stringify` may write differently. */
+    readonly keepsPrintedIntegers?: boolean;
     /** Limits the checks to some fields of the outermost object, if the caller ignores the others. */
     readonly isRead?: ((field: string) => boolean) | undefined;
   },
@@ -33,9 +35,18 @@ export function parseExactJson(
       if (isRead) addField(fieldsByDepth.at(-1)!, name);
     } else if (!isRead) continue;
     else if (NEGATIVE_ZERO.test(token) && !options?.keepsNegativeZero) throw negativeZero(token);
+    else if (options?.keepsPrintedIntegers && isPrintedInteger(token)) continue;
     else if (token[0] !== '"' && !SURELY_EXACT.test(token)) checkNumber(token);
   }
   return value;
+}
+
+/**
+ * Whether the text is a large double as C's "%.17g" prints it below 10^17: as an integer of up to 17
+ * digits, which is exactly its value. A longer integer is more likely an id.
+ */
+export function isPrintedInteger(text: string): boolean {
+  return /^[+-]?\d{16,17}$/.test(text) && BigInt(text) === BigInt(Number(text));
 }
 
 function negativeZero(token: string): RangeError {
@@ -55,9 +66,10 @@ function addField(fields: Set<string>, name: string): void {
 function checkNumber(token: string): void {
   const number = Number(token);
   const written = digitsOf(token);
-  const isFraction = Number.isFinite(number) && !Number.isInteger(number);
+  // Without an exponent, every digit of an integer counts, so it must not be rounded at all.
+  const mayBeDouble = Number.isFinite(number) && (!Number.isInteger(number) || /e/i.test(token));
   if (written === digitsOf(String(number))) return;
-  if (isFraction && isExpansionOf(number, written)) return;
+  if (mayBeDouble && isExpansionOf(number, written)) return;
   throw new RangeError(
     `the number ${token.slice(0, 80)} would be stored as ${number}; put it in quotes`,
   );

@@ -512,13 +512,27 @@ describe('a JSON number with more digits than a double needs', () => {
     expect(rows).toEqual([{ a: 1e9 + 2 ** -11 }]);
   });
 
-  it.each(['12345678.9000000001', '0.500000000000000001', '9007199254740993'])(
-    'fails the job only if its column is read: %s',
-    async (number) => {
-      const line = `{"b":{"a":[${number}]},"a":1,"c":${number}}`;
-      expect((await read('a.jsonl', line, { columns: { a: 'number' } })).rows).toEqual([{ a: 1 }]);
-      await expect(read('a.jsonl', line, { columns: { C: 'number' } })).rejects.toThrow(number);
-      await expect(read('a.jsonl', line)).rejects.toThrow(number);
-    },
-  );
+  it('is read if it is a double printed with 17 digits, at any magnitude', async () => {
+    const doubles = fc.double({ noNaN: true, noDefaultInfinity: true, min: Number.MIN_VALUE });
+    const values = [...fc.sample(doubles, { seed: 1, numRuns: 500 }), 2 ** 56, -(2 ** 54), 1e23];
+    const texts = values.map((each) => each.toPrecision(17));
+    const rows = values.map((a) => ({ a }));
+    const lines = texts.map((text) => `{"a":${text}}`).join('\n');
+    expect((await read('a.jsonl', lines)).rows).toEqual(rows);
+    const table = ['a', ...texts].join('\n');
+    expect((await read('a.csv', table, { columns: { a: 'number' } })).rows).toEqual(rows);
+  });
+
+  it.each([
+    '6.0221407599999998e+23',
+    '72057594037927937',
+    '12345678.9000000001',
+    '0.500000000000000001',
+    '9007199254740993',
+  ])('fails the job only if its column is read: %s', async (number) => {
+    const line = `{"b":{"a":[${number}]},"a":1,"c":${number}}`;
+    expect((await read('a.jsonl', line, { columns: { a: 'number' } })).rows).toEqual([{ a: 1 }]);
+    await expect(read('a.jsonl', line, { columns: { C: 'number' } })).rejects.toThrow(number);
+    await expect(read('a.jsonl', line)).rejects.toThrow(number);
+  });
 });

@@ -4,7 +4,7 @@
  * Invariant: nothing is guessed. A value that could be read in two ways, such as `1,234` or
  * `01/02/2024`, is rejected, and so is an integer that a number cannot hold.
  */
-import { show } from '@ds/internal';
+import { isPrintedInteger, show } from '@ds/internal';
 import { InputError, isSameName } from '@ds/internal/records';
 import type { ColumnType, InputOptions } from '../dataset.ts';
 
@@ -73,7 +73,8 @@ export function converter(
       );
     }
     const number = Number(plain);
-    const isRounded = !Number.isSafeInteger(number) && /^[+-]?\d+$/.test(plain);
+    const isRounded =
+      !Number.isSafeInteger(number) && /^[+-]?\d+$/.test(plain) && !isPrintedInteger(plain);
     if (isRounded || !Number.isFinite(number)) reject(text, TOO_LARGE);
     return number;
   };

@@ -112,7 +112,7 @@ function jsonParser(options: InputOptions, warn: Warn) {
     let value: unknown;
     try {
       value = MAY_BE_ROUNDED.test(text)
-        ? parseExactJson(text, { keepsNegativeZero: true, isRead })
+        ? parseExactJson(text, { keepsNegativeZero: true, keepsPrintedIntegers: true, isRead })
         : JSON.parse(text);
     } catch (error) {
       const { message } = error as Error;
