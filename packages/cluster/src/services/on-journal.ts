@@ -13,11 +13,12 @@ import {
   openEventStore as openEvents,
 } from '@ds/eventstore';
 import { argument, isPlainObject, sharedByCopies, validator } from '@ds/internal';
-import { openSagas as openSagasOn, type Sagas, type SagasOptions } from '@ds/saga';
+import type { Sagas, SagasOptions } from '@ds/saga';
 import { MemoryStore } from '@ds/storage/memory';
 import type { ClusterClient } from '../interfaces/cluster.ts';
 import { adopt, contextOf } from './context.ts';
-import { replaceEarlier, replacingWorkers } from './reloads.ts';
+import { replacingWorkers } from './reloads.ts';
+import { openOrShareSagas } from './shared-sagas.ts';
 
 /** Options of {@link openSagas}, as in `@ds/saga`. */
 export type ClusterSagasOptions = Pick<SagasOptions, 'leaseMs' | 'maxRunning' | 'retentionMs'>;
@@ -78,7 +79,8 @@ export async function openTopic<Value = unknown>(
 
 /**
  * Runs sagas of `@ds/saga`, and takes over those of processes that die. Call it once per process,
- * with all its definitions; without any, the process only signals and inspects sagas.
+ * with all its definitions; without any, the process only signals and inspects sagas. A module
+ * that is evaluated again gets the same sagas, with its new definitions; see docs/processes.md.
  */
 export async function openSagas(
   cluster: ClusterClient,
@@ -87,14 +89,7 @@ export async function openSagas(
 ): Promise<Sagas<never>> {
   const context = contextOf('openSagas', cluster);
   argument('openSagas: the options', options, OPTIONS);
-  const { clock, random } = context;
-  const { journal } = cluster;
-  const { running, closed } = replaceEarlier(cluster, 'sagas');
-  await closed;
-  const opened = await openSagasOn({ ...options, sagas, journal, clock, random });
-  running.clear();
-  running.add(opened);
-  return adopt(context, opened);
+  return openOrShareSagas(cluster, context, sagas, options);
 }
 
 /**

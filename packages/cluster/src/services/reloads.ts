@@ -1,9 +1,10 @@
 /**
- * Stops the queue workers and sagas of a module that has been reloaded, which would otherwise go on
- * running its old code beside the new.
+ * Serves a module that opens the same member again. That may be a reload, after which nobody uses
+ * the earlier handles, or a second evaluation beside the first, as in Next.js. The two cannot be told
+ * apart, so the earlier handles keep working, and only the code that runs is replaced.
  *
- * Each `openCluster` that returns an open member begins a generation. What a generation starts
- * replaces what earlier ones have started under the same name, and nothing else.
+ * Each `openCluster` that returns an open member begins a generation. A queue's workers replace those
+ * of earlier generations. Sagas are shared instead; see shared-sagas.ts.
  */
 import type { Queue } from '@ds/broker';
 import { sharedByCopies } from '@ds/internal';
@@ -34,21 +35,20 @@ export function noteReload(cluster: object): void {
   generationsOf(cluster).current += 1;
 }
 
-/**
- * Closes what earlier generations run under `name`. The caller adds what it starts to `running`.
- * `closed` never rejects: a worker reports its failure through its own `done`.
- */
-export function replaceEarlier(
-  cluster: object,
-  name: string,
-): { readonly running: Set<Closable>; readonly closed: Promise<unknown> } {
+export function isOpenedAgain(cluster: object): boolean {
+  return generationsOf(cluster).current > 0;
+}
+
+/** Closes what earlier generations run under `name`, and returns the set for what replaces it. */
+function replaceEarlier(cluster: object, name: string): Set<Closable> {
   const { current, byName } = generationsOf(cluster);
   const known = byName.get(name);
-  const isCurrent = known?.generation === current;
-  const running = isCurrent ? known.running : new Set<Closable>();
+  if (known?.generation === current) return known.running;
+  const running = new Set<Closable>();
   byName.set(name, { generation: current, running });
-  const earlier = isCurrent ? [] : [...(known?.running ?? [])];
-  return { running, closed: Promise.allSettled(earlier.map((each) => each.close())) };
+  // A worker reports its failure through its own `done`.
+  void Promise.allSettled([...(known?.running ?? [])].map((each) => each.close()));
+  return running;
 }
 
 /** Makes `queue.work` replace the queue's workers of earlier generations. */
@@ -63,7 +63,7 @@ export function replacingWorkers<Q extends Pick<Queue, 'name' | 'work'>>(
   queue.work = (...given) => {
     // This comes first, so that invalid arguments leave the earlier workers running.
     const worker = work(...given);
-    const { running } = replaceEarlier(cluster, `queue/${queue.name}`);
+    const running = replaceEarlier(cluster, `queue/${queue.name}`);
     running.add(worker);
     const forget = (): boolean => running.delete(worker);
     worker.done.then(forget, forget);

@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { saga } from '@ds/saga';
+import { type Definition, saga } from '@ds/saga';
 import { expect, it, onTestFinished } from 'vitest';
 import { type OpenClusterOptions, openCluster } from '../../src/index.ts';
 import { openQueue, openSagas } from '../../src/services.ts';
@@ -57,4 +57,36 @@ it('the workers and sagas of a reloaded module replace the earlier ones', async 
     .poll(async () => (await sagas.describe('o'))?.results, { timeout: 60_000 })
     .toEqual({ pack: 'new' });
   expect(hasOtherEnded).toBe(false);
+});
+
+it("a second evaluation never breaks the first one's sagas, and adds its own", async () => {
+  const open = application();
+  const problems: string[] = [];
+  const define = (name: string, edition: string) =>
+    saga(name)
+      .signal('go')
+      .step('pack', { run: () => edition, compensate: null });
+  const evaluate = async (sagas: Definition[], options = {}) =>
+    openSagas(await open({ onProblem: (problem) => problems.push(problem) }), sagas, options);
+  const [order, refund] = [define('order', 'old'), define('refund', 'old')];
+  const [first] = await Promise.all([evaluate([order, refund]), evaluate([order])]);
+  const waiting = (await first.start(order, 'waiting')).result();
+
+  const changed = saga('order').step('other', { run: () => 1, compensate: null });
+  await expect(evaluate([changed])).rejects.toMatchObject({ code: 'SAGA_DEFINITION_CHANGED' });
+  const invoice = define('invoice', 'new');
+  const second = await evaluate([define('order', 'new'), invoice], { maxRunning: 5 });
+  expect(problems).toContainEqual(expect.stringContaining('maxRunning 5 is not applied'));
+  const runs = [await first.start(refund, 'refund'), await second.start(invoice, 'invoice')];
+  for (const id of ['waiting', 'refund', 'invoice']) await first.signal(id, 'go');
+  expect(await Promise.all([waiting, ...runs.map((run) => run.result())])).toMatchObject([
+    { pack: 'new' },
+    { pack: 'old' },
+    { pack: 'new' },
+  ]);
+
+  // A dev server does not await what a module does on its disposal.
+  void first.close();
+  const third = await evaluate([order]);
+  expect((await third.describe('waiting')).results).toMatchObject({ pack: 'new' });
 });

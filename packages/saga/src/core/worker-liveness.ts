@@ -54,8 +54,8 @@ function withoutVersion(saga: string): string {
 
 export class WorkerLiveness {
   readonly self: string;
-  readonly #sagas: ReadonlySet<string>;
-  readonly #sagaNames: ReadonlySet<string>;
+  readonly #sagas = new Set<string>();
+  readonly #sagaNames = new Set<string>();
   readonly #members = new Map<string, Member>();
   #heartbeats = 0;
   #wasDeleted = false;
@@ -63,8 +63,14 @@ export class WorkerLiveness {
   /** @param sagas the saga definitions that this worker has registered */
   constructor(self: string, sagas: readonly string[]) {
     this.self = self;
-    this.#sagas = new Set(sagas);
-    this.#sagaNames = new Set(sagas.map(withoutVersion));
+    this.#register(sagas);
+  }
+
+  #register(sagas: readonly string[]): void {
+    for (const saga of sagas) {
+      this.#sagas.add(saga);
+      this.#sagaNames.add(withoutVersion(saga));
+    }
   }
 
   apply(name: string, event: MemberEvent, version: number): void {
@@ -86,6 +92,7 @@ export class WorkerLiveness {
       if (name === this.self) this.#heartbeats += 1;
       member.heardAt = this.#heartbeats;
       if (event.type === 'joined') [member.sagas, member.admits] = [event.sagas, !!event.admits];
+      if (event.type === 'joined' && name === this.self) this.#register(event.sagas);
     }
   }
 

@@ -7,6 +7,7 @@
  */
 interface Resource {
   runInAsyncScope<Result>(work: () => Result): Result;
+  emitDestroy(): Resource;
 }
 
 interface Host {
@@ -16,11 +17,17 @@ interface Host {
 }
 
 const hooks = (globalThis as Host).process?.getBuiltinModule?.('node:async_hooks');
-const root = hooks && new hooks.AsyncResource('ds:saga');
+// It holds only a context, which outlives this. Otherwise Jest would report it as an open handle.
+const root = hooks && new hooks.AsyncResource('ds:saga').emitDestroy();
 
 /** Calls `work` in the context in which this module was loaded, which is normally empty. */
 export function detached<Result>(work: () => Result): Result {
   if (!hooks || !root) return work();
   // A fresh resource per call, because `enterWith` in a step would modify a shared one.
-  return root.runInAsyncScope(() => new hooks.AsyncResource('ds:saga').runInAsyncScope(work));
+  const resource = root.runInAsyncScope(() => new hooks.AsyncResource('ds:saga'));
+  try {
+    return resource.runInAsyncScope(work);
+  } finally {
+    resource.emitDestroy();
+  }
 }

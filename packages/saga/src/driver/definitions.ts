@@ -30,6 +30,11 @@ export class Definitions {
     }
   }
 
+  /** Adds the definitions of `newer`, which replace those of the same name and version. */
+  merge(newer: Definitions): void {
+    for (const [title, definition] of newer.#known) this.#known.set(title, definition);
+  }
+
   /** The name and version of each definition. */
   get titles(): readonly string[] {
     return [...this.#known.keys()];

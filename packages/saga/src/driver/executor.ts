@@ -145,6 +145,11 @@ export class SagaExecutor<Tx> {
   async open(): Promise<void> {
     await this.#ownership.join();
     await this.#retention.sweep();
+    await this.resumeRunnable();
+  }
+
+  /** Resumes the sagas that are due, or were parked for lack of a definition. */
+  async resumeRunnable(): Promise<void> {
     await this.#scanner.wake();
     if (this.isShared && this.#definitions.titles.length > 0) void this.#retryResumeStranded();
   }

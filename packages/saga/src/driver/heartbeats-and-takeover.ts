@@ -93,8 +93,8 @@ export interface MembershipOptions<Tx> {
   readonly clock: Clock;
   /** A worker is considered dead after this long without a heartbeat. */
   readonly leaseMs: number;
-  /** The saga definitions that this worker has registered. */
-  readonly sagas: readonly string[];
+  /** The saga definitions that this worker has registered. A heartbeat announces further ones. */
+  readonly sagas: () => readonly string[];
   /** Returns a worker name that has never been used. */
   readonly newName: () => Promise<string>;
   /** Called when this worker's name or its inherited workers change, and after each heartbeat. */
@@ -132,6 +132,8 @@ export class Membership<Tx> implements Ownership {
   #following: Promise<void> | undefined;
   #timer: Timer | undefined;
   #heartbeats = 0;
+  /** The number of definitions in this worker's last join record. */
+  #announced = 0;
   /** The heartbeat count up to which this worker is slow to suspect others. */
   #patientUntil = 0;
   /** When this worker last read its own heartbeat, by the monotonic clock. */
@@ -141,7 +143,7 @@ export class Membership<Tx> implements Ownership {
 
   constructor(options: MembershipOptions<Tx>) {
     this.#options = options;
-    this.#members = new WorkerLiveness('', options.sagas);
+    this.#members = new WorkerLiveness('', options.sagas());
   }
 
   get name(): string {
@@ -233,11 +235,13 @@ export class Membership<Tx> implements Ownership {
 
   /** Joins under a new name. After a failure the old name stays, so that the caller tries again. */
   async #enrol(): Promise<void> {
-    const { journal, newName, sagas } = this.#options;
+    const { journal, newName } = this.#options;
     const name = await newName();
+    const sagas = this.#options.sagas();
     const records = [{ type: 'joined', data: { sagas, admits: true } }];
     await journal.append([{ stream: streamOf(name), expectedVersion: 0, records }]);
     this.#members = new WorkerLiveness(name, sagas);
+    this.#announced = sagas.length;
   }
 
   async #publish({ type, ...data }: MemberEvent, signal?: AbortSignal): Promise<void> {
@@ -247,12 +251,15 @@ export class Membership<Tx> implements Ownership {
   }
 
   #scheduleHeartbeat(): void {
-    const { clock, leaseMs, onError, sagas } = this.#options;
+    const { clock, leaseMs, onError } = this.#options;
     this.#timer = clock.setTimer(leaseMs / 3, async () => {
       try {
         this.#heartbeats += 1;
         const isLong = this.#heartbeats % CLEAR_EVERY === 0;
-        await this.#publish(isLong ? { type: 'joined', sagas, admits: true } : { type: 'alive' });
+        const sagas = this.#options.sagas();
+        const joins = isLong || sagas.length > this.#announced;
+        await this.#publish(joins ? { type: 'joined', sagas, admits: true } : { type: 'alive' });
+        this.#announced = sagas.length;
         if (isLong) await this.#prune();
         // Notifications are not enough to find every due saga. A worker with an outdated view
         // notifies a former owner or none, and one that was wrongly declared dead may have started
@@ -300,7 +307,7 @@ export class Membership<Tx> implements Ownership {
   async #readUntilDisplaced(onJoined: () => void): Promise<void> {
     const { journal, sagas } = this.#options;
     const { signal } = this.#closing;
-    const members = new WorkerLiveness(this.name, sagas);
+    const members = new WorkerLiveness(this.name, sagas());
     for await (const page of journal.read({ category: CATEGORY, follow: true, signal })) {
       for (const record of page) this.#applyRecord(members, record);
       const position = page.at(-1)?.position ?? 0;

@@ -1,5 +1,6 @@
 import { type Clock, recoveringClock } from '@ds/clock';
 import {
+  argument,
   arrayOf,
   CLOCK,
   callable,
@@ -12,6 +13,7 @@ import {
   renameOptions,
   required,
   sharedByCopies,
+  validator,
 } from '@ds/internal';
 import { type Journal, openJournal, type StreamWrite } from '@ds/journal';
 import type { KeyValueStore, Transaction } from '@ds/storage';
@@ -20,6 +22,7 @@ import { Events } from '../choreography/events.ts';
 import { stepsIn } from '../core/internal-transitions.ts';
 import { type SagaRules, sagaRules } from '../core/safety-rules.ts';
 import { sagaKind } from '../definition/builder.ts';
+import { titleOf } from '../definition/outline.ts';
 import type { Definition } from '../definition/steps.ts';
 import { Listeners } from './choreography-listeners.ts';
 import { Definitions } from './definitions.ts';
@@ -99,6 +102,11 @@ export const SAGAS_FIELDS: Fields<SagasOptions> = {
 /** Journals with open sagas. A second instance would take them over and repeat their steps. */
 const inUse = /* @__PURE__ */ sharedByCopies('saga/journals', () => new WeakSet<object>());
 
+const redefiners = /* @__PURE__ */ sharedByCopies(
+  'saga/redefiners',
+  () => new WeakMap<object, (sagas: readonly Definition[]) => Promise<void>>(),
+);
+
 /**
  * Opens the sagas in a store and resumes the unfinished ones.
  * @throws {SagaError} `SAGA_DEFINITION_CHANGED` if the steps of a version have changed
@@ -126,10 +134,12 @@ export async function openWith<Tx>(
 ): Promise<Sagas<Tx>> {
   const renamed = renameOptions('openSagas', options, { keepEndedMs: 'retentionMs' });
   const given = checkOptions('openSagas', renamed as SagasOptions, SAGAS_FIELDS);
-  const { store, sagas, clock = recoveringClock(), random = Math.random } = given;
+  let { sagas } = given;
+  const { store, clock = recoveringClock(), random = Math.random } = given;
   const { maxRunning = 1_000, retentionMs = 30 * 86_400_000, leaseMs = 15_000 } = given;
-  const choreographies = sagas.filter(isChoreography);
-  const definitions = new Definitions(sagas.flatMap((each) => partsOf(each, () => journal)));
+  const definitionsOf = (listed: readonly Definition[]): Definitions =>
+    new Definitions(listed.flatMap((each) => partsOf(each, () => journal)));
+  const definitions = definitionsOf(sagas);
   const isRemote = given.journal?.store === null;
   if (store === undefined && (given.journal === undefined || !(given.index || isRemote))) {
     throw new TypeError('openSagas requires a store, or a journal and an index');
@@ -144,7 +154,7 @@ export async function openWith<Tx>(
     given.journal ?? (await openJournal({ store: store!, clock: given.clock }));
   inUse.add(journal);
   const index = given.index ?? (store ? new StoreIndex(store) : new JournalIndex(journal));
-  const services = new Set(choreographies.flatMap((each) => each.services.map(({ name }) => name)));
+  const services = new Set(servicesOf(sagas));
   const histories = new HistoryStore({
     journal,
     index,
@@ -154,7 +164,7 @@ export async function openWith<Tx>(
     services,
     isShared: !store,
   });
-  const shared = store ? undefined : { journal, leaseMs, sagas: definitions.titles };
+  const shared = store ? undefined : { journal, leaseMs, sagas: () => definitions.titles };
   const limits = { maxRunning, retentionMs };
   const executor = new SagaExecutor({
     histories,
@@ -174,9 +184,8 @@ export async function openWith<Tx>(
     if (given.journal === undefined) await journal.close();
     await release?.();
   });
-  try {
-    await definitions.check(journal);
-    await executor.open();
+  const listen = (): void => {
+    const choreographies = sagas.filter(isChoreography);
     const onError = histories.recordError;
     const submit = executor.submit.bind(executor);
     listeners = new Listeners({ choreographies, journal, clock, sagas: opened, submit, onError });
@@ -185,11 +194,46 @@ export async function openWith<Tx>(
         Sagas.applyRequest(opened, request, receipt);
       requests = new RequestReader({ journal, clock, apply, onError });
     }
+  };
+  redefiners.set(opened, async (listed) => {
+    const newer = definitionsOf(listed);
+    checkJournal({ ...given, sagas: listed });
+    await newer.check(journal);
+    await listeners?.close();
+    await requests?.close();
+    definitions.merge(newer);
+    sagas = [...new Map([...sagas, ...listed].map((each) => [titleOf(each), each])).values()];
+    for (const service of servicesOf(listed)) services.add(service);
+    listen();
+    await executor.resumeRunnable();
+  });
+  try {
+    await definitions.check(journal);
+    await executor.open();
+    listen();
   } catch (error) {
     await opened.close();
     throw error;
   }
   return opened as unknown as Sagas<Tx>;
+}
+
+/**
+ * Adds definitions to open sagas, where they replace those of the same name and version. A saga that
+ * is executing steps keeps its definition until it next waits. The caller must not overlap this with
+ * another such call, or with `close`.
+ * @private
+ */
+export async function redefineSagas(opened: object, sagas: readonly Definition[]): Promise<void> {
+  const isOpened = validator<object>('the result of openSagas', (it) =>
+    redefiners.has(it as object),
+  );
+  const redefine = redefiners.get(argument('redefineSagas: the sagas', opened, isOpened))!;
+  await redefine(argument('openSagas: sagas', sagas, arrayOf(sagaKind)));
+}
+
+function servicesOf(sagas: readonly Definition[]): string[] {
+  return sagas.filter(isChoreography).flatMap((each) => each.services.map(({ name }) => name));
 }
 
 /** History and index must commit atomically, or a restart could lose track of a saga. */

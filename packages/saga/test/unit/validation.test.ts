@@ -17,6 +17,7 @@ const close = (sagas: package_.Sagas): Promise<void> => sagas.close();
 
 sweepValidation(package_, {
   SagaError: 'made by this package alone',
+  redefineSagas: 'called by @ds/cluster alone',
   NonRetryableError: { args: () => ['no stock'] },
   Refusal: { args: () => ['no stock'] },
   saga: {
