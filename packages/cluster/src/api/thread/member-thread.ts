@@ -61,13 +61,19 @@ export class MemberThread {
   }
 
   #fail(cause: unknown): void {
-    const isMissing = this.#state === undefined && Object(cause).code === 'ERR_MODULE_NOT_FOUND';
+    const isMissing = this.#state === undefined && isMissingModule(cause);
     const remedy = isMissing ? BUNDLE_ADVICE : 'Open the cluster again, or restart the process';
     const message = `the member's thread has crashed: ${messageOf(cause)}. ${remedy}`;
     this.failure = new ClusterError('CLUSTER_CLOSED', message, { cause });
     this.calls.end(this.failure);
     this.onFailure(this.failure);
   }
+}
+
+/** Bun and Deno pass on only the message of a thread's error. */
+function isMissingModule(error: unknown): boolean {
+  const isWorded = /Cannot find module|Module not found/.test(messageOf(error));
+  return isWorded || Object(error).code === 'ERR_MODULE_NOT_FOUND';
 }
 
 function named([calls, client, transport, state]: readonly MessagePort[]): Ports {

@@ -31,7 +31,9 @@ export class Pipe<Frame> {
   constructor(port: MessagePort, { onFrame, onDrain, onClose }: PipeEvents<Frame>) {
     this.#port = port;
     let readBytes = 0;
-    port.once('close', onClose).on('message', (packet: Packet<Frame>) => {
+    // Not chained, because `once` returns nothing in Deno.
+    port.once('close', onClose);
+    port.on('message', (packet: Packet<Frame>) => {
       if (typeof packet === 'number') {
         this.#unreadBytes -= packet;
         if (this.#unreadBytes <= MAX_UNREAD_BYTES / 2) onDrain();
