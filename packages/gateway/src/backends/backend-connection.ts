@@ -7,8 +7,8 @@
  * read after `dispatch`.
  */
 import type { Socket } from 'node:net';
-import { type buildConnector, Client, type Dispatcher } from 'undici';
 import { InterimResponses } from './interim-responses.ts';
+import { type buildConnector, Client, type Dispatcher, withReadableEnvironment } from './undici.ts';
 
 type WriteCallback = (error?: NodeJS.ErrnoException | null) => void;
 
@@ -39,7 +39,7 @@ export class BackendConnection extends Client {
       connect: (target, done) =>
         connect(target, (...result) => {
           if (result[1]) this.#watch(result[1]);
-          done(...result);
+          withReadableEnvironment(() => done(...result));
         }),
     });
     // After an upgrade, the socket lives on in a tunnel.

@@ -8,7 +8,6 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import { isIP } from 'node:net';
 import { type Duplex, Readable } from 'node:stream';
-import { buildConnector, type Dispatcher, Pool } from 'undici';
 import { offCancel, onCancel } from '../http/disconnect.ts';
 import {
   type CallerConnection,
@@ -27,6 +26,7 @@ import {
   type ResponseReader,
 } from './backend-connection.ts';
 import { MASKED_CONTINUE } from './interim-responses.ts';
+import { buildConnector, type Dispatcher, Pool } from './undici.ts';
 
 /** One process of a service. */
 export interface Backend {
