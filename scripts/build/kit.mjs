@@ -17,7 +17,7 @@ import { rolldown } from 'rolldown';
 import { dts } from 'rolldown-plugin-dts';
 import { build as vite } from 'vite';
 import { members, ROOT, readJson } from '../setup/workspace.mjs';
-import { withoutDynamicImports, withRequireProvided } from './interop.mjs';
+import { portable } from './interop.mjs';
 import { APP, commands, entryPoints, nodeEntryPoints, siblingPrograms } from './kit-contents.mjs';
 
 const DIST = join(ROOT, 'dist');
@@ -134,9 +134,7 @@ async function bundle(input, format) {
     },
   );
   for (const { fileName, code } of chunks) {
-    const portable =
-      format === 'esm' ? withRequireProvided(code, LIB) : withoutDynamicImports(code);
-    write(join(LIB, fileName), portable);
+    write(join(LIB, fileName), portable(code, format, LIB));
   }
   return chunks;
 }

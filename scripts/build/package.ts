@@ -2,14 +2,14 @@ import { readFileSync, rmSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { Options } from 'tsup';
 import { writeDeclarations } from './declarations.ts';
-import { withoutDynamicImports, withRequireProvided } from './interop.mjs';
+import { portable } from './interop.mjs';
 import { pureInitializers } from './pure-initializers.ts';
 
 const interop: NonNullable<Options['plugins']>[number] = {
   name: 'interop',
   renderChunk(code, { path }) {
-    if (path.endsWith('.cjs')) return { code: withoutDynamicImports(code) };
-    return path.endsWith('.js') ? { code: withRequireProvided(code, dirname(path)) } : undefined;
+    if (!/\.c?js$/.test(path)) return undefined;
+    return { code: portable(code, path.endsWith('.cjs') ? 'cjs' : 'esm', dirname(path)) };
   },
 };
 
