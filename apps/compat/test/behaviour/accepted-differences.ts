@@ -39,6 +39,11 @@ export const ACCEPTED_DIFFERENCES: Readonly<Record<string, readonly Difference[]
   ],
   '0.7.0': [
     {
+      probes: /^gateway: the attempts of a slow GET$/,
+      outcome: /^2$/,
+      listedAs: 'at most one copy',
+    },
+    {
       probes: /^cluster: the mode of the parent of a new directory$/,
       outcome: /^"755"$/,
       listedAs: "The missing parents of a member's directory",
