@@ -12,7 +12,7 @@
  * Cost: O(1) per entry or tag involved. Clock readings are cached: see cached-clock.ts.
  */
 
-import { systemClock } from '@ds/clock';
+import { recoveringClock, systemClock } from '@ds/clock';
 import {
   argument,
   callable,
@@ -40,7 +40,7 @@ import {
   type LoadContext,
   type Loader,
 } from './loader.ts';
-import { CACHE_FIELDS, type CacheOptions } from './options.ts';
+import { BOUND_FIELDS, CACHE_FIELDS, type CacheBounds, type CacheOptions } from './options.ts';
 import { isDueEarly } from './refresh-ahead.ts';
 import { InFlightLoads, type Load } from './single-flight.ts';
 
@@ -131,7 +131,8 @@ export class Cache<K, V> {
     const { clock = systemClock, policy = 'adaptive', loadTimeoutMs = 30_000 } = given;
     this.#options = given;
     this.#entries = new Entries({ maxEntries, maxWeight, policy, random, onRemove });
-    this.#loads = new InFlightLoads(clock, loadTimeoutMs, given.finishAbandonedLoads);
+    const timers = given.clock ?? recoveringClock();
+    this.#loads = new InFlightLoads(timers, loadTimeoutMs, given.finishAbandonedLoads);
     this.#time = new CachedClock(clock);
     this.#random = random;
     this.#ttlMs = given.ttlMs ?? NEVER;
@@ -280,6 +281,40 @@ export class Cache<K, V> {
     this.#entries.flushRemovalCallbacks();
   }
 
+  /**
+   * Removes the expired entries now, except those that the two `stale` options still let `fetch`
+   * serve. Returns their number. Cost: O(entries).
+   */
+  removeExpired(): number {
+    const { size, index } = this.#entries;
+    this.#time.invalidate();
+    const now = this.#time.now();
+    for (let slot = 0; slot < index.places; slot += 1) {
+      if (index.has(slot)) this.#removeIfExpired(slot, now);
+    }
+    const removed = size - this.#entries.size;
+    this.#entries.flushRemovalCallbacks();
+    return removed;
+  }
+
+  /**
+   * Changes the given bounds. If the entries exceed them, it removes the expired ones, and then
+   * evicts by the policy. The cache's own tables, about 70 bytes per entry, do not shrink.
+   */
+  resize(bounds: CacheBounds): void {
+    const { maxEntries, maxWeight } = checkOptions('Cache.resize', bounds, BOUND_FIELDS);
+    if (maxEntries === undefined && maxWeight === undefined) {
+      throw new TypeError('Cache.resize must have a bound: pass maxEntries or maxWeight');
+    }
+    if (maxWeight !== undefined && this.#options.weigh === undefined) {
+      throw new TypeError('Cache.resize: maxWeight needs a cache that was created with weigh');
+    }
+    const { size, weight } = this.#entries;
+    if (size > (maxEntries ?? NEVER) || weight > (maxWeight ?? NEVER)) this.removeExpired();
+    this.#entries.resize(maxEntries, maxWeight);
+    this.#entries.flushRemovalCallbacks();
+  }
+
   /** Iterates over the unexpired entries, in unspecified order. It does not count as an access. */
   *entries(): Generator<[K, V], void, undefined> {
     const { index } = this.#entries;
@@ -307,6 +342,18 @@ export class Cache<K, V> {
   forEach(visit: (value: V, key: K, cache: this) => void, thisArg?: unknown): void {
     argument('Cache.forEach: the function', visit, callable);
     for (const [key, value] of this.entries()) visit.call(thisArg, value, key, this);
+  }
+
+  /**
+   * Like {@link entries}, in the order that {@link dump} has when the iteration starts. The cache
+   * may be used meanwhile: removed keys are skipped, and new ones are not visited.
+   */
+  *entriesInEvictionOrder(): Generator<[K, V], void, undefined> {
+    const { index } = this.#entries;
+    for (const key of this.#entries.slots().map((slot) => index.keyAt(slot))) {
+      const slot = index.find(key);
+      if (slot >= 0 && this.#remaining(slot) > 0) yield [key, this.#entries.valueAt(slot)];
+    }
   }
 
   /**

@@ -31,6 +31,9 @@ export interface EntriesOptions<K, V> {
 /** Expiry time of an entry without a TTL. */
 const NEVER = Number.POSITIVE_INFINITY;
 
+/** Stands for the incoming key of an eviction that makes room for none. */
+const NO_KEY: unknown = Symbol('no key');
+
 export class Entries<K, V> {
   readonly index: KeyIndex<K> = new KeyIndex();
   readonly tags: Tags = new Tags();
@@ -44,8 +47,8 @@ export class Entries<K, V> {
   #hasRoom = true;
   readonly #free: number[] = [];
   readonly #policy: Policy<K>;
-  readonly #maxEntries: number;
-  readonly #maxWeight: number;
+  #maxEntries: number;
+  #maxWeight: number;
   readonly #onRemove: RemovalListener<K, V> | undefined;
   #pendingRemovals: [V, K, RemovalCause][] = [];
   #expiresAt: Float64Array | undefined;
@@ -57,7 +60,7 @@ export class Entries<K, V> {
     this.#onRemove = onRemove;
     if (maxWeight < Number.POSITIVE_INFINITY) this.#weights = new Float64Array(64);
     const capacity = (): number =>
-      maxEntries < Number.POSITIVE_INFINITY ? maxEntries : Math.max(1, this.size);
+      this.#maxEntries < Number.POSITIVE_INFINITY ? this.#maxEntries : Math.max(1, this.size);
     const hashOf = (key: unknown): number => this.index.hashOf(key as K);
     this.#policy = createPolicy(policy, { capacity, hashOf, random });
   }
@@ -132,6 +135,16 @@ export class Entries<K, V> {
     if (weight > this.#maxWeight) return -1;
     const slot = this.put(key, value);
     return this.#makeRoom(slot, weight) ? slot : -1;
+  }
+
+  /** Changes the bounds, and evicts until the entries fit. */
+  resize(maxEntries: number = this.#maxEntries, maxWeight: number = this.#maxWeight): void {
+    this.#maxEntries = maxEntries;
+    this.#maxWeight = maxWeight;
+    this.#policy.resized();
+    while (this.size > maxEntries || (this.size > 0 && this.weight > maxWeight)) {
+      this.remove(this.#policy.victim(NO_KEY as K), 'evicted');
+    }
   }
 
   #removeKey(key: K): void {

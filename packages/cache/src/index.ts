@@ -12,5 +12,5 @@ export type { RemovalCause, RemovalListener } from './entries.ts';
 export { CacheError, type CacheErrorCode } from './errors.ts';
 export type { PolicyName } from './eviction/create.ts';
 export { type Memoized, type MemoizeOptions, memoize } from './memoize.ts';
-export type { CacheOptions } from './options.ts';
+export type { CacheBounds, CacheOptions } from './options.ts';
 export { type Write, type Writer, writeAround, writeThrough } from './write-through.ts';

@@ -81,9 +81,16 @@ export interface CacheOptions<K, V> {
   readonly random?: () => number;
 }
 
-export const CACHE_FIELDS: Fields<CacheOptions<never, never>> = {
+/** The argument of `Cache.resize`. A bound that is left out stays as it is. */
+export type CacheBounds = Pick<CacheOptions<never, never>, 'maxEntries' | 'maxWeight'>;
+
+export const BOUND_FIELDS: Fields<CacheBounds> = {
   maxEntries: integer(1, 2 ** 24),
   maxWeight: positive,
+};
+
+export const CACHE_FIELDS: Fields<CacheOptions<never, never>> = {
+  ...BOUND_FIELDS,
   weigh: callable,
   ttlMs: positive,
   sliding: flag,

@@ -16,7 +16,7 @@
  * the database.
  */
 
-import { type Clock, systemClock } from '@ds/clock';
+import { type Clock, recoveringClock } from '@ds/clock';
 import {
   argument,
   backoffMs,
@@ -181,7 +181,7 @@ class WriteBehindQueue<K, V> {
   #lastError: unknown;
 
   constructor(options: WriteBehindOptions<K, V>) {
-    const { store, name = 'write-behind', clock = systemClock } = options;
+    const { store, name = 'write-behind', clock = recoveringClock() } = options;
     this.#options = options;
     this.#clock = clock;
     this.#batchSize = options.maxBatch ?? 500;

@@ -180,6 +180,13 @@ export class Adaptive<K> extends Policy<K> {
     else this.#lru.delete(lastUse(this.#states[slot]!));
   }
 
+  /** A window of the old size could fill a smaller cache, and displace all frequent entries. */
+  override resized(): void {
+    this.#applyHits();
+    this.#resize(this.#context.capacity());
+    while (this.#lists.sizes[WINDOW]! > Math.max(1, this.#window)) this.#toProbation(WINDOW);
+  }
+
   override order(): number[] {
     this.#applyHits();
     return [PROBATION, WINDOW, PROTECTED].flatMap((list) => this.#lists.fromLast(list));

@@ -67,6 +67,10 @@ export class Arc<K> extends Policy<K> {
     if (evicted) (from === T1 ? this.#b1 : this.#b2).add(key);
   }
 
+  override resized(): void {
+    this.#target = Math.min(this.#target, this.#context.capacity());
+  }
+
   #forget(): void {
     const capacity = this.#context.capacity();
     const [t1 = 0, t2 = 0] = this.#lists.sizes;

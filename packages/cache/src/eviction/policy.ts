@@ -19,6 +19,8 @@ export abstract class Policy<K> {
   abstract victim(incoming: K): number;
   /** @param evicted whether {@link victim} chose the entry */
   abstract remove(slot: number, key: K, evicted: boolean): void;
+  /** Called when the capacity was changed, before the evictions that follow from that. */
+  resized(): void {}
   /** All slots, starting with the likeliest victims, or `undefined` if there is no such order. */
   order(): number[] | undefined {
     return undefined;

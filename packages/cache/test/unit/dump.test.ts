@@ -15,6 +15,28 @@ describe('iteration', () => {
   });
 });
 
+describe('iteration in eviction order', () => {
+  it.each(POLICY_NAMES)('follows the dump with %s', (policy) => {
+    const { cache } = create({ policy, maxEntries: 5 });
+    for (const key of 'abcadbefa') cache.set(key, 1);
+    const dumped = cache.dump().map(([key, { value }]) => [key, value]);
+    expect([...cache.entriesInEvictionOrder()]).toEqual(dumped);
+  });
+
+  it('visits each key once, although the loop reads, deletes and adds keys', () => {
+    const { cache } = create({ policy: 'lru', maxEntries: 5 });
+    for (const key of 'abc') cache.set(key, 1);
+    const seen = [];
+    for (const [key] of cache.entriesInEvictionOrder()) {
+      seen.push(key);
+      cache.get(key);
+      cache.delete('b');
+      cache.set('d', 1);
+    }
+    expect(seen).toEqual(['a', 'c']);
+  });
+});
+
 describe('a dump', () => {
   it.each(POLICY_NAMES)('restores values, tags and expiry times with %s', (policy) => {
     const { cache } = create({ policy });

@@ -38,6 +38,8 @@ sweepValidation(cache, {
       set: { args: () => ['a', 1, { ttlMs: 5, tags: ['t'] }] },
       fetch: { args: () => ['a', () => 1, { ttlMs: 5, tags: ['t'] }] },
       fetchMany: { args: () => [['a', 'b'], async () => new Map([['a', 1]]), { ttlMs: 5 }] },
+      resize: { args: () => [{ maxEntries: 2, maxWeight: 5 }] },
+      removeExpired: { args: () => [] },
       dump: { args: () => [] },
       load: { args: () => [[['a', { value: 1 }]]] },
       forEach: { args: () => [() => {}] },
