@@ -6,7 +6,7 @@
  * One timer runs while the queue is not empty.
  */
 
-import { type Clock, systemClock } from '@ds/clock';
+import { type Clock, recoveringClock } from '@ds/clock';
 import {
   CLOCK,
   checkOptions,
@@ -77,7 +77,7 @@ export class Shaper {
   constructor(options: ShaperOptions) {
     const {
       maxWaiting = 1_000,
-      clock = systemClock,
+      clock = recoveringClock(),
       ...rest
     } = checkOptions('Shaper', options, FIELDS);
     const policy = readPolicy(rest, 'Shaper');

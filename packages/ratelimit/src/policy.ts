@@ -63,6 +63,12 @@ export interface RateLimiterOptions {
    */
   readonly algorithm?: AlgorithmName;
   /**
+   * Blocks a key for this long when `decide` finds it over its limit, as a login form needs.
+   * Requests during the block do not extend it, and `reset` ends it.
+   * @default no block
+   */
+  readonly blockMs?: number;
+  /**
    * Maximum number of tracked keys, up to 2^24. Beyond it, keys with low usage are evicted; see
    * `status().forgotten`.
    * @default 1_000_000
@@ -76,7 +82,7 @@ export interface RateLimiterOptions {
 }
 
 /** Options of the limiters that always use a token bucket. */
-export type BucketOptions = Omit<RateLimiterOptions, 'algorithm'>;
+export type BucketOptions = Omit<RateLimiterOptions, 'algorithm' | 'blockMs'>;
 
 /** Maximum length of a key's sliding log, at 16 bytes per entry. */
 const MAX_LOG = 10_000;
@@ -92,6 +98,7 @@ export const BUCKET_FIELDS: Fields<BucketOptions> = {
 
 const FIELDS: Fields<RateLimiterOptions> = {
   ...BUCKET_FIELDS,
+  blockMs: positive,
   algorithm: /* @__PURE__ */ oneOf<AlgorithmName>(
     ...(['token-bucket', 'leaky-bucket', 'gcra'] as const),
     ...(['fixed-window', 'sliding-window', 'sliding-log'] as const),

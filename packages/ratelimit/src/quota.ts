@@ -11,7 +11,7 @@
  * See docs/format.md for the entries. Cost: one store read for a key's first request after a save.
  */
 
-import { type Clock, systemClock } from '@ds/clock';
+import { type Clock, recoveringClock } from '@ds/clock';
 import {
   callable,
   checkOptions,
@@ -113,7 +113,7 @@ export class Quota implements Limiter, AsyncDisposable {
 
   constructor(options: QuotaOptions) {
     const checked = checkOptions('Quota', options, FIELDS);
-    const { limit, per, windowMs, store, clock = systemClock } = checked;
+    const { limit, per, windowMs, store, clock = recoveringClock() } = checked;
     // A quota stores plain counts, so the range check of `readPolicy` does not apply.
     this.policy = { limit, windowMs: readPeriodMs('Quota', per, windowMs) };
     this.#store = store;

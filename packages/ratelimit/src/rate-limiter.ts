@@ -55,6 +55,7 @@ export class RateLimiter implements Limiter {
   readonly #algorithm: Algorithm;
   readonly #slots: Slots;
   readonly #blocks: Blocklist;
+  readonly #blockMs: number | undefined;
   #allowed = 0;
   #refused = 0;
 
@@ -70,6 +71,7 @@ export class RateLimiter implements Limiter {
     else this.#algorithm = new TokenBucket(policy);
     this.#slots = new Slots(this.#algorithm, maxKeys);
     this.#blocks = new Blocklist(maxKeys);
+    this.#blockMs = options.blockMs;
     provideNextQuota(this, (key, { remaining }) => this.peek(key, remaining + 1).retryAfterMs);
   }
 
@@ -81,9 +83,14 @@ export class RateLimiter implements Limiter {
       left > 0
         ? this.#blocked(key, now, cost, left)
         : this.#algorithm.decide(this.#slots.claim(key, now), now, cost, true);
-    if (decision.allowed) this.#allowed += 1;
-    else this.#refused += 1;
-    return decision;
+    if (decision.allowed) {
+      this.#allowed += 1;
+      return decision;
+    }
+    this.#refused += 1;
+    if (this.#blockMs === undefined || left > 0) return decision;
+    this.block(key, this.#blockMs);
+    return blockedDecision(decision, this.#blockMs);
   }
 
   peek(key: string, cost = 1): Decision {

@@ -75,6 +75,7 @@ const FIELDS: Fields<SharedLimiterOptions> = {
   windowMs: anything,
   burst: anything,
   algorithm: anything,
+  blockMs: anything,
   maxKeys: anything,
   timeoutMs: positive,
   whenUnavailable: oneOf('local', 'deny', 'allow'),
@@ -130,8 +131,8 @@ class LeaderLimiter implements SharedLimiter {
     this.#whenUnavailable = whenUnavailable;
     this.#local = new RateLimiter({ ...policy, clock: context.clock });
     this.policy = this.#local.policy;
-    const { algorithm = 'token-bucket', burst, maxKeys } = policy;
-    this.#id = JSON.stringify([name, { ...this.policy, algorithm, burst, maxKeys }]);
+    const { algorithm = 'token-bucket', burst, maxKeys, blockMs } = policy;
+    this.#id = JSON.stringify([name, { ...this.policy, algorithm, burst, maxKeys, blockMs }]);
   }
 
   decide(key: string, cost = 1): Promise<Decision> {

@@ -5,7 +5,7 @@
  * shed early, lowest priority first. One timer runs while the queue is not empty.
  */
 
-import { type Clock, systemClock } from '@ds/clock';
+import { type Clock, recoveringClock } from '@ds/clock';
 import {
   CLOCK,
   checkOperation,
@@ -125,7 +125,7 @@ export class ConcurrencyLimiter {
   constructor(options: ConcurrencyLimiterOptions) {
     const renamed = renameOptions('ConcurrencyLimiter', options, { patienceMs: 'maxWaitMs' });
     const checked = checkOptions('ConcurrencyLimiter', renamed, FIELDS);
-    const { limit, clock = systemClock, maxWaiting = 1_000 } = checked;
+    const { limit, clock = recoveringClock(), maxWaiting = 1_000 } = checked;
     const { maxWaitMs = 100, targetMs = 5 } = checked;
     const adaptive = checkOptions('ConcurrencyLimiter: adaptive', checked.adaptive, ADAPTIVE);
     const { min = 1, max = 1_000 } = adaptive;

@@ -55,7 +55,7 @@ export function chooseLimiter<Request>(
   const limiterOf = (chosen: Limit): AsyncLimiter => {
     if (isLimiter(chosen)) return checked(chosen);
     const policy = readPolicy(chosen, `${who}: the result of limit()`);
-    const id = `${chosen.algorithm ?? 'token-bucket'} ${Object.values(policy)}`;
+    const id = `${chosen.algorithm ?? 'token-bucket'} ${Object.values(policy)} ${chosen.blockMs}`;
     if (!created.has(id)) {
       if (created.size === MAX_POLICIES) {
         throw new RangeError(

@@ -7,7 +7,7 @@
  * are queued calls or active keys.
  */
 
-import { type Clock, systemClock } from '@ds/clock';
+import { type Clock, recoveringClock } from '@ds/clock';
 import {
   callable,
   checkOptions,
@@ -203,7 +203,7 @@ export class DistributedLimiter implements AsyncLimiter, AsyncDisposable {
       whenAway: 'whenUnavailable',
     });
     const checked = checkOptions('DistributedLimiter', renamed, FIELDS);
-    const { limit, per, windowMs, burst, maxKeys, clock = systemClock } = checked;
+    const { limit, per, windowMs, burst, maxKeys, clock = recoveringClock() } = checked;
     const { transport, leaseMs = 500, timeoutMs, random = Math.random, onProblem = warn } = checked;
     const bucket = { limit, per, windowMs, burst, maxKeys, clock } as BucketOptions;
     const { window, ticksPerMs, burst: capacity } = readPolicy(bucket, 'DistributedLimiter');

@@ -23,6 +23,8 @@ export interface RedisAlgorithm {
   /** The script's amount for a cost of 1. */
   readonly unit: number;
   decode(reply: Reply, request: DecisionRequest): Decision;
+  /** Whether the reply is for a blocked key. */
+  isBlocked(reply: Reply): boolean;
   nextQuotaMs(key: string, decision: Decision): number;
   /** Returns a denial that needs no round trip, if one is cached. */
   cachedDenial?(request: DecisionRequest): Decision | undefined;
@@ -50,6 +52,7 @@ export function tokenBucket(policy: Policy, maxKeys: number): RedisAlgorithm {
       if (emptyForMs > 0) denials.add(key, askedAtMs, emptyForMs);
       return denial(size, debt, cost);
     },
+    isBlocked: (reply) => typeof reply !== 'number',
     nextQuotaMs: nextTokenMs({ limit, windowMs }, burst),
     cachedDenial({ key, cost, askedAtMs }) {
       const leftMs = denials.emptyForMs(key, askedAtMs);
@@ -74,6 +77,7 @@ export function slidingWindow(policy: Policy): RedisAlgorithm {
       nextQuota.set(decision, windowWaitMs(policy, counts, decision.remaining + 1));
       return decision;
     },
+    isBlocked: (reply) => (reply as number[])[4]! > 0,
     nextQuotaMs: (_, decision) => nextQuota.get(decision) ?? decision.resetAfterMs,
   };
 }

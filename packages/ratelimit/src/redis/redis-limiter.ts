@@ -19,6 +19,7 @@ import {
   validator,
 } from '@ds/internal';
 import { MAX_DEBT } from '../algorithms/token-bucket.ts';
+import { blockedDecision } from '../blocklist.ts';
 import type { WhenAway } from '../deprecated.ts';
 import { RateLimitError } from '../errors.ts';
 import { FallbackLimiter, WHEN_UNAVAILABLE, type WhenUnavailable } from '../fallback.ts';
@@ -45,6 +46,8 @@ export interface RedisLimiterOptions extends BucketOptions {
   readonly client: RedisClient;
   /** As for `RateLimiter`. @default 'token-bucket' */
   readonly algorithm?: 'token-bucket' | 'leaky-bucket' | 'gcra' | 'sliding-window';
+  /** As for `RateLimiter`. Starting a block takes a second round trip. @default no block */
+  readonly blockMs?: number;
   /** Limiters share their counts if they have the same name and policy. @default 'default' */
   readonly name?: string;
   /** How long a decision waits for the server. @default 250 */
@@ -93,6 +96,7 @@ const FIELDS: Fields<Omit<RedisLimiterOptions, 'whenAway'>> = {
     ),
   ),
   algorithm: oneOf('token-bucket', 'leaky-bucket', 'gcra', 'sliding-window'),
+  blockMs: positive,
   name,
   timeoutMs: positive,
   retryMs: positive,
@@ -123,6 +127,7 @@ export class RedisLimiter implements AsyncLimiter {
   readonly #health: ServerHealth;
   readonly #fallback: FallbackLimiter;
   readonly #guard: TimeoutGuard;
+  readonly #blockMs: number | undefined;
   #refusedHere = 0;
   #refusedByServer = 0;
 
@@ -130,11 +135,21 @@ export class RedisLimiter implements AsyncLimiter {
     const renamed = renameOptions('RedisLimiter', options, { whenAway: 'whenUnavailable' });
     const checked = checkOptions('RedisLimiter', renamed, FIELDS);
     const { limit, per, windowMs, burst, maxKeys = 1_000_000, clock = systemClock } = checked;
-    const { algorithm } = checked;
-    const local = { limit, per, windowMs, burst, algorithm, maxKeys, clock } as RateLimiterOptions;
+    const { algorithm, blockMs } = checked;
+    const local = {
+      limit,
+      per,
+      windowMs,
+      burst,
+      algorithm,
+      blockMs,
+      maxKeys,
+      clock,
+    } as RateLimiterOptions;
     const policy = readPolicy(local, 'RedisLimiter');
     this.policy = { limit, windowMs: policy.window / policy.ticksPerMs };
     this.#clock = clock;
+    this.#blockMs = blockMs;
     this.#ticksPerMs = policy.ticksPerMs;
     this.#algorithm =
       algorithm === 'sliding-window' ? slidingWindow(policy) : tokenBucket(policy, maxKeys);
@@ -216,7 +231,9 @@ export class RedisLimiter implements AsyncLimiter {
     checkKeyAndCost(key, cost);
     const algorithm = this.#algorithm;
     const request = { key, cost, isTaking, askedAtMs: this.#clock.monotonic() };
-    const cached = isTaking && cost > 0 && algorithm.cachedDenial?.(request);
+    const blockMs = this.#blockMs;
+    // A `peek` may have cached a denial, which must not keep a block from starting.
+    const cached = isTaking && cost > 0 && !blockMs && algorithm.cachedDenial?.(request);
     if (cached) {
       this.#refusedHere += 1;
       return cached;
@@ -228,8 +245,14 @@ export class RedisLimiter implements AsyncLimiter {
       return this.#fallback[isTaking ? 'decide' : 'peek'](key, cost, UNAVAILABLE, cause);
     }
     const decision = algorithm.decode(reply, request);
-    if (isTaking && !decision.allowed) this.#refusedByServer += 1;
-    return decision;
+    if (!isTaking || decision.allowed) return decision;
+    this.#refusedByServer += 1;
+    if (blockMs === undefined || algorithm.isBlocked(reply)) return decision;
+    // If the block fails, the denial stands, `status()` has the cause, and the next denial retries.
+    return this.block(key, blockMs).then(
+      () => blockedDecision(decision, blockMs),
+      () => decision,
+    );
   }
 
   async #update(key: string, amount: number, how: Step['how']): Promise<void> {

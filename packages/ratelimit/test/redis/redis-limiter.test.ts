@@ -123,6 +123,23 @@ describeWithRedis('on Redis', () => {
       expect((await limiter.peek('a', 3)).allowed).toBe(true);
     });
 
+    it.each(['token-bucket', 'sliding-window'] as const)(
+      'is blocked once by blockMs, for all processes, with %s',
+      async (algorithm) => {
+        const options = { limit: 1, per: 'minute', timeoutMs: 20_000, algorithm } as const;
+        const client = await ioredis();
+        const limiter = new RedisLimiter({ ...options, client, blockMs: 3_600_000 });
+        await limiter.decide('a');
+        await limiter.peek('a');
+        expect((await limiter.decide('a')).retryAfterMs).toBe(3_600_000);
+        const block = vi.spyOn(limiter, 'block');
+        expect((await limiter.decide('a')).allowed).toBe(false);
+        expect(block).not.toHaveBeenCalled();
+        const other = await new RedisLimiter({ ...options, client }).decide('a');
+        expect(other.retryAfterMs).toBeGreaterThan(3_000_000);
+      },
+    );
+
     it('that has no token is denied without a round trip', async () => {
       const clock = new ManualClock();
       const limiter = new RedisLimiter({ ...POLICY, client: await ioredis(), clock });

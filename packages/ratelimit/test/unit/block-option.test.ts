@@ -1,0 +1,19 @@
+import { ManualClock } from '@ds/clock/memory';
+import { expect, it } from 'vitest';
+import { RateLimiter } from '../../src/index.ts';
+
+it.each(['token-bucket', 'sliding-log', 'sliding-window', 'fixed-window'] as const)(
+  'with blockMs, %s blocks a key that exceeds its limit, and retries do not extend the block',
+  (algorithm) => {
+    const clock = new ManualClock();
+    const limiter = new RateLimiter({ limit: 2, per: 'second', blockMs: 60_000, algorithm, clock });
+    expect([limiter.decide('ada').allowed, limiter.decide('ada').allowed]).toEqual([true, true]);
+    expect(limiter.peek('ada').retryAfterMs).toBeLessThanOrEqual(2_000);
+    expect(limiter.decide('ada')).toMatchObject({ allowed: false, retryAfterMs: 60_000 });
+    clock.advance(59_000);
+    expect(limiter.decide('ada')).toMatchObject({ allowed: false, retryAfterMs: 1_000 });
+    expect(limiter.decide('bob').allowed).toBe(true);
+    clock.advance(1_000);
+    expect(limiter.decide('ada').allowed).toBe(true);
+  },
+);
