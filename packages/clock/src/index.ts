@@ -42,8 +42,11 @@ export {
 export { SortableIds, type SortableIdsOptions, timestampOfId } from './hybrid/sortable-ids.ts';
 export {
   formatDecimalTimestamp,
+  formatSortableTimestamp,
   formatTimestamp,
+  type NodeTimestamp,
   parseDecimalTimestamp,
+  parseSortableTimestamp,
   parseTimestamp,
   type WallUnit,
 } from './hybrid/timestamp-text.ts';

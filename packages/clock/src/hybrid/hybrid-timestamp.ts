@@ -167,7 +167,7 @@ function wallBefore(wallMs: number): number {
   return wallMs - 1;
 }
 
-function checkFits(timestamp: HybridTimestamp): void {
+export function checkFits(timestamp: HybridTimestamp): void {
   const { wallMs, logical } = checkTimestamp(timestamp);
   const fits = isWithin(wallMs, MAX_WALL_MS) && isWithin(logical, MAX_LOGICAL_IN_64_BITS);
   if (!fits) throw new RangeError(`the timestamp ${wallMs},${logical} does not fit 64 bits`);

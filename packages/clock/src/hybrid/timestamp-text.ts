@@ -1,11 +1,18 @@
 /**
- * The two text formats that CockroachDB uses for hybrid timestamps: `1718000000.123,7` (seconds and
+ * Hybrid timestamps as text. Two formats are those of CockroachDB: `1718000000.123,7` (seconds and
  * counter) for display, and `1718000000123.0000000007` (wall time and ten-digit counter) for
- * DECIMAL columns.
+ * DECIMAL columns. The third, `2024-06-10T06:13:20.123Z-0007-berlin`, adds the node's name and
+ * sorts as text.
  */
 import { assertArgument } from '@ds/internal';
 import { ClockError } from '../errors.ts';
-import { checkTimestamp, type HybridTimestamp, MAX_LOGICAL } from './hybrid-timestamp.ts';
+import { checkReplicaId } from '../replica-id.ts';
+import {
+  checkFits,
+  checkTimestamp,
+  type HybridTimestamp,
+  MAX_LOGICAL,
+} from './hybrid-timestamp.ts';
 
 /**
  * The unit of `wallMs`, for clocks that do not count milliseconds. Numbers are exact up to 2^53,
@@ -15,6 +22,8 @@ export type WallUnit = 'ms' | 'us' | 'ns';
 
 const DIGITS: Record<WallUnit, number> = { ms: 3, us: 6, ns: 9 };
 const DECIMAL_DIGITS = 10;
+/** The end of the year 9999. Later years have more digits, and would sort first. */
+const MAX_SORTABLE_WALL_MS = 253_402_300_799_999;
 
 /** Formats a timestamp as fractional seconds and counter: `1.234,5`, `0,0`. */
 export function formatTimestamp(timestamp: HybridTimestamp, unit: WallUnit = 'ms'): string {
@@ -53,6 +62,42 @@ export function parseDecimalTimestamp(text: string): HybridTimestamp {
   assertArgument(typeof text === 'string', 'text must be a string');
   const [, wall, count = ''] = /^(\d+)(?:\.(\d{1,10}))?$/.exec(text) ?? throwMalformed(text);
   return checked(Number(wall), Number(count.padEnd(DECIMAL_DIGITS, '0')), text);
+}
+
+/** A timestamp with the name of the node that issued it. */
+export interface NodeTimestamp extends HybridTimestamp {
+  /** Breaks ties between the equal timestamps of different nodes. */
+  readonly node: string;
+}
+
+/**
+ * Formats a timestamp as UTC time, hexadecimal counter and node:
+ * `2024-06-10T06:13:20.123Z-0007-berlin`. Compared with `<` or as bytes, such texts sort by timestamp
+ * and then by node, so they order the events of all nodes totally.
+ * @throws {RangeError} for a time outside the years 1970 to 9999, or a counter above 65,535
+ */
+export function formatSortableTimestamp(timestamp: HybridTimestamp, node: string): string {
+  checkFits(timestamp);
+  const { wallMs, logical } = timestamp;
+  if (wallMs > MAX_SORTABLE_WALL_MS) {
+    throw new RangeError(`a sortable timestamp must precede the year 10000, got ${wallMs} ms`);
+  }
+  const counter = logical.toString(16).toUpperCase().padStart(4, '0');
+  return `${new Date(wallMs).toISOString()}-${counter}-${checkReplicaId(node)}`;
+}
+
+/**
+ * Parses the output of {@link formatSortableTimestamp}.
+ * @throws {ClockError} `CLOCK_MALFORMED`
+ */
+export function parseSortableTimestamp(text: string): NodeTimestamp {
+  assertArgument(typeof text === 'string', 'text must be a string');
+  const [, time = '', counter = '', node = ''] =
+    /^(\d{4}-.{18}Z)-([\dA-F]{4})-(.+)$/s.exec(text) ?? throwMalformed(text);
+  const wallMs = Date.parse(time);
+  // `Date.parse` also accepts days that do not exist, such as February 30.
+  if (!(wallMs >= 0) || new Date(wallMs).toISOString() !== time) throwMalformed(text);
+  return { wallMs, logical: Number.parseInt(counter, 16), node };
 }
 
 function digitsOf(unit: WallUnit): number {

@@ -145,6 +145,8 @@ sweepValidation(clocks, {
   timestampOfId: { args: () => [new clocks.SortableIds().next()] },
   formatDecimalTimestamp: value,
   formatTimestamp: { args: () => [stamp, 'us'], anyKey: ['0'] },
+  formatSortableTimestamp: { args: () => [stamp, 'berlin'], anyKey: ['0'] },
+  parseSortableTimestamp: { args: () => ['2024-06-10T06:13:20.123Z-0007-berlin'] },
   parseDecimalTimestamp: { args: () => ['12.0000000003'] },
   parseTimestamp: { args: () => ['1.234,5', 'us'] },
   VectorClock: {

@@ -1,0 +1,45 @@
+import fc from 'fast-check';
+import { expect, it } from 'vitest';
+import {
+  compareTimestamps,
+  formatSortableTimestamp,
+  HybridLogicalClock,
+  type NodeTimestamp,
+  parseSortableTimestamp,
+} from '../../src/index.ts';
+
+const stamps = fc.record({
+  wallMs: fc.oneof(fc.nat(2), fc.integer({ min: 0, max: 253_402_300_799_999 })),
+  logical: fc.oneof(fc.nat(17), fc.nat(65_535)),
+  node: fc.string({ minLength: 1, maxLength: 4 }),
+});
+const textOf = (stamp: NodeTimestamp): string => formatSortableTimestamp(stamp, stamp.node);
+const compareText = (a: string, b: string): number => Number(a > b) - Number(a < b);
+
+it('sortable text parses back, and sorts by timestamp and then by node', () => {
+  fc.assert(
+    fc.property(stamps, stamps, (a, b) => {
+      expect(parseSortableTimestamp(textOf(a))).toEqual(a);
+      const order = Math.sign(compareTimestamps(a, b)) || compareText(a.node, b.node);
+      expect(compareText(textOf(a), textOf(b))).toBe(order);
+    }),
+    { seed: 1 },
+  );
+});
+
+it('a clock accepts a parsed timestamp', () => {
+  const sent = formatSortableTimestamp(new HybridLogicalClock().now(), 'berlin');
+  const receiver = new HybridLogicalClock();
+  receiver.update(parseSortableTimestamp(sent));
+  expect(formatSortableTimestamp(receiver.now(), 'aachen') > sent).toBe(true);
+});
+
+it.each(['2024-02-30T00:00:00.000Z-0000-a', '2024-06-10T06:13:20.123Z-0007-', '1,5'])(
+  '%s is malformed',
+  (text) => expect(() => parseSortableTimestamp(text)).toThrow('invalid hybrid timestamp'),
+);
+
+it('a timestamp whose text would not sort is rejected', () => {
+  expect(() => textOf({ wallMs: 253_402_300_800_000, logical: 0, node: 'a' })).toThrow(RangeError);
+  expect(() => textOf({ wallMs: 1, logical: 65_536, node: 'a' })).toThrow(RangeError);
+});
