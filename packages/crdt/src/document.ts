@@ -4,6 +4,7 @@ export { Document } from './document/document.ts';
 export type { DocumentChange, Path } from './document/document-change.ts';
 export { type ListDraft, list, type Which } from './document/list.ts';
 export { type MapDraft, map, type SetDraft, set } from './document/map.ts';
+export { mergeUpdates } from './document/merge-updates.ts';
 export type {
   ChangeOptions,
   DocumentListener,
@@ -36,4 +37,4 @@ export {
   tree,
 } from './document/tree.ts';
 export { CrdtError, type CrdtErrorCode } from './errors.ts';
-export type { VersionVector } from './text/update.ts';
+export type { Reports, VersionVector } from './text/update.ts';

@@ -20,6 +20,7 @@ export { resettableCounter } from './state-based/resettable-counter.ts';
 export { type Anchor, anchorAt, positionOf } from './text/anchor.ts';
 export type { CharacterPlace } from './text/characters.ts';
 export type { TextChange } from './text/history.ts';
+export { mergeUpdates } from './text/merge-updates.ts';
 export type { TextOptions } from './text/options.ts';
 export {
   Presence,
@@ -35,4 +36,4 @@ export {
   Text,
 } from './text/text.ts';
 export { Undo, type UndoOptions } from './text/undo.ts';
-export type { CharacterRun, EventId, VersionVector } from './text/update.ts';
+export type { CharacterRun, EventId, Reports, VersionVector } from './text/update.ts';

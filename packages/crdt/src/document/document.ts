@@ -24,7 +24,7 @@ import { CrdtError, malformed } from '../errors.ts';
 import { Listeners } from '../listeners.ts';
 import { replicaIdOf, replicaOrName } from '../replica-name.ts';
 import { exceeds } from '../sync/version-vector.ts';
-import { type VersionVector, versionVector } from '../text/update.ts';
+import { type Reports, type VersionVector, versionVector } from '../text/update.ts';
 import type { ReplicaState } from './base-snapshot.ts';
 import { BASE, Commits } from './commits.ts';
 import { ChangeEvent } from './document-change.ts';
@@ -288,13 +288,13 @@ export class Document<S extends DocumentSchema> {
    * memory after the next load. {@link at} can no longer read earlier versions. Replicas may prune
    * independently.
    *
-   * `reports` maps the id of every other replica that may still edit, or has changes in flight, to
-   * its last reported {@link version}. Edits of an omitted replica that depend on pruned history
+   * `reports` maps the id or name of every other replica that may still edit, or has changes in
+   * flight, to its last reported {@link version}. Edits of an omitted replica that depend on pruned history
    * fail with `CRDT_FORGOTTEN`. Changes that a listed replica can still undo are retained. Cost:
    * O(n log n) in the known events.
    * @throws {TypeError} if the document was created without `pruning`.
    */
-  prune(reports: ReadonlyMap<number, VersionVector>): number {
+  prune(reports: Reports): number {
     const { pruning } = this.#options;
     if (!pruning) throw new TypeError('the `pruning` option is required');
     this.#checkIdle('forget');

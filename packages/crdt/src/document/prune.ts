@@ -15,8 +15,9 @@ import { exceeds } from '../sync/version-vector.ts';
 import { stableCut } from '../text/causal-stability.ts';
 import { BEGINNING, type EventGraph } from '../text/event-graph.ts';
 import type { RevertPromise } from '../text/history.ts';
+import { reportsById } from '../text/reports.ts';
 import { RevertReach } from '../text/reverts.ts';
-import { type EventId, reportMap, type VersionVector } from '../text/update.ts';
+import { type EventId, type Reports, reportMap, type VersionVector } from '../text/update.ts';
 import { encodeSnapshot, type ReplicaState, SnapshotEventGraph, totalOf } from './base-snapshot.ts';
 import { BASE, type BaseSnapshot, Commits, readHead } from './commits.ts';
 import {
@@ -36,7 +37,7 @@ export interface Pruning {
    * Replaces the commits that `reports` show to be stable with a base snapshot. `own` is the first
    * local event that may still be reverted. Returns the number of pruned events.
    */
-  forget(commits: Commits, reports: ReadonlyMap<number, VersionVector>, own: EventId): number;
+  forget(commits: Commits, reports: Reports, own: EventId): number;
   /**
    * Splits the base snapshot off an update. If the snapshot covers events that `known` lacks,
    * `copy` is the state that must replace the local one.
@@ -76,13 +77,10 @@ export function receive(
 }
 
 /** Prunes cooperatively. The document may be changed whenever the generator yields. */
-export function* prune(
-  commits: Commits,
-  reports: ReadonlyMap<number, VersionVector>,
-  own: EventId,
-): Cooperative<number> {
-  argument('prune: the reports', reports, reportMap);
+export function* prune(commits: Commits, given: Reports, own: EventId): Cooperative<number> {
+  argument('prune: the reports', given, reportMap);
   const { length, base, graph } = commits;
+  const reports = reportsById(given, graph.counts(), own.replica);
   const kept = yield* undoConstraints(commits, reports, own);
   const cut = stableCut({ graph, ...kept }, reports, own.replica);
   const index = commits.indexOf(cut);

@@ -20,7 +20,7 @@ import { type CommitHead, type Commits, readHead } from './commits.ts';
 import { type Operation, OperationReader, REVERT } from './operation.ts';
 import type { State } from './state.ts';
 
-interface Sent {
+export interface Sent {
   readonly bytes: Uint8Array;
   /** Checksum of the commit's dependencies, included if the receiver already has some of them. */
   readonly checksum: number | undefined;
@@ -86,7 +86,7 @@ const HAS_CHECKSUM = 1;
  */
 const CONTINUES = 2;
 
-function writeSent(writer: ByteWriter, { bytes, checksum }: Sent, nameLength: number): void {
+export function writeSent(writer: ByteWriter, { bytes, checksum }: Sent, nameLength: number): void {
   const flags = (checksum === undefined ? 0 : HAS_CHECKSUM) + (nameLength > 0 ? CONTINUES : 0);
   writer.integer(4 * (bytes.length - nameLength) + flags);
   if (checksum !== undefined) writeWord(writer, checksum);
@@ -276,17 +276,31 @@ export function eachOperation(
   update: Uint8Array,
   visit: (commit: EventId, operation: Operation) => void,
 ): void {
+  eachCommit(update, () => {}, visit);
+}
+
+/** Calls `visit` with each commit of an update and the sequence after it, without applying it. */
+export function eachCommit(
+  update: Uint8Array,
+  visit: (head: CommitHead, sent: Sent, end: number) => void,
+  visitOperation?: (commit: EventId, operation: Operation) => void,
+): void {
   const reader = new ByteReader(update);
   const graph = new EventGraph();
   let next: EventId | undefined;
   while (reader.remaining > 0) {
     const head = reader.integer();
-    if (head % 2 === HAS_CHECKSUM) readWord(reader);
-    const bytes = reader.bytes(Math.floor(head / 4));
-    const commit = readHead(head % 4 < CONTINUES ? bytes : named(bytes, next));
+    const checksum = head % 2 === HAS_CHECKSUM ? readWord(reader) : undefined;
+    const framed = reader.bytes(Math.floor(head / 4));
+    const bytes = head % 4 < CONTINUES ? framed : named(framed, next);
+    const commit = readHead(bytes);
     const { replica, sequence } = commit;
     const source = new OperationReader(commit.reader, [], { graph, replica, sequence, start: 0 });
-    while (commit.reader.remaining > 0) visit(commit, source.read());
+    while (commit.reader.remaining > 0) {
+      const operation = source.read();
+      visitOperation?.(commit, operation);
+    }
     next = { replica, sequence: sequence + source.end };
+    visit(commit, { bytes, checksum }, next.sequence);
   }
 }

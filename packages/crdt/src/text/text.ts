@@ -52,6 +52,7 @@ import {
   eventId,
   expectedAt,
   MAX_EVENTS,
+  type Reports,
   readSegment,
   reportMap,
   type Segment,
@@ -321,13 +322,13 @@ export class Text {
    * character was already deleted. {@link at} can no longer read earlier versions. Replicas may
    * prune independently.
    *
-   * `reports` maps the id of every other replica that may still edit, or has edits in flight, to
-   * its last reported {@link version}. Edits of an omitted replica that depend on pruned history
+   * `reports` maps the id or name of every other replica that may still edit, or has edits in flight,
+   * to its last reported {@link version}. Edits of an omitted replica that depend on pruned history
    * fail with `CRDT_FORGOTTEN`. Edits that a listed replica's `Undo` can still revert are retained.
    * A new replica must sync before it edits. Cost: O(n log n) in the events since the last prune.
    * @throws {TypeError} if the text was created without `pruning`.
    */
-  prune(reports: ReadonlyMap<number, VersionVector>): number {
+  prune(reports: Reports): number {
     if (this.#pruning === undefined) {
       throw new TypeError('the `pruning` option is required');
     }

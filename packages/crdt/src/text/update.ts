@@ -34,6 +34,9 @@ export interface CharacterRun extends EventId {
 /** A version vector: the number of known events of each replica. */
 export type VersionVector = ReadonlyMap<number, number>;
 
+/** The last reported version of each replica, by its id or its name. */
+export type Reports = ReadonlyMap<number | string, VersionVector>;
+
 export interface Segment extends EventId {
   readonly kind: OperationKind;
   /**
@@ -57,8 +60,8 @@ export const versionVector: Validator<VersionVector> = /* @__PURE__ */ validator
   (value) => isMap(value),
 );
 
-export const reportMap: Validator<ReadonlyMap<number, VersionVector>> = /* @__PURE__ */ validator(
-  'a Map from replica id to version()',
+export const reportMap: Validator<Reports> = /* @__PURE__ */ validator(
+  'a Map from replica to version()',
   (value) => isMap(value) && [...value.values()].every((each) => isMap(each)),
 );
 

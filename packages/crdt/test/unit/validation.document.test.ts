@@ -23,6 +23,7 @@ sweepValidation(documents, {
   map: { args: () => [{ title: '' }], anyKey: ['0'] },
   tree: { args: () => [{ title: '' }], anyKey: ['0'] },
   richText: { args: () => [{ bold: 'expand' }], anyKey: ['0'] },
+  mergeUpdates: { args: () => [[update]] },
   set: none,
   text: none,
   counter: { args: () => [1] },

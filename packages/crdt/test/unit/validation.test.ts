@@ -28,6 +28,7 @@ sweepValidation(crdt, {
   encode: { args: () => [gCounter, [7, 3]], anyKey },
   decode: { args: () => [gCounter, crdt.encode(gCounter, [7, 3])], anyKey },
   replicaIdOf: { args: () => ['a'] },
+  mergeUpdates: { args: () => [[written().updateSince()]] },
   gSet: none,
   twoPhaseSet: none,
   orSet: none,
