@@ -4,6 +4,7 @@ import { type Clock, recoveringClock } from '@ds/clock';
 import {
   argument,
   CLOCK,
+  callable,
   checkOptions,
   name,
   orAborted,
@@ -56,6 +57,8 @@ export interface ConnectJournalOptions {
   readonly name?: string | undefined;
   /** Drives timeouts. @default systemClock */
   readonly clock?: Clock | undefined;
+  /** Returns a number in [0, 1), for the ids of requests. @default Math.random */
+  readonly random?: (() => number) | undefined;
 }
 
 /**
@@ -75,6 +78,7 @@ export function connectJournal(options: ConnectJournalOptions): Journal<never> {
     name,
     timeoutMs: positive,
     clock: CLOCK,
+    random: callable,
   });
   return new RemoteJournal(given);
 }
@@ -95,10 +99,18 @@ class RemoteJournal implements Journal<never> {
     timeoutMs = 15_000,
     name = REQUESTS,
     clock = recoveringClock(),
+    random = Math.random,
   }: ConnectJournalOptions) {
     this.#to = to;
     this.#timeoutMs = timeoutMs;
-    this.#requests = new Requests({ transport, clock, name, decodeRequest, decodeResponse });
+    this.#requests = new Requests({
+      transport,
+      clock,
+      random,
+      name,
+      decodeRequest,
+      decodeResponse,
+    });
   }
 
   async append(writes: readonly StreamWrite[], options?: AppendOptions<never>): Promise<Appended> {

@@ -4,6 +4,7 @@ import { type Clock, recoveringClock } from '@ds/clock';
 import {
   assertArgument,
   CLOCK,
+  callable,
   checkOptions,
   name as nameKind,
   object,
@@ -44,6 +45,8 @@ export interface ServeJournalOptions {
   readonly name?: string | undefined;
   /** Drives timeouts. @default systemClock */
   readonly clock?: Clock | undefined;
+  /** Accepted so that all components take the same ports. The server draws no random numbers. */
+  readonly random?: (() => number) | undefined;
 }
 
 /** The handle that {@link serveJournal} returns. */
@@ -78,6 +81,7 @@ export function serveJournal(options: ServeJournalOptions): ServedJournal {
     transport: required(TRANSPORT),
     name: nameKind,
     clock: CLOCK,
+    random: callable,
   });
   return new JournalServer(given);
 }
@@ -99,7 +103,16 @@ class JournalServer implements ServedJournal {
     this.#journal = journal;
     this.#clock = clock;
     this.#maxPageBytes = transport.maxMessageBytes - ENVELOPE_BYTES;
-    this.#requests = new Requests({ transport, clock, name, decodeRequest, decodeResponse });
+    // A server sends no requests, and so needs no random ids.
+    const random = (): number => 0;
+    this.#requests = new Requests({
+      transport,
+      clock,
+      random,
+      name,
+      decodeRequest,
+      decodeResponse,
+    });
     this.#unsubscribe = transport.onPeer(({ kind, peer }) => {
       if (kind === 'down') this.#endReaders(peer);
     });
