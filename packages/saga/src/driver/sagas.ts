@@ -750,6 +750,8 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
   }
 
   #checkOpen(): void {
+    // Reading the default clock sets the timers again that the host has dropped.
+    this.#executor.clock.monotonic();
     if (this.#closing === undefined) return;
     throw new SagaError('SAGA_CLOSED', 'the sagas are closed; reopen them with openSagas');
   }
