@@ -3,8 +3,8 @@
  * `tiny-lru`: with the default policy, and with LRU, which the peers implement.
  *
  * `--capacity N` sets the number of entries. `--against PEER` runs only the default configurations
- * of ours and that peer, which is much quicker. `--keys fresh` reparses each key, as a server
- * does with each request, and `--keys numbers` uses integers.
+ * of ours and that peer, which is much quicker. Each key is parsed afresh, as a server does with each
+ * request. `--keys strings` reuses the string objects, and `--keys numbers` uses integers.
  */
 import { parseArgs } from 'node:util';
 import type { Bench, Measure } from '../bench.ts';
@@ -33,7 +33,7 @@ export const bench: Bench = {
   package: 'cache',
   ours: 'ours',
   peers: chosenPeers(),
-  settings: { capacity: '10000', keys: 'strings', against: 'all' },
+  settings: { capacity: '10000', keys: 'fresh', against: 'all' },
   keepsData: true,
   measures: [
     ...OPERATIONS.map((each) => measure(`default: ${each}`, 'CPU ns', 'ratio >= 1', 'lru-cache')),

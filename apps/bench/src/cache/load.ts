@@ -20,7 +20,7 @@ import { OPERATIONS } from './operations.ts';
 const { values: given } = parseArgs({
   options: {
     capacity: { type: 'string', default: '10000' },
-    keys: { type: 'string', default: 'strings' },
+    keys: { type: 'string', default: 'fresh' },
     against: { type: 'string', default: 'all' },
     variant: { type: 'string' },
     only: { type: 'string' },
