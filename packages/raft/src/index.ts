@@ -1,4 +1,4 @@
-export type { Transaction } from '@ds/storage';
+export type { Transaction, TypedReader, TypedTransaction } from '@ds/storage';
 export {
   type CallOptions,
   RaftClient,
@@ -52,10 +52,26 @@ export type {
   StagedSnapshot,
   TermRun,
 } from './log/raft-log.ts';
+export type { RaftEncoding } from './member/codec.ts';
+export {
+  type ConnectRaftGroupOptions,
+  connectRaftGroup,
+  type RaftGroupClient,
+} from './member/connect-group.ts';
+export type {
+  ObjectStateOptions,
+  RaftCalls,
+  RaftMember,
+  RaftMemberOptions,
+  RawStateOptions,
+  StoreStateOptions,
+} from './member/member.ts';
+export { openRaftMember } from './member/open-member.ts';
 export type { Configuration, MemberChange, MemberInfo } from './members/configuration.ts';
 export type { IndexedConfiguration } from './members/configuration-history.ts';
 export type {
   CloseOptions,
+  LocalRaftNode,
   PeerStatus,
   ProposeOptions,
   RaftNode,

@@ -1,6 +1,11 @@
-/** An in-memory log and cluster for tests, demos and benchmarks. */
+/** An in-memory log, group and cluster for tests, demos and benchmarks. */
 
 export { MemoryRaftLog } from './log/memory-log.ts';
+export {
+  type MemoryGroup,
+  type MemoryGroupOptions,
+  openMemoryGroup,
+} from './member/memory-group.ts';
 export {
   type MemoryCluster,
   type MemoryClusterOptions,

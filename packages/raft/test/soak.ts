@@ -1,7 +1,7 @@
 /**
  * Soak test: `npm run soak -- raft`. Each seed runs a full cluster simulation, a schedule, a
  * share of the log's disk faults, the groups' shared log, nodes with many groups, batched proposals,
- * and a cluster behind the `Kv` port.
+ * typed members, and a cluster behind the `Kv` port.
  */
 import { type SoakOptions, type SoakResult, soak } from '@ds/sim';
 import { sweepLog } from './log/log-sweep.ts';
@@ -10,6 +10,7 @@ import { runSchedule } from './schedules/run-schedule.ts';
 import { runBatches } from './simulation/batch-scenario.ts';
 import { runGroups } from './simulation/groups-scenario.ts';
 import { runKv } from './simulation/kv-scenario.ts';
+import { runMembers } from './simulation/member-scenario.ts';
 import { deferralOf, runRaft } from './simulation/scenario.ts';
 
 export function run(options: SoakOptions): Promise<SoakResult> {
@@ -26,6 +27,7 @@ export function run(options: SoakOptions): Promise<SoakResult> {
       'shared syncs': sharedSyncs,
       'writes to groups': (await runGroups(seed)).acknowledged,
       batches: (await runBatches(seed)).batches,
+      'typed commands': (await runMembers(seed)).acknowledged,
       'Kv calls': (await runKv(seed)).length,
     };
     return {

@@ -76,10 +76,11 @@ export interface RaftClientOptions {
   readonly transport: Transport;
   /**
    * This process's own node, if it is a member. The client then also serves the other members'
-   * clients, because a transport can open a channel only once. It serves only writes: each member
-   * reads from its own state machine.
+   * clients, because a transport can open a channel only once.
    */
   readonly member?: RaftNode | undefined;
+  /** With `member`: answers the queries of clients, as in `serveClients`. @default they are refused */
+  readonly query?: ServeClientsOptions['query'] | undefined;
   /**
    * Serves external clients on a separate transport and forwards their requests to the leader, so
    * they need to reach only one member. Requires `member`.
@@ -137,10 +138,11 @@ export interface QueryOptions extends CallOptions {
   readonly preferLeader?: boolean | undefined;
 }
 
-const FIELDS: Fields<Omit<RaftClientOptions, 'door' | 'channelName'>> = {
+export const CLIENT_FIELDS: Fields<Omit<RaftClientOptions, 'door' | 'channelName'>> = {
   servers: required(arrayOf(nodeId)),
   transport: required(transportKind),
   member: object<RaftNode>('a RaftNode', 'propose', 'readIndex', 'registerSession', 'status'),
+  query: callable,
   proxy: object<ProxyOptions>('{ transport, query }', 'query'),
   clock: clockKind,
   random: callable,
@@ -210,13 +212,15 @@ export class RaftClient implements Disposable {
 
   constructor(given: RaftClientOptions) {
     const options = renameOptions('RaftClient', given, { door: 'proxy', channelName: 'name' });
-    checkOptions('RaftClient', options, FIELDS);
+    checkOptions('RaftClient', options, CLIENT_FIELDS);
     const { servers, transport, clock = recoveringClock(), random } = options;
-    const { name = CLIENT_CHANNEL, member, proxy } = options;
+    const { name = CLIENT_CHANNEL, member, proxy, query = refuseQuery } = options;
     if (servers.length === 0)
       throw new RangeError('RaftClient: servers must name at least one server');
     if (proxy && !member)
       throw new TypeError("RaftClient: proxy requires member; pass this process's node as member");
+    if (options.query && !member)
+      throw new TypeError("RaftClient: query requires member; pass this process's node as member");
     this.#options = options;
     this.#clock = clock;
     this.#failover = this.#newFailover(servers);
@@ -234,7 +238,7 @@ export class RaftClient implements Disposable {
       request: (server, request) => this.#send(server, request, undefined),
     });
     this.#unsubscribe = transport.onPeer(({ peer }) => this.#batcher.forget(peer));
-    if (member) serveOn(this.#requests, { node: member, transport, query: refuseQuery });
+    if (member) serveOn(this.#requests, { node: member, transport, query });
     if (member === undefined || proxy === undefined) return;
     this.#served = openClientChannel('RaftClient', { transport: proxy.transport, ...common });
     const askLeader = this.#requestFromLeader.bind(this);

@@ -306,6 +306,15 @@ export class RaftDriver {
     return changeMembers(context, changes, signal);
   }
 
+  async takeSnapshot(): Promise<number> {
+    try {
+      return await this.#compaction.now();
+    } finally {
+      // If the node has stopped meanwhile, that is the error to report.
+      this.checkOpen();
+    }
+  }
+
   read({ signal, maxStalenessMs = 0 }: ReadOptions): Promise<number> {
     return new Promise((resolve, reject) => {
       this.checkOpen();

@@ -118,7 +118,7 @@ export async function openMemoryCluster(options: MemoryClusterOptions): Promise<
   };
 }
 
-async function findLeader(
+export async function findLeader(
   nodes: readonly RaftNode[],
   closed: AbortSignal,
   options: WaitOptions = {},

@@ -295,3 +295,16 @@ export interface RaftNode extends AsyncDisposable {
   /** Stops the node, then closes its log and state machine. Idempotent. */
   close(options?: CloseOptions): Promise<void>;
 }
+
+/** A node that runs in this process. It is a type of its own, so that mocks of `RaftNode` compile. */
+export interface LocalRaftNode extends RaftNode {
+  /**
+   * Makes this member's state durable and compacts its log now, instead of at the next threshold. A
+   * leader keeps the entries that a responsive follower still lacks. Resolves with the last index that
+   * the snapshot includes.
+   *
+   * @throws {RaftError} `RAFT_FAILED`, `RAFT_CLOSED`
+   * @throws {StorageError} `STORAGE_FULL`, after which the node continues
+   */
+  takeSnapshot(options?: WaitOptions): Promise<number>;
+}

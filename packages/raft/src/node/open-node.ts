@@ -1,5 +1,5 @@
 /** The public node handle: validates each call and delegates to the driver. */
-import { argument, callable, checkOptions, offAbort, onAbort } from '@ds/internal';
+import { argument, callable, checkOptions, offAbort, onAbort, orAborted } from '@ds/internal';
 import type { NodeId, Unsubscribe } from '@ds/transport';
 import type { RaftCore } from '../core/core.ts';
 import { type Rules, raftRules } from '../core/safety-rules.ts';
@@ -12,8 +12,8 @@ import type { Configuration, MemberChange } from '../members/configuration.ts';
 import { CLOSE, nodeId, WAIT } from '../validators.ts';
 import type {
   CloseOptions,
+  LocalRaftNode,
   ProposeOptions,
-  RaftNode,
   RaftNodeOptions,
   RaftStatus,
   ReadOptions,
@@ -41,7 +41,7 @@ const NO_OPTIONS = {};
  * const node = await openRaftNode({ ...identity, members, transport, log, machine });
  * ```
  */
-export function openRaftNode(options: RaftNodeOptions): Promise<RaftNode> {
+export function openRaftNode(options: RaftNodeOptions): Promise<LocalRaftNode> {
   return openWithRules(options, raftRules);
 }
 
@@ -59,7 +59,7 @@ export async function openWithRules(
   return node;
 }
 
-export class RaftNodeHandle implements RaftNode {
+export class RaftNodeHandle implements LocalRaftNode {
   readonly self: NodeId;
   /** Exposed for tests that check invariants. */
   readonly core: RaftCore;
@@ -90,6 +90,8 @@ export class RaftNodeHandle implements RaftNode {
   }
 
   status(): RaftStatus {
+    // Reading the default clock sets the timers again that the host has dropped.
+    this.#options.clock.monotonic();
     return this.#driver.status();
   }
 
@@ -155,6 +157,13 @@ export class RaftNodeHandle implements RaftNode {
     const { signal } = checkOptions('changeMembers', options, WAIT);
     this.#checkOpen();
     return this.#driver.changeMembers(changes, signal);
+  }
+
+  async takeSnapshot(options: WaitOptions = {}): Promise<number> {
+    const { signal } = checkOptions('takeSnapshot', options, WAIT);
+    this.#checkOpen();
+    signal?.throwIfAborted();
+    return orAborted(this.#driver.takeSnapshot(), signal);
   }
 
   onChange(listener: (status: RaftStatus) => void): Unsubscribe {

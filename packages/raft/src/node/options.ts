@@ -41,7 +41,7 @@ const MIB = KIB * KIB;
 
 const limit = number(1);
 
-const FIELDS: Fields<CurrentOptions> = {
+export const NODE_FIELDS: Fields<CurrentOptions> = {
   self: required(nodeId),
   members: required(arrayOf(nodeId)),
   address,
@@ -82,7 +82,7 @@ export function resolveOptions(passed: RaftNodeOptions): ResolvedOptions {
     foundAlone: 'bootstrapAlone',
     channelName: 'name',
   });
-  const options = checkOptions('openRaftNode', renamed, FIELDS);
+  const options = checkOptions('openRaftNode', renamed, NODE_FIELDS);
   const { random = Math.random } = options;
   const maxMessageBytes = Math.min(Math.floor(options.transport.maxMessageBytes), MAX_COUNT);
   const room = maxMessageBytes - MESSAGE_OVERHEAD_BYTES;
@@ -135,7 +135,11 @@ export function resolveOptions(passed: RaftNodeOptions): ResolvedOptions {
   };
 }
 
-function checkMembers({ self, members, transport }: RaftNodeOptions): void {
+export function checkMembers({
+  self,
+  members,
+  transport,
+}: Pick<RaftNodeOptions, 'self' | 'members' | 'transport'>): void {
   if (new Set(members).size !== members.length)
     throw new TypeError(`members must not name a node twice, got ${members.join(', ')}`);
   if (members.length > MAX_MEMBERS) {

@@ -34,7 +34,8 @@ const CHEAP_SNAPSHOT_BYTES = 16 * 2 ** 20;
 
 export class Compaction {
   readonly #context: CompactionOptions;
-  #busy = false;
+  /** Resolves when the compaction in progress has ended. */
+  #running: Promise<void> | undefined;
   /** Entry bytes applied since the last compaction. */
   #newBytes = 0;
   /** Runs while the log is large enough for a quiet node to discard. */
@@ -61,9 +62,9 @@ export class Compaction {
     const isLong = held >= snapshotEveryEntries + options.compactionTailEntries;
     // On a full disk, the log holds copies of values that have been deleted.
     const isUrgent = isLowOnSpace && log.bytes >= MIN_URGENT_BYTES;
-    if (this.#busy || held <= 1 || !(isLarge || isLong || isUrgent)) return;
+    if (this.#running || held <= 1 || !(isLarge || isLong || isUrgent)) return;
     // With large entries the log may hold fewer than the tail. Keep half of them in that case.
-    this.#compact(Math.min(options.compactionTailEntries, held >> 1));
+    void this.#compact(Math.min(options.compactionTailEntries, held >> 1));
   }
 
   close(): void {
@@ -80,27 +81,49 @@ export class Compaction {
     this.#bytesSinceTimer = 0;
     this.#quietTimer = clock.setTimer(QUIET_MS, () => {
       this.#quietTimer = undefined;
-      const isQuiet = this.#bytesSinceTimer < QUIET_BYTES && !this.#busy && !core.restoring;
+      const isQuiet = this.#bytesSinceTimer < QUIET_BYTES && !this.#running && !core.restoring;
       // The entries since the timer was set stay, because a follower may still be receiving them.
       if (isQuiet && machine.snapshotBytes!() <= Math.max(log.bytes, CHEAP_SNAPSHOT_BYTES)) {
-        this.#compact(core.appliedIndex - appliedIndex);
+        void this.#compact(core.appliedIndex - appliedIndex);
       }
       this.#awaitQuiet();
     });
   }
 
-  #compact(tailEntries: number): void {
+  /** Compacts regardless of the thresholds. Resolves with the index that is durably applied. */
+  async now(): Promise<number> {
+    const { core } = this.#context;
+    // A sync in flight may have started before the caller's last command was applied.
+    while (this.#running !== undefined) await this.#running;
+    if (this.#isClosed) return core.baseIndex;
+    const followers = Object.values(core.status().peers).filter(({ active }) => active);
+    const tailEntries = Math.max(
+      0,
+      ...followers.map((each) => core.appliedIndex - each.matchIndex),
+    );
+    return this.#compact(tailEntries);
+  }
+
+  /** Handles its own failure, so the result may be ignored. */
+  #compact(tailEntries: number): Promise<number> {
     const { core, step, options } = this.#context;
-    this.#busy = true;
     this.#newBytes = 0;
-    options.machine.sync().then((durable) => {
-      this.#busy = false;
-      const before = core.baseIndex;
-      step({ kind: 'compact', index: Math.min(durable, core.appliedIndex), tailEntries });
-      if (diagnostics.compact.hasSubscribers && core.baseIndex > before) {
-        diagnostics.compact.publish({ node: options.self, index: core.baseIndex });
-      }
-    }, this.#failUnlessExhausted);
+    const synced = options.machine.sync();
+    this.#running = synced.then(
+      (durable) => {
+        this.#running = undefined;
+        const before = core.baseIndex;
+        step({ kind: 'compact', index: Math.min(durable, core.appliedIndex), tailEntries });
+        if (diagnostics.compact.hasSubscribers && core.baseIndex > before) {
+          diagnostics.compact.publish({ node: options.self, index: core.baseIndex });
+        }
+      },
+      (error: unknown) => {
+        this.#running = undefined;
+        this.#failUnlessExhausted(error);
+      },
+    );
+    return synced;
   }
 
   /** Deletes an obsolete staged snapshot, unless a restart would need it. */
@@ -119,7 +142,6 @@ export class Compaction {
 
   /** A full disk is not fatal: a later compaction syncs again. */
   readonly #failUnlessExhausted = (error: unknown): void => {
-    this.#busy = false;
     if (!isResourceExhausted(error)) this.#context.fail(error);
   };
 }

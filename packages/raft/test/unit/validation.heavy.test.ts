@@ -8,6 +8,7 @@ import * as raft from '../../src/index.ts';
 import * as kv from '../../src/kv.ts';
 import { initialConfiguration } from '../../src/members/configuration.ts';
 import * as memory from '../../src/memory.ts';
+import * as ring from '../../src/ring.ts';
 import * as server from '../../src/server.ts';
 
 const ONE = Uint8Array.of(1);
@@ -56,8 +57,32 @@ sweepValidation(raft, {
       propose: { args: () => [ONE, soon()] },
       transferLeadership: { args: () => ['a', soon()] },
       changeMembers: { args: () => [[{ type: 'learner', id: 'z' }], soon()] },
+      takeSnapshot: { args: () => [soon()] },
       onChange: { args: () => [() => {}] },
       close: { args: () => [{ transfer: false }] },
+    },
+  },
+  openRaftMember: {
+    args: () => [
+      {
+        ...{ members: ['a'], transport: new MemoryNetwork().join('a'), ...quick },
+        ...{ fileSystem: new MemoryFileSystem(), directory: 'a', segmentBytes: 2 ** 14 },
+        ...{ initial: {}, apply: () => 1, query: () => 1, encoding: 'json' },
+      },
+    ],
+    anyKey: ['0.initial'],
+    close: (member: raft.RaftMember) => member.close(),
+    methods: {
+      takeSnapshot: { args: () => [soon()] },
+      close: { args: () => [{ transfer: false }] },
+    },
+  },
+  connectRaftGroup: {
+    args: () => [{ members: ['server'], transport: transport(), name: 'raft', encoding: 'raw' }],
+    close: (client: raft.RaftGroupClient) => client.close(),
+    methods: {
+      propose: { args: () => [ONE, soon()] },
+      query: { args: () => [ONE, { maxStalenessMs: 5, ...soon() }] },
     },
   },
   Failover: {
@@ -102,6 +127,12 @@ sweepValidation(raft, {
 
 sweepValidation(memory, {
   MemoryRaftLog: 'takes no arguments; only a node calls its methods',
+  openMemoryGroup: {
+    args: () => [{ initial: {}, apply: () => 1, query: () => 1, members: ['a'] }],
+    anyKey: ['0.initial'],
+    close: (opened: memory.MemoryGroup<unknown>) => opened.close(),
+    methods: { member: { args: () => ['a'] } },
+  },
   openMemoryCluster: {
     args: () => [{ apply: () => ONE, members: ['a'], node: quick }],
     close: (opened: memory.MemoryCluster) => opened.close(),
@@ -215,5 +246,22 @@ sweepValidation(kv, {
       return [{ node: leader, machine, transport: transport(), ...options }];
     },
     close: (store: { close(): Promise<void> }) => store.close(),
+  },
+});
+
+sweepValidation(ring, {
+  CurrentRing: 'used only by @ds/cluster',
+  openRing: {
+    args: () => [
+      {
+        ...{ members: ['a'], transport: new MemoryNetwork().join('a'), ...quick },
+        ...{ fileSystem: new MemoryFileSystem(), directory: 'a', mayJoin: () => true },
+      },
+    ],
+    close: (opened: ring.Ring) => opened.close(),
+    methods: {
+      ready: { args: () => [soon()] },
+      remove: { args: () => ['z', soon()] },
+    },
   },
 });

@@ -1,0 +1,86 @@
+/** A group of typed members in one process, with its network and its disks in memory. */
+import { type Clock, recoveringClock } from '@ds/clock';
+import { argument, arrayOf, callable, checkOptions, oneOf, required } from '@ds/internal';
+import { MemoryFileSystem } from '@ds/storage/memory';
+import { MemoryNetwork } from '@ds/transport/memory';
+import { RaftError } from '../errors.ts';
+import { findLeader } from '../node/memory-cluster.ts';
+import type { WaitOptions } from '../node/node.ts';
+import { clock as clockKind, nodeId } from '../validators.ts';
+import type { ObjectStateOptions, RaftMember } from './member.ts';
+import { openRaftMember, STATE_FIELDS } from './open-member.ts';
+
+/** Options of {@link openMemoryGroup} beside the state. */
+export interface MemoryGroupOptions {
+  /** The ids of the members. @default ['a', 'b', 'c'] */
+  readonly members?: readonly string[];
+  /** Shared by the members and the network. @default systemClock */
+  readonly clock?: Clock;
+  /** Returns a number in [0, 1). @default Math.random */
+  readonly random?: () => number;
+}
+
+/** The members of a group in one process. */
+export interface MemoryGroup<Member> extends AsyncDisposable {
+  /** Cut and heal links between members here. */
+  readonly network: MemoryNetwork;
+  /** Returns the member with this id. */
+  member(id: string): Member;
+  /** Resolves with the leader, waiting for an election if necessary. */
+  leader(options?: WaitOptions): Promise<Member>;
+  /** Closes every member. Idempotent. */
+  close(): Promise<void>;
+}
+
+/**
+ * Opens all members of a group with `openRaftMember`, to try a state and test it under failover.
+ *
+ * @example
+ * ```ts
+ * await using group = await openMemoryGroup({
+ *   initial: { count: 0 },
+ *   apply: (state, by: number) => (state.count += by),
+ * });
+ * await group.member('b').propose(1);
+ * ```
+ */
+export async function openMemoryGroup<
+  State extends object,
+  Command,
+  Result,
+  Query = void,
+  Answer = State,
+>(
+  options: MemoryGroupOptions & ObjectStateOptions<State, Command, Result, Query, Answer>,
+): Promise<MemoryGroup<RaftMember<Command, Result, Query, Answer>>> {
+  const given = checkOptions('openMemoryGroup', options, {
+    initial: required(STATE_FIELDS.initial),
+    apply: required(callable),
+    query: callable,
+    members: arrayOf(nodeId),
+    clock: clockKind,
+    random: callable,
+  });
+  const { members = ['a', 'b', 'c'], clock = recoveringClock() } = given;
+  if (members.length === 0) throw new RangeError('openMemoryGroup: members must not be empty');
+  const network = new MemoryNetwork({ clock });
+  const opened = new Map<string, RaftMember<Command, Result, Query, Answer>>();
+  for (const id of members) {
+    const disk = { fileSystem: new MemoryFileSystem(), directory: id, segmentBytes: 2 ** 20 };
+    const transport = network.join(id);
+    opened.set(id, await openRaftMember({ ...given, ...disk, members, clock, transport }));
+  }
+  const closed = new AbortController();
+  const close = async (): Promise<void> => {
+    closed.abort(new RaftError('RAFT_CLOSED', 'the group was closed'));
+    await Promise.all([...opened.values()].map((member) => member.close({ transfer: false })));
+  };
+  const nodes = [...opened.values()].map(({ node }) => node);
+  return {
+    network,
+    member: (id) => opened.get(argument('member: the id', id, oneOf(...members)))!,
+    leader: async (wait) => opened.get((await findLeader(nodes, closed.signal, wait)).self)!,
+    close,
+    [Symbol.asyncDispose]: close,
+  };
+}

@@ -1,0 +1,180 @@
+/**
+ * Opens a member with everything that it needs: the log and the state machine in one directory
+ * (server/replica.ts), the node, and a client that carries this member's commands to the leader and
+ * serves the clients of the others.
+ */
+import { recoveringClock } from '@ds/clock';
+import {
+  callable,
+  checkOptions,
+  type Fields,
+  integer,
+  name as nameKind,
+  required,
+  validator,
+} from '@ds/internal';
+import type { Key } from '@ds/storage';
+import { completeFileSystem } from '@ds/storage/engine';
+import { openPlatformFileSystem } from '@ds/storage/platform';
+import { RaftClient } from '../clients/client.ts';
+import { MAX_SEGMENT_BYTES, MIN_SEGMENT_BYTES } from '../log/open-log.ts';
+import type { CloseOptions, RaftStatus } from '../node/node.ts';
+import { openRaftNode } from '../node/open-node.ts';
+import { checkMembers, NODE_FIELDS } from '../node/options.ts';
+import { openReplicaWith } from '../server/replica.ts';
+import { CLOSE, fileSystem as fileSystemKind, nodeId } from '../validators.ts';
+import { CODECS, ENCODING } from './codec.ts';
+import type {
+  ObjectStateOptions,
+  RaftMember,
+  RaftMemberOptions,
+  RawStateOptions,
+  StoreStateOptions,
+} from './member.ts';
+import { memberState, type StateOptions } from './member-state.ts';
+
+/** The validators of {@link RaftMemberOptions}. */
+export function memberFields(): Fields<RaftMemberOptions> {
+  const { log: _log, machine: _machine, ...ofNode } = NODE_FIELDS;
+  return {
+    directory: required(nameKind),
+    fileSystem: fileSystemKind,
+    ...ofNode,
+    self: nodeId,
+    clusterId: nameKind,
+    segmentBytes: integer(MIN_SEGMENT_BYTES, MAX_SEGMENT_BYTES),
+  };
+}
+
+export const STATE_FIELDS: Fields<StateOptions> = {
+  initial: /* @__PURE__ */ validator(
+    'an object or an array, such as { count: 0 }',
+    (value) => typeof value === 'object' && value !== null,
+  ),
+  openStore: callable,
+  apply: /* @__PURE__ */ required(callable),
+  query: callable,
+  encoding: ENCODING,
+};
+
+/**
+ * Opens one member of a Raft group, with its log, state machine and client, or recovers it from
+ * `directory`. `propose` and `query` work on any member, and wait for a leader. The state is an object
+ * in memory (`initial`), or keys in a storage engine (`openStore`).
+ *
+ * The member uses the transport's channels `name` and `<name>-client`. Every peer of the transport may
+ * send it commands and queries, as {@link connectRaftGroup} does.
+ *
+ * @example
+ * ```ts
+ * const counter = await openRaftMember({
+ *   members: ['a', 'b', 'c'],
+ *   transport,
+ *   directory: 'data/counter',
+ *   initial: { count: 0 },
+ *   apply: (state, by: number) => (state.count += by),
+ * });
+ * await counter.propose(1); // 1
+ * await counter.query(); // { count: 1 }
+ * ```
+ */
+export function openRaftMember<State extends object, Command, Result, Query = void, Answer = State>(
+  options: RaftMemberOptions & ObjectStateOptions<State, Command, Result, Query, Answer>,
+): Promise<RaftMember<Command, Result, Query, Answer>>;
+/** Opens a member whose `apply` works on bytes. */
+export function openRaftMember(
+  options: RaftMemberOptions & RawStateOptions,
+): Promise<RaftMember<Uint8Array, Uint8Array, Uint8Array, Uint8Array>>;
+/** Opens a member whose state is keys and values in a storage engine. */
+export function openRaftMember<Value, Command, Result, Query = Key, Answer = Value | undefined>(
+  options: RaftMemberOptions & StoreStateOptions<Value, Command, Result, Query, Answer>,
+): Promise<RaftMember<Command, Result, Query, Answer>>;
+export async function openRaftMember(
+  options: RaftMemberOptions,
+): Promise<RaftMember<never, unknown, never>> {
+  const who = 'openRaftMember';
+  const { initial, openStore, apply, query, encoding, ...own } = checkOptions(
+    who,
+    options as RaftMemberOptions & StateOptions,
+    { ...STATE_FIELDS, ...memberFields() },
+  );
+  const state = memberState(who, { initial, openStore, apply, query, encoding });
+  const { directory, fileSystem: given, segmentBytes, ...raft } = own;
+  const { transport, members, self = transport.self, name = 'raft', clusterId = name } = raft;
+  const { clock = recoveringClock(), random, onProblem } = raft;
+  // A wrong name must not be recorded in a new directory.
+  checkMembers({ self, members, transport });
+
+  /** What has been opened, to be closed in reverse order. */
+  const opened: ((options?: CloseOptions) => unknown)[] = [];
+  const closeAll = async (options?: CloseOptions): Promise<void> => {
+    try {
+      await opened.pop()?.(options);
+    } finally {
+      if (opened.length > 0) await closeAll(options);
+    }
+  };
+  try {
+    const platform = given ? undefined : await openPlatformFileSystem(directory);
+    opened.push(() => platform?.close());
+    const fileSystem = completeFileSystem(given ?? platform!.fileSystem);
+    const replica = await openReplicaWith(
+      {
+        ...{ fileSystem, directory, self, clusterId, segmentBytes, raft: { ...raft, clock } },
+        openStore: state.openStore,
+        openMachine: (store) => state.openMachine(store, { fileSystem, directory }),
+      },
+      openRaftNode,
+    );
+    const { node, machine } = replica;
+    opened.push(
+      () => replica.store.close(),
+      (options) => node.close(options),
+    );
+    const client = new RaftClient({
+      ...{ transport, clock, ...(random && { random }), ...(onProblem && { onProblem }) },
+      name: `${name}-client`,
+      servers: [self],
+      member: node,
+      query: (encoded) => state.answer(machine, encoded),
+    });
+    // Closed after the node, so that commands in flight can finish while leadership is handed over.
+    opened.splice(-1, 0, () => client.close());
+    node.onChange((status) => followLeader(client, status));
+    followLeader(client, node.status());
+
+    const { encode, decode } = CODECS[encoding ?? 'json'];
+    let closing: Promise<void> | undefined;
+    const close = async (options?: CloseOptions): Promise<void> => {
+      closing ??= closeAll(checkOptions('close', options, CLOSE));
+      return closing;
+    };
+    return {
+      self,
+      node,
+      machine,
+      propose: async (command, options) =>
+        decode(await client.propose(encode('propose: the command', command), options)),
+      async query(asked, options) {
+        const encoded = encode('query: the query', asked);
+        await node.readIndex(options);
+        // Encoded as for a remote client, so that the caller gets no part of the state itself.
+        return decode(state.answer(machine, encoded));
+      },
+      readIndex: (options) => node.readIndex(options),
+      takeSnapshot: (options) => node.takeSnapshot(options),
+      status: () => node.status(),
+      close,
+      [Symbol.asyncDispose]: () => close(),
+    };
+  } catch (error) {
+    await closeAll({ transfer: false });
+    throw error;
+  }
+}
+
+/** The node learns of a new leader sooner than the client's attempts would time out. */
+function followLeader(client: RaftClient, { self, leader, members }: RaftStatus): void {
+  client.setServers([...new Set([leader ?? self, ...members])]);
+  if (leader !== undefined) client.setLeader(leader);
+}

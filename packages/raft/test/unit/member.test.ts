@@ -1,0 +1,186 @@
+import { readFileSync } from 'node:fs';
+import { type NodeEnvironment, World } from '@ds/sim';
+import { MemoryFileSystem, MemoryStore } from '@ds/storage/memory';
+import { MemoryNetwork } from '@ds/transport/memory';
+import { describe, expect, expectTypeOf, it, onTestFinished } from 'vitest';
+import {
+  connectRaftGroup,
+  openRaftMember,
+  type RaftMemberOptions,
+  type TypedTransaction,
+} from '../../src/index.ts';
+import { openObjectMachine } from '../../src/state-machine/object-machine.ts';
+
+const members = ['a', 'b', 'c'];
+
+function portsOf({ transport, fileSystem, clock, random }: NodeEnvironment): RaftMemberOptions {
+  return { members, transport, fileSystem, clock, random, directory: 'data', segmentBytes: 4_096 };
+}
+
+const openCounter = (options: RaftMemberOptions) =>
+  openRaftMember({
+    ...options,
+    initial: { count: 0 },
+    apply(state, by: number) {
+      state.count += by;
+      if (state.count < 0) throw new Error('the count must not be negative');
+      return state.count;
+    },
+  });
+
+async function simulate<Member>(open: (options: RaftMemberOptions) => Promise<Member>) {
+  const world = new World({ seed: 1 });
+  onTestFinished(() => world.close());
+  for (const id of members) world.addNode(id, (environment) => open(portsOf(environment)));
+  await world.runFor(3_000);
+  const settle = async <T>(call: Promise<T>): Promise<T> => {
+    let isSettled = false;
+    void Promise.allSettled([call]).then(() => (isSettled = true));
+    await world.runUntil(() => isSettled, { withinMs: 10_000 });
+    return call;
+  };
+  return { world, settle, on: (id: string) => world.node<Member>(id).handle };
+}
+
+/** A group of one, which needs no network. */
+function alone(fileSystem = new MemoryFileSystem()): RaftMemberOptions {
+  const quick = { electionTimeoutMs: 20, heartbeatIntervalMs: 5, segmentBytes: 4_096 };
+  const transport = new MemoryNetwork().join('a');
+  return { members: ['a'], transport, fileSystem, directory: 'data', ...quick };
+}
+
+describe('a member with an object', () => {
+  it('takes commands and queries on every member and from a client, with inferred types', async () => {
+    const { world, settle, on } = await simulate(openCounter);
+    for (const [i, id] of members.entries()) expect(await settle(on(id).propose(1))).toBe(i + 1);
+    for (const id of members) expect(await settle(on(id).query())).toEqual({ count: 3 });
+    const client = world.addNode('client', ({ transport, clock, random }) =>
+      connectRaftGroup<ReturnType<typeof on>>({ members, transport, clock, random }),
+    );
+    await world.runFor(100);
+    expect(await settle(client.handle.propose(2))).toBe(5);
+    expect(await settle(client.handle.query())).toEqual({ count: 5 });
+    expectTypeOf(client.handle.propose).parameter(0).toEqualTypeOf<number>();
+    expectTypeOf(on('a').propose).returns.resolves.toEqualTypeOf<number>();
+    expectTypeOf(on('a').query).returns.resolves.toEqualTypeOf<{ count: number }>();
+  });
+
+  it('undoes a command that throws, and rejects one that JSON would change', async () => {
+    const { settle, on } = await simulate(openCounter);
+    await expect(settle(on('a').propose(-1))).rejects.toMatchObject({
+      code: 'RAFT_REFUSED',
+      message: 'the count must not be negative',
+    });
+    await expect(on('a').propose(Number.NaN)).rejects.toThrow('propose: the command must be');
+    expect(await settle(on('b').query())).toEqual({ count: 0 });
+  });
+
+  it('compacts its log on demand, and brings a member that was down up to date', async () => {
+    const { world, settle, on } = await simulate(openCounter);
+    world.crash('c');
+    for (let i = 0; i < 5; i += 1) await settle(on('a').propose(1));
+    await world.runFor(2_000);
+    for (const id of ['a', 'b']) {
+      expect(await settle(on(id).takeSnapshot())).toBe(on(id).status().appliedIndex);
+      expect(on(id).status().firstIndex).toBe(on(id).status().appliedIndex + 1);
+    }
+    world.restart('c');
+    await world.runFor(3_000);
+    for (const id of members) world.restart(id);
+    await world.runFor(3_000);
+    for (const id of members) expect(await settle(on(id).query())).toEqual({ count: 5 });
+  });
+
+  it('frees its directory and channels when it closes, and reports a damaged state', async () => {
+    const fileSystem = new MemoryFileSystem();
+    const options = alone(fileSystem);
+    for (const count of [1, 2]) {
+      const counter = await openCounter(options);
+      expect(await counter.propose(1)).toBe(count);
+      await Promise.all([counter.close(), counter.close()]);
+      await expect(counter.propose(1)).rejects.toMatchObject({ code: 'RAFT_CLOSED' });
+    }
+    const file = fileSystem.open('data/state', { mode: 'write' });
+    file.write(50, Uint8Array.of(0xff));
+    file.close();
+    for (const _ of [1, 2]) {
+      await expect(openCounter(options)).rejects.toMatchObject({ code: 'RAFT_CORRUPT' });
+    }
+  });
+
+  it('saves a state that spans several records', async () => {
+    const options = {
+      ...alone(),
+      initial: { text: '' },
+      query: ({ text }: { text: string }) => text.length,
+    };
+    const apply = (state: { text: string }): void => void (state.text = 'é'.repeat(2 ** 20));
+    const first = await openRaftMember({ ...options, apply });
+    await first.propose(undefined);
+    await first.takeSnapshot();
+    await first.close();
+    const second = await openRaftMember({ ...options, apply });
+    onTestFinished(() => second.close());
+    expect(await second.query()).toBe(2 ** 20);
+  });
+
+  it('reads the state file of format 2', async () => {
+    const fileSystem = new MemoryFileSystem();
+    fileSystem.mkdir('data');
+    const golden = readFileSync(new URL('../golden/object-state-2', import.meta.url));
+    fileSystem.open('data/state', { mode: 'create' }).write(0, golden);
+    const apply = (): Uint8Array => new Uint8Array(0);
+    const machine = await openObjectMachine({ fileSystem, directory: 'data', initial: {}, apply });
+    expect(machine).toMatchObject({ state: { count: 7 }, appliedIndex: 3, sessions: 1 });
+  });
+});
+
+describe('a member with a store', () => {
+  const openStore = async () => new MemoryStore();
+
+  it('applies commands to typed keys, and by default answers with the value of a key', async () => {
+    const apply = (store: TypedTransaction<number>, name: string): void =>
+      store.put(['visits', name], (store.get(['visits', name]) ?? 0) + 1);
+    const { settle, on } = await simulate((ports) =>
+      openRaftMember({ ...ports, openStore, apply }),
+    );
+    for (const id of members) expect(await settle(on(id).propose('ada'))).toBeUndefined();
+    expect(await settle(on('b').query(['visits', 'ada']))).toBe(3);
+    expect(await settle(on('c').query('nobody'))).toBeUndefined();
+    expectTypeOf(on('a').query).returns.resolves.toEqualTypeOf<number | undefined>();
+  });
+
+  it('passes bytes through with the encoding raw', async () => {
+    const member = await openRaftMember({
+      ...alone(),
+      openStore,
+      encoding: 'raw',
+      apply(store, command) {
+        store.put(command, command);
+        return command;
+      },
+    });
+    onTestFinished(() => member.close());
+    const bytes = Uint8Array.of(0xff, 0);
+    expect([await member.propose(bytes), await member.query(bytes)]).toEqual([bytes, bytes]);
+  });
+});
+
+it.each([
+  [{}, 'must have one state'],
+  [{ initial: {}, openStore: () => {} }, 'must have one state'],
+  [{ initial: 0 }, 'such as { count: 0 }'],
+  [{ initial: { since: new Date(0) } }, 'initial.since must be what JSON can hold'],
+  [{ initial: {}, self: 'b' }, 'is not among the members'],
+])('the options %j are rejected before a file is written', async (state, message) => {
+  const fileSystem = new MemoryFileSystem();
+  const options = { ...alone(fileSystem), apply: () => 1, ...state };
+  await expect(openRaftMember(options as never)).rejects.toThrow(message);
+  expect(fileSystem.list('.')).toEqual([]);
+});
+
+it('an async apply is refused with the remedy', async () => {
+  const member = await openRaftMember({ ...alone(), initial: {}, apply: async () => 1 });
+  onTestFinished(() => member.close());
+  await expect(member.propose(1)).rejects.toThrow('remove async and await');
+});
