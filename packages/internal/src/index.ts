@@ -142,5 +142,6 @@ export {
   type TraceScope,
 } from './observability/trace-scope.ts';
 export { UnknownOwners } from './placement/unknown-owners.ts';
-export { VIEW_OR_GETTER, viewGetter } from './placement/view-option.ts';
+export { ViewDisagreements } from './placement/view-disagreements.ts';
+export { VIEW_OR_GETTER, viewGetter, viewLagOf } from './placement/view-option.ts';
 export { type Coverage, type RuleTest, registerRules, unsupported } from './rule-tests.ts';

@@ -24,3 +24,9 @@ export function viewGetter<View extends OwnerView>(
 ): () => View | undefined {
   return typeof view === 'function' ? view : () => view;
 }
+
+/** How stale the views of a getter can be, if it says so, as that of `openRing` does. Otherwise 0. */
+export function viewLagOf(view: unknown): number {
+  const { maxLagMs } = Object(view) as { readonly maxLagMs?: unknown };
+  return typeof maxLagMs === 'number' && maxLagMs > 0 ? maxLagMs : 0;
+}

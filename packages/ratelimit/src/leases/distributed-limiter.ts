@@ -25,6 +25,8 @@ import {
   TRANSPORT,
   UnknownOwners,
   VIEW_OR_GETTER,
+  ViewDisagreements,
+  viewLagOf,
 } from '@ds/internal';
 import type { Channel, Transport } from '@ds/transport';
 import type { WhenAway } from '../deprecated.ts';
@@ -38,7 +40,14 @@ import { checkKeyAndCost, RateLimiter } from '../rate-limiter.ts';
 import { warn } from '../warnings.ts';
 import { type Ended, LeaseClient } from './lease-client.ts';
 import { LeaseServer } from './lease-server.ts';
-import { decodeMessage, type LeaseResponse, type Message, maxParts } from './messages.ts';
+import {
+  decodeMessage,
+  type LeaseRequest,
+  type LeaseResponse,
+  type Message,
+  maxParts,
+  REMEMBERED_LEASES,
+} from './messages.ts';
 import { Outbox } from './outbox.ts';
 import {
   type LimiterView,
@@ -63,7 +72,7 @@ export interface DistributedLimiterOptions extends BucketOptions {
   readonly name?: string;
   /**
    * A new or restarted owner grants no leases for this long. Every node must learn of a new view
-   * within half this time. @default 500
+   * within half this time. @default 500, or 2_000 with the view of `openRing`
    */
   readonly leaseMs?: number;
   /**
@@ -85,7 +94,7 @@ export interface DistributedLimiterOptions extends BucketOptions {
   readonly random?: () => number;
   /**
    * Called once for each owner that has never been connected, as when the view's names differ from
-   * the transport's. @default console.warn
+   * the transport's, and for each peer that keeps using another view. @default console.warn
    */
   readonly onProblem?: (problem: string) => void;
 }
@@ -93,8 +102,8 @@ export interface DistributedLimiterOptions extends BucketOptions {
 /** The options of `new DistributedLimiter`, with a ring or another view. */
 export interface DistributedLimiterViewOptions extends Omit<DistributedLimiterOptions, 'ownerOf'> {
   /**
-   * Assigns keys to owners: a `HashRing`, or a function that returns the current one. While the
-   * function returns undefined, `whenUnavailable` decides.
+   * Assigns keys to owners: a `HashRing`, or a function that returns the current one, such as the
+   * `view` of `openRing`. While the function returns undefined, `whenUnavailable` decides.
    */
   readonly view: LimiterView | (() => LimiterView | undefined);
 }
@@ -177,6 +186,7 @@ export class DistributedLimiter implements AsyncLimiter, AsyncDisposable {
   readonly #self: string;
   readonly #owners: Owners;
   readonly #unknownOwners: UnknownOwners;
+  readonly #disagreements: ViewDisagreements;
   readonly #roundTrips = new RoundTrips();
   readonly #leaseMs: number;
   /** Undefined if it follows the round trip. */
@@ -204,7 +214,14 @@ export class DistributedLimiter implements AsyncLimiter, AsyncDisposable {
     });
     const checked = checkOptions('DistributedLimiter', renamed, FIELDS);
     const { limit, per, windowMs, burst, maxKeys, clock = recoveringClock() } = checked;
-    const { transport, leaseMs = 500, timeoutMs, random = Math.random, onProblem = warn } = checked;
+    const { transport, timeoutMs, random = Math.random, onProblem = warn } = checked;
+    const minLeaseMs = 2 * viewLagOf(checked.view);
+    const { leaseMs = Math.max(500, minLeaseMs) } = checked;
+    if (leaseMs < minLeaseMs) {
+      throw new RangeError(
+        `DistributedLimiter: leaseMs must be at least twice the view's lag, got ${leaseMs}: pass ${minLeaseMs}, or leave it out`,
+      );
+    }
     const bucket = { limit, per, windowMs, burst, maxKeys, clock } as BucketOptions;
     const { window, ticksPerMs, burst: capacity } = readPolicy(bucket, 'DistributedLimiter');
     this.policy = { limit, windowMs: window / ticksPerMs };
@@ -238,11 +255,19 @@ export class DistributedLimiter implements AsyncLimiter, AsyncDisposable {
       if (kind === 'up') this.#reconnected(peer);
       else this.#unreachable.add(peer);
     });
+    const report = (problem: string) =>
+      invokeSafely('@ds/ratelimit: onProblem', onProblem, problem);
+    this.#disagreements = new ViewDisagreements({
+      clock,
+      graceMs: REMEMBERED_LEASES * leaseMs,
+      consequence: 'may exceed its limit',
+      onProblem: report,
+    });
     this.#unknownOwners = new UnknownOwners({
       transport,
       clock,
       consequence: 'whenUnavailable decides for its keys, outside the shared limit',
-      onProblem: (problem) => invokeSafely('@ds/ratelimit: onProblem', onProblem, problem),
+      onProblem: report,
     });
     // Warm up a view that starts its discovery on first use, as the one of `@ds/cluster` does.
     this.#knownOwnerOf('');
@@ -456,12 +481,26 @@ export class DistributedLimiter implements AsyncLimiter, AsyncDisposable {
     const nowMs = this.#clock.monotonic();
     for (const rest of rests) this.#server.takeBack(rest, from, nowMs);
     for (const wish of wishes) {
-      const owner = this.#knownOwnerOf(wish.key);
-      const epoch = owner?.node === this.#self ? owner.epoch : undefined;
-      this.#outbox.to(from).answers.push(this.#server.answer(wish, from, epoch, nowMs));
+      const answer = this.#answer(wish, from, nowMs);
+      this.#outbox.to(from).answers.push(answer);
     }
     if (answers.length > 0) this.#unreachable.delete(from);
     for (const answer of answers) this.#onResponse(answer, from, nowMs);
+  }
+
+  #answer(wish: LeaseRequest, from: string, nowMs: number): LeaseResponse {
+    const owner = this.#knownOwnerOf(wish.key);
+    if (owner === undefined) return this.#server.answer(wish, from, undefined, nowMs);
+    const isOwner = owner.node === this.#self;
+    const since = this.#owners.since(wish.key, owner);
+    if (since !== undefined) this.#disagreements.check(from, wish.epoch, owner.epoch, isOwner);
+    if (!isOwner) return this.#server.answer(wish, from, undefined, nowMs);
+    this.#server.learn(owner.epoch, nowMs);
+    // A key that stays must not stall while a new view spreads. The sender may be behind, within this
+    // node's ownership, or one view ahead, in which it has found this node to be the owner too.
+    const isAgreed = since !== undefined && since <= wish.epoch && wish.epoch <= owner.epoch + 1;
+    const epoch = isAgreed ? wish.epoch : owner.epoch;
+    return this.#server.answer(wish, from, epoch, nowMs, since ?? owner.epoch);
   }
 
   #onResponse(answer: LeaseResponse, from: string, nowMs: number): void {

@@ -77,12 +77,16 @@ export class LeaseServer {
     return sum;
   }
 
-  /** @param ownEpoch the epoch in which this node became the owner, or undefined if it is not */
+  /**
+   * @param ownEpoch an epoch in which this node is the owner, or undefined if it is not
+   * @param sinceEpoch the epoch in which it became the owner
+   */
   answer(
     wish: LeaseRequest,
     holder: string,
     ownEpoch: number | undefined,
     nowMs: number,
+    sinceEpoch: number = ownEpoch ?? wish.epoch,
   ): LeaseResponse {
     this.#forget(nowMs);
     const { rules, leaseMs, buckets } = this.#options;
@@ -91,7 +95,7 @@ export class LeaseServer {
     const earlier = request === undefined ? undefined : this.#byRequest.get(request);
     if (earlier?.key === key) return earlier.response;
     if (!rules.mayLend(wish.epoch, ownEpoch)) return closed(wish, DISAGREEMENT_MS);
-    const opensAtMs = rules.opensAtMs(this.#since(ownEpoch ?? wish.epoch, nowMs), leaseMs);
+    const opensAtMs = rules.opensAtMs(this.#since(sinceEpoch, nowMs), leaseMs);
     if (nowMs < opensAtMs) return closed(wish, Math.ceil(opensAtMs - nowMs));
     if (this.#options.startsEmpty) this.#capLevel(key, nowMs - opensAtMs);
     const { remaining } = buckets.peek(key);
@@ -115,6 +119,11 @@ export class LeaseServer {
     this.#lent.set(lease, lent);
     if (request !== undefined) this.#byRequest.set(request, lent);
     return response;
+  }
+
+  /** Notes that this node knows the view of `epoch`, which starts the wait for the keys it brings. */
+  learn(epoch: number, nowMs: number): void {
+    this.#since(epoch, nowMs);
   }
 
   takeBack({ key, lease, tokens }: LeaseReturn, holder: string, nowMs: number): void {

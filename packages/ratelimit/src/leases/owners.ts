@@ -12,7 +12,7 @@ export interface Owner {
 
 /** An assignment of keys to nodes, such as a `HashRing` of `@ds/hashring`. */
 export interface LimiterView {
-  /** Increases with every change. */
+  /** Increases with every change. Increase it by 1 if possible: after a gap, all owners pause. */
   readonly epoch: number;
   /** Every node that may own a key, by its name on the transport. */
   readonly nodes: readonly (string | { readonly id: string })[];
@@ -23,6 +23,11 @@ export interface LimiterView {
 export interface Owners {
   /** Propagates exceptions from the user's callback. */
   of(key: string): Owner | undefined;
+  /**
+   * The oldest epoch since which `owner`, the latest result of `of`, is known to have owned `key`
+   * without a break. Undefined without a view, where each key has an epoch of its own.
+   */
+  since(key: string, owner: Owner): number | undefined;
   /** Undefined without a view. */
   nodes(): LimiterView['nodes'] | undefined;
 }
@@ -33,6 +38,8 @@ export interface OwnerOptions {
 }
 
 const WHO = 'DistributedLimiter';
+/** Bounds the lookups per lease request. Ownership that is older counts as starting then. */
+const MAX_VIEWS = 8;
 
 const OWNER = validator<Owner | undefined>(
   '{ node, epoch } with a string and a non-negative integer, or undefined',
@@ -54,13 +61,26 @@ export function ownersFrom({ view, ownerOf }: OwnerOptions): Owners {
 }
 
 function ownersInView(getView: () => LimiterView | undefined): Owners {
-  const current = () => invokeSync(WHO, 'view', getView, undefined, VIEW);
+  /** The latest views, newest first, as long as their epochs are consecutive. */
+  let recent: readonly LimiterView[] = [];
+  const current = (): LimiterView | undefined => {
+    const view = invokeSync(WHO, 'view', getView, undefined, VIEW);
+    if (view === undefined || view.epoch === recent[0]?.epoch) return view;
+    // A skipped view may have had another owner for any key.
+    const isNext = view.epoch - 1 === recent[0]?.epoch;
+    recent = isNext ? [view, ...recent.slice(0, MAX_VIEWS - 1)] : [view];
+    return view;
+  };
   return {
     of(key) {
       const view = current();
       if (view === undefined) return undefined;
       const owner = { node: view.ownerOf(key).node, epoch: view.epoch };
       return argument(`${WHO}: the owner in the view`, owner, OWNER);
+    },
+    since(key, { node, epoch }) {
+      const moved = recent.findIndex((view, age) => age > 0 && view.ownerOf(key).node !== node);
+      return epoch + 1 - (moved < 0 ? recent.length : moved);
     },
     nodes: () => current()?.nodes,
   };
@@ -79,6 +99,7 @@ function ownersByCallback(ownerOf: (key: string) => Owner | undefined): Owners {
         throw new TypeError(message, { cause });
       }
     },
+    since: () => undefined,
     nodes: () => undefined,
   };
 }
