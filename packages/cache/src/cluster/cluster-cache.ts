@@ -20,7 +20,9 @@ import {
   signal as signalKind,
   text,
   UnknownOwners,
+  ViewDisagreements,
   viewGetter,
+  viewLagOf,
 } from '@ds/internal';
 import { type NodeId, Requests } from '@ds/transport';
 import { Cache, type CacheStatus, type FetchOptions, type Loader } from '../cache.ts';
@@ -116,6 +118,7 @@ export class ClusterCache<V> implements AsyncDisposable {
   readonly #ownership: OwnershipTracker;
   readonly #view: () => ClusterView | undefined;
   readonly #unknownOwners: UnknownOwners;
+  readonly #disagreements: ViewDisagreements;
   readonly #clock: Clock;
   readonly #self: NodeId;
   readonly #leaseMs: number;
@@ -144,6 +147,11 @@ export class ClusterCache<V> implements AsyncDisposable {
       random = Math.random,
     } = given;
     const { leaseMs = 3_000, viewLagMs = 1_000, maxClockDrift = 0.01 } = given;
+    if (viewLagMs < viewLagOf(view)) {
+      throw new RangeError(
+        `ClusterCache: viewLagMs must be at least the view's lag, got ${viewLagMs}: pass ${viewLagOf(view)}`,
+      );
+    }
     const { ttlMs, missingTtlMs = 0, maxTrackedKeys = 100_000, loadTimeoutMs = 30_000 } = given;
     if (3 * viewLagMs > 2 * leaseMs) {
       throw new RangeError(
@@ -220,14 +228,21 @@ export class ClusterCache<V> implements AsyncDisposable {
       request: (to, body, how) => this.#request(to, body, how),
     });
     const { onProblem = (problem) => console.warn(`@ds/cache: ${problem}`) } = given;
+    const report = (problem: string) => invokeSafely('@ds/cache: onProblem', onProblem, problem);
+    this.#disagreements = new ViewDisagreements({
+      clock,
+      graceMs: 2 * leaseMs,
+      consequence: 'may be served after its deletion',
+      onProblem: report,
+    });
     this.#unknownOwners = new UnknownOwners({
       transport,
       clock,
       consequence: 'its keys are not cached and cannot be deleted',
-      onProblem: (problem) => invokeSafely('@ds/cache: onProblem', onProblem, problem),
+      onProblem: report,
     });
     this.#exchange.serve((from, request, context) => {
-      this.#observeView();
+      this.#compareViews(from, request, this.#observeView());
       return this.#owner.answer(from, request, context);
     });
     this.#observeView();
@@ -387,6 +402,14 @@ export class ClusterCache<V> implements AsyncDisposable {
     return view;
   }
 
+  #compareViews(from: NodeId, request: ClusterRequest, view: ClusterView | undefined): void {
+    if (request.type !== 'ask' && request.type !== 'invalidate') return;
+    if (view === undefined || request.epoch === undefined) return;
+    const { by, text } = request.type === 'ask' ? { by: 'key', text: request.key } : request.scope;
+    const isOwner = by !== 'key' || view.ownerOf(text).node === this.#self;
+    this.#disagreements.check(from, request.epoch, view.epoch, isOwner);
+  }
+
   #heartbeat(): void {
     this.#timer = this.#clock.setTimer(this.#leaseMs / RENEWALS, () => {
       // Stop once the transport is closed: leases expire, and a timer would keep the process alive.
@@ -417,8 +440,11 @@ export class ClusterCache<V> implements AsyncDisposable {
     options: { readonly timeoutMs: number; readonly signal?: AbortSignal },
   ): Promise<ClusterResponse> {
     if (to === this.#self) return this.#owner.answer(to, body, { signal: options.signal });
+    // The owner was chosen in this turn, and so by this view.
+    const { view } = this.#ownership;
+    const sent = body.type === 'ask' && view ? { ...body, epoch: view.epoch } : body;
     try {
-      return await this.#exchange.request(to, body, options);
+      return await this.#exchange.request(to, sent, options);
     } catch (error) {
       this.#unknownOwners.check(to, this.#ownership.view?.nodes);
       throw error;

@@ -35,6 +35,8 @@ export type ClusterRequest =
       readonly id: number;
       readonly key: string;
       readonly version: number;
+      /** That of the sender's view, only to detect disagreement. Release 0.6.0 omits it. */
+      readonly epoch?: number;
     }
   /** Delivers the result of a granted load. */
   | ({ readonly type: 'fill'; readonly key: string; readonly token: number } & Shared)
@@ -73,6 +75,7 @@ export type ClusterResponse =
   | { readonly type: 'done' };
 
 const id: Validator<number> = integer(0);
+const optionalId = validator(id.words, (value) => value === undefined || id.accepts(value));
 const keepMs: Validator<KeepMs> = validator('a time in ms, or null', (value) => {
   return value === null || number(0).accepts(value);
 });
@@ -91,7 +94,7 @@ const shared = { value: anything, keepMs, tags };
 type Shape = Readonly<Record<string, Validator>>;
 
 const REQUESTS: Readonly<Record<ClusterRequest['type'], Shape>> = {
-  ask: { life: id, id, key: text, version: id },
+  ask: { life: id, id, key: text, version: id, epoch: optionalId },
   fill: { key: text, token: id, ...shared },
   fail: { key: text, token: id },
   renew: { lease: id, loads },

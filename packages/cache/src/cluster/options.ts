@@ -35,8 +35,8 @@ export interface ClusterCacheOptions<V> extends LocalOptions<V> {
   /** Connects the nodes: from `@ds/transport-ws`, or `@ds/transport/memory` in tests. */
   readonly transport: Pick<Transport, 'self' | 'channel' | 'onPeer' | 'problemWith'>;
   /**
-   * Assigns keys to owners: a `HashRing`, or a function that returns the current one. The function
-   * is called often, so it must be cheap. It must return `undefined` while this node cannot know
+   * Assigns keys to owners: a `HashRing`, or a function that returns the current one, such as the
+   * `view` of `openRing`. The function is called often, so it must be cheap. It must return `undefined` while this node cannot know
    * the view, for example when it is partitioned from the membership service.
    */
   readonly view: ClusterView | (() => ClusterView | undefined);
@@ -60,7 +60,7 @@ export interface ClusterCacheOptions<V> extends LocalOptions<V> {
   readonly maxTrackedKeys?: number;
   /**
    * Called once for each owner that has never been connected, as when the view's names differ from
-   * the transport's. @default console.warn
+   * the transport's, and for each peer that keeps using another view. @default console.warn
    */
   readonly onProblem?: (problem: string) => void;
 }
