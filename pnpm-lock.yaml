@@ -1569,6 +1569,9 @@ importers:
       '@ds/clock':
         specifier: workspace:*
         version: link:../clock
+      '@ds/hashring':
+        specifier: workspace:*
+        version: link:../hashring
       '@ds/kv':
         specifier: workspace:*
         version: link:../kv

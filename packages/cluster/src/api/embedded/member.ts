@@ -58,7 +58,7 @@ import {
 import { Watcher } from '../../member/keys/watcher.ts';
 import { deferringJoins } from '../../member/locks/deferred-joins.ts';
 import { type Due, LockQueues, type Turn } from '../../member/locks/lock-queues.ts';
-import { CurrentRing } from '../../member/membership/current-ring.ts';
+import { type CurrentRing, followRing } from '../../member/membership/current-ring.ts';
 import { MemberChanges } from '../../member/membership/member-changes.ts';
 import { announceMembers } from '../../member/membership/member-discovery.ts';
 import type { ReleaseGate } from '../../member/membership/release-gate.ts';
@@ -231,7 +231,7 @@ export class ClusterMember extends ClusterApi implements MemberHandle {
   readonly ring = (): HashRing | undefined => {
     // A refresh loop started after `close` would never be stopped.
     if (this.isClosed) return undefined;
-    this.#ring ??= new CurrentRing(this.#parts);
+    this.#ring ??= followRing(this.#parts);
     return this.#ring.current;
   };
 

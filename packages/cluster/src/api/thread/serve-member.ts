@@ -7,7 +7,7 @@ import type { MemberHandle } from '../../interfaces/cluster.ts';
 import type { MergeFunction } from '../../interfaces/store.ts';
 import { accessControls } from '../../member/access/access-control.ts';
 import type { Tunnel } from '../../member/clients/client-tunnel.ts';
-import { CurrentRing } from '../../member/membership/current-ring.ts';
+import { type CurrentRing, followRing } from '../../member/membership/current-ring.ts';
 import { serviceContexts } from '../../services/service-context.ts';
 import { openInThisThread, TRANSPORT } from '../embedded/default-stack.ts';
 import { Calls, type Handler } from './calls.ts';
@@ -130,7 +130,7 @@ function serveOpen(
       calls.offer((signal) => invoke(member.stores, 'lostWrites', argumentsOf(call, { signal }))),
     clearLostWrites: (store: string) => member.stores.clearLostWrites(store),
     ring: () => {
-      ring ??= new CurrentRing({ node, machine, clock: systemClock });
+      ring ??= followRing({ node, machine, clock: systemClock });
     },
     close: async () => {
       ring?.close();

@@ -1,0 +1,145 @@
+import { ClusterCache } from '@ds/cache/cluster';
+import { HashRing } from '@ds/hashring';
+import { openRing, type RingView } from '@ds/raft/ring';
+import { DistributedLimiter } from '@ds/ratelimit/distributed';
+import { type NodeEnvironment, World } from '@ds/sim';
+import { describe, expect, it, onTestFinished } from 'vitest';
+
+const members = ['a', 'b', 'c'];
+const keys = Array.from({ length: 12 }, (_, i) => `user ${i}`);
+
+function createWorld() {
+  const world = new World({ seed: 1 });
+  onTestFinished(() => world.close());
+  const problems: string[] = [];
+  const onProblem = (problem: string): void => void problems.push(problem);
+  const openUsers = ({ transport, clock, random }: NodeEnvironment, view: HashRing | RingView) => {
+    const ports = { transport, clock, random, onProblem, view };
+    const cache = new ClusterCache<number>({ ...ports, maxEntries: 100 });
+    const limiter = new DistributedLimiter({ ...ports, limit: 1_000, per: 'second' });
+    return { cache, limiter };
+  };
+  return { world, problems, onProblem, openUsers };
+}
+
+describe('openRing', () => {
+  it.each([
+    ['joins', 'd'],
+    ['leaves', 'c'],
+    ['is found dead', 'c'],
+  ])('the keys that stay are neither delayed nor reloaded when a node %s', async (change, id) => {
+    const { world, problems, onProblem, openUsers } = createWorld();
+    const open = async (host: NodeEnvironment) => {
+      const { self, transport, fileSystem, clock, random } = host;
+      const ports = { transport, fileSystem, clock, random, onProblem };
+      // Node a leads, so that no election is needed.
+      const electionPriority = self === 'a' ? 1 : 0;
+      const ring = await openRing({ ...ports, members, directory: 'ring', electionPriority });
+      return { ring, ...openUsers(host, ring.view) };
+    };
+    const on = (id: string) => world.node<Awaited<ReturnType<typeof open>>>(id).handle;
+    for (const member of members) world.addNode(member, open);
+    await world.runFor(4_000);
+    const longestMs = new Map<string, number>();
+    const loads = new Map<string, number>();
+    const load = (key: string): number => loads.set(key, (loads.get(key) ?? 0) + 1).size;
+    const runLoad = async (rounds: number): Promise<void> => {
+      for (let round = 0; round < rounds; round += 1) {
+        const { cache, limiter } = on(members[round % 2]!);
+        const startMs = world.now;
+        for (const key of keys) {
+          void Promise.all([limiter.decide(key), cache.fetch(key, load)]).then(() => {
+            longestMs.set(key, Math.max(longestMs.get(key) ?? 0, world.now - startMs));
+          });
+        }
+        await world.runFor(150);
+      }
+    };
+    await runLoad(25);
+    const before = on('a').ring.view()!;
+    longestMs.clear();
+    loads.clear();
+
+    let hasLeft = false;
+    if (change === 'joins') world.addNode(id, open);
+    else if (change === 'is found dead') world.crash(id);
+    else
+      void on(id)
+        .ring.remove(id)
+        .then(() => (hasLeft = true));
+    await runLoad(50);
+
+    const after = await on('b').ring.ready();
+    expect(after.nodes.map((node) => node.id).join('')).toBe(change === 'joins' ? 'abcd' : 'ab');
+    expect(hasLeft).toBe(change === 'leaves');
+    expect(on('a').ring.status().raft.members.includes(id)).toBe(change !== 'leaves');
+    const staying = keys.filter((key) => before.ownerOf(key).node === after.ownerOf(key).node);
+    expect(staying.length).toBeGreaterThan(0);
+    expect(staying.length).toBeLessThan(keys.length);
+    expect(staying.filter((key) => loads.has(key) || longestMs.get(key)! > 100)).toEqual([]);
+    expect(problems).toEqual([]);
+  });
+
+  it('shrinks to one node, also by removing its leader, but not further', async () => {
+    const { world } = createWorld();
+    const open = ({ transport, fileSystem, clock, random }: NodeEnvironment) =>
+      openRing({ transport, fileSystem, clock, random, members, directory: 'ring' });
+    const rings = new Map(members.map((id) => [id, world.addNode(id, open)]));
+    await world.runFor(3_000);
+    while (rings.size > 1) {
+      const [id, node] = [...rings].find(
+        ([, { handle }]) => handle.status().raft.role === 'leader',
+      )!;
+      let hasLeft = false;
+      void node.handle.remove(id).then(() => (hasLeft = true));
+      await world.runUntil(() => hasLeft, { withinMs: 10_000 });
+      world.crash(id);
+      rings.delete(id);
+    }
+    await world.runFor(2_000);
+    const [id, { handle }] = [...rings][0]!;
+    expect(handle.view()?.nodes).toMatchObject([{ id }]);
+    const refused = expect(handle.remove(id)).rejects.toThrow('is the last node');
+    await world.runFor(1_000);
+    await refused;
+  });
+
+  it('leases that are too short for its view are rejected', async () => {
+    const { world } = createWorld();
+    world.addNode('a', async ({ transport, fileSystem, clock, random }) => {
+      const ports = { transport, clock, random };
+      const { view } = await openRing({ ...ports, fileSystem, members, directory: 'ring' });
+      const limit = { limit: 1, per: 'second', leaseMs: 500 } as const;
+      expect(() => new DistributedLimiter({ ...ports, view, ...limit })).toThrow('pass 2000');
+      const bounds = { maxEntries: 1, viewLagMs: 0 };
+      expect(() => new ClusterCache({ ...ports, view, ...bounds })).toThrow('pass 1000');
+    });
+    await world.runFor(1_000);
+    expect(world.node('a').state).toBe('running');
+  });
+});
+
+describe.each([
+  ['limiter', 'may exceed its limit'],
+  ['cache', 'may be served after its deletion'],
+])('nodes whose %s has different fixed rings say so once', (user, consequence) => {
+  it.each([
+    [2, 'still has the view of epoch'],
+    [1, 'different views with the same epoch 1'],
+  ])('if the second ring has the epoch %i', async (epoch, cause) => {
+    const { world, problems, openUsers } = createWorld();
+    const a = world.addNode('a', (host) =>
+      openUsers(host, new HashRing({ epoch: 1, nodes: ['a', 'b'] })),
+    );
+    world.addNode('b', (host) => openUsers(host, new HashRing({ epoch, nodes: ['a', 'b', 'c'] })));
+    for (let round = 0; round < 4; round += 1) {
+      await world.runFor(5_000);
+      for (const key of keys) {
+        if (user === 'limiter') void a.handle.limiter.decide(key);
+        else void a.handle.cache.fetch(`${key} ${round}`, () => 1);
+      }
+    }
+    expect(problems).toEqual([expect.stringContaining(cause)]);
+    expect(problems[0]).toContain(consequence);
+  });
+});

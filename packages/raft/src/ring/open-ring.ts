@@ -1,0 +1,247 @@
+/**
+ * A ring that changes: a Raft group of all nodes keeps the roster (roster.ts), and each node confirms
+ * its ring against it (current-ring.ts). This file has the leader's part in joining and leaving.
+ *
+ * A node joins the Raft group first, and the ring once it is a voter, so it can confirm a ring before
+ * it owns a key. It leaves in the opposite order. Both are driven by replicated state, so a new
+ * leader finishes what its predecessor began.
+ */
+import { type Clock, recoveringClock, sleep } from '@ds/clock';
+import type { HashRing } from '@ds/hashring';
+import { argument, checkOptions, eitherSignal, invokeSafely } from '@ds/internal';
+import type { NodeId } from '@ds/transport';
+import { messageOf, RaftError } from '../errors.ts';
+import { CODECS } from '../member/codec.ts';
+import type { RaftMember, RaftMemberOptions } from '../member/member.ts';
+import { memberFields, openRaftMember } from '../member/open-member.ts';
+import type { RaftStatus, WaitOptions } from '../node/node.ts';
+import type { ObjectMachine } from '../state-machine/object-machine.ts';
+import { nodeId, WAIT } from '../validators.ts';
+import { CurrentRing, MAX_AGE_MS, REFRESH_MS } from './current-ring.ts';
+import { applyToRoster, EMPTY_ROSTER, type RosterCommand, type RosterState } from './roster.ts';
+
+/** Options of {@link openRing}: those of `openRaftMember` without a state. */
+export interface RingOptions extends RaftMemberOptions {
+  /**
+   * The founding nodes, equal on all nodes. They form the ring once all of them have started. A node
+   * that is not among them joins later, by itself.
+   */
+  readonly members: readonly NodeId[];
+  /** The ring uses the transport channels `name` and `<name>-client`. @default 'ring' */
+  readonly name?: string;
+  /** Asked on the leader before it admits a new node. @default every peer of the transport joins */
+  readonly mayJoin?: (node: NodeId) => boolean;
+}
+
+/** The `view` of a `ClusterCache` or a `DistributedLimiter`. */
+export interface RingView {
+  /** Returns the ring of the live nodes, or `undefined` while this node cannot confirm it. */
+  (): HashRing | undefined;
+  /** How stale a returned ring can be. The cache and the limiter choose their leases by it. */
+  readonly maxLagMs: number;
+}
+
+/** The result of {@link Ring.status}, as far as this node knows. */
+export interface RingStatus {
+  /** Increases by 1 with each change. */
+  readonly epoch: number;
+  /** Whether `view` returns a ring now. */
+  readonly isConfirmed: boolean;
+  /** The nodes of the ring, including those that are down. */
+  readonly nodes: readonly NodeId[];
+  /** The nodes that own no keys until they respond again. They still count towards the majority. */
+  readonly down: readonly NodeId[];
+  /** The nodes whose removal is not complete. */
+  readonly leaving: readonly NodeId[];
+  /** This node's member of the Raft group. */
+  readonly raft: RaftStatus;
+}
+
+/** One node's part of a ring that changes. */
+export interface Ring extends AsyncDisposable {
+  /** Pass it as the option `view`. */
+  readonly view: RingView;
+  /** Resolves with the first confirmed ring in which this node owns keys. */
+  ready(options?: WaitOptions): Promise<HashRing>;
+  /**
+   * Removes a node for good: this one before it retires, or one that is lost. Its keys move at once,
+   * and it may be stopped when this resolves. To return, it needs an empty directory. Idempotent.
+   * Waits for a majority, so pass a signal.
+   * @throws {RaftError} `RAFT_REFUSED` for the last node
+   */
+  remove(id: NodeId, options?: WaitOptions): Promise<void>;
+  /** Returns the nodes and the state of the Raft group, without sending a message. */
+  status(): RingStatus;
+  /** Stops this node, which stays a member and is found down. Idempotent. */
+  close(): Promise<void>;
+}
+
+/**
+ * Opens this node's part of a hash ring that nodes join and leave. A node that stays silent for three
+ * seconds loses its keys until it returns. The ring needs a majority of its nodes, which are at most 64.
+ *
+ * @example
+ * ```ts
+ * const { view } = await openRing({ members: ['a', 'b', 'c'], transport, directory: 'data/ring' });
+ * const cache = new ClusterCache({ transport, view, maxEntries: 10_000 });
+ * const limiter = new DistributedLimiter({ transport, view, limit: 100, per: 'minute' });
+ * ```
+ */
+export async function openRing(options: RingOptions): Promise<Ring> {
+  const given = checkOptions<RingOptions>('openRing', options, memberFields());
+  const { members, transport, name = 'ring', clock = recoveringClock() } = given;
+  const member = await openRaftMember({
+    // The group is idle nearly always, and its log holds only a few small entries.
+    segmentBytes: 2 ** 16,
+    ...given,
+    name,
+    clock,
+    members: members.includes(transport.self) ? members : [],
+    initial: EMPTY_ROSTER,
+    apply: applyToRoster,
+  });
+  return new RingNode(member, clock, given);
+}
+
+type RosterMember = RaftMember<RosterCommand, readonly NodeId[], void, RosterState>;
+
+/** How often `ready` looks at the local ring. */
+const READY_POLL_MS = 50;
+
+class RingNode implements Ring {
+  readonly view: RingView;
+  readonly #member: RosterMember;
+  readonly #clock: Clock;
+  readonly #options: RingOptions;
+  readonly #current: CurrentRing;
+  readonly #closed = new AbortController();
+  /** The nodes that this leader is adding to the Raft group, or removing from it. */
+  readonly #changing = new Set<string>();
+  /** The last refusal that was reported for each such change. */
+  readonly #refusals = new Map<string, string>();
+
+  constructor(member: RosterMember, clock: Clock, options: RingOptions) {
+    this.#member = member;
+    this.#clock = clock;
+    this.#options = options;
+    this.#current = new CurrentRing({
+      node: member.node,
+      clock,
+      readRoster: () => (this.#roster.nodes.length > 0 ? this.#roster : undefined),
+      writeDown: (ids) => this.#proposeAsLeader({ type: 'down', ids }),
+    });
+    this.view = Object.assign(() => this.#current.current, { maxLagMs: MAX_AGE_MS });
+    void this.#maintain();
+  }
+
+  async ready(options?: WaitOptions): Promise<HashRing> {
+    const signal = this.#signalOf('ready', options);
+    for (;;) {
+      signal.throwIfAborted();
+      const ring = this.view();
+      if (ring?.nodes.some(({ id }) => id === this.#member.self)) return ring;
+      // A node that has failed will never confirm a ring, and a read says why.
+      if (this.#member.status().state === 'failed') await this.#member.readIndex();
+      await sleep(this.#clock, READY_POLL_MS, signal);
+    }
+  }
+
+  async remove(id: NodeId, options?: WaitOptions): Promise<void> {
+    argument('remove: the id', id, nodeId);
+    const signal = this.#signalOf('remove', options);
+    // Only a roster that has its founders can tell whether this is the last node.
+    while (this.#roster.epoch === 0) await sleep(this.#clock, REFRESH_MS, signal);
+    let leaving = await this.#member.propose({ type: 'leave', id }, { signal });
+    while (leaving.includes(id)) {
+      await sleep(this.#clock, REFRESH_MS, signal);
+      leaving = await this.#member.propose({ type: 'poll' }, { signal });
+    }
+  }
+
+  status(): RingStatus {
+    const { epoch, nodes, down, leaving } = this.#roster;
+    const lists = { nodes: [...nodes], down: [...down], leaving: [...leaving] };
+    return { epoch, isConfirmed: this.view() !== undefined, ...lists, raft: this.#member.status() };
+  }
+
+  close(): Promise<void> {
+    this.#closed.abort(new RaftError('RAFT_CLOSED', 'the ring was closed'));
+    this.#current.close();
+    return this.#member.close();
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  get #roster(): RosterState {
+    return (this.#member.machine as ObjectMachine<RosterState>).state;
+  }
+
+  #signalOf(who: string, options: WaitOptions | undefined): AbortSignal {
+    return eitherSignal(checkOptions(who, options, WAIT).signal, this.#closed.signal);
+  }
+
+  /** Bypasses the client, so that what a deposed leader has observed is not forwarded to the next. */
+  #proposeAsLeader(command: RosterCommand): Promise<unknown> {
+    return this.#member.node.propose(CODECS.json.encode('the command', command));
+  }
+
+  async #maintain(): Promise<void> {
+    const { signal } = this.#closed;
+    while (!signal.aborted) {
+      const status = this.#member.status();
+      if (status.role === 'leader') this.#reconcile(status);
+      // It rejects only when the ring closes.
+      await sleep(this.#clock, REFRESH_MS, signal).catch(() => {});
+    }
+  }
+
+  /** Takes the next step for every node on which the Raft group and the roster differ. */
+  #reconcile({ configuration, members, joinRequests = [] }: RaftStatus): void {
+    const { node } = this.#member;
+    const { nodes, leaving } = this.#roster;
+    const { mayJoin = () => true } = this.#options;
+    for (const id of joinRequests) {
+      if (leaving.includes(id)) continue;
+      this.#start(`add '${id}'`, async () => {
+        if (mayJoin(id)) await node.changeMembers([{ type: 'voter', id }]);
+      });
+    }
+    const ids = configuration.voters.filter((id) => !nodes.includes(id) && !leaving.includes(id));
+    if (ids.length > 0)
+      this.#start('assign keys', () => this.#proposeAsLeader({ type: 'add', ids }));
+    for (const id of leaving) {
+      this.#start(`remove '${id}'`, async () => {
+        // A leader that removes itself steps down, and its successor reports that it has left.
+        if (members.includes(id)) await node.changeMembers([{ type: 'remove', id }]);
+        // Once this entry is committed, so is the configuration before it.
+        await this.#proposeAsLeader({ type: 'left', id });
+      });
+    }
+  }
+
+  /** Runs a step unless it is running. After a failure, the next round starts it again. */
+  #start(step: string, run: () => Promise<unknown>): void {
+    if (this.#changing.has(step)) return;
+    this.#changing.add(step);
+    void run()
+      .then(
+        () => this.#refusals.delete(step),
+        (error: unknown) => this.#report(step, error),
+      )
+      .finally(() => this.#changing.delete(step));
+  }
+
+  #report(step: string, error: unknown): void {
+    // A change of leader needs no operator, and the node itself reports its failure.
+    if (error instanceof RaftError && error.code !== 'RAFT_UNSAFE_CHANGE') return;
+    // A new leader refuses changes until it has committed an entry.
+    if (error instanceof RaftError && error.refusal === 'new-leader') return;
+    const problem = `the ring cannot ${step} yet: ${messageOf(error)}`;
+    if (this.#refusals.get(step) === problem) return;
+    this.#refusals.set(step, problem);
+    const warn = (text: string): void => console.warn(`@ds/raft: ${this.#member.self}: ${text}`);
+    invokeSafely('@ds/raft: onProblem', this.#options.onProblem ?? warn, problem);
+  }
+}

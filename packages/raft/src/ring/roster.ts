@@ -1,0 +1,59 @@
+/**
+ * The replicated state of `openRing`.
+ *
+ * Each change raises the epoch by exactly 1. A cache or a limiter that sees consecutive epochs knows
+ * that it has missed no ring, and so keeps serving the keys whose owner is unchanged.
+ *
+ * Every command is idempotent.
+ */
+import type { NodeId } from '@ds/transport';
+
+export interface RosterState {
+  /** 0 until the first leader has added the members. */
+  epoch: number;
+  nodes: NodeId[];
+  down: NodeId[];
+  /** Nodes that have left the ring, and that the leader must still remove from the Raft group. */
+  leaving: NodeId[];
+}
+
+export type RosterCommand =
+  /** From the leader: these voters are not in the ring yet. */
+  | { readonly type: 'add'; readonly ids: readonly NodeId[] }
+  /** From the leader: the complete list of silent nodes. */
+  | { readonly type: 'down'; readonly ids: readonly NodeId[] }
+  /** From any node: takes the keys of a node away, and asks the leader to remove it. */
+  | { readonly type: 'leave'; readonly id: NodeId }
+  /** From the leader: the node is out of the Raft group. */
+  | { readonly type: 'left'; readonly id: NodeId }
+  /** Changes nothing. It is a command because a removed node can no longer read its own state. */
+  | { readonly type: 'poll' };
+
+export const EMPTY_ROSTER: RosterState = { epoch: 0, nodes: [], down: [], leaving: [] };
+
+/** Returns the nodes that are still leaving. */
+export function applyToRoster(roster: RosterState, command: RosterCommand): readonly NodeId[] {
+  const { nodes, down, leaving } = roster;
+  if (command.type === 'add') {
+    const added = command.ids.filter((id) => !nodes.includes(id) && !leaving.includes(id));
+    change(roster, [...nodes, ...added], down);
+  } else if (command.type === 'down') {
+    change(roster, nodes, command.ids);
+  } else if (command.type === 'leave') {
+    const rest = nodes.filter((id) => id !== command.id);
+    if (rest.length === 0) {
+      throw new RangeError(`'${command.id}' is the last node of the ring; close it instead`);
+    }
+    change(roster, rest, down);
+    if (!leaving.includes(command.id)) leaving.push(command.id);
+  } else if (command.type === 'left') {
+    roster.leaving = leaving.filter((id) => id !== command.id);
+  }
+  return roster.leaving;
+}
+
+function change(roster: RosterState, nodes: NodeId[], silent: readonly NodeId[]): void {
+  const down = nodes.filter((id) => silent.includes(id));
+  if (JSON.stringify([nodes, down]) === JSON.stringify([roster.nodes, roster.down])) return;
+  Object.assign(roster, { epoch: roster.epoch + 1, nodes, down });
+}
