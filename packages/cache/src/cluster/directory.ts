@@ -12,8 +12,9 @@
  *    a previous owner may have granted have expired.
  * 3. One node loads a key at a time. Its result is cached only if the key was not invalidated since
  *    the load was granted. The grant expires unless the loader renews it.
- * 4. A session is renewed only under the view in which it started. So when a key moves to another
- *    owner, no copy is served for more than one lease period.
+ * 4. A session is renewed only under the view in which it started, and only while that view is
+ *    known to be current. So when a key moves to another owner, no copy is served for more than one
+ *    lease period.
  *
  * Sources: Gray and Cheriton, "Leases", SOSP 1989 (invariant 2); Yin, Alvisi, Dahlin and Lin,
  * "Volume Leases for Consistency in Large-Scale Systems", 1999 (one lease for all keys of an
@@ -219,6 +220,8 @@ export class Directory {
   ): boolean {
     const session = this.#renewable.get(from);
     if (session?.id !== id || session.isSilent || nowMs >= session.untilMs) return false;
+    // Without a view, this node's keys may have moved to an owner that knows nothing of this sharer.
+    if (this.#options.ownership.latest === undefined) return false;
     session.untilMs = nowMs + this.#waitMs;
     for (const [key, token] of loads) {
       const load = this.#loads.get(key);

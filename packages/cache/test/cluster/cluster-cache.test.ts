@@ -343,6 +343,15 @@ describe('a cluster cache', () => {
     expect(() => new ClusterCache({ ...options, leaseMs: 1_000 })).toThrow(/1.5 times viewLagMs/);
   });
 
+  it('serves no copy from an owner that has lost its view and then its key', async () => {
+    const cluster = await settled();
+    await cluster.done(cluster.cache('b').fetch('key', () => 'old'));
+    cluster.views.set('a', undefined);
+    cluster.view = { epoch: 2, nodes: ['b', 'c'], ownerOf: () => ({ node: 'c' }) };
+    await cluster.done(cluster.cache('c').delete('key'));
+    expect(cluster.cache('b').get('key')).toBeUndefined();
+  });
+
   it('does not wait for a closed node', async () => {
     const cluster = await settled();
     await cluster.done(cluster.cache('b').fetch('key', () => 'old'));

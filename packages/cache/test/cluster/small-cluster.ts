@@ -12,14 +12,14 @@ export class SmallCluster {
   readonly world: World = new World({ seed: 1 });
   view: ClusterView = { epoch: 1, nodes: ['a', 'b', 'c'], ownerOf: () => ({ node: 'a' }) };
   /** Per-node overrides of the view. */
-  readonly views: Map<string, ClusterView> = new Map();
+  readonly views: Map<string, ClusterView | undefined> = new Map();
 
   constructor(
     options: Partial<ClusterCacheOptions<number>> = {},
     create: CacheFactory = (all) => new ClusterCache(all),
   ) {
     const open = ({ self, transport, clock, random }: NodeEnvironment): ClusterCache<number> => {
-      const view = () => this.views.get(self) ?? this.view;
+      const view = () => (this.views.has(self) ? this.views.get(self) : this.view);
       const times = { leaseMs: LEASE_MS, viewLagMs: VIEW_LAG_MS };
       const ports = { transport, clock, random, view };
       return create({ maxEntries: 100, ...ports, ...times, ...options });
