@@ -135,7 +135,7 @@ describe.each([
     for (let round = 0; round < 4; round += 1) {
       await world.runFor(5_000);
       for (const key of keys) {
-        if (user === 'limiter') void a.handle.limiter.decide(key);
+        if (user === 'limiter') void a.handle.limiter.decide(`${key} ${round}`);
         else void a.handle.cache.fetch(`${key} ${round}`, () => 1);
       }
     }

@@ -146,7 +146,8 @@ export async function openRaftMember(
     const { encode, decode } = CODECS[encoding ?? 'json'];
     let closing: Promise<void> | undefined;
     const close = async (options?: CloseOptions): Promise<void> => {
-      closing ??= closeAll(checkOptions('close', options, CLOSE));
+      checkOptions('close', options, CLOSE);
+      closing ??= closeAll(options);
       return closing;
     };
     return {
