@@ -1,5 +1,5 @@
 /** Runs the files of docs/guide.md as a reader would save them. */
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { appendFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { expect, it, onTestFinished, vi } from 'vitest';
@@ -12,8 +12,10 @@ it('the guide builds a shop whose order fails over in the simulator', async () =
   const directory = mkdtempSync(join(root, '.ds', 'guide-'));
   onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
   const guide = readFileSync(join(root, 'docs/guide.md'), 'utf8');
-  for (const [, name, code] of guide.matchAll(/^```js\r?\n\/\/ (\S+)\r?\n(.*?)^```/gms)) {
-    writeFileSync(join(directory, name!), code!);
+  for (const [, name, code] of guide.matchAll(
+    /^```js\r?\n\/\/ ([\w.]+)(?:, continued)?\r?\n(.*?)^```/gms,
+  )) {
+    appendFileSync(join(directory, name!), code!);
   }
   const log = vi.spyOn(console, 'log').mockImplementation(() => {});
   onTestFinished(() => log.mockRestore());
