@@ -55,7 +55,13 @@ export {
   word,
 } from './arguments/validators.ts';
 export { isWriteDenied } from './calls/denied-writes.ts';
-export { CLUSTER_TRANSACTION, partOfTransaction } from './calls/part-of-transaction.ts';
+export {
+  CLUSTER_TRANSACTION,
+  originOf,
+  partOfTransaction,
+  type TransactionOrigin,
+  untilRelayed,
+} from './calls/part-of-transaction.ts';
 export { CodedError, finalCauseOf, messageOf } from './coded-error.ts';
 export { countWhile } from './collections/binary-search.ts';
 export { type Link, LinkedQueue } from './collections/linked-queue.ts';

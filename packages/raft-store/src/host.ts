@@ -17,6 +17,8 @@ export { configureShards } from './alter/shard-work.ts';
 /** @private */
 export { type CutSource, takeCut } from './coordinator/cut.ts';
 /** @private */
+export { dropAfterRelay, flushAllOutboxes } from './coordinator/flush-outboxes.ts';
+/** @private */
 export { checkIndex, STORE_NAME } from './definition.ts';
 /** @private */
 export { type Config, checkConfig } from './format/config.ts';

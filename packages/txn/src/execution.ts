@@ -44,6 +44,8 @@ export class Execution {
   failure: { readonly reason: unknown } | undefined = undefined;
   /** Whether the function has ended or was abandoned. */
   ended = false;
+  /** Set when the commit is known to have succeeded. */
+  hasCommitted = false;
   /** Resolves when all calls so far have settled; `undefined` if they have. */
   pending: Promise<unknown> | undefined = undefined;
   readonly #environment: Environment;
@@ -287,6 +289,11 @@ export class AsyncTx implements DistributedTransaction<Encoding> {
   /** For the journal of a cluster, which finds this method by its name. */
   appendToJournal(request: JournalAppend): Promise<void> {
     return this.#call('append', request, undefined, undefined);
+  }
+
+  /** For the services of a cluster, which wait for the records of a committed transaction. */
+  get hasCommitted(): boolean {
+    return this.#execution.hasCommitted;
   }
 
   /** For the services of a cluster, whose calls can fail before they reach `appendToJournal`. */

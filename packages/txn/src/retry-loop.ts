@@ -328,6 +328,7 @@ export class Runner {
 
   #resolve(call: Call, result: unknown): void {
     this.#counts.committed += 1;
+    if (call.execution) call.execution.hasCommitted = true;
     call.resolve(result as never);
     this.#remove(call);
     call.execution?.attempt.end?.();

@@ -89,6 +89,8 @@ export class ShardServer {
   isClosed = false;
   /** The journal has the entries of the outbox before this offset. Set by the relay. */
   relayedEnd = 0;
+  /** The last tick at which this replica had nothing to relay, or its relay had advanced. */
+  #relayProgress: { readonly end: number; readonly atMs: number };
   readonly #clock: Clock;
   readonly #maxBytes: number;
   readonly #claims = new Claims();
@@ -108,6 +110,7 @@ export class ShardServer {
     this.leader = node.status().leader;
     this.#clock = clock;
     this.#maxBytes = maxBytes;
+    this.#relayProgress = { end: 0, atMs: clock.monotonic() };
     node.onChange(({ leader }) => {
       this.leader = leader;
       if (!this.isLeader) this.#claims.expire(Infinity, Infinity);
@@ -116,6 +119,18 @@ export class ShardServer {
 
   get isLeader(): boolean {
     return this.leader === this.node.self;
+  }
+
+  /** The entries of the outbox that the journal lacks. Only the leader knows them. */
+  get outbox(): { readonly entries: number; readonly stalledMs: number } | undefined {
+    if (!this.isLeader) return undefined;
+    const entries = Math.max(0, this.machine.state.outbox.end - this.#relayedEnd);
+    const stalledMs = Math.floor(this.#clock.monotonic() - this.#relayProgress.atMs);
+    return { entries, stalledMs: entries === 0 ? 0 : stalledMs };
+  }
+
+  get #relayedEnd(): number {
+    return Math.max(this.machine.state.outbox.start, this.relayedEnd);
   }
 
   /** Never rejects. */
@@ -139,6 +154,9 @@ export class ShardServer {
 
   tick(): void {
     const nowMs = this.#clock.monotonic();
+    const end = this.#relayedEnd;
+    const isIdle = !this.isLeader || end >= this.machine.state.outbox.end;
+    if (isIdle || end !== this.#relayProgress.end) this.#relayProgress = { end, atMs: nowMs };
     this.#limit = undefined;
     while (this.#limits.length > 0 && this.#limits[0]!.endsAtMs <= nowMs) {
       const message = `no quorum responded within ${QUORUM_MS} ms`;
@@ -382,7 +400,7 @@ export class ShardServer {
     const { config, counters, lastDeletion, outbox } = this.machine.state;
     const { sequence, logEnd } = counters;
     const outboxEnd = outbox.end;
-    const relayedEnd = Math.max(outbox.start, this.relayedEnd);
+    const relayedEnd = this.#relayedEnd;
     const description = { config, sequence, lastDeletion, logEnd, outboxEnd, relayedEnd };
     return utf8(JSON.stringify(description satisfies Description));
   }
