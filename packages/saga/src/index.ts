@@ -37,6 +37,7 @@ export type {
   HistoryEntry,
   HistoryOptions,
   ListOptions,
+  RequestReceipt,
   Run,
   SagaName,
   Sagas,

@@ -1,4 +1,4 @@
-export { sagaCounter } from './operators/counter.ts';
+export { countSagaRequests, type SagaRequestCounts, sagaCounter } from './operators/counter.ts';
 export {
   type IncomingRequest,
   type OperatorOptions,

@@ -7,10 +7,13 @@ import { type CaughtBug, findPlantedBug, type SoakOptions } from '@ds/sim';
 import type { Transaction } from '@ds/storage';
 import { Events } from '../src/choreography/events.ts';
 import type { IndexState, State } from '../src/core/index-entry.ts';
+import { RequestKeys } from '../src/core/request-keys.ts';
+import { RunCore } from '../src/core/run-core.ts';
 import { WorkerLiveness } from '../src/core/worker-liveness.ts';
 import { ActiveRun } from '../src/driver/active-run.ts';
 import { DueSagaScanner } from '../src/driver/due-scanner.ts';
 import { SagaExecutor } from '../src/driver/executor.ts';
+import { HeldRequests } from '../src/driver/held-requests.ts';
 import { HistoryStore } from '../src/driver/history-store.ts';
 import type { RunIndex } from '../src/driver/run-index.ts';
 import type { SagasOptions } from '../src/index.ts';
@@ -18,6 +21,7 @@ import { runChoreography } from './simulation/choreography.ts';
 import { runCrashes } from './simulation/crashes.ts';
 import { runFailover, runTogether } from './simulation/failover.ts';
 import type { Outcome, Planted } from './simulation/harness.ts';
+import { runRequests } from './simulation/requests.ts';
 import { runRounds } from './simulation/rounds.ts';
 
 interface Plant extends Planted {
@@ -27,6 +31,8 @@ interface Plant extends Planted {
   readonly isOfTwo?: true;
   /** Whether detection needs a saga that continues as new. */
   readonly isOfRounds?: true;
+  /** Whether detection needs reused ids, or the requests of transactions. */
+  readonly isOfRequests?: true;
   /** Whether detection needs a choreography. */
   readonly isOfMany?: true;
 }
@@ -58,11 +64,11 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
   },
   'concurrent requests for a saga each get a separate run': {
     patch: () =>
-      replaced(SagaExecutor.prototype, 'submit', (submit) => {
-        return function (this: SagaExecutor<Transaction>, id, event) {
+      replaced(SagaExecutor.prototype, 'startOrSignal', (submit) => {
+        return function (this: SagaExecutor<Transaction>, id, request) {
           const putBack = replaced(SagaExecutor.prototype, 'find', () => () => undefined);
           try {
-            return submit.call(this, id, event);
+            return submit.call(this, id, request);
           } finally {
             putBack();
           }
@@ -108,6 +114,42 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
   'a saga that continues as new reads a signal again': {
     rules: { goesOver: () => true },
     isOfRounds: true,
+  },
+  'a handle waits for whichever run has its id': {
+    patch: () =>
+      replaced(SagaExecutor.prototype, 'result', (result) => {
+        return function (this: SagaExecutor<Transaction>, id, _, signal) {
+          return result.call(this, id, undefined, signal);
+        };
+      }),
+    isOfRequests: true,
+  },
+  'a run takes its unread signals with it': {
+    patch: () =>
+      replaced(RunCore.prototype, 'unread', (unread) => {
+        return function (this: RunCore) {
+          return this.ending === undefined ? unread.call(this) : [];
+        };
+      }),
+    isOfRequests: true,
+  },
+  'a request whose reply was lost takes effect again': {
+    patch: () =>
+      replaced(RequestKeys.prototype, 'find', (find) => {
+        return function (this: RequestKeys, key) {
+          return key.startsWith('user:') ? find.call(this, key) : undefined;
+        };
+      }),
+    isOfRequests: true,
+  },
+  'a later request overtakes a held one': {
+    patch: () =>
+      replaced(HeldRequests.prototype, 'of', (of) => {
+        return function (this: HeldRequests<Transaction>, id) {
+          return of.call(this, id).toReversed();
+        };
+      }),
+    isOfRequests: true,
   },
   'a failing service does not notify the others': {
     patch: () => replaced(Events.prototype, 'undo', () => async () => {}),
@@ -224,6 +266,10 @@ export async function huntSagaBug(name: string, options: SoakOptions): Promise<C
   const putBack = planted.patch?.();
   try {
     return await findPlantedBug(name, options, async (seed) => {
+      if (planted.isOfRequests) {
+        const message = await faultOf(runRequests(seed).then(() => ({ faults: [] })));
+        return message === undefined ? undefined : { events: 0, message };
+      }
       if (planted.isOfRounds || planted.isOfMany) {
         const message = await faultOf(
           (planted.isOfMany ? runChoreography : runRounds)({ seed, planted }),
@@ -244,7 +290,7 @@ export async function huntSagaBug(name: string, options: SoakOptions): Promise<C
 }
 
 /** An uncaught error also counts as detection. */
-function faultOf(run: Promise<Outcome>): Promise<string | undefined> {
+function faultOf(run: Promise<Pick<Outcome, 'faults'>>): Promise<string | undefined> {
   return run.then(
     ({ faults }) => faults[0],
     (error: Error) => error.message,

@@ -1,19 +1,23 @@
 /**
  * Soak test: `npm run soak -- saga`. Each seed runs three workloads (three random sagas, an endless
- * saga, a choreography) with a crash at each sampled crash point in turn, and two workers that
- * share a journal.
+ * saga, a choreography) with a crash at each sampled crash point in turn, two workers that
+ * share a journal, and the requests of simulation/requests.ts.
  */
 import { type SoakOptions, type SoakResult, soak } from '@ds/sim';
 import { runChoreography } from './simulation/choreography.ts';
 import { runCrashes } from './simulation/crashes.ts';
 import { runFailover, runTogether } from './simulation/failover.ts';
+import { runRequests } from './simulation/requests.ts';
 import { runRounds } from './simulation/rounds.ts';
 
 /** The soak prefers many different sagas to neighbouring crash points of the same one. */
 const SOAK_STRIDE = 24;
 
 export function run(options: SoakOptions): Promise<SoakResult> {
-  return soak(options, (seed) => sweep(seed, SOAK_STRIDE));
+  return soak(options, async (seed) => ({
+    ...(await sweep(seed, SOAK_STRIDE)),
+    ...(await runRequests(seed)),
+  }));
 }
 
 /** The workloads and their crash points: all of them, or every fourth with an offset per seed. */

@@ -10,7 +10,7 @@
 import type { TraceContext } from '@ds/internal';
 import type { Journal, StreamWrite } from '@ds/journal';
 import type { Definition } from '../definition/steps.ts';
-import { isConflict } from '../journal-conflict.ts';
+import { isConflict } from '../journal-errors.ts';
 import { NonRetryableError } from '../non-retryable-error.ts';
 
 export const EVENTS = 'saga-event';

@@ -54,6 +54,12 @@ export type SagaEvent =
       readonly round?: number;
       /** The input of the first round, with which a repeated start is compared. */
       readonly firstInput?: unknown;
+      /** After `continueAsNew`: the identity of the run that this round belongs to. */
+      readonly run?: string;
+      /** Identifies the request that started the saga, so that its repetition starts no other. */
+      readonly key?: string;
+      /** The keys of recent requests in the truncated history, by the run that accepted them. */
+      readonly keys?: Readonly<Record<string, readonly string[]>>;
     }
   /**
    * A step completed. `kept`: its result was produced inside this commit, and so is stored in the
@@ -144,6 +150,10 @@ export type SagaEvent =
       readonly name: string;
       /** The signal's JSON data. */
       readonly payload?: unknown;
+      /** Identifies the request, so that its repetition does nothing. */
+      readonly key?: string;
+      /** If the run ends without reading the signal, a new one starts with this input. */
+      readonly restart?: { readonly input: unknown };
     }
   | {
       readonly type: 'received';
@@ -157,6 +167,10 @@ export type SagaEvent =
       readonly name: string;
       /** The signal's JSON data. */
       readonly payload?: unknown;
+      /** Identifies the request, so that its repetition does nothing. */
+      readonly key?: string;
+      /** If the run ends without reading the signal, a new one starts with this input. */
+      readonly restart?: { readonly input: unknown };
     }
   /** The oldest such signal was rejected with `error`, or else is followed by `signalled`. */
   | {
@@ -222,6 +236,9 @@ export type SagaEvent =
       /** The wall-clock time of the event, in ms since the Unix epoch. */
       readonly atMs: number;
     };
+
+/** A signal in a history, whose payload may be unchecked. */
+export type SignalEvent = Extract<SagaEvent, { readonly type: 'signalled' | 'signal-sent' }>;
 
 /** In characters of JSON. Each takes at most 3 bytes, so the value fits a record of any store. */
 const MAX_LENGTH = 16 * 1024 * 1024;

@@ -38,12 +38,13 @@ export function advance(core: RunCore, nowMs: number): SagaEvent[] {
 /** Checks the signals that were sent by processes without the definition. */
 function checkSignals(core: RunCore): SagaEvent[] {
   if (core.ending !== undefined || core.unchecked.length === 0) return [];
-  const events = core.unchecked.flatMap(({ name, payload }): SagaEvent[] => {
+  const events = core.unchecked.flatMap((sent): SagaEvent[] => {
+    const { name, payload } = sent;
     try {
       const checked = checkedPayload(signalAt(core.definition.steps, name)!, payload);
       return [
         { type: 'signal-checked', name },
-        { type: 'signalled', name, payload: checked },
+        { ...sent, type: 'signalled', payload: checked },
       ];
     } catch (error) {
       return [{ type: 'signal-checked', name, error: recorded(error) }];
@@ -158,11 +159,12 @@ function begun({ step, node, scope }: Begin, core: RunCore, nowMs: number): Saga
     throw new TypeError(`the items must be an array, got ${show(input)}`);
   }
   if (node.kind === 'again') {
-    const { successor, owner, firstInput, round } = core;
+    const { successor, owner, firstInput, round, run } = core;
     const { name: saga, version } = successor;
     const next = recordable('its next input', ask(node.input)) ?? null;
-    const again = { atMs: nowMs, by: owner!, round: round + 1, firstInput };
-    return { type: 'started', saga, version, input: next, ...again };
+    const again = { atMs: nowMs, by: owner!, round: round + 1, firstInput, run };
+    const keys = core.keys && core.carriedKeys(core.unread());
+    return { type: 'started', saga, version, input: next, ...again, ...keys };
   }
   const durationMs = argument('the duration in ms', durationOf(node, ask), duration);
   return { type: 'waiting', step, untilMs: Math.ceil(nowMs + durationMs) };

@@ -19,7 +19,9 @@
 import type { TraceContext } from '@ds/internal';
 import { type Definition, isEndless } from '../definition/steps.ts';
 import { SagaError } from '../errors.ts';
-import type { Consequence, Ending, RecordedError, SagaEvent } from './history.ts';
+import type { Consequence, Ending, RecordedError, SagaEvent, SignalEvent } from './history.ts';
+import { type CarriedKeys, RequestKeys } from './request-keys.ts';
+import { type RunId, runOf, UNKNOWN_RUN } from './run-identity.ts';
 import { type SagaRules, sagaRules } from './safety-rules.ts';
 import {
   type Action,
@@ -57,6 +59,9 @@ export class RunCore {
   readonly id: string;
   /** The round number, incremented by `continueAsNew`. */
   round = 0;
+  run: RunId = UNKNOWN_RUN;
+  /** Undefined until a request has had a key. */
+  keys: RequestKeys | undefined;
   firstInput: unknown;
   startedAtMs = 0;
   /** The worker that started the saga or took it over. */
@@ -76,7 +81,8 @@ export class RunCore {
   readonly steps: Map<string, StepState> = new Map();
   readonly undoing: Map<string, Attempts> = new Map();
   readonly scopes: Map<string, Scope> = new Map();
-  readonly signals: Map<string, unknown> = new Map();
+  /** The signal for each step of this round. */
+  readonly signals: Map<string, Event<'signalled'>> = new Map();
   /** The definition for the next round. */
   readonly successor: Definition;
   /** The JSON length of this round's signals. Counted only for sagas that continue as new. */
@@ -131,14 +137,18 @@ export class RunCore {
   }
 
   /** The signals that this round has not consumed, in arrival order. */
-  unread(): readonly SagaEvent[] {
-    const signals = [...this.signals].map(([name, payload]) => {
-      const isTaken = this.steps.get(name)?.status === 'ended';
-      return { isTaken, event: { type: 'signalled', name, payload } as const };
-    });
-    const later = this.#later.map((event) => ({ isTaken: false, event }));
-    const unread = [...signals, ...later].filter(({ isTaken }) => this.rules.goesOver(isTaken));
-    return unread.map(({ event }) => event);
+  unread(): readonly SignalEvent[] {
+    const isTaken = ({ name }: SignalEvent): boolean => this.steps.get(name)?.status === 'ended';
+    return [
+      ...[...this.signals.values()].filter((event) => this.rules.goesOver(isTaken(event))),
+      ...(this.rules.goesOver(false) ? this.#later : []),
+    ];
+  }
+
+  /** The field by which the next `started` event, followed by `unread`, keeps the request keys. */
+  carriedKeys(unread: readonly SignalEvent[]): { keys: CarriedKeys } | undefined {
+    const keys = this.keys?.carried(new Set(unread.map(({ key }) => key)));
+    return keys && { keys };
   }
 
   /** The available actions. Empty only before the start and after the end. */
@@ -208,6 +218,7 @@ export class RunCore {
       }
       case 'signal-sent':
         this.unchecked.push(event);
+        this.#remember(event.key);
         return;
       case 'signal-checked':
         this.unchecked.shift();
@@ -263,7 +274,11 @@ export class RunCore {
   }
 
   /** Starts the first or a new round, discarding the state of the previous one. */
-  #start({ version, input, atMs, by, round = 1, firstInput = input }: Event<'started'>): void {
+  #start(event: Event<'started'>): void {
+    const { version, input, atMs, by, round = 1, firstInput = input } = event;
+    this.run = runOf(event);
+    this.keys = event.keys && new RequestKeys(event.keys);
+    this.#remember(event.key);
     if (version === this.successor.version) this.definition = this.successor;
     this.startedAtMs = atMs;
     this.owner = by;
@@ -286,9 +301,16 @@ export class RunCore {
   #receive(event: Event<'signalled'>): void {
     const isAwaited = this.steps.get(event.name)?.status !== 'ended';
     const hasMoreRounds = isEndless(this.definition.steps);
-    if (hasMoreRounds) this.signalLength += JSON.stringify(event.payload ?? null).length;
-    if (isAwaited && !this.signals.has(event.name)) this.signals.set(event.name, event.payload);
+    const { name, payload = null, restart, key } = event;
+    if (hasMoreRounds) this.signalLength += JSON.stringify(payload).length;
+    if (restart) this.signalLength += JSON.stringify(restart).length;
+    if (isAwaited && !this.signals.has(name)) this.signals.set(name, event);
     else if (hasMoreRounds) this.#later.push(event);
+    this.#remember(key);
+  }
+
+  #remember(key: string | undefined): void {
+    if (key !== undefined) (this.keys ??= new RequestKeys()).add(key, this.run);
   }
 
   #end(event: Event<'ended'>): void {
@@ -434,7 +456,7 @@ export class RunCore {
         return;
       case 'received':
         this.#expect(event, 'receive');
-        this.#keep(step, this.signals.get(step));
+        this.#keep(step, this.signals.get(step)!.payload);
         return;
     }
   }

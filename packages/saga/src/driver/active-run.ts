@@ -40,15 +40,18 @@ import { recordable, type SagaEvent } from '../core/history.ts';
 import { type IndexState, indexStateOf, isSameIndexState } from '../core/index-entry.ts';
 import { advance, contextOf } from '../core/internal-transitions.ts';
 import { neverStarted, type RunCore } from '../core/run-core.ts';
+import { successorEvents } from '../core/start-or-signal.ts';
 import type { Action, Effect } from '../core/steps-and-compensation.ts';
+import type { Definition } from '../definition/steps.ts';
 import { hasEventSubscribers, publishEvents, startAttempt } from '../diagnostics.ts';
-import { isConflict } from '../journal-conflict.ts';
+import { isConflict } from '../journal-errors.ts';
 import { NonRetryableError } from '../non-retryable-error.ts';
 import { MAX_TIMER_MS } from './constants.ts';
 import type { Deadlines } from './deadlines.ts';
 import type { Ownership } from './heartbeats-and-takeover.ts';
 import { type HistoryStore, isTransient, streamOf } from './history-store.ts';
 import { checkResultSize, JournalIndex } from './journal-index.ts';
+import { type ReplacedRun, replacedRun } from './replaced-runs.ts';
 import type { RunIndex } from './run-index.ts';
 import { faultOf, transacting } from './transaction.ts';
 
@@ -74,7 +77,11 @@ export type RunOutcome =
   /** Something has changed: call `advance`. */
   | { readonly type: 'ready' }
   /** An append is durable: call `advance`, or `yield` after the start of a new round. */
-  | ({ readonly type: 'committed'; readonly isNewRound: boolean } & Committed)
+  | ({
+      readonly type: 'committed';
+      readonly isNewRound: boolean;
+      readonly replaced: readonly ReplacedRun[];
+    } & Committed)
   /** All events are durable: `start` the due effects that are admitted, then call `suspend`. */
   | { readonly type: 'runnable'; readonly due: readonly Effect[]; readonly wakeAtMs: number }
   /** The run is finished. The saga must be resumed at `wakeAtMs`, if that is finite. */
@@ -85,22 +92,46 @@ export type RunOutcome =
 /** Derives the events to append from the current state of a saga; possibly none. */
 export type EventProducer = (core: RunCore) => readonly SagaEvent[];
 
+/** The start of a run that replaces one which has ended. */
+export interface Succession {
+  /** Blank. */
+  readonly core: RunCore;
+  readonly events: readonly SagaEvent[];
+}
+
+/** Writes that prove that a request was handled. They are appended atomically with its events. */
+export interface ReceiptWrites {
+  /** If this stream lacks its expected version, the events are rejected with that conflict. */
+  readonly stream: string;
+  writes(): readonly StreamWrite[];
+}
+
 /** `resolve` is called when the events are durable, `reject` when they cannot be applied. */
-interface PendingEvent {
+export interface PendingEvent {
   readonly produce: EventProducer;
-  /** Replaces the core of a saga whose end is durable, so that `produce` can start another. */
-  readonly replaceEnded?: ((ended: RunCore) => RunCore) | undefined;
-  /**
-   * Appended atomically with the events, if `produce` returns any. If it lacks its expected version,
-   * the events are rejected with that conflict.
-   */
-  readonly receipt?: StreamWrite | undefined;
+  /** The definition with which `produce` starts the saga if its id is unused. */
+  readonly starts?: Definition | undefined;
+  /** Asked before `produce` if the saga has ended, and replaces it by returning a succession. */
+  readonly succeed?: ((ended: RunCore) => Succession | undefined) | undefined;
+  /** Called with the core that has the events, before any later transition. */
+  readonly onApplied?: ((core: RunCore, hasEvents: boolean) => void) | undefined;
+  /** Not appended if there are no events. */
+  readonly receipt?: ReceiptWrites | undefined;
   readonly resolve?: () => void;
   readonly reject?: (error: unknown) => void;
 }
 
+/** A run whose successor starts in the append that is being prepared. */
+interface Replacement {
+  readonly ended: RunCore;
+  readonly outcome: ReplacedRun;
+  /** The position of the successor's first event in the append. */
+  readonly at: number;
+}
+
 const NOTHING: readonly SagaEvent[] = [];
 const NO_WRITES: readonly StreamWrite[] = [];
+const NO_RUNS: readonly ReplacedRun[] = [];
 const READY: RunOutcome = { type: 'ready' };
 const NEVER = Number.POSITIVE_INFINITY;
 
@@ -118,6 +149,7 @@ export class ActiveRun<Tx> implements AttemptListener {
   readonly #attempts = new Map<string, Attempt>();
   /** The steps that were due when the run began. An earlier run may have called them. */
   #inherited: readonly string[] = [];
+  #replacements: Replacement[] | undefined;
   #timer: Timer | undefined;
 
   /** @param blank the core of a new saga; without it, the history is read first */
@@ -148,6 +180,11 @@ export class ActiveRun<Tx> implements AttemptListener {
     return this.#version > 0;
   }
 
+  /** Undefined until the history has been read. */
+  get definition(): Definition | undefined {
+    return this.#core?.definition;
+  }
+
   /** Whether steps may have run that the history does not record. */
   get mayHaveRun(): boolean {
     return this.#core !== undefined;
@@ -176,26 +213,38 @@ export class ActiveRun<Tx> implements AttemptListener {
     let receipts = NO_WRITES;
     const queued = this.#pending;
     this.#pending = [];
+    let needsHistory = false;
     for (const pending of queued) {
+      // A blank core stands for an unused id, which only the start that it was made for may assume.
+      needsHistory ||= !core.hasStarted && pending.starts !== core.definition;
+      if (needsHistory) {
+        this.#pending.push(pending);
+        continue;
+      }
       try {
-        if (pending.replaceEnded && core.ending !== undefined && events.length === 0) {
-          core = this.#core = pending.replaceEnded(core);
-          this.#inherited = [];
-        }
-        const produced = pending.produce(core);
-        for (const event of produced) {
+        const succession = core.ending === undefined ? undefined : pending.succeed?.(core);
+        const before = events.length;
+        if (succession) core = this.#succeed(core, succession, events);
+        for (const event of succession ? NOTHING : pending.produce(core)) {
           core.apply(event);
           events.push(event);
         }
-        if (pending.receipt && produced.length > 0) receipts = [...receipts, pending.receipt];
+        const hasEvents = events.length > before;
+        pending.onApplied?.(core, hasEvents);
+        if (pending.receipt && hasEvents) receipts = [...receipts, ...pending.receipt.writes()];
         applied.push(pending);
       } catch (error) {
         // The result of a step fails to apply only if an operator has skipped the step.
         pending.reject?.(error);
       }
     }
+    if (needsHistory) {
+      this.#core = undefined;
+      return void this.#load();
+    }
     if (this.#isOwn) events.push(...advance(core, Math.floor(this.#deps.clock.now())));
     if (events.length > 0) {
+      if (core.ending !== undefined && this.#isOwn) core = this.#startSuccessor(core, events);
       this.#recordQueued(core, dueBefore, events);
       return void this.#write(core, events, applied, receipts);
     }
@@ -279,6 +328,24 @@ export class ActiveRun<Tx> implements AttemptListener {
     return owner === this.#deps.ownership.name && !definition.isOutline;
   }
 
+  /** Starts the next run together with the end of this one, if an unread signal asks for that. */
+  #startSuccessor(ended: RunCore, events: SagaEvent[]): RunCore {
+    const first = successorEvents(ended, Math.floor(this.#deps.clock.now()));
+    if (first === undefined) return ended;
+    const core = this.#deps.histories.blank(ended.successor, this.id);
+    return this.#succeed(ended, { core, events: first }, events);
+  }
+
+  #succeed(ended: RunCore, { core, events: first }: Succession, events: SagaEvent[]): RunCore {
+    for (const event of first) core.apply(event);
+    const outcome = replacedRun(ended, core);
+    (this.#replacements ??= []).push({ ended, outcome, at: events.length });
+    for (const event of first) events.push(event);
+    this.#inherited = [];
+    this.#core = core;
+    return core;
+  }
+
   /** Adds `queued` to `events` if they make steps due that will not start after the append. */
   #recordQueued(core: RunCore, dueBefore: readonly Action[], events: SagaEvent[]): void {
     if (!core.next().some(isStepCall)) return;
@@ -345,10 +412,16 @@ export class ActiveRun<Tx> implements AttemptListener {
     const { histories } = this.#deps;
     const indexState = indexStateOf(core);
     const isSame = isSameIndexState(indexState, this.#indexState);
-    const notifications = this.#notifications(core);
+    const replacements = this.#replacements;
+    this.#replacements = undefined;
+    const replaced = replacements?.map(({ outcome }) => outcome) ?? NO_RUNS;
+    let notifications = this.#notifications(core);
+    if (receipts.length > 0) notifications = [...notifications, ...receipts];
+    if (replacements)
+      notifications = [...notifications, histories.replaced.writeFor(this.id, replaced)];
     const options = {
       move: isSame ? undefined : { from: this.#indexState, to: indexState },
-      notifications: receipts.length === 0 ? notifications : [...notifications, ...receipts],
+      notifications,
       trace: core.trace,
       stream: this.#stream,
     };
@@ -358,13 +431,21 @@ export class ActiveRun<Tx> implements AttemptListener {
       return this.#fail(error, applied);
     }
     this.#indexState = indexState;
-    if (hasEventSubscribers()) {
-      const saga = { saga: core.definition.name, sagaId: this.id, startedAtMs: core.startedAtMs };
-      publishEvents(saga, events, this.#deps.clock.now());
-    }
+    if (replacements) histories.replaced.trim(this.id).catch(histories.recordError);
+    if (hasEventSubscribers()) this.#publish(core, events, replacements ?? []);
     for (const { resolve } of applied) resolve?.();
     const isNewRound = core.round > 1 && events.some(({ type }) => type === 'started');
-    this.#afterWrite({ type: 'committed', core, indexState, isNewRound });
+    this.#afterWrite({ type: 'committed', core, indexState, isNewRound, replaced });
+  }
+
+  /** Publishes each event under the run that it belongs to. */
+  #publish(last: RunCore, events: readonly SagaEvent[], earlier: readonly Replacement[]): void {
+    let from = 0;
+    for (const { ended: core, at } of [...earlier, { ended: last, at: events.length }]) {
+      const saga = { saga: core.definition.name, sagaId: this.id, startedAtMs: core.startedAtMs };
+      publishEvents(saga, events.slice(from, at), this.#deps.clock.now());
+      from = at;
+    }
   }
 
   #notifications(core: RunCore): readonly StreamWrite[] {

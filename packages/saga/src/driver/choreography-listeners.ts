@@ -12,7 +12,7 @@ import { COMPLETED, EVENTS, Events, heardBy, UNDONE } from '../choreography/even
 import type { SagaEvent } from '../core/history.ts';
 import type { Definition } from '../definition/steps.ts';
 import { SagaError, type SagaErrorCode } from '../errors.ts';
-import { isConflict } from '../journal-conflict.ts';
+import { isConflict } from '../journal-errors.ts';
 import { RETRY_MS } from './constants.ts';
 import { Sagas } from './sagas.ts';
 

@@ -40,6 +40,11 @@ export class Definitions {
     return [...this.#known.keys()];
   }
 
+  /** The number of different names. */
+  get nameCount(): number {
+    return new Set([...this.#known.values()].map(({ name }) => name)).size;
+  }
+
   /** Whether any version of the named saga is registered. */
   hasName(name: string): boolean {
     return [...this.#known.values()].some((each) => each.name === name);

@@ -22,6 +22,8 @@ export interface DueSagaScannerOptions<Tx> {
   readonly isWorkedOn: (id: string) => boolean;
   /** Resolves when the saga occupies a slot or turns out to need none. */
   readonly resume: (entry: Entry) => Promise<void>;
+  /** Called when sagas may have become due that this worker has not had in memory. */
+  readonly onWake: () => void;
   readonly onError: (error: unknown) => void;
 }
 
@@ -63,6 +65,7 @@ export class DueSagaScanner<Tx> {
     this.#wakeAtMs = Number.POSITIVE_INFINITY;
     // Must come first, so that the next scan covers every saga that is due by now.
     this.missed();
+    this.#options.onWake();
     const soon: Entry = { state: 'asleep', atMs: Math.floor(clock.now()) + 1, id: '' };
     try {
       const [next] = await runPolling(() =>
@@ -122,7 +125,7 @@ export class DueSagaScanner<Tx> {
   async #next(count: number): Promise<readonly Entry[]> {
     if (this.#scan === undefined) {
       this.#hasMissed = false;
-      this.#scan = this.#scanIndex();
+      this.#scan = this.scan();
     }
     const entries: Entry[] = [];
     while (entries.length < count) {
@@ -136,7 +139,8 @@ export class DueSagaScanner<Tx> {
     return entries;
   }
 
-  async *#scanIndex(): AsyncGenerator<Entry> {
+  /** Yields the due sagas that are not running. */
+  async *scan(): AsyncGenerator<Entry> {
     const { index, clock, isWorkedOn } = this.#options;
     const owners = this.#options.owners();
     const untilMs = Math.floor(clock.now());

@@ -6,10 +6,9 @@
  * Every step passes through `#drive`, which calls the run and acts on its outcome.
  */
 import type { Clock } from '@ds/clock';
-import { InFlightMap, type TraceContext } from '@ds/internal';
-import type { StreamWrite } from '@ds/journal';
+import { InFlightMap } from '@ds/internal';
 import type { SagaEvent } from '../core/history.ts';
-import { type IndexState, indexStateOf, STATES } from '../core/index-entry.ts';
+import { type IndexState, STATES } from '../core/index-entry.ts';
 import { isPivotInDoubt, type RunCore } from '../core/run-core.ts';
 import { titleOf } from '../definition/outline.ts';
 import type { Definition } from '../definition/steps.ts';
@@ -17,6 +16,7 @@ import { SagaError } from '../errors.ts';
 import {
   ActiveRun,
   type EventProducer,
+  type PendingEvent,
   type RunDependencies,
   type RunOutcome,
 } from './active-run.ts';
@@ -24,6 +24,7 @@ import { detached } from './async-context.ts';
 import { Deadlines } from './deadlines.ts';
 import type { Definitions } from './definitions.ts';
 import { DueSagaScanner } from './due-scanner.ts';
+import { FairShare } from './fair-share.ts';
 import {
   Membership,
   type MembershipOptions,
@@ -32,9 +33,15 @@ import {
 } from './heartbeats-and-takeover.ts';
 import { type HistoryStore, isTransient, type RecordedEvent } from './history-store.ts';
 import { Quarantine } from './quarantine.ts';
-import { ResultWaiters } from './result-waiters.ts';
+import { ResultWaiters, type RunReference } from './result-waiters.ts';
 import { Retention } from './retention.ts';
 import type { Entry, RunIndex } from './run-index.ts';
+import {
+  type Accepted,
+  type Receipt,
+  type StartOrSignal,
+  StartsAndSignals,
+} from './starts-and-signals.ts';
 
 export interface SagaExecutorOptions<Tx> {
   readonly histories: HistoryStore<Tx>;
@@ -55,12 +62,16 @@ const PAGE = 100;
 export class SagaExecutor<Tx> {
   readonly histories: HistoryStore<Tx>;
   readonly clock: Clock;
+  readonly random: () => number;
   readonly #deps: RunDependencies<Tx>;
   readonly #maxRunning: number;
   /** Every saga in memory. */
   readonly #runs = new InFlightMap<string, ActiveRun<Tx>>();
-  /** The runs that may execute steps. */
-  readonly #admitted = new InFlightMap<ActiveRun<Tx>, true>();
+  /** The runs that may execute steps, with the names of their definitions. */
+  readonly #admitted = new InFlightMap<ActiveRun<Tx>, string>();
+  /** Undefined if the worker has only one definition. */
+  readonly #fairShare: FairShare | undefined;
+  readonly #startsAndSignals: StartsAndSignals<Tx>;
   readonly #quarantine = new Quarantine<ActiveRun<Tx>>((run) => this.#drive(run));
   readonly #definitions: Definitions;
   readonly #waiters: ResultWaiters<Tx>;
@@ -76,9 +87,10 @@ export class SagaExecutor<Tx> {
     const { histories, index, clock, random, maxRunning, shared } = options;
     this.histories = histories;
     this.clock = clock;
+    this.random = random;
     this.#definitions = options.definitions;
     this.#maxRunning = maxRunning;
-    this.#waiters = new ResultWaiters(histories);
+    this.#waiters = new ResultWaiters(histories, (id) => this.#observe(id));
     const onError = histories.recordError;
     const newName = (): Promise<string> => this.#newName();
     const ownership: Ownership = shared
@@ -122,9 +134,27 @@ export class SagaExecutor<Tx> {
         // A start reserves a slot before it learns that its id is taken. It does not take over the
         // existing saga, so the scan must.
         if (!run?.hasHistory) return false;
-        return this.#admitted.get(run) || this.#quarantine.has(run);
+        return this.#isWorkedOn(run);
       },
       resume: (entry) => this.#resume(entry),
+      onWake: () => this.#fairShare?.readAhead(),
+    });
+    if (options.definitions.nameCount > 1) {
+      this.#fairShare = new FairShare({
+        clock,
+        onError,
+        isFull: () => this.#admitted.size >= maxRunning,
+        scan: () => this.#scanner.scan(),
+        nameOf: (id) => histories.nameOf(id),
+      });
+    }
+    this.#startsAndSignals = new StartsAndSignals({
+      histories,
+      retention: this.#retention,
+      isShared: shared !== undefined,
+      workerName: () => this.name,
+      withTakeover: (core, event) => this.#withTakeover(core, event),
+      submit: (id, pending) => this.#submitExternal(id, pending),
     });
   }
 
@@ -208,151 +238,48 @@ export class SagaExecutor<Tx> {
     } while (page.length === PAGE);
   }
 
-  /** Writes the first event of a saga and starts it. Returns false if the id is taken. */
-  async begin(
-    definition: Definition,
-    id: string,
-    events: readonly SagaEvent[],
-    trace?: TraceContext,
-  ): Promise<boolean> {
-    await this.#retention.removalOf(id);
-    for (;;) {
-      const run = this.find(id) ?? this.#load(id, this.histories.blank(definition, id));
-      let isNew = false;
-      try {
-        await this.#submitTo(run, (core) => {
-          isNew = !core.hasStarted;
-          if (isNew) core.trace = trace;
-          return isNew ? events : [];
-        });
-        return isNew;
-      } catch (error) {
-        if (!(error instanceof SagaError) || this.#isClosing) throw error;
-        // NOT_FOUND comes from a concurrent lookup or removal. Other errors imply an existing saga.
-        if (error.code !== 'SAGA_NOT_FOUND') return false;
-        await this.#retention.removalElsewhere(id);
-      }
-    }
+  /** See {@link StartsAndSignals.submit}. */
+  startOrSignal(id: string, request: StartOrSignal, receipt?: Receipt): Promise<Accepted> {
+    return this.#startsAndSignals.submit(id, request, receipt);
   }
 
-  /**
-   * Like `begin`, but replaces a saga that has ended. The new one continues the same history as its
-   * next round. So the expected version lets only one of several callers start it, and its
-   * idempotency keys differ from those of its predecessors.
-   * @param events begins with `started`
-   * @returns false if the saga with this id has not ended
-   */
-  async beginAgain(
-    definition: Definition,
-    id: string,
-    [started, ...others]: readonly SagaEvent[],
-    trace?: TraceContext,
-  ): Promise<boolean> {
-    const release = await this.#retention.hold(id);
-    try {
-      for (;;) {
-        const run = this.find(id) ?? this.#load(id, this.histories.blank(definition, id));
-        let round: { round: number } | undefined;
-        let found = 'running' as 'nothing' | 'running' | 'ending';
-        const replaceEnded = (ended: RunCore): RunCore => {
-          round = this.#succeed(ended);
-          return this.histories.blank(definition, id);
-        };
-        const produce: EventProducer = (core) => {
-          found = !core.hasStarted ? 'nothing' : core.ending ? 'ending' : 'running';
-          if (found !== 'nothing') return [];
-          core.trace = trace;
-          return [{ ...started!, ...round } as SagaEvent, ...others];
-        };
-        try {
-          await this.#submitTo(run, produce, replaceEnded);
-          // An end that was written together with this request is durable now.
-          if (found !== 'ending') return found === 'nothing';
-        } catch (error) {
-          if (!(error instanceof SagaError && error.code === 'SAGA_NOT_FOUND')) throw error;
-          await this.#retention.removalElsewhere(id);
-        }
-      }
-    } finally {
-      release();
-    }
+  /** Appends an external event, such as a cancellation, to a saga's history. */
+  submit(id: string, event: (core: RunCore) => SagaEvent): Promise<void> {
+    const produce: EventProducer = (core) => this.#withTakeover(core, event(core));
+    return this.#submitExternal(id, { produce });
   }
 
-  /** Returns the fields by which a `started` event continues the history of `ended`. */
-  #succeed(ended: RunCore): { round: number } {
-    // Callers that still wait for the predecessor must not get the result of the new saga.
-    this.#waiters.notify(ended, indexStateOf(ended));
-    return { round: ended.round + 1 };
-  }
-
-  /**
-   * Applies the request of a transaction, and appends `receipt` together with its events.
-   * @param start what begins the saga if its id is free, starting with `started`
-   * @param onExisting returns the event for a saga that exists, if there is to be one
-   * @returns false if the request causes no event, so that nothing was appended
-   */
-  async applyRequest(
-    id: string,
-    receipt: StreamWrite,
-    start: { definition: Definition; events: readonly SagaEvent[]; reuseId: boolean } | undefined,
-    onExisting: (core: RunCore) => SagaEvent | undefined,
-  ): Promise<boolean> {
-    const blank = (): RunCore => this.histories.blank(start!.definition, id);
-    const release = await this.#retention.hold(id);
-    try {
-      for (;;) {
-        let round: { round: number } | undefined;
-        let outcome = 'unchanged' as 'changed' | 'unchanged' | 'ending';
-        const replaceEnded = (ended: RunCore): RunCore => {
-          round = this.#succeed(ended);
-          return blank();
-        };
-        const produce: EventProducer = (core) => {
-          outcome = 'changed';
-          if (start && !core.hasStarted)
-            return [{ ...start.events[0]!, ...round } as SagaEvent, ...start.events.slice(1)];
-          // An end that is being written together with this request is replaced by the next try.
-          const isEnding = start?.reuseId && core.ending !== undefined;
-          const event = isEnding ? undefined : onExisting(core);
-          if (event) return this.#withTakeover(core, event);
-          outcome = isEnding ? 'ending' : 'unchanged';
-          return [];
-        };
-        const run = this.find(id) ?? this.#load(id, start && blank());
-        try {
-          await this.#submitTo(run, produce, start?.reuseId ? replaceEnded : undefined, receipt);
-          if (outcome !== 'ending') return outcome === 'changed';
-        } catch (error) {
-          // For a start, this comes from a concurrent lookup or removal.
-          if (!start || !(error instanceof SagaError) || error.code !== 'SAGA_NOT_FOUND')
-            throw error;
-          await this.#retention.removalElsewhere(id);
-        }
-      }
-    } finally {
-      release();
-    }
-  }
-
-  /** Appends an external event, such as a signal, to a saga's history. */
-  async submit(id: string, event: (core: RunCore) => SagaEvent): Promise<void> {
-    const run = this.find(id) ?? this.#load(id);
-    let isUnrunnable = false;
-    await this.#submitTo(run, (core) => {
-      isUnrunnable = core.definition.isOutline === true && !this.isShared;
-      return this.#withTakeover(core, event(core));
+  async #submitExternal(id: string, pending: PendingEvent): Promise<void> {
+    const { starts, succeed } = pending;
+    const run = this.find(id) ?? this.#load(id, starts && this.histories.blank(starts, id));
+    const submitted = new Promise<void>((resolve, reject) => {
+      run.enqueue({ ...pending, resolve, reject });
     });
-    // The event may have made it due, in which case the scan parks it.
-    if (isUnrunnable) await this.#scanner.wake();
+    // The calls of one turn are decided together, so that no run can end between two of them.
+    if (succeed) await undefined;
+    this.#drive(run);
+    await submitted;
+    // The event may have made a saga due that no worker can run, in which case the scan parks it.
+    if (run.definition?.isOutline && !this.isShared) await this.#scanner.wake();
   }
 
-  /** Waits for the results of a saga, on whichever worker it runs. */
-  result(id: string, signal: AbortSignal | undefined): Promise<unknown> {
-    const result = this.#waiters.wait(id, signal);
+  /**
+   * Waits for the results of a run, on whichever worker it runs.
+   * @param reference undefined for the current run of the id
+   */
+  result(
+    id: string,
+    reference: RunReference | undefined,
+    signal: AbortSignal | undefined,
+  ): Promise<unknown> {
+    return this.#waiters.wait(id, reference, signal);
+  }
+
+  #observe(id: string): void {
     const run = this.find(id);
+    const committed = run?.committed;
     if (run === undefined) this.#waiters.follow(id);
-    else if (run.committed) this.#waiters.notify(run.committed.core, run.committed.indexState);
-    return result;
+    else if (committed) this.#waiters.notify(committed.core, committed.indexState);
   }
 
   /**
@@ -360,7 +287,7 @@ export class SagaExecutor<Tx> {
    */
   async close(graceMs: number): Promise<void> {
     this.#isClosing = true;
-    const filled = this.#scanner.close();
+    const filled = Promise.all([this.#scanner.close(), this.#fairShare?.close()]);
     this.#retention.close();
     this.#driveAll();
     if (this.#runs.size > 0) {
@@ -395,20 +322,23 @@ export class SagaExecutor<Tx> {
       case 'ready':
         return run.advance();
       case 'committed':
+        for (const replaced of outcome.replaced) this.#waiters.notifyReplaced(run.id, replaced);
         this.#waiters.notify(outcome.core, outcome.indexState);
-        return outcome.isNewRound ? run.yield(this.#isClosing) : run.advance();
+        if (!outcome.isNewRound) return run.advance();
+        this.#shareSlot(run);
+        return run.yield(this.#isClosing);
       case 'runnable':
         return this.#startDue(run, outcome);
       case 'unloaded':
         this.#forget(run);
         this.#scanner.wakeBy(outcome.wakeAtMs);
-        this.#scanner.fill();
+        this.#fill();
         return void this.#retention.sweep();
       case 'failed':
         if (!isTransient(outcome.error)) this.#waiters.fail(run.id, outcome.error);
         if (run.mayHaveRun) this.#hasLost = true;
         this.#forget(run);
-        return void this.#scanner.fill();
+        return void this.#fill();
     }
   }
 
@@ -423,8 +353,8 @@ export class SagaExecutor<Tx> {
     if (!this.#ownership.holdsLease()) return run.suspend(wakeAtMs, true);
     if (suspectLimit !== undefined) {
       if (!this.#quarantine.enter(run, suspectLimit)) {
-        this.#admitted.delete(run);
-        this.#scanner.fill();
+        this.#release(run);
+        this.#fill();
         return run.suspend(wakeAtMs, true);
       }
       if (run.recordQuarantine()) return run.advance();
@@ -439,32 +369,67 @@ export class SagaExecutor<Tx> {
   }
 
   /** Resolves when the events are durable. Rejects if `produce` throws or they cannot be applied. */
-  #submitTo(
-    run: ActiveRun<Tx>,
-    produce: EventProducer,
-    replaceEnded?: (ended: RunCore) => RunCore,
-    receipt?: StreamWrite,
-  ): Promise<void> {
+  #submitTo(run: ActiveRun<Tx>, produce: EventProducer): Promise<void> {
     return new Promise((resolve, reject) => {
-      run.enqueue({ produce, replaceEnded, receipt, resolve, reject });
+      run.enqueue({ produce, resolve, reject });
       this.#drive(run);
     });
   }
 
-  /** Whether the run may start a step. If `maxRunning` is reached, the scanner resumes it later. */
-  #admit(run: ActiveRun<Tx>): boolean {
+  /** Whether the run may start a step. If `maxRunning` is reached, it is resumed later. */
+  #admit(run: ActiveRun<Tx>, name: string = run.definition!.name): boolean {
     if (this.#isClosing) return false;
-    if (this.#admitted.size >= this.#maxRunning && !this.#admitted.get(run)) {
+    if (this.#admitted.get(run) !== undefined) return true;
+    if (this.#admitted.size >= this.#maxRunning) {
       this.#scanner.missed();
+      this.#fairShare?.waits(name, run.id);
       return false;
     }
-    this.#admitted.set(run, true);
+    this.#admitted.set(run, name);
+    this.#fairShare?.admitted(name, run.id);
     return true;
+  }
+
+  #release(run: ActiveRun<Tx>): void {
+    const name = this.#admitted.get(run);
+    if (name === undefined) return;
+    this.#admitted.delete(run);
+    this.#fairShare?.released(name);
+  }
+
+  #isWorkedOn(run: ActiveRun<Tx>): boolean {
+    return this.#admitted.get(run) !== undefined || this.#quarantine.has(run);
+  }
+
+  /** Gives the free slots to the definitions that are owed one, and the others to the scan. */
+  #fill(): void {
+    while (this.#fairShare && !this.#isClosing && this.#admitted.size < this.#maxRunning) {
+      const next = this.#fairShare.next();
+      if (next === undefined) break;
+      // A saga in memory asks for a slot itself, and is queued again if it gets none.
+      if (this.find(next.id)) continue;
+      const run = this.#load(next.id);
+      this.#admit(run, next.name);
+      this.#submitTo(run, (core) => this.#takingOver(core)).catch(() => {
+        // The scan meets the same error, and reports it or parks the saga.
+        this.#scanner.missed();
+        this.#scanner.fill();
+      });
+    }
+    this.#scanner.fill();
+  }
+
+  /** A saga that never waits would keep its slot, so it offers that between two rounds. */
+  #shareSlot(run: ActiveRun<Tx>): void {
+    const name = this.#admitted.get(run);
+    if (name === undefined || !this.#fairShare?.isOwed(name)) return;
+    this.#release(run);
+    this.#fill();
   }
 
   #forget(run: ActiveRun<Tx>): void {
     this.#runs.delete(run.id);
-    this.#admitted.delete(run);
+    this.#release(run);
     this.#quarantine.leave(run);
     this.#waiters.follow(run.id);
     if (this.#runs.size === 0) this.#emptied?.();

@@ -7,7 +7,7 @@ import type { Journal, JournalRecord, StreamWrite } from '@ds/journal';
 import type { RunCore } from '../core/run-core.ts';
 import { type MemberEvent, WorkerLiveness } from '../core/worker-liveness.ts';
 import { titleOf } from '../definition/outline.ts';
-import { isConflict } from '../journal-conflict.ts';
+import { isConflict } from '../journal-errors.ts';
 import { RETRY_MS } from './constants.ts';
 import type { HistoryStore } from './history-store.ts';
 

@@ -20,10 +20,12 @@ import type { SagaRules } from '../core/safety-rules.ts';
 import type { Definition } from '../definition/steps.ts';
 import { hasEventSubscribers, publishEvents } from '../diagnostics.ts';
 import { SagaError } from '../errors.ts';
+import { isRemoved } from '../journal-errors.ts';
 import { RETRY_MS } from './constants.ts';
 import type { Definitions } from './definitions.ts';
 import { GroupCommit, type Together } from './group-commit.ts';
 import { JournalIndex } from './journal-index.ts';
+import { ReplacedRuns } from './replaced-runs.ts';
 import type { RunIndex } from './run-index.ts';
 import { Seals } from './seals.ts';
 
@@ -78,6 +80,7 @@ export class HistoryStore<Tx> {
   lastError: unknown;
   /** Undefined unless workers share the journal. */
   readonly seals: Seals<Tx> | undefined;
+  readonly replaced: ReplacedRuns<Tx>;
   /** Once set, failed appends are not retried. */
   #isClosed = false;
   readonly #options: HistoryStoreOptions<Tx>;
@@ -90,6 +93,7 @@ export class HistoryStore<Tx> {
     this.#options = options;
     const { journal, index } = options;
     this.#commits = index.isAsynchronous ? new GroupCommit(journal) : undefined;
+    this.replaced = new ReplacedRuns(journal);
     this.seals = options.isShared ? new Seals(journal, index) : undefined;
   }
 
@@ -258,14 +262,18 @@ export class HistoryStore<Tx> {
     // An interrupted removal has left no history. A deletion could only hit the next saga.
     if (last === undefined) return true;
     if (!isEndBy(last, endedAtMs) || !isInTime()) return false;
+    await this.replaced.remove(id);
+    if (!isInTime()) return false;
     await this.#options.journal.deleteStream(streamOf(id));
     return true;
   }
 
-  /** The journal position of the event that ended the saga. Undefined unless it has ended. */
-  async endPosition(id: string): Promise<number | undefined> {
-    const last = await this.last(streamOf(id));
-    return last && isEndBy(last, Number.POSITIVE_INFINITY) ? last.position : undefined;
+  /** The name of a saga's definition; undefined if there is no such saga. */
+  async nameOf(id: string): Promise<string | undefined> {
+    const first = await this.#first(id).catch((error: unknown) => {
+      if (!isRemoved(error)) throw error;
+    });
+    return (first?.data as { readonly saga?: string } | undefined)?.saga;
   }
 
   /** Whether the services of a choreography have recorded events under this id. */
@@ -370,6 +378,7 @@ export class HistoryStore<Tx> {
       const head = await this.version(id);
       if (head === 0) throw notFound(id);
       let seen = 0;
+      let hasKept = false;
       try {
         for await (const page of this.#options.journal.read(options)) {
           for (const record of page) {
@@ -378,6 +387,7 @@ export class HistoryStore<Tx> {
             const { event } = await this.#decode(id, record);
             if (event.type === 'started') core = await this.#blankFor(event, id);
             core!.apply(event);
+            hasKept ||= event.type === 'ended' && event.kept === true;
             // A later record would belong to the next saga with this id.
             if (core!.ending !== undefined && seen >= head) break;
           }
@@ -387,6 +397,11 @@ export class HistoryStore<Tx> {
             // Unless the history was removed, and a shorter one has taken its place.
             if ((await this.version(id)) < head) break;
             continue;
+          }
+          // The results of transactions are read from the index, where the next run overwrites them.
+          if (core!.ending !== undefined && hasKept && (await this.version(id)) !== seen) {
+            core = undefined;
+            break;
           }
           yield core!;
           if (core!.ending !== undefined) return;
@@ -442,10 +457,6 @@ function notFound(id: string): SagaError {
 function missingRecord(id: string, after: number): JournalError {
   const message = `the journal has lost a record of saga '${id}' after version ${after}; restore the journal from a backup`;
   return new JournalError('JOURNAL_CORRUPT', message, { stream: streamOf(id) });
-}
-
-function isRemoved(error: unknown): boolean {
-  return error instanceof JournalError && error.code === 'JOURNAL_REMOVED';
 }
 
 /** Whether a retry may succeed, as after a full disk or a network failure. */

@@ -15,7 +15,7 @@ import {
   sharedByCopies,
   validator,
 } from '@ds/internal';
-import { type Journal, openJournal, type StreamWrite } from '@ds/journal';
+import { type Journal, openJournal } from '@ds/journal';
 import type { KeyValueStore, Transaction } from '@ds/storage';
 import { isChoreography } from '../choreography/choreography.ts';
 import { Events } from '../choreography/events.ts';
@@ -29,7 +29,8 @@ import { Definitions } from './definitions.ts';
 import { SagaExecutor } from './executor.ts';
 import { HistoryStore } from './history-store.ts';
 import { JournalIndex } from './journal-index.ts';
-import { joinsTransactions, RequestReader, type SagaRequest } from './requests.ts';
+import { joinsTransactions } from './request-format.ts';
+import { RequestReader } from './requests.ts';
 import { type RunIndex, StoreIndex } from './run-index.ts';
 import { Sagas } from './sagas.ts';
 
@@ -190,9 +191,12 @@ export async function openWith<Tx>(
     const submit = executor.submit.bind(executor);
     listeners = new Listeners({ choreographies, journal, clock, sagas: opened, submit, onError });
     if (sagas.length > 0 && joinsTransactions(journal)) {
-      const apply = (request: SagaRequest, receipt: StreamWrite): Promise<boolean> =>
-        Sagas.applyRequest(opened, request, receipt);
-      requests = new RequestReader({ journal, clock, apply, onError });
+      requests = new RequestReader({
+        journal,
+        clock,
+        apply: (request, receipt) => Sagas.applyRequest(opened, request, receipt),
+        onError,
+      });
     }
   };
   redefiners.set(opened, async (listed) => {

@@ -1,5 +1,6 @@
 /**
- * Receipts make each request of a transaction take effect once (see requests.ts).
+ * Receipts make each request of a transaction take effect once (see requests.ts), and tell its caller
+ * the outcome (request-outcomes.ts).
  *
  * The requests are divided into *lanes* by the CRC-32 of their saga's id. Each lane has a stream of
  * receipts, whose last record has the position of the last request that the lane has handled. A
@@ -12,14 +13,28 @@
  */
 import { crc32 } from '@ds/internal';
 import type { Journal, StreamWrite } from '@ds/journal';
+import { isConflict } from '../journal-errors.ts';
+import type { RefusalReason } from './request-format.ts';
+import type { RunReference } from './result-waiters.ts';
 
 /** Part of the stored format. At most this many requests are applied concurrently. */
 const LANES = 64;
-/** A lane's stream is trimmed once per this many receipts. */
-const TRIM_INTERVAL = 256;
+/** A lane keeps at least this many receipts, and is trimmed once per this many. */
+const KEPT_RECEIPTS = 256;
 
-export interface Receipt {
-  /** Of its record; 0 before the first. */
+/** What a receipt says of a request that was applied or refused. Absent before 0.7.0. */
+export interface RequestOutcome {
+  readonly requestId?: string | undefined;
+  /** The saga's id and the idempotency key, if the request had one. */
+  readonly key?: readonly [string, string] | undefined;
+  readonly applied?: RunReference;
+  readonly refused?: RefusalReason;
+}
+
+/** The state of a lane, as its last receipt has it. */
+export interface LaneState {
+  readonly stream: string;
+  /** Of the receipt's record; 0 before the first. */
   readonly version: number;
   /** The lane has handled its requests up to this position of the journal. */
   readonly position: number;
@@ -32,42 +47,81 @@ export function laneOf(id: unknown): string {
   return `saga-receipt/${crc32(encoder.encode(String(id))) % LANES}`;
 }
 
-export class Receipts<Tx> {
-  readonly #journal: Journal<Tx>;
-  /** The last receipt that this worker knows of. An outdated one makes the next append conflict. */
-  readonly #known = new Map<string, Receipt>();
+/** The receipt that follows `lane`'s last. */
+export function receiptAfter(
+  lane: LaneState,
+  position: number,
+  outcome?: RequestOutcome,
+): StreamWrite {
+  // The copy has no undefined fields.
+  const data = JSON.parse(JSON.stringify({ format: 1, position, ...outcome }));
+  return {
+    stream: lane.stream,
+    expectedVersion: lane.version,
+    records: [{ type: 'handled', data }],
+  };
+}
 
-  constructor(journal: Journal<Tx>) {
+/** Resolves with the position of the receipt that it has appended, or with undefined for none. */
+export type LaneStep = (lane: LaneState) => Promise<number | undefined>;
+
+export class Lanes<Tx> {
+  readonly #journal: Journal<Tx>;
+  readonly #afterRead: () => Promise<void>;
+  readonly #signal: AbortSignal;
+  /** The last receipt that this worker knows of. An outdated one makes the next append conflict. */
+  readonly #known = new Map<string, LaneState>();
+  readonly #queues = new Map<string, Promise<unknown>>();
+
+  /** @param afterRead reads what else is appended together with receipts */
+  constructor(journal: Journal<Tx>, afterRead: () => Promise<void>, signal: AbortSignal) {
     this.#journal = journal;
+    this.#afterRead = afterRead;
+    this.#signal = signal;
   }
 
   /**
-   * Calls `handle` unless the lane has handled the request at `position`.
-   * @param handle must append `receipt`, together with the outcome
-   * @throws {JournalError} `JOURNAL_CONFLICT` if another worker has appended a receipt meanwhile
+   * Calls `step` after the lane's earlier steps, and again whenever another worker's receipt makes it
+   * conflict.
    */
-  async once(
-    lane: string,
-    position: number,
-    handle: (receipt: StreamWrite) => Promise<void>,
-  ): Promise<void> {
-    const last = this.#known.get(lane) ?? (await this.#read(lane));
-    if (last.position >= position) return void this.#known.set(lane, last);
-    // After a failure, the lane is read again.
-    this.#known.delete(lane);
-    const records = [{ type: 'handled', data: { format: 1, position } }];
-    await handle({ stream: lane, expectedVersion: last.version, records });
-    const version = last.version + 1;
-    this.#known.set(lane, { version, position });
-    if (version % TRIM_INTERVAL === 0) await this.#journal.retain(lane, { maxRecords: 1 });
+  run(stream: string, step: LaneStep): Promise<void> {
+    const run = (): Promise<void> => this.#untilDone(stream, step);
+    const running = this.#queues.get(stream)?.then(run, run) ?? run();
+    this.#queues.set(stream, running);
+    return running;
   }
 
-  async #read(stream: string): Promise<Receipt> {
+  async #untilDone(stream: string, step: LaneStep): Promise<void> {
+    for (;;) {
+      this.#signal.throwIfAborted();
+      try {
+        return await this.#once(stream, step);
+      } catch (error) {
+        if (!isConflict(error)) throw error;
+      }
+    }
+  }
+
+  async #once(stream: string, step: LaneStep): Promise<void> {
+    const last = this.#known.get(stream) ?? (await this.#read(stream));
+    // After a failure, the lane is read again.
+    this.#known.delete(stream);
+    const position = await step(last);
+    if (position === undefined) return void this.#known.set(stream, last);
+    const version = last.version + 1;
+    this.#known.set(stream, { stream, version, position });
+    if (version % KEPT_RECEIPTS === 0)
+      await this.#journal.retain(stream, { maxRecords: KEPT_RECEIPTS });
+  }
+
+  async #read(stream: string): Promise<LaneState> {
     for await (const [record] of this.#journal.read({ stream, reverse: true, limit: 1 })) {
       const { format, position } = Object(record!.data);
-      if (format === 1) return { version: record!.version, position };
-      throw new Error(`the last record of '${stream}' is not a receipt of this release`);
+      if (format !== 1)
+        throw new Error(`the last record of '${stream}' is not a receipt of this release`);
+      await this.#afterRead();
+      return { stream, version: record!.version, position };
     }
-    return { version: 0, position: 0 };
+    return { stream, version: 0, position: 0 };
   }
 }

@@ -1,47 +1,74 @@
 /**
- * Callers that wait for the result of a saga, by id. A saga in memory notifies them directly.
- * Otherwise its history is tailed, because another worker may finish it.
+ * Callers that wait for the result of a run. A saga in memory notifies them directly. Otherwise its
+ * history is tailed, because another worker may finish it.
+ *
+ * Invariant: a caller gets the outcome of its own run (run-identity.ts), or an error. If the id has
+ * passed to a later run, that outcome comes from replaced-runs.ts.
  */
 import { InFlightMap, offAbort, onAbort } from '@ds/internal';
 import { type IndexState, indexStateOf } from '../core/index-entry.ts';
 import type { RunCore } from '../core/run-core.ts';
+import { type RunId, UNKNOWN_RUN } from '../core/run-identity.ts';
 import { SagaError } from '../errors.ts';
 import { type HistoryStore, isTransient } from './history-store.ts';
+import type { ReplacedRun } from './replaced-runs.ts';
+
+/** What a handle refers to. */
+export interface RunReference {
+  readonly run: RunId;
+  /** The key of the handle's signal. If the run passes that on, the handle goes with it. */
+  readonly signalKey?: string | undefined;
+}
 
 interface Waiter {
+  readonly id: string;
+  /** Undefined until a caller that gave only an id has seen the current run. */
+  run: RunId | undefined;
+  signalKey: string | undefined;
+  isSettled: boolean;
   readonly resolve: (results: unknown) => void;
   readonly reject: (error: unknown) => void;
 }
 
+type Outcome = Pick<RunCore | ReplacedRun, 'ending' | 'cause' | 'results'>;
+
 export class ResultWaiters<Tx> {
   readonly #histories: HistoryStore<Tx>;
-  readonly #waiting = new InFlightMap<string, { id: string; waiters: Set<Waiter> }>();
+  readonly #observe: (id: string) => void;
+  readonly #waiting = new InFlightMap<string, Set<Waiter>>();
+  /** The waiters whose run is being searched among the replaced ones. */
+  readonly #searching = new Set<Waiter>();
   readonly #followed = new Map<string, AbortController>();
 
-  constructor(histories: HistoryStore<Tx>) {
+  /** @param observe calls `notify` if the saga is in memory, and otherwise `follow` */
+  constructor(histories: HistoryStore<Tx>, observe: (id: string) => void) {
     this.#histories = histories;
+    this.#observe = observe;
   }
 
-  /** Resolves with the step results. Rejects if the saga is compensated, abandoned or parked. */
-  wait(id: string, signal?: AbortSignal): Promise<unknown> {
+  /** Resolves with the step results. Rejects if the run is compensated, abandoned or parked. */
+  wait(id: string, reference: RunReference | undefined, signal?: AbortSignal): Promise<unknown> {
     return new Promise((resolve, reject) => {
       signal?.throwIfAborted();
-      const others = this.#waiting.get(id)?.waiters ?? new Set();
-      this.#waiting.set(id, { id, waiters: others });
-      const leave = (): void => {
-        others.delete(waiter);
-        if (others.size === 0 && this.#waiting.get(id)?.waiters === others) this.#forget(id);
-        reject(signal!.reason);
-      };
-      const over =
-        <T>(settle: (value: T) => void) =>
-        (value: T): void => {
+      const leave = (): void => waiter.reject(signal!.reason);
+      const settling =
+        (settle: (value: unknown) => void) =>
+        (value: unknown): void => {
+          waiter.isSettled = true;
           offAbort(signal, leave);
+          this.#remove(waiter);
           settle(value);
         };
-      const waiter: Waiter = { resolve: over(resolve), reject: over(reject) };
-      others.add(waiter);
+      const waiter: Waiter = {
+        id,
+        run: reference?.run,
+        signalKey: reference?.signalKey,
+        isSettled: false,
+        resolve: settling(resolve),
+        reject: settling(reject),
+      };
       onAbort(signal, leave);
+      this.#add(waiter);
     });
   }
 
@@ -53,11 +80,63 @@ export class ResultWaiters<Tx> {
     void this.#follow(id, following.signal);
   }
 
+  /** Settles the waiters if the saga has ended or is parked. */
+  notify(core: RunCore, indexState: IndexState): void {
+    const waiters = this.#waiting.get(core.id);
+    if (waiters === undefined) return;
+    for (const waiter of waiters) {
+      waiter.run ??= core.run;
+      if (waiter.run !== core.run || mayHavePassedOn(core, waiter)) void this.#search(waiter);
+      else if (core.ending !== undefined) settle(waiter, core);
+      else if (indexState.state === 'parked') waiter.reject(parked(core));
+    }
+  }
+
+  /** Settles the waiters of a run that this worker has just replaced. */
+  notifyReplaced(id: string, replaced: ReplacedRun): void {
+    for (const waiter of this.#waiting.get(id) ?? []) {
+      if (waiter.run === replaced.run) settleOrPassOn(waiter, replaced);
+    }
+  }
+
+  fail(id: string, error: unknown): void {
+    for (const { reject } of this.#waiting.get(id) ?? []) reject(error);
+  }
+
+  failAll(error: unknown): void {
+    for (const waiters of [...this.#waiting.values(), this.#searching]) {
+      for (const { reject } of waiters) reject(error);
+    }
+  }
+
+  #add(waiter: Waiter): void {
+    const { id } = waiter;
+    this.#waiting.set(id, (this.#waiting.get(id) ?? new Set<Waiter>()).add(waiter));
+    // A reader that began before this call could show it an earlier run as the current one.
+    this.#stopFollowing(id);
+    this.#observe(id);
+  }
+
+  #remove(waiter: Waiter): void {
+    const { id } = waiter;
+    const waiters = this.#waiting.get(id);
+    if (!waiters?.delete(waiter) || waiters.size > 0) return;
+    this.#waiting.delete(id);
+    this.#stopFollowing(id);
+  }
+
+  #stopFollowing(id: string): void {
+    this.#followed.get(id)?.abort();
+    this.#followed.delete(id);
+  }
+
   async #follow(id: string, signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       try {
-        for await (const core of this.#histories.follow(id, signal))
+        for await (const core of this.#histories.follow(id, signal)) {
+          if (signal.aborted) return;
           this.notify(core, indexStateOf(core));
+        }
       } catch (error) {
         if (signal.aborted) return;
         if (isTransient(error)) await this.#histories.pause(error);
@@ -66,48 +145,80 @@ export class ResultWaiters<Tx> {
     }
   }
 
-  /** Drops the waiters and their reader. A later waiter gets a new reader. */
-  #forget(id: string): void {
-    this.#waiting.delete(id);
-    this.#followed.get(id)?.abort();
-    this.#followed.delete(id);
-  }
-
-  /** Settles the waiters if the saga has ended or is parked. */
-  notify(core: RunCore, indexState: IndexState): void {
-    const waiters = this.#waiting.get(core.id)?.waiters;
-    if (waiters === undefined || (core.ending === undefined && indexState.state !== 'parked'))
-      return;
-    this.#forget(core.id);
-    for (const { resolve, reject } of waiters) {
-      if (core.ending === 'completed') resolve(core.results);
-      else reject(stopOf(core));
+  /** Finds out what has become of the waiter's run. If that still exists, the wait continues. */
+  async #search(waiter: Waiter): Promise<void> {
+    this.#remove(waiter);
+    this.#searching.add(waiter);
+    for (let isKnown = false; !isKnown && !waiter.isSettled; ) {
+      try {
+        isKnown = await this.#locate(waiter);
+      } catch (error) {
+        if (isTransient(error)) await this.#histories.pause(error);
+        else waiter.reject(error);
+      }
     }
+    this.#searching.delete(waiter);
+    if (!waiter.isSettled) this.#add(waiter);
   }
 
-  fail(id: string, error: unknown): void {
-    const waiters = this.#waiting.get(id)?.waiters ?? [];
-    this.#forget(id);
-    for (const { reject } of waiters) reject(error);
-  }
-
-  failAll(error: unknown): void {
-    for (const { id } of this.#waiting.values()) this.fail(id, error);
+  /** Resolves with false if the waiter has moved on to the next run, which may be replaced too. */
+  async #locate(waiter: Waiter): Promise<boolean> {
+    const { id, run } = waiter;
+    // The history is read first. If it shows a later run, the outcome is already stored.
+    const { core } = await this.#histories.replay(id);
+    if (core.run === run) {
+      // Its end is durable and has no successor, so its signal was not passed on.
+      if (core.ending !== undefined) settle(waiter, core);
+      return true;
+    }
+    const replaced = await this.#histories.replaced.find(id, (each) => each.run === run);
+    if (replaced) {
+      settleOrPassOn(waiter, replaced);
+      return false;
+    }
+    if (core.run !== UNKNOWN_RUN) throw replacedWithoutOutcome(id);
+    // A worker before 0.7.0 has continued the run as new.
+    waiter.run = UNKNOWN_RUN;
+    return true;
   }
 }
 
-function stopOf(core: RunCore): SagaError {
-  const { id } = core;
-  if (core.ending !== undefined) {
-    const isUndone = core.ending === 'compensated';
-    const what = isUndone ? 'was undone' : 'was abandoned by an operator';
-    const why = core.cause?.message ?? 'unknown cause';
-    const code = isUndone ? 'SAGA_COMPENSATED' : 'SAGA_ABANDONED';
-    return new SagaError(code, `saga '${id}' ${what}: ${why}`, { id });
+/** A reader can see the end of a run before the start that was appended with it. */
+function mayHavePassedOn(core: RunCore, { signalKey }: Waiter): boolean {
+  if (core.ending === undefined || signalKey === undefined) return false;
+  return core.unread().some(({ key, restart }) => key === signalKey && restart !== undefined);
+}
+
+function settleOrPassOn(waiter: Waiter, replaced: ReplacedRun): void {
+  const { signalKey } = waiter;
+  if (signalKey !== undefined && replaced.passedOn.includes(signalKey)) waiter.run = replaced.next;
+  else settle(waiter, replaced);
+}
+
+function settle({ id, resolve, reject }: Waiter, outcome: Outcome): void {
+  const { ending, cause } = outcome;
+  if (ending === 'completed') {
+    const { results } = outcome;
+    if (results === undefined) reject(replacedWithoutOutcome(id));
+    else resolve(results);
+    return;
   }
+  const isUndone = ending === 'compensated';
+  const what = isUndone ? 'was undone' : 'was abandoned by an operator';
+  const message = `saga '${id}' ${what}: ${cause?.message ?? 'unknown cause'}`;
+  reject(new SagaError(isUndone ? 'SAGA_COMPENSATED' : 'SAGA_ABANDONED', message, { id }));
+}
+
+function parked(core: RunCore): SagaError {
+  const { id } = core;
   const asked = core.next().find((action) => action.do === 'ask');
   const step = asked?.step || undefined;
   const where = step === undefined ? '' : `, at step '${step}'`;
   const message = `saga '${id}' waits for an operator${where}: ${asked?.error.message}`;
   return new SagaError('SAGA_PARKED', message, { id, step });
+}
+
+export function replacedWithoutOutcome(id: string): SagaError {
+  const message = `a later saga has taken the id '${id}', and the result of this one is no longer stored; call result() sooner, or use a new id for each saga`;
+  return new SagaError('SAGA_NOT_FOUND', message, { id });
 }

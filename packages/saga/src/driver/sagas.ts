@@ -1,53 +1,77 @@
 /** The public API for starting, inspecting and administering sagas. */
-import { sleep } from '@ds/clock';
 import {
   anything,
   argument,
-  backoffMs,
   callable,
   checkOptions,
+  eitherSignal,
   type Fields,
   flag,
   integer,
   jsonEqual,
   number,
   oneOf,
+  originOf,
   partOfTransaction,
   signal as signalKind,
   startOperation,
   type TraceContext,
+  type TransactionOrigin,
   text,
   type Validator,
   validator,
   word,
 } from '@ds/internal';
-import type { StreamWrite } from '@ds/journal';
 import type { Transaction } from '@ds/storage';
 import { ACT } from '../choreography/choreography.ts';
 import { recordable, type SagaEvent } from '../core/history.ts';
 import type { State } from '../core/index-entry.ts';
-import { checkedPayload, signalAt, signalsIn } from '../core/internal-transitions.ts';
 import { cancellation, isPivotInDoubt, RunCore } from '../core/run-core.ts';
+import { runOf } from '../core/run-identity.ts';
+import { idTaken, type Signal, type Start, startEvents } from '../core/start-or-signal.ts';
 import { sagaKind, stepName } from '../definition/builder.ts';
 import type { Typed } from '../definition/saga.ts';
-import { type Definition, isEndless, type SignalNode } from '../definition/steps.ts';
+import type { Definition } from '../definition/steps.ts';
 import { startChannel } from '../diagnostics.ts';
-import { SagaError } from '../errors.ts';
+import { SagaError, type SagaErrorCode } from '../errors.ts';
 import type { Definitions } from './definitions.ts';
 import type { SagaExecutor } from './executor.ts';
-import { appendRequest, type SagaRequest, transaction as transactionKind } from './requests.ts';
+import {
+  appendRequest,
+  joinsTransactions,
+  type RefusalReason,
+  type SagaRequest,
+  transaction as transactionKind,
+} from './request-format.ts';
+import { RequestOutcomes } from './request-outcomes.ts';
+import { type RunReference, replacedWithoutOutcome } from './result-waiters.ts';
 import type { Entry, RunIndex } from './run-index.ts';
 import { type RunStatus, statusOf } from './run-status.ts';
 import { type NextTime, Schedule } from './schedule.ts';
+import { type Accepted, type Receipt, Refusal, type StartOrSignal } from './starts-and-signals.ts';
 import { type StepSpan, timelineOf } from './timeline.ts';
 
-/** A handle to a started saga. */
+/** A handle to one run of a saga. It never refers to another saga that has, or will have, its id. */
 export interface Run<Results> {
   /** The id that was passed to `start`. */
   readonly id: string;
-  /** See {@link Sagas.result}. */
+  /** Names a start in a transaction, for {@link Sagas.receipt}. */
+  readonly requestId?: string;
+  /**
+   * Like {@link Sagas.result}, for this run. After a start in a transaction, it rejects if the saga
+   * has refused that request.
+   */
   result(options?: WaitOptions): Promise<Results>;
 }
+
+/** The outcome of a start or signal in a transaction. See {@link Sagas.receipt}. */
+export type RequestReceipt =
+  | { readonly status: 'applied' }
+  | {
+      readonly status: 'refused';
+      /** Has the code and the reason with which a direct call would have been rejected. */
+      readonly error: SagaError;
+    };
 
 /** Identifies a saga without its definition. */
 export interface SagaName {
@@ -63,15 +87,19 @@ export interface SagaName {
 /** The options of {@link Sagas.signal}. */
 export interface SendSignalOptions {
   /**
-   * In a cluster: the `tx` of `store.transaction`. The call then takes effect exactly once, shortly
-   * after that transaction commits, and never otherwise. A request that the saga refuses then is
-   * reported, and kept in the journal's stream `saga-refused/requests`.
+   * In a cluster: the `tx` of `store.transaction`. The call is then applied or refused exactly once,
+   * shortly after that transaction commits, and never otherwise. {@link Sagas.receipt} tells which.
    */
   readonly transaction?: object | undefined;
+  /**
+   * A signal does nothing if the saga has accepted one with the same key, of 1 to 128 bytes. So it can
+   * be resent safely under `continueAsNew` and `reuseId`, across which the last 256 keys are kept.
+   */
+  readonly idempotencyKey?: string | undefined;
 }
 
 /** The options of {@link Sagas.start} and {@link Sagas.startByName}. */
-export interface StartOptions extends SendSignalOptions {
+export interface StartOptions extends Pick<SendSignalOptions, 'transaction'> {
   /**
    * If the saga with this id has ended, starts a new one, which replaces its history. A repeated
    * call is then idempotent only until the new saga ends. Not for choreographies.
@@ -81,7 +109,7 @@ export interface StartOptions extends SendSignalOptions {
 }
 
 /** The options of {@link Sagas.signalWithStart}. */
-export interface SignalWithStartOptions<Input = unknown> extends StartOptions {
+export interface SignalWithStartOptions<Input = unknown> extends StartOptions, SendSignalOptions {
   /** The saga's input, if this call starts it. */
   readonly input?: Input | undefined;
   /** The name of the signal. */
@@ -90,11 +118,15 @@ export interface SignalWithStartOptions<Input = unknown> extends StartOptions {
   readonly payload?: unknown;
 }
 
-type Signalling = Pick<SignalWithStartOptions, 'name' | 'payload'>;
-
 /** What a start does besides creating the saga. */
-interface Starting extends StartOptions {
-  readonly signalling?: Signalling;
+interface Starting extends StartOptions, SendSignalOptions {
+  readonly signal?: Signal;
+}
+
+/** The definition to start, and the worker that will run it if this one cannot. */
+interface Target {
+  readonly definition: Definition;
+  readonly owner?: string | undefined;
 }
 
 /** The options of {@link Sagas.result}. */
@@ -136,11 +168,6 @@ export interface ListOptions {
   readonly limit?: number | undefined;
 }
 
-/** Limits the signal backlog, which every round has to rewrite. */
-const MAX_UNREAD = 1_000;
-const MAX_UNREAD_LENGTH = 2 ** 20;
-/** Longer than a failover of the store and of the journal. */
-const REQUEST_WAIT_MS = 30_000;
 const MAX_ID_BYTES = 200;
 const idKind: Validator<string> = word(MAX_ID_BYTES);
 
@@ -153,11 +180,13 @@ const scheduleName: Validator<string> = validator(
 );
 
 const NAME: Fields<SagaName> = { name: { ...stepName, needed: true }, version: integer(1) };
-const SIGNAL: Fields<SendSignalOptions> = { transaction: transactionKind };
-const START: Fields<StartOptions> = { ...SIGNAL, reuseId: flag };
+const keyKind: Validator<string> = word(128);
+const SIGNAL: Fields<SendSignalOptions> = { transaction: transactionKind, idempotencyKey: keyKind };
+const START: Fields<StartOptions> = { transaction: transactionKind, reuseId: flag };
 /** `recordable` validates the input and the payload. */
 const SIGNAL_WITH_START: Fields<SignalWithStartOptions> = {
   ...START,
+  ...SIGNAL,
   input: anything,
   name: { ...text, needed: true },
   payload: anything,
@@ -179,6 +208,11 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
   readonly #index: RunIndex<Tx>;
   readonly #release: () => Promise<void>;
   readonly #schedules = new Set<Schedule>();
+  /** Undefined unless the journal is a cluster's. */
+  readonly #outcomes: RequestOutcomes<Tx> | undefined;
+  /** The preparations of this turn's starts with `reuseId`, by id. */
+  readonly #cohorts = new Map<string, { members: Promise<unknown>[]; ready: Promise<unknown> }>();
+  readonly #closed = new AbortController();
   #closing: Promise<void> | undefined;
 
   constructor(
@@ -191,6 +225,8 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
     this.#definitions = definitions;
     this.#index = index;
     this.#release = release;
+    const { journal } = executor.histories;
+    if (joinsTransactions(journal)) this.#outcomes = new RequestOutcomes(journal, executor.clock);
   }
 
   /**
@@ -253,14 +289,8 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
     argument('start: the id', id, idKind);
     const copy = recordable('start: the input', input) ?? null;
     this.#checkOpen();
-    return this.#start(
-      this.#definitions.get(saga.name, saga.version, id),
-      id,
-      copy,
-      causes,
-      undefined,
-      starting,
-    );
+    const definition = this.#definitions.get(saga.name, saga.version, id);
+    return this.#start({ definition }, id, copy, starting, causes);
   }
 
   /**
@@ -308,24 +338,16 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
     options: SignalWithStartOptions,
   ): Promise<Run<never>> {
     const who = 'signalWithStart';
-    const { input, name, payload, reuseId, transaction } = checkOptions(
-      who,
-      options,
-      SIGNAL_WITH_START,
-    );
-    const signalling = { name, payload: recordable(`${who}: the payload`, payload) };
-    const starting = { signalling, reuseId, transaction };
+    const { input, name, payload, ...rest } = checkOptions(who, options, SIGNAL_WITH_START);
+    const signal = { name, payload: recordable(`${who}: the payload`, payload) };
+    const starting = { ...rest, signal };
     if (!sagaKind.accepts(saga)) return await this.#startNamed(who, saga, id, input, starting);
     argument(`${who}: the id`, id, idKind);
     const copy = recordable(`${who}: the input`, input) ?? null;
     this.#checkOpen();
     const { name: sagaName, version } = saga as Definition;
     const definition = this.#definitions.get(sagaName, version, id);
-    return await this.#start(definition, id, copy, undefined, undefined, starting);
-  }
-
-  #signalExisting(id: string, definition: Definition, signalling: Signalling): Promise<void> {
-    return this.#submit('signalWithStart', id, (core) => signalFor(definition, core, signalling));
+    return await this.#start({ definition }, id, copy, starting);
   }
 
   async #startNamed(
@@ -340,14 +362,11 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
     argument(`${who}: the id`, id, idKind);
     const copy = recordable(`${who}: the input`, input) ?? null;
     this.#checkOpen();
-    if (starting.transaction) return this.#request({ name, version }, id, copy, starting);
-    const { definition, owner } = await this.#lookUp(name, version, id);
-    this.#checkOpen();
-    return this.#start(definition, id, copy, undefined, owner, starting);
+    if (starting.transaction) return this.#requestStart({ name, version }, id, copy, starting);
+    return this.#start(this.#lookUp(name, version, id), id, copy, starting);
   }
 
-  /** The definition to start, and the worker that will run it if this one cannot. */
-  async #lookUp(name: string, version: number | undefined, id: string) {
+  async #lookUp(name: string, version: number | undefined, id: string): Promise<Target> {
     const { histories } = this.#executor;
     const versions = version === undefined ? await histories.versions(name) : [version];
     const live = versions.find((each) => this.#executor.canRun({ name, version: each }));
@@ -356,150 +375,191 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
     return { definition, owner };
   }
 
-  /** Leaves the start to the workers, if and when the transaction commits. */
-  async #request(
-    { name, version }: SagaName,
+  /** @param given a promise only outside a transaction */
+  async #start(
+    given: Target | Promise<Target>,
     id: string,
     input: unknown,
-    { transaction, signalling, reuseId = false }: Starting,
+    starting: Starting = {},
+    causes?: readonly TraceContext[],
   ): Promise<Run<never>> {
-    const start = { saga: name, input, reuseId, ...(version !== undefined && { version }) };
-    const request = { id, start, ...(signalling && { signal: signalling }) };
-    const { histories } = this.#executor;
-    await appendRequest(histories.journal, transaction!, request);
-    const formerEnd = reuseId ? await histories.endPosition(id) : undefined;
-    const result = (options?: WaitOptions) => this.#resultOnceStarted(id, formerEnd, options);
-    return { id, result: result as never };
+    const { signal, reuseId = false, idempotencyKey, transaction } = starting;
+    const prepared = reuseId && !transaction ? this.#prepareReuse(id, given) : given;
+    const target = prepared instanceof Promise ? await prepared : prepared;
+    const { definition } = target;
+    const start = this.#startOf(target, input, reuseId);
+    if (transaction) {
+      // An invalid signal aborts the transaction now, instead of being refused later.
+      if (signal) startEvents(this.#executor.histories.blank(definition, id), { start, signal });
+      return this.#requestStart(definition, id, input, starting);
+    }
+    this.#checkOpen();
+    const operation = startChannel.hasSubscribers
+      ? startOperation(startChannel, { saga: definition.name, sagaId: id }, causes)
+      : undefined;
+    let accepted: Accepted;
+    try {
+      // Not in the operation's scope, because the append is shared with other sagas.
+      const request = { start, signal, idempotencyKey, trace: operation?.context };
+      accepted = await this.#executor.startOrSignal(id, request).catch((error: unknown) => {
+        const isUnreplayable = error instanceof SagaError && error.code !== 'SAGA_CLOSED';
+        if (isUnreplayable && !signal && !reuseId) return this.#joinUnreplayed(id, start);
+        throw directError(id, error);
+      });
+      operation?.end({ isNew: accepted.isNew });
+    } catch (error) {
+      operation?.fail(error);
+      throw error;
+    }
+    return { id, result: (options?: WaitOptions) => this.#result(id, accepted, options) as never };
+  }
+
+  #startOf({ definition, owner }: Target, input: unknown, reuseId: boolean): Start {
+    const { name, clock } = this.#executor;
+    return { definition, input, by: owner ?? name, atMs: Math.floor(clock.now()), reuseId };
   }
 
   /**
-   * The saga appears shortly after the commit, if a worker is running.
-   * @param formerEnd the end of the saga that it replaces, whose result is not the one to return
+   * The reads that precede a start with `reuseId`. The calls of one turn continue together, so that
+   * a slow read cannot make one of them miss the run that the others start.
    */
-  async #resultOnceStarted(
-    id: string,
-    formerEnd: number | undefined,
-    options: WaitOptions | undefined,
-  ): Promise<unknown> {
-    const { clock, histories } = this.#executor;
-    const endsAtMs = clock.monotonic() + REQUEST_WAIT_MS;
-    for (let round = 0; ; round += 1) {
-      try {
-        if (formerEnd !== undefined && (await histories.endPosition(id)) === formerEnd) {
-          const message = `saga '${id}' has not started again; check that the transaction has committed, and that a worker is running`;
-          throw new SagaError('SAGA_NOT_FOUND', message, { id });
-        }
-        return await this.result(id, options);
-      } catch (error) {
-        const isPending = error instanceof SagaError && error.code === 'SAGA_NOT_FOUND';
-        if (!isPending || clock.monotonic() >= endsAtMs) throw error;
-      }
-      await sleep(clock, backoffMs(round, 5, 250), options?.signal);
+  async #prepareReuse(id: string, target: Target | Promise<Target>): Promise<Target> {
+    const preparing = Promise.all([target, this.#executor.histories.isChoreography(id)]);
+    let cohort = this.#cohorts.get(id);
+    if (cohort === undefined) {
+      const members: Promise<unknown>[] = [];
+      const ready = Promise.resolve().then(() => {
+        this.#cohorts.delete(id);
+        return Promise.allSettled(members);
+      });
+      cohort = { members, ready };
+      this.#cohorts.set(id, cohort);
     }
+    cohort.members.push(preparing);
+    await cohort.ready;
+    const [found, isChoreography] = await preparing;
+    if (!isChoreography) return found;
+    const message = `the id '${id}' belongs to a choreography, whose services keep its events; choose another id`;
+    throw new SagaError('SAGA_ID_TAKEN', message, { id });
+  }
+
+  /** A repeated start of a saga whose history this process cannot replay. */
+  async #joinUnreplayed(id: string, { definition, input }: Start): Promise<Accepted> {
+    let last: Extract<SagaEvent, { readonly type: 'started' }> | undefined;
+    for await (const { event } of this.#executor.histories.read(id)) {
+      if (event.type === 'started') last = event;
+    }
+    const { saga, firstInput = last!.input } = last!;
+    if (saga !== definition.name || !jsonEqual(firstInput, input)) throw idTaken(id);
+    return { run: runOf(last!), isNew: false, hasEvents: false };
+  }
+
+  /** Leaves the start to the workers, if and when the transaction commits. */
+  async #requestStart(
+    { name, version }: SagaName,
+    id: string,
+    input: unknown,
+    { transaction, signal, idempotencyKey: key, reuseId = false }: Starting,
+  ): Promise<Run<never>> {
+    const start = { saga: name, input, reuseId, ...(version !== undefined && { version }) };
+    const request = await this.#request(transaction!, {
+      id,
+      start,
+      key,
+      ...(signal && { signal }),
+    });
+    const origin = originOf(transaction!);
+    let reference: RunReference | undefined;
+    const result = async (options?: WaitOptions): Promise<unknown> => {
+      const stop = this.#stopSignal('result', options);
+      reference ??= await this.#requestedRun(request, origin, stop);
+      return await this.#result(id, reference, options);
+    };
+    return { id, requestId: request.requestId!, result: result as never };
+  }
+
+  async #request(transaction: object, given: SagaRequest): Promise<SagaRequest> {
+    const { clock, histories, random } = this.#executor;
+    const requestId = [random(), random()]
+      .map((each) => Math.floor(each * 2 ** 32).toString(36))
+      .join('.');
+    const origin = originOf(transaction)?.store;
+    const request = {
+      ...given,
+      requestId,
+      atMs: Math.floor(clock.now()),
+      ...(origin && { origin }),
+    };
+    await appendRequest(histories.journal, transaction, request);
+    return request;
+  }
+
+  /** The run that a transaction's start has begun or joined. */
+  async #requestedRun(
+    { id, requestId, atMs }: SagaRequest,
+    origin: TransactionOrigin | undefined,
+    signal: AbortSignal,
+  ): Promise<RunReference> {
+    const outcome = await this.#outcomes!.wait(id, requestId!, origin, signal);
+    if (outcome?.refused) throw refusal(id, outcome.refused);
+    if (outcome?.applied) return outcome.applied;
+    // Without a receipt it is the current run, unless another has ended since the call.
+    const { histories } = this.#executor;
+    const { core } = await histories.replay(id);
+    const other = await histories.replaced.find(id, ({ endedAtMs }) => endedAtMs > atMs!);
+    if (other) throw replacedWithoutOutcome(id);
+    return { run: core.run };
+  }
+
+  /**
+   * Waits until a start or signal that a transaction has committed is applied or refused. Resolves
+   * with undefined if there is no such request. The receipts of about the last 16,000 requests are kept.
+   * @param request the `requestId` of a start's handle, or the `idempotencyKey` of a signal
+   * @throws {SagaError} `SAGA_NOT_FOUND` if no worker handles the request within 30 seconds
+   *
+   * @example
+   * ```ts
+   * const options = { idempotencyKey: 'payment-17' };
+   * await store.transaction((tx) => sagas.signal('order-17', 'paid', 12, { ...options, transaction: tx }));
+   * const receipt = await sagas.receipt('order-17', 'payment-17');
+   * ```
+   */
+  async receipt(
+    id: string,
+    request: string,
+    options?: WaitOptions,
+  ): Promise<RequestReceipt | undefined> {
+    argument('receipt: the id', id, idKind);
+    argument('receipt: the request', request, keyKind);
+    const stop = this.#stopSignal('receipt', options);
+    const outcome = await this.#outcomes?.wait(id, request, undefined, stop);
+    if (outcome?.refused) return { status: 'refused', error: refusal(id, outcome.refused) };
+    return outcome && { status: 'applied' };
   }
 
   /** Applies a request of a committed transaction. See `apply` in requests.ts. */
   static async applyRequest<Tx>(
     sagas: Sagas<Tx>,
-    { id, start, signal }: SagaRequest,
-    receipt: StreamWrite,
-  ): Promise<boolean> {
+    { id, start: wanted, signal: sent, key }: SagaRequest,
+    receipt: Receipt,
+  ): Promise<Accepted> {
     argument('a request: the id', id, idKind);
+    if (key !== undefined) argument('a request: the key', key, keyKind);
+    if (!wanted && !sent) throw new TypeError('a request must have a start or a signal');
     sagas.#checkOpen();
     const executor = sagas.#executor;
-    const signalling = signal && {
-      name: argument('a request: the signal', signal.name, text),
-      payload: recordable('a request: the payload', signal.payload),
+    const signal = sent && {
+      name: argument('a request: the signal', sent.name, text),
+      payload: recordable('a request: the payload', sent.payload),
     };
-    if (start === undefined) {
-      return executor.applyRequest(id, receipt, undefined, (core) =>
-        signalEvent(core, signalling!),
+    const start =
+      wanted &&
+      sagas.#startOf(
+        await sagas.#lookUp(wanted.saga, wanted.version, id),
+        recordable('a request: the input', wanted.input) ?? null,
+        wanted.reuseId && !(await executor.histories.isChoreography(id)),
       );
-    }
-    const { definition, owner: by = executor.name } = await sagas.#lookUp(
-      start.saga,
-      start.version,
-      id,
-    );
-    const { name, version } = definition;
-    const input = recordable('a request: the input', start.input) ?? null;
-    const atMs = Math.floor(executor.clock.now());
-    const events: SagaEvent[] = [{ type: 'started', saga: name, version, input, atMs, by }];
-    if (signalling) events.push(signalEvent(executor.histories.blank(definition, id), signalling));
-    const reuseId = start.reuseId && !(await executor.histories.isChoreography(id));
-    return executor.applyRequest(id, receipt, { definition, events, reuseId }, (core) => {
-      if (signalling) return signalFor(definition, core, signalling);
-      if (core.definition.name === name && jsonEqual(core.firstInput, input)) return undefined;
-      const message = `the id '${id}' is in use by a different saga or with a different input; choose another id`;
-      throw new SagaError('SAGA_ID_TAKEN', message, { id });
-    });
-  }
-
-  async #start(
-    definition: Definition,
-    id: string,
-    copy: unknown,
-    causes: readonly TraceContext[] | undefined,
-    by = this.#executor.name,
-    starting: Starting = {},
-  ): Promise<Run<never>> {
-    const { signalling, reuseId } = starting;
-    const { name, version } = definition;
-    const atMs = Math.floor(this.#executor.clock.now());
-    const started: SagaEvent = { type: 'started', saga: name, version, input: copy, atMs, by };
-    const events: SagaEvent[] = [started];
-    if (signalling) {
-      const blank = this.#executor.histories.blank(definition, id);
-      events.push(signalEvent(blank, signalling));
-    }
-    if (starting.transaction) return this.#request(definition, id, copy, starting);
-    const operation = startChannel.hasSubscribers
-      ? startOperation(startChannel, { saga: name, sagaId: id }, causes)
-      : undefined;
-    try {
-      // Not in the operation's scope, because the append is shared with other sagas.
-      const isNew = reuseId
-        ? await this.#startAgain(definition, id, events, operation?.context, signalling)
-        : await this.#executor.begin(definition, id, events, operation?.context);
-      if (!isNew && !signalling) await this.#checkSame(id, definition, copy, reuseId);
-      else if (!isNew && signalling && !reuseId)
-        await this.#signalExisting(id, definition, signalling);
-      operation?.end({ isNew });
-    } catch (error) {
-      operation?.fail(error);
-      throw error;
-    }
-    return { id, result: (options?: WaitOptions) => this.result(id, options) as never };
-  }
-
-  /** Starts the saga unless one with this id is running, which then gets the signal. */
-  async #startAgain(
-    definition: Definition,
-    id: string,
-    events: readonly SagaEvent[],
-    trace: TraceContext | undefined,
-    signalling: Signalling | undefined,
-  ): Promise<boolean> {
-    if (await this.#executor.histories.isChoreography(id)) {
-      const message = `the id '${id}' belongs to a choreography, whose services keep its events; choose another id`;
-      throw new SagaError('SAGA_ID_TAKEN', message, { id });
-    }
-    for (;;) {
-      this.#checkOpen();
-      if (await this.#executor.beginAgain(definition, id, events, trace)) return true;
-      if (signalling === undefined) return false;
-      let hasEnded = false;
-      try {
-        await this.#submit('signalWithStart', id, (core) => {
-          hasEnded = core.ending !== undefined;
-          return signalFor(definition, core, signalling);
-        });
-        return false;
-      } catch (error) {
-        // It has ended between the two requests, so the signal starts its successor.
-        if (!hasEnded) throw error;
-      }
-    }
+    return executor.startOrSignal(id, { start, signal, idempotencyKey: key }, receipt);
   }
 
   /**
@@ -544,41 +604,55 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
     };
   }
 
-  async #checkSame(
-    id: string,
-    { name }: Definition,
-    input: unknown,
-    reuseId = false,
-  ): Promise<void> {
-    let isSame = false;
-    // The history of a reused id can still begin with the predecessor, so the last start counts.
-    for await (const { event } of this.#executor.histories.read(id)) {
-      if (event.type !== 'started') continue;
-      const { firstInput = event.input } = event;
-      // The version is ignored, because during a rolling deploy a retry can reach any version.
-      isSame = event.saga === name && jsonEqual(firstInput, input);
-      if (isSame && !reuseId) break;
-    }
-    if (isSame) return;
-    const message = `the id '${id}' is in use by a different saga or with a different input; choose another id`;
-    throw new SagaError('SAGA_ID_TAKEN', message, { id });
-  }
-
   /**
-   * Waits for a saga to complete, and returns its results by step name.
+   * Waits for the saga that has this id now to complete, and returns its results by step name.
    * @throws {SagaError} `SAGA_COMPENSATED`, `SAGA_ABANDONED`, or `SAGA_PARKED` if it needs an
    *   operator
    */
   async result(id: string, options?: WaitOptions): Promise<unknown> {
     argument('result: the id', id, idKind);
+    const result = (): Promise<unknown> => this.#result(id, undefined, options);
+    return await this.#orOnceStarted(id, result, options);
+  }
+
+  async #result(
+    id: string,
+    run: RunReference | undefined,
+    options?: WaitOptions,
+  ): Promise<unknown> {
     const signal = options === undefined ? undefined : checkOptions('result', options, WAIT).signal;
     this.#checkOpen();
-    return await this.#executor.result(id, signal);
+    return await this.#executor.result(id, run, signal);
+  }
+
+  /** If `call` finds no saga, repeats it after any start that a transaction has committed. */
+  async #orOnceStarted<T>(id: string, call: () => Promise<T>, options?: WaitOptions): Promise<T> {
+    try {
+      return await call();
+    } catch (error) {
+      if (this.#outcomes === undefined || !hasCode(error, 'SAGA_NOT_FOUND')) throw error;
+    }
+    const cause = await this.#outcomes.untilStarted(id, this.#stopSignal('result', options));
+    try {
+      return await call();
+    } catch (error) {
+      if (cause === undefined || !hasCode(error, 'SAGA_NOT_FOUND')) throw error;
+      const message = `${error.message}, unless its start is waiting in a store that is unavailable`;
+      throw new SagaError('SAGA_NOT_FOUND', message, { id, cause });
+    }
+  }
+
+  /** Aborts when the caller's signal does, or when the sagas close. */
+  #stopSignal(who: string, options: WaitOptions | undefined): AbortSignal {
+    const { signal } = checkOptions(who, options, WAIT);
+    this.#checkOpen();
+    return eitherSignal(signal, this.#closed.signal);
   }
 
   /**
    * Delivers a payload to the step `signal(name)`. The first signal wins, except that a saga with
-   * `continueAsNew` consumes one per round. If several sub-sagas have such a step, qualify the
+   * `continueAsNew` consumes one per round, and leaves those that it never reads to its successor.
+   * If several sub-sagas have such a step, qualify the
    * name: `'manager/approve'`. In a fan-out, it is `'lines/3/approve'`.
    * @throws {SagaError} `SAGA_NOT_POSSIBLE`, for example if the saga has continued without it
    */
@@ -594,14 +668,19 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
   ): Promise<void> {
     argument('signal: the name', name, text);
     const given = recordable('signal: the payload', payload);
-    const { transaction } = checkOptions('signal', options, SIGNAL);
-    if (transaction) {
-      argument('signal: the id', id, idKind);
+    const { transaction, idempotencyKey } = checkOptions('signal', options, SIGNAL);
+    argument('signal: the id', id, idKind);
+    this.#checkOpen();
+    const signal = { name, payload: given };
+    if (transaction)
+      return void (await this.#request(transaction, { id, signal, key: idempotencyKey }));
+    const request: StartOrSignal = { signal, idempotencyKey };
+    await this.#orOnceStarted(id, () => {
       this.#checkOpen();
-      const request = { id, signal: { name, payload: given } };
-      return appendRequest(this.#executor.histories.journal, transaction, request);
-    }
-    await this.#submit('signal', id, (core) => signalEvent(core, { name, payload: given }));
+      return this.#executor.startOrSignal(id, request);
+    }).catch((error: unknown) => {
+      throw directError(id, error);
+    });
   }
 
   /**
@@ -611,12 +690,13 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
    */
   async cancel(id: string, reason = 'cancelled'): Promise<void> {
     argument('cancel: the reason', reason, text);
-    await this.#submit('cancel', id, (core) => {
+    const event = (core: RunCore): SagaEvent => {
       checkAlone(core);
       if (!isPivotInDoubt(core)) return cancellation(core, reason);
       const message = `the outcome of the pivot of saga '${id}' is unknown; call compensate() if it had no effect`;
       throw new SagaError('SAGA_NOT_POSSIBLE', message, { id });
-    });
+    };
+    await this.#orOnceStarted(id, () => this.#submit('cancel', id, event));
   }
 
   /** Operator action: retries the parked steps. */
@@ -713,6 +793,7 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
   async close(options?: CloseOptions): Promise<void> {
     const { graceMs = 5_000 } = checkOptions('close', options, { graceMs: number(0) });
     for (const schedule of this.#schedules) schedule.stop();
+    this.#closed.abort(closedError());
     this.#closing ??= this.#executor.close(graceMs).then(this.#release);
     await this.#closing;
   }
@@ -744,31 +825,15 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
     try {
       await this.#executor.submit(id, event);
     } catch (error) {
-      const isLate = error instanceof SagaError && error.code === 'SAGA_HISTORY_MISMATCH';
-      throw isLate ? new SagaError('SAGA_NOT_POSSIBLE', error.message, { id }) : error;
+      throw directError(id, error);
     }
   }
 
   #checkOpen(): void {
     // Reading the default clock sets the timers again that the host has dropped.
     this.#executor.clock.monotonic();
-    if (this.#closing === undefined) return;
-    throw new SagaError('SAGA_CLOSED', 'the sagas are closed; reopen them with openSagas');
+    if (this.#closing !== undefined) throw closedError();
   }
-}
-
-function signalFor({ name }: Definition, core: RunCore, signalling: Signalling): SagaEvent {
-  if (core.definition.name === name) return signalEvent(core, signalling);
-  const { id } = core;
-  const message = `the id '${id}' is in use by saga '${core.definition.name}'; choose another id`;
-  throw new SagaError('SAGA_ID_TAKEN', message, { id });
-}
-
-function signalEvent(core: RunCore, { name, payload }: Signalling): SagaEvent {
-  const [step, node] = signalNamed(name, core);
-  checkInTime(step, core);
-  if (core.definition.isOutline) return { type: 'signal-sent', name: step, payload };
-  return { type: 'signalled', name: step, payload: checkedPayload(node, payload) };
 }
 
 function checkParked(who: string, core: RunCore): void {
@@ -786,32 +851,21 @@ function checkAlone({ id, definition, direction, steps }: RunCore): void {
   throw new SagaError('SAGA_NOT_POSSIBLE', message, { id });
 }
 
-function checkInTime(step: string, core: RunCore): void {
-  const { id, direction, definition, signals, steps } = core;
-  const hasMoreRounds = isEndless(definition.steps);
-  // The backlog for later rounds never blocks a signal that this round is waiting for.
-  const isForLater = hasMoreRounds && (signals.has(step) || steps.get(step)?.status === 'ended');
-  const isPast =
-    direction === 'backward' || (!hasMoreRounds && steps.get(step)?.status === 'ended');
-  let why: string | undefined;
-  if (isPast && (hasMoreRounds || !signals.has(step))) {
-    why = `is too late: saga '${id}' has continued without it`;
-  } else if (core.unchecked.length + (isForLater ? core.unread().length : 0) >= MAX_UNREAD) {
-    why = `was rejected: saga '${id}' has a backlog of ${MAX_UNREAD} signals; retry later`;
-  } else if (isForLater && core.signalLength >= MAX_UNREAD_LENGTH) {
-    why = `was rejected: saga '${id}' has a signal backlog of ${MAX_UNREAD_LENGTH} characters; retry later`;
-  }
-  if (why) throw new SagaError('SAGA_NOT_POSSIBLE', `the signal '${step}' ${why}`, { id });
+/** The error for the caller of a direct request. */
+function directError(id: string, error: unknown): unknown {
+  if (error instanceof Refusal) return error.cause;
+  const isLate = hasCode(error, 'SAGA_HISTORY_MISMATCH');
+  return isLate ? new SagaError('SAGA_NOT_POSSIBLE', error.message, { id }) : error;
 }
 
-/** Finds the step for a signal: by its full name, or else in the only sub-saga that has it. */
-function signalNamed(name: string, { id, definition }: RunCore): readonly [string, SignalNode] {
-  const exact = signalAt(definition.steps, name);
-  if (exact) return [name, exact];
-  const found = [...signalsIn(definition.steps)].filter(([, node]) => node.name === name);
-  if (found.length === 1 && !found[0]![0].includes('*')) return found[0]!;
-  const steps = found.map(([step]) => `'${step}'`).join(' or ');
-  const advice =
-    steps === '' ? `has no signal '${name}'` : `has several signals of that name; use ${steps}`;
-  throw new SagaError('SAGA_NOT_POSSIBLE', `saga '${definition.name}' ${advice}`, { id });
+function refusal(id: string, { code, reason }: RefusalReason): SagaError {
+  return new SagaError(code, `the request for saga '${id}' was refused: ${reason}`, { id });
+}
+
+function closedError(): SagaError {
+  return new SagaError('SAGA_CLOSED', 'the sagas are closed; reopen them with openSagas');
+}
+
+function hasCode(error: unknown, code: SagaErrorCode): error is SagaError {
+  return error instanceof SagaError && error.code === code;
 }

@@ -10,7 +10,7 @@
  * the guard, whose versions then begin again, so the start would not conflict with the next seal.
  */
 import type { Journal, JournalRecord, StreamWrite } from '@ds/journal';
-import { isConflict } from '../journal-conflict.ts';
+import { isConflict } from '../journal-errors.ts';
 import { entryStreamOf, JournalIndex } from './journal-index.ts';
 import type { RunIndex } from './run-index.ts';
 

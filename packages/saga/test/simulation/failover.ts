@@ -1,7 +1,7 @@
 /** Two workers that share a remote journal. */
-import { type Journal, openJournal } from '@ds/journal';
-import type { NodeEnvironment } from '@ds/sim';
+import { openJournal } from '@ds/journal';
 import { SharedIndex } from '../shared-index.ts';
+import { distant } from './distant-journal.ts';
 import { Harness, type Outcome, type Planted } from './harness.ts';
 import type { Life } from './services.ts';
 
@@ -70,37 +70,5 @@ async function database(
       const journal = distant(node.handle, environment);
       return stage.open(life, { journal, index, leaseMs: LEASE_MS });
     });
-  };
-}
-
-/** Adds network latency to a journal. */
-function distant(journal: Journal, { clock, random }: NodeEnvironment): Journal {
-  const travel = (): Promise<void> => {
-    return new Promise((resolve) => clock.setTimer(random() * 5, resolve));
-  };
-  const ask = async <T>(question: () => Promise<T>): Promise<T> => {
-    await travel();
-    try {
-      return await question();
-    } finally {
-      await travel();
-    }
-  };
-  return {
-    append: (...args) => ask(() => journal.append(...args)),
-    head: (stream) => ask(() => journal.head(stream)),
-    read: async function* (options) {
-      await travel();
-      for await (const page of journal.read(options)) {
-        await travel();
-        yield page;
-      }
-    },
-    deleteStream: (stream) => ask(() => journal.deleteStream(stream)),
-    retain: (...args) => ask(() => journal.retain(...args)),
-    checkpoint: (follower) => ask(() => journal.checkpoint(follower)),
-    moveCheckpoint: (...args) => ask(() => journal.moveCheckpoint(...args)),
-    close: async () => {},
-    [Symbol.asyncDispose]: async () => {},
   };
 }

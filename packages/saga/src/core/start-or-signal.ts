@@ -1,0 +1,173 @@
+/**
+ * Decides a start, a signal, or both: whether the request begins a run, joins one or is refused.
+ *
+ * The decision is a function of the saga's state, and its events are appended at the version of that
+ * state. If the history has changed meanwhile, the append conflicts and the request is decided
+ * again. So no request acts on what an earlier read has shown.
+ *
+ * A saga that continues as new buffers its signals, and may end before it has read them all. These
+ * pass to its *successor*, the next run under the same id. If one of them was sent with `reuseId`,
+ * the append that ends the run also starts the successor. Each signal starts at most one run, as if
+ * it had arrived after the end, so a saga that never reads it does not start for ever.
+ */
+import { jsonEqual } from '@ds/internal';
+import { type Definition, isEndless, type Sequence, type SignalNode } from '../definition/steps.ts';
+import { SagaError } from '../errors.ts';
+import type { SagaEvent, SignalEvent } from './history.ts';
+import { checkedPayload, signalAt, signalsIn } from './internal-transitions.ts';
+import type { RunCore } from './run-core.ts';
+
+export interface Start {
+  readonly definition: Definition;
+  readonly input: unknown;
+  /** The worker that is to own the saga. */
+  readonly by: string;
+  readonly atMs: number;
+  readonly reuseId: boolean;
+}
+
+export interface Signal {
+  readonly name: string;
+  readonly payload?: unknown;
+}
+
+/** It has a start, a signal or both. */
+export interface Request {
+  readonly start?: Start | undefined;
+  readonly signal?: Signal | undefined;
+  /** See request-keys.ts. */
+  readonly key?: string | undefined;
+}
+
+/** Limits the signal backlog, which every round has to rewrite. */
+const MAX_UNREAD = 1_000;
+const MAX_UNREAD_LENGTH = 2 ** 20;
+
+/**
+ * The events that begin a run.
+ * @param blank the core of that run, to which they are not yet applied
+ * @param ended the run that it replaces
+ */
+export function startEvents(
+  blank: RunCore,
+  { start, signal, key }: Request & { readonly start: Start },
+  ended?: RunCore,
+): SagaEvent[] {
+  const { definition, input, atMs, by } = start;
+  const { name: saga, version } = definition;
+  let started: SagaEvent = { type: 'started', saga, version, input, atMs, by };
+  if (key !== undefined && signal === undefined) started = { ...started, key };
+  const inherited = ended ? inheritedSignals(ended, definition) : [];
+  if (ended) started = { ...started, round: ended.round + 1, ...ended.carriedKeys(inherited) };
+  // Behind inherited signals, this one may remain unread in turn.
+  const restart = inherited.length > 0 ? start : undefined;
+  const hasUnchecked = inherited.some(({ type }) => type === 'signal-sent');
+  const own = signal ? [signalEvent(blank, signal, key, restart, hasUnchecked)] : [];
+  return [started, ...inherited, ...own];
+}
+
+/** The events of a request for a saga that exists. A repeated start has none. */
+export function joinEvents(core: RunCore, { start, signal, key }: Request): SagaEvent[] {
+  const { id, definition } = core;
+  const isSameKind = start === undefined || start.definition.name === definition.name;
+  if (signal && isSameKind) return [signalEvent(core, signal, key, start)];
+  // The version is ignored, because during a rolling deploy a retry can reach any version.
+  if (isSameKind && jsonEqual(core.firstInput, start!.input)) return [];
+  throw idTaken(id, signal && definition.name);
+}
+
+/** @param by the name of the other saga, if only that differs */
+export function idTaken(id: string, by?: string): SagaError {
+  const user = by === undefined ? 'a different saga or with a different input' : `saga '${by}'`;
+  const message = `the id '${id}' is in use by ${user}; choose another id`;
+  return new SagaError('SAGA_ID_TAKEN', message, { id });
+}
+
+/** The events that start the successor of a run which has just ended, if a signal asks for one. */
+export function successorEvents(ended: RunCore, atMs: number): SagaEvent[] | undefined {
+  if (!isEndless(ended.definition.steps)) return undefined;
+  const { successor, owner, round } = ended;
+  const inherited = inheritedSignals(ended, successor);
+  const first = inherited.find(({ restart }) => restart !== undefined);
+  if (first === undefined) return undefined;
+  const { restart, ...used } = first;
+  const { name: saga, version } = successor;
+  const start = { saga, version, input: restart!.input, atMs, by: owner!, round: round + 1 };
+  return [
+    { type: 'started', ...start, ...ended.carriedKeys(inherited) },
+    ...inherited.map((each) => (each === first ? used : each)),
+  ];
+}
+
+/** The signals that a run has accepted and not read, and that its successor has a step for. */
+function inheritedSignals(ended: RunCore, { name, steps }: Definition): SignalEvent[] {
+  if (name !== ended.definition.name || !isEndless(ended.definition.steps)) return [];
+  return [...ended.unread(), ...ended.unchecked].filter((each) => signalAt(steps, each.name));
+}
+
+function signalEvent(
+  core: RunCore,
+  { name, payload }: Signal,
+  key: string | undefined,
+  start: Start | undefined,
+  isBehindUnchecked = core.unchecked.length > 0,
+): SignalEvent {
+  const { id, definition, ending } = core;
+  const [step, node] = signalNamed(name, core);
+  if (ending !== undefined) {
+    const message = `the signal '${step}' is too late: saga '${id}' has ended: ${ending}`;
+    throw new SagaError('SAGA_NOT_POSSIBLE', message, { id });
+  }
+  const mayRestart = start?.reuseId === true && isEndless(definition.steps);
+  checkInTime(step, core, mayRestart);
+  const checked = definition.isOutline ? undefined : checkedPayload(node, payload);
+  // A checked signal would overtake those that the owner has yet to check, so it waits with them.
+  const event: SignalEvent =
+    definition.isOutline || isBehindUnchecked
+      ? { type: 'signal-sent', name: step, payload }
+      : { type: 'signalled', name: step, payload: checked };
+  if (key === undefined && !mayRestart) return event;
+  return { ...event, ...(key && { key }), ...(mayRestart && { restart: { input: start.input } }) };
+}
+
+/** @param mayRestart whether the signal would start a successor if this run did not read it */
+function checkInTime(step: string, core: RunCore, mayRestart: boolean): void {
+  const { id, direction, definition, signals, steps } = core;
+  const hasRounds = isEndless(definition.steps);
+  // The backlog for later rounds never blocks a signal that this round is waiting for.
+  const isForLater = hasRounds && (signals.has(step) || steps.get(step)?.status === 'ended');
+  const isPast = direction === 'backward' || (!hasRounds && steps.get(step)?.status === 'ended');
+  const isAfterLastRound = isForLater && !mayRestart && !mayContinue(definition.steps, core);
+  let why: string | undefined;
+  if (isAfterLastRound || (isPast && (hasRounds || !signals.has(step)))) {
+    why = `is too late: saga '${id}' has continued without it`;
+  } else if (core.unchecked.length + (isForLater ? core.unread().length : 0) >= MAX_UNREAD) {
+    why = `was rejected: saga '${id}' has a backlog of ${MAX_UNREAD} signals; retry later`;
+  } else if (isForLater && core.signalLength >= MAX_UNREAD_LENGTH) {
+    why = `was rejected: saga '${id}' has a signal backlog of ${MAX_UNREAD_LENGTH} characters; retry later`;
+  }
+  if (why) throw new SagaError('SAGA_NOT_POSSIBLE', `the signal '${step}' ${why}`, { id });
+}
+
+/** Whether the choices of this round still allow it to reach a `continueAsNew`. */
+function mayContinue(steps: Sequence, core: RunCore): boolean {
+  return steps.some((node) => {
+    if (node.kind !== 'choice') return node.kind === 'again';
+    const state = core.steps.get(node.name);
+    const chosen = state?.status === 'ended' ? state.branch : undefined;
+    const open = chosen === undefined ? Object.values(node.branches) : [node.branches[chosen]!];
+    return open.some((branch) => mayContinue(branch, core));
+  });
+}
+
+/** Finds the step for a signal: by its full name, or else in the only sub-saga that has it. */
+function signalNamed(name: string, { id, definition }: RunCore): readonly [string, SignalNode] {
+  const exact = signalAt(definition.steps, name);
+  if (exact) return [name, exact];
+  const found = [...signalsIn(definition.steps)].filter(([, node]) => node.name === name);
+  if (found.length === 1 && !found[0]![0].includes('*')) return found[0]!;
+  const steps = found.map(([step]) => `'${step}'`).join(' or ');
+  const advice =
+    steps === '' ? `has no signal '${name}'` : `has several signals of that name; use ${steps}`;
+  throw new SagaError('SAGA_NOT_POSSIBLE', `saga '${definition.name}' ${advice}`, { id });
+}

@@ -1,0 +1,77 @@
+/**
+ * The outcomes of the runs that a later run under the same id has replaced.
+ *
+ * A new run truncates the history of its predecessor, whose handle may not have asked for the result
+ * yet. So the append that starts it also copies that outcome to a second stream of the saga.
+ */
+import { freshFrozenCopy } from '@ds/internal';
+import type { Journal, StreamWrite } from '@ds/journal';
+import type { Ending, RecordedError } from '../core/history.ts';
+import type { RunCore } from '../core/run-core.ts';
+import type { RunId } from '../core/run-identity.ts';
+import { newestMatch } from './newest-record.ts';
+
+export interface ReplacedRun {
+  readonly run: RunId;
+  readonly ending: Ending;
+  readonly endedAtMs: number;
+  readonly cause?: RecordedError;
+  /** Not stored if they are too long. */
+  readonly results?: unknown;
+  /** The run that replaced it. */
+  readonly next: RunId;
+  /** The keys of the signals that it passed on to that run. */
+  readonly passedOn: readonly string[];
+}
+
+const KEPT_RUNS = 100;
+/** In characters of JSON. The copy shares an append with the new run's first events. */
+const MAX_RESULTS_LENGTH = 100_000;
+
+/** @param next the successor, with its first events applied */
+export function replacedRun(ended: RunCore, next: RunCore): ReplacedRun {
+  const { run, ending, endedAtMs, cause, results } = ended;
+  const unread = new Set([...ended.unread(), ...ended.unchecked].map(({ key }) => key));
+  const inherited = [...next.unread(), ...next.unchecked].flatMap(({ key }) => key ?? []);
+  const passedOn = inherited.filter((key) => unread.has(key));
+  const outcome = { run, ending: ending!, endedAtMs, next: next.run, passedOn };
+  return ending === 'completed' ? { ...outcome, results } : { ...outcome, ...(cause && { cause }) };
+}
+
+export class ReplacedRuns<Tx> {
+  readonly #journal: Journal<Tx>;
+
+  constructor(journal: Journal<Tx>) {
+    this.#journal = journal;
+  }
+
+  writeFor(id: string, runs: readonly ReplacedRun[]): StreamWrite {
+    const records = runs.map((run) => {
+      const { results = null, ...rest } = run;
+      const fits = JSON.stringify(results).length <= MAX_RESULTS_LENGTH;
+      return { type: 'replaced', data: { format: 1, ...(fits ? run : rest) } };
+    });
+    return { stream: streamOf(id), records };
+  }
+
+  /** The newest outcome that matches. */
+  async find(id: string, matches: (run: ReplacedRun) => boolean): Promise<ReplacedRun | undefined> {
+    const found = await newestMatch(this.#journal, { stream: streamOf(id) }, matches);
+    return found && (freshFrozenCopy('a record', found) as ReplacedRun);
+  }
+
+  async trim(id: string): Promise<void> {
+    await this.#journal.retain(streamOf(id), { maxRecords: KEPT_RUNS });
+  }
+
+  /** Call it before the history is deleted, so that an interrupted removal comes here again. */
+  async remove(id: string): Promise<void> {
+    const stream = streamOf(id);
+    if ((await this.#journal.head(stream)) > 0) await this.#journal.deleteStream(stream);
+  }
+}
+
+/** In a category that the members of a cluster of 0.6.0 already grant to saga workers. */
+function streamOf(id: string): string {
+  return `saga-receipt/runs/${id}`;
+}

@@ -1,0 +1,168 @@
+import { describe, expect, it } from 'vitest';
+import { NonRetryableError, type Sagas, saga } from '../../src/index.ts';
+import { errorOf, Fixture } from './fixture.ts';
+
+const AGAIN = { reuseId: true };
+const payment = saga<number>('payment').pivot('charged', {
+  run: ({ input }) => {
+    if (input < 0) throw new NonRetryableError('no money');
+    return input;
+  },
+});
+
+describe('a handle', () => {
+  it('has the outcome of its own run after later ones have taken the id', async () => {
+    const place = new Fixture({ sagas: [payment] });
+    const sagas = await place.open();
+    const runs = [];
+    for (const amount of [10, -1, 30]) {
+      runs.push(await place.until(sagas.start(payment, 'p', amount, AGAIN)));
+      await place.clock.run(10);
+    }
+    expect(await place.until(runs[0].result())).toEqual({ charged: 10 });
+    expect((await errorOf(place.until(runs[1].result()))).code).toBe('SAGA_COMPENSATED');
+    expect(await place.until(sagas.result('p'))).toEqual({ charged: 30 });
+  });
+
+  it('rejects once its run has expired and another has the id', async () => {
+    const place = new Fixture({ sagas: [payment], retentionMs: 1_000 });
+    const sagas = await place.open();
+    await place.until(sagas.start(payment, 'p', 5));
+    await place.clock.run(10);
+    const run = await place.until(sagas.start(payment, 'p', 10, AGAIN));
+    await place.clock.run(60_000);
+    // The end of this saga starts a sweep.
+    await place.until(sagas.start(payment, 'other', 1));
+    await place.clock.run(1_000);
+    await place.until(sagas.start(payment, 'p', 20));
+    expect((await errorOf(place.until(run.result()))).code).toBe('SAGA_NOT_FOUND');
+    const keys = Array.from(place.store.range(), ({ value }) => new TextDecoder().decode(value));
+    expect(keys.filter((each) => each.includes('passedOn'))).toEqual([]);
+  });
+});
+
+it.each(['a definition', 'a name'])(
+  'the calls of one turn start one run, given %s',
+  async (how) => {
+    const instant = saga('instant').signal('asked');
+    const place = new Fixture({ sagas: [instant] });
+    const sagas = await place.open();
+    const ask = () =>
+      sagas.signalWithStart(how === 'a name' ? 'instant' : instant, 'i', {
+        name: 'asked',
+        ...AGAIN,
+      });
+    for (const expected of [1, 2]) {
+      await place.until(Promise.all([ask(), ask(), ask(), ask()]));
+      expect(await sagas.describe('i')).toMatchObject({ round: expected, ending: 'completed' });
+    }
+  },
+);
+
+it('a start that is refused for its payload does not disturb the other calls of its turn', async () => {
+  const check = (payload: unknown) => payload ?? JSON.parse('invalid');
+  const review = saga('review').signal('verdict', { check });
+  const place = new Fixture({ sagas: [review] });
+  const sagas = await place.open();
+  const [invalid, valid] = [undefined, 'yes'].map((payload) =>
+    sagas.signalWithStart(review, 'r', { name: 'verdict', payload, ...AGAIN }),
+  );
+  expect((await errorOf(place.until(invalid))).name).toBe('SyntaxError');
+  expect(await place.until((await place.until(valid)).result())).toEqual({ verdict: 'yes' });
+});
+
+describe('a cart that collects signals', () => {
+  async function shop() {
+    const cart = saga<string[]>('cart')
+      .signal<'item', string>('item')
+      .choice('next', ({ results }) => (results.item === 'checkout' ? 'pay' : 'more'), {
+        more: (branch) => branch.continueAsNew(({ input, results }) => [...input, results.item]),
+        pay: (branch) =>
+          branch
+            .sleep('charge', 1_000)
+            .step('paid', { run: ({ input }) => input, compensate: null }),
+      });
+    const place = new Fixture({ sagas: [cart] });
+    const send = (sagas: Sagas, payload: string, more?: object) =>
+      place.until(
+        sagas.signalWithStart(cart, 'c', { input: [], name: 'item', payload, ...AGAIN, ...more }),
+      );
+    return { place, send, sagas: await place.open() };
+  }
+
+  it('passes those after its checkout to a successor, which their handles follow', async () => {
+    const { place, send, sagas } = await shop();
+    const runs = [];
+    for (const item of ['book', 'checkout', 'pen', 'checkout', 'ink', 'checkout'])
+      runs.push(await send(sagas, item));
+    const results = await place.until(Promise.all(runs.map((run) => run.result())));
+    expect(results.map(({ paid }) => String(paid))).toEqual([
+      'book',
+      'book',
+      'pen',
+      'pen',
+      'ink',
+      'ink',
+    ]);
+  });
+
+  it('starts the successor after a crash too', async () => {
+    const { place, send, sagas } = await shop();
+    for (const item of ['checkout', 'pen']) await send(sagas, item);
+    const second = await place.open();
+    await place.clock.run(2_000);
+    expect(await place.until(second.describe('c'))).toMatchObject({
+      state: 'waiting',
+      input: ['pen'],
+    });
+  });
+
+  it('refuses a plain signal that no round can read any more', async () => {
+    const { place, send, sagas } = await shop();
+    await send(sagas, 'checkout');
+    expect((await errorOf(place.until(sagas.signal('c', 'item', 'pen')))).code).toBe(
+      'SAGA_NOT_POSSIBLE',
+    );
+  });
+
+  it('keeps a plain signal that it had accepted for the next start', async () => {
+    const { place, send, sagas } = await shop();
+    const first = await send(sagas, 'book');
+    await place.until(
+      Promise.all(['ink', 'checkout', 'pen'].map((item) => sagas.signal('c', 'item', item))),
+    );
+    expect((await place.until(first.result())).paid).toEqual(['book', 'ink']);
+    expect((await place.until((await send(sagas, 'checkout')).result())).paid).toEqual(['pen']);
+  });
+
+  it('counts a resent signal once, across rounds, restarts and runs', async () => {
+    const { place, send, sagas } = await shop();
+    await send(sagas, 'book', { idempotencyKey: 'k' });
+    await send(sagas, 'ink');
+    const second = await place.open();
+    await place.until(second.signal('c', 'item', 'book', { idempotencyKey: 'k' }));
+    await place.until((await send(second, 'checkout')).result());
+    await send(second, 'pen');
+    const resent = await send(second, 'book', { idempotencyKey: 'k' });
+    expect((await place.until(resent.result())).paid).toEqual(['book', 'ink']);
+    expect((await place.until((await send(second, 'checkout')).result())).paid).toEqual(['pen']);
+  });
+});
+
+it('a signal that no run reads starts at most one', async () => {
+  let runs = 0;
+  const broken = saga('broken')
+    .sleep('first', 100)
+    .step('fail', {
+      run: () => Promise.reject(new NonRetryableError(`failure ${++runs}`)),
+      compensate: null,
+    })
+    .signal('item')
+    .continueAsNew(() => null);
+  const place = new Fixture({ sagas: [broken] });
+  const sagas = await place.open();
+  for (const _ of 'abc')
+    await place.until(sagas.signalWithStart(broken, 'b', { name: 'item', ...AGAIN }));
+  await place.clock.run(60_000);
+  expect(runs).toBe(3);
+});
