@@ -37,6 +37,11 @@ export const transaction: Validator<object> = validator(
     ),
 );
 
+/** The `orderKey` of the jobs or messages that have this key. */
+export function orderKeyOf(key: string, destination: string): string {
+  return `${key}\0${destination}`;
+}
+
 /** The `once` of the transaction that completes a job. */
 export function completionName(
   queue: string,
@@ -74,7 +79,7 @@ export async function appendByKey<Item extends { readonly key?: string | null | 
   // All are validated before the first is appended.
   const appends = [...groups].map(([key, group]) => ({
     writes: writesOf(group),
-    orderKey: key === undefined ? undefined : `${key}\0${destination}`,
+    orderKey: key === undefined ? undefined : orderKeyOf(key, destination),
   }));
   await Promise.all(
     appends.map(({ writes, orderKey }) => journal.appendIn!(given, writes, { orderKey })),

@@ -304,6 +304,11 @@ export interface JobContext {
 export interface CompleteOptions {
   /** The `tx` of `store.transaction`, on a store of the queue's cluster. */
   readonly transaction: object;
+  /**
+   * The job's result, which is then kept even if the process dies after the commit. A value that the
+   * handler returns replaces it.
+   */
+  readonly result?: unknown;
 }
 
 /** A {@link JobContext} that also reports progress. */
@@ -472,7 +477,11 @@ export interface Queue<Data = unknown> extends AsyncDisposable {
   work(handler: FullJobHandler<Data>, options?: WorkOptions): QueueWorker;
   /** Counts the jobs in each state, for all processes. */
   counts(): Promise<QueueCounts>;
-  /** Resolves to undefined for a job that is unknown, cancelled, or completed and not retained. */
+  /**
+   * Resolves to undefined for a job that is unknown, cancelled, or completed and not retained. It
+   * finds a job as soon as a cluster's transaction has committed it. If that job was dropped as a
+   * duplicate, its id leads for ten minutes to the job that it duplicated, which has another `id`.
+   */
   get(id: string): Promise<JobInfo<Data> | undefined>;
   /** Lists the jobs in one state. */
   list(options: JobListOptions): Promise<JobPage<Data>>;

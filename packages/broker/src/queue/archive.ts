@@ -4,6 +4,8 @@
  * They are kept out of the log, so that no replay reads them. The append that removes a job from
  * the log also adds it here, so a reader that looks in the log first and here second misses none.
  *
+ * A transaction's job that is dropped as a duplicate gets a record too, as its receipt.
+ *
  * A record counts until its `keepUntil`, and only if `counters.archive` covers its sequence number.
  * Deleting the queue resets the counters, which voids all records atomically.
  *
@@ -18,7 +20,7 @@ import { word } from '@ds/internal';
 import type { JournalRecord } from '@ds/journal';
 import { codeOf } from '../session.ts';
 import type { QueueLog } from './log.ts';
-import { readArchived, type StoredJob } from './records.ts';
+import { readArchived, readDuplicate, type StoredJob } from './records.ts';
 
 const NEVER = Number.POSITIVE_INFINITY;
 const recordId = /* @__PURE__ */ word(128);
@@ -45,13 +47,26 @@ export class Archive {
 
   /** Costs two indexed reads, however many jobs are retained. */
   async find(id: string): Promise<StoredJob | undefined> {
+    const record = await this.#recordOf(id);
+    return record && this.#retained(record);
+  }
+
+  /** The id of the job of which the one with `id` was a duplicate. */
+  async originalOf(id: string): Promise<string | undefined> {
+    const record = await this.#recordOf(id);
+    const duplicate = record && readDuplicate(record);
+    return duplicate && this.#counts(duplicate.sequence, duplicate.keepUntil)
+      ? duplicate.of
+      : undefined;
+  }
+
+  async #recordOf(id: string): Promise<JournalRecord | undefined> {
     const log = this.#log;
     if (!recordId.accepts(id)) return undefined;
     const version = await log.findVersion(log.archive, id);
     if (version === 0) return undefined;
     try {
-      const record = await log.record({ stream: log.archive, after: version - 1 });
-      return record && this.#retained(record);
+      return await log.record({ stream: log.archive, after: version - 1 });
     } catch (error) {
       if (codeOf(error) === 'JOURNAL_REMOVED') return undefined;
       throw error;
@@ -87,7 +102,7 @@ export class Archive {
     this.#trimmed = { count, keepUntil: wallMs, atMs };
     let expired: JournalRecord | undefined;
     for await (const record of this.#records(undefined, 2)) {
-      const keepUntil = readArchived(record)?.state.keepUntil ?? 0;
+      const keepUntil = (readArchived(record)?.state ?? readDuplicate(record))?.keepUntil ?? 0;
       if (keepUntil > wallMs || signal.aborted) {
         if (expired) await log.retain(log.archive, record.version);
         this.#trimmed = { count, keepUntil, atMs };
@@ -104,9 +119,12 @@ export class Archive {
 
   #retained(record: JournalRecord): StoredJob | undefined {
     const job = readArchived(record);
+    return job && this.#counts(job.sequence, job.state.keepUntil!) ? job : undefined;
+  }
+
+  #counts(sequence: number, keepUntil: number): boolean {
     const { archive } = this.#log.backlog.counters;
-    if (!job || !archive || job.sequence < archive.from) return undefined;
-    return job.state.keepUntil! > this.#log.now().wallMs ? job : undefined;
+    return archive !== undefined && sequence >= archive.from && keepUntil > this.#log.now().wallMs;
   }
 
   /**

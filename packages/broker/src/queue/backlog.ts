@@ -12,6 +12,7 @@ import {
   type Changes,
   type Counters,
   dueAtOf,
+  holdsDeduplicationId,
   isFinished,
   isKeyedAndDelayed,
   type JobState,
@@ -126,6 +127,13 @@ export class Backlog {
   #ids: SpillMap<string, number> | undefined;
   /** What `endPreview` restores. */
   #beforePreview: Pick<Backlog, 'counters' | 'format' | 'replayFrom' | 'tally'> | undefined;
+  /** The jobs that the preview has completed, as they were before. */
+  readonly #completedInPreview = new Map<
+    number,
+    { entry: Entry; changed: JobState | null | undefined }
+  >();
+  /** The ids of the previewed jobs that are dropped, each with that of the job that it duplicates. */
+  readonly previewedDuplicates: Map<string, string> = new Map();
   #groups = 0;
   /** The highest sequence number inserted. Saves a lookup in the store for each new job. */
   #newest = 0;
@@ -218,10 +226,16 @@ export class Backlog {
   preview(changes: Changes, now: Instant): void {
     const { counters, format, replayFrom, tally } = this;
     this.#beforePreview ??= { counters, format, replayFrom, tally };
+    for (const sequence of [...changes.remove, ...changes.update.map(([each]) => each)]) {
+      const entry = this.jobs.get(sequence);
+      if (entry === undefined || this.#completedInPreview.has(sequence)) continue;
+      const changed = this.#changed?.get(sequence);
+      this.#completedInPreview.set(sequence, { entry: { ...entry }, changed });
+    }
     this.apply(this.version, changes, now);
   }
 
-  /** Removes the previewed jobs. Must precede the next record or decision. */
+  /** Undoes the previewed jobs and completions. Must precede the next record or decision. */
   async endPreview(now: Instant): Promise<void> {
     if (!this.#beforePreview) return;
     const { counters } = this.#beforePreview;
@@ -229,6 +243,15 @@ export class Backlog {
       this.#remove(sequence, now);
       if (sequence % SCAN_JOBS === 0) await this.flush();
     }
+    for (const [sequence, { entry, changed }] of this.#completedInPreview) {
+      this.#remove(sequence, now);
+      this.#insert(entry, now);
+      this.copies.add(entry.version, sequence);
+      if (changed === undefined) this.#changed?.delete(sequence);
+      else this.#changed?.set(sequence, changed);
+    }
+    this.#completedInPreview.clear();
+    this.previewedDuplicates.clear();
     Object.assign(this, this.#beforePreview);
     this.#beforePreview = undefined;
   }
@@ -312,7 +335,7 @@ export class Backlog {
     this.liveSize += sizeOf(entry.job) + stateSizeOf(entry.state);
     const { schedule } = entry.job;
     if (schedule) this.schedules.set(schedule.name, entry.sequence);
-    else if (!isFinished(entry.state)) this.#claim(entry, now);
+    else this.#claim(entry, now);
     this.#indexId(entry);
     this.#place(entry, now);
   }
@@ -327,7 +350,8 @@ export class Backlog {
     const entry = this.jobs.get(sequence);
     if (!entry) return;
     this.#unplace(entry);
-    if (isFinished(state)) this.#release(entry, now);
+    if (!holdsDeduplicationId(state)) this.#releaseDeduplicationId(entry);
+    if (isFinished(state)) this.#releaseKey(entry, now);
     if (state.isCancelled) this.hasCancellations = true;
     const growth = stateSizeOf(state) - stateSizeOf(entry.state);
     this.jobs.resize(growth);
@@ -343,7 +367,10 @@ export class Backlog {
     this.#unplace(entry);
     const { id, schedule } = entry.job;
     if (schedule) this.schedules.delete(schedule.name);
-    else if (!isFinished(entry.state)) this.#release(entry, now);
+    else if (!isFinished(entry.state)) {
+      this.#releaseDeduplicationId(entry);
+      this.#releaseKey(entry, now);
+    }
     if (this.#ids?.get(id) === sequence) this.#ids.delete(id);
     this.copies.delete(entry.version, sequence);
     this.jobs.delete(sequence);
@@ -351,9 +378,10 @@ export class Backlog {
   }
 
   /** Takes the job's deduplication id and its place among the jobs with its key. */
-  #claim({ sequence, job: { key, deduplicationId } }: Entry, now: Instant): void {
-    if (deduplicationId !== undefined) this.duplicates.add(deduplicationId, sequence);
-    if (key === undefined) return;
+  #claim({ sequence, job: { key, deduplicationId }, state }: Entry, now: Instant): void {
+    if (deduplicationId !== undefined && holdsDeduplicationId(state))
+      this.duplicates.add(deduplicationId, sequence);
+    if (key === undefined || isFinished(state)) return;
     const jobs = this.#keys.get(key);
     if (!jobs) {
       this.#groups += 1;
@@ -367,8 +395,13 @@ export class Backlog {
     }
   }
 
-  #release({ sequence, job: { key, deduplicationId } }: Entry, now: Instant): void {
-    if (deduplicationId !== undefined) this.duplicates.delete(deduplicationId);
+  /** @param entry has the job's state before the change */
+  #releaseDeduplicationId({ job: { deduplicationId }, state }: Entry): void {
+    if (deduplicationId !== undefined && holdsDeduplicationId(state))
+      this.duplicates.delete(deduplicationId);
+  }
+
+  #releaseKey({ sequence, job: { key } }: Entry, now: Instant): void {
     const jobs = key === undefined ? undefined : this.#keys.get(key);
     if (key === undefined || jobs?.oldest !== sequence) return;
     const [next] = this.blocked.after(jobs.group, sequence, 1);

@@ -100,6 +100,7 @@ export class Committer {
       fill(decision);
       await log.change(async () => {
         for (const changes of decision.records()) log.backlog.preview(changes, now);
+        for (const { id, of } of decision.duplicates) log.backlog.previewedDuplicates.set(id, of);
         await log.backlog.flush();
       });
     });
@@ -172,7 +173,7 @@ export class Committer {
     decision.compact();
     const records = decision.records();
     try {
-      await log.commit(records, decision.archived, () => {
+      await log.commit(records, decision, () => {
         // Before the handlers start, which may block the event loop.
         if (mayGrant) lock.release();
         pool.committed(turn, grants, now);

@@ -111,7 +111,7 @@ export class Admission {
       }
       await admit((decision) => {
         for (const completion of completions) decision.noteCommitted(completion);
-        for (const job of jobs) decision.add(job);
+        for (const job of jobs) decision.admit(job);
         decision.counters.admitted = version;
         const hasOldProducer = jobs.some(({ addedAt }) => addedAt === undefined);
         if (hasOldProducer) decision.counters.isArchiving = undefined;
@@ -128,7 +128,7 @@ export class Admission {
         const completed = readCompletions(record);
         const added = submissions.reduce(
           (sum, job) => sum + sizeOf(job),
-          completed.length * COMPLETION_SIZE,
+          completed.reduce((sum, { result = '' }) => sum + COMPLETION_SIZE + 2 * result.length, 0),
         );
         if (size > 0 && size + added > BATCH_SIZE) await flush();
         jobs.push(...submissions);

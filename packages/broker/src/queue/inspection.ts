@@ -89,7 +89,7 @@ export function describeJob<Data>({ job, state }: StoredJob, place: Place): JobI
     scheduledAtMs: job.scheduledAt,
     isCancelled: state.isCancelled ?? false,
     progress: parsed(state.progress),
-    result: parsed(state.result),
+    result: state.keepUntil === undefined ? undefined : parsed(state.result),
     error: state.error,
     lastError: state.error ?? state.lastError,
     stack: state.stack,

@@ -7,13 +7,14 @@ import type { QueueBackoff } from './api.ts';
 import type { Backlog, Entry, Instant } from './backlog.ts';
 import { countIn, countOut, tallyOf } from './job-counts.ts';
 import type { Rate } from './rate-limit.ts';
-import type { Completion } from './records.ts';
+import type { Completion, Duplicate } from './records.ts';
 import {
   type Changes,
   type Counters,
   chunk,
   dueAtOf,
   formatOf,
+  holdsDeduplicationId,
   isFinished,
   isKeyedAndDelayed,
   type JobState,
@@ -24,6 +25,7 @@ import {
   sizeOf,
   startedAtOf,
   stateSizeOf,
+  storeOfJob,
   type Tally,
   type Update,
 } from './records.ts';
@@ -77,6 +79,8 @@ export const BATCH_JOBS = 512;
 const MAX_APPEND_BYTES = 950_000;
 const MAX_OUTCOME_BYTES = 150_000;
 const ARCHIVE_RECORD_BYTES = 200;
+/** How long the id of a transaction's job leads to the job that it duplicated. */
+const DUPLICATE_KEPT_MS = 600_000;
 
 const NEW: JobState = { attempts: 0 };
 
@@ -99,6 +103,8 @@ export class Decision {
   readonly buried: Grant[] = [];
   /** The completed jobs that this decision moves from the log to the archive. */
   readonly archived: StoredJob[] = [];
+  /** The jobs of transactions that this decision drops. */
+  readonly duplicates: Duplicate[] = [];
   /** The size of the jobs added here. */
   addedSize = 0;
   readonly #backlog: Backlog;
@@ -187,25 +193,39 @@ export class Decision {
     return job.id;
   }
 
+  /** Like `add`, for a job from the inbox, whose producer has its id already. */
+  admit(job: Submission): void {
+    const of = this.add(job);
+    if (of === job.id || storeOfJob(job.id) === undefined) return;
+    const { sequence } = this.counters;
+    const keepUntil = this.#now.wallMs + DUPLICATE_KEPT_MS;
+    this.duplicates.push({ id: job.id, of, sequence, keepUntil });
+    this.#bytes += 2 * ARCHIVE_RECORD_BYTES;
+    this.#countArchived(sequence);
+  }
+
   /**
    * Completes a job whose handler has committed its result in a transaction. A leased job keeps its
-   * lease, so that the next job with its key cannot overlap the rest of that handler.
+   * lease, so that the next job with its key cannot overlap the rest of that handler. Its
+   * deduplication id is free from now on.
    */
-  noteCommitted({ id, sequence }: Completion): void {
+  noteCommitted({ id, sequence, retentionMs, result }: Completion): void {
     const entry = this.#backlog.jobs.get(sequence);
     const state = entry?.job.id === id ? this.#stateOf(entry) : undefined;
     // There is nothing to do if the job is gone, has completed and is only retained, or has been
     // noted before. So a repeated completion is counted once.
     if (state === undefined || state.keepUntil !== undefined || state.isCommitted) return;
-    if (state.lease) this.#set(sequence, { ...state, isCommitted: true });
-    else if (state.error === undefined) this.#complete(sequence, state, undefined);
-    else {
-      // The job is a dead letter: its handler committed a result, but its last attempt then failed
-      // or expired. Count it as completed after all. As a dead letter, it has already released its
-      // key.
-      this.#remove.add(sequence);
-      this.counters.completed += 1;
-    }
+    // The commit overrides a cancellation, and a failure of the handler after it, even one that has
+    // made the job a dead letter.
+    const committed = {
+      ...state,
+      isCommitted: true,
+      isCancelled: undefined,
+      retentionMs,
+      result,
+    } as const;
+    if (state.lease) this.#set(sequence, committed);
+    else this.#complete(sequence, committed, undefined);
   }
 
   /** Removes a dead letter and returns its job. */
@@ -222,7 +242,7 @@ export class Decision {
    */
   cancel(entry: Entry): boolean {
     const state = this.#stateOf(entry);
-    if (!state || isFinished(state) || state.isCancelled) return false;
+    if (!state || isFinished(state) || state.isCancelled || state.isCommitted) return false;
     if (state.lease) this.#setInFormat2(entry.sequence, { ...state, isCancelled: true });
     else this.#remove.add(entry.sequence);
     return true;
@@ -345,9 +365,13 @@ export class Decision {
       this.#update.delete(sequence);
       this.#remove.add(sequence);
       this.archived.push({ sequence, job, state });
-      const { from = sequence, count = 0 } = this.counters.archive ?? {};
-      this.counters.archive = { from: Math.min(from, sequence), count: count + 1 };
+      this.#countArchived(sequence);
     }
+  }
+
+  #countArchived(sequence: number): void {
+    const { from = sequence, count = 0 } = this.counters.archive ?? {};
+    this.counters.archive = { from: Math.min(from, sequence), count: count + 1 };
   }
 
   /** Copies old jobs to the end of the log, so that the history behind them can be trimmed. */
@@ -460,7 +484,7 @@ export class Decision {
     if (sequence === undefined) return undefined;
     const entry = this.#backlog.entry(sequence);
     const state = this.#stateOf(entry);
-    return state && !isFinished(state) ? entry.job.id : undefined;
+    return state && holdsDeduplicationId(state) ? entry.job.id : undefined;
   }
 
   #set(sequence: number, state: JobState): void {
@@ -491,7 +515,7 @@ export class Decision {
   }
 
   #complete(sequence: number, state: JobState, result: string | undefined): void {
-    const { retentionMs } = this.#policy;
+    const { retentionMs = this.#policy.retentionMs } = state;
     this.counters.completed += 1;
     if (retentionMs === 0) {
       this.#remove.add(sequence);
@@ -503,7 +527,7 @@ export class Decision {
       startedAt: startedAtOf(state),
       finishedAt,
       keepUntil: finishedAt + retentionMs,
-      result,
+      result: result ?? state.result,
     });
   }
 

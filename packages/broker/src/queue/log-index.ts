@@ -18,7 +18,7 @@ import { murmur3 } from '@ds/hashring';
 import type { NewRecord } from '@ds/journal';
 import { BrokerError } from '../errors.ts';
 import type { QueueLog } from './log.ts';
-import { type Changes, isFinished, type StoredJob, type Submission } from './records.ts';
+import { type Changes, holdsDeduplicationId, type StoredJob, type Submission } from './records.ts';
 import {
   type Directory,
   type IndexEntry,
@@ -42,7 +42,7 @@ export function deduplicationTerms(jobs: readonly Submission[]): string[] {
  */
 export function termsOf({ job, state }: StoredJob): string[] {
   if (job.schedule) return [];
-  const holdsId = job.deduplicationId !== undefined && !isFinished(state);
+  const holdsId = job.deduplicationId !== undefined && holdsDeduplicationId(state);
   return holdsId ? [idTerm(job.id), deduplicationTerm(job.deduplicationId)] : [idTerm(job.id)];
 }
 

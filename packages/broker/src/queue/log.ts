@@ -18,6 +18,7 @@ import {
   archiveStream,
   type Changes,
   chunk,
+  type Duplicate,
   formatOf,
   inboxStream,
   indexStream,
@@ -66,6 +67,11 @@ export const UNRELAYED = 0;
 export function missingRecord(stream: string, after: number, cause?: unknown): BrokerError {
   const message = `the journal has lost a record after version ${after} of '${stream}'; restore the journal from a backup, or start again with deleteQueue`;
   return new BrokerError('BROKER_CORRUPT', message, { cause });
+}
+
+interface ForArchive {
+  readonly archived: readonly StoredJob[];
+  readonly duplicates: readonly Duplicate[];
 }
 
 export class QueueLog {
@@ -209,12 +215,12 @@ export class QueueLog {
 
   /**
    * Appends the changes unless the log has grown since the backlog was updated.
-   * @param archived the jobs that the same append adds to the archive
+   * @param archive what the same append adds to the archive
    * @param onCommit called once the append is known to be committed, possibly by a later `catchUp`
    */
   async commit(
     changes: readonly Changes[],
-    archived: readonly StoredJob[],
+    archive: ForArchive,
     onCommit: () => void,
   ): Promise<void> {
     const id = this.newId();
@@ -222,7 +228,8 @@ export class QueueLog {
     const records = changes.map((data, i) => ({ type: 'changes', id: `${id}.${i}`, data }));
     try {
       const write = { stream: this.stream, records, expectedVersion: version };
-      if (archived.length > 0) await this.#appendArchiving(write, archived);
+      if (archive.archived.length + archive.duplicates.length > 0)
+        await this.#appendArchiving(write, archive);
       else if (records.length > 0) await this.#appendAll([write]);
     } catch (error) {
       if (codeOf(error) !== 'JOURNAL_CONFLICT') {
@@ -236,12 +243,11 @@ export class QueueLog {
     for (const [i, data] of changes.entries()) await this.#apply(version + i + 1, data);
   }
 
-  async #appendArchiving(write: StreamWrite, jobs: readonly StoredJob[]): Promise<void> {
-    const records = jobs.map((each) => ({
-      type: 'job',
-      id: each.job.id,
-      data: { format: 1, ...each },
-    }));
+  async #appendArchiving(write: StreamWrite, { archived, duplicates }: ForArchive): Promise<void> {
+    const records = [
+      ...archived.map((each) => ({ type: 'job', id: each.job.id, data: { format: 1, ...each } })),
+      ...duplicates.map((each) => ({ type: 'end', id: each.id, data: { format: 1, ...each } })),
+    ];
     const archiving = { stream: this.archive, records, expectedVersion: this.#archiveVersion };
     this.#archiveVersion = undefined;
     const { versions, added } = await this.#appendAll([write, archiving]);

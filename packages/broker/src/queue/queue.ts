@@ -22,7 +22,6 @@ import {
 import type { StreamWrite } from '@ds/journal';
 import { type SendFacts, sent } from '../diagnostics.ts';
 import { BrokerError } from '../errors.ts';
-import { appendByKey, completionName, type JoinsTransactions } from '../in-transaction.ts';
 import { deferredSend } from '../trace-contexts.ts';
 import type {
   AddOptions,
@@ -61,7 +60,7 @@ import {
   parseCursor,
 } from './inspection.ts';
 import { tallyOf } from './job-counts.ts';
-import type { Decision, Grant } from './job-transitions.ts';
+import type { Decision } from './job-transitions.ts';
 import type { QueuePorts } from './log.ts';
 import { deduplicationTerms, idTerm } from './log-index.ts';
 import {
@@ -79,14 +78,9 @@ import {
   WORK,
 } from './options.ts';
 import { storedJson } from './payload.ts';
-import {
-  type InboxJobs,
-  isKeyedAndDelayed,
-  MAX_JOB_BYTES,
-  type Submission,
-  sizeOf,
-} from './records.ts';
+import { isKeyedAndDelayed, MAX_JOB_BYTES, type Submission, sizeOf } from './records.ts';
 import { recurrenceOf, setSchedule } from './schedules.ts';
+import { TransactionalJobs } from './transactional-jobs.ts';
 import { Worker } from './worker.ts';
 
 const NEW_JOB: Validator = validator('an object such as { data }', isPlainObject);
@@ -145,6 +139,7 @@ class WorkQueue<Data> implements Queue<Data> {
   readonly name: string;
   readonly journal: object;
   readonly #dispatcher: Dispatcher;
+  readonly #transactional: TransactionalJobs;
   readonly #closed = new AbortController();
   #closing: Promise<void> | undefined;
 
@@ -152,6 +147,7 @@ class WorkQueue<Data> implements Queue<Data> {
     this.journal = journal;
     this.name = dispatcher.name;
     this.#dispatcher = dispatcher;
+    this.#transactional = new TransactionalJobs(dispatcher, journal);
   }
 
   get closed(): boolean {
@@ -193,7 +189,7 @@ class WorkQueue<Data> implements Queue<Data> {
       concurrency,
       dispatcher,
       onError,
-      (grant, transaction) => this.#completeIn(grant, transaction),
+      (run, transaction, result) => this.#transactional.complete(run, transaction, result),
     );
     const close = (): Promise<void> => {
       worker.isClosing = true;
@@ -218,6 +214,24 @@ class WorkQueue<Data> implements Queue<Data> {
 
   async get(id: string): Promise<JobInfo<Data> | undefined> {
     argument('get: the id', id, identifier);
+    return this.#get(id, this.#closed.signal);
+  }
+
+  async #get(id: string, signal: AbortSignal): Promise<JobInfo<Data> | undefined> {
+    const job = await this.#find(id);
+    if (job || !(await this.#transactional.untilRelayed(id, signal))) return job;
+    const relayed = await this.#find(id);
+    if (relayed) return relayed;
+    const { archive } = this.#dispatcher;
+    const previewed = await this.#read(
+      (_, backlog) => backlog.previewedDuplicates.get(id),
+      NO_JOBS,
+    );
+    const original = previewed ?? (archive.isUsed ? await archive.originalOf(id) : undefined);
+    return original === undefined ? undefined : this.#find(original);
+  }
+
+  async #find(id: string): Promise<JobInfo<Data> | undefined> {
     const live = await this.#withJob(id, (_, entry) => describeJob<Data>(entry, entry.place), true);
     const { archive } = this.#dispatcher;
     if (live || !archive.isUsed) return live;
@@ -242,9 +256,10 @@ class WorkQueue<Data> implements Queue<Data> {
     argument('waitFor: the id', id, identifier);
     const given = checkOptions('waitFor', options, { signal });
     const stop = eitherSignal(given.signal, this.#closed.signal);
-    for (let round = 0; ; round += 1) {
+    for (let round = 0, job: JobInfo<Data> | undefined; ; round += 1) {
       stop.throwIfAborted();
-      const job = await orAborted(this.get(id), stop);
+      // Once the job has been seen, its absence is final.
+      job = await orAborted(job ? this.#find(job.id) : this.#get(id, stop), stop);
       if (!job || job.state === 'completed' || job.state === 'dead') return job;
       await sleep(this.#dispatcher.clock, backoffMs(round, 5, MAX_WAIT_POLL_MS), stop);
     }
@@ -252,12 +267,22 @@ class WorkQueue<Data> implements Queue<Data> {
 
   async cancel(id: string): Promise<boolean> {
     argument('cancel: the id', id, identifier);
-    return (await this.#withJob(id, (decision, entry) => decision.cancel(entry))) ?? false;
+    return this.#change(id, (decision, entry) => decision.cancel(entry));
   }
 
   async promote(id: string): Promise<boolean> {
     argument('promote: the id', id, identifier);
-    return (await this.#withJob(id, (decision, entry) => decision.promote(entry))) ?? false;
+    return this.#change(id, (decision, entry) => decision.promote(entry));
+  }
+
+  async #change(
+    id: string,
+    change: (decision: Decision, entry: Entry) => boolean,
+  ): Promise<boolean> {
+    const isChanged = await this.#withJob(id, change);
+    if (isChanged !== undefined) return isChanged;
+    const mayHaveArrived = await this.#transactional.untilRelayed(id, this.#closed.signal);
+    return mayHaveArrived && (await this.#withJob(id, change)) === true;
   }
 
   pause(): Promise<void> {
@@ -418,40 +443,12 @@ class WorkQueue<Data> implements Queue<Data> {
     return { kind: 'queue', destination: this.name, count: jobs.length, key };
   }
 
-  async #addIn(transaction: object, jobs: readonly Submission[]): Promise<string[]> {
-    const journal: JoinsTransactions = this.journal;
-    // Record ids let a journal drop a repeated append. A cluster's journal (the one with
-    // `appendOnceIn`) applies each transaction's append only once anyway, so it is spared indexing
-    // them.
-    const needsIds = journal.appendOnceIn === undefined;
-    await appendByKey(journal, transaction, this.name, jobs, (some) =>
-      this.#writes(some, needsIds),
-    );
-    if (!needsIds) this.#dispatcher.addedInTransaction(jobs);
-    return jobs.map(({ id }) => id);
-  }
-
-  /**
-   * The transaction appends a record to the inbox, which completes the job whatever happens to this
-   * delivery. Until the queue has read it, the job could be delivered again. So the transaction also
-   * stores the job's id, and that of a second delivery fails when it finds the id.
-   */
-  #completeIn({ job, sequence }: Grant, transaction: object): Promise<unknown> {
-    const journal: JoinsTransactions = this.journal;
-    if (!journal.appendOnceIn) {
-      throw new TypeError(
-        "complete: transaction requires a cluster's queue and the tx of one of its stores",
-      );
-    }
-    const { log } = this.#dispatcher;
-    const data: InboxJobs = { format: 1, jobs: [], completed: [{ id: job.id, sequence }] };
-    const writes = [{ stream: log.inbox, records: [{ type: 'jobs', data }] }];
-    return journal.appendOnceIn(transaction, writes, { once: completionName(this.name, job) });
-  }
-
   #add(jobs: readonly Submission[], transaction: object | undefined): Promise<string[]> {
     this.#checkOpen();
-    if (transaction) return this.#addIn(transaction, jobs);
+    if (transaction)
+      return this.#transactional.add(transaction, jobs, (some, needsIds) =>
+        this.#writes(some, needsIds),
+      );
     return sent.hasSubscribers && jobs.length > 0 ? this.#submitObserved(jobs) : this.#submit(jobs);
   }
 
@@ -463,8 +460,12 @@ class WorkQueue<Data> implements Queue<Data> {
 
   #submit(jobs: readonly Submission[]): Promise<string[]> {
     const deduplicates = jobs.some((job) => job.deduplicationId !== undefined);
+    const completed = this.#transactional.completionsBefore(jobs);
     return this.#dispatcher.submit({
-      decide: (decision) => jobs.map((job) => decision.add(job)),
+      decide: (decision) => {
+        for (const completion of completed) decision.noteCommitted(completion);
+        return jobs.map((job) => decision.add(job));
+      },
       // An earlier job with the same key may still be in the inbox.
       needsSync: deduplicates || jobs.some((job) => job.key !== undefined),
       size: jobs.reduce((sum, job) => sum + sizeOf(job), 0),

@@ -89,6 +89,8 @@ export interface JobState {
   readonly isCancelled?: true | undefined;
   /** A transaction has completed the job, so it counts as completed however its lease ends. */
   readonly isCommitted?: true | undefined;
+  /** With `isCommitted`: how long the worker keeps completed jobs. */
+  readonly retentionMs?: number | undefined;
   /** JSON text, from the current lease. */
   readonly progress?: string | undefined;
   /** Present only in a completed job: the wall-clock time of its removal. */
@@ -100,6 +102,11 @@ export interface JobState {
 /** Whether the job is a dead letter or a retained completed job. */
 export function isFinished({ error, keepUntil }: JobState): boolean {
   return error !== undefined || keepUntil !== undefined;
+}
+
+/** Whether a new job with this one's deduplication id would be dropped. */
+export function holdsDeduplicationId(state: JobState): boolean {
+  return !isFinished(state) && !state.isCommitted;
 }
 
 /** Whether the job has both a key and a delay. */
@@ -214,6 +221,25 @@ export interface InboxJobs {
 export interface Completion {
   readonly id: string;
   readonly sequence: number;
+  /** That of the worker. Like `result`, it is absent before 0.7.0. */
+  readonly retentionMs?: number | undefined;
+  /** JSON text. */
+  readonly result?: string | undefined;
+}
+
+/** The receipt of a transaction's job that was dropped. It is kept in the archive. */
+export interface Duplicate {
+  readonly id: string;
+  /** The id of the unfinished job that had its deduplication id. */
+  readonly of: string;
+  /** The queue's last sequence number at the time. */
+  readonly sequence: number;
+  readonly keepUntil: number;
+}
+
+/** The hash of the store's name, if a cluster's transaction has added the job. */
+export function storeOfJob(id: string): string | undefined {
+  return /-\d+\.([0-9a-z]{1,7})$/.exec(id)?.[1];
 }
 
 /**
@@ -298,12 +324,23 @@ export function readArchived(record: JournalRecord): StoredJob | undefined {
   return data;
 }
 
+/** Its record has the type `end`, which earlier releases skip. */
+export function readDuplicate({ type, data }: JournalRecord): Duplicate | undefined {
+  return type === 'end' && typeof Object(data).of === 'string' ? (data as Duplicate) : undefined;
+}
+
 /** For a record that `readSubmissions` has accepted. */
 export function readCompletions(record: JournalRecord): readonly Completion[] {
   const { completed = [] } = Object(record.data) as InboxJobs;
   const isValid =
     Array.isArray(completed) &&
-    completed.every((each) => typeof each?.id === 'string' && Number.isSafeInteger(each.sequence));
+    completed.every((each) => {
+      const { id, sequence, retentionMs = 0, result = '' } = Object(each);
+      const isNamed = typeof id === 'string' && Number.isSafeInteger(sequence);
+      return (
+        isNamed && typeof retentionMs === 'number' && retentionMs >= 0 && typeof result === 'string'
+      );
+    });
   if (!isValid) throw corrupt(record);
   return completed;
 }

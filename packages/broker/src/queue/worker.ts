@@ -2,6 +2,7 @@
 
 import type { Clock } from '@ds/clock';
 import {
+  anything,
   checkOptions,
   DeadlineTimer,
   invokeSafely,
@@ -9,6 +10,7 @@ import {
   type RunningOperation,
   required,
   startOperation,
+  type TransactionOrigin,
 } from '@ds/internal';
 import { type JobEvent, jobEvents, type ProcessFacts, processed } from '../diagnostics.ts';
 import { BrokerError } from '../errors.ts';
@@ -18,7 +20,7 @@ import type { CompleteOptions, FullJobContext, FullJobHandler, Job, WorkOptions 
 import { failureOf } from './failure.ts';
 import type { Grant, Outcome, Policy } from './job-transitions.ts';
 import { storedJson } from './payload.ts';
-import { MAX_PROGRESS_BYTES, MAX_RESULT_BYTES } from './records.ts';
+import { type Completion, MAX_PROGRESS_BYTES, MAX_RESULT_BYTES } from './records.ts';
 
 /** A lease timer that fires later than this shows that some handler has blocked the thread. */
 const MAX_TIMER_LAG_MS = 100;
@@ -45,6 +47,10 @@ export interface Run {
   cancelReason: unknown;
   /** Whether the transaction of an earlier delivery has turned out to have completed the job. */
   wasCompleted: boolean;
+  /** The handler's calls of `complete`, of which at most one commits. */
+  completions:
+    | { readonly completion: Completion; readonly origin: TransactionOrigin }[]
+    | undefined;
   /** Set while deliveries are observed. */
   operation: RunningOperation | undefined;
 }
@@ -64,7 +70,7 @@ export interface WorkerHost {
   update(run: Run, outcome: Outcome): Promise<number | undefined>;
 }
 
-type CompleteIn = (grant: Grant, transaction: object) => Promise<unknown>;
+type CompleteIn = (run: Run, transaction: object, result: string | undefined) => Promise<unknown>;
 
 export function leaseExpired({ job, token }: Grant): BrokerError {
   return new BrokerError(
@@ -163,6 +169,7 @@ export class Worker {
       abortReason: undefined,
       cancelReason: undefined,
       wasCompleted: false,
+      completions: undefined,
       operation: undefined,
     };
     this.runs.add(run);
@@ -213,11 +220,18 @@ export class Worker {
   }
 
   async complete(run: Run, options: CompleteOptions): Promise<void> {
-    const given = checkOptions('complete', options ?? null, { transaction: required(transaction) });
+    const given = checkOptions('complete', options ?? null, {
+      transaction: required(transaction),
+      result: anything,
+    });
+    const isKept = given.result !== undefined && this.#host.policy.retentionMs > 0;
+    const result = isKept
+      ? storedJson('complete: the result', given.result, MAX_RESULT_BYTES)
+      : undefined;
     if (!isHeld(run, this.#host.clock.monotonic())) throw leaseExpired(run.grant);
     if (run.cancelReason !== undefined) throw run.cancelReason;
     try {
-      await this.#completeIn(run.grant, given.transaction);
+      await this.#completeIn(run, given.transaction, result);
     } catch (error) {
       // An aborted transaction repeats its first error, which may be about another job.
       const { code, keys } = Object(error);
@@ -314,6 +328,12 @@ export class Worker {
       outcome = this.#completion(run, result === undefined ? undefined : await result);
     } catch (error) {
       outcome = run.wasCompleted ? COMPLETE : this.#failure(run, error);
+    }
+    // The queue may read this outcome before the transaction's completion, which it must agree with.
+    const committed = run.completions?.find(({ origin }) => origin.hasCommitted())?.completion;
+    if (committed && (outcome.type !== 'complete' || outcome.result === undefined)) {
+      const { result } = committed;
+      outcome = result === undefined ? COMPLETE : { type: 'complete', result };
     }
     this.#conclude(run, outcome, startMs, waitedMs);
   }
