@@ -45,6 +45,7 @@ export type {
   AlterOptions,
   ChangesOptions,
   CheckIndexesOptions,
+  DropOptions,
   IncrementOptions,
   MemberStatus,
   MergeFunction,

@@ -200,6 +200,8 @@ export abstract class ClusterApi implements ClusterHandle {
     ...given: [unknown, unknown, unknown]
   ): Promise<StoreRequest>;
   protected abstract openStore(request: StoreRequest, signal: AbortSignal): Promise<AnyStore>;
+  /** See stores/host/relay-waits.ts. */
+  protected abstract untilRelayed(store: string | undefined, signal: AbortSignal): Promise<void>;
 
   async store(name: string, definition?: StoreDefinition, options?: object): Promise<never> {
     const request = await this.checkStoreRequest(name, definition, options);
@@ -436,7 +438,10 @@ export abstract class ClusterApi implements ClusterHandle {
   /** Reopens the handle if the caller closed it; the replicated journal itself is unaffected. */
   get journal(): ClusterJournal {
     if (this.#journal === undefined || (this.#journal.isClosed && !this.isClosed)) {
-      this.#journal = joiningTransactions(this.openJournal(this.#services.clock), this);
+      const journal = this.openJournal(this.#services.clock);
+      this.#journal = joiningTransactions(journal, this, (store, signal) =>
+        this.untilRelayed(store, this.callSignal(signal)),
+      );
       // A closed handle rejects calls with the journal's own error code.
       if (this.isClosed) void this.#journal.close();
     }

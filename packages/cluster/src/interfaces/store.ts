@@ -197,6 +197,19 @@ export interface ReplicaStatus {
   readonly problems: readonly KvProblem[];
   /** Why the replica cannot open, or why its last step of a move failed. */
   readonly error: string | undefined;
+  /**
+   * On the leader of a Raft store's shard, if there are any: the entries with jobs, messages or saga requests that it
+   * has yet to deliver, and for how long it has delivered none of them.
+   */
+  readonly outbox?: { readonly entries: number; readonly stalledMs: number };
+}
+
+/** Options of {@link Stores.drop}. */
+export interface DropOptions extends WaitOptions {
+  /** Called once the store is dropped. `undelivered` describes the work that may have been lost. */
+  readonly onProgress?:
+    | ((progress: { readonly undelivered: readonly string[] }) => void)
+    | undefined;
 }
 
 /** The placement of one shard. */
@@ -349,8 +362,12 @@ export interface Stores {
   cancelAlteration?: StoresHandle['cancelAlteration'];
   /** Optional in a mock. See {@link StoresHandle.checkIndexes}. */
   checkIndexes?: StoresHandle['checkIndexes'];
-  /** Deletes a store and, on each member as soon as it is reachable, its data. */
-  drop(store: string, options?: WaitOptions): Promise<void>;
+  /**
+   * Deletes a store and, on each member as soon as it is reachable, its data. The jobs, messages and
+   * saga requests that its transactions have committed are delivered first. A shard that cannot do
+   * that for five seconds is dropped anyway, and reported to `onProblem` and `onProgress`.
+   */
+  drop(store: string, options?: DropOptions): Promise<void>;
   /**
    * Moves every replica off `member`, and places none there until `undrain`. An abort ends the
    * wait, not the change.

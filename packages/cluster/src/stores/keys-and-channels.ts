@@ -17,3 +17,6 @@ export function decodeText(plain: unknown): string {
   if (typeof plain !== 'string') throw new TypeError('malformed message about stores');
   return plain;
 }
+
+/** The kind of a client's request to wait for the outboxes. See client/client-protocol.ts. */
+export const RELAYED = 'relayed';

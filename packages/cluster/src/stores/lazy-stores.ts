@@ -18,7 +18,7 @@ import type { MergeFunction, Stores, StoresHandle } from '../interfaces/store.ts
 import type { AccessControl } from '../member/access/access-control.ts';
 import type { Fitness } from '../member/network/leadership.ts';
 import type { StoreHost } from './host/host.ts';
-import { CLIENT_CHANNEL, decodeText } from './keys-and-channels.ts';
+import { CLIENT_CHANNEL, decodeText, RELAYED } from './keys-and-channels.ts';
 
 type HostModule = typeof import('./host/host.ts');
 
@@ -155,9 +155,11 @@ export class LazyStores {
         decodeRequest: auxiliary(decodeText),
         decodeResponse: decodeText,
       });
-    this.#clients?.serve(async (from, request, { signal }) =>
-      (await this.load()).answerClient(from, request, signal),
-    );
+    this.#clients?.serve(async (from, request, { signal }) => {
+      // A cluster without stores has nothing to relay, and keeps their code unloaded.
+      if (!this.isActive && request.startsWith(`["${RELAYED}"`)) return '{}';
+      return (await this.load()).answerClient(from, request, signal);
+    });
     const parent = parts.directory.slice(0, parts.directory.lastIndexOf('/'));
     if (parts.fileSystem.list(parent).includes('stores')) this.#wake();
   }

@@ -3,7 +3,7 @@
  * joins one of its database. Queues, topics and sagas find `appendIn` by its name. The protocol is in
  * replica/relay.ts of `@ds/raft-store`.
  */
-import { CLUSTER_TRANSACTION } from '@ds/internal';
+import { CLUSTER_TRANSACTION, crc32 } from '@ds/internal';
 import type { StreamWrite } from '@ds/journal';
 import { checkWrites } from '@ds/journal/machine';
 import type { JournalAppend } from '@ds/txn/backend';
@@ -13,6 +13,8 @@ import type { ClusterJournal } from '../interfaces/cluster.ts';
 export interface TransactionScope {
   /** The member or client that opened the store. */
   readonly cluster: object | undefined;
+  /** See `hashOfStore`. */
+  readonly store: string;
   readonly tx: {
     appendToJournal(request: JournalAppend): Promise<void>;
     /** Called by `partOfTransaction` of `@ds/internal`. */
@@ -24,7 +26,17 @@ export const SCOPE: typeof CLUSTER_TRANSACTION = CLUSTER_TRANSACTION;
 
 type Order = Omit<JournalAppend, 'writes'>;
 
-export function joiningTransactions(journal: ClusterJournal, cluster: object): ClusterJournal {
+/** Names a store in the ids of its jobs and in its saga requests. A collision only adds a wait. */
+export function hashOfStore(name: string): string {
+  return crc32(new TextEncoder().encode(name)).toString(36);
+}
+
+/** @param untilRelayed see the function of that name in `@ds/internal` */
+export function joiningTransactions(
+  journal: ClusterJournal,
+  cluster: object,
+  untilRelayed: (store: string | undefined, signal: AbortSignal) => Promise<void>,
+): ClusterJournal {
   function appendIn(
     transaction: object,
     writes: readonly StreamWrite[],
@@ -48,5 +60,5 @@ export function joiningTransactions(journal: ClusterJournal, cluster: object): C
     return scope.tx.appendToJournal({ writes, orderKey: order?.orderKey, once: order?.once });
   }
   // The second name tells a caller that `once` is honoured.
-  return Object.assign(journal, { appendIn, appendOnceIn: appendIn });
+  return Object.assign(journal, { appendIn, appendOnceIn: appendIn, untilRelayed });
 }

@@ -7,17 +7,21 @@
  *  4. A snapshot has the total of the bank, and the same data when it is read again later.
  *  5. A backup is one instant: its orders are exactly those with a message in its journal, and
  *     counters that advance in lockstep in two stores and the journal differ by at most one.
+ *  6. A job is found as soon as its transaction has committed, also by another process.
+ *  7. Dropping a store loses none of its jobs or saga starts, and a signal from another store follows
+ *     its start.
  */
 import { ManualClock } from '@ds/clock/memory';
 import type { JournalRecord } from '@ds/journal';
 import { openReplicatedJournal } from '@ds/journal/machine';
 import { openCoordinationMachine } from '@ds/raft/coordination';
+import { saga } from '@ds/saga';
 import { chaos, drawInteger, drawOne, seededRandom } from '@ds/sim';
 import { MemoryStore } from '@ds/storage/memory';
 import { backupStores, extractClusterState } from '../../src/admin.ts';
 import type { ClusterHandle, StoreChanges } from '../../src/index.ts';
 import { readBackup, verifyBackup } from '../../src/member/state-backup/state-format.ts';
-import { openQueue, openTopic } from '../../src/services.ts';
+import { openQueue, openSagas, openTopic } from '../../src/services.ts';
 import { collect, contentsOf } from '../backup/contents.ts';
 import { SimulatedCluster } from '../stores/simulated-cluster.ts';
 
@@ -37,6 +41,7 @@ export interface WorkRun {
   readonly redeliveries: number;
   readonly snapshots: number;
   readonly backups: number;
+  readonly approvals: number;
   /** Of the counters that advance in lockstep. */
   readonly steps: number;
   readonly crashes: number;
@@ -108,6 +113,46 @@ export async function runWork(seed: number): Promise<WorkRun> {
       });
       acknowledged.push(id);
     };
+
+  const approval = saga('approval').signal<'approved', string>('approved');
+  const sagas = await cluster.run(openSagas(operator, [approval]));
+  const [imports, importsElsewhere] = await cluster.run(
+    Promise.all([operator, client.via].map((via) => openQueue<string>(via, 'imports'))),
+  );
+  const scratch = await cluster.run(operator.store('scratch', { topology: 'single' }, JSON_VALUES));
+  const imported: string[] = [];
+  let approvals = 0;
+  const importOne = async (id: string): Promise<void> => {
+    const store = drawOne(random, [scratch, other]);
+    const [job, run] = await store.transaction((transaction) =>
+      Promise.all([
+        imports!.add(id, { transaction }),
+        sagas.start(approval, 'approval', null, { transaction, reuseId: true }),
+      ]),
+    );
+    imported.push(job);
+    // The client may be cut off, and then says so.
+    const found = importsElsewhere!.get(job).catch((error) => ({ data: error.code && id }));
+    await (store === other ? scratch : other).transaction((transaction) =>
+      sagas.signal('approval', 'approved', id, { transaction }),
+    );
+    const { approved } = await run.result();
+    check(approved === id, 'a signal follows its start from another store', [id, approved]);
+    check((await found)?.data === id, 'a committed job is found', job);
+    approvals += 1;
+  };
+  const dropScratch = async (): Promise<void> => {
+    const jobs = Array.from({ length: 20 }, () => ({ data: 'last' }));
+    imported.push(
+      ...(await scratch.transaction((transaction) => imports!.addMany(jobs, { transaction }))),
+    );
+    await operator.stores.drop('scratch');
+    const { waiting } = await imports!.counts();
+    check(waiting === imported.length, 'a drop delivers the work of its store', [
+      waiting,
+      imported,
+    ]);
+  };
 
   let deliveries = 0;
   const workers = [client, local].map(({ shop, mails }) =>
@@ -233,6 +278,7 @@ export async function runWork(seed: number): Promise<WorkRun> {
     repeat('m', 250, order(local)),
     repeat('', 900, exportAll),
     repeat('', 900, backUp),
+    repeat('i', 900, importOne),
   ];
   const altering = elapse(drawInteger(random, 0, 1_200)).then(() =>
     operator.stores.alter('shop', drawOne(random, ALTERATIONS)),
@@ -282,11 +328,12 @@ export async function runWork(seed: number): Promise<WorkRun> {
     return orders.length;
   };
   const orders = await cluster.run(finish());
+  await cluster.run(dropScratch());
   const failure = cluster.alerts.find((alert) => alert.includes('background task failed'));
   check(failure === undefined, 'no background task fails', failure);
   const { events, crashes } = world.counts();
   const redeliveries = deliveries - orders;
-  return { orders, redeliveries, snapshots, backups, steps: step, crashes, events };
+  return { orders, redeliveries, snapshots, backups, approvals, steps: step, crashes, events };
 }
 
 /** All records of the journal in a backup of a cluster's own state. */

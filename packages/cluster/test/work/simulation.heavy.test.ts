@@ -14,6 +14,7 @@ function checkCoverage(runs: readonly WorkRun[]): void {
     'redeliveries',
     'snapshots',
     'backups',
+    'approvals',
     'steps',
     'crashes',
   ] as const) {

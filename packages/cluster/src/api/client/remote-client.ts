@@ -146,6 +146,16 @@ export class RemoteClient extends ClusterApi {
   }
 
   protected openStore(request: StoreRequest, signal: AbortSignal): Promise<AnyStore> {
+    return this.#clientStores().store(request, signal);
+  }
+
+  protected async untilRelayed(store: string | undefined, signal: AbortSignal): Promise<void> {
+    this.#storesModule ??= await import('../../stores/client/client-stores.ts');
+    signal.throwIfAborted();
+    await this.#clientStores().untilRelayed(store, signal);
+  }
+
+  #clientStores(): ClientStores {
     const { ClientStores } = this.#storesModule!;
     this.#stores ??= new ClientStores({
       transport: this.#transport,
@@ -156,7 +166,7 @@ export class RemoteClient extends ClusterApi {
       zone: this.#zone,
       admission: this.#admission,
     });
-    return this.#stores.store(request, signal);
+    return this.#stores;
   }
 
   protected async find(key: string, signal: AbortSignal): Promise<Entry | undefined> {

@@ -243,6 +243,12 @@ export class ClusterMember extends ClusterApi implements MemberHandle {
     return (await this.#lazyStores.load()).store(request, signal);
   }
 
+  protected async untilRelayed(store: string | undefined, signal: AbortSignal): Promise<void> {
+    // Every member loads the code of stores once the cluster has one.
+    if (this.#lazyStores.isActive)
+      await (await this.#lazyStores.load()).relays.untilRelayed(store, signal);
+  }
+
   async objects(name: string, options?: ObjectsOptions): Promise<ReplicatedObjects> {
     const given = (await this.#lazyStores.module()).checkObjectsRequest(name, options);
     const signal = this.callSignal(given.signal);

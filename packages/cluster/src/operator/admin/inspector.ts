@@ -8,6 +8,7 @@
 import type { Broker, QueueCounts } from '@ds/broker';
 import type { Timer } from '@ds/clock';
 import type { Sagas } from '@ds/saga';
+import type { SagaRequestCounts } from '@ds/saga/operators';
 import type { Cluster } from '../../interfaces/cluster.ts';
 import { messageOf } from '../../member/waiting.ts';
 import { adopt, contextOf } from '../../services/context.ts';
@@ -36,6 +37,7 @@ export interface WorkReport {
   readonly topics: readonly TopicReport[];
   /** The number of sagas in each state. */
   readonly sagas: Readonly<Record<string, number>>;
+  readonly sagaRequests: SagaRequestCounts;
 }
 
 /** Open sagas append heartbeats to the journal, so they are closed when no operator uses them. */
@@ -111,11 +113,12 @@ class Inspector {
 
   async #survey(): Promise<WorkReport> {
     const broker = await this.broker();
-    const { sagaCounter } = await import('@ds/saga/operators');
+    const { countSagaRequests, sagaCounter } = await import('@ds/saga/operators');
     const journal = this.#currentJournal();
     this.#countSagas ??= sagaCounter(journal);
-    const [sagas, queueNames, topicInfos] = await Promise.all([
+    const [sagas, sagaRequests, queueNames, topicInfos] = await Promise.all([
       this.#countSagas(),
+      countSagaRequests(journal, this.#context.clock.now()),
       broker.queues(),
       broker.topics(),
     ]);
@@ -123,7 +126,7 @@ class Inspector {
       Promise.all(queueNames.map((name) => describeQueue(broker, name))),
       Promise.all(topicInfos.map(({ name }) => describeTopic(broker, name))),
     ]);
-    return { queues, topics, sagas };
+    return { queues, topics, sagas, sagaRequests };
   }
 
   #currentJournal(): Cluster['journal'] {

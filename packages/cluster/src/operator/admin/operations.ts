@@ -90,7 +90,8 @@ export interface Operations extends AccessOperations, DataOperations {
   alter: Operation<OfStore & { changes: StoreChanges }, StoreDefinition>;
   'cancel-alteration': Operation<OfStore, StoreDefinition>;
   'check-indexes': Operation<OfStore & { repair?: boolean | undefined }, WireIndexReport>;
-  drop: Operation<OfStore, void>;
+  /** It has a result only if work may have been lost. */
+  drop: Operation<OfStore, { readonly undelivered: readonly string[] } | undefined>;
   promote: Operation<OfShard & { force?: boolean | undefined }, void>;
   repair: Operation<OfStore & { acceptDataLoss?: boolean | undefined }, void>;
   rebuild: Operation<OfShard, void>;
@@ -199,9 +200,16 @@ export const OPERATIONS: Operations = {
       return { ...report, problems };
     },
   ),
-  drop: operation(STORE, ({ store }: OfStore, { cluster, signal }) =>
-    cluster.stores.drop(store, { signal }),
-  ),
+  drop: operation(STORE, async ({ store }: OfStore, { cluster, signal }) => {
+    let report: { readonly undelivered: readonly string[] } | undefined;
+    await cluster.stores.drop(store, {
+      signal,
+      onProgress: (progress) => {
+        report = progress;
+      },
+    });
+    return report?.undelivered.length ? report : undefined;
+  }),
   promote: operation(
     { ...STORE, ...MEMBER, shard: integer(0), force: flag },
     ({ store, member, ...options }: OfShard & { force?: boolean | undefined }, call) => {

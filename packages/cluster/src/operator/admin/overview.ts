@@ -42,6 +42,7 @@ export interface Overview extends ClusterReport, Partial<WorkReport> {
 
 /** A repair report lists no more keys than this. */
 const MAX_LOST = 1_000;
+const SAGA_REQUEST_WAIT_MS = 30_000;
 /** A disk is nearly full while less than this share of it is free, and less than `AMPLE_BYTES`. */
 const LOW_SHARE = 0.1;
 const AMPLE_BYTES = 5e9;
@@ -145,5 +146,16 @@ function warningsOf({ vitals, objectStores, work, workError }: Inventory): strin
   const { parked = 0 } = work.sagas;
   const sagas = parked === 1 ? '1 saga is' : `${parked} sagas are`;
   if (parked > 0) warnings.push(`${sagas} parked; see \`ds-saga list\``);
+  const { refusedLately, waitingMs } = work.sagaRequests;
+  if (refusedLately) {
+    warnings.push(
+      "sagas have refused a request of a transaction within the last day; the journal's stream 'saga-refused/requests' has the reasons",
+    );
+  }
+  if (waitingMs >= SAGA_REQUEST_WAIT_MS) {
+    warnings.push(
+      `a transaction's request for a saga has waited for ${Math.floor(waitingMs / 1_000)} s; check that a saga worker is running, and that every store is available`,
+    );
+  }
   return warnings;
 }

@@ -148,8 +148,9 @@ function addStores(stores: Command): void {
     .action(
       action(async (session, store: string) => {
         await session.confirm(`This deletes the store '${store}' and all its data.`, store);
-        await session.client.call('drop', { store });
-        await session.print({ dropped: store }, linesOf(`dropped ${store}`));
+        const report = await session.client.call('drop', { store });
+        const losses = (report?.undelivered ?? []).map((each) => `not delivered: ${each}`);
+        await session.print({ dropped: store, ...report }, linesOf(`dropped ${store}`, ...losses));
       }),
     );
 }

@@ -93,5 +93,15 @@ function addReplicaMetrics(registry: Registry, replicas: () => readonly ReplicaS
   add('ds_replica_serving', '1 if this replica accepts calls, else 0.', serving);
   add('ds_replica_leader', '1 if this replica leads its shard, else 0.', leading);
   add('ds_replica_bytes', "Disk usage of this replica's engine.", size);
+  add(
+    'ds_outbox_entries',
+    "The entries of a shard's outbox that its leader has yet to deliver.",
+    of(({ outbox }) => outbox?.entries ?? 0),
+  );
+  add(
+    'ds_outbox_stalled_seconds',
+    'For how long the leader has delivered none of those entries.',
+    of(({ outbox }) => (outbox?.stalledMs ?? 0) / 1_000),
+  );
   add('ds_replica_problems', 'Open problems of this replica, by kind.', byKind, 'kind');
 }

@@ -86,6 +86,14 @@ const METRICS: Readonly<Record<string, Definition>> = {
     labels: ['state'],
     samples: ({ work }) => Object.entries(work?.sagas ?? {}).map(([state, n]) => [n, state]),
   },
+  ds_saga_requests_refused: {
+    help: 'The starts and signals of transactions that sagas have refused, since the cluster was created.',
+    samples: ({ work }) => (work ? [[work.sagaRequests.refused]] : []),
+  },
+  ds_saga_requests_wait_seconds: {
+    help: 'For how long the oldest start or signal of a transaction has waited for a worker or a store.',
+    samples: ({ work }) => (work ? [[work.sagaRequests.waitingMs / 1_000]] : []),
+  },
 };
 
 /** Returns the function that sets them before a scrape. What is unknown is absent, and not 0. */

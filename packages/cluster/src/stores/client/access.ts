@@ -7,7 +7,7 @@ import { ClusterError } from '../../errors.ts';
 import type { StoreHandle } from '../../interfaces/store.ts';
 import { checkDefinition, type StoreRequest } from '../definition.ts';
 import type { StoreRecord } from '../records.ts';
-import { SCOPE } from '../transaction-outbox.ts';
+import { hashOfStore, SCOPE } from '../transaction-outbox.ts';
 import { withSchema } from './schema-validation.ts';
 
 export type { StoreAccess } from '@ds/raft-store/host';
@@ -22,11 +22,12 @@ export function openHandle(
   { encoding = 'bytes', schema, cluster }: StoreRequest,
   clock: Clock,
 ): AnyStore {
+  const store = hashOfStore(record().name);
   const plain = openPlainHandle(access, {
     name: record().name,
     encoding,
     clock,
-    onAttempt: (tx) => Object.assign(tx, { [SCOPE]: { cluster, tx } }),
+    onAttempt: (tx) => Object.assign(tx, { [SCOPE]: { cluster, store, tx } }),
     feedError: (error) =>
       error instanceof RaftStoreError
         ? new ClusterError('CLUSTER_POSITION_EXPIRED', error.message)

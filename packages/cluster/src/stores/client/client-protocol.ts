@@ -5,12 +5,15 @@
  *         ->  { record } or { error: [code, message] }
  *     ['follow', [id, ...], null, format]
  *         ->  { records, dropped: [id, ...], up: [member, ...], zones }
+ *     ['relayed', the hash of a store's name or null]
+ *         ->  {} or { error: message }; from 0.7.0 on
  *
  * `zones` lists `[member, zone]`, and is absent before 0.6.0. `format` is the latest that the client can use. A client of 0.4.0 sends none.
  */
 import { arrayOf, text } from '@ds/internal';
 import { ClusterError, type ClusterErrorCode } from '../../errors.ts';
 import type { Rights } from '../../member/access/rights.ts';
+import { messageOf } from '../../member/waiting.ts';
 import {
   checkRequest,
   checkSameDefinition,
@@ -18,6 +21,7 @@ import {
   type StoreRequest,
 } from '../definition.ts';
 import type { StoreHost } from '../host/host.ts';
+import { RELAYED } from '../keys-and-channels.ts';
 import {
   checkStoreRecord,
   definitionsOf,
@@ -35,6 +39,8 @@ const FINAL: readonly string[] = [
   'CLUSTER_UNSAFE_CHANGE',
   'CLUSTER_PERMISSION_DENIED',
 ];
+
+const UNRELAYED = 'a store did not confirm that the work of its transactions has been relayed';
 
 /** @param rights undefined for a client with the plain token */
 export async function answerClient(
@@ -63,6 +69,13 @@ export async function answerClient(
     const { members, isAlive } = host.layout();
     const zones = [...host.catalog.hosts].flatMap(([id, { zone }]) => (zone ? [[id, zone]] : []));
     return JSON.stringify({ records, dropped, up: members.filter(isAlive), zones });
+  }
+  if (kind === RELAYED && (subject === null || typeof subject === 'string')) {
+    return host.relays.untilRelayed(subject ?? undefined, signal).then(
+      () => '{}',
+      // The message names stores, which a named token may not be allowed to see.
+      (error) => JSON.stringify({ error: rights ? UNRELAYED : messageOf(error) }),
+    );
   }
   if (kind !== 'open') throw new TypeError('malformed request about a store');
   try {

@@ -5,6 +5,7 @@
 
 import type { Timer } from '@ds/clock';
 import { eitherSignal, orAborted } from '@ds/internal';
+import { KvError } from '@ds/kv';
 import { RaftStore } from '@ds/raft-store/host';
 import { auxiliary, Requests, type Transport, TransportError } from '@ds/transport';
 import { denialIn } from '../../member/access/denials.ts';
@@ -12,7 +13,7 @@ import { idOfClient } from '../../member/access/token-format.ts';
 import type { Admission } from '../../member/clients/admission.ts';
 import { messageOf, pause } from '../../member/waiting.ts';
 import { isRaft, type StoreRequest } from '../definition.ts';
-import { CLIENT_CHANNEL, decodeText } from '../keys-and-channels.ts';
+import { CLIENT_CHANNEL, decodeText, RELAYED } from '../keys-and-channels.ts';
 import { SharedStore } from '../layered/open-store.ts';
 import type { Ports } from '../layered/router.ts';
 import { type Converted, followConversion } from '../legacy/converted-access.ts';
@@ -87,6 +88,18 @@ export class ClientStores {
     const mayConvert = isRaft(record.definition) && (!store.raft || record.predecessor);
     const following = mayConvert ? followConversion(access, () => this.#converted(store)) : access;
     return openHandle(following, () => this.#latest(store).record, request, this.#parts.clock);
+  }
+
+  /** See host/relay-waits.ts. */
+  async untilRelayed(store: string | undefined, caller: AbortSignal): Promise<void> {
+    const signal = eitherSignal(caller, this.#closing.signal);
+    try {
+      const { error } = Object(JSON.parse(await this.#ask([RELAYED, store ?? null], signal)));
+      if (error !== undefined) throw new KvError('KV_UNAVAILABLE', String(error));
+    } catch (error) {
+      // A member before 0.7.0 takes the request for malformed, and cannot wait.
+      if (!(error instanceof TransportError && error.code === 'REQUEST_FAILED')) throw error;
+    }
   }
 
   async close(): Promise<void> {

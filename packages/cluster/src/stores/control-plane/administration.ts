@@ -16,12 +16,13 @@ import {
   signal as signalKind,
 } from '@ds/internal';
 import type { IndexReport } from '@ds/raft-store';
-import { auditIndexes } from '@ds/raft-store/host';
+import { auditIndexes, dropAfterRelay } from '@ds/raft-store/host';
 import { ClusterError } from '../../errors.ts';
 import type { WaitOptions } from '../../interfaces/cluster.ts';
 import type {
   AlterOptions,
   CheckIndexesOptions,
+  DropOptions,
   MoveOptions,
   PromoteStoreOptions,
   RepairStoreOptions,
@@ -62,6 +63,7 @@ import { statusOf } from './status.ts';
 const WAIT: Fields<WaitOptions> = { signal: signalKind };
 const MOVE: Fields<MoveOptions> = { ...WAIT, onProgress: callable };
 const ALTER: Fields<AlterOptions> = { ...WAIT, onProgress: callable };
+const DROP: Fields<DropOptions> = { ...WAIT, onProgress: callable };
 const CHECK_INDEXES: Fields<CheckIndexesOptions> = { ...WAIT, repair: flag };
 const SHARD: Fields<ShardOptions> = { ...WAIT, shard: integer(0) };
 const PROMOTE: Fields<PromoteStoreOptions> = { ...SHARD, force: flag };
@@ -122,13 +124,25 @@ export class Administration implements StoresHandle {
     return auditIndexes(store, repair, signal);
   }
 
-  async drop(name: string, options?: WaitOptions): Promise<void> {
+  async drop(name: string, options?: DropOptions): Promise<void> {
     argument('drop: the store', name, STORE_NAME);
-    const signal = await this.#begin(checkOptions('drop', options, WAIT));
-    const { id } = this.#record(name);
+    const { onProgress, ...wait } = checkOptions('drop', options, DROP);
+    const signal = await this.#begin(wait);
+    const { id, isReady } = this.#record(name);
     const edit = (store: StoreRecord | undefined) =>
       store?.id === id || store?.predecessor?.id === id ? undefined : store;
-    await this.#host.catalog.updateStore(name, edit, signal);
+    const drop = async (): Promise<void> =>
+      void (await this.#host.catalog.updateStore(name, edit, signal));
+    const router = isReady ? this.#host.hosted(id)?.raft?.store.router : undefined;
+    const undelivered = router
+      ? await dropAfterRelay(router, drop, signal)
+      : await drop().then(() => []);
+    if (undelivered.length > 0) {
+      this.#host.parts.onProblem(
+        `store '${name}' was dropped with jobs, messages or saga requests that may not have been delivered: ${undelivered.join('; ')}`,
+      );
+    }
+    onProgress?.({ undelivered });
   }
 
   async drain(member: string, options?: MoveOptions): Promise<void> {

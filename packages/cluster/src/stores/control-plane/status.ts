@@ -18,6 +18,8 @@ export interface Survey {
 /** Longer than an election or the start of a replica, which need no operator. */
 const TRANSIENT_MS = 2_000;
 const RETRY_MS = 250;
+/** Longer than a failover of the journal. */
+const STALLED_OUTBOX_MS = 10_000;
 
 export async function statusOf(host: StoreHost, signal: AbortSignal): Promise<StoresStatus> {
   const { clock } = host.parts;
@@ -151,8 +153,14 @@ function problemsOf(
     const remedy = 'they are added once enough members are up and not draining';
     problems.push(`a shard has ${fewest} of ${wanted} replicas; ${remedy}`);
   }
-  for (const { shard, member, role, error, problems: own } of replicas) {
+  for (const { shard, member, role, error, outbox, problems: own } of replicas) {
     const where = `shard ${shard} on '${member}'`;
+    if (outbox && outbox.stalledMs >= STALLED_OUTBOX_MS) {
+      const stall = `${outbox.entries} entries with jobs, messages or saga requests have waited in its outbox for ${Math.floor(outbox.stalledMs / 1_000)} s`;
+      problems.push(
+        `${where}: ${stall}; the journal needs a majority of the voters, and free disk space`,
+      );
+    }
     const engine = role === 'failed' ? own.find(({ kind }) => kind === 'engine-failed') : undefined;
     for (const { kind, message, remedy } of own.filter((problem) => problem !== engine)) {
       const command =

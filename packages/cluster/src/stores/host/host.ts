@@ -61,6 +61,7 @@ import { GrantWatch } from './grant-watch.ts';
 import { HostedObjects } from './hosted-objects.ts';
 import { HostedStore } from './hosted-store.ts';
 import { MemberCalls } from './member-calls.ts';
+import { RelayWaits } from './relay-waits.ts';
 import { sweep } from './replica-directories.ts';
 
 export { checkRequest } from '../definition.ts';
@@ -90,6 +91,7 @@ export class StoreHost {
   readonly disk: DiskMeter;
   readonly planner: Planner = new Planner(this);
   readonly administration: Administration = new Administration(this);
+  readonly relays: RelayWaits = new RelayWaits(this);
   readonly #closing = new AbortController();
   readonly closed: AbortSignal = this.#closing.signal;
   /** The unused directories that `sweep` kept. */

@@ -137,6 +137,7 @@ export class HostedReplica {
     const { role = this.failure ? 'failed' : 'opening', problems = [] } =
       this.replica?.state() ?? {};
     const engine = this.#hosting.engines.get(`${this.directory}/store`)?.status();
+    const outbox = this.replica?.server?.outbox;
     return {
       store: this.#store.name,
       shard: this.#index,
@@ -146,6 +147,7 @@ export class HostedReplica {
       problems: this.#stepError === NO_SOURCE.message ? [...problems, NO_SOURCE] : problems,
       bytes: engine?.state === 'open' ? engine.bytes : 0,
       error: this.#stepError,
+      ...(outbox && outbox.entries > 0 && { outbox }),
     };
   }
 
