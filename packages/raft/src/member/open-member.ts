@@ -140,8 +140,8 @@ export async function openRaftMember(
     });
     // Closed after the node, so that commands in flight can finish while leadership is handed over.
     opened.splice(-1, 0, () => client.close());
-    node.onChange((status) => followLeader(client, status));
-    followLeader(client, node.status());
+    const follow = serverFollower(client);
+    node.onChange(follow);
 
     const { encode, decode } = CODECS[encoding ?? 'json'];
     let closing: Promise<void> | undefined;
@@ -154,8 +154,11 @@ export async function openRaftMember(
       self,
       node,
       machine,
-      propose: async (command, options) =>
-        decode(await client.propose(encode('propose: the command', command), options)),
+      async propose(command, options) {
+        // A change of the membership alone emits no event.
+        follow(node.status());
+        return decode(await client.propose(encode('propose: the command', command), options));
+      },
       async query(asked, options) {
         const encoded = encode('query: the query', asked);
         await node.readIndex(options);
@@ -174,8 +177,16 @@ export async function openRaftMember(
   }
 }
 
-/** The node learns of a new leader sooner than the client's attempts would time out. */
-function followLeader(client: RaftClient, { self, leader, members }: RaftStatus): void {
-  client.setServers([...new Set([leader ?? self, ...members])]);
-  if (leader !== undefined) client.setLeader(leader);
+/**
+ * Returns a function that points `client` at the members and the leader of a status. The node learns
+ * of a new leader sooner than the client's attempts would time out.
+ */
+function serverFollower(client: RaftClient): (status: RaftStatus) => void {
+  let known: Pick<RaftStatus, 'leader' | 'configuration'> | undefined;
+  return ({ self, leader, members, configuration }) => {
+    if (configuration === known?.configuration && leader === known.leader) return;
+    known = { leader, configuration };
+    client.setServers([...new Set([leader ?? self, ...members])]);
+    if (leader !== undefined) client.setLeader(leader);
+  };
 }

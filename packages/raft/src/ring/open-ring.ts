@@ -6,7 +6,7 @@
  * it owns a key. It leaves in the opposite order. Both are driven by replicated state, so a new
  * leader finishes what its predecessor began.
  */
-import { type Clock, recoveringClock, sleep } from '@ds/clock';
+import { type Clock, deadline, recoveringClock, sleep } from '@ds/clock';
 import type { HashRing } from '@ds/hashring';
 import { argument, checkOptions, eitherSignal, invokeSafely } from '@ds/internal';
 import type { NodeId } from '@ds/transport';
@@ -107,6 +107,8 @@ type RosterMember = RaftMember<RosterCommand, readonly NodeId[], void, RosterSta
 
 /** How often `ready` looks at the local ring. */
 const READY_POLL_MS = 50;
+/** How long a node that is being added waits for a ring before it asks again. */
+const JOIN_TIMEOUT_MS = 5_000;
 
 class RingNode implements Ring {
   readonly view: RingView;
@@ -132,6 +134,8 @@ class RingNode implements Ring {
     });
     this.view = Object.assign(() => this.#current.current, { maxLagMs: MAX_AGE_MS });
     void this.#maintain();
+    // It ends with an error only when the ring closes.
+    void Promise.allSettled([this.#finishJoining()]);
   }
 
   async ready(options?: WaitOptions): Promise<HashRing> {
@@ -197,13 +201,40 @@ class RingNode implements Ring {
     }
   }
 
+  /**
+   * A leader may send its log to a new node, and fail before the entry that adds the node is committed.
+   * Its successor knows nothing of that node, and admits only empty ones unasked. So a node asks again
+   * until it is a voter, whenever it has had a log but no ring for a while.
+   */
+  async #finishJoining(): Promise<void> {
+    const { signal } = this.#closed;
+    const { self, lastIndex, members } = this.#member.status();
+    // A node that restarts with a log that does not list it was removed.
+    if (lastIndex > 0 && !members.includes(self)) return;
+    let stalledMs = 0;
+    for (;;) {
+      const status = this.#member.status();
+      if (status.configuration.voters.includes(self)) return;
+      stalledMs = status.lastIndex > 0 && this.view() === undefined ? stalledMs + REFRESH_MS : 0;
+      if (stalledMs >= JOIN_TIMEOUT_MS) {
+        stalledMs = 0;
+        // The request must not linger until after this node has been added, and perhaps removed.
+        const limit = deadline(this.#clock, JOIN_TIMEOUT_MS, signal);
+        const asked = this.#member.propose({ type: 'join', id: self }, { signal: limit.signal });
+        await Promise.allSettled([asked]);
+        limit[Symbol.dispose]();
+      }
+      await sleep(this.#clock, REFRESH_MS, signal);
+    }
+  }
+
   /** Takes the next step for every node on which the Raft group and the roster differ. */
   #reconcile({ configuration, members, joinRequests = [] }: RaftStatus): void {
     const { node } = this.#member;
-    const { nodes, leaving } = this.#roster;
+    const { nodes, joining, leaving } = this.#roster;
     const { mayJoin = () => true } = this.#options;
-    for (const id of joinRequests) {
-      if (leaving.includes(id)) continue;
+    for (const id of [...joinRequests, ...joining]) {
+      if (leaving.includes(id) || configuration.voters.includes(id)) continue;
       this.#start(`add '${id}'`, async () => {
         if (mayJoin(id)) await node.changeMembers([{ type: 'voter', id }]);
       });

@@ -13,6 +13,8 @@ export interface RosterState {
   epoch: number;
   nodes: NodeId[];
   down: NodeId[];
+  /** Nodes whose admission was lost with a leader, and that the next one must add again. */
+  joining: NodeId[];
   /** Nodes that have left the ring, and that the leader must still remove from the Raft group. */
   leaving: NodeId[];
 }
@@ -22,6 +24,8 @@ export type RosterCommand =
   | { readonly type: 'add'; readonly ids: readonly NodeId[] }
   /** From the leader: the complete list of silent nodes. */
   | { readonly type: 'down'; readonly ids: readonly NodeId[] }
+  /** From a node whose admission was interrupted. */
+  | { readonly type: 'join'; readonly id: NodeId }
   /** From any node: takes the keys of a node away, and asks the leader to remove it. */
   | { readonly type: 'leave'; readonly id: NodeId }
   /** From the leader: the node is out of the Raft group. */
@@ -29,14 +33,23 @@ export type RosterCommand =
   /** Changes nothing. It is a command because a removed node can no longer read its own state. */
   | { readonly type: 'poll' };
 
-export const EMPTY_ROSTER: RosterState = { epoch: 0, nodes: [], down: [], leaving: [] };
+export const EMPTY_ROSTER: RosterState = {
+  epoch: 0,
+  nodes: [],
+  down: [],
+  joining: [],
+  leaving: [],
+};
 
 /** Returns the nodes that are still leaving. */
 export function applyToRoster(roster: RosterState, command: RosterCommand): readonly NodeId[] {
-  const { nodes, down, leaving } = roster;
+  const { nodes, down, joining, leaving } = roster;
   if (command.type === 'add') {
     const added = command.ids.filter((id) => !nodes.includes(id) && !leaving.includes(id));
     change(roster, [...nodes, ...added], down);
+    roster.joining = joining.filter((id) => !added.includes(id));
+  } else if (command.type === 'join') {
+    if (![...nodes, ...joining, ...leaving].includes(command.id)) joining.push(command.id);
   } else if (command.type === 'down') {
     change(roster, nodes, command.ids);
   } else if (command.type === 'leave') {
@@ -45,6 +58,7 @@ export function applyToRoster(roster: RosterState, command: RosterCommand): read
       throw new RangeError(`'${command.id}' is the last node of the ring; close it instead`);
     }
     change(roster, rest, down);
+    roster.joining = joining.filter((id) => id !== command.id);
     if (!leaving.includes(command.id)) leaving.push(command.id);
   } else if (command.type === 'left') {
     roster.leaving = leaving.filter((id) => id !== command.id);
