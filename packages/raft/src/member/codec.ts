@@ -12,7 +12,7 @@ export interface Codec {
   decode(encoded: Uint8Array): unknown;
 }
 
-const decoder = /* @__PURE__ */ new TextDecoder();
+const decoder = /* @__PURE__ */ new TextDecoder('utf-8', { ignoreBOM: true });
 
 export const CODECS: Readonly<Record<RaftEncoding, Codec>> = {
   // No JSON text is empty, so no bytes stand for `undefined`.

@@ -90,7 +90,9 @@ export class ObjectMachine<State extends object> extends KeyValueMachine {
     this.#savedIndex ??= this.appliedIndex;
     const records = [...this.#store.range(STATE_RECORDS)];
     if (records.length === 0) return;
-    const text = new TextDecoder().decode(concat(...records.map(({ value }) => value)));
+    const text = new TextDecoder('utf-8', { ignoreBOM: true }).decode(
+      concat(...records.map(({ value }) => value)),
+    );
     this.state = JSON.parse(text) as State;
     await this.#store.write(records.map(({ key }) => ({ type: 'delete', key })));
   }
