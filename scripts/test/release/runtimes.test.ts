@@ -4,20 +4,30 @@
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdirSync, readFileSync, rmSync, statSync, symlinkSync } from 'node:fs';
+import {
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { beforeAll, describe, expect, it, onTestFinished, type TestContext } from 'vitest';
+import {
+  CERTIFICATE,
+  CERTIFICATE_KEY,
+} from '../../../packages/gateway/test/support/certificate.ts';
 import { reservePorts } from '../../../packages/internal/test/reserve-ports.ts';
 import { asEsm, asWorker, runnableExamples } from '../../checks/example.mjs';
 import { publicPackages, ROOT, SCRATCH } from '../../setup/workspace.mjs';
 import { attempt, run, TIMEOUT_MS, temporaryDirectory, unavailable, write } from './project.ts';
+import { checkService } from './starter.ts';
 import { testOnWorkerd } from './workerd.ts';
 
-const PACKAGES = [
-  ...['clock', 'crdt', 'raft', 'storage-lsm', 'storage-btree', 'hashring', 'saga', 'cache'],
-  ...['ratelimit', 'transport-ws'],
-];
+const PACKAGES = publicPackages().map(({ name }) => name);
 /** Each is the name of an npm package and of its program. */
 const INSTALLED = ['node', 'bun', 'deno', 'workerd'];
 const FRESH_MS = 7 * 24 * 3_600_000;
@@ -43,6 +53,8 @@ let installFailure = 'npm installed no such program';
 beforeAll(async () => {
   write(project, 'package.json', MANIFEST);
   mkdirSync(join(project, 'node_modules/@ds'), { recursive: true });
+  const telemetry = 'node_modules/@opentelemetry';
+  symlinkSync(join(ROOT, 'packages/otel', telemetry), join(project, telemetry));
   for (const { dir, manifest } of publicPackages()) {
     symlinkSync(dir, join(project, 'node_modules', manifest.name));
   }
@@ -50,16 +62,41 @@ beforeAll(async () => {
 }, TIMEOUT_MS);
 
 describe.each(Object.entries(RUNTIMES))('under %s', (runtime, [program, ...args]) => {
-  it.for(PACKAGES)('the examples of @ds/%s run', async (name, context) => {
+  // readmes.test.ts runs them under the Node of the tests.
+  it.for(program === process.execPath ? [] : PACKAGES)(
+    'the examples of @ds/%s run',
+    async (name, context) => {
+      need(program, context);
+      for (const { code, line } of examplesOf(name)) {
+        const cwd = join(project, runtime, `${name}-${line}`);
+        // An example that starts itself as a child process needs Deno's permission for that.
+        const isSpawning = runtime === 'Deno' && code.includes('node:child_process');
+        const more = isSpawning ? ['--allow-run', '--allow-env', '--allow-read'] : [];
+        const flags = args.filter((flag) => !more.some((wider) => flag.startsWith(wider)));
+        await run(cwd, program, ...flags, ...more, write(cwd, 'example.mjs', asEsm(code)));
+      }
+    },
+  );
+
+  it('the starter serves, with its member on a thread', async (context) => {
     need(program, context);
-    for (const { code, line } of examplesOf(name)) {
-      const cwd = join(project, runtime, `${name}-${line}`);
-      // An example that starts itself as a child process needs Deno's permission for that.
-      const isSpawning = runtime === 'Deno' && code.includes('node:child_process');
-      const more = isSpawning ? ['--allow-run', '--allow-env', '--allow-read'] : [];
-      const flags = args.filter((flag) => !more.some((wider) => flag.startsWith(wider)));
-      await run(cwd, program, ...flags, ...more, write(cwd, 'example.mjs', asEsm(code)));
+    const cwd = join(project, runtime, 'starter');
+    const sources = join(ROOT, 'scripts/starter/template/src');
+    for (const name of readdirSync(sources)) {
+      const code = asEsm(readFileSync(join(sources, name), 'utf8')).replaceAll(".ts'", ".js'");
+      write(cwd, name.replace(/ts$/, 'js'), code);
     }
+    // The starter takes its settings from the environment.
+    const flags = args.map((flag) => flag.replace(/(?<=--allow-env)=.*/, ''));
+    await checkService(cwd, [program, ...flags, 'main.js'], 1);
+  });
+
+  it('the gateway proxies uploads and slow downloads over both protocols', async (context) => {
+    need(program, context);
+    const cwd = join(project, runtime, 'gateway');
+    write(cwd, 'cert.pem', CERTIFICATE);
+    write(cwd, 'key.pem', CERTIFICATE_KEY);
+    await run(cwd, program, ...args, write(cwd, 'main.mjs', beside('runtime-gateway.mjs')));
   });
 
   it('a cluster of three processes keeps every write while each is killed', async (context) => {

@@ -10,13 +10,21 @@ import { TIMEOUT_MS } from './project.ts';
 
 const PATIENT = { timeout: TIMEOUT_MS / 2, interval: 100 };
 
-/** Runs a script of the project until `nodes` nodes serve, and pays through each of them. */
-export async function checkService(project: string, script: string, nodes: number): Promise<void> {
+/**
+ * Runs the project until `nodes` nodes serve, and pays through each of them.
+ * @param script the name of one of its scripts, or a command
+ */
+export async function checkService(
+  project: string,
+  script: string | readonly string[],
+  nodes: number,
+): Promise<void> {
   const members: Record<string, string> = {};
   for (const name of ['a', 'b', 'c']) members[name] = `ws://127.0.0.1:${await freePort()}`;
   const settings = { PORT: '0', ...(nodes > 1 && { MEMBERS: JSON.stringify(members) }) };
   const env = toolEnvironment({ NODE_OPTIONS: '', ...settings });
-  const child = spawn('npm', ['run', script], { cwd: project, env, detached: true });
+  const [program, ...args] = typeof script === 'string' ? ['npm', 'run', script] : script;
+  const child = spawn(program!, args, { cwd: project, env, detached: true });
   let output = '';
   for (const stream of [child.stdout, child.stderr]) stream.on('data', (text) => (output += text));
   let hasEnded = false;

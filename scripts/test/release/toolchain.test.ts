@@ -4,6 +4,7 @@ import { get } from 'node:http';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { afterAll, beforeAll, beforeEach, expect, it, vi } from 'vitest';
+import { capture } from '../../setup/child.mjs';
 import { ROOT } from '../../setup/workspace.mjs';
 import { freePort } from '../../testing/free-port.ts';
 import { attempt, node, TIMEOUT_MS, temporaryDirectory, unavailable, write } from './project.ts';
@@ -119,6 +120,20 @@ it("works under Jest's default settings", async () => {
     '--no-watchman',
     `--cacheDirectory=${project}/cache`,
   );
+});
+
+it('works under Vitest with jsdom, whose Uint8Array is not that of Node', async () => {
+  const test = `test('the cluster', async () => {
+  expect(Buffer.alloc(1)).not.toBeInstanceOf(Uint8Array);
+  expect(await main()).toBe('${RESULT}');
+}, ${TIMEOUT_MS});`;
+  write(project, 'cluster.test.mjs', ESM + application(port) + MAIN + test);
+  write(
+    project,
+    'vitest.config.mjs',
+    "export default { test: { environment: 'jsdom', globals: true } };",
+  );
+  await node(project, tool('vitest/vitest.mjs'), 'run');
 });
 
 it.for([
@@ -242,29 +257,88 @@ export default {
   );
 });
 
+/** Writes the settings of Next.js, and returns its environment variables. */
+function configureNext(): { NODE_OPTIONS: string } {
+  // The links to third-party packages lead to the repository's store.
+  const config = { turbopack: { root: ROOT }, experimental: { cpus: 1 } };
+  write(project, 'next.config.js', `module.exports = ${JSON.stringify(config)};`);
+  // Next.js would ask the registry for a newer version.
+  return { NODE_OPTIONS: `--require ${JSON.stringify(write(project, 'offline.cjs', OFFLINE))}` };
+}
+
 it("works through reloads of Next.js's dev server, in two routes", async () => {
   const route = `
 import { getApplication } from '../../application.js';
 export const GET = async () => Response.json(await (await getApplication()).visit());`;
   for (const name of ['a', 'b']) write(project, `app/${name}/route.js`, route);
-  // The links to third-party packages lead to the repository's store.
-  write(
-    project,
-    'next.config.js',
-    `module.exports = { turbopack: { root: ${JSON.stringify(ROOT)} } };`,
-  );
-  // Next.js would ask the registry for a newer version.
-  const offline = write(project, 'offline.cjs', OFFLINE);
+  const variables = configureNext();
   const lazily = 'let opening;\nexport const getApplication = () => (opening ??= open());';
   await expectReloads(
     (edition) => write(project, 'application.js', ESM + application(port, edition) + lazily),
     () =>
-      start(project, [tool('next/dist/bin/next'), 'dev', '-H', '127.0.0.1', '-p', `${httpPort}`], {
-        NODE_OPTIONS: `--require ${JSON.stringify(offline)}`,
-      }),
+      start(
+        project,
+        [tool('next/dist/bin/next'), 'dev', '-H', '127.0.0.1', '-p', `${httpPort}`],
+        variables,
+      ),
     ['/a', '/b'],
   );
 });
+
+it.for(['--turbopack', '--webpack'])(
+  'a production build of Next.js with %s serves a route and a page in turns',
+  async (bundler) => {
+    const shared = `
+import { openSagas } from '@ds/cluster/services';
+import { saga } from '@ds/saga';
+const order = saga('order').step('pack', { run: () => 'packed', compensate: null });
+async function openAll() {
+  const { cluster, visit } = await open();
+  const sagas = await openSagas(cluster, [order]);
+  const client = await connectCluster({ members, token });
+  const notes = await client.store('notes', undefined, { encoding: 'json' });
+  return async () => {
+    const { visits } = await visit();
+    // Long enough for the addon of ws, which webpack replaces.
+    await notes.put('text', 'a'.repeat(1000));
+    const { pack } = await (await sagas.start(order, 'order' + visits)).result();
+    return 'visit ' + visits + ' ' + pack;
+  };
+}
+let opening;
+export const serve = async () => (await (opening ??= openAll()))();`;
+    const head =
+      "import { serve } from '../../application.js';\nexport const dynamic = 'force-dynamic';\n";
+    write(project, 'application.js', ESM + application(port) + shared);
+    write(
+      project,
+      'app/route/route.js',
+      `${head}export const GET = async () => new Response(await serve());`,
+    );
+    write(project, 'app/page/page.js', `${head}export default async () => <p>{await serve()}</p>;`);
+    write(
+      project,
+      'app/layout.js',
+      'export default ({ children }) => <html><body>{children}</body></html>;',
+    );
+    const variables = configureNext();
+    const next = tool('next/dist/bin/next');
+    const env = { ...variables, NODE_PATH: '', NEXT_TELEMETRY_DISABLED: '1' };
+    const options = { cwd: project, env, timeoutMs: TIMEOUT_MS };
+    const built = await capture(process.execPath, [next, 'build', bundler], options);
+    expect(built.code, built.output).toBe(0);
+
+    const output = start(
+      project,
+      [next, 'start', '-H', '127.0.0.1', '-p', `${httpPort}`],
+      variables,
+    );
+    await vi.waitFor(() => request('/absent'), PATIENT);
+    for (const [at, path] of ['/route', '/page', '/route', '/page'].entries()) {
+      expect(await request(path), output()).toContain(`visit ${at + 1} packed`);
+    }
+  },
+);
 
 /** Writes the files of docs/processes.md, with free ports. */
 function writeRecipe(): void {

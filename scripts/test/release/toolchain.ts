@@ -21,11 +21,13 @@ import { attempt, write } from './project.ts';
 const TOOLS = {
   esbuild: '0.28.2',
   jest: '30.5.2',
+  jsdom: '27.4.0',
   next: '16.5.3',
   pm2: '7.0.4',
   react: '19.3.1',
   'react-dom': '19.3.1',
   vite: '8.4.6',
+  vitest: '4.1.12',
 };
 const HOME = join(SCRATCH, 'toolchain');
 

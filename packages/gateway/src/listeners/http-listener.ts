@@ -163,6 +163,14 @@ export class HttpListener extends Listening {
         serveHttp1.call(server, socket);
       }
     });
+    if (!process.versions.bun) return;
+    // Bun's own HTTP/1 parser watches an HTTP/2 connection too, and would close it with an error.
+    // A listener for that event would also switch off the responses to malformed HTTP/1 requests.
+    const emit = server.emit.bind(server) as (event: string, ...given: unknown[]) => boolean;
+    server.emit = (event: string, ...given: unknown[]) => {
+      const isSpurious = event === 'clientError' && (given[1] as TLSSocket).alpnProtocol === 'h2';
+      return isSpurious || emit(event, ...given);
+    };
   }
 
   /** Changes the two cases in which Node closes a connection before its response has arrived. */
