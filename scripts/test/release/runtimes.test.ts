@@ -72,6 +72,8 @@ describe.each(Object.entries(RUNTIMES))('under %s', (runtime, [program, ...args]
         // An example that starts itself as a child process needs Deno's permission for that.
         const isSpawning = runtime === 'Deno' && code.includes('node:child_process');
         const more = isSpawning ? ['--allow-run', '--allow-env', '--allow-read'] : [];
+        // OpenTelemetry's SDK reads its settings from the environment, and detects its host.
+        if (runtime === 'Deno' && name === 'otel') more.push('--allow-env', '--allow-sys');
         const flags = args.filter((flag) => !more.some((wider) => flag.startsWith(wider)));
         await run(cwd, program, ...flags, ...more, write(cwd, 'example.mjs', asEsm(code)));
       }

@@ -6,6 +6,7 @@ import { text } from 'node:stream/consumers';
 import { afterAll, beforeAll, beforeEach, expect, it, vi } from 'vitest';
 import { capture } from '../../setup/child.mjs';
 import { ROOT } from '../../setup/workspace.mjs';
+import { IS_EXTENDED } from '../../testing/extended.ts';
 import { freePort } from '../../testing/free-port.ts';
 import { attempt, node, TIMEOUT_MS, temporaryDirectory, unavailable, write } from './project.ts';
 import { createWorkspace, installTools, removeWorkspace, start, tool } from './toolchain.ts';
@@ -285,7 +286,20 @@ export const GET = async () => Response.json(await (await getApplication()).visi
   );
 });
 
-it.for(['--turbopack', '--webpack'])(
+it.for([
+  ['main.mjs', "await import('./program.mjs');"],
+  ['main.cjs', "require('./program.cjs');"],
+])('works from %s if the addon of ws is an empty module, as in webpack', async ([file, load]) => {
+  const stub = `const Module = process.getBuiltinModule('node:module');
+const { _load } = Module;
+Module._load = (name, ...rest) => (name === 'bufferutil' ? {} : _load(name, ...rest));`;
+  write(project, 'program.mjs', ESM + application(port) + MAIN + PRINT);
+  write(project, 'program.cjs', COMMONJS + application(port) + MAIN + PRINT);
+  expect((await node(project, write(project, file!, stub + load))).trim()).toBe(RESULT);
+});
+
+// webpack takes a minute of CPU time.
+it.for(IS_EXTENDED ? ['--turbopack', '--webpack'] : ['--turbopack'])(
   'a production build of Next.js with %s serves a route and a page in turns',
   async (bundler) => {
     const shared = `
