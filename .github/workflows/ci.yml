@@ -27,13 +27,25 @@ jobs:
     timeout-minutes: 20
     strategy:
       matrix:
-        node: ["20.19", "24"]
+        node: ["20.19", "24", "latest"]
     steps:
       - uses: actions/checkout@v6
       - uses: actions/setup-node@v6
         with:
           node-version: ${{ matrix.node }}
       - run: npm test
+
+  # HTTP/2 and sockets behave differently between releases of Node, and the full suite runs on 20.
+  gateway:
+    runs-on: ubuntu-latest
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v6
+      - uses: actions/setup-node@v6
+        with:
+          node-version: latest
+      - run: npm test -- gateway
+      - run: npx vitest run packages/gateway
 
   # A newcomer's first commands, and the tests of the code that differs between systems.
   systems:
