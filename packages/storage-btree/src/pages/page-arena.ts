@@ -8,12 +8,12 @@
  *
  * ```
  * slab   padding · index 0 · index 1 · ... · page 0 · page 1 · ...
- * index  header · heads ... offsets (backwards, like the slots of a page)
+ * index  header · heads · the page's prefix ... cell offsets (backwards, like a page's slots)
  * ```
  * A *head* is the first four bytes of a cell's key suffix, as an integer of the same order. A search
  * compares heads, and reads only the cells whose head equals the key's. An index has a fixed size.
- * If a leaf has too many cells for it, the index omits the offsets, which the page has too, and then
- * keeps the head of only every second, third, ... cell.
+ * The prefix and the offsets are copies, and where they do not fit, a search reads the page's own.
+ * If even the heads do not fit, it keeps that of every second, third, ... cell: its *step*.
  *
  * Invariant: an index describes its frame's page from `index` until the frame gets another page.
  * Cost: a sixteenth of the page size per frame. Source: poor man's normalized keys, Graefe and
@@ -37,8 +37,11 @@ const PADDING_BYTES = CACHE_LINE_BYTES - 16;
 /** The 32-bit words of an index's header. The first two hold a pair of 16-bit numbers each. */
 const COUNT_AND_PREFIX = 0;
 const END_AND_STEP = 1;
-const REFERENCED = 2;
-const HEADER_WORDS = 3;
+/** Two offsets in the slab, each either in the index or in the page. */
+const PREFIX_START = 2;
+const SLOTS_END = 3;
+const REFERENCED = 4;
+const HEADER_WORDS = 5;
 /** A search first compares every head at this distance. */
 const STRIDE = 8;
 
@@ -53,8 +56,6 @@ interface Slab {
 export class PageArena {
   readonly #pageBytes: number;
   readonly #indexBytes: number;
-  /** The most cells for which an index holds both heads and offsets. */
-  readonly #maxOffsets: number;
   #slabs: Slab[] = [];
   #usedInLastSlab = 0;
   #framesLeft: number;
@@ -69,7 +70,6 @@ export class PageArena {
   constructor(pageBytes: number, maxFrames: number) {
     this.#pageBytes = pageBytes;
     this.#indexBytes = Math.max(CACHE_LINE_BYTES, pageBytes / 16);
-    this.#maxOffsets = Math.floor((this.#indexBytes - 4 * HEADER_WORDS) / (4 + SLOT_BYTES));
     this.#framesLeft = maxFrames;
   }
 
@@ -87,26 +87,30 @@ export class PageArena {
 
   /** Builds the index of a valid, non-empty leaf that has a frame. */
   index(leaf: Page): void {
-    const { frame, count, bytes } = leaf;
-    const { words, view } = this.#slabs[frame >> PLACE_BITS]!;
-    const start = this.#indexStart(frame);
-    const header = start >> 2;
+    const { frame, count, prefixLength } = leaf;
+    const slab = this.#slabs[frame >> PLACE_BITS]!;
+    const { words, bytes } = slab;
+    const header = this.#indexStart(frame) >> 2;
     const step = Math.ceil(count / (this.#indexBytes / 4 - HEADER_WORDS));
-    words[header + COUNT_AND_PREFIX] = count | (leaf.prefixLength << 16);
+    words[header + COUNT_AND_PREFIX] = count | (prefixLength << 16);
     words[header + END_AND_STEP] = leaf.contentEnd | (step << 16);
-    for (let cell = 0, at = header + HEADER_WORDS; cell < count; cell += step, at += 1) {
+    let headsEnd = header + HEADER_WORDS;
+    for (let cell = 0; cell < count; cell += step) {
       leaf.readCell(cell);
-      words[at] = headOf(bytes, leaf.keyStart, leaf.valueStart);
+      words[headsEnd++] = headOf(leaf.bytes, leaf.keyStart, leaf.valueStart);
     }
+
+    const page = this.#pageStart(slab, frame);
+    const [prefix, pageEnd] = [page + PAGE_HEADER_BYTES, page + this.#pageBytes];
+    const [freeStart, indexEnd] = [4 * headsEnd, 4 * header + this.#indexBytes];
+    const slotsBytes = SLOT_BYTES * count;
+    const hasPrefix = freeStart + prefixLength <= indexEnd;
+    const hasSlots = freeStart + (hasPrefix ? prefixLength : 0) + slotsBytes <= indexEnd;
+    if (hasPrefix) bytes.copyWithin(freeStart, prefix, prefix + prefixLength);
+    if (hasSlots) bytes.copyWithin(indexEnd - slotsBytes, pageEnd - slotsBytes, pageEnd);
+    words[header + PREFIX_START] = hasPrefix ? freeStart : prefix;
+    words[header + SLOTS_END] = hasSlots ? indexEnd : pageEnd;
     leaf.isIndexed = true;
-    if (count > this.#maxOffsets) return;
-    for (let cell = 0; cell < count; cell += 1) {
-      view.setUint16(
-        start + this.#indexBytes - SLOT_BYTES * (cell + 1),
-        leaf.cellStart(cell),
-        true,
-      );
-    }
   }
 
   /** Like `Page.search`, for an indexed leaf. */
@@ -125,8 +129,7 @@ export class PageArena {
   find(frame: number, key: Uint8Array): boolean {
     const slab = this.#slabs[frame >> PLACE_BITS]!;
     const { words, bytes, view } = slab;
-    const indexStart = this.#indexStart(frame);
-    const header = indexStart >> 2;
+    const header = this.#indexStart(frame) >> 2;
     const count = words[header + COUNT_AND_PREFIX]! & 0xffff;
     const prefixLength = words[header + COUNT_AND_PREFIX]! >>> 16;
     words[header + REFERENCED] = 1;
@@ -136,13 +139,10 @@ export class PageArena {
     let right = this.#high;
     if (left === right) return false;
 
+    const prefix = words[header + PREFIX_START]!;
+    for (let i = 0; i < prefixLength; i += 1) if (key[i] !== bytes[prefix + i]) return false;
     const page = this.#pageStart(slab, frame);
-    const slotsEnd =
-      count > this.#maxOffsets ? page + this.#pageBytes : indexStart + this.#indexBytes;
-    // No branch depends on the prefix yet, so its load overlaps with that of the cell.
-    let differences = 0;
-    for (let i = 0; i < prefixLength; i += 1)
-      differences |= key[i]! ^ bytes[page + PAGE_HEADER_BYTES + i]!;
+    const slotsEnd = words[header + SLOTS_END]!;
     while (left < right) {
       const cell = (left + right) >>> 1;
       const slot = slotsEnd - SLOT_BYTES * (cell + 1);
@@ -153,7 +153,7 @@ export class PageArena {
           ? view.getUint16(slot - SLOT_BYTES, true)
           : words[header + END_AND_STEP]! & 0xffff);
       const order = this.#compareCell(bytes, start, end, key, prefixLength);
-      if (order === 0) return differences === 0;
+      if (order === 0) return true;
       if (order < 0) left = cell + 1;
       else right = cell;
     }

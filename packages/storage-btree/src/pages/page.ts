@@ -93,7 +93,8 @@ export class Page {
   constructor(bytes: Uint8Array, frame: number = NO_FRAME) {
     this.bytes = bytes;
     this.frame = frame;
-    this.reset();
+    // A new frame is empty, and reading it before it is filled would cost an extra page fault.
+    if (frame === NO_FRAME) this.reset();
   }
 
   /** Re-reads the header after `bytes` has been filled with another page. */
