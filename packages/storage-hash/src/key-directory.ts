@@ -47,6 +47,10 @@ export class KeyDirectory implements HintVisitor {
     return this.#table.get(key);
   }
 
+  anyKey(): Uint8Array | undefined {
+    return this.#table.anyKey();
+  }
+
   put(key: Uint8Array, location: Location): void {
     const former = this.#table.set(key, location);
     this.#tree?.set(key, location);

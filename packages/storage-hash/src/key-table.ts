@@ -68,6 +68,11 @@ export class KeyTable {
     return this.#shards[hash >>> (32 - SHARD_BITS)]?.delete(key, hash);
   }
 
+  /** Returns a copy of any one key, or `undefined` if there is none. */
+  anyKey(): Uint8Array | undefined {
+    return this.#shards.find((shard) => shard !== undefined && shard.size > 0)?.anyKey();
+  }
+
   /** A sorted copy, in typed arrays. Later changes do not affect it. */
   sorted(): SortedEntries<Location> {
     const shards = this.#shards.filter((shard) => shard !== undefined);
@@ -145,6 +150,13 @@ class Shard {
     if (this.#liveWords < this.#words.length / 4) this.#repack(0);
     if (slots.length > 2 * MIN_SLOTS && this.size < slots.length / 16) this.#rehash(1 / 2);
     return former;
+  }
+
+  /** The shard must not be empty. */
+  anyKey(): Uint8Array {
+    const entry = this.#slots.find((word, at) => at % 2 === 1 && word !== EMPTY)!;
+    const start = 4 * (entry + ENTRY_WORDS);
+    return this.#bytes.slice(start, start + this.#words[entry + KEY_LENGTH]!);
   }
 
   /** Copies the arena to `base` of `words`, and lists the live entries of the copy. */

@@ -12,6 +12,7 @@ import {
   checkBatch,
   checkKey,
   checkKeys,
+  type Entry,
   type EntryRange,
   isDurable,
   type KeyValueStore,
@@ -184,6 +185,16 @@ export class HashStore implements KeyValueStore {
     checkKey(key, this.#options);
     const location = this.#keys.get(key);
     return location && this.#values.read(location);
+  }
+
+  /**
+   * Returns any one entry. Unlike a range, it does not sort the keys.
+   * @private
+   */
+  anyEntry(): Entry | undefined {
+    this.#state.checkReadable();
+    const key = this.#keys.anyKey();
+    return key && { key, value: this.get(key)! };
   }
 
   /** Whether `key` has a value. Reads no file. */

@@ -11,6 +11,7 @@ it('typed data reopens in key order, and only with its own encoding', async () =
 
   await expect(openHash('d', { fileSystem })).rejects.toThrow("pass { encoding: 'text' }");
   const second = await openHash('d', { fileSystem, encoding: 'text' });
+  expect(second.store.status().isSorted).toBe(false);
   const names: string[] = Array.from(second.range({ prefix: ['user'] }), ({ value }) => value);
   expect(names).toEqual(['Ada', 'Grace']);
   await second.close();

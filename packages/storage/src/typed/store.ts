@@ -1,9 +1,22 @@
 /** The typed view of a whole store. It only translates: every guarantee is the store's own. */
 import { argument, keyValueStore } from '@ds/internal';
-import type { KeyValueStore, Operation, Snapshot, WriteOptions } from '../key-value-store.ts';
-import { encodeDeleteRange, encodeKey, type Key, type TypedDeleteRange } from './keys.ts';
+import type {
+  Entry,
+  KeyValueStore,
+  Operation,
+  Snapshot,
+  WriteOptions,
+} from '../key-value-store.ts';
+import {
+  decodeKey,
+  encodeDeleteRange,
+  encodeKey,
+  type Key,
+  type TypedDeleteRange,
+} from './keys.ts';
 import { TypedReader } from './reader.ts';
 import {
+  decodeValue,
   type Encoding,
   encodeValue,
   encodingOf,
@@ -72,9 +85,7 @@ export class TypedStore<
     super(store, encoding);
     this.store = store;
     this.#afterClose = afterClose;
-    // Decodes one entry. Under a wrong encoding, `get` would otherwise miss every key of raw bytes,
-    // and writes would mix two encodings in one store.
-    Array.from(this.range({ limit: 1 }));
+    checkEncoding(store, encoding);
   }
 
   /** Sets a key. Resolves when that is visible or, with `durable`, would survive a power loss. */
@@ -147,8 +158,22 @@ export class TypedStore<
 }
 
 /**
+ * Decodes one entry. Under a wrong encoding, `get` would otherwise miss every key of raw bytes, and
+ * writes would mix two encodings. A store for which a range is expensive offers `anyEntry`.
+ */
+function checkEncoding(
+  store: KeyValueStore & { anyEntry?(): Entry | undefined },
+  encoding: Encoding,
+): void {
+  const [entry] = store.anyEntry ? [store.anyEntry()] : store.range({ limit: 1 });
+  if (entry === undefined) return;
+  decodeKey(entry.key);
+  decodeValue(encoding, entry.value);
+}
+
+/**
  * Returns a typed view of any store. Closing the view closes the store.
- * @throws {StorageError} `STORAGE_WRONG_ENCODING` if the store's first entry has another encoding
+ * @throws {StorageError} `STORAGE_WRONG_ENCODING` if the store's data has another encoding
  *
  * @example
  * ```ts
