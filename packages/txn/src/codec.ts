@@ -98,7 +98,7 @@ export class Codec {
 
   decode(key: Key, value: Value): unknown {
     if (value === undefined) return undefined;
-    if (this.#encoding === 'bytes') return copyForCaller(value);
+    if (this.#encoding === 'bytes') return copy(value);
     const text = textOfBytes(value);
     if (text === undefined) throw undecodable('the value is not UTF-8', key);
     if (this.#encoding === 'text') return text;
@@ -170,26 +170,6 @@ export class Codec {
 function copy(bytes: Uint8Array): Uint8Array {
   // For long values `copyOf` uses `slice`, which does not copy a Node `Buffer`.
   return bytes.length < 2048 ? copyOf(bytes, 0, bytes.length) : new Uint8Array(bytes);
-}
-
-const SLAB_BYTES = 8192;
-let slab = /* @__PURE__ */ new ArrayBuffer(0);
-let slabUsed = 0;
-
-/** Uses a slab of its own, so that a caller who transfers `buffer` cannot detach a pending write. */
-function copyForCaller(bytes: Uint8Array): Uint8Array {
-  const { length } = bytes;
-  if (length <= 64) return copy(bytes);
-  if (length >= SLAB_BYTES / 4) return new Uint8Array(bytes);
-  // A detached slab has no bytes.
-  if (slabUsed + length > slab.byteLength) {
-    slab = new ArrayBuffer(SLAB_BYTES);
-    slabUsed = 0;
-  }
-  const piece = new Uint8Array(slab, slabUsed, length);
-  piece.set(bytes);
-  slabUsed = (slabUsed + length + 7) & ~7;
-  return piece;
 }
 
 function undecodable(cause: string, key: Key): Error {

@@ -28,11 +28,10 @@ let threads: Threads | undefined;
 /** Returns `length` zero bytes, whose `buffer` may hold other values too. */
 export function pooledBytes(length: number): Uint8Array {
   if (length > MAX_POOLED_BYTES || !canPool) return new Uint8Array(length);
-  // A pool has no length if it was detached nevertheless, as by a byte stream.
   if (used + length >= (pool?.byteLength ?? 0)) {
-    pool = new ArrayBuffer(POOL_BYTES);
+    pool = nextPool(pool, POOL_BYTES);
     used = 0;
-    canPool = preventTransfer(pool);
+    canPool = pool !== undefined;
     if (!canPool) return new Uint8Array(length);
   }
   const bytes = new Uint8Array(pool!, used, length);
@@ -46,6 +45,21 @@ export function pooledCopy(value: Uint8Array): Uint8Array {
   const copy = pooledBytes(value.length);
   copy.set(value);
   return copy;
+}
+
+/**
+ * Returns the buffer that follows the pool `previous`, or `undefined` if values must not share one.
+ *
+ * The byte streams of Node 20 detach even an untransferable buffer, including Node's own pool of
+ * `Buffer`s. A detached pool has no length, and shows that this program does that, so it ends pooling.
+ */
+export function nextPool(
+  previous: ArrayBuffer | undefined,
+  bytes: number,
+): ArrayBuffer | undefined {
+  if (previous?.byteLength === 0) return undefined;
+  const next = new ArrayBuffer(bytes);
+  return preventTransfer(next) ? next : undefined;
 }
 
 function preventTransfer(buffer: ArrayBuffer): boolean {

@@ -4,7 +4,12 @@
  *
  * As with Node's `Buffer`, a retained copy keeps its entire 8 KiB slab alive. Long strings get
  * their own buffer, and tiny ones are allocated on the JavaScript heap.
+ *
+ * A slab cannot be transferred, which would empty every copy in it. Where `nextPool` cannot ensure
+ * that, each copy gets a buffer of its own.
  */
+import { nextPool } from '@ds/internal';
+
 const POOL_BYTES = 8192;
 const OWN_FROM_BYTES = 2048;
 const HEAP_UP_TO_BYTES = 64;
@@ -13,9 +18,10 @@ const LOOP_UP_TO_BYTES = 128;
 /** The same limit for {@link copyBetween}. */
 export const MAX_VIEW_COPY_BYTES = 256;
 
-let pool = new ArrayBuffer(POOL_BYTES);
+let pool: ArrayBuffer | undefined;
 let poolView: DataView | undefined;
 let used = 0;
+let canPool = true;
 
 /**
  * Copies `source[start, end)`. The result may share its `buffer` with other copies.
@@ -43,9 +49,9 @@ export function copyOfViewed(
   const length = end - start;
   if (length <= HEAP_UP_TO_BYTES || length > MAX_VIEW_COPY_BYTES) return copyOf(source, start, end);
   const at = allocate(length);
-  poolView ??= new DataView(pool);
+  poolView ??= new DataView(pool!);
   copyBetween(view, start, poolView, at, length);
-  return new Uint8Array(pool, at, length);
+  return new Uint8Array(pool!, at, length);
 }
 
 /**
@@ -67,13 +73,15 @@ export function readTarget(length: number): Uint8Array {
 
 function fromPool(length: number): Uint8Array {
   const at = allocate(length);
-  return new Uint8Array(pool, at, length);
+  return new Uint8Array(pool!, at, length);
 }
 
 /** Returns the offset of `length` free bytes in `pool`, which it may replace. */
 function allocate(length: number): number {
-  if (used + length > POOL_BYTES) {
-    pool = new ArrayBuffer(POOL_BYTES);
+  if (!canPool || used + length >= (pool?.byteLength ?? 0)) {
+    const next = canPool ? nextPool(pool, POOL_BYTES) : undefined;
+    canPool = next !== undefined;
+    pool = next ?? new ArrayBuffer(length);
     poolView = undefined;
     used = 0;
   }
