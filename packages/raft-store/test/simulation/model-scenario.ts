@@ -43,7 +43,8 @@ const FAULTS_PER_ROUND = 2;
 const CALLS_ON_A_COPY = 5;
 /** Between the calls of one caller. The long ones let keys expire before they are overwritten. */
 const PAUSES_MS = [0, 0, 0, 0, 0, 0, 0, 10, 60, 200];
-const SLOW_PAUSE_MS = 500;
+/** Once a round has its calls, all callers together make one call per this time. */
+const SLOW_INTERVAL_MS = 20;
 const SHAPES: readonly Shape[] = [['sku', 'n'], ['sku']];
 const EMAIL: StoreIndex = { fields: 'email', unique: true };
 /** A split lies within the keys of one caller. */
@@ -105,8 +106,9 @@ class ModelScenario implements Run {
   readonly #calls = new Map<number, number>();
   #layout: StoreChanges;
   #serial = 0;
-  /** Of the current round's `callsPerRound`. */
+  /** Of the calls that are due by the end of the current round. */
   #callsLeft = 0;
+  #slowPauseMs = 0;
 
   constructor(deployment: Deployment, random: () => number) {
     this.world = deployment.world;
@@ -153,6 +155,7 @@ class ModelScenario implements Run {
 
   async run(size: ModelSize): Promise<void> {
     const deployment = this.#deployment;
+    this.#slowPauseMs = SLOW_INTERVAL_MS * size.callers;
     const indexes = { by: this.#nextIndex(), email: EMAIL };
     await deployment.create('s', { ...this.#layout, indexes, changes: true });
     const [onClient, onMember] = await this.#open('s');
@@ -163,7 +166,7 @@ class ModelScenario implements Run {
     await Promise.all(callers.map((caller) => caller.writeBatch(4).then(() => caller.increment())));
     const feed = follow(onClient, this.random);
     for (let round = 0; round < size.rounds; round += 1) {
-      this.#callsLeft = size.callsPerRound;
+      this.#callsLeft += size.callsPerRound;
       await this.#round(round, callers, onClient);
     }
     await this.#checkFeed(onClient, feed);
@@ -218,8 +221,8 @@ class ModelScenario implements Run {
     const over = awaitedLater(until.finally(() => (isOver = true)));
     while (!isOver) {
       await caller.callAndReadBack();
-      const pauseMs = this.#callsLeft > 0 ? drawOne(this.random, PAUSES_MS) : SLOW_PAUSE_MS;
-      if (pauseMs > 0) await elapse(this.world, pauseMs);
+      const pauseMs = this.#callsLeft > 0 ? drawOne(this.random, PAUSES_MS) : this.#slowPauseMs;
+      if (pauseMs > 0) await Promise.race([over, elapse(this.world, pauseMs)]);
     }
     await over;
   }

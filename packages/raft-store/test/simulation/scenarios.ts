@@ -4,12 +4,12 @@ import { type ModelRun, runModel } from './model-scenario.ts';
 import { onIdealLogs, onRaft } from './simulated-stores.ts';
 
 export const SCENARIOS = {
-  /** At least 12,500 checked calls. */
+  /** At least 20,000 checked calls. */
   features: (seed: number): Promise<ModelRun> =>
-    runModel(onIdealLogs, { callers: 100, rounds: 2, callsPerRound: 6_250 }, seed),
+    runModel(onIdealLogs, { callers: 100, rounds: 2, callsPerRound: 10_000 }, seed),
   /** Few calls beside many alterations, backups and faults. */
   alterations: (seed: number): Promise<ModelRun> =>
-    runModel(onIdealLogs, { callers: 4, rounds: 4, callsPerRound: 200 }, seed),
+    runModel(onIdealLogs, { callers: 4, rounds: 3, callsPerRound: 300 }, seed),
   'features-on-raft': (seed: number): Promise<ModelRun> =>
     runModel(onRaft, { callers: 24, rounds: 1, callsPerRound: 2_000 }, seed),
   bank: (seed: number): Promise<BankRun> => runBank(onIdealLogs, seed),

@@ -11,7 +11,7 @@ simulation(
   'three replicas agree with the model wherever two features meet',
   {
     seeds: 20,
-    minSeeds: 8,
+    minSeeds: 5,
     evidence: mustReach({ calls: 100_000, writes: 10_000, ...EVERY_FAULT, ...EVERY_PAIR }),
   },
   SCENARIOS.features,
