@@ -6,11 +6,12 @@
  * beyond the first `MAX_NUMBERED_CHANNELS` are always sent by name. An empty frame is a heartbeat.
  *
  * A message must be encoded before `send` returns, so it is packed synchronously and copied into a
- * slab. Frames are consecutive slices of the slab. Slabs are never reused, so the socket may retain
- * a frame indefinitely.
+ * slab. Frames are consecutive slices of the slab. A full slab is reused if the socket has
+ * released its frames, and otherwise replaced. Reuse matters because V8 counts every new buffer
+ * towards its next full collection, however briefly it lives.
  *
  * Invariant: frames contain each message once, in order. Cost: one pack and one copy per message,
- * and one allocation per `SLAB_BYTES`.
+ * and at most one allocation per `SLAB_BYTES`.
  */
 import type { Codec } from './codec.ts';
 
@@ -26,6 +27,7 @@ export class FrameWriter {
   readonly #codec: Codec;
   readonly #emit: (frame: Uint8Array) => void;
   readonly #trailerBytes: number;
+  readonly #isReleased: (() => boolean) | undefined;
   readonly #numbers = new Map<string, number>();
   #slab: Uint8Array = new Uint8Array(0);
   #start = 0;
@@ -34,8 +36,15 @@ export class FrameWriter {
   /**
    * @param emit receives each finished frame and may retain it
    * @param trailerBytes the space at the end of each frame that `emit` must fill
+   * @param isReleased whether no frame that `emit` has received will be read again
    */
-  constructor(codec: Codec, emit: (frame: Uint8Array) => void, trailerBytes = 0) {
+  constructor(
+    codec: Codec,
+    emit: (frame: Uint8Array) => void,
+    trailerBytes = 0,
+    isReleased?: () => boolean,
+  ) {
+    this.#isReleased = isReleased;
     this.#trailerBytes = trailerBytes;
     this.#codec = codec;
     this.#emit = emit;
@@ -68,7 +77,9 @@ export class FrameWriter {
     if (this.pendingBytes + bytes > SLAB_BYTES) this.flush();
     // Otherwise the frame moves: cutting it would split the receiver's batch, and double its syncs.
     const pending = this.#slab.subarray(this.#start, this.#at);
-    this.#slab = this.#codec.allocate(Math.max(SLAB_BYTES, pending.length + bytes));
+    const length = Math.max(SLAB_BYTES, pending.length + bytes);
+    const isReusable = length === this.#slab.length && this.#isReleased?.();
+    if (!isReusable) this.#slab = this.#codec.allocate(length);
     this.#slab.set(pending);
     this.#start = 0;
     this.#at = pending.length;

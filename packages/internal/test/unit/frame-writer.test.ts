@@ -20,3 +20,26 @@ it('the messages of a tick share one frame across the end of a slab, unless they
   expect(Math.max(...large.map(({ length }) => length))).toBeLessThanOrEqual(SLAB_BYTES);
   expect(Buffer.concat(small).equals(Buffer.concat(large))).toBe(true);
 });
+
+it('a slab is reused once its frames are released, and not before', () => {
+  const copies: Uint8Array[] = [];
+  const buffers = new Set<ArrayBufferLike>();
+  const emit = (frame: Uint8Array): void => {
+    copies.push(new Uint8Array(frame));
+    buffers.add(frame.buffer);
+  };
+  let isReleased = true;
+  const writer = new FrameWriter(nodeCodec, emit, 0, () => isReleased);
+  const write = (from: number, to: number): void => {
+    for (let message = from; message < to; message += 1) {
+      writer.add('channel', new Uint8Array(9000).fill(message));
+      if (message % 3 === 2) writer.flush();
+    }
+  };
+  write(0, 21);
+  expect(buffers.size).toBe(1);
+  isReleased = false;
+  write(21, 30);
+  expect(buffers.size).toBeGreaterThan(1);
+  expect(Buffer.concat(copies).equals(Buffer.concat(framesOf(10, 3)))).toBe(true);
+});

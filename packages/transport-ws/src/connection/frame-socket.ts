@@ -17,9 +17,11 @@ export interface SocketEvents {
 export interface FrameSocket {
   /** Bytes passed to `send` and not yet written to the operating system. */
   readonly bufferedBytes: number;
+  /** Whether all frames passed to `send` may be overwritten. Absent if the socket cannot tell. */
+  readonly holdsNoFrame?: boolean;
   /** Sets the event listener. Must be called synchronously after the socket is created. */
   listen(events: SocketEvents): void;
-  /** Sends `frame`, which must not be modified afterwards. Calls `sent` once it is written. */
+  /** Sends `frame`, which must not be modified until `holdsNoFrame`. Calls `sent` once it is written. */
   send(frame: Uint8Array, sent?: () => void): void;
   /** Lifts the limits on unauthenticated connections. */
   authenticated(): void;

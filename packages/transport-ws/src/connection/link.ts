@@ -59,7 +59,7 @@ export class Link {
       this.#numbers?.stamp(frame);
       socket.send(frame, this.#sent);
     };
-    this.#writer = new FrameWriter(codec, send, trailerBytes);
+    this.#writer = new FrameWriter(codec, send, trailerBytes, () => socket.holdsNoFrame === true);
     this.#reader = new FrameReader({
       codec,
       maxMessageBytes,

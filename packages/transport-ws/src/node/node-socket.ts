@@ -103,6 +103,11 @@ export class NodeSocket implements FrameSocket {
     return this.#ws.bufferedAmount;
   }
 
+  /** Only the real `ws` on a TCP socket is known to count a frame until the kernel has it. */
+  get holdsNoFrame(): boolean {
+    return this.#isLayered && this.bufferedBytes === 0;
+  }
+
   listen(events: SocketEvents): void {
     this.#events = events;
   }
