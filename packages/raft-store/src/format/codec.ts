@@ -5,6 +5,7 @@ import { type Key, MAX_KEY_BYTES } from './keys.ts';
 export const NOTHING: Uint8Array = new Uint8Array(0);
 /** V8 keeps an array of this size on the heap, and must move it off for a view or a native call. */
 export const ON_HEAP_BYTES = 64;
+const SCRATCH_BYTES = 2 ** 16;
 const textEncoder = new TextEncoder();
 const textDecoder = new TextDecoder('utf-8', { ignoreBOM: true });
 
@@ -52,15 +53,28 @@ export class Decoder extends ByteReader {
   }
 }
 
-let scratch = new Encoder(2 ** 16);
+/**
+ * Encodes into one reused buffer, for a consumer that copies the bytes anyway. V8 counts every new
+ * buffer towards its next full collection, so a needless copy of each value costs more than its time.
+ */
+export class Scratch {
+  #out = new Encoder(SCRATCH_BYTES);
 
-/** Returns what `write` writes. It must not call `encode` itself. */
+  /** Returns what `write` writes. The next call overwrites it, so `write` must not make one. */
+  encode<T>(write: (out: Encoder, value: T) => void, value: T): Uint8Array {
+    this.#out.clear();
+    write(this.#out, value);
+    const bytes = this.#out.view();
+    if (bytes.length > SCRATCH_BYTES) this.#out = new Encoder(SCRATCH_BYTES);
+    return bytes;
+  }
+}
+
+export const scratch: Scratch = new Scratch();
+
+/** Like `scratch.encode`, but the caller owns the result. */
 export function encode<T>(write: (out: Encoder, value: T) => void, value: T): Uint8Array {
-  scratch.clear();
-  write(scratch, value);
-  const bytes = pooledCopy(scratch.view());
-  if (bytes.length > 2 ** 16) scratch = new Encoder(2 ** 16);
-  return bytes;
+  return pooledCopy(scratch.encode(write, value));
 }
 
 /** Reads all of `bytes`. */

@@ -1,8 +1,8 @@
 /** The stored form of a value or index entry, and of a record in the change log. */
 
-import { ByteReader, pooledBytes, varintBytes, writeVarint } from '@ds/internal';
+import { ByteReader } from '@ds/internal';
 import type { Entry } from '@ds/kv';
-import { type Decoder, type Encoder, ON_HEAP_BYTES } from './codec.ts';
+import { type Decoder, type Encoder, encode, ON_HEAP_BYTES } from './codec.ts';
 import type { Key } from './keys.ts';
 
 export interface Item {
@@ -16,13 +16,17 @@ export interface Item {
   readonly value: Uint8Array;
 }
 
-export function encodeItem({ version, expiresAtMs, isLegacyIntent, value }: Item): Uint8Array {
-  const attributes = expiresAtMs * 2 + Number(isLegacyIntent);
-  const start = varintBytes(version) + varintBytes(attributes);
-  const bytes = pooledBytes(start + value.length);
-  writeVarint(bytes, writeVarint(bytes, 0, version), attributes);
-  bytes.set(value, start);
-  return bytes;
+export function encodeItem(item: Item): Uint8Array {
+  return encode(writeItem, item);
+}
+
+export function writeItem(
+  out: Encoder,
+  { version, expiresAtMs, isLegacyIntent, value }: Item,
+): void {
+  out.integer(version);
+  out.integer(expiresAtMs * 2 + Number(isLegacyIntent));
+  out.bytes(value);
 }
 
 /** The value may be a view of `bytes`. */

@@ -14,7 +14,7 @@
 import type { Clock } from '@ds/clock';
 import { onAbort, Waiters } from '@ds/internal';
 import { RaftError, type RaftNode } from '@ds/raft';
-import { Decoder, decode, encode, NOTHING, textOf, utf8 } from '../format/codec.ts';
+import { Decoder, decode, encode, NOTHING, scratch, textOf, utf8 } from '../format/codec.ts';
 import {
   type Description,
   FRESHNESS,
@@ -246,7 +246,8 @@ export class ShardServer {
     const operations = isScheduled ? readBatch(batch, mayAdminister) : undefined;
     const refused = operations ? this.#overtaking(operations) : NO_POSITIONS;
     const timeMs = Math.max(1, Math.floor(this.#clock.now()));
-    const command = encode((out) => {
+    // `propose` copies it before it returns.
+    const command = scratch.encode((out) => {
       writeHeader(out, { timeMs, mayAdminister, refused });
       out.bytes(batch);
     }, undefined);

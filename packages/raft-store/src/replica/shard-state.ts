@@ -12,13 +12,14 @@ import {
   type Decoder,
   decode,
   type Encoder,
-  encode,
   NOTHING,
+  Scratch,
+  scratch,
   textOf,
   utf8,
 } from '../format/codec.ts';
 import { type Config, checkConfig, type IndexConfig } from '../format/config.ts';
-import { decodeItem, encodeItem, type Item, writeChange } from '../format/items.ts';
+import { decodeItem, type Item, writeChange, writeItem } from '../format/items.ts';
 import { bytesOf, type Key, numberText, SPACE, type Span, userKeyOf } from '../format/keys.ts';
 import type { Commit } from '../format/operations.ts';
 import { isOwn } from '../format/placement.ts';
@@ -59,6 +60,8 @@ const FORMAT = 1;
 const LEGACY_RECORDS = SPACE.data + RESERVED_PREFIX;
 const COUNTERS_KEY = bytesOf(SPACE.counters);
 const CONFIG_KEY = bytesOf(SPACE.config);
+/** `changes.put` copies its value. An item has its own buffer, because a logged change contains it. */
+const itemScratch = new Scratch();
 
 export class ShardState {
   readonly shard: number;
@@ -98,7 +101,7 @@ export class ShardState {
   }
 
   saveCounters(changes: Transaction): void {
-    changes.put(COUNTERS_KEY, encode(writeCounters, this.counters));
+    changes.put(COUNTERS_KEY, scratch.encode(writeCounters, this.counters));
     this.outbox.save(changes);
   }
 
@@ -152,7 +155,7 @@ export class ShardState {
 
   /**
    * Changes an item without logging it, as a move does. Returns its encoding, which is empty after
-   * a delete, or undefined if there was nothing to delete.
+   * a delete, or undefined if there was nothing to delete. The next call overwrites it.
    * @param known the stored item, if the caller has just read it
    */
   store(
@@ -183,14 +186,14 @@ export class ShardState {
       this.nextExpiryMs = Math.min(this.nextExpiryMs, item.expiresAtMs);
     }
     counters.mayHaveLegacyIntents ||= item.isLegacyIntent;
-    const stored = encodeItem(item);
+    const stored = itemScratch.encode(writeItem, item);
     changes.put(bytesOf(key), stored);
     return stored;
   }
 
   putEntry(changes: Transaction, entry: Key, record: Key, version: number): void {
     const item = { version, expiresAtMs: 0, isLegacyIntent: false, value: userKeyOf(record) };
-    changes.put(bytesOf(entry), encodeItem(item));
+    changes.put(bytesOf(entry), itemScratch.encode(writeItem, item));
   }
 
   /** @throws {UnindexableError} */
@@ -229,7 +232,10 @@ export class ShardState {
   }
 
   #log(changes: Transaction, key: Key, stored: Uint8Array, timeMs: number): void {
-    changes.put(changeKey(this.counters.logEnd), encode(writeChange, { timeMs, key, stored }));
+    changes.put(
+      changeKey(this.counters.logEnd),
+      scratch.encode(writeChange, { timeMs, key, stored }),
+    );
     this.counters.logEnd += 1;
   }
 

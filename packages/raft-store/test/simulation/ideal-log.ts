@@ -121,7 +121,7 @@ class Replica {
   }
 
   async propose(command: Uint8Array, { tag }: Pick<CommittedEntry, 'tag'>): Promise<Uint8Array> {
-    const { index } = await this.#commit('command', command, tag);
+    const { index } = await this.#commit('command', command.slice(), tag);
     const outcome = this.#group.results[index - 1]!;
     if (outcome.ok) return outcome.result;
     throw new RaftError(outcome.code, `entry ${index} was not applied`, outcome as ErrorOptions);
