@@ -43,7 +43,10 @@ export interface OpenRaftStoreOptions<E extends Encoding = Encoding> {
   readonly transport: Transport;
   /** From `createRaftGroups` of `@ds/raft/kv`, on that transport. They stay open too. */
   readonly groups: RaftGroups;
-  /** The number of Raft groups over which the keys are hashed, from 1 to 64. @default 1 */
+  /**
+   * The number of Raft groups over which the keys are hashed, from 1 to 64. Every member holds all
+   * of them, so one is usually the fastest. @default 1
+   */
   readonly shards?: number | undefined;
   /** One ASCII character. Keys that are equal up to its first occurrence share a shard. */
   readonly partitionDelimiter?: string | undefined;
@@ -99,7 +102,7 @@ const FIELDS: Fields<OpenRaftStoreOptions> = {
  * @throws {RaftStoreError} `RAFT_STORE_CONFLICT` if the store was created with other shards or indexes
  * @example
  * ```ts
- * const bank = await openRaftStore({ name: 'bank', members, transport, groups, shards: 4, encoding: 'json' });
+ * const bank = await openRaftStore({ name: 'bank', members, transport, groups, encoding: 'json' });
  * await bank.transaction(async (tx) => {
  *   await tx.put('ada', 70);
  *   await tx.put('bob', 30);

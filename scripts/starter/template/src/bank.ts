@@ -15,6 +15,7 @@ export interface Transfer {
 export type Bank = Awaited<ReturnType<typeof openBank>>;
 
 export async function openBank(cluster: ClusterHandle) {
+  // One shard, the default, is the fastest on three nodes. Add shards only together with nodes.
   const bank = await openCollections(cluster, 'bank', {
     accounts: collection<number>(),
     outcomes: collection<'paid' | 'insufficient funds'>(),
