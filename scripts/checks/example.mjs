@@ -74,6 +74,19 @@ export function asWorker(code) {
 }
 
 /**
+ * The same program for a host without a disk, such as workerd or the main thread of a page: an
+ * engine that is opened with only a path gets a file system in memory.
+ * @param {string} code
+ */
+export function withoutDisk(code) {
+  const opener = /\b(open(?:Lsm|Btree|Hash)\('[^']*')\)/g;
+  const changed = code.replace(opener, '$1, { fileSystem: new MemoryFileSystem() })');
+  return changed === code
+    ? code
+    : `import { MemoryFileSystem } from '@ds/storage/memory';\n${changed}`;
+}
+
+/**
  * The same program where a module's top level cannot await: its imports stay, the rest moves into
  * an async function. Still TypeScript.
  * @param {string} code

@@ -17,6 +17,7 @@ import {
   asEsm,
   installedNames,
   runnableExamples,
+  withoutDisk,
   withoutTopLevelAwait,
 } from '../../checks/example.mjs';
 import { projectDependencies } from '../../checks/project-dependencies.mjs';
@@ -82,6 +83,13 @@ for (const member of packages.filter(({ name }) => IS_EXTENDED || SELECTION.incl
       expect(printed !== '' || /\bassert/.test(example), 'it must print or assert').toBe(true);
     });
 
+    if (withoutDisk(example) !== example) {
+      it('prints the data of its first run in the second', async () => {
+        expect(await runAsEsm()).toMatch(/^before: undefined/);
+        expect(await node(project, 'example.mjs')).toMatch(/^before: .*Ada/);
+      });
+    }
+
     it('runs its example as CommonJS', async () => {
       await node(project, write(project, 'example.cjs', asCommonJs(example)));
     });
@@ -131,7 +139,8 @@ for (const member of packages.filter(({ name }) => IS_EXTENDED || SELECTION.incl
 
     if (ds?.browserSafe === true) {
       it('runs its example in a browser', async (context) => {
-        const { folder, complaint } = await bundle(project, 'example.mjs');
+        write(project, 'page.mjs', asEsm(withoutDisk(example)));
+        const { folder, complaint } = await bundle(project, 'page.mjs');
         expect(complaint).toBe('');
         if (!browser) return unavailable(context, 'there is no /usr/bin/chromium');
         const lines = (await runAsEsm()).split('\n').length - 1;

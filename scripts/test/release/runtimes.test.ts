@@ -21,7 +21,7 @@ import {
   CERTIFICATE_KEY,
 } from '../../../packages/gateway/test/support/certificate.ts';
 import { reservePorts } from '../../../packages/internal/test/reserve-ports.ts';
-import { asEsm, asWorker, runnableExamples } from '../../checks/example.mjs';
+import { asEsm, asWorker, runnableExamples, withoutDisk } from '../../checks/example.mjs';
 import { publicPackages, ROOT, SCRATCH } from '../../setup/workspace.mjs';
 import { attempt, run, TIMEOUT_MS, temporaryDirectory, unavailable, write } from './project.ts';
 import { checkService } from './starter.ts';
@@ -142,7 +142,7 @@ describe('on workerd', () => {
 
   it.for(names)('the first example of @ds/%s runs', async (name, context) => {
     need(workerd, context);
-    const code = asWorker(examplesOf(name)[0]!.code);
+    const code = asWorker(withoutDisk(examplesOf(name)[0]!.code));
     await testOnWorkerd(workerd, join(project, 'workerd', name), code);
   });
 

@@ -37,10 +37,10 @@ export const bench: Bench = {
     rate('a. sequential load', 'ratio >= 1'),
     cost('b. random load', 'ratio >= 2'),
     rate('b. random load', 'ratio >= 2'),
-    cost('c. get, hit', 'ratio >= 1'),
+    cost('c. get, hit', 'ratio >= 1.5'),
     cost('c. get, miss'),
     // With all data in the engine's own cache. LMDB maps its file, so there it makes no difference.
-    cost('c. get, hit, cached', 'ratio >= 0.7'),
+    cost('c. get, hit, cached', 'ratio >= 1.5'),
     cost('c. get, miss, cached', 'ratio >= 1'),
     cost('d. scan, copies', 'ratio >= 1'),
     cost('d. scan, views', 'ratio >= 3'),
@@ -71,6 +71,10 @@ export const bench: Bench = {
       target: 'ratio >= 2.5',
       against: LMDB,
     },
+    rate('h. typed put', 'ratio >= 1'),
+    cost('h. typed put'),
+    rate('h. typed get', 'ratio >= 1'),
+    cost('h. typed get'),
   ],
   syncs: {
     measure: {

@@ -77,6 +77,10 @@ export const bench: Bench = {
       target: 'ratio >= 1',
       against: LEVEL,
     },
+    rate('h. typed put', 'ratio >= 1'),
+    cost('h. typed put'),
+    rate('h. typed get', 'ratio >= 1'),
+    cost('h. typed get'),
   ],
   syncs: {
     measure: {
