@@ -1,3 +1,6 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { ManualClock } from '@ds/clock/memory';
 import { sweepValidation } from '@ds/internal/sweep';
 import { MemoryFileSystem, MemoryStore } from '@ds/storage/memory';
@@ -25,6 +28,12 @@ const staysAvailable = async (): Promise<void> => {
 const network = new MemoryNetwork();
 raft.serveClients({ node: leader, transport: network.join('server'), query: (query) => query });
 afterAll(() => cluster.close());
+
+/** The sweep also leaves out `fileSystem`, and a member then writes to the real disk. */
+const scratchRoot = mkdtempSync(join(tmpdir(), 'ds-raft-validation-'));
+afterAll(() => rmSync(scratchRoot, { recursive: true, force: true }));
+let directories = 0;
+const scratch = (): string => join(scratchRoot, String(++directories));
 
 let joined = 0;
 const transport = () => {
@@ -66,7 +75,7 @@ sweepValidation(raft, {
     args: () => [
       {
         ...{ members: ['a'], transport: new MemoryNetwork().join('a'), ...quick },
-        ...{ fileSystem: new MemoryFileSystem(), directory: 'a', segmentBytes: 2 ** 14 },
+        ...{ fileSystem: new MemoryFileSystem(), directory: scratch(), segmentBytes: 2 ** 14 },
         ...{ initial: {}, apply: () => 1, query: () => 1, encoding: 'json' },
       },
     ],
@@ -255,7 +264,7 @@ sweepValidation(ring, {
     args: () => [
       {
         ...{ members: ['a'], transport: new MemoryNetwork().join('a'), ...quick },
-        ...{ fileSystem: new MemoryFileSystem(), directory: 'a', mayJoin: () => true },
+        ...{ fileSystem: new MemoryFileSystem(), directory: scratch(), mayJoin: () => true },
       },
     ],
     close: (opened: ring.Ring) => opened.close(),
