@@ -10,6 +10,12 @@ export type { Written } from './compaction/table-output.ts';
 export { answerJob, type JobAnswerOptions, type MergeStatus } from './deprecated.ts';
 export { type RunJobOptions, runJob } from './job-runner.ts';
 export { type InspectOptions, inspect } from './maintenance/inspect.ts';
+export type { LostRange } from './maintenance/remains.ts';
+export {
+  type SalvageOptions,
+  type SalvageReport,
+  salvageLsmStore,
+} from './maintenance/salvage.ts';
 export type { VerifyOptions, VerifyProgress, VerifyReport } from './maintenance/verification.ts';
 export { openLsmStore } from './open.ts';
 export { type LsmOptions, openLsm } from './open-lsm.ts';

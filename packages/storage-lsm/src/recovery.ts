@@ -246,7 +246,8 @@ function readEdits(
   }
 }
 
-function foldEdits(edits: readonly VersionEdit[]): {
+/** The state after all `edits`. */
+export function foldEdits(edits: readonly VersionEdit[]): {
   version: Version;
   logNumber: number;
   flushedSequence: number;

@@ -6,6 +6,7 @@
  * deeper level hold successively older versions of a key; each operation increments the sequence
  * number by one.
  */
+import { assertArgument } from '@ds/internal';
 import {
   type Batch,
   type Bounds,
@@ -251,7 +252,8 @@ export class LsmStore implements KeyValueStore {
   /**
    * Compacts a key range down to the deepest level that contains any of it, which frees the space
    * of overwritten and deleted entries. Writes and other compactions continue meanwhile. After an
-   * abort, the compaction in progress still completes.
+   * abort, the compaction in progress still completes. `compactRange({}, { rewrite: true })` rewrites
+   * every table with the store's current options.
    * @throws {StorageError} `STORAGE_CLOSED`, `STORAGE_FAILED`, `STORAGE_INVALID_RANGE`
    */
   async compactRange(
@@ -260,6 +262,10 @@ export class LsmStore implements KeyValueStore {
   ): Promise<void> {
     this.#state.checkWritable();
     checkBounds(bounds);
+    assertArgument(
+      typeof (options.rewrite ?? false) === 'boolean',
+      'compactRange: rewrite must be true or false',
+    );
     options.signal?.throwIfAborted();
     // Rotating the memtable is subject to the same write stall as a batch.
     if (this.#pressure.isStalled) await this.#hold([], false);

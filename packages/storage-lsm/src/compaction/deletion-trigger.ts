@@ -21,6 +21,8 @@ import type { Table } from '../table/table.ts';
 /** Short, because a pending timer keeps the process alive. */
 const DELAY_MS = 2_000;
 const SAMPLES = 48;
+/** Its multiples spread evenly over [0, 1), and follow no period that the data may have. */
+const GOLDEN_FRACTION = 0.618033988749895;
 /** Each sample may have to open tables, which takes milliseconds, so sampling yields in between. */
 const SLICE_MS = 4;
 const MIN_DELETED_SHARE = 1 / 3;
@@ -96,7 +98,8 @@ export class DeletionTrigger {
       let sliceEndMs = clock.monotonic() + SLICE_MS;
       let deleted = 0;
       for (let sample = 0; sample < SAMPLES; sample += 1) {
-        if (this.#isDeletedAt(cursor, (sample + 0.5) / SAMPLES)) deleted += 1;
+        const jitter = ((sample + 1) * GOLDEN_FRACTION) % 1;
+        if (this.#isDeletedAt(cursor, (sample + jitter) / SAMPLES)) deleted += 1;
         if (clock.monotonic() < sliceEndMs) continue;
         await new Promise<void>((resolve) => clock.setTimer(0, resolve));
         if (this.#isStopped) return;
@@ -141,13 +144,21 @@ export class DeletionTrigger {
 }
 
 class BlockSampler extends BlockCursor {
-  /** The last key of the block at `share` of the table's bytes, because a large value ends its block. */
+  /**
+   * The key of the entry at `share` of the table's bytes. An entry is thus chosen in proportion to
+   * its size, wherever it is in its block.
+   */
   keyAt(table: Table, share: number): Uint8Array {
     const offset = share * table.blockOffset(table.blockCount);
     let index = 0;
     while (index + 1 < table.blockCount && table.blockOffset(index + 1) <= offset) index += 1;
-    this.enter(table.block(index), table.file.path, table.blockOffset(index));
+    const [start, end] = [table.blockOffset(index), table.blockOffset(index + 1)];
+    const block = table.block(index);
+    this.enter(block, table.file.path, start);
     this.blockLast();
+    const target = block.start + ((offset - start) / (end - start)) * (this.valueEnd - block.start);
+    this.blockFirst();
+    while (this.valueEnd <= target && this.blockNext());
     return this.keyBytes.slice(0, this.keyEnd);
   }
 }

@@ -121,7 +121,8 @@ export function debtBytes(version: Version, limits: CompactionLimits): number {
  */
 export function isMove(version: Version, compaction: Compaction): boolean {
   const { outputLevel, below } = compaction;
-  if (below.length > 0) return false;
+  // A compaction within one level exists only to rewrite its table.
+  if (below.length > 0 || outputLevel === compaction.level) return false;
   const sorted = sourcesOf(compaction)
     .map(({ facts }) => facts)
     .sort((a, b) => compareBytes(a.smallest, b.smallest));

@@ -4,6 +4,9 @@
  *
  * Each compaction moves one table, or all of level 0, down one level, so a request needs as many
  * compactions as it has tables above its deepest level. Tables created in the meantime are ignored.
+ *
+ * With `rewrite`, each table that is older than the request and has survived that is then rewritten
+ * within its level.
  */
 import { compareBytes } from '@ds/storage';
 import { LEVELS, type Version } from '../levels/version.ts';
@@ -15,12 +18,18 @@ import { type Compaction, compactionOf } from './leveled.ts';
 export interface CompactRangeProgress {
   /** Tables compacted so far. */
   readonly tablesDone: number;
-  /** Tables still above the lowest level that holds any of the range. */
+  /** Tables still above the lowest level that holds any of the range, or still to be rewritten. */
   readonly tablesLeft: number;
 }
 
 /** The options of {@link LsmStore.compactRange}. */
 export interface CompactRangeOptions {
+  /**
+   * Also rewrites the tables that need no merging, so that a change of `compression`, `blockBytes`
+   * or `bloomBitsPerKey` applies to all data in the range.
+   * @default false
+   */
+  readonly rewrite?: boolean | undefined;
   /** Aborts the call. The compaction in progress still completes. */
   readonly signal?: AbortSignal | undefined;
   /** Called after each compaction. */
@@ -38,6 +47,8 @@ export interface CompactRangeBounds {
 interface Request extends CompactRangeBounds {
   hasStarted: boolean;
   lowestLevel: number;
+  /** Tables up to this number must be rewritten. */
+  readonly rewriteUpTo: number;
   readonly options: CompactRangeOptions;
   readonly resolve: () => void;
   readonly reject: (reason: unknown) => void;
@@ -63,7 +74,14 @@ export class ManualCompactions {
         reject(signal?.reason);
       };
       const lowestLevel = lowestLevelOf(version, bounds);
-      const state = { hasStarted: false, level: 0, position: undefined, tablesDone: 0 };
+      const rewriteUpTo = options.rewrite ? newestNumber(version) : 0;
+      const state = {
+        hasStarted: false,
+        level: 0,
+        position: undefined,
+        tablesDone: 0,
+        rewriteUpTo,
+      };
       const { gte, lt } = bounds;
       const copied = { gte: gte && new Uint8Array(gte), lt: lt && new Uint8Array(lt) };
       const request = { ...copied, lowestLevel, options, resolve, reject, onAbort, ...state };
@@ -86,6 +104,12 @@ export class ManualCompactions {
         }
         request.position = undefined;
       }
+      const stale = staleTables(version, request, 0)[0];
+      if (stale !== undefined) {
+        const { level, table } = stale;
+        if (level === 0) return compactionOf(version, 0, undefined);
+        return { level, inputs: [table], between: [], outputLevel: level, below: [] };
+      }
       this.#requests.shift();
       request.options.signal?.removeEventListener('abort', request.onAbort);
       request.resolve();
@@ -94,9 +118,9 @@ export class ManualCompactions {
   }
 
   /** Records a finished compaction, manual or automatic. */
-  done(version: Version, { level, inputs }: Compaction): void {
+  done(version: Version, { level, outputLevel, inputs }: Compaction): void {
     const request = this.#requests[0];
-    if (request === undefined || request.level !== level) return;
+    if (request === undefined || (request.level !== level && outputLevel !== level)) return;
     // A compaction that was picked earlier lacks the memtable that the request has flushed.
     if (!request.hasStarted) return;
     const { position } = request;
@@ -106,7 +130,7 @@ export class ManualCompactions {
       request.position = reached;
     }
     request.tablesDone += inputs.length;
-    let left = 0;
+    let left = staleTables(version, request, request.lowestLevel).length;
     for (let above = request.level; above < request.lowestLevel; above += 1) {
       left += tablesLeft(version, request, above).length;
     }
@@ -140,6 +164,24 @@ function tablesLeft(version: Version, request: Request, level: number): TableFil
       compareEnds(facts, request.position) <= 0;
     return !isDone && isWithin(facts, request);
   });
+}
+
+/** The tables from level `from` on that `request` has yet to rewrite. */
+function staleTables(
+  version: Version,
+  request: Request,
+  from: number,
+): { level: number; table: TableFile }[] {
+  if (request.rewriteUpTo === 0) return [];
+  return version.levels.flatMap((tables, level) =>
+    (level < from ? [] : tables)
+      .filter(({ facts }) => facts.number <= request.rewriteUpTo && isWithin(facts, request))
+      .map((table) => ({ level, table })),
+  );
+}
+
+function newestNumber({ levels }: Version): number {
+  return levels.flat().reduce((newest, { facts }) => Math.max(newest, facts.number), 0);
 }
 
 function isWithin(facts: KeyExtent, { gte, lt }: CompactRangeBounds): boolean {

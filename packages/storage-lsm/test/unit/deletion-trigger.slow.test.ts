@@ -54,6 +54,29 @@ it('a store that was closed right after its deletions frees their space when it 
   await untilEmpty(reopened);
 });
 
+for (const [deleted, compactions] of [
+  ['body', 1],
+  ['head', 0],
+] as const) {
+  it(`deleting each ${deleted} of alternating entries counts by its size`, async () => {
+    const { store, clock } = await openFilled(() => 0);
+    const keyOf = (id: number, part: string) => Buffer.from(`${1e6 + id}/${part}`);
+    const ids = Array.from({ length: 12_000 }, (_, id) => id);
+    await store.write(
+      ids.flatMap((id) => [
+        { type: 'put', key: keyOf(id, 'body'), value: new Uint8Array(600) },
+        { type: 'put', key: keyOf(id, 'head'), value: new Uint8Array(20) },
+      ]),
+    );
+    await store.compactRange();
+    const compact = vi.spyOn(store, 'compactRange');
+    await store.write(deletionsOf(ids.map((id) => keyOf(id, deleted))));
+    clock.advance(2_000);
+    expect(compact).toHaveBeenCalledTimes(compactions);
+    await store.close();
+  });
+}
+
 it('the write-ahead log shrinks with the tables', async () => {
   const { store, clock } = await openFilled();
   expect(store.status().bytes).toBeGreaterThan(8e6);

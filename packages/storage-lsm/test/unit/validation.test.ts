@@ -1,5 +1,6 @@
 import { sweepValidation } from '@ds/internal/sweep';
 import { MemoryFileSystem } from '@ds/storage/memory';
+import { tableName } from '../../src/files/file-names.ts';
 import * as lsm from '../../src/index.ts';
 
 const key = new Uint8Array([1]);
@@ -9,6 +10,14 @@ const batch = [
   { type: 'deleteRange', gte: key, lt: new Uint8Array([2]) },
 ];
 const bounds = { gte: key, lt: new Uint8Array([9]), reverse: true, limit: 2 };
+
+/** A store of which only one empty table is left. */
+function withTable(): MemoryFileSystem {
+  const fileSystem = new MemoryFileSystem();
+  fileSystem.mkdir('d');
+  fileSystem.open(`d/${tableName(1)}`, { mode: 'create' }).close();
+  return fileSystem;
+}
 
 sweepValidation(lsm, {
   openLsm: {
@@ -37,6 +46,9 @@ sweepValidation(lsm, {
       sync: { args: () => [] },
       status: { args: () => [] },
     },
+  },
+  salvageLsmStore: {
+    args: () => [{ directory: 'd', target: 't', fileSystem: withTable() }],
   },
   snappyCodec: 'takes no arguments',
   runJob: 'the worker side of a Compactor, which receives only jobs built by the store',

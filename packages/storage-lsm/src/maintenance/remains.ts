@@ -1,0 +1,249 @@
+/**
+ * Reads what is left of a damaged store, for salvage.ts.
+ *
+ * | Damaged                               | Lost                                                  |
+ * |---------------------------------------|-------------------------------------------------------|
+ * | a data block                          | the keys between its intact neighbours                |
+ * | another part of a table, or the file  | the table's key range                                 |
+ * | a synced record of the log            | it and all later writes, whose keys are unknown       |
+ * | the manifest                          | which files are live, so any deleted key may be back  |
+ */
+import { StorageError } from '@ds/storage';
+import {
+  type Cursor,
+  corrupt,
+  decodeFileHeader,
+  Memtable,
+  readWholeFile,
+  replayBatch,
+  scanLog,
+  type TombstoneFragment,
+} from '@ds/storage/engine';
+import { BlockCursor } from '../block/block-cursor.ts';
+import { BlockSpace } from '../block/block-space.ts';
+import { LOG_FORMAT } from '../files/file-formats.ts';
+import {
+  CURRENT_NAME,
+  logName,
+  manifestName,
+  parseFileName,
+  tableName,
+} from '../files/file-names.ts';
+import { readCurrent, readManifest } from '../levels/manifest.ts';
+import type { Settings } from '../options.ts';
+import { foldEdits } from '../recovery.ts';
+import type { RunMemory } from '../table/table.ts';
+import type { TableSet } from '../table/table-cache.ts';
+import type { TableFacts, TableFile } from '../table/table-file.ts';
+
+/** Keys whose latest writes may have been lost. A side that is `undefined` is unbounded. */
+export interface LostRange {
+  /** The inclusive lower bound. */
+  readonly gte: Uint8Array | undefined;
+  /** The inclusive upper bound. */
+  readonly lte: Uint8Array | undefined;
+  /** The damaged file. */
+  readonly path: string;
+  /** What is wrong with it. */
+  readonly reason: string;
+}
+
+export interface Remains {
+  /** One for each table and log, at its first entry. They only move forward. */
+  readonly cursors: Cursor[];
+  /** The range tombstones of each table and log. */
+  readonly fragments: (readonly TombstoneFragment[])[];
+  /** Complete once the cursors are exhausted. */
+  readonly lost: LostRange[];
+}
+
+type ManifestState = ReturnType<typeof foldEdits>;
+
+/** @throws {StorageError} `STORAGE_NOT_FOUND` if the directory has neither tables nor logs */
+export function readRemains(options: Settings, tables: TableSet): Remains {
+  const { fileSystem, directory, decisions } = options;
+  const files = fileSystem.list(directory).map(parseFileName);
+  const numbersOf = (kind: 'log' | 'table'): number[] =>
+    files.flatMap((file) => (file?.kind === kind ? [file.number] : [])).sort((a, b) => a - b);
+  if (numbersOf('log').length + numbersOf('table').length === 0) {
+    const message = `${directory} has no tables or logs of an LSM store: check the path`;
+    throw new StorageError('STORAGE_NOT_FOUND', message, { path: directory });
+  }
+  const remains: Remains = { cursors: [], fragments: [], lost: [] };
+  let manifest: ManifestState | undefined;
+  try {
+    const { number, storeId } = readCurrent(fileSystem, directory, decisions);
+    const state = foldEdits(readManifest({ fileSystem, directory, storeId }, number, decisions));
+    if (isOutdated(state, numbersOf('table'), numbersOf('log'))) {
+      throw corrupt(`${directory}/${manifestName(number)}`, 0, 'it does not match the files');
+    }
+    manifest = state;
+  } catch (error) {
+    remains.lost.push(lossOf(error, `${directory}/${CURRENT_NAME}`));
+  }
+  const known = manifest?.version.levels.flat().map(({ facts }) => facts);
+  for (const facts of known ?? numbersOf('table').map((number) => ({ number }))) {
+    readTable(facts, options, tables, remains);
+  }
+  readLogs(numbersOf('log'), manifest, options, remains);
+  return remains;
+}
+
+/** A truncated manifest is valid, but names files that others have replaced since. */
+function isOutdated(state: ManifestState, tables: number[], logs: number[]): boolean {
+  const named = new Set(state.version.levels.flat().map(({ facts }) => facts.number));
+  const present = tables.filter((number) => named.has(number)).length;
+  const lacksFiles = present < named.size || !logs.includes(state.logNumber);
+  return lacksFiles && present < tables.length;
+}
+
+/** Without a manifest, only the table's number is known. */
+function readTable(
+  known: Pick<TableFacts, 'number'> & Partial<TableFacts>,
+  { fileSystem, directory }: Settings,
+  tables: TableSet,
+  { cursors, fragments, lost }: Remains,
+): void {
+  const path = `${directory}/${tableName(known.number)}`;
+  const sizeOnDisk = (): number => {
+    const file = fileSystem.open(path, { mode: 'read' });
+    try {
+      return file.size();
+    } finally {
+      file.close();
+    }
+  };
+  try {
+    // A reader needs only the number and the size.
+    const facts = { ...known, bytes: known.bytes ?? sizeOnDisk() } as TableFacts;
+    const table = { facts, versions: 0, open: undefined };
+    cursors.push(new IntactCursor(table, tables, path, lost));
+    if (known.rangeTombstones !== 0) fragments.push(tables.reader(table).tombstones());
+  } catch (error) {
+    lost.push({ ...lossOf(error, path), gte: known.smallest, lte: known.largest });
+  }
+}
+
+/** Replays the logs up to the first gap. Without a manifest, it replays the start of each one. */
+function readLogs(
+  numbers: readonly number[],
+  manifest: ManifestState | undefined,
+  { fileSystem, directory, decisions, memtableBytes }: Settings,
+  { cursors, fragments, lost }: Remains,
+): void {
+  const { logNumber = 0, flushedSequence = 0, syncedSequence = 0 } = manifest ?? {};
+  let next = flushedSequence + 1;
+  let synced = syncedSequence;
+  let end = { path: `${directory}/${logName(logNumber)}`, offset: 0 };
+  for (const number of new Set([...(manifest ? [logNumber] : []), ...numbers])) {
+    if (number < logNumber) continue;
+    const path = `${directory}/${logName(number)}`;
+    try {
+      const bytes = readWholeFile(fileSystem, path);
+      const expected = { format: LOG_FORMAT, number, path };
+      const { firstSequence } = decodeFileHeader(bytes, expected, decisions);
+      const memtable = new Memtable(firstSequence, memtableBytes);
+      const scan = scanLog(bytes, number, firstSequence, decisions, (record) => {
+        const payload = { start: record.payloadStart, end: record.payloadEnd, path };
+        return replayBatch(bytes, payload, record.firstSequence, memtable);
+      });
+      synced = Math.max(synced, scan.syncedSequence);
+      if (manifest !== undefined && firstSequence !== next) continue;
+      next = scan.nextSequence;
+      end = { path, offset: scan.endOffset };
+      const cursor = memtable.cursor();
+      cursor.first();
+      cursors.push(cursor);
+      fragments.push(memtable.tombstones.view());
+    } catch (error) {
+      lost.push(lossOf(error, path));
+    }
+  }
+  // Records after the last synced one may have been torn by a crash, which is no damage.
+  if (manifest !== undefined && synced >= next) {
+    const reason = 'a synced record is incomplete or fails its checksum';
+    lost.push(lossOf(corrupt(end.path, end.offset, reason), end.path));
+  }
+}
+
+/** Describes damage as the loss of all keys. Rethrows an error that does not indicate damage. */
+function lossOf(error: unknown, path: string): LostRange {
+  if (!(error instanceof StorageError) || !isDamage(error)) throw error;
+  return { gte: undefined, lte: undefined, path: error.path ?? path, reason: error.message };
+}
+
+function isDamage({ code, offset, cause }: StorageError): boolean {
+  // In the first bytes it is a damaged magic number. Elsewhere it is another version or an unknown codec,
+  // and the data is intact.
+  if (code === 'STORAGE_FORMAT') return (offset ?? 0) < 8;
+  // An unreadable sector, unlike a missing permission.
+  if (code === 'STORAGE_IO') return !/^E(ACCES|PERM)$/.test(Object(cause).code);
+  return code === 'STORAGE_CORRUPT' || code === 'STORAGE_NOT_FOUND';
+}
+
+/** A forward cursor over one table, which skips damaged blocks and reports them. */
+class IntactCursor extends BlockCursor implements Cursor {
+  readonly newest = Number.MAX_SAFE_INTEGER;
+  readonly #table: TableFile;
+  readonly #tables: TableSet;
+  readonly #path: string;
+  readonly #lost: LostRange[];
+  readonly #blockCount: number;
+  readonly #memory: RunMemory = { memory: undefined };
+  readonly #space = new BlockSpace(false);
+  #nextBlock = 0;
+
+  constructor(table: TableFile, tables: TableSet, path: string, lost: LostRange[]) {
+    super();
+    this.#table = table;
+    this.#tables = tables;
+    this.#path = path;
+    this.#lost = lost;
+    this.#blockCount = tables.reader(table).blockCount;
+    this.next();
+  }
+
+  next(): void {
+    // The versions of a key may continue in the next block, so both bounds are inclusive.
+    const { smallest, largest } = this.#table.facts;
+    let loss: LostRange | undefined;
+    let gte = smallest;
+    if (this.valid) {
+      try {
+        if (this.blockNext()) return;
+      } catch (error) {
+        loss = lossOf(error, this.#path);
+      }
+      gte = this.#key();
+    }
+    for (this.valid = false; !this.valid && this.#nextBlock < this.#blockCount; ) {
+      try {
+        this.#enterBlock(this.#nextBlock++);
+      } catch (error) {
+        loss ??= lossOf(error, this.#path);
+      }
+    }
+    if (loss) this.#lost.push({ ...loss, gte, lte: this.valid ? this.#key() : largest });
+  }
+
+  first = unsupported;
+  last = unsupported;
+  seek = unsupported;
+  seekBefore = unsupported;
+  previous = unsupported;
+
+  #enterBlock(index: number): void {
+    const reader = this.#tables.reader(this.#table);
+    const stored = reader.readRun(index, 0, this.#memory)[0]!;
+    this.enter(reader.contentsOf(stored, this.#space), this.#path, stored.offset);
+    this.blockFirst();
+  }
+
+  #key(): Uint8Array {
+    return this.keyBytes.slice(0, this.keyEnd);
+  }
+}
+
+function unsupported(): never {
+  throw new TypeError('the cursor of a damaged table only moves forward');
+}

@@ -1,0 +1,121 @@
+/** Salvaging a damaged store, and rewriting the tables of an intact one. */
+import { drawInteger, drawOne, seededRandom } from '@ds/sim';
+import { compareBytes } from '@ds/storage';
+import { readWholeFile } from '@ds/storage/engine';
+import type { MemoryFileSystem } from '@ds/storage/memory';
+import { describe, expect, it } from 'vitest';
+import { parseFileName } from '../../src/files/file-names.ts';
+import {
+  type LostRange,
+  type LsmStore,
+  openLsmStore,
+  salvageLsmStore,
+  snappyCodec,
+} from '../../src/index.ts';
+import { deflateCodec } from '../../src/node.ts';
+import { text, toText } from '../text.ts';
+import { DIRECTORY, filledStore, keyText, settled } from './filled.ts';
+
+const contentsOf = (store: LsmStore): Map<string, string> =>
+  new Map([...store.range()].map(({ key, value }) => [toText(key), toText(value)]));
+
+/** A closed store with overwrites and both kinds of deletion, in its tables and in its log. */
+async function closedStore(): Promise<{ fileSystem: MemoryFileSystem; kept: Map<string, string> }> {
+  const { store, fileSystem } = await filledStore({ compression: snappyCodec() }, 200);
+  for (let i = 0; i < 200; i += 3) {
+    const key = text(keyText(i));
+    await store.write([i % 2 ? { type: 'delete', key } : { type: 'put', key, value: text('new') }]);
+    if (i % 99 > 0) continue;
+    await store.write([
+      { type: 'deleteRange', gte: text(keyText(i / 2)), lt: text(keyText(i / 2 + 5)) },
+    ]);
+  }
+  await settled(store);
+  const kept = contentsOf(store);
+  await store.close();
+  return { fileSystem, kept };
+}
+
+const covers = ({ gte, lte }: LostRange, key: Uint8Array): boolean =>
+  (!gte || compareBytes(gte, key) <= 0) && (!lte || compareBytes(key, lte) <= 0);
+
+describe('a salvage', () => {
+  it('changes no key outside the ranges that it reports, whichever file is damaged', async () => {
+    const { fileSystem, kept } = await closedStore();
+    const random = seededRandom(1);
+    const names = fileSystem.list(DIRECTORY).filter((name) => !name.includes('lock'));
+    const reached = new Set<string>();
+    for (let round = 0; round < 80; round += 1) {
+      const name = names[round % names.length]!;
+      const path = `${DIRECTORY}/${name}`;
+      const intact = readWholeFile(fileSystem, path);
+      const damage = drawOne(random, ['flip', 'flip', 'flip', 'cut', 'remove']);
+      const at = drawInteger(random, 0, intact.length - 1);
+      const flipped = intact.map((byte, i) => (i === at ? byte ^ 4 : byte));
+      replace(fileSystem, path, damage === 'flip' ? flipped : intact.subarray(0, at));
+      if (damage === 'remove') fileSystem.remove(path);
+
+      const target = `saved-${round}`;
+      const { entries, lost } = await salvageLsmStore({ directory: DIRECTORY, target, fileSystem });
+      await using saved = await openLsmStore({ directory: target, fileSystem });
+      await saved.verify();
+      const found = contentsOf(saved);
+      expect(entries).toBe(found.size);
+      const changed = [...kept.keys(), ...found.keys()].filter((k) => kept.get(k) !== found.get(k));
+      const unreported = changed.filter((key) => !lost.some((range) => covers(range, text(key))));
+      expect(unreported, `${damage} at ${at} of ${name}`).toEqual([]);
+      const { kind } = parseFileName(name)!;
+      if (kind === 'table') expect(lost.every(({ gte, lte }) => gte && lte)).toBe(true);
+      if (lost.length > 0) reached.add(kind);
+      if (changed.length > 0 && changed.length < 6 && kind === 'table') reached.add('one block');
+      if (kind === 'manifest' || kind === 'current') expect(changed).toEqual([]);
+      replace(fileSystem, path, intact);
+    }
+    expect([...reached].sort()).toEqual(['current', 'log', 'manifest', 'one block', 'table']);
+  });
+
+  it('copies an intact store whole, and the copy accepts writes', async () => {
+    const { fileSystem, kept } = await closedStore();
+    const report = await salvageLsmStore({ directory: DIRECTORY, target: 't', fileSystem });
+    expect(report).toEqual({ entries: kept.size, lost: [] });
+    await using saved = await openLsmStore({ directory: 't', fileSystem });
+    await saved.write([{ type: 'put', key: text(keyText(199)), value: text('later') }]);
+    await saved.compactRange();
+    expect(contentsOf(saved)).toEqual(kept.set(keyText(199), 'later'));
+  });
+
+  it('refuses a target with a store, a source without one, and an unknown codec', async () => {
+    const { store, fileSystem } = await filledStore({ compression: deflateCodec() });
+    await store.close();
+    fileSystem.mkdir('empty');
+    const codeOf = (directory: string, target: string, codecs = [deflateCodec()]): unknown =>
+      salvageLsmStore({ directory, target, fileSystem, codecs }).catch(({ code }) => code);
+    expect(await codeOf(DIRECTORY, DIRECTORY)).toBe('STORAGE_EXISTS');
+    expect(await codeOf('empty', 't')).toBe('STORAGE_NOT_FOUND');
+    expect(await codeOf(DIRECTORY, 't', [])).toBe('STORAGE_FORMAT');
+  });
+});
+
+for (const compaction of ['leveled', 'tiered'] as const) {
+  it(`a rewrite applies a new codec to every table of a ${compaction} store`, async () => {
+    const filled = await filledStore({ compaction, compression: deflateCodec() });
+    await filled.store.compactRange();
+    await filled.store.close();
+    const options = { ...filled.options, compression: snappyCodec() };
+    const store = await openLsmStore({ ...options, codecs: [deflateCodec()] });
+    const left: number[] = [];
+    await store.compactRange({}, { rewrite: true, onProgress: (p) => left.push(p.tablesLeft) });
+    expect(left.at(-1)).toBe(0);
+    await store.close();
+    await using withoutDeflate = await openLsmStore(options);
+    await withoutDeflate.verify();
+    expect(contentsOf(withoutDeflate)).toEqual(filled.contents);
+  });
+}
+
+function replace(fileSystem: MemoryFileSystem, path: string, bytes: Uint8Array): void {
+  const file = fileSystem.open(path, { mode: 'write' });
+  file.truncate(0);
+  file.write(0, bytes);
+  file.close();
+}
