@@ -37,11 +37,11 @@ export async function runJob(job: CompactionJob, options: RunJobOptions): Promis
     storeId: job.shape.storeId,
     maxOpenTables: job.inputs.length + job.below.length + 1,
     blockCacheBytes: 0,
-    blockBytes: job.shape.blockBytes,
     compression: undefined,
     codecs,
     decisions: SAFE_DECISIONS,
   });
+  let outcome: CompactorEvent;
   try {
     const written = await runCompactionJob(job, {
       fileSystem,
@@ -55,12 +55,13 @@ export async function runJob(job: CompactionJob, options: RunJobOptions): Promis
         return goesOn?.() ?? true;
       },
     });
-    if (written === undefined) report({ type: 'failed', job: job.id, reason: 'cancelled' });
-    else report({ type: 'done', job: job.id, ...written });
+    outcome = written
+      ? { type: 'done', job: job.id, ...written }
+      : { type: 'failed', job: job.id, reason: 'cancelled' };
   } catch (error) {
-    const reason = messageOf(error);
-    report({ type: 'failed', job: job.id, reason });
-  } finally {
-    tables.closeAll();
+    outcome = { type: 'failed', job: job.id, reason: messageOf(error) };
   }
+  // Before the final event, after which the store may remove the inputs.
+  tables.closeAll();
+  report(outcome);
 }

@@ -5,6 +5,7 @@ import { openDirectory } from '@ds/storage';
 import { readWhileWriterActive, takeLock } from '@ds/storage/engine';
 import type { Compactor } from './compaction/compactor.ts';
 import { LOCK_NAME } from './files/file-names.ts';
+import type { Kernel } from './kernel/kernel.ts';
 import {
   fitToVolume,
   type LsmStoreOptions,
@@ -50,12 +51,13 @@ const compactorsInUse = /* @__PURE__ */ sharedByCopies(
   () => new WeakSet<Compactor>(),
 );
 
-/** @internal Lets mutation tests replace a safety rule. */
+/** @internal Lets tests replace a safety rule, or choose the kernel. */
 export async function openWithDecisions(
   options: LsmStoreOptions,
   decisions: SafetyDecisions,
+  kernel?: Kernel,
 ): Promise<LsmStore> {
-  const settings = resolveOptions(options, decisions);
+  const settings = resolveOptions(options, decisions, kernel);
   const { fileSystem, compactor } = settings;
   if (compactor !== undefined && compactorsInUse.has(compactor)) {
     throw new TypeError('openLsmStore: compactor belongs to another store; create one per store');

@@ -16,6 +16,8 @@ import { type BasicFileSystem, DEFAULT_LIMITS, type FileSystem } from '@ds/stora
 import { completeFileSystem } from '@ds/storage/engine';
 import { type BlockCodec, codecsByNumber } from './block/block-codec.ts';
 import type { Compactor } from './compaction/compactor.ts';
+import type { Kernel } from './kernel/kernel.ts';
+import { fastestKernel } from './kernel/wasm-kernel.ts';
 import { SAFE_DECISIONS, type SafetyDecisions } from './safety-rules.ts';
 
 const KIB = 1024;
@@ -52,6 +54,13 @@ export interface LsmStoreOptions {
    * @default 25165824 (24 MiB)
    */
   readonly blockCacheBytes?: number;
+  /**
+   * Uses one block cache for all stores of this thread that set this option, unless
+   * `blockCacheBytes` is given. It grows on demand up to an eighth of the machine's memory, but at
+   * least to 32 MiB and at most to 1 GiB. It needs the file system's `memoryBytes`.
+   * @default false
+   */
+  readonly sharedCache?: boolean;
   /**
    * Maximum number of open tables. Each is opened on first read and keeps its index and filter in
    * memory, about 2.5% of its size.
@@ -171,6 +180,7 @@ export interface Settings
   readonly compression: BlockCodec | undefined;
   readonly compactor: Compactor | undefined;
   readonly decisions: SafetyDecisions;
+  readonly kernel: Kernel;
 }
 
 /** The settings plus the identity of the opened store. */
@@ -191,6 +201,7 @@ export const FIELDS: Fields<Omit<CurrentOptions, 'readOnly'> & { readonly readOn
   memtableBytes: integer(KIB, 512 * MIB),
   maxImmutableMemtables: integer(1, 64),
   blockCacheBytes: integer(0, 64 * KIB * MIB),
+  sharedCache: flag,
   maxOpenTables: integer(2, 100_000),
   blockBytes: integer(64, MIB),
   bloomBitsPerKey: integer(0, 32),
@@ -217,6 +228,7 @@ export const FIELDS: Fields<Omit<CurrentOptions, 'readOnly'> & { readonly readOn
 export function resolveOptions(
   options: LsmStoreOptions | ReadOnlyLsmStoreOptions,
   decisions: SafetyDecisions = SAFE_DECISIONS,
+  kernel: Kernel = fastestKernel(),
 ): Settings {
   const renamed = renameOptions('openLsmStore', options, {
     compactorPatienceMs: 'compactorTimeoutMs',
@@ -229,6 +241,7 @@ export function resolveOptions(
     memtableBytes: 8 * MIB,
     maxImmutableMemtables: 2,
     blockCacheBytes: 24 * MIB,
+    sharedCache: false,
     maxOpenTables: 500,
     blockBytes: 2 * KIB,
     bloomBitsPerKey: 12,
@@ -253,7 +266,8 @@ export function resolveOptions(
   ascending({ slowdownDebtBytes, stopDebtBytes });
   codecsByNumber(compression ? [compression, ...codecs] : codecs);
   const fileSystem = completeFileSystem(given.fileSystem);
-  return { ...settings, fileSystem, compression, compactor, decisions };
+  const sharedCache = settings.sharedCache && given.blockCacheBytes === undefined;
+  return { ...settings, sharedCache, fileSystem, compression, compactor, decisions, kernel };
 }
 
 /**

@@ -118,7 +118,7 @@ export class ReadOnlyLsmStore implements KeyValueStore {
     this.#options = options;
     this.#state = state;
     this.#files = files;
-    this.#tables = new TableSet({ ...options, fileSystem: files });
+    this.#tables = new TableSet({ ...options, fileSystem: files }, options.fileSystem.memoryBytes);
     const { version, replay } = this.#state;
     this.#sequence = replay.lastSequence;
     this.#deletedRanges = new DeletedRangeCache(replay.lastSequence);

@@ -151,7 +151,7 @@ function recoverInPlace(manifestNumber: number, options: ResolvedOptions): Recov
   // Replay into a single memtable, so that one flush makes all these logs obsolete.
   const state = readDirectory({ ...options, memtableBytes: Number.MAX_SAFE_INTEGER });
   const { version, flushedSequence, logs, replay, freeNumber } = state;
-  const tables = new TableSet(options);
+  const tables = new TableSet(options, options.fileSystem.memoryBytes);
   const log = new WriteAheadLog({ ...options, format: LOG_FORMAT }, flushedSequence);
   const versions = new VersionSet({
     ...options,
@@ -176,7 +176,7 @@ async function recoverIntoNewLog(
 ): Promise<Recovered> {
   const { fileSystem, directory, storeId, decisions } = options;
   const { version, replay, ...read } = state;
-  const tables = new TableSet(options);
+  const tables = new TableSet(options, options.fileSystem.memoryBytes);
   let { freeNumber } = read;
   const added: { level: number; facts: TableFacts }[] = [];
   for (const memtable of replay.memtables) {

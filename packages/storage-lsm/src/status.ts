@@ -43,7 +43,7 @@ export interface LsmStatus extends StoreStatus, Readonly<ReadStatistics> {
   readonly debtBytes: number;
   /** Number of tables in the table cache. */
   readonly openTables: number;
-  /** Size of the blocks in the block cache. */
+  /** Size of this store's blocks in the block cache. */
   readonly cachedBytes: number;
   /** Bytes written to logs since opening. */
   readonly logBytesWritten: number;

@@ -1,22 +1,26 @@
 /**
- * Cache of data blocks with a byte budget and CLOCK eviction (second chance, Corbató 1968).
+ * The block cache: a ring of segments, to which verified blocks are appended, most of them still
+ * compressed. When the budget is spent, the oldest segment is evicted as a whole and reused.
  *
- * Once the cache is full, most new blocks are on probation: the next miss replaces them unless they
- * have been read again (bimodal insertion, Qureshi et al. 2007). Random reads over a large store
- * then reuse one frame that is in the CPU's cache, and displace fewer hot blocks.
+ * A hit reads one entry of its table's array and changes nothing. A hot block is therefore evicted
+ * once per lap of the ring, and soon cached again. A full cache admits only one in four new blocks,
+ * so that random reads over a large store turn the ring slowly, and mostly skip the copy.
  *
- * Each table references its cached blocks from its own array, so a hit costs one array access and
- * setting one flag.
+ * Segments are allocated on demand, and freed with the last table that has a block in them.
  *
- * Blocks of normal size are stored in fixed-size frames, carved from slabs of up to 1 MiB and
- * reused, which minimizes garbage collection. (With one array per block, a 64 MiB cache used 35 MB
- * more.) Oversized blocks, and those that a codec other than Snappy returns, are allocated
- * individually.
- *
- * Invariant: slabs plus individually allocated blocks never exceed the budget. Entire slabs are
- * freed to make space for individually allocated blocks.
+ * Invariant: the segments never exceed the budget.
  */
-import { inWords, type Words } from './xxhash32.ts';
+import { sharedByCopies } from '@ds/internal';
+import { NO_BYTES, viewOf } from '@ds/storage/engine';
+import { inWords, NO_WORDS, type Words } from './xxhash32.ts';
+
+const MIB = 1024 * 1024;
+const MAX_SEGMENT_BYTES = 256 * 1024;
+/** An eviction removes at most this share of the budget, unless a large block needs more. */
+const MAX_SEGMENT_SHARE = 1 / 16;
+/** A block above this share of a segment gets a segment of its own, so that little is wasted. */
+const MAX_BLOCK_SHARE = 1 / 4;
+const ADMIT_EVERY = 4;
 
 /** `bytes[start, start + length)`. */
 export interface BlockBytes {
@@ -25,231 +29,185 @@ export interface BlockBytes {
   readonly length: number;
 }
 
+/** A reusable view of a verified block. */
 export class CachedBlock implements BlockBytes, Words {
-  readonly bytes: Uint8Array;
-  readonly words: DataView;
-  readonly start: number;
-  /** The maximum block length that fits here. */
-  readonly capacity: number;
-  readonly slab: Slab | undefined;
-  length: number;
-  /** CLOCK reference bit, set on every read. */
-  used = false;
-  owner: BlockOwner | undefined;
-  index = 0;
-  /** Index in the CLOCK ring. */
-  place = 0;
+  bytes: Uint8Array = NO_BYTES;
+  words: DataView = NO_WORDS;
+  start = 0;
+  length = 0;
+  /** Whether it is in Snappy's form. */
+  isCompressed = false;
 
-  constructor({ bytes, words }: Words, start: number, capacity: number, slab?: Slab) {
+  set({ bytes, words }: Words, start: number, length: number, isCompressed: boolean): void {
     this.bytes = bytes;
     this.words = words;
     this.start = start;
-    this.capacity = capacity;
-    this.length = capacity;
-    this.slab = slab;
+    this.length = length;
+    this.isCompressed = isCompressed;
   }
 }
 
-/** The open table that a block belongs to. */
-export interface BlockOwner {
-  /** Empty while no block is cached, so that an idle table takes no heap for each of its blocks. */
-  readonly blocks: (CachedBlock | undefined)[];
+/** The fields of a block in {@link BlockOwner.places}. `SLOT` is 0 if the block is not cached. */
+const SLOT = 0;
+const START = 1;
+/** Twice the length, plus one if the block is compressed. */
+const SIZE = 2;
+const FIELDS = 3;
+const NO_PLACES: Uint32Array = /* @__PURE__ */ new Uint32Array(0);
+
+/** The cached blocks of one open table. */
+export class BlockOwner {
   readonly blockCount: number;
-  cachedBlocks: number;
+  /** Empty while no block is cached, so that an idle table takes no memory for each block. */
+  places: Uint32Array = NO_PLACES;
+  cachedBlocks = 0;
+  bytes = 0;
+
+  constructor(blockCount: number) {
+    this.blockCount = blockCount;
+  }
+
+  has(index: number): boolean {
+    return this.cachedBlocks > 0 && this.places[index * FIELDS + SLOT] !== 0;
+  }
 }
 
-/** One allocation, divided into frames. */
-interface Slab {
-  readonly frames: CachedBlock[];
+interface Segment extends Words {
+  /** Its index in `#slots`. */
+  readonly slot: number;
+  usedBytes: number;
+  /** The blocks that still belong to an open table. */
+  liveBlocks: number;
+  /** The owner and index of each block that was appended. */
+  readonly owners: BlockOwner[];
+  readonly indexes: number[];
 }
-
-/** Approximate per-block memory overhead. */
-const OVERHEAD_BYTES = 112;
-const MAX_SLAB_BYTES = 1024 * 1024;
-/** Maximum share of the budget for one slab; a slab always has at least one frame. */
-const MAX_SLAB_SHARE = 1 / 16;
-/** The buffer of an uncached block is reused for the next one, up to this size. */
-const MAX_SCRATCH_BYTES = 64 * 1024;
-/** One in this many new blocks skips probation. */
-const ADMIT_EVERY = 4;
-const NO_WORDS = new DataView(new ArrayBuffer(0));
 
 export class BlockCache {
   readonly #budgetBytes: number;
-  readonly #frameBytes: number;
-  readonly #framesPerSlab: number;
-  readonly #clock: CachedBlock[] = [];
-  #hand = 0;
-  #probation: CachedBlock | undefined;
-  #addedSinceAdmission = 0;
-  readonly #slabs: Slab[] = [];
-  /** Unused frames. */
-  #free: CachedBlock[] = [];
-  #scratch: CachedBlock | undefined;
-  /** Memory used by slabs and individually allocated blocks. */
+  readonly #segmentBytes: number;
+  /** Oldest first. */
+  readonly #ring = new Set<Segment>();
+  /** Slot 0 stays empty. */
+  readonly #slots: (Segment | undefined)[] = [undefined];
+  readonly #freeSlots: number[] = [];
+  /** The segment that receives small blocks. */
+  #head: Segment | undefined;
+  readonly #found = new CachedBlock();
+  #liveBytes = 0;
+  #offers = 0;
+  /** The size of all segments. */
   bytes = 0;
 
-  /** `frameBytes` should be large enough for most blocks. */
-  constructor(budgetBytes: number, frameBytes: number) {
+  constructor(budgetBytes: number) {
     this.#budgetBytes = budgetBytes;
-    this.#frameBytes = Math.ceil(frameBytes / 4) * 4;
-    const slabBytes = Math.min(MAX_SLAB_BYTES, budgetBytes * MAX_SLAB_SHARE);
-    this.#framesPerSlab = Math.max(1, Math.floor(slabBytes / costOf(this.#frameBytes)));
+    this.#segmentBytes = Math.min(MAX_SEGMENT_BYTES, Math.floor(budgetBytes * MAX_SEGMENT_SHARE));
   }
 
-  /** Allocates a buffer for a block of `length` bytes. Fill it, then call `add` or `giveBack`. */
-  take(length: number): CachedBlock {
-    const frame = length <= this.#frameBytes ? this.#takeFrame() : undefined;
-    const block = frame ?? this.#takeOther(length);
-    block.length = length;
-    return block;
+  /** The result is valid until the next call of this cache. */
+  get(owner: BlockOwner, index: number): CachedBlock | undefined {
+    if (!owner.has(index)) return undefined;
+    const { places } = owner;
+    const at = index * FIELDS;
+    const size = places[at + SIZE]!;
+    const segment = this.#slots[places[at + SLOT]!]!;
+    this.#found.set(segment, places[at + START]!, size >>> 1, (size & 1) === 1);
+    return this.#found;
   }
 
-  /** Returns a buffer from `take` that is no longer in use. */
-  giveBack(block: CachedBlock): void {
-    if (block.slab !== undefined) this.#free.push(block);
-    else if (block.words !== NO_WORDS && block.capacity <= MAX_SCRATCH_BYTES) {
-      this.#scratch = block;
+  /** Whether `bytes` more can be cached without an eviction for lack of budget. */
+  hasRoomFor(bytes: number): boolean {
+    return this.bytes + Math.max(bytes, this.#segmentBytes) <= this.#budgetBytes;
+  }
+
+  /** May cache a copy of `block`, which must not be cached yet, as block `index` of `owner`. */
+  offer(owner: BlockOwner, index: number, block: CachedBlock): void {
+    const { bytes, start, length } = block;
+    if (length === 0 || length > this.#budgetBytes) return;
+    if (!this.hasRoomFor(length)) {
+      this.#offers = (this.#offers + 1) % ADMIT_EVERY;
+      if (this.#offers !== 0) return;
     }
-  }
-
-  /** Wraps separately allocated bytes as a block. */
-  wrap(bytes: Uint8Array): CachedBlock {
-    return new CachedBlock({ bytes, words: NO_WORDS }, 0, bytes.length);
-  }
-
-  /** Caches `block` as block `index` of `owner`, unless it exceeds the entire budget. */
-  add(block: CachedBlock, owner: BlockOwner, index: number): void {
-    if (block.slab === undefined) {
-      const cost = costOf(block.capacity);
-      if (cost > this.#budgetBytes) {
-        this.giveBack(block);
-        return;
-      }
-      this.#makeRoom(cost);
-      this.bytes += cost;
-    }
-    block.owner = owner;
-    block.index = index;
-    block.used = false;
-    block.place = this.#clock.length;
-    if (owner.cachedBlocks === 0) owner.blocks.length = owner.blockCount;
+    const segment = this.#segmentFor(length);
+    segment.bytes.set(viewOf(bytes, start, start + length), segment.usedBytes);
+    if (owner.cachedBlocks === 0) owner.places = new Uint32Array(owner.blockCount * FIELDS);
+    const at = index * FIELDS;
+    owner.places[at + SLOT] = segment.slot;
+    owner.places[at + START] = segment.usedBytes;
+    owner.places[at + SIZE] = 2 * length + Number(block.isCompressed);
     owner.cachedBlocks += 1;
-    owner.blocks[index] = block;
-    this.#clock.push(block);
-    this.#addedSinceAdmission = (this.#addedSinceAdmission + 1) % ADMIT_EVERY;
-    this.#probation = this.#addedSinceAdmission === 0 ? undefined : block;
+    owner.bytes += length;
+    segment.usedBytes += length;
+    segment.liveBlocks += 1;
+    segment.owners.push(owner);
+    segment.indexes.push(index);
+    this.#liveBytes += length;
   }
 
   /** Evicts all blocks of a closed table. */
   drop(owner: BlockOwner): void {
-    for (const block of owner.blocks) if (block !== undefined) this.#remove(block);
-    owner.blocks.length = 0;
-    owner.cachedBlocks = 0;
-  }
-
-  /** Frees all memory. All tables must have been dropped. */
-  close(): void {
-    this.#slabs.length = 0;
-    this.#free = [];
-    this.#scratch = undefined;
-    this.bytes = 0;
-  }
-
-  /** Returns `undefined` if the budget is too small for a slab. */
-  #takeFrame(): CachedBlock | undefined {
-    const cost = this.#framesPerSlab * costOf(this.#frameBytes);
-    if (cost > this.#budgetBytes) return undefined;
-    for (;;) {
-      const frame = this.#free.pop();
-      if (frame !== undefined) return frame;
-      if (this.bytes + cost <= this.#budgetBytes) this.#addSlab(cost);
-      else if (this.#evictNext() === undefined) return undefined;
+    for (let index = 0; owner.cachedBlocks > 0; index += 1) {
+      if (owner.has(index)) this.#evictBlock(owner, index);
     }
   }
 
-  #takeOther(length: number): CachedBlock {
-    const scratch = this.#scratch;
-    this.#scratch = undefined;
-    if (scratch !== undefined && scratch.capacity >= length) return scratch;
-    const capacity = Math.max(this.#frameBytes, Math.ceil(length / 4) * 4);
-    return new CachedBlock(inWords(new Uint8Array(capacity)), 0, capacity);
-  }
-
-  #addSlab(cost: number): void {
-    const frameBytes = this.#frameBytes;
-    const memory = inWords(new Uint8Array(this.#framesPerSlab * frameBytes));
-    const slab: Slab = { frames: [] };
-    for (let start = 0; start < memory.bytes.length; start += frameBytes) {
-      slab.frames.push(new CachedBlock(memory, start, frameBytes, slab));
+  #segmentFor(length: number): Segment {
+    if (length > this.#segmentBytes * MAX_BLOCK_SHARE) return this.#addSegment(length);
+    if (this.#head === undefined || this.#head.usedBytes + length > this.#segmentBytes) {
+      this.#head = this.#addSegment(this.#segmentBytes);
     }
-    this.#slabs.push(slab);
-    this.#free.push(...slab.frames);
-    this.bytes += cost;
+    return this.#head;
   }
 
-  /** Evicts until `cost` bytes fit outside the slabs. */
-  #makeRoom(cost: number): void {
-    while (this.bytes + cost > this.#budgetBytes) {
-      const slab =
-        this.#evictNext()?.slab ?? (this.#clock.length === 0 ? this.#slabs[0] : undefined);
-      if (slab !== undefined) this.#removeSlab(slab);
+  #addSegment(size: number): Segment {
+    // Blocks of closed tables may be mixed with live ones. The ring stops growing while they are the
+    // majority, or a small store that compacts often would take the whole budget.
+    const isWasteful = this.bytes > 2 * this.#liveBytes + 4 * this.#segmentBytes;
+    let evicted = isWasteful ? this.#evictOldest() : undefined;
+    while (this.bytes + size > this.#budgetBytes) evicted = this.#evictOldest();
+    const { bytes, words } =
+      evicted?.bytes.length === size ? evicted : inWords(new Uint8Array(size));
+    const slot = this.#freeSlots.pop() ?? this.#slots.length;
+    const segment = { bytes, words, slot, usedBytes: 0, liveBlocks: 0, owners: [], indexes: [] };
+    this.#slots[slot] = segment;
+    this.#ring.add(segment);
+    this.bytes += size;
+    return segment;
+  }
+
+  #evictOldest(): Segment {
+    const segment: Segment = this.#ring.values().next().value!;
+    const { owners, indexes, slot } = segment;
+    for (let i = 0; segment.liveBlocks > 0; i += 1) {
+      const [owner, index] = [owners[i]!, indexes[i]!];
+      const isLive = owner.has(index) && owner.places[index * FIELDS + SLOT] === slot;
+      if (isLive) this.#evictBlock(owner, index);
     }
+    return segment;
   }
 
-  #removeSlab(slab: Slab): void {
-    for (const frame of slab.frames) if (frame.owner !== undefined) this.#evict(frame);
-    this.#free = this.#free.filter((frame) => frame.slab !== slab);
-    this.#slabs.splice(this.#slabs.indexOf(slab), 1);
-    this.bytes -= slab.frames.length * costOf(this.#frameBytes);
-  }
-
-  /** Evicts the block that the clock hand selects; returns `undefined` if the cache is empty. */
-  #evictNext(): CachedBlock | undefined {
-    const newest = this.#probation;
-    if (newest !== undefined && !newest.used) {
-      this.#evict(newest);
-      return newest;
-    }
-    const clock = this.#clock;
-    while (clock.length > 0) {
-      if (this.#hand >= clock.length) this.#hand = 0;
-      const block = clock[this.#hand]!;
-      this.#hand += 1;
-      if (!block.used) {
-        this.#evict(block);
-        return block;
-      }
-      block.used = false;
-    }
-    return undefined;
-  }
-
-  #evict(block: CachedBlock): void {
-    const owner = block.owner!;
-    owner.blocks[block.index] = undefined;
+  /** Also removes the segment, if this was its last block. */
+  #evictBlock(owner: BlockOwner, index: number): void {
+    const at = index * FIELDS;
+    const segment = this.#slots[owner.places[at + SLOT]!]!;
+    const length = owner.places[at + SIZE]! >>> 1;
+    owner.places[at + SLOT] = 0;
+    owner.bytes -= length;
     owner.cachedBlocks -= 1;
-    if (owner.cachedBlocks === 0) owner.blocks.length = 0;
-    this.#remove(block);
-  }
-
-  /**
-   * Swap-removes `block`: the newest block takes its slot in the ring, usually just behind the
-   * hand.
-   */
-  #remove(block: CachedBlock): void {
-    const newest = this.#clock.pop()!;
-    if (newest !== block) {
-      this.#clock[block.place] = newest;
-      newest.place = block.place;
-    }
-    block.owner = undefined;
-    if (block === this.#probation) this.#probation = undefined;
-    if (block.slab === undefined) this.bytes -= costOf(block.capacity);
-    else this.#free.push(block);
+    if (owner.cachedBlocks === 0) owner.places = NO_PLACES;
+    this.#liveBytes -= length;
+    segment.liveBlocks -= 1;
+    if (segment.liveBlocks > 0) return;
+    this.#ring.delete(segment);
+    this.#slots[segment.slot] = undefined;
+    this.#freeSlots.push(segment.slot);
+    if (segment === this.#head) this.#head = undefined;
+    this.bytes -= segment.bytes.length;
   }
 }
 
-function costOf(capacity: number): number {
-  return capacity + OVERHEAD_BYTES;
+/** The one cache of all stores with `sharedCache`. The first of them sets its budget. */
+export function sharedBlockCache(memoryBytes: number): BlockCache {
+  const budgetBytes = Math.min(Math.max(32 * MIB, Math.floor(memoryBytes / 8)), 1024 * MIB);
+  return sharedByCopies('storage-lsm/block-cache', () => new BlockCache(budgetBytes));
 }

@@ -10,12 +10,15 @@
  */
 import { StorageError } from '@ds/storage';
 import { ByteReader, type ByteWriter, corrupt } from '@ds/storage/engine';
+import type { Kernel } from '../kernel/kernel.ts';
 import type { BlockBytes } from './block-cache.ts';
+import type { BlockSpace } from './block-space.ts';
 import { compressInto, decompressInto, MAX_EXPANSION, maxCompressedBytes } from './snappy.ts';
 import { inWords, type Words } from './xxhash32.ts';
 
 /** Codec id of an uncompressed block. */
 export const STORED = 0;
+const MAX_VARINT_BYTES = 8;
 /** Upper bound on a valid block: a maximum-size key and value plus overhead. */
 const MAX_BLOCK_BYTES = 1024 * 1024 * 1024;
 
@@ -75,11 +78,12 @@ export function appendSnappy(
   memory: () => Words,
   block: Words,
   length: number,
+  kernel: Kernel,
 ): boolean {
   const start = out.length;
   out.varint(length);
   out.reserve(maxCompressedBytes(length));
-  const end = compressInto(block, length, memory(), out.length);
+  const end = kernel.compress(block, length, memory(), out.length);
   const isWorthIt = end - start <= length * (1 - MIN_SAVING);
   out.length = isWorthIt ? end : start;
   return isWorthIt;
@@ -92,20 +96,22 @@ interface Place {
 }
 
 /** Decompresses `stored[start, end)` into memory that `space` provides. */
-export function decompressSnappy<Block extends BlockBytes & Words>(
-  stored: Words,
-  start: number,
-  end: number,
-  space: { take(length: number): Block; giveBack?(block: Block): void },
+export function decompressSnappy(
+  stored: BlockBytes & Words,
+  space: BlockSpace,
   { path, offset }: Place,
-): Block {
-  const reader = new ByteReader(stored.bytes, path, offset - start, start, end);
+  kernel: Kernel,
+): BlockBytes & Words {
+  const { bytes, start } = stored;
+  const end = start + stored.length;
+  const reader = new ByteReader(bytes, path, offset - start, start, end);
   const length = reader.varint();
+  if (reader.at - start > MAX_VARINT_BYTES) throw reader.corrupt('a number is too large');
   checkLength(reader, length, end - reader.at, SNAPPY);
   const block = space.take(length);
-  if (decompressInto(stored, reader.at, end, block, block.start, block.start + length))
+  if (kernel.decompress(stored, reader.at, end, block, block.start, block.start + length)) {
     return block;
-  space.giveBack?.(block);
+  }
   throw corrupt(path, offset, 'a block cannot be decompressed');
 }
 
@@ -144,10 +150,7 @@ export function decompressed(
   { path, offset }: Place,
 ): Uint8Array {
   const codec = codecs.get(id);
-  if (codec === undefined) {
-    const message = `${path} has a block compressed with unknown codec ${id}; add that codec to the codecs option`;
-    throw new StorageError('STORAGE_FORMAT', message, { path, offset });
-  }
+  if (codec === undefined) throw unknownCodec(id, { path, offset });
   const reader = new ByteReader(stored, path, offset);
   const length = reader.varint();
   const compressed = reader.take(stored.length - reader.at);
@@ -161,6 +164,11 @@ export function decompressed(
   if (block.length !== length)
     throw corrupt(path, offset, 'a decompressed block has the wrong length');
   return block;
+}
+
+export function unknownCodec(id: number, { path, offset }: Place): StorageError {
+  const message = `${path} has a block compressed with unknown codec ${id}; add that codec to the codecs option`;
+  return new StorageError('STORAGE_FORMAT', message, { path, offset });
 }
 
 /**

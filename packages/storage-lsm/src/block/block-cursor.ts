@@ -222,6 +222,8 @@ export class BlockCursor {
       if (this.#at >= this.#entriesEnd) throw this.#corruption(this.#at, 'an entry is truncated');
       const byte = block[this.#at++]!;
       value += (byte & 0x7f) * scale;
+      if (value >= 2 ** 53 || scale > 2 ** 49)
+        throw this.#corruption(this.#at, 'a number is too large');
       if (byte < 0x80) return value;
     }
   }

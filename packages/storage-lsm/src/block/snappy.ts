@@ -14,6 +14,8 @@
  * are copied 16 bytes at a time instead, up to {@link OVERRUN} bytes past their end where there is
  * room, and the next element overwrites the excess. Input and output are the caller's buffers.
  *
+ * kernel/snappy.ts must make the same choices, so that both write the same bytes.
+ *
  * Source: format_description.txt of google/snappy.
  */
 import { viewOf } from '@ds/storage/engine';
@@ -131,6 +133,21 @@ export function decompressInto(
   start: number,
   end: number,
 ): boolean {
+  return decodeElements(input, inputStart, inputEnd, output, start, end) === end;
+}
+
+/**
+ * Like {@link decompressInto}, but returns the end of the output. If it stops at an invalid
+ * element, it returns the complement (`~`) of the end of the output before that element.
+ */
+export function decodeElements(
+  input: Words,
+  inputStart: number,
+  inputEnd: number,
+  output: Words,
+  start: number,
+  end: number,
+): number {
   const { bytes } = input;
   let from = inputStart;
   let to = start;
@@ -142,29 +159,29 @@ export function decompressInto(
     if (kind === LITERAL) {
       if (length > MAX_SHORT_LITERAL) {
         const count = length - MAX_SHORT_LITERAL;
-        if (from + count > inputEnd) return false;
+        if (from + count > inputEnd) return ~to;
         length = littleEndian(bytes, from, count) + 1;
         from += count;
       }
-      if (length > inputEnd - from || length > end - to) return false;
+      if (length > inputEnd - from || length > end - to) return ~to;
       copyLiteral(input, from, length, output, to, end);
       from += length;
     } else {
       const count = kind === 3 ? 4 : kind;
-      if (from + count > inputEnd) return false;
+      if (from + count > inputEnd) return ~to;
       let offset: number;
       if (kind === COPY) offset = bytes[from]! | (bytes[from + 1]! << 8);
       else if (kind === NEAR_COPY) {
         offset = bytes[from]! | ((tag >> 5) << 8);
         length = ((tag >> 2) & 7) + MIN_MATCH;
       } else offset = littleEndian(bytes, from, count);
-      if (offset === 0 || offset > to - start || length > end - to) return false;
+      if (offset === 0 || offset > to - start || length > end - to) return ~to;
       repeat(output, to, offset, length, end);
       from += count;
     }
     to += length;
   }
-  return to === end;
+  return to;
 }
 
 function littleEndian(bytes: Uint8Array, at: number, count: number): number {

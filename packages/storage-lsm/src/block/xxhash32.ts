@@ -14,6 +14,8 @@ export interface Words {
   readonly words: DataView;
 }
 
+export const NO_WORDS: DataView = /* @__PURE__ */ new DataView(/* @__PURE__ */ new ArrayBuffer(0));
+
 /** Adds a 32-bit view to `bytes`. */
 export function inWords(bytes: Uint8Array): Words {
   return { bytes, words: new DataView(bytes.buffer, bytes.byteOffset, bytes.length) };

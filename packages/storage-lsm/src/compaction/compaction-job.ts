@@ -13,6 +13,7 @@ import { endsBefore, type KeyExtent, unionOverlaps } from '../table/key-range.ts
 import { RunCursor } from '../table/run-cursor.ts';
 import type { TableSet } from '../table/table-cache.ts';
 import type { TableFacts, TableFile } from '../table/table-file.ts';
+import { tablesLoop } from './loop-inputs.ts';
 import { Retention, type RetentionDecisions } from './retention.ts';
 import { TableOutput, type Written } from './table-output.ts';
 
@@ -56,6 +57,8 @@ export interface CompactionJob {
   readonly maxTables: number;
   /** The layout of the output tables. */
   readonly shape: JobShape;
+  /** The ids of the codecs, besides the built-in Snappy, that the inputs may use. */
+  readonly codecIds?: readonly number[];
   /** Target size of an output table. */
   readonly tableBytes: number;
 }
@@ -83,7 +86,7 @@ export async function runCompactionJob(
   context: JobContext,
 ): Promise<Written | undefined> {
   const { fileSystem, tables, decisions, sliceBytes, fileOf, onSlice } = context;
-  const { codec, ...shape } = job.shape;
+  const { codec, ...layout } = job.shape;
   const compression = [...context.codecs, SNAPPY].find(({ id }) => id === codec);
   if (codec !== STORED && compression === undefined) {
     throw new RangeError(`unknown codec ${codec}; add it to the compactor's codecs`);
@@ -91,41 +94,40 @@ export async function runCompactionJob(
   const inputs = job.inputs.map(fileOf);
   const below = job.below.map(fileOf);
   const withRanges = [...inputs, ...below].filter(({ facts }) => facts.rangeTombstones > 0);
+  const { directory, snapshots } = job;
+  const shape = { ...layout, compression, kernel: tables.kernel };
+  const retention = new Retention({
+    snapshots,
+    decisions,
+    fragments: mergeFragments(withRanges.map((table) => tables.reader(table).tombstones())),
+    nothingBelow: (extent) => !unionOverlaps(job.beneath, extent),
+  });
   let next = job.id;
   const output = new TableOutput({
     fileSystem,
-    directory: job.directory,
-    shape: { ...shape, compression },
+    directory,
+    shape,
     tableBytes: job.tableBytes,
     sliceBytes,
-    retention: new Retention({
-      snapshots: job.snapshots,
-      decisions,
-      fragments: mergeFragments(withRanges.map((table) => tables.reader(table).tombstones())),
-      nothingBelow: (extent) => !unionOverlaps(job.beneath, extent),
-    }),
+    retention,
     maxTables: job.maxTables,
     newFileNumber: () => next++,
     onSlice,
   });
-  return output.write(mergedEntries(inputs, below, tables));
+  const runs = [...sortedRuns(inputs), below];
+  if (job.codecIds?.length === 0) {
+    const pause = (): Promise<void> => fileSystem.syncDirectory(directory);
+    const loop = await tablesLoop(runs, tables, pause, { shape, snapshots, retention });
+    if (loop !== undefined) return output.writeLoop(loop);
+  }
+  const sources = runs.map((run) => new RunCursor(run, tables, { scan: true }));
+  for (const source of sources) source.first();
+  return output.write(new MergeCursor(sources, false));
 }
 
 /** Counts the input entries of a job. */
 export function jobEntries({ inputs, below }: CompactionJob): number {
   return [...inputs, ...below].reduce((sum, { entries }) => sum + entries, 0);
-}
-
-/** Returns a merging cursor over all input tables. */
-function mergedEntries(
-  inputs: readonly TableFile[],
-  below: readonly TableFile[],
-  tables: TableSet,
-): MergeCursor {
-  const scan = { scan: true };
-  const sources = [...sortedRuns(inputs), below].map((run) => new RunCursor(run, tables, scan));
-  for (const source of sources) source.first();
-  return new MergeCursor(sources, false);
 }
 
 /** Splits `tables` wherever one does not start after the end of its predecessor. */

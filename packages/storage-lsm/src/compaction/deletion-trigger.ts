@@ -153,7 +153,7 @@ class BlockSampler extends BlockCursor {
     let index = 0;
     while (index + 1 < table.blockCount && table.blockOffset(index + 1) <= offset) index += 1;
     const [start, end] = [table.blockOffset(index), table.blockOffset(index + 1)];
-    const block = table.block(index);
+    const block = table.sharedBlock(index);
     this.enter(block, table.file.path, start);
     this.blockLast();
     const target = block.start + ((offset - start) / (end - start)) * (this.valueEnd - block.start);

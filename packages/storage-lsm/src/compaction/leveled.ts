@@ -9,7 +9,7 @@
  * Log-Structured Merge-Tree" (1996); the leveled form is LevelDB's (Dean and Ghemawat, 2011).
  */
 import { compareBytes } from '@ds/storage';
-import { STORED } from '../block/block-codec.ts';
+import { SNAPPY, STORED } from '../block/block-codec.ts';
 import { LEVELS, totalBytes, type Version, type VersionEdit } from '../levels/version.ts';
 import type { ResolvedOptions } from '../options.ts';
 import { extentOf, type KeyExtent, overlap, unionOf } from '../table/key-range.ts';
@@ -156,6 +156,9 @@ export function jobOf(
     snapshots,
     maxTables: SPARE_NUMBERS + NUMBERS_PER_TABLE * Math.ceil(totalBytes(all) / tableBytes),
     shape: shapeOf(options),
+    codecIds: [options.compression ?? SNAPPY, ...options.codecs]
+      .filter((codec) => codec !== SNAPPY)
+      .map((codec) => codec.id),
     tableBytes,
   };
 }

@@ -6,6 +6,7 @@
  * tombstone can be dropped if no snapshot is older and no deeper level can hold older data.
  *
  * Entries must arrive in key order, newest first. Cost: O(log snapshots) per entry.
+ * kernel/merge.ts applies the same rules to an input without range tombstones.
  */
 import {
   type Cursor,
@@ -56,12 +57,16 @@ export class Retention {
     if (!this.#last.is(entry)) this.#last.set(entry);
     else if (stripe === this.#stripe) return false;
     this.#stripe = stripe;
-    const { fragments, decisions, nothingBelow } = this.#options;
-    if (fragments.length > 0 && this.#isDeleted(entry, stripe)) return false;
+    if (this.#options.fragments.length > 0 && this.#isDeleted(entry, stripe)) return false;
     if (!entry.isTombstone) return true;
     const key = entry.keyBytes.subarray(entry.keyStart, entry.keyEnd);
-    return !decisions.mayDropTombstone({
-      seenByAllSnapshots: stripe === 0,
+    return !this.mayDropTombstone(key, stripe === 0);
+  }
+
+  mayDropTombstone(key: Uint8Array, seenByAllSnapshots: boolean): boolean {
+    const { decisions, nothingBelow } = this.#options;
+    return decisions.mayDropTombstone({
+      seenByAllSnapshots,
       nothingBelow: nothingBelow({ smallest: key, largest: key, openEnd: false }),
     });
   }

@@ -13,6 +13,7 @@ import type { Timer } from '@ds/clock';
 import { compareBytes, type FileSystem, isResourceExhausted } from '@ds/storage';
 import { type Cursor, startsBy, type TombstoneFragment } from '@ds/storage/engine';
 import { tableName } from '../files/file-names.ts';
+import type { EncodedBlocks, TableLoop } from '../kernel/kernel.ts';
 import type { TableFacts } from '../table/table-file.ts';
 import { TableScratch, type TableShape, TableWriter } from '../table/table-writer.ts';
 import type { Retention } from './retention.ts';
@@ -87,20 +88,46 @@ export class TableOutput {
    * Writes all entries of `source`, and resolves once the tables and their directory entries are
    * durable. Resolves with `undefined` after cancellation, leaving no files behind.
    */
-  async write(source: EntrySource): Promise<Written | undefined> {
+  write(source: EntrySource): Promise<Written | undefined> {
+    return this.#write(async () => {
+      const cut = this.#writeSlice(source);
+      if (cut === undefined && source.top === undefined && this.#nextFragment === undefined) {
+        return false;
+      }
+      await (cut === undefined ? this.#pause() : this.#finishTable(cut));
+      return true;
+    });
+  }
+
+  /** Like `write`, for entries that the kernel merges and encodes. Releases the loop. */
+  async writeLoop(loop: TableLoop): Promise<Written | undefined> {
+    const add = (encoded: EncodedBlocks): void =>
+      (this.#writer ?? this.#openTable()).addEncoded(encoded);
+    try {
+      return await this.#write(async () => {
+        const isFull = loop.run(this.#output.sliceBytes, this.#fullBytes(), add);
+        this.#entriesRead = loop.entriesRead;
+        this.#entriesDropped = loop.entriesDropped;
+        const summary = isFull || loop.isDone ? loop.finishTable(add) : undefined;
+        if (summary !== undefined) this.#writer!.summarize(summary);
+        if (loop.isDone) return false;
+        await (isFull ? this.#finishTable(undefined) : this.#pause());
+        return true;
+      });
+    } finally {
+      loop.release();
+    }
+  }
+
+  /** `step` writes one slice, and returns whether more follow. */
+  async #write(step: () => Promise<boolean>): Promise<Written | undefined> {
     const { fileSystem, directory, onSlice } = this.#output;
     try {
-      for (;;) {
-        const cut = this.#writeSlice(source);
-        const isOver = cut === undefined && source.top === undefined;
-        if (isOver && this.#nextFragment === undefined) break;
-        if (cut !== undefined) await this.#finishTable(cut);
-        else await this.#pause();
-        if (!(await onSlice(this.#entriesRead))) {
-          if (this.#syncing) await this.#syncing;
-          this.#removeAll();
-          return undefined;
-        }
+      while (await step()) {
+        if (await onSlice(this.#entriesRead)) continue;
+        if (this.#syncing) await this.#syncing;
+        this.#removeAll();
+        return undefined;
       }
       if (this.#writer !== undefined || this.#taken.length > 0) await this.#finishTable(undefined);
       await fileSystem.syncDirectory(directory);
@@ -160,9 +187,13 @@ export class TableOutput {
   }
 
   #isFull(): boolean {
-    const { maxTables = Number.POSITIVE_INFINITY } = this.#output;
-    if (this.#finished.length + 1 >= maxTables) return false;
-    return (this.#writer?.bytes ?? 0) + this.#takenBytes >= this.#output.tableBytes;
+    return (this.#writer?.bytes ?? 0) + this.#takenBytes >= this.#fullBytes();
+  }
+
+  /** The size at which the current table ends. */
+  #fullBytes(): number {
+    const { maxTables = Number.POSITIVE_INFINITY, tableBytes } = this.#output;
+    return this.#finished.length + 1 < maxTables ? tableBytes : Number.POSITIVE_INFINITY;
   }
 
   #openTable(): TableWriter {
@@ -175,9 +206,7 @@ export class TableOutput {
     return this.#writer;
   }
 
-  /**
-   * Finishes the current table before the key `cut`; `undefined` means that it is the last table.
-   */
+  /** Finishes the current table. A range tombstone that crosses the key `cut` is split there. */
   async #finishTable(cut: Uint8Array | undefined): Promise<void> {
     const writer = this.#writer ?? this.#openTable();
     const fragments = this.#taken;

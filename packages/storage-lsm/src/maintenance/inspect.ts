@@ -67,7 +67,6 @@ export function* inspect({
     decisions: SAFE_DECISIONS,
     maxOpenTables: 1,
     blockCacheBytes: 0,
-    blockBytes: 4096,
   });
   const named = new Set<number>();
   for (const [level, run] of (version ?? Version.empty()).levels.entries()) {

@@ -6,6 +6,8 @@ import type { File } from '@ds/storage';
 import { ByteWriter } from '@ds/storage/engine';
 import { appendCompressed, appendSnappy, type BlockCodec, SNAPPY } from '../block/block-codec.ts';
 import { inWords, type Words } from '../block/xxhash32.ts';
+import { JAVASCRIPT_KERNEL } from '../kernel/javascript-kernel.ts';
+import type { Kernel } from '../kernel/kernel.ts';
 import { checksumOf, type Extent } from './table-format.ts';
 
 const WRITE_BYTES = 256 * 1024;
@@ -17,6 +19,7 @@ export class BlockWriter {
   #origin = 0;
   /** The views of the buffer that the last compressed block came from. */
   #source: Words | undefined;
+  #kernel = JAVASCRIPT_KERNEL;
   /** The id of the codec of the last block. */
   lastCodec = 0;
 
@@ -26,7 +29,8 @@ export class BlockWriter {
   }
 
   /** Resets the writer for a new file. */
-  clear(): void {
+  clear(kernel: Kernel): void {
+    this.#kernel = kernel;
     this.#out.clear();
     this.#origin = 0;
   }
@@ -36,7 +40,7 @@ export class BlockWriter {
     return this.#origin + this.#out.length;
   }
 
-  /** Appends bytes without a trailer: the file header or footer. */
+  /** Appends bytes as they are: the file header or footer, or blocks that have their trailers. */
   appendPlain(bytes: Uint8Array): void {
     this.#out.append(bytes);
   }
@@ -54,7 +58,7 @@ export class BlockWriter {
     const length = out.length - start;
     out.u8(id);
     out.reserve(4);
-    out.u32(checksumOf(this.#views(), start, { offset, length }));
+    out.u32(checksumOf(this.#views(), start, { offset, length }, this.#kernel));
     return { offset, length };
   }
 
@@ -63,7 +67,8 @@ export class BlockWriter {
     if (this.#source?.bytes.buffer !== part.buffer) {
       this.#source = inWords(new Uint8Array(part.buffer));
     }
-    if (appendSnappy(this.#out, this.#views, this.#source!, part.length)) return SNAPPY.id;
+    if (appendSnappy(this.#out, this.#views, this.#source!, part.length, this.#kernel))
+      return SNAPPY.id;
     return appendCompressed(this.#out, part, undefined);
   }
 

@@ -6,9 +6,11 @@
  */
 import { type File, type FileSystem, isResourceExhausted } from '@ds/storage';
 import type { LogDecisions } from '@ds/storage/engine';
-import { BlockCache } from '../block/block-cache.ts';
+import { BlockCache, sharedBlockCache } from '../block/block-cache.ts';
 import { type BlockCodec, codecsByNumber } from '../block/block-codec.ts';
 import { tableName } from '../files/file-names.ts';
+import type { Kernel } from '../kernel/kernel.ts';
+import { fastestKernel } from '../kernel/wasm-kernel.ts';
 import { newReadStatistics, type ReadStatistics } from './read-statistics.ts';
 import { Table, type TableContext } from './table.ts';
 import type { TableFacts, TableFile } from './table-file.ts';
@@ -20,7 +22,9 @@ export interface TableSetOptions {
   readonly storeId?: number | undefined;
   readonly maxOpenTables: number;
   readonly blockCacheBytes: number;
-  readonly blockBytes: number;
+  readonly sharedCache?: boolean;
+  /** @default the fastest one */
+  readonly kernel?: Kernel;
   readonly compression: BlockCodec | undefined;
   readonly codecs: readonly BlockCodec[];
   readonly decisions: LogDecisions;
@@ -29,17 +33,22 @@ export interface TableSetOptions {
 export class TableSet {
   readonly #options: TableSetOptions;
   readonly statistics: ReadStatistics = newReadStatistics();
-  readonly #cache: BlockCache;
+  readonly kernel: Kernel;
   readonly #context: TableContext;
   #open: TableFile[] = [];
 
-  constructor(options: TableSetOptions) {
+  /** `memoryBytes` is that of the machine, if it is known. */
+  constructor(options: TableSetOptions, memoryBytes?: number) {
     this.#options = options;
-    this.#cache = new BlockCache(options.blockCacheBytes, options.blockBytes);
-    const { compression, codecs } = options;
+    const { compression, codecs, sharedCache, kernel = fastestKernel() } = options;
+    this.kernel = kernel;
     this.#context = {
       storeId: options.storeId,
-      cache: this.#cache,
+      cache:
+        sharedCache && memoryBytes !== undefined
+          ? sharedBlockCache(memoryBytes)
+          : new BlockCache(options.blockCacheBytes),
+      kernel,
       codecs: codecsByNumber(compression ? [compression, ...codecs] : codecs),
       decisions: options.decisions,
       statistics: this.statistics,
@@ -51,7 +60,7 @@ export class TableSet {
   }
 
   get cachedBytes(): number {
-    return this.#cache.bytes;
+    return this.#open.reduce((sum, table) => sum + table.open!.cachedBytes, 0);
   }
 
   /** Opens a table outside the table cache, for a single full read. The caller must close it. */
@@ -84,14 +93,13 @@ export class TableSet {
     this.#open = this.#open.filter((other) => other !== table);
   }
 
-  /** Closes all readers and frees the block cache. */
+  /** Closes all readers, which frees their cached blocks. */
   closeAll(): void {
     for (const table of this.#open) {
       table.open?.close();
       table.open = undefined;
     }
     this.#open = [];
-    this.#cache.close();
   }
 
   /** Closes half of the open tables to free file descriptors. Returns `false` if none was open. */

@@ -27,8 +27,10 @@ import {
   setU64,
 } from '@ds/storage/engine';
 import { STORED } from '../block/block-codec.ts';
-import { inWords, type Words, xxhash32 } from '../block/xxhash32.ts';
+import { inWords, type Words } from '../block/xxhash32.ts';
 import { TABLE_FORMAT } from '../files/file-formats.ts';
+import { JAVASCRIPT_KERNEL } from '../kernel/javascript-kernel.ts';
+import type { Kernel } from '../kernel/kernel.ts';
 
 export const TRAILER_BYTES = 5;
 export const FOOTER_BYTES = 48;
@@ -58,8 +60,30 @@ export const PROPERTY_RANGES_LENGTH = 6;
  * Checksum of the block and codec byte at `start` of `memory`. It is seeded with the file offset,
  * so a misplaced block fails verification.
  */
-export function checksumOf(memory: Words, start: number, { offset, length }: Extent): number {
-  return xxhash32(memory, start, start + length + 1, offset | 0);
+export function checksumOf(
+  memory: Words,
+  start: number,
+  { offset, length }: Extent,
+  kernel: Kernel,
+): number {
+  return kernel.checksum(memory, start, start + length + 1, offset | 0);
+}
+
+/** What it takes to verify a part. */
+export interface Verifier {
+  readonly decisions: LogDecisions;
+  readonly kernel: Kernel;
+}
+
+/** Whether the part that begins at `start` of `memory` matches the checksum in its trailer. */
+export function isIntact(
+  memory: Words,
+  start: number,
+  extent: Extent,
+  { decisions, kernel }: Verifier,
+): boolean {
+  const stored = getU32(memory.bytes, start + extent.length + 1);
+  return decisions.checksumMatches(stored, checksumOf(memory, start, extent, kernel));
 }
 
 /**
@@ -71,18 +95,16 @@ export function checkTrailer(
   start: number,
   extent: Extent,
   path: string,
-  decisions: LogDecisions,
+  verifier: Verifier,
 ): number {
-  const { bytes } = memory;
   const codecAt = start + extent.length;
-  if (codecAt + TRAILER_BYTES > bytes.length) {
+  if (codecAt + TRAILER_BYTES > memory.bytes.length) {
     throw corrupt(path, extent.offset, 'the file ends inside a block');
   }
-  const computed = checksumOf(memory, start, extent);
-  if (!decisions.checksumMatches(getU32(bytes, codecAt + 1), computed)) {
+  if (!isIntact(memory, start, extent, verifier)) {
     throw corrupt(path, extent.offset, 'a block does not match its checksum');
   }
-  return bytes[codecAt]!;
+  return memory.bytes[codecAt]!;
 }
 
 /**
@@ -96,7 +118,7 @@ export function readPart(file: File, extent: Extent, decisions: LogDecisions): U
   const memory = inWords(new Uint8Array(length + TRAILER_BYTES));
   const read = file.read(offset, memory.bytes);
   if (read < memory.bytes.length) throw corrupt(path, offset + read, 'the file is truncated');
-  const codec = checkTrailer(memory, 0, extent, path, decisions);
+  const codec = checkTrailer(memory, 0, extent, path, { decisions, kernel: JAVASCRIPT_KERNEL });
   if (codec !== STORED) {
     throw new StorageError('STORAGE_FORMAT', `${path} uses codec ${codec}`, { path, offset });
   }

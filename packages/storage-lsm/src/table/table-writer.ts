@@ -2,6 +2,9 @@
  * Writes a table (SSTable) from sorted entries. Keeps only the write buffer, the index and the key
  * hashes in memory.
  *
+ * The entries come either one by one, or as blocks that the kernel has encoded. kernel/table-writer.ts
+ * must make the same choices as this file, so that both write the same bytes.
+ *
  * The table is durable only after `file.datasync()` and a sync of the directory.
  */
 import type { File } from '@ds/storage';
@@ -15,6 +18,7 @@ import {
 import { BlockBuilder } from '../block/block-builder.ts';
 import { type BlockCodec, STORED } from '../block/block-codec.ts';
 import { TABLE_FORMAT } from '../files/file-formats.ts';
+import type { EncodedBlocks, EntrySummary, Kernel } from '../kernel/kernel.ts';
 import { BlockWriter } from './block-writer.ts';
 import { buildFilter, hashKey } from './bloom.ts';
 import { extentOf, type KeyExtent } from './key-range.ts';
@@ -44,6 +48,7 @@ export interface TableShape {
   readonly blockBytes: number;
   readonly bloomBitsPerKey: number;
   readonly compression?: BlockCodec | undefined;
+  readonly kernel: Kernel;
 }
 
 /** Buffers reused across tables, because the garbage collector is slow to free large arrays. */
@@ -60,8 +65,8 @@ export class TableScratch {
     return bytes > MAX_KEPT_BYTES;
   }
 
-  clear(): void {
-    this.parts.clear();
+  clear(kernel: Kernel): void {
+    this.parts.clear(kernel);
     this.block.reset();
     this.index.clear();
   }
@@ -80,6 +85,8 @@ export class TableWriter {
   /** Whether the current block is expected to be stored uncompressed, as the last one was. */
   #isAligned: boolean;
   #smallest: Uint8Array | undefined;
+  /** Set once the last entry is known. */
+  #largest: Uint8Array | undefined;
   /** Length of the last finished block. */
   #blockBytes = 0;
   #entries = 0;
@@ -94,7 +101,7 @@ export class TableWriter {
     this.file = file;
     this.number = number;
     this.#shape = shape;
-    scratch.clear();
+    scratch.clear(shape.kernel);
     this.#scratch = scratch;
     this.#parts = scratch.parts;
     this.#block = scratch.block;
@@ -130,7 +137,7 @@ export class TableWriter {
       this.#indexBlock(keyBytes, keyStart, keyEnd);
       this.#block.add(entry, this.#room());
     }
-    this.#remember(hashKey(keyBytes, keyStart, keyEnd));
+    this.#reserveHashes(1)[this.#entries] = hashKey(keyBytes, keyStart, keyEnd);
     this.#smallest ??= keyBytes.slice(keyStart, keyEnd);
     this.#entries += 1;
     if (entry.isTombstone) this.#tombstones += 1;
@@ -138,6 +145,26 @@ export class TableWriter {
     this.#valueBytes += entry.valueEnd - entry.valueStart;
     if (sequence < this.#minSequence) this.#minSequence = sequence;
     if (sequence > this.#maxSequence) this.#maxSequence = sequence;
+  }
+
+  /** Appends encoded blocks, in place of calls of `add`. */
+  addEncoded({ blocks, index, hashes }: EncodedBlocks): void {
+    this.#parts.appendPlain(blocks);
+    this.#parts.flush(this.file, false);
+    this.#index.append(index);
+    this.#reserveHashes(hashes.length).set(hashes, this.#entries);
+    this.#entries += hashes.length;
+  }
+
+  /** Describes the entries of all encoded blocks. Call it before `finish`. */
+  summarize(summary: EntrySummary): void {
+    this.#smallest = summary.smallest;
+    this.#largest = summary.largest;
+    this.#tombstones = summary.tombstones;
+    this.#keyBytes = summary.keyBytes;
+    this.#valueBytes = summary.valueBytes;
+    this.#minSequence = summary.minSequence;
+    this.#maxSequence = summary.maxSequence;
   }
 
   /**
@@ -148,6 +175,7 @@ export class TableWriter {
     if (!this.#block.empty) {
       this.#finishBlock();
       this.#indexBlock(undefined, 0, 0);
+      this.#largest = this.#block.lastKey();
     }
     this.#block.releaseSource();
     const parts = this.#parts;
@@ -238,7 +266,7 @@ export class TableWriter {
   #extent(fragments: readonly TombstoneFragment[]): KeyExtent {
     const extents: KeyExtent[] = [];
     if (this.#smallest !== undefined) {
-      extents.push({ smallest: this.#smallest, largest: this.#block.lastKey(), openEnd: false });
+      extents.push({ smallest: this.#smallest, largest: this.#largest!, openEnd: false });
     }
     const end = fragments.at(-1)?.end;
     if (end !== undefined) {
@@ -265,14 +293,16 @@ export class TableWriter {
     return out.copy();
   }
 
-  #remember(hash: number): void {
+  /** Returns the array of key hashes, with room for `count` more. */
+  #reserveHashes(count: number): Uint32Array {
     const scratch = this.#scratch;
-    if (this.#entries === scratch.hashes.length) {
-      const grown = new Uint32Array(scratch.hashes.length * 2);
+    const needed = this.#entries + count;
+    if (needed > scratch.hashes.length) {
+      const grown = new Uint32Array(Math.max(needed, scratch.hashes.length * 2));
       grown.set(scratch.hashes);
       scratch.hashes = grown;
     }
-    scratch.hashes[this.#entries] = hash;
+    return scratch.hashes;
   }
 }
 

@@ -2,13 +2,16 @@
  * Reader of one table (SSTable). Index and Bloom filter stay in memory. Data blocks are read on
  * demand and verified on every read from the file.
  *
+ * Once lookups have missed the cache for a sixteenth of a table's blocks, the rest will probably be
+ * needed too. While the cache has room, a miss then also reads the neighbouring blocks, each of
+ * which costs a fraction of a read of its own.
+ *
  * Cost: opening reads footer, index and filter. A cache miss costs one read and one checksum.
  */
 import type { File } from '@ds/storage';
 import {
   ByteReader,
   compareRanges,
-  copyOf,
   copyOfViewed,
   corrupt,
   decodeFileHeader,
@@ -18,7 +21,7 @@ import {
   type TombstoneFragment,
   viewOf,
 } from '@ds/storage/engine';
-import type { BlockBytes, BlockCache, BlockOwner, CachedBlock } from '../block/block-cache.ts';
+import { type BlockBytes, type BlockCache, BlockOwner, CachedBlock } from '../block/block-cache.ts';
 import {
   type BlockCodec,
   decompressed,
@@ -27,15 +30,26 @@ import {
   STORED,
 } from '../block/block-codec.ts';
 import { BlockCursor } from '../block/block-cursor.ts';
-import type { BlockSpace } from '../block/block-space.ts';
-import { inWords, type Words } from '../block/xxhash32.ts';
+import { BlockSpace } from '../block/block-space.ts';
+import { inWords, NO_WORDS, type Words } from '../block/xxhash32.ts';
 import { TABLE_FORMAT } from '../files/file-formats.ts';
+import {
+  ABSENT,
+  DAMAGED,
+  EXHAUSTED,
+  FOUND,
+  type Kernel,
+  MAX_SEARCHED_BYTES,
+  type Match,
+  type SearchResult,
+} from '../kernel/kernel.ts';
 import { filterMayContain } from './bloom.ts';
 import type { ReadStatistics } from './read-statistics.ts';
 import { SortedKeys } from './sorted-keys.ts';
 import {
   checkTrailer,
   type Extent,
+  isIntact,
   PROPERTY_RANGES_LENGTH,
   PROPERTY_RANGES_OFFSET,
   readFooter,
@@ -63,16 +77,29 @@ export interface TableContext {
   readonly codecs: ReadonlyMap<number, BlockCodec>;
   readonly decisions: LogDecisions;
   readonly statistics: ReadStatistics;
+  readonly kernel: Kernel;
 }
 
-export class Table implements BlockOwner {
+const READ_AHEAD_BYTES = 64 * 1024;
+const READ_AHEAD_BLOCKS = 32;
+const READ_AHEAD_FROM_SHARE = 1 / 16;
+
+/** The block that was read last on this thread, and the memory into which blocks are read. */
+const lastRead = /* @__PURE__ */ new CachedBlock();
+let readMemory: Words | undefined;
+
+export class Table {
   readonly file: File;
-  readonly blocks: (CachedBlock | undefined)[] = [];
   readonly blockCount: number;
-  cachedBlocks = 0;
+  /** The length of the largest block in the file. */
+  readonly maxBlockBytes: number;
+  readonly kernel: Kernel;
   /** Reference bit for the table cache's second-chance eviction. */
   used = true;
+  readonly #context: TableContext;
   readonly #cache: BlockCache;
+  readonly #cached: BlockOwner;
+  #missesBeforeReadAhead: number;
   readonly #codecs: ReadonlyMap<number, BlockCodec>;
   readonly #decisions: LogDecisions;
   readonly #statistics: ReadStatistics;
@@ -87,11 +114,10 @@ export class Table implements BlockOwner {
   readonly #offsets: readonly number[];
   #tombstones: readonly TombstoneFragment[] | undefined;
 
-  constructor(
-    file: File,
-    facts: { number: number; bytes: number },
-    { storeId, cache, codecs, decisions, statistics }: TableContext,
-  ) {
+  constructor(file: File, facts: { number: number; bytes: number }, context: TableContext) {
+    const { storeId, cache, codecs, decisions, statistics } = context;
+    this.#context = context;
+    this.kernel = context.kernel;
     this.file = file;
     this.#cache = cache;
     this.#codecs = codecs;
@@ -113,18 +139,28 @@ export class Table implements BlockOwner {
     const ends: number[] = [];
     const offsets: number[] = [FILE_HEADER_BYTES];
     const reader = new ByteReader(index, file.path, footer.index.offset);
+    let maxBlockBytes = 0;
     while (!reader.done) {
       const length = reader.varint();
       starts.push(reader.at);
       reader.take(length);
       ends.push(reader.at);
-      offsets.push(offsets.at(-1)! + reader.varint() + TRAILER_BYTES);
+      const blockBytes = reader.varint();
+      maxBlockBytes = Math.max(maxBlockBytes, blockBytes);
+      offsets.push(offsets.at(-1)! + blockBytes + TRAILER_BYTES);
     }
     if (offsets.at(-1) !== footer.filter.offset)
       throw reader.corrupt('the index does not match the data blocks');
     this.blockCount = starts.length;
+    this.maxBlockBytes = maxBlockBytes;
+    this.#cached = new BlockOwner(this.blockCount);
+    this.#missesBeforeReadAhead = Math.ceil(this.blockCount * READ_AHEAD_FROM_SHARE);
     this.#separators = new SortedKeys(index, Int32Array.from(starts), Int32Array.from(ends));
     this.#offsets = offsets.slice();
+  }
+
+  get cachedBytes(): number {
+    return this.#cached.bytes;
   }
 
   mayContain(keyHash: number): boolean {
@@ -151,17 +187,21 @@ export class Table implements BlockOwner {
    * because its buffer is reused.
    */
   block(index: number): CachedBlock {
-    const cached = this.blocks[index];
+    const cached = this.#cache.get(this.#cached, index);
     if (cached === undefined) return this.#load(index);
     this.#statistics.cacheHits += 1;
-    cached.used = true;
     return cached;
   }
 
-  /** Returns a private copy of block `index`, which stays valid. */
+  /** Returns a private copy of the contents of block `index`, which stays valid. */
   sharedBlock(index: number): BlockBytes {
-    const { bytes, start, length } = this.block(index);
-    return { bytes: new Uint8Array(viewOf(bytes, start, start + length)), start: 0, length };
+    const block = this.block(index);
+    const { bytes, start, length } = block;
+    if (!block.isCompressed) {
+      return { bytes: new Uint8Array(viewOf(bytes, start, start + length)), start: 0, length };
+    }
+    const place = { path: this.file.path, offset: this.#offsets[index]! };
+    return decompressSnappy(block, new BlockSpace(false), place, this.kernel);
   }
 
   /**
@@ -186,7 +226,7 @@ export class Table implements BlockOwner {
     for (let i = index; i < end; i += 1) {
       const extent = this.#extent(i);
       const start = extent.offset - offset;
-      const codec = checkTrailer(memory, start, extent, this.file.path, this.#decisions);
+      const codec = checkTrailer(memory, start, extent, this.file.path, this.#context);
       const { length } = extent;
       run.push({
         bytes: memory.bytes,
@@ -205,14 +245,14 @@ export class Table implements BlockOwner {
     const { codec, start, length, offset } = stored;
     if (codec === STORED) return stored;
     const place = { path: this.file.path, offset };
-    if (this.#isSnappy(codec)) return decompressSnappy(stored, start, start + length, space, place);
+    if (this.#isSnappy(codec)) return decompressSnappy(stored, space, place, this.kernel);
     const compressed = viewOf(stored.bytes, start, start + length);
     const bytes = decompressed(compressed, codec, this.#codecs, place);
     return { bytes, start: 0, length: bytes.length };
   }
 
   close(): void {
-    this.#cache.drop(this);
+    this.#cache.drop(this.#cached);
     this.file.close();
   }
 
@@ -231,45 +271,60 @@ export class Table implements BlockOwner {
     return decodeFragments(part, path, offset);
   }
 
+  /** Reads, verifies and caches a block. */
   #load(index: number): CachedBlock {
-    const extent = this.#extent(index);
-    const needed = extent.length + TRAILER_BYTES;
+    const offsets = this.#offsets;
+    const { path } = this.file;
+    let first = index - (index % READ_AHEAD_BLOCKS);
+    let end = Math.min(first + READ_AHEAD_BLOCKS, this.blockCount);
+    const isDue = this.#missesBeforeReadAhead === 0;
+    if (!isDue) this.#missesBeforeReadAhead -= 1;
+    const aheadBytes = offsets[end]! - offsets[first]!;
+    if (!isDue || aheadBytes > READ_AHEAD_BYTES || !this.#cache.hasRoomFor(aheadBytes)) {
+      first = index;
+      end = index + 1;
+    }
+    const origin = offsets[first]!;
+    const needed = offsets[end]! - origin;
+    readMemory ??= inWords(new Uint8Array(READ_AHEAD_BYTES));
+    const memory = needed > READ_AHEAD_BYTES ? inWords(new Uint8Array(needed)) : readMemory;
     this.#statistics.cacheMisses += 1;
-    this.#statistics.tableBytesRead += extent.length;
-    const block = this.#cache.take(needed);
-    try {
-      return this.#fill(block, extent, index);
-    } catch (error) {
-      this.#cache.giveBack(block);
-      throw error;
+    this.#statistics.tableBytesRead += needed - (end - first) * TRAILER_BYTES;
+    const read = this.file.read(origin, viewOf(memory.bytes, 0, needed));
+    if (read < needed) throw corrupt(path, origin + read, 'the file is truncated');
+    for (let other = first; other < end; other += 1) {
+      if (other !== index) this.#cacheNeighbour(other, memory, offsets[other]! - origin);
     }
+    const extent = this.#extent(index);
+    const start = extent.offset - origin;
+    const codec = checkTrailer(memory, start, extent, path, this.#context);
+    if (this.#isCachedAsStored(codec, extent)) {
+      lastRead.set(memory, start, extent.length, codec !== STORED);
+    } else {
+      // The neighbours are probably of the same kind, and would be read in vain.
+      this.#missesBeforeReadAhead = this.blockCount;
+      const stored = { ...memory, ...extent, start, codec };
+      const contents = this.contentsOf(stored, new BlockSpace(false));
+      lastRead.set(inWords(contents.bytes), contents.start, contents.length, false);
+    }
+    this.#cache.offer(this.#cached, index, lastRead);
+    return lastRead;
   }
 
-  /** Reads, verifies and caches a block. Returns `block`, or its decompressed form. */
-  #fill(block: CachedBlock, extent: Extent, index: number): CachedBlock {
-    const { bytes, start } = block;
-    const needed = extent.length + TRAILER_BYTES;
-    const read = this.file.read(extent.offset, viewOf(bytes, start, start + needed));
-    if (read < needed) throw corrupt(this.file.path, extent.offset + read, 'the file is truncated');
-    const codec = checkTrailer(block, start, extent, this.file.path, this.#decisions);
-    block.length = extent.length;
-    if (codec === STORED) {
-      this.#cache.add(block, this, index);
-      return block;
-    }
-    const contents = this.#decompress(block, codec, extent.offset);
-    // The next miss reads into the same frame, which thus stays in the CPU's cache.
-    this.#cache.giveBack(block);
-    this.#cache.add(contents, this, index);
-    return contents;
+  /** Skips a damaged block, which is reported to the read that needs it. */
+  #cacheNeighbour(index: number, memory: Words, start: number): void {
+    if (this.#cached.has(index)) return;
+    const extent = this.#extent(index);
+    const codec = memory.bytes[start + extent.length]!;
+    if (!this.#isCachedAsStored(codec, extent)) return;
+    if (!isIntact(memory, start, extent, this.#context)) return;
+    lastRead.set(memory, start, extent.length, codec !== STORED);
+    this.#cache.offer(this.#cached, index, lastRead);
   }
 
-  #decompress(block: CachedBlock, codec: number, offset: number): CachedBlock {
-    const { bytes, start } = block;
-    const end = start + block.length;
-    const place = { path: this.file.path, offset };
-    if (this.#isSnappy(codec)) return decompressSnappy(block, start, end, this.#cache, place);
-    return this.#cache.wrap(decompressed(viewOf(bytes, start, end), codec, this.#codecs, place));
+  /** Only a small Snappy block is cheap enough to decompress for each lookup. */
+  #isCachedAsStored(codec: number, { length }: Extent): boolean {
+    return codec === STORED || (this.#isSnappy(codec) && length <= MAX_SEARCHED_BYTES);
   }
 
   #isSnappy(codec: number): boolean {
@@ -283,43 +338,46 @@ export class Table implements BlockOwner {
 }
 
 /** Point lookup cursor. It is reused, so a lookup allocates only its result. */
-export class TableLookup extends BlockCursor {
-  /** The view of `valueBytes`, if the block is in a frame of the cache. */
-  #words: DataView | undefined;
+export class TableLookup extends BlockCursor implements Match {
+  valueWords: DataView = NO_WORDS;
 
   /**
    * Moves to the newest entry of `key` in `table` that is not newer than `sequence`; false when
-   * there is none.
+   * there is none. Sets the entry's sequence, kind and value, but not its key.
    */
   find(table: Table, key: Uint8Array, sequence: number): boolean {
-    let index = table.blockFor(key);
-    if (index === table.blockCount) return false;
-    this.#enter(table, index);
-    let found = this.blockSeek(key);
-    for (;;) {
-      for (; found; found = this.blockNext()) {
-        if (compareRanges(this.keyBytes, 0, this.keyEnd, key, 0, key.length) !== 0) return false;
-        if (this.sequence <= sequence) return true;
+    // The versions of one key can continue in the next block.
+    for (let index = table.blockFor(key); index < table.blockCount; index += 1) {
+      const block = table.block(index);
+      const result = block.isCompressed
+        ? table.kernel.search(block, key, sequence, this)
+        : this.#searchPlain(table, index, block, key, sequence);
+      if (result === DAMAGED) {
+        throw corrupt(table.file.path, table.blockOffset(index), 'a block cannot be decoded');
       }
-      // The versions of one key can continue in the next block.
-      index += 1;
-      if (index === table.blockCount) return false;
-      this.#enter(table, index);
-      found = this.blockFirst();
+      if (result !== EXHAUSTED) return result === FOUND;
     }
+    return false;
   }
 
   /** Returns a copy of the value found. */
   value(): Uint8Array {
-    const { valueBytes, valueStart, valueEnd } = this;
-    const words = this.#words;
-    if (words === undefined) return copyOf(valueBytes, valueStart, valueEnd);
-    return copyOfViewed(valueBytes, words, valueStart, valueEnd);
+    return copyOfViewed(this.valueBytes, this.valueWords, this.valueStart, this.valueEnd);
   }
 
-  #enter(table: Table, index: number): void {
-    const block = table.block(index);
-    this.#words = block.slab === undefined ? undefined : block.words;
+  #searchPlain(
+    table: Table,
+    index: number,
+    block: CachedBlock,
+    key: Uint8Array,
+    sequence: number,
+  ): SearchResult {
+    this.valueWords = block.words;
     this.enter(block, table.file.path, table.blockOffset(index));
+    for (let found = this.blockSeek(key); found; found = this.blockNext()) {
+      if (compareRanges(this.keyBytes, 0, this.keyEnd, key, 0, key.length) !== 0) return ABSENT;
+      if (this.sequence <= sequence) return FOUND;
+    }
+    return EXHAUSTED;
   }
 }

@@ -1,5 +1,6 @@
 /** Flushes a memtable to one level-0 table. */
 import { type Memtable, MergeCursor } from '@ds/storage/engine';
+import { memtableLoop } from '../compaction/loop-inputs.ts';
 import { Retention } from '../compaction/retention.ts';
 import { TableOutput } from '../compaction/table-output.ts';
 import type { ResolvedOptions } from '../options.ts';
@@ -24,9 +25,14 @@ export async function flushMemtable(
   memtable: Memtable,
   { options, snapshots, scratch, newFileNumber, onSlice }: FlushContext,
 ): Promise<TableFacts | undefined> {
-  const cursor = memtable.cursor();
-  cursor.first();
   const { fileSystem, directory, mergeSliceBytes, decisions } = options;
+  const retention = new Retention({
+    snapshots,
+    decisions,
+    fragments: memtable.tombstones.view(),
+    // Keep all tombstones, because any table may hold older data.
+    nothingBelow: () => false,
+  });
   const output = new TableOutput({
     fileSystem,
     directory,
@@ -35,18 +41,17 @@ export async function flushMemtable(
     newFileNumber,
     ...(scratch && { scratch }),
     tableBytes: Number.POSITIVE_INFINITY,
-    // Keep all tombstones, because any table may hold older data.
-    retention: new Retention({
-      snapshots,
-      decisions,
-      fragments: memtable.tombstones.view(),
-      nothingBelow: () => false,
-    }),
+    retention,
     onSlice: async () => {
       onSlice?.();
       return true;
     },
   });
-  const written = await output.write(new MergeCursor([cursor], false));
+  const cursor = memtable.cursor();
+  cursor.first();
+  const loop = memtableLoop(memtable, cursor, { shape: options, snapshots, retention });
+  const written = await (loop
+    ? output.writeLoop(loop)
+    : output.write(new MergeCursor([cursor], false)));
   return written?.tables[0];
 }

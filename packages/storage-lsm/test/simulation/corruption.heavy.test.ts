@@ -5,7 +5,7 @@
 import { corruptEveryByte, type Leaving } from '@ds/sim/engines';
 import { describe, expect, it } from 'vitest';
 import { PLANTS } from '../planted.ts';
-import { lsmEngine } from './lsm-engine.ts';
+import { KERNELS, lsmEngine } from './lsm-engine.ts';
 
 const engine = lsmEngine();
 const FILES = ['current', 'log', 'manifest', 'table'];
@@ -26,6 +26,15 @@ describe('a flipped bit in any byte', () => {
       const counts = await corruptEveryByte(engine, 'flipped bit', { leaving, takes });
       expect(kindsIn(counts)).toEqual(FILES);
       expect(reportsIn(counts)).toBeGreaterThan(500);
+    });
+  }
+
+  for (const [name, kernel] of Object.entries(KERNELS)) {
+    it(`of a Snappy table is reported or harmless in ${name}`, async () => {
+      const takes = (path: string, position: number): boolean =>
+        path.includes('table') && position % 3 === 0;
+      const counts = await corruptEveryByte(lsmEngine({ kernel }), 'flipped bit', { takes });
+      expect(reportsIn(counts)).toBeGreaterThan(100);
     });
   }
 

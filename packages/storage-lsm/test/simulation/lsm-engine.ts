@@ -10,6 +10,9 @@ import {
   type ReadOnlyLsmStore,
   snappyCodec,
 } from '../../src/index.ts';
+import { JAVASCRIPT_KERNEL } from '../../src/kernel/javascript-kernel.ts';
+import type { Kernel } from '../../src/kernel/kernel.ts';
+import { WasmKernel } from '../../src/kernel/wasm-kernel.ts';
 import { deflateCodec } from '../../src/node.ts';
 import { openWithDecisions } from '../../src/open.ts';
 import { SAFE_DECISIONS, type SafetyDecisions } from '../../src/safety-rules.ts';
@@ -17,12 +20,20 @@ import { text } from '../text.ts';
 import { TINY } from '../tiny.ts';
 import { type JobFate, TIMEOUT_TURNS, UnreliableCompactor } from './unreliable-compactor.ts';
 
+/** Unlike the default, this WebAssembly also runs the smallest flushes and compactions. */
+export const KERNELS: Readonly<Record<'WebAssembly' | 'JavaScript', Kernel>> = {
+  WebAssembly: new WasmKernel(0),
+  JavaScript: JAVASCRIPT_KERNEL,
+};
+
 /** A mutation: a replaced safety rule, a faulty file system, or none. */
 export interface Plant {
   readonly decisions?: SafetyDecisions;
   wrap?(fileSystem: FileSystem): FileSystem;
   /** Possible outcomes of each remote compaction. @default a mix, in half of the seeds */
   readonly fates?: readonly JobFate[];
+  /** Uses this kernel, and Snappy. @default each kernel in half of the seeds */
+  readonly kernel?: Kernel;
 }
 
 /** Per-seed limits, small enough that flushes and compactions are frequent. */
@@ -64,9 +75,11 @@ export function lsmEngine(plant: Plant = {}, strategy: Strategy = 'leveled'): En
       const { fileSystem, directory, seed } = place;
       const compaction = strategy === 'alternating' ? alternate(place) : strategy;
       const options = { ...limitsOf(seed), ...compactorOf(place, plant), compaction, directory };
+      if (plant.kernel !== undefined) options.compression = snappyCodec();
       return openWithDecisions(
         { ...options, fileSystem: wrap?.(fileSystem) ?? fileSystem },
         decisions,
+        plant.kernel ?? (seed % 4 < 2 ? KERNELS.WebAssembly : KERNELS.JavaScript),
       );
     },
     fileKind,

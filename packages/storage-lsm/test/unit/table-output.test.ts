@@ -6,6 +6,7 @@ import { MemoryFileSystem } from '@ds/storage/memory';
 import { expect, it } from 'vitest';
 import { Retention } from '../../src/compaction/retention.ts';
 import { TableOutput } from '../../src/compaction/table-output.ts';
+import { JAVASCRIPT_KERNEL } from '../../src/kernel/javascript-kernel.ts';
 import { SAFE_DECISIONS } from '../../src/safety-rules.ts';
 import { TableSet } from '../../src/table/table-cache.ts';
 import { text, toText } from '../text.ts';
@@ -25,7 +26,7 @@ it('a range tombstone that starts at a table boundary goes entirely into the nex
   const output = new TableOutput({
     fileSystem,
     directory: 'd',
-    shape: { storeId: 1, blockBytes: 256, bloomBitsPerKey: 10 },
+    shape: { storeId: 1, blockBytes: 256, bloomBitsPerKey: 10, kernel: JAVASCRIPT_KERNEL },
     retention: new Retention({
       snapshots: [],
       decisions: SAFE_DECISIONS,
@@ -48,7 +49,6 @@ it('a range tombstone that starts at a table boundary goes entirely into the nex
     directory: 'd',
     maxOpenTables: 4,
     blockCacheBytes: 0,
-    blockBytes: 256,
     compression: undefined,
     codecs: [],
     decisions: SAFE_DECISIONS,
@@ -94,7 +94,7 @@ it('writing continues during a slow sync, and fails if that sync does', async ()
   const output = new TableOutput({
     fileSystem,
     directory: 'd',
-    shape: { storeId: 1, blockBytes: 256, bloomBitsPerKey: 10 },
+    shape: { storeId: 1, blockBytes: 256, bloomBitsPerKey: 10, kernel: JAVASCRIPT_KERNEL },
     retention: { keeps: () => true, *keptFragments() {} },
     tableBytes: Number.POSITIVE_INFINITY,
     sliceBytes: 1024,

@@ -79,6 +79,11 @@ export class Memtable implements MemtableMemory {
   readers = 0;
   /** The number of inserted versions, including tombstones. */
   entries = 0;
+  /**
+   * The most bytes that the key and the value of one entry have together.
+   * @private
+   */
+  maxEntryBytes = 0;
   /** The sequence of the latest insertion or range deletion. */
   lastSequence: number;
   /** @private */
@@ -357,6 +362,7 @@ export class Memtable implements MemtableMemory {
     else data.set(key, start);
     if (value !== undefined) data.set(value, start + key.length);
     this.#dataEnd = end;
+    if (end - start > this.maxEntryBytes) this.maxEntryBytes = end - start;
     return start;
   }
 
