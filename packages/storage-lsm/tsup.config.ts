@@ -2,5 +2,11 @@ import { defineConfig } from 'tsup';
 // @boundaries-ignore what to build is decided once, at the root
 import base from '../../scripts/build/package.ts';
 
-// The worker's program is found beside the module, also from CommonJS.
-export default defineConfig(base({ shims: true }));
+export default defineConfig(
+  base({
+    // The worker's program is found beside the module, also from CommonJS.
+    shims: true,
+    // The user's runtime or bundler chooses the version of this entry.
+    external: ['@ds/storage-lsm/platform'],
+  }),
+);

@@ -31,7 +31,8 @@ const ALLOWED = [
   /^packages\/kv\/src\/etcd\/(gateway|grpc)\.ts$/,
   // The HTTP client of S3.
   /^packages\/objects\/src\/s3\/client\/http\.ts$/,
-  // The worker entry of an engine.
+  // The worker entry of an engine, and the pool that starts it.
+  /^packages\/storage-lsm\/src\/compaction\/thread-pool\.ts$/,
   /^packages\/storage-\w+\/src\/(\w+\/)?([\w-]+-)?worker\.ts$/,
   // The simulator lets promises settle between two events, and keeps hosted code from the globals.
   /^packages\/sim\/src\/kernel\/(scheduler|determinism-guard)\.ts$/,

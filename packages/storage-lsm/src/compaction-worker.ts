@@ -1,10 +1,10 @@
 /**
- * Entry point of the compaction worker thread, started by start-worker.ts. Receives jobs as
- * messages, runs them sequentially and posts their events.
+ * Entry point of a thread of compaction/thread-pool.ts. Receives jobs as messages, runs them
+ * concurrently and posts their events.
  */
 import { parentPort } from 'node:worker_threads';
-import { nodeFileSystem } from '@ds/storage/node';
-import type { CompactionJob } from './compaction/compaction-job.ts';
+import { nodeFileSystem, privateFileSystem } from '@ds/storage/node';
+import type { FromThread, ToThread } from './compaction/thread-pool.ts';
 import { runJob } from './job-runner.ts';
 import { deflateCodec } from './node.ts';
 
@@ -14,11 +14,23 @@ import { deflateCodec } from './node.ts';
  */
 const SLICE_BYTES = 1024 * 1024;
 
-const fileSystem = nodeFileSystem();
 const codecs = [deflateCodec()];
-let last: Promise<void> = Promise.resolve();
+/** The tickets of the jobs that are running and have not been cancelled. */
+const wanted = new Set<number>();
 
-parentPort?.on('message', (job: CompactionJob) => {
-  const report = (event: unknown): void => parentPort?.postMessage(event);
-  last = last.then(() => runJob(job, { fileSystem, codecs, sliceBytes: SLICE_BYTES, report }));
+parentPort?.on('message', async (message: ToThread) => {
+  if ('cancel' in message) {
+    wanted.delete(message.cancel);
+    return;
+  }
+  const { ticket, isPrivate, ...job } = message;
+  wanted.add(ticket);
+  await runJob(job, {
+    fileSystem: isPrivate ? privateFileSystem() : nodeFileSystem(),
+    codecs,
+    sliceBytes: SLICE_BYTES,
+    report: (event) => parentPort?.postMessage({ ...event, ticket } satisfies FromThread),
+    goesOn: () => wanted.has(ticket),
+  });
+  wanted.delete(ticket);
 });

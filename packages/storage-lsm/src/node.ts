@@ -2,7 +2,7 @@
 import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import type { BlockCodec } from './block/block-codec.ts';
 
-export { type WorkerCompactorOptions, workerCompactor } from './compaction/start-worker.ts';
+export { type WorkerCompactorOptions, workerCompactor } from './compaction/worker-compactor.ts';
 
 /**
  * Codec 1: raw deflate (RFC 1951) at zlib's fastest level. Each call has a fixed overhead of about

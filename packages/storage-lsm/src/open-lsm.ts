@@ -1,7 +1,11 @@
 /** Opens a store of ordinary keys and values in one call. */
+import type { Validator } from '@ds/internal';
 import type { Encoding, Key, OpenerOptions, ValueOf } from '@ds/storage';
 import { openTyped, TypedStore } from '@ds/storage/engine';
 import { openPlatformFileSystem } from '@ds/storage/platform';
+import { defaultCompactor } from '@ds/storage-lsm/platform';
+import { type BlockCodec, SNAPPY } from './block/block-codec.ts';
+import type { Compactor } from './compaction/compactor.ts';
 import { openLsmStore } from './open.ts';
 import { FIELDS, type LsmStoreOptions } from './options.ts';
 import type { LsmStore } from './store.ts';
@@ -9,12 +13,27 @@ import type { LsmStore } from './store.ts';
 /** The options of {@link openLsm}. */
 export interface LsmOptions<E extends Encoding = Encoding>
   extends OpenerOptions<E>,
-    Omit<LsmStoreOptions, 'directory' | 'fileSystem' | 'readOnly' | 'compactorPatienceMs'> {}
+    Omit<LsmStoreOptions, 'directory' | 'fileSystem' | 'readOnly' | 'compactorPatienceMs' | Fast> {
+  /** The codec of new blocks, or `false` for none. @default snappyCodec() */
+  readonly compression?: BlockCodec | false | undefined;
+  /**
+   * Where compactions run, or `false` for the calling thread.
+   * @default `workerCompactor()` on the disk of Node, Bun and Deno; otherwise the calling thread
+   */
+  readonly compactor?: Compactor | false | undefined;
+  /** See {@link LsmStoreOptions.sharedCache}. @default true */
+  readonly sharedCache?: boolean;
+}
+
+/** The options whose defaults differ from those of `openLsmStore`. */
+type Fast = 'compression' | 'compactor' | 'sharedCache';
+type Given = Omit<LsmStoreOptions, Fast> & Pick<LsmOptions, Fast>;
 
 /**
  * Opens or creates the store in `directory`, with keys of type `K` and JSON values of type `V`.
  * A write that has resolved survives a crash of the process. With `durable: true`, it also survives
- * a power loss.
+ * a power loss. Unlike `openLsmStore`, it compresses, compacts in a worker thread, and uses the
+ * shared cache by default.
  * @throws {StorageError} `STORAGE_WRONG_ENCODING`, or as {@link openLsmStore} does
  *
  * @example
@@ -31,9 +50,31 @@ export function openLsm<V = unknown, K extends Key = Key, E extends Encoding = '
 ): Promise<TypedStore<ValueOf<E, V>, K, LsmStore>> {
   return openTyped(directory, options, {
     who: 'openLsm',
-    fields: FIELDS,
+    fields: {
+      ...FIELDS,
+      compression: orFalse(FIELDS.compression),
+      compactor: orFalse(FIELDS.compactor),
+    },
     openPlatformFileSystem,
-    open: (given: LsmStoreOptions) => openLsmStore(given),
+    open: (given: Given) => openLsmStore(withFastDefaults(given)),
     View: TypedStore<ValueOf<E, V>, K, LsmStore>,
   });
+}
+
+function withFastDefaults(given: Given): LsmStoreOptions {
+  const { compression = SNAPPY, sharedCache = true } = given;
+  const { compactor = defaultCompactor(given.fileSystem) } = given;
+  return {
+    ...given,
+    sharedCache,
+    compression: compression || undefined,
+    compactor: compactor || undefined,
+  };
+}
+
+function orFalse({ words, accepts }: Validator): Validator {
+  return {
+    words: `${words} or false`,
+    accepts: (value): value is unknown => value === false || accepts(value),
+  };
 }

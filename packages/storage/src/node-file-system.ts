@@ -10,13 +10,14 @@ import { totalmem } from 'node:os';
 import { dirname, resolve, sep } from 'node:path';
 import * as zlib from 'node:zlib';
 import { systemClock } from '@ds/clock';
+import { sharedByCopies } from '@ds/internal';
 import { retryWhileBusySync } from '@ds/internal/busy-files';
 import { useHostCrc32 } from './checksum.ts';
 import { acquireNodeLock } from './directory-lock/lock.ts';
 import { LockedDirectories } from './directory-lock/locked-directories.ts';
 import { StorageError, type StorageErrorCode } from './errors.ts';
 import { checkOpening, checkPath, checkTransfer } from './file-arguments.ts';
-import type { File, FileSystem, Lock, OpenOptions } from './file-system.ts';
+import type { BasicFileSystem, File, FileSystem, Lock, OpenOptions } from './file-system.ts';
 import { checkInteger } from './limits.ts';
 import { askHost, isPermitted, STATFS } from './node-permissions.ts';
 import { isRemoved, removalCheck } from './node-removal.ts';
@@ -77,18 +78,44 @@ export function privateFileSystem(): FileSystem {
   return hostFileSystem(0o700);
 }
 
+/**
+ * What another thread needs to use the same files as a file system of the host.
+ * @private
+ */
+export interface HostAccess {
+  /** Whether to use {@link privateFileSystem} instead of {@link nodeFileSystem}. */
+  readonly isPrivate: boolean;
+  /** A path that leads to a locked directory for as long as it is locked, even after a rename. */
+  locate(directory: string): string;
+}
+
+/** By the `open` function, so that a copy with another clock counts, and a wrapper of files does not. */
+const accessByOpen = (): WeakMap<object, HostAccess> =>
+  sharedByCopies('storage/host-access', () => new WeakMap());
+
+/**
+ * Returns `undefined` unless the files of `fileSystem` are those of the host, as they are.
+ * @private
+ */
+export function hostAccessOf(fileSystem: BasicFileSystem): HostAccess | undefined {
+  return accessByOpen().get(fileSystem.open);
+}
+
 /** @param permissions of new directories, and without the execute bits of new files */
 function hostFileSystem(permissions: number): FileSystem {
   // Absent before Node 20.15 and 22.2.
   if (typeof zlib.crc32 === 'function') useHostCrc32(zlib.crc32);
   const directories = new LockedDirectories();
   const at = (path: string): string => directories.find(checkPath(path));
+  const open: FileSystem['open'] = (path, options) =>
+    openNodeFile(path, at, options, permissions & 0o666);
+  accessByOpen().set(open, { isPrivate: (permissions & 0o077) === 0, locate: at });
   return {
     clock: systemClock,
     memoryBytes: askHost({ name: 'sys', kind: 'systemMemoryInfo' }, memoryBytes) ?? undefined,
     resolve: (path) =>
       mapped('resolve', path, () => directories.present(absolute(checkPath(path)))),
-    open: (path, options) => openNodeFile(path, at, options, permissions & 0o666),
+    open,
     rename: (from, to) =>
       mapped('rename', from, () => retryWhileBusySync(() => fs.renameSync(at(from), at(to)))),
     link: (existing, added) => mapped('link', existing, () => fs.linkSync(at(existing), at(added))),

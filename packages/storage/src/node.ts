@@ -1,3 +1,8 @@
 /** Node-specific exports: the disk file system and the `inspect` command line. */
-export { nodeFileSystem, privateFileSystem } from './node-file-system.ts';
+export {
+  type HostAccess,
+  hostAccessOf,
+  nodeFileSystem,
+  privateFileSystem,
+} from './node-file-system.ts';
 export { type InspectTarget, runInspect } from './node-inspect.ts';

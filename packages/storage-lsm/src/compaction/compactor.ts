@@ -8,6 +8,7 @@
  * therefore costs time and disk space, never data.
  */
 import type { Clock } from '@ds/clock';
+import type { FileSystem } from '@ds/storage';
 import type { CompactionJob } from './compaction-job.ts';
 import type { Written } from './table-output.ts';
 
@@ -40,6 +41,12 @@ export type CompactorEvent =
 export interface Compactor {
   /** Registers the event listener. Called once, by the owning store. */
   listen(listener: (event: CompactorEvent) => void): void;
+  /**
+   * Whether to run this job of a store on `fileSystem`. The store runs a job that is declined
+   * itself, and counts no failure.
+   * @default every job is accepted
+   */
+  accepts?(job: CompactionJob, fileSystem: FileSystem): boolean;
   /**
    * Starts a job. Progress and completion must be reported asynchronously. If the worker dies, the
    * job must be reported as failed.

@@ -353,13 +353,14 @@ export class Background {
   }
 
   /**
-   * Runs a compaction in the compactor; returns `undefined` if there is none, on failure, or if
-   * stopped.
+   * Runs a compaction in the compactor; returns `undefined` if there is none, if it declines or
+   * fails, or if stopped.
    */
   async #compactRemotely(compaction: Compaction): Promise<readonly TableFacts[] | undefined> {
     const { options, versions } = this.#context;
     if (options.compactor === undefined) return undefined;
     const job = this.#jobOf(compaction);
+    if (options.compactor.accepts?.(job, options.fileSystem) === false) return undefined;
     // Persist the next file number, so that the job's numbers are not reused even after a crash.
     await versions.apply({});
     const added = await this.#resultOf(job, options.compactor);

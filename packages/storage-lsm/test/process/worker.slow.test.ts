@@ -1,17 +1,24 @@
 /** Compaction in a real worker thread preserves the data, even if the thread cannot start. */
 import { once } from 'node:events';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdtempSync, readdirSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import type { Worker } from 'node:worker_threads';
 import { ManualClock } from '@ds/clock/memory';
-import { nodeFileSystem } from '@ds/storage/node';
+import { MemoryFileSystem } from '@ds/storage/memory';
+import { nodeFileSystem, privateFileSystem } from '@ds/storage/node';
 import { build } from 'tsup';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 // @boundaries-ignore how tests build programs is decided once, at the root
 import program from '../../../../scripts/build/program.ts';
-import { type LsmStatus, openLsmStore } from '../../src/index.ts';
+import {
+  type Compactor,
+  type LsmStatus,
+  type LsmStoreOptions,
+  openLsmStore,
+  snappyCodec,
+} from '../../src/index.ts';
 import { workerCompactor } from '../../src/node.ts';
 import { text, toText } from '../text.ts';
 import { TINY } from '../tiny.ts';
@@ -36,7 +43,8 @@ it('compacts in the worker thread, including range tombstones', async () => {
 
 it('compacts on its own thread if the worker dies', async () => {
   const { merges, failedJobs } = await fill('broken.mjs', 'other');
-  expect(failedJobs).toBe(merges);
+  // The later jobs are not sent to a program that has just failed to start.
+  expect(failedJobs).toBe(1);
   expect(merges).toBeGreaterThan(3);
 });
 
@@ -48,6 +56,7 @@ it('terminates an idle thread, and starts another for the next compaction', asyn
   const compactor = workerCompactor({
     program: pathToFileURL(join(folder, 'compaction-worker.mjs')),
     clock,
+    minJobBytes: 0,
   });
   const directory = join(folder, 'idle');
   await using store = await openLsmStore({ directory, fileSystem: nodeFileSystem(), compactor });
@@ -70,13 +79,96 @@ it('terminates an idle thread, and starts another for the next compaction', asyn
   expect(toText(store.get(text('key'))!)).toBe('second, again');
 });
 
+it('stores share a bounded pool, and one that closes leaves the jobs of the others alone', async () => {
+  const threads = watchThreads();
+  const directory = join(folder, 'leaving');
+  const compactor = compactorOf('compaction-worker.mjs');
+  const leaving = await openLsmStore({
+    ...TINY,
+    directory,
+    fileSystem: nodeFileSystem(),
+    compactor,
+  });
+  const filled = Promise.all(
+    ['a', 'b', 'c', 'd', 'e'].map((name) => fill('compaction-worker.mjs', name)),
+  );
+  for (let i = 0; !leaving.status().merge?.isElsewhere; i += 1) {
+    await leaving.write([{ type: 'put', key: text(`${i % 50}`), value: new Uint8Array(500) }]);
+  }
+  await leaving.close();
+  expect((await filled).map(({ failedJobs }) => failedJobs)).toEqual([0, 0, 0, 0, 0]);
+  expect(threads.mostAtOnce).toBeGreaterThan(0);
+  // A thread that is being ended may overlap with its successor.
+  expect(threads.mostAtOnce).toBeLessThanOrEqual(Math.min(4, availableParallelism()) + 1);
+});
+
+it.skipIf(process.platform === 'win32')('keeps the tables of a private store private', async () => {
+  const threads = watchThreads();
+  const fileSystem = privateFileSystem();
+  const { failedJobs } = await fill('compaction-worker.mjs', 'private', { fileSystem });
+  expect([failedJobs, threads.mostAtOnce > 0]).toEqual([0, true]);
+  const directory = join(folder, 'private');
+  const tables = readdirSync(directory).filter((name) => name.includes('table'));
+  expect(tables).not.toEqual([]);
+  expect(tables.filter((name) => statSync(join(directory, name)).mode & 0o077)).toEqual([]);
+});
+
+it.runIf(process.platform === 'linux')('follows a directory that was renamed', async () => {
+  const directory = join(folder, 'moving');
+  const compactor = compactorOf('compaction-worker.mjs');
+  await using store = await openLsmStore({ directory, fileSystem: nodeFileSystem(), compactor });
+  renameSync(directory, join(folder, 'moved'));
+  for (const value of ['first', 'second']) {
+    await store.write([{ type: 'put', key: text('key'), value: text(value) }]);
+    await store.compactRange();
+  }
+  expect(store.status()).toMatchObject({ merges: 1, failedJobs: 0 });
+});
+
+it('starts no thread for small jobs, other file systems and custom codecs', async () => {
+  const threads = watchThreads();
+  const disk = nodeFileSystem();
+  const wrapped = { ...disk, open: disk.open.bind(disk) };
+  const compression = { ...snappyCodec(), id: 200 };
+  for (const [name, changed] of Object.entries({
+    small: { compactor: workerCompactor() },
+    memory: { fileSystem: new MemoryFileSystem() },
+    wrapped: { fileSystem: wrapped },
+    codec: { compression, compactor: workerCompactor({ minJobBytes: 0 }) },
+  })) {
+    const { merges, failedJobs } = await fill('compaction-worker.mjs', name, changed);
+    expect([name, merges > 3, failedJobs, threads.mostAtOnce]).toEqual([name, true, 0, 0]);
+  }
+});
+
+function compactorOf(worker: string): Compactor {
+  return workerCompactor({ program: pathToFileURL(join(folder, worker)), minJobBytes: 0 });
+}
+
+function watchThreads(): { readonly mostAtOnce: number } {
+  const seen = { mostAtOnce: 0 };
+  let running = 0;
+  const onThread = (thread: Worker): void => {
+    running += 1;
+    seen.mostAtOnce = Math.max(seen.mostAtOnce, running);
+    thread.on('exit', () => (running -= 1));
+  };
+  process.on('worker', onThread);
+  onTestFinished(() => void process.off('worker', onThread));
+  return seen;
+}
+
 /**
  * Fills a store whose compactor runs `worker`, and checks its contents before and after reopening.
  */
-async function fill(worker: string, name: string): Promise<LsmStatus> {
+async function fill(
+  worker: string,
+  name: string,
+  changed: Partial<LsmStoreOptions> = {},
+): Promise<LsmStatus> {
   const directory = join(folder, name);
-  const options = { ...TINY, directory, fileSystem: nodeFileSystem() };
-  const compactor = workerCompactor({ program: pathToFileURL(join(folder, worker)) });
+  const { compactor = compactorOf(worker), ...rest } = changed;
+  const options = { ...TINY, directory, fileSystem: nodeFileSystem(), ...rest };
   const store = await openLsmStore({ ...options, compactor });
   for (let round = 0; round < 4; round += 1) {
     for (let i = 0; i < KEYS; i += 1) {

@@ -5,7 +5,10 @@ import { openLsmStore } from '../../src/index.ts';
 import { workerCompactor } from '../../src/node.ts';
 import { TINY } from '../tiny.ts';
 
-const compactor = workerCompactor({ program: new URL('compaction-worker.mjs', import.meta.url) });
+const compactor = workerCompactor({
+  program: new URL('compaction-worker.mjs', import.meta.url),
+  minJobBytes: 0,
+});
 await writeUntilKilled((directory) =>
   openLsmStore({ ...TINY, directory, fileSystem: nodeFileSystem(), compactor }),
 );
