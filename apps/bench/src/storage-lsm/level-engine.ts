@@ -53,9 +53,10 @@ interface Level extends LevelDatabase {
 export async function loadClassicLevel(): Promise<Contender['open']> {
   type Constructor = new (directory: string, options: object) => Level;
   const { ClassicLevel } = await peer<{ ClassicLevel: Constructor }>('classic-level');
-  return (directory, { compressed = true } = {}) => {
+  return (directory, { compressed = true, cacheBytes } = {}) => {
     const options = { keyEncoding: 'view', valueEncoding: 'view', compression: compressed };
-    const database = new ClassicLevel(directory, options);
+    const cache = cacheBytes === undefined ? {} : { cacheSize: cacheBytes };
+    const database = new ClassicLevel(directory, { ...options, ...cache });
     return levelEngine(database, (operations) => database.batch(operations));
   };
 }

@@ -1,27 +1,12 @@
-/** `@ds/storage-lsm` as it is, on the machine's files. */
-import { nodeFileSystem } from '@ds/storage/node';
-import { openLsmStore, snappyCodec } from '@ds/storage-lsm';
-import { workerCompactor } from '@ds/storage-lsm/node';
+/** `@ds/storage-lsm` with the defaults of `openLsm`, on the machine's files. */
 import { ownVersion } from '../contender.ts';
-import { type EngineOptions, engineOf, type OpenEngine, runEngine } from './workload.ts';
+import { openOurs } from './opener.ts';
+import { runEngine } from './workload.ts';
 
 await runEngine({
   name: '@ds/storage-lsm',
   version: ownVersion('@ds/storage-lsm'),
-  configuration: 'defaults, merging in a worker thread; compressed: Snappy',
+  configuration: 'the defaults of openLsm',
   open: openOurs,
-  compresses: false,
+  compresses: true,
 });
-
-async function openOurs(
-  directory: string,
-  { compressed = false }: EngineOptions = {},
-): Promise<OpenEngine> {
-  const store = await openLsmStore({
-    directory,
-    fileSystem: nodeFileSystem(),
-    compactor: workerCompactor(),
-    ...(compressed && { compression: snappyCodec() }),
-  });
-  return engineOf(store);
-}

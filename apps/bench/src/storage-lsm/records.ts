@@ -16,16 +16,20 @@ export class Records {
   readonly #values: readonly Buffer[];
   /** A permutation of all records. */
   readonly #shuffled: Uint32Array;
+  #bytes = 0;
 
-  constructor(count: number) {
+  /** `values` replace the synthetic ones, and repeat as those do. */
+  constructor(count: number, values?: readonly Buffer[]) {
     const random = xorshift(0x9e3779b9);
     this.count = count;
-    this.#values = Array.from({ length: POOL_VALUES }, () => halfCompressible(random));
+    this.#values = values ?? Array.from({ length: POOL_VALUES }, () => halfCompressible(random));
     this.#shuffled = shuffle(count, random);
+    for (let index = 0; index < count; index += 1)
+      this.#bytes += KEY_BYTES + this.value(index).length;
   }
 
   get bytes(): number {
-    return this.count * (KEY_BYTES + VALUE_BYTES);
+    return this.#bytes;
   }
 
   /** The record at `place` of the random order. */
@@ -34,7 +38,7 @@ export class Records {
   }
 
   value(index: number): Buffer {
-    return this.#values[index % POOL_VALUES]!;
+    return this.#values[index % this.#values.length]!;
   }
 
   /** All records in batches; the batch and its buffers are used again for the next one. */

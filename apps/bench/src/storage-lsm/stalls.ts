@@ -3,12 +3,9 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { monitorEventLoopDelay } from 'node:perf_hooks';
-import { nodeFileSystem } from '@ds/storage/node';
-import { openLsmStore } from '@ds/storage-lsm';
-import { workerCompactor } from '@ds/storage-lsm/node';
 import type { RunContext } from '../bench.ts';
+import { openOurs } from './opener.ts';
 import { Records } from './records.ts';
-import { engineOf } from './workload.ts';
 
 const BATCH_PUTS = 100;
 
@@ -17,8 +14,7 @@ export async function stalls({ settings }: RunContext): Promise<object> {
   const directory = mkdtempSync(join(tmpdir(), 'bench-stalls-'));
   const delays = monitorEventLoopDelay({ resolution: 1 });
   try {
-    const options = { directory, fileSystem: nodeFileSystem(), compactor: workerCompactor() };
-    const engine = engineOf(await openLsmStore(options));
+    const engine = await openOurs(directory);
     delays.enable();
     for (const batch of records.batches('random', BATCH_PUTS)) await engine.load(batch);
     delays.disable();
