@@ -4,8 +4,6 @@ import base from '../../scripts/build/package.ts';
 
 export default defineConfig(
   base({
-    // The worker's program is found beside the module, also from CommonJS.
-    shims: true,
     // The user's runtime or bundler chooses the version of this entry.
     external: ['@ds/storage-lsm/platform'],
   }),

@@ -1,4 +1,4 @@
-/** Searches a Snappy block as src/block/snappy-search.ts does, but decompresses only what it reads. */
+/** Searches a Snappy block as src/kernel/snappy-search.ts does, but decompresses only what it reads. */
 import { commonPrefix } from './bytes';
 import {
   lengthAndKind,

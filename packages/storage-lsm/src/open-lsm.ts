@@ -3,6 +3,7 @@ import type { Validator } from '@ds/internal';
 import type { Encoding, Key, OpenerOptions, ValueOf } from '@ds/storage';
 import { openTyped, TypedStore } from '@ds/storage/engine';
 import { openPlatformFileSystem } from '@ds/storage/platform';
+// @boundaries-ignore this package's own entry, of which the export conditions choose the version
 import { defaultCompactor } from '@ds/storage-lsm/platform';
 import { type BlockCodec, SNAPPY } from './block/block-codec.ts';
 import type { Compactor } from './compaction/compactor.ts';

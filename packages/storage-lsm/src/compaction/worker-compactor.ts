@@ -47,10 +47,18 @@ export interface WorkerCompactorOptions {
 export function workerCompactor(options: WorkerCompactorOptions = {}): Compactor {
   const { program, clock = systemClock, minJobBytes = MIN_JOB_BYTES } = options;
   assertArgument(minJobBytes >= 0, `minJobBytes must be a number from 0 up, got ${minJobBytes}`);
-  // A bundle in CommonJS has no `import.meta.url`.
-  const found = program ?? (import.meta.url && new URL('./compaction-worker.js', import.meta.url));
+  const found = program ?? ownProgram();
   const pool = found ? threadPoolFor(found) : undefined;
   return new WorkerCompactor(pool, clock, minJobBytes, program === undefined);
+}
+
+function ownProgram(): URL | undefined {
+  try {
+    return new URL('./compaction-worker.js', import.meta.url);
+  } catch {
+    // A bundle in CommonJS has no `import.meta.url`.
+    return undefined;
+  }
 }
 
 class WorkerCompactor implements Compactor {

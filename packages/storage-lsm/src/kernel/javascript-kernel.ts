@@ -1,9 +1,9 @@
 /** The kernel in JavaScript: for hosts without WebAssembly, and for blocks too large for it. */
 
 import { compressInto, decompressInto } from '../block/snappy.ts';
-import { searchSnappy } from '../block/snappy-search.ts';
 import { xxhash32 } from '../block/xxhash32.ts';
 import type { Kernel } from './kernel.ts';
+import { searchSnappy } from './snappy-search.ts';
 
 export const JAVASCRIPT_KERNEL: Kernel = {
   checksum: xxhash32,

@@ -290,8 +290,12 @@ export class Table {
     const memory = needed > READ_AHEAD_BYTES ? inWords(new Uint8Array(needed)) : readMemory;
     this.#statistics.cacheMisses += 1;
     this.#statistics.tableBytesRead += needed - (end - first) * TRAILER_BYTES;
+    // If an unreadable neighbour makes this read fail, the next attempt reads only its own block.
+    const missesLeft = this.#missesBeforeReadAhead;
+    this.#missesBeforeReadAhead = this.blockCount;
     const read = this.file.read(origin, viewOf(memory.bytes, 0, needed));
     if (read < needed) throw corrupt(path, origin + read, 'the file is truncated');
+    this.#missesBeforeReadAhead = missesLeft;
     for (let other = first; other < end; other += 1) {
       if (other !== index) this.#cacheNeighbour(other, memory, offsets[other]! - origin);
     }

@@ -1,5 +1,5 @@
 /**
- * Searches a Snappy block from its first entry; see block-builder.ts for the layout.
+ * Searches a Snappy block from its first entry; see block/block-builder.ts for the layout.
  *
  * The search needs nothing from the block's end, so that kernel/search.ts can stop decompressing at
  * the entry that it finds. The entries are followed by zeros, of the padding or of the first restart
@@ -7,17 +7,11 @@
  *
  * Only damage up to the entry at which the search ends is reported, here as in the kernel.
  */
-import {
-  ABSENT,
-  DAMAGED,
-  EXHAUSTED,
-  FOUND,
-  type Match,
-  type SearchResult,
-} from '../kernel/kernel.ts';
-import type { BlockBytes } from './block-cache.ts';
-import { decodeElements, MAX_EXPANSION } from './snappy.ts';
-import { inWords, type Words } from './xxhash32.ts';
+
+import type { BlockBytes } from '../block/block-cache.ts';
+import { decodeElements, MAX_EXPANSION } from '../block/snappy.ts';
+import { inWords, type Words } from '../block/xxhash32.ts';
+import { ABSENT, DAMAGED, EXHAUSTED, FOUND, type Match, type SearchResult } from './kernel.ts';
 
 /** Every valid varint is below this. */
 const VARINT_LIMIT = 2 ** 53;
