@@ -1,4 +1,4 @@
-/** Writes values through a write-behind queue until kill.test.ts kills it. */
+/** Writes values through a write-behind queue until kill.slow.test.ts kills it. */
 import { closeSync, openSync, writeSync } from 'node:fs';
 import { nodeFileSystem } from '@ds/storage/node';
 import { openLsmStore } from '@ds/storage-lsm';

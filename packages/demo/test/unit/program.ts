@@ -1,4 +1,4 @@
-/** A minimal demo for `run-demo.test.ts`. */
+/** A minimal demo for `run-demo.slow.test.ts`. */
 import { runDemo } from '@ds/demo';
 
 await runDemo({

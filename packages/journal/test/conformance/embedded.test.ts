@@ -1,6 +1,6 @@
 import { journalConformance } from '@ds/journal/conformance';
 import { describe, expect, it } from 'vitest';
-import { inMemory, onBtree, onDisk, onLsm } from './journals.ts';
+import { inMemory } from './journals.ts';
 
 const rulesOf = (titles: readonly string[]) => [...new Set(titles.map((t) => t.split(':')[0]))];
 
@@ -10,12 +10,3 @@ describe('in memory', () => {
     expect(rulesOf(uncovered)).toEqual(['rule 1', 'rule 6', 'rule 3', 'rule 9']);
   });
 });
-
-for (const [name, open] of Object.entries({ 'an LSM tree': onLsm, 'a B+tree': onBtree })) {
-  describe(`on ${name}`, () => {
-    const { uncovered } = journalConformance({ describe, it, expect, ...onDisk(open) });
-    it('runs all tests except the one that needs an asynchronous with', () => {
-      expect(uncovered).toEqual(['rule 3: a slow append hides nothing from readers']);
-    });
-  });
-}
