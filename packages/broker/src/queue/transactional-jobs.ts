@@ -45,7 +45,7 @@ export class TransactionalJobs {
     await appendByKey(journal, transaction, name, jobs, (some) => {
       // Record ids let a journal drop a repeated append. A cluster's journal applies each
       // transaction's append only once anyway, so it is spared indexing them.
-      const writes = writesOf(some, origin === undefined);
+      const writes = writesOf(some, journal.appendOnceIn === undefined);
       if (origin === undefined) return writes;
       this.#rememberKeyed(origin, some);
       // The completion itself may travel through another shard, and arrive after these jobs.
@@ -54,7 +54,7 @@ export class TransactionalJobs {
       const { stream, records } = this.#completing(completed);
       return [{ stream, records: [...records, ...writes[0]!.records] }];
     });
-    if (origin) this.#dispatcher.addedInTransaction(jobs);
+    if (journal.appendOnceIn) this.#dispatcher.addedInTransaction(jobs);
     return jobs.map(({ id }) => id);
   }
 

@@ -109,12 +109,14 @@ export class ResultWaiters<Tx> {
     }
   }
 
-  #add(waiter: Waiter): void {
+  /** @param mayUseMemory false if the saga in memory may be behind its history */
+  #add(waiter: Waiter, mayUseMemory = true): void {
     const { id } = waiter;
     this.#waiting.set(id, (this.#waiting.get(id) ?? new Set<Waiter>()).add(waiter));
     // A reader that began before this call could show it an earlier run as the current one.
     this.#stopFollowing(id);
-    this.#observe(id);
+    if (mayUseMemory) this.#observe(id);
+    else this.follow(id);
   }
 
   #remove(waiter: Waiter): void {
@@ -158,7 +160,7 @@ export class ResultWaiters<Tx> {
       }
     }
     this.#searching.delete(waiter);
-    if (!waiter.isSettled) this.#add(waiter);
+    if (!waiter.isSettled) this.#add(waiter, false);
   }
 
   /** Resolves with false if the waiter has moved on to the next run, which may be replaced too. */

@@ -174,6 +174,7 @@ async function run(world: World, warnings: () => number): Promise<RequestsRun> {
     const serial = `${world.now}`;
     await signal(Math.floor(random() * THROWN.length), `invalid ${serial}`);
     await signal(`good ${serial}`, `valid ${serial}`);
+    await signal('second', `second ${serial}`);
     const { verdict } = (await started.result()) as { verdict: string };
     check(verdict === `good ${serial}`, 'a signal follows its start', [serial, verdict]);
     await signal('late', `late ${serial}`);
@@ -181,7 +182,9 @@ async function run(world: World, warnings: () => number): Promise<RequestsRun> {
       ['invalid', 'valid', 'late'].map((each) => statusOf(`${each} ${serial}`)),
     );
     check(String(statuses) === 'refused,applied,refused', 'a caller sees each outcome', statuses);
-    refused += 2;
+    // The second signal does nothing if it arrives before the saga has ended.
+    const isSecondRefused = (await statusOf(`second ${serial}`)) === 'refused';
+    refused += isSecondRefused ? 3 : 2;
   };
 
   const times = async (count: number, restMs: number, work: (serial: number) => Promise<void>) => {

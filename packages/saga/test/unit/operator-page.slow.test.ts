@@ -66,6 +66,10 @@ const options = { sagas: { show: () => {}, list: () => {} }, token };
 sweepValidation(operators, {
   operatorPage: { args: () => [options], anyKey: ['0.sagas'] },
   sagaCounter: { args: () => [{ read: () => {}, retain: () => {} }], anyKey: ['0'] },
+  countSagaRequests: {
+    args: () => [{ read: async function* () {}, checkpoint: async () => 0 }, 0],
+    anyKey: ['0'],
+  },
   operatorFetch: { args: () => [options], anyKey: ['0.sagas'] },
 });
 
