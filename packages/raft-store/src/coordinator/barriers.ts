@@ -4,7 +4,8 @@
  * A barrier is a prepared part of a transaction that read-locks all keys of a shard. It bypasses
  * the queue of claims, and does not conflict with the parts that are already prepared. Its
  * transaction declares a second part on the same shard, which is never sent. The transaction can
- * therefore never commit, and can only be aborted.
+ * therefore never commit, and can only be aborted. The leader refuses a new barrier while a writer
+ * that an earlier one has held back is still waiting for its turn.
  *
  * Barriers are leased. The coordinator renews them by adding further ones, and a shard's janitor
  * aborts them all once none has arrived for the term of the lease. Renewals do not wait for each
@@ -16,7 +17,7 @@
 import type { Timer } from '@ds/clock';
 import type { Layout } from '../format/config.ts';
 import { SPACE, spanOf } from '../format/keys.ts';
-import { BYPASS_CLAIMS, type Operation, UNCHECKED } from '../format/operations.ts';
+import { BYPASS_CLAIMS, type Commit, type Operation, UNCHECKED } from '../format/operations.ts';
 import { ABORTED } from '../format/outcomes.ts';
 import { commitOf } from './plan.ts';
 import type { Router } from './router.ts';
@@ -35,6 +36,11 @@ const BARRIER_ID = /^([^/]+)\/(\d{1,4})\/\d+$/;
 export function leaseOf(transactionId: string): Lease | undefined {
   const match = BARRIER_ID.exec(transactionId);
   return match ? { holder: match[1]!, termMs: Number(match[2]) } : undefined;
+}
+
+/** Whether the commit raises a barrier, rather than renewing one. */
+export function isFirstBarrier({ transaction }: Commit): boolean {
+  return transaction?.id.endsWith('/0') === true;
 }
 
 export class Barriers {
@@ -56,6 +62,7 @@ export class Barriers {
   raise(signal: AbortSignal): Promise<boolean> {
     const id = `${this.#idPrefix}/${this.#ids.length}`;
     this.#ids.push(id);
+    this.#renewal?.cancel();
     this.#renewal = this.#router.clock.setTimer(RENEW_MS, () => {
       // If a failed renewal ends the lease, `remove` reports that.
       if (!signal.aborted) void this.raise(signal);

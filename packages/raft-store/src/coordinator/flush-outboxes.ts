@@ -64,7 +64,14 @@ export async function dropAfterRelay(
   try {
     {
       using limit = deadline(router.clock, STALLED_MS / 2, signal);
-      await Promise.allSettled([orAborted(barriers.raise(renewals.signal), limit.signal)]);
+      // A leader lets waiting writers go before a first barrier, but accepts its renewal.
+      const raise = (): Promise<boolean> => barriers.raise(renewals.signal);
+      await Promise.allSettled([
+        orAborted(
+          raise().then((isRaised) => isRaised || raise()),
+          limit.signal,
+        ),
+      ]);
     }
     const shards = Array.from({ length: shardCountOf(router) }, (_, shard) => shard);
     const losses = await Promise.all(shards.map((shard) => relayOrGiveUp(router, shard, signal)));

@@ -43,6 +43,8 @@ export class Claim {
   isReleased = false;
   /** The leader releases the claim at this time, unless its coordinator has renewed it. */
   expiresAtMs = 0;
+  /** Until this time no new barrier may be raised, because the claim has had to wait for one. */
+  owedUntilMs = 0;
   /** Ends the wait of the coordinator's current request. */
   wake: (() => void) | undefined;
 
@@ -70,6 +72,11 @@ export class Claims {
 
   get isEmpty(): boolean {
     return this.#queued.size === 0;
+  }
+
+  /** Whether a writer that has waited for a barrier has yet to have its turn. */
+  isAnyOwed(nowMs: number): boolean {
+    return [...this.#byId.values()].some(({ owedUntilMs }) => owedUntilMs > nowMs);
   }
 
   get(id: number): Claim | undefined {

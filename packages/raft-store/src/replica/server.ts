@@ -14,6 +14,7 @@
 import type { Clock } from '@ds/clock';
 import { onAbort, Waiters } from '@ds/internal';
 import { RaftError, type RaftNode } from '@ds/raft';
+import { isFirstBarrier, leaseOf } from '../coordinator/barriers.ts';
 import { Decoder, decode, encode, NOTHING, scratch, textOf, utf8 } from '../format/codec.ts';
 import {
   type Description,
@@ -280,7 +281,11 @@ export class ShardServer {
       const isPrepare = (operation.transaction?.participants.length ?? 1) > 1;
       // The configuration can change only while no part is prepared, so new prepares must wait.
       if (isPrepare && this.#draining > 0) return [position];
-      if (operation.claim === BYPASS_CLAIMS || this.#claims.isEmpty) return [];
+      if (this.#claims.isEmpty) return [];
+      // Barriers do not conflict with each other, so overlapping ones could lock the shard for ever.
+      if (isFirstBarrier(operation))
+        return this.#claims.isAnyOwed(this.#clock.monotonic()) ? [position] : [];
+      if (operation.claim === BYPASS_CLAIMS) return [];
       return this.#claims.refuses(this.#footprintOf(operation), operation.claim) ? [position] : [];
     });
   }
@@ -308,6 +313,9 @@ export class ShardServer {
     const known = this.#claims.get(commit.claim);
     const claim = known ?? this.#claims.add(commit.claim, this.#footprintOf(commit));
     claim.expiresAtMs = this.#clock.monotonic() + CLAIM_LEASE_MS;
+    const { prepared } = this.machine.state.locks;
+    const isPaused = [...prepared.values()].some(({ transaction }) => leaseOf(transaction.id));
+    if (isPaused && claim.footprint.writes.length > 0) claim.owedUntilMs = claim.expiresAtMs;
     if (!claim.isGranted) await nextWake(claim);
     // Earlier claims still block it, or it has lapsed during the wait. The coordinator asks again.
     if (!claim.isGranted || claim.isReleased) return 'waiting';
