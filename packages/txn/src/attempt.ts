@@ -84,6 +84,8 @@ export interface Attempt {
   /** The rows of `range` and `query` may also be {@link Expiring}. */
   range(scan: Scan): Maybe<Row[]>;
   query?(request: IndexRequest): Promise<IndexRow[]>;
+  /** Like `query`, with a `cursor` among the bounds. Resolves with one if more rows follow. */
+  queryPage?(request: IndexRequest): Promise<{ rows: IndexRow[]; cursor?: string }>;
   write(key: Key, value: Value): Maybe<void>;
   /** A put whose key expires. Only for a backend with `concurrentCalls`. */
   writeExpiring?(key: Key, value: Uint8Array, ttlMs: number): void;

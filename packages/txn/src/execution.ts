@@ -4,7 +4,7 @@
  * Invariants: calls reach the attempt in call order; the first failure aborts the attempt; no call
  * is accepted after the function has ended; no returned promise causes an unhandled rejection.
  */
-import { orAborted } from '@ds/internal';
+import { isPlainObject, orAborted } from '@ds/internal';
 import type { Attempt, IndexRequest, JournalAppend, Maybe, Scan, Value } from './attempt.ts';
 import { type CallOptions, checkCallOptions } from './call-options.ts';
 import type { Codec } from './codec.ts';
@@ -90,6 +90,20 @@ export class Execution {
     const request = this.codec.indexRequest(index, query);
     this.#count(request.index.length);
     return this.#submit(readIndex, request, undefined);
+  }
+
+  queryPage(
+    index: unknown,
+    query: (IndexQuery & { cursor?: unknown }) | undefined,
+  ): Maybe<unknown> {
+    const { cursor, ...rest } = query ?? {};
+    const request = this.codec.indexRequest(index, isPlainObject(query) ? rest : query);
+    this.#count(request.index.length);
+    return this.#submit(
+      readIndexPage,
+      { ...request, bounds: { ...request.bounds, cursor } },
+      undefined,
+    );
   }
 
   write(givenKey: unknown, givenValue: unknown, isPut: boolean): Maybe<unknown> {
@@ -205,6 +219,20 @@ function readIndex({ attempt, codec }: Execution, request: IndexRequest): Promis
   throw new TxnError('TXN_UNSUPPORTED', message);
 }
 
+async function readIndexPage(
+  { attempt, codec }: Execution,
+  request: IndexRequest,
+): Promise<unknown> {
+  if (attempt.queryPage === undefined) {
+    throw new TxnError(
+      'TXN_UNSUPPORTED',
+      "this store has no pages of queries; use a cluster's 'raft' store",
+    );
+  }
+  const { rows, ...rest } = await attempt.queryPage(request);
+  return { entries: codec.indexEntries(rows), ...rest };
+}
+
 function write({ attempt }: Execution, key: Key, value: Value): Maybe<void> {
   return attempt.write(key, value);
 }
@@ -213,7 +241,7 @@ function claimOnce({ attempt }: Execution, name: string): Promise<void> {
   return attempt.claimOnce!(name);
 }
 
-type Method = 'get' | 'range' | 'query' | 'put' | 'delete' | 'append';
+type Method = 'get' | 'range' | 'query' | 'queryPage' | 'put' | 'delete' | 'append';
 
 function call(
   execution: Execution,
@@ -250,6 +278,7 @@ function dispatch(
   if (method === 'append') return execution.append(first as JournalAppend);
   if (method === 'range') return execution.range(first as RangeOptions | undefined);
   if (method === 'query') return execution.query(first, second as IndexQuery | undefined);
+  if (method === 'queryPage') return execution.queryPage(first, second as IndexQuery | undefined);
   return execution.write(first, undefined, false);
 }
 
@@ -284,6 +313,11 @@ export class AsyncTx implements DistributedTransaction<Encoding> {
 
   delete(key: unknown, options?: unknown): Promise<void> {
     return this.#call('delete', key, undefined, options);
+  }
+
+  /** For the collections of a cluster, whose queries have the cursors of their store. */
+  queryPage(index: unknown, query?: IndexQuery, options?: unknown): Promise<never> {
+    return this.#call('queryPage', index, query, options);
   }
 
   /** For the journal of a cluster, which finds this method by its name. */

@@ -17,6 +17,8 @@ export interface TransactionScope {
   readonly store: string;
   readonly tx: {
     appendToJournal(request: JournalAppend): Promise<void>;
+    /** Called by collections. */
+    queryPage(index: string, query: unknown, options: unknown): Promise<unknown>;
     /** Called by `partOfTransaction` of `@ds/internal`. */
     dependOn(call: Promise<unknown>): void;
   };

@@ -52,7 +52,7 @@ import {
 import { type ShardSpan, shardSpansOf } from '../format/placement.ts';
 import { indexKeyOf, matchingEntriesOf } from '../indexes/entries.ts';
 import { recordOf } from '../indexes/global-entries.ts';
-import { type Queries, replanning } from '../indexes/queries.ts';
+import { cursorAfter, type Queries, replanning } from '../indexes/queries.ts';
 import { isOfRetiredIndex, needsOwnCheck } from '../indexes/retired.ts';
 import { Appends, ONCE_TTL_MS, onceKey } from './appends.ts';
 import { ClaimHolder } from './claim-holder.ts';
@@ -77,6 +77,11 @@ export interface TransactionParts {
   readonly queries: Queries;
   /** From attempts that have succeeded. They are not aborted, and nothing listens to them. */
   readonly spareControllers: AbortController[];
+}
+
+interface IndexPage {
+  readonly rows: IndexRow[];
+  readonly cursor?: string;
 }
 
 const DATA_END = spanOf(SPACE.data).upper;
@@ -174,20 +179,33 @@ export class StoreAttempt implements Attempt {
     );
   }
 
-  query(request: IndexRequest): Promise<IndexRow[]> {
+  async query(request: IndexRequest): Promise<IndexRow[]> {
+    return (await this.#queried(request, false)).rows;
+  }
+
+  queryPage(request: IndexRequest): Promise<IndexPage> {
+    return this.#queried(request, true);
+  }
+
+  #queried(request: IndexRequest, isPaged: boolean): Promise<IndexPage> {
     const { count } = this.#writes;
     this.#hasScanned = true;
-    return replanning(() => this.#query(request, count));
+    return replanning(() => this.#query(request, count, isPaged));
   }
 
   /** @param count how many writes precede the query */
   async #query(
-    { index: name, bounds, limit, reverse }: IndexRequest,
+    { index: name, bounds, limit: wanted, reverse }: IndexRequest,
     count: number,
-  ): Promise<IndexRow[]> {
+    isPaged: boolean,
+  ): Promise<IndexPage> {
     const { queries, items } = this.#parts;
-    const query = await this.#admitted(() => queries.plan(name, bounds as IndexQuery));
-    if (limit === 0) return [];
+    const query = await this.#admitted(() =>
+      queries.plan(name, { ...(bounds as IndexQuery), reverse }),
+    );
+    if (wanted === 0) return { rows: [] };
+    // One further row shows whether the page is the last.
+    const limit = isPaged ? wanted + 1 : wanted;
     const own =
       count === 0 ? [] : this.#writes.entriesWithin(query.index, count, query, reverse, limit);
     // What a later query has found hidden may not be so for this one.
@@ -219,7 +237,8 @@ export class StoreAttempt implements Attempt {
           matching.set(record, matchingEntriesOf(query.index, record, item?.value));
         }
         const entry = matching.get(record)!.get(row.key);
-        if (item && entry && contains(query, entry)) return { key: row.key, entry, record, item };
+        if (item && entry && contains(query.whole, entry))
+          return { key: row.key, entry, record, item };
         dependsOnBounds ||= entry !== undefined;
         unmatched.add(nameOf(row));
         return [];
@@ -235,9 +254,13 @@ export class StoreAttempt implements Attempt {
         (this.#hidden ??= new HiddenRows()).note(query, reverse, result[0]?.key);
       }
       if (this.#expiries) await this.#loadKeptTtls(result);
-      return result.map(({ entry, record, item }) =>
-        this.#withExpiry([record.slice(1), item.value, indexKeyOf(entry)] as const, item),
-      );
+      const page = result
+        .slice(0, wanted)
+        .map(({ entry, record, item }) =>
+          this.#withExpiry([record.slice(1), item.value, indexKeyOf(entry)] as const, item),
+        );
+      if (result.length <= wanted) return { rows: page };
+      return { rows: page, cursor: cursorAfter(query, result[wanted - 1]!.key) };
     }
   }
 

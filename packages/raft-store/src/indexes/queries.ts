@@ -67,13 +67,16 @@ export class Queries {
     const firstPart = firstPartOf(given);
     const cursor = given?.cursor;
     const known = readyIndex(router.config, name);
-    // The cursor may come from a process that has already heard of a replacement.
-    if (known === undefined || (cursor !== undefined && !continues(known, cursor, reverse))) {
+    // The cursor or the bounds may come from a process that has already heard of a replacement.
+    const isForeign = known && cursor !== undefined && !continues(known, cursor, reverse);
+    if (known === undefined || isForeign || misfitOf(known, given)) {
       await router.describe(0);
     }
     const index = readyIndex(router.config, name);
     if (index === undefined) throw this.#noIndex(name);
     if (cursor !== undefined) planQuery(name, { cursor, reverse }, generationOf(index));
+    const misfit = misfitOf(index, given);
+    if (misfit) throw misfit;
     const prefix = entryPrefix(index);
     // No entry is longer, so the further bytes of a bound cannot matter.
     const keyOf = (bound: Uint8Array): Key => prefix + byteString(bound.subarray(0, 1_590));
@@ -124,8 +127,7 @@ export class Queries {
           entries.push({ ...entryOf(userKeyOf(record), item), indexKey: indexKeyOf(entry) });
           bytes += record.length + item.value.length;
           if (next < rows.length && (entries.length === limit || bytes >= MAX_PAGE_BYTES)) {
-            const position = bytesOf(last, INDEX_PREFIX_BYTES);
-            return { entries, cursor: encodeCursor(name, reverse, position, generationOf(index)) };
+            return { entries, cursor: cursorAfter({ index, reverse }, last) };
           }
         }
       }
@@ -185,6 +187,31 @@ function checkBounds(query: IndexQuery = {}): void {
       );
     }
   }
+}
+
+/** The error for a bound with a number of parts that no key of the index could match. */
+function misfitOf({ name, fields }: IndexConfig, query: IndexQuery = {}): RangeError | undefined {
+  for (const bound of BOUNDS) {
+    if (query[bound] === undefined) continue;
+    const { length } = [query[bound]].flat();
+    if (bound === 'eq' ? length === fields.length : length <= fields.length) continue;
+    const remedy =
+      length < fields.length
+        ? 'use prefix to match the leading fields'
+        : 'pass at most one value per field';
+    return new RangeError(
+      `query: index '${name}' has the fields ${fields.join(', ')}, but ${bound} is ${show(query[bound])}; ${remedy}`,
+    );
+  }
+  return undefined;
+}
+
+/** The cursor that continues a query after the entry `key`. */
+export function cursorAfter(
+  { index, reverse }: Pick<Query, 'index' | 'reverse'>,
+  key: Key,
+): string {
+  return encodeCursor(index.name, reverse, bytesOf(key, INDEX_PREFIX_BYTES), generationOf(index));
 }
 
 /** Equal for indexes with the same positions, so that a cursor outlasts a rebuild or a restore. */

@@ -15,10 +15,12 @@ import type {
 } from '../../interfaces/standard-schema.ts';
 import type { StoreHandle, StoreTransaction } from '../../interfaces/store.ts';
 import { SCOPE } from '../transaction-outbox.ts';
+import { copyOf, isPending, OrderedCalls } from './ordered-calls.ts';
 
 type Handle = StoreHandle<unknown, Input>;
 type Transaction = StoreTransaction<unknown, Input>;
 type Result = SchemaResult<unknown>;
+type Parsed = unknown[] | Promise<unknown[]>;
 
 const MAX_LISTED_ISSUES = 3;
 const MAX_ISSUE_LENGTH = 200;
@@ -27,20 +29,18 @@ const encoder = new TextEncoder();
 /** Replaces methods of `handle`. Under a synchronous schema, writes keep their call order. */
 export function withSchema(handle: Handle, schema: StandardSchema): Handle {
   const { put, batch, transaction } = handle;
-  const validate = (value: unknown): Result | Promise<Result> =>
-    schema['~standard'].validate(value);
 
   return Object.assign(handle, {
     async put(key, value, options) {
-      const result = validate(value);
-      return put(key, outputOf(key, isPending(result) ? await result : result), options);
+      const parsed = parseForStore(schema, key, value);
+      return put(key, (isPending(parsed) ? await parsed : parsed)[0], options);
     },
     async batch(writes, options) {
       // The store reports a batch that is not an array, and its malformed writes.
       if (!Array.isArray(writes)) return batch(writes, options);
       const given: Write<unknown>[] = [...writes];
       const started = given.map((write) =>
-        write?.type === 'put' ? validate(write.value) : undefined,
+        write?.type === 'put' ? validate(schema, write.value) : undefined,
       );
       const results = started.some(isPending) ? await Promise.all(started) : started;
       const parsed = given.map((write, index) =>
@@ -57,36 +57,41 @@ export function withSchema(handle: Handle, schema: StandardSchema): Handle {
     },
     async transaction(body, options) {
       argument('transaction: the body', body, callable);
-      return transaction((tx) => runValidated(tx, body, validate), options);
+      return transaction((tx) => runValidated(tx, body, schema), options);
     },
   } satisfies Partial<Handle>);
 }
 
-/**
- * Keeps the rules of a transaction although a validation may be asynchronous: every call waits for
- * the validations before it, and an invalid value aborts the attempt even if `body` catches the error.
- */
+/** Returns the schema's output, in an array because that may have a `then`. */
+export function parseForStore(schema: StandardSchema, key: Input, value: unknown): Parsed {
+  const result = validate(schema, value);
+  if (isPending(result)) return Promise.resolve(result).then((awaited) => [outputOf(key, awaited)]);
+  return [outputOf(key, result)];
+}
+
+/** Like `parseForStore`, with the error of a transaction. The caller may await it later. */
+export function parseForTransaction(schema: StandardSchema, key: Input, value: unknown): Parsed {
+  const parsing = (async () => {
+    const result = await validate(schema, value);
+    if (!result.issues) return [result.value];
+    const facts = { keys: [key], cause: result.issues };
+    throw new TxnError('TXN_INVALID_VALUE', describe(key, result.issues), facts);
+  })();
+  void Promise.allSettled([parsing]);
+  return parsing;
+}
+
+/** The output may share objects with the input, which the caller is free to change after its call. */
+function validate(schema: StandardSchema, value: unknown): Result | Promise<Result> {
+  return schema['~standard'].validate(copyOf(value));
+}
+
 async function runValidated<T>(
   tx: Transaction,
   body: (tx: Transaction) => T | PromiseLike<T>,
-  validate: (value: unknown) => Result | Promise<Result>,
+  schema: StandardSchema,
 ): Promise<T> {
-  let validations: Promise<unknown> = Promise.resolve();
-
-  function inOrder<R>(call: () => Promise<R>): Promise<R> {
-    const result = validations.then(call);
-    // The transaction reports the failure of a call that is not awaited.
-    result.catch(() => {});
-    return result;
-  }
-
-  async function parse(key: Input, value: unknown): Promise<unknown> {
-    const result = await validate(value);
-    if (!result.issues) return result.value;
-    const facts = { keys: [key], cause: result.issues };
-    throw new TxnError('TXN_INVALID_VALUE', describe(key, result.issues), facts);
-  }
-
+  const calls = new OrderedCalls();
   const result = await body({
     ...{ [SCOPE]: Object(tx)[SCOPE] },
     attempt: tx.attempt,
@@ -94,25 +99,20 @@ async function runValidated<T>(
       return tx.signal;
     },
     // All arguments are passed on, so that `tx` rejects the options that it lacks.
-    get: (...given) => inOrder(() => tx.get(...given)),
-    range: (...given) => inOrder(() => tx.range(...given)),
-    query: (...given) => inOrder(() => tx.query(...given)),
-    delete: (...given) => inOrder(() => tx.delete(...given)),
+    get: (...given) => calls.call(tx.get.bind(tx), ...given),
+    range: (...given) => calls.call(tx.range.bind(tx), ...given),
+    query: (...given) => calls.call(tx.query.bind(tx), ...given),
+    delete: (...given) => calls.call(tx.delete.bind(tx), ...given),
     put(key, value, options) {
-      let output: unknown;
-      const parsing = parse(key, value).then((parsed) => {
-        output = parsed;
-      });
-      validations = Promise.all([validations, parsing]);
-      return inOrder(() => tx.put(key, output, options));
+      const parsed = parseForTransaction(schema, key, value);
+      return calls.after(
+        () => parsed,
+        ([output]) => tx.put(key, output, options),
+      );
     },
   });
-  await validations;
+  await calls.finish();
   return result;
-}
-
-function isPending(result: Result | Promise<Result> | undefined): result is Promise<Result> {
-  return typeof Object(result).then === 'function';
 }
 
 function outputOf(key: Input, result: Result, index?: number): unknown {

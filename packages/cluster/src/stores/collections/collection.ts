@@ -15,11 +15,11 @@ import type { StoreIndex } from '../../interfaces/store.ts';
 import type { FieldPath, IndexKeyOf, IndexShape } from './index-types.ts';
 
 /** Options of {@link collection}. */
-export interface CollectionOptions<V> {
+export interface CollectionOptions<V, Input = unknown> {
   /** The start of its keys in the store. @default its name and a slash, such as 'users/' */
   readonly prefix?: string | undefined;
   /** Validates each value that is written, and gives the collection its type. Its output is stored. */
-  readonly schema?: StandardSchema<unknown, V> | undefined;
+  readonly schema?: StandardSchema<Input, V> | undefined;
   /** The TTL of a record whose `put` names none. @default records do not expire */
   readonly ttlMs?: number | undefined;
 }
@@ -35,7 +35,10 @@ export interface CollectionIndexOptions<Unique extends boolean = boolean>
 export interface CollectionDefinition<
   V = unknown,
   Indexes extends Record<string, IndexShape> = Record<never, never>,
+  Input = V,
 > {
+  /** Only for the compiler: the type that `put` takes. */
+  readonly input?: Input;
   /** The options that it was created with. */
   readonly options: CollectionOptions<V>;
   /** Its indexes, by name. */
@@ -51,7 +54,11 @@ export interface CollectionDefinition<
     name: Name,
     fields: Paths,
     options?: CollectionIndexOptions<Unique>,
-  ): CollectionDefinition<V, Indexes & Record<Name, { key: IndexKeyOf<V, Paths>; unique: Unique }>>;
+  ): CollectionDefinition<
+    V,
+    Indexes & Record<Name, { key: IndexKeyOf<V, Paths>; unique: Unique }>,
+    Input
+  >;
 }
 
 /** Two such names and a dot make the name of an index in the store. */
@@ -78,9 +85,13 @@ const INDEX: Fields<CollectionIndexOptions> = { unique: flag, scope: oneOf('loca
  * const users = collection<{ email: string }>().index('byEmail', 'email', { unique: true });
  * ```
  */
-export function collection<V = unknown>(options?: CollectionOptions<V>): CollectionDefinition<V> {
-  const checked = checkOptions('collection', options, OPTIONS);
-  return definitionOf(checked, {}) as CollectionDefinition<V>;
+export function collection<Input, V>(
+  options: CollectionOptions<V, Input> & { readonly schema: StandardSchema<Input, V> },
+): CollectionDefinition<V, Record<never, never>, Input>;
+/** Defines a kind of record without a schema, or with the type `V` named explicitly. */
+export function collection<V = unknown>(options?: CollectionOptions<V>): CollectionDefinition<V>;
+export function collection(options?: CollectionOptions<unknown>): object {
+  return definitionOf(checkOptions('collection', options, OPTIONS), {});
 }
 
 function definitionOf(

@@ -69,6 +69,6 @@ export interface CollectionQuery<Key extends readonly unknown[]> {
   readonly limit?: number | undefined;
   /** Descending order. @default false */
   readonly reverse?: boolean | undefined;
-  /** The `cursor` of the previous page of the same query. Not in a transaction. */
+  /** The `cursor` of the previous page of the same query. */
   readonly cursor?: string | undefined;
 }

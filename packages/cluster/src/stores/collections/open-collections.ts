@@ -15,21 +15,20 @@ import {
   validator,
 } from '@ds/internal';
 import type { ClusterHandle } from '../../interfaces/cluster.ts';
-import type { StandardSchema } from '../../interfaces/standard-schema.ts';
-import type {
-  StoreHandle,
-  StoreIndex,
-  StoreSnapshot,
-  StoreTransaction,
-} from '../../interfaces/store.ts';
+import type { StoreIndex } from '../../interfaces/store.ts';
+import { OrderedCalls } from '../client/ordered-calls.ts';
 import { SCOPE } from '../transaction-outbox.ts';
 import type { CollectionDefinitions, Collections, OpenCollectionsOptions } from './api.ts';
 import { COLLECTION_NAME, type CollectionOptions } from './collection.ts';
-import { CollectionView, keyOf, type Resolved, type Source, ttlOf } from './views.ts';
-
-type Writer = Pick<StoreTransaction<unknown>, 'delete'> & {
-  put(...given: Parameters<StoreTransaction<unknown>['put']>): Promise<unknown>;
-};
+import {
+  pagedSource,
+  type Source,
+  storeWriter,
+  transactionSource,
+  transactionWriter,
+  type Writer,
+} from './sources.ts';
+import { CollectionView, type Resolved, writesOf } from './views.ts';
 
 /** The other members of the handle, of `tx` and of a snapshot. */
 const RESERVED = ['store', 'transaction', 'snapshot', 'attempt', 'signal', 'close', 'then'];
@@ -53,20 +52,6 @@ const OPTIONS: Fields<OpenCollectionsOptions> = {
   buildIndexes: anything,
   signal: anything,
   timeoutMs: anything,
-};
-
-/**
- * A store's handle has one schema, which sees only the value. So each value is handed over together
- * with its collection, and this schema applies that collection's.
- */
-const SCHEMA_BY_COLLECTION: StandardSchema = {
-  '~standard': {
-    version: 1,
-    validate(given) {
-      const [{ schema }, value] = given as [Resolved, unknown];
-      return schema ? schema['~standard'].validate(value) : { value };
-    },
-  },
 };
 
 /**
@@ -110,36 +95,33 @@ export async function openCollections<const Definitions extends CollectionDefini
   );
   const definition = { ...rest, topology, indexes: Object.fromEntries(indexes) };
   const opening = { buildIndexes, signal, timeoutMs };
-  const hasSchemas = collections.some(({ schema }) => schema !== undefined);
   const store = await cluster.store<unknown>(name, definition, { ...opening, encoding: 'json' });
-  const validated = hasSchemas
-    ? await cluster.store(name, undefined, { signal, timeoutMs, schema: SCHEMA_BY_COLLECTION })
-    : store;
   const viewsOf = (source: Source, writer?: Writer): object =>
     Object.fromEntries(
       collections.map((each) => {
         const view = new CollectionView(each, source);
-        return [each.name, writer ? Object.assign(view, writesOf(each, writer, hasSchemas)) : view];
+        return [each.name, writer ? Object.assign(view, writesOf(each, writer)) : view];
       }),
     );
 
   return {
-    ...viewsOf(pagedSource(store), validated),
+    ...viewsOf(pagedSource(store), storeWriter(store)),
     store,
     async transaction(body, runOptions) {
       argument('transaction: the body', body, callable);
-      return validated.transaction(
-        (tx) =>
-          body({
-            ...viewsOf(transactionSource(tx), tx),
-            [SCOPE]: Object(tx)[SCOPE],
-            attempt: tx.attempt,
-            get signal() {
-              return tx.signal;
-            },
-          } as never),
-        runOptions,
-      );
+      return store.transaction(async (tx) => {
+        const calls = new OrderedCalls();
+        const result = await body({
+          ...viewsOf(transactionSource(tx, calls), transactionWriter(tx, calls)),
+          [SCOPE]: Object(tx)[SCOPE],
+          attempt: tx.attempt,
+          get signal() {
+            return tx.signal;
+          },
+        } as never);
+        await calls.finish();
+        return result;
+      }, runOptions);
     },
     async snapshot(snapshotOptions) {
       const snapshot = await store.snapshot(snapshotOptions);
@@ -177,34 +159,4 @@ function resolve(definitions: CollectionDefinitions): Resolved[] {
     );
   }
   return all;
-}
-
-function writesOf(collection: Resolved, writer: Writer, hasSchemas: boolean): object {
-  return {
-    put: async (id: unknown, value: unknown, options?: unknown): Promise<void> => {
-      const written = hasSchemas ? [collection, value] : value;
-      await writer.put(keyOf(collection, id), written, ttlOf(collection, options));
-    },
-    delete: async (id: unknown): Promise<void> => writer.delete(keyOf(collection, id)),
-  };
-}
-
-function pagedSource(source: StoreHandle<unknown> | StoreSnapshot<unknown>): Source {
-  return {
-    get: async (key) => (await source.get(key))?.value,
-    range: (bounds) => source.range(bounds),
-    query: (index, query) => source.query(index, query),
-  };
-}
-
-function transactionSource(tx: StoreTransaction<unknown>): Source {
-  return {
-    isUnpaged: true,
-    get: (key) => tx.get(key),
-    async range(bounds) {
-      const entries = await tx.range({ ...bounds, limit: bounds.limit + 1 });
-      return { entries: entries.slice(0, bounds.limit), more: entries.length > bounds.limit };
-    },
-    query: async (index, query) => ({ entries: await tx.query(index, query) }),
-  };
 }

@@ -6,35 +6,17 @@ import {
   type Fields,
   flag,
   integer,
+  isPlainObject,
   show,
   text,
   validator,
   word,
 } from '@ds/internal';
-import type { Bounds } from '@ds/kv';
 import type { IndexQuery } from '@ds/shard';
 import type { StandardSchema } from '../../interfaces/standard-schema.ts';
-import type { StoreIndex, TtlOptions } from '../../interfaces/store.ts';
+import type { StoreIndex } from '../../interfaces/store.ts';
 import type { CollectionListOptions, CollectionPage, CollectionRecord } from './api.ts';
-
-interface Row {
-  readonly key: string;
-  readonly value: unknown;
-}
-
-/** The calls that stores, transactions and snapshots have in common. */
-export interface Source {
-  /** Whether a query returns all its rows, and takes no cursor. */
-  readonly isUnpaged?: boolean;
-  get(key: string): Promise<unknown>;
-  range(
-    bounds: Bounds & { readonly limit: number },
-  ): Promise<{ entries: readonly Row[]; more: boolean }>;
-  query(
-    index: string,
-    query: IndexQuery | undefined,
-  ): Promise<{ entries: readonly Row[]; cursor?: string }>;
-}
+import type { Options, Row, Source, Writer } from './sources.ts';
 
 /** A definition with its name and prefix. */
 export interface Resolved {
@@ -46,31 +28,50 @@ export interface Resolved {
 }
 
 const ID = word(1_000);
-const COUNTED_PER_PAGE = 1_000;
+const SCANNED_PER_PAGE = 1_000;
+const BOUNDS = ['gt', 'gte', 'lt', 'lte'] as const;
 const LIST: Fields<CollectionListOptions> = {
   prefix: text,
+  gt: text,
+  gte: text,
+  lt: text,
+  lte: text,
   limit: integer(1, 10_000),
   reverse: flag,
   cursor: ID,
 };
-const PUT: Fields<{ readonly ttlMs?: number | null }> = {
-  ttlMs: validator(
-    'a positive integer, or null for no TTL',
-    (value) => value === null || integer(1).accepts(value),
-  ),
-};
+const TTL = validator<number | null>(
+  'a positive integer, or null for no TTL',
+  (value) => value === null || integer(1).accepts(value),
+);
+const OPTIONS = validator<Record<string, unknown>>('an object of options', isPlainObject);
 
-export function keyOf({ name, prefix }: Resolved, id: unknown): string {
+function keyOf({ name, prefix }: Resolved, id: unknown): string {
   return prefix + argument(`${name}: the id`, id as string, ID);
 }
 
-export function ttlOf(collection: Resolved, options: unknown): TtlOptions | undefined {
-  const { ttlMs = collection.ttlMs } = checkOptions(
-    'put',
-    options as { ttlMs?: number | null },
-    PUT,
-  );
-  return ttlMs == null ? undefined : { ttlMs };
+/** `ids.map(users.get, users)` passes a position, which is no option. */
+function optionsOf(given: unknown): Options {
+  return typeof given === 'object' && given !== null ? given : undefined;
+}
+
+export function writesOf(collection: Resolved, write: Writer): object {
+  const { schema } = collection;
+  return {
+    put: (id: unknown, value: unknown, given?: unknown): Promise<void> =>
+      write(() => {
+        const { ttlMs = collection.ttlMs ?? null, ...rest } =
+          given === undefined ? {} : argument('put: the options', given, OPTIONS);
+        const ttl = argument('put: ttlMs', ttlMs, TTL) !== null && { ttlMs };
+        return {
+          key: keyOf(collection, id),
+          put: { value, schema },
+          options: { ...rest, ...ttl } as Options,
+        };
+      }),
+    delete: (id: unknown, options?: unknown): Promise<void> =>
+      write(() => ({ key: keyOf(collection, id), options: optionsOf(options) })),
+  };
 }
 
 export class CollectionView {
@@ -82,11 +83,15 @@ export class CollectionView {
     this.#source = source;
   }
 
-  async get(id: string): Promise<unknown> {
-    return this.#source.get(keyOf(this.#collection, id));
+  async get(id: string, options?: object): Promise<unknown> {
+    return this.#source.get(keyOf(this.#collection, id), optionsOf(options));
   }
 
-  async find(index: string, key: IndexQuery['eq']): Promise<CollectionRecord<unknown> | undefined> {
+  async find(
+    index: string,
+    key: IndexQuery['eq'],
+    options?: object,
+  ): Promise<CollectionRecord<unknown> | undefined> {
     const { name, indexes } = this.#collection;
     const stored = this.#indexName(index);
     const { unique, fields } = indexes[index]!;
@@ -98,58 +103,94 @@ export class CollectionView {
         `${name}.find: the key must have a value for each of ${fields}, got ${show(key)}`,
       );
     }
-    const { entries } = await this.#source.query(stored, { eq: key, limit: 1 });
+    const { entries } = await this.#source.query(stored, { eq: key, limit: 1 }, optionsOf(options));
     return entries[0] && this.#recordOf(entries[0]);
   }
 
-  async query(index: string, query?: IndexQuery): Promise<CollectionPage<unknown>> {
-    const { entries, cursor } = await this.#source.query(this.#indexName(index), query);
+  async query(
+    index: string,
+    query?: IndexQuery,
+    options?: object,
+  ): Promise<CollectionPage<unknown>> {
+    const { entries, cursor } = await this.#source.query(
+      this.#indexName(index),
+      query,
+      optionsOf(options),
+    );
     const records = entries.map((row) => this.#recordOf(row));
     return cursor === undefined ? { records } : { records, cursor };
   }
 
-  async list(options?: CollectionListOptions): Promise<CollectionPage<unknown>> {
+  async list(given?: CollectionListOptions, options?: object): Promise<CollectionPage<unknown>> {
     const { prefix: start } = this.#collection;
     const {
       prefix = '',
       limit = 100,
       reverse = false,
       cursor,
-    } = checkOptions('list', options, LIST);
-    const rest = cursor !== undefined && { [reverse ? 'lt' : 'gt']: start + cursor };
-    const { entries, more } = await this.#source.range({
-      prefix: start + prefix,
-      limit,
-      reverse,
-      ...rest,
-    });
+      ...ids
+    } = checkOptions('list', given, LIST);
+    // A cursor lies within the bounds, so it replaces those on its side.
+    if (cursor !== undefined)
+      Object.assign(ids, reverse ? { lt: cursor, lte: undefined } : { gt: cursor, gte: undefined });
+    const bounds = BOUNDS.flatMap((name) =>
+      ids[name] === undefined ? [] : [[name, start + ids[name]]],
+    );
+    const { entries, more } = await this.#source.range(
+      { ...Object.fromEntries(bounds), prefix: start + prefix, limit, reverse },
+      optionsOf(options),
+    );
     const records = entries.map((row) => this.#recordOf(row));
     return more && records.length > 0 ? { records, cursor: records.at(-1)!.id } : { records };
   }
 
-  async count(...given: [index?: string, query?: IndexQuery]): Promise<number> {
-    const [index, query] = given;
-    const isQuery = given.length > 0;
-    if (query !== undefined && (Object(query) !== query || 'limit' in query || 'cursor' in query)) {
+  scan(...given: unknown[]): AsyncGenerator<CollectionRecord<unknown>> {
+    const [index, query, options] = typeof given[0] === 'string' ? given : [undefined, ...given];
+    return this.#scan('scan', index as string | undefined, query, options);
+  }
+
+  async count(...given: [index?: string, query?: IndexQuery, options?: object]): Promise<number> {
+    const [index, query, options] = given;
+    // An index that is present but undefined must not count every record.
+    if (given.length > 0) this.#indexName(index!);
+    let count = 0;
+    for await (const _ of this.#scan('count', index, query, options)) count += 1;
+    return count;
+  }
+
+  async *#scan(
+    who: string,
+    index: string | undefined,
+    query: unknown,
+    options: unknown,
+  ): AsyncGenerator<CollectionRecord<unknown>> {
+    if (
+      query !== undefined &&
+      (!isPlainObject(query) || 'limit' in Object(query) || 'cursor' in Object(query))
+    ) {
       throw new TypeError(
-        `count: the query must be an object without limit and cursor, got ${show(query)}`,
+        `${who}: the query must be an object without limit and cursor, got ${show(query)}`,
       );
     }
-    const limit = COUNTED_PER_PAGE;
     // An array field gives one record several entries in an index.
-    const seen = new Set<string>();
-    let count = 0;
+    const seen = index === undefined ? undefined : new Set<string>();
     let cursor: string | undefined;
     do {
-      const paging = cursor === undefined ? { limit } : { limit, cursor };
-      const page = isQuery
-        ? await this.query(index!, this.#source.isUnpaged ? query : { ...query, ...paging })
-        : await this.list(paging);
-      if (isQuery) for (const { id } of page.records) seen.add(id);
-      else count += page.records.length;
+      const paged = {
+        ...(query as object),
+        limit: SCANNED_PER_PAGE,
+        ...(cursor !== undefined && { cursor }),
+      };
+      const page = await (index === undefined
+        ? this.list(paged, optionsOf(options))
+        : this.query(index, paged, optionsOf(options)));
+      for (const record of page.records) {
+        if (seen?.has(record.id)) continue;
+        seen?.add(record.id);
+        yield record;
+      }
       cursor = page.cursor;
     } while (cursor !== undefined);
-    return count + seen.size;
   }
 
   #indexName(index: string): string {

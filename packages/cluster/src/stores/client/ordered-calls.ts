@@ -1,0 +1,67 @@
+/**
+ * Keeps the rules of a transaction for a wrapper of `tx` that must wait before some calls, as for an
+ * asynchronous schema: calls reach `tx` in call order, with the values that they had then, and a
+ * failure aborts the attempt even if the function catches it or does not await the call.
+ */
+import { isPlainObject } from '@ds/internal';
+
+export class OrderedCalls {
+  /** Resolves when every call so far has reached `tx`. Undefined if they have. */
+  #queue: Promise<unknown> | undefined;
+
+  /** Makes `call` after the earlier calls, and synchronously if none is waiting. */
+  call<Given extends unknown[], R>(
+    call: (...given: Given) => Promise<R>,
+    ...given: Given
+  ): Promise<R> {
+    if (this.#queue === undefined) return call(...given);
+    const copies = given.map((each) => copyOf(each)) as Given;
+    return this.after(
+      () => {},
+      () => call(...copies),
+    );
+  }
+
+  /** Runs `prepare` after the earlier calls, and makes the later ones wait until it has ended. */
+  after<Prepared, R>(
+    prepare: () => Prepared | Promise<Prepared>,
+    call: (prepared: Prepared) => Promise<R>,
+  ): Promise<R> {
+    const earlier = this.#queue;
+    const made = (async () => {
+      if (earlier) await earlier;
+      const prepared = prepare();
+      // The array keeps the queue from waiting for the call's result.
+      return [call(isPending(prepared) ? await prepared : prepared)] as const;
+    })();
+    this.#queue = made;
+    const result = made.then(([outcome]) => {
+      if (this.#queue === made) this.#queue = undefined;
+      return outcome;
+    });
+    // `finish` reports a failed preparation, and the transaction a failed call.
+    result.catch(() => {});
+    return result;
+  }
+
+  /** Await it before the transaction's function returns. */
+  async finish(): Promise<void> {
+    while (this.#queue) await this.#queue;
+  }
+}
+
+export function isPending<T>(value: T | Promise<T>): value is Promise<T> {
+  return typeof Object(value).then === 'function';
+}
+
+/** Copies plain data deeply. Instances of classes are shared, because a copy would lose their methods. */
+export function copyOf<T>(value: T, copies: Map<unknown, unknown> = new Map()): T {
+  if (value instanceof Uint8Array) return Uint8Array.prototype.slice.call(value) as T;
+  if (!Array.isArray(value) && !isPlainObject(value)) return value;
+  // A cycle is kept, so that the encoder reports it.
+  if (copies.has(value)) return copies.get(value) as T;
+  const copy = (Array.isArray(value) ? value.slice() : { ...value }) as Record<string, unknown>;
+  copies.set(value, copy);
+  for (const name of Object.keys(copy)) copy[name] = copyOf(copy[name], copies);
+  return copy as T;
+}

@@ -1,0 +1,208 @@
+/** One set of rules for a collection on the store, in a transaction and in a snapshot. */
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { type Collections, collection, openCollections } from '../../src/index.ts';
+import { SimulatedCluster } from '../stores/simulated-cluster.ts';
+
+const schemaOf = (validate) => ({ '~standard': { version: 1, vendor: 'test', validate } });
+const positive = (value) => (value.n > 0 ? { value } : { issues: [{ message: 'not positive' }] });
+const DEFINITIONS = {
+  notes: collection()
+    .index('byUser', ['user', 'at'])
+    .index('byTag', 'tags')
+    .index('byAt', 'at', { unique: true }),
+  plain: collection({ ttlMs: 60_000 }),
+  checked: collection({ schema: schemaOf(positive) }),
+  awaited: collection({ schema: schemaOf((value) => Promise.resolve(value).then(positive)) }),
+};
+const IDS = Array.from({ length: 25 }, (_, i) => String(100 + i));
+
+let cluster: SimulatedCluster;
+let db: Collections<typeof DEFINITIONS>;
+beforeAll(async () => {
+  cluster = new SimulatedCluster({ members: ['a'] });
+  db = await cluster.run(
+    openCollections(await cluster.member('a'), 'app', DEFINITIONS, { shards: 2 }),
+  );
+  const put = (tx) => IDS.map((id, at) => tx.notes.put(id, { user: 'ada', at, tags: ['x', 'y'] }));
+  await cluster.run(db.transaction((tx) => Promise.all(put(tx))));
+});
+afterAll(() => cluster[Symbol.asyncDispose]());
+
+const WRITABLE = {
+  'on the store': (body) => cluster.run(body(db)),
+  'in a transaction': (body) => cluster.run(db.transaction(body)),
+};
+const READABLE = {
+  ...WRITABLE,
+  'in a snapshot': (body) =>
+    cluster.run(db.snapshot().then((snapshot) => body(snapshot).finally(() => snapshot.close()))),
+};
+
+async function idsOf(records): Promise<string[]> {
+  const ids = [];
+  for await (const { id } of records) ids.push(id);
+  return ids;
+}
+
+describe.each(Object.entries(READABLE))('a collection %s', (_, within) => {
+  it.each([
+    ['byUser', { prefix: ['ada'] }],
+    ['byAt', {}],
+  ])('pages through %s with cursors that the store shares', async (index, bounds) => {
+    for (const reverse of [false, true]) {
+      const ids = await within(async ({ notes }) => {
+        const first = await db.notes.query(index, { ...bounds, reverse, limit: 7 });
+        const second = await notes.query(index, {
+          ...bounds,
+          reverse,
+          limit: 7,
+          cursor: first.cursor,
+        });
+        const third = await db.notes.query(index, {
+          ...bounds,
+          reverse,
+          limit: 6,
+          cursor: second.cursor,
+        });
+        const last = await notes.query(index, {
+          ...bounds,
+          reverse,
+          limit: 5,
+          cursor: third.cursor,
+        });
+        expect(last.cursor).toBe(undefined);
+        return [first, second, third, last].flatMap(({ records }) => records.map(({ id }) => id));
+      });
+      expect(ids).toEqual(reverse ? IDS.toReversed() : IDS);
+    }
+  });
+
+  it('iterates, counts and lists within bounds', () =>
+    within(async ({ notes }) => {
+      expect(await idsOf(notes.scan())).toEqual(IDS);
+      expect(await idsOf(notes.scan({ gt: '120', lte: '123', reverse: true }))).toEqual([
+        '123',
+        '122',
+        '121',
+      ]);
+      expect(await idsOf(notes.scan('byAt', { gte: 22 }))).toEqual(IDS.slice(22));
+      expect(await notes.count('byTag', { gte: 'x' })).toBe(IDS.length);
+      const first = await notes.list({ gte: '110', lt: '114', limit: 3 });
+      expect(
+        await idsOf((await notes.list({ gte: '110', lt: '114', cursor: first.cursor })).records),
+      ).toEqual(['113']);
+    }));
+
+  it.each([{ eq: 'ada' }, { eq: ['ada', 1, 2] }, { prefix: ['ada', 1, 2] }, { lt: ['ada', 1, 2] }])(
+    'rejects the query %j, which has the wrong number of fields',
+    (query) =>
+      expect(within(({ notes }) => notes.query('byUser', query))).rejects.toThrow(
+        /has the fields user, at/,
+      ),
+  );
+
+  it('honours a signal, and ignores the position that map passes', async () => {
+    const signal = AbortSignal.abort(new Error('stop'));
+    await expect(within(({ notes }) => notes.get('100', { signal }))).rejects.toThrow('stop');
+    expect(
+      await within(({ notes }) => Promise.all(['100', '101'].map(notes.get, notes))),
+    ).toHaveLength(2);
+  });
+});
+
+describe.each(Object.entries(WRITABLE))('a collection %s', (form, within) => {
+  const stored = (name: string, id: string) => cluster.run(db[name].get(form + id));
+
+  it.each(['plain', 'checked', 'awaited'])(
+    'writes %s records only if their condition holds',
+    async (name) => {
+      const put = (n, condition) =>
+        within((each) => each[name].put(`${form}if`, { n }, { if: condition }));
+      await expect(put(1, 'exists')).rejects.toMatchObject({ code: 'KV_CONFLICT' });
+      await put(2, 'absent');
+      await expect(put(3, 'absent')).rejects.toMatchObject({ code: 'KV_CONFLICT' });
+      expect(await stored(name, 'if')).toEqual({ n: 2 });
+      const remove = () => within((each) => each[name].delete(`${form}if`, { if: 'exists' }));
+      await remove();
+      await expect(remove()).rejects.toMatchObject({ code: 'KV_CONFLICT' });
+    },
+  );
+
+  it.each(['plain', 'checked', 'awaited'])(
+    'stores the value that a %s record had at its put',
+    async (name) => {
+      await within((each) => {
+        const value = { n: 0 };
+        return Promise.all(
+          [1, 2, 3].map((n) => each[name].put(form + n, Object.assign(value, { n }))),
+        );
+      });
+      for (const n of [1, 2, 3]) expect(await stored(name, String(n))).toEqual({ n });
+    },
+  );
+
+  it('keeps a TTL, and otherwise applies the default one', async () => {
+    const expiry = async () => (await cluster.run(db.store.get(`plain/${form}ttl`))).expiresAtMs;
+    await within(({ plain }) => plain.put(`${form}ttl`, 1, { keepTtl: true }));
+    const first = await expiry();
+    expect(first).toBeGreaterThan(0);
+    await cluster.world.runFor(1_000);
+    await within(({ plain }) => plain.put(`${form}ttl`, 2, { keepTtl: true }));
+    expect(await expiry()).toBe(first);
+    await within(({ plain }) => plain.put(`${form}ttl`, 3, { ttlMs: null }));
+    expect(await expiry()).toBe(undefined);
+  });
+});
+
+it('the calls of a transaction keep their order, and page through its own writes', async () => {
+  const body = async (tx) => {
+    void tx.awaited.put('order', { n: 1 }, { if: 'absent' });
+    void tx.notes.put('own', { user: 'ada', at: 0.5 });
+    expect(await tx.awaited.get('order')).toEqual({ n: 1 });
+    const first = await tx.notes.query('byAt', { limit: 2 });
+    const second = await tx.notes.query('byAt', { limit: 1, cursor: first.cursor });
+    throw await idsOf([...first.records, ...second.records]);
+  };
+  await expect(cluster.run(db.transaction(body))).rejects.toEqual(['100', 'own', '101']);
+});
+
+it.each([
+  ['an invalid id', (tx) => tx.plain.put('', 1)],
+  ['an invalid value', (tx) => tx.awaited.put('a', { n: 0 })],
+  ['a failed condition', (tx) => tx.notes.put('100', {}, { if: 'absent' })],
+])('%s aborts a transaction that does not await the call', async (_, call) => {
+  const body = (tx): void => void [tx.plain.put('aborted', 1), call(tx)];
+  await expect(cluster.run(db.transaction(body))).rejects.toThrow();
+  expect(await cluster.run(db.plain.get('aborted'))).toBe(undefined);
+});
+
+it('overlapping snapshots on several members do not starve a writer', async () => {
+  await using three = new SimulatedCluster();
+  const stores = [];
+  for (const id of 'abc') {
+    const member = await three.member(id);
+    stores.push(
+      await three.run(member.store('s', { topology: 'raft', shards: 3 }, { encoding: 'json' })),
+    );
+  }
+  let [taken, worst, isWriting] = [0, 0, true];
+  const read = async (_, reader: number) => {
+    await new Promise((resolve) => three.world.after(3 * reader, resolve));
+    for (; isWriting && taken < 400; taken += 1)
+      await (await stores[reader % 3].snapshot()).close();
+  };
+  const write = async () => {
+    for (let i = 0; i < 8; i += 1) {
+      const before = taken;
+      await stores[0].transaction(async (tx) => {
+        for (const key of 'xyzw') await tx.put(key, ((await tx.get(key)) ?? 0) + 1);
+      });
+      await stores[1].put('plain', i);
+      worst = Math.max(worst, taken - before);
+    }
+    isWriting = false;
+  };
+  await three.run(Promise.all([...Array.from({ length: 6 }, read), write()]));
+  expect(taken).toBeGreaterThan(5);
+  expect(worst).toBeLessThan(25);
+});
