@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { cycleFaults } from '../rules/cycles.ts';
+import { FOLDER_RULES, folderFaults } from '../rules/folders.ts';
 import { type Layer, layerViolations, type Member } from '../rules/layers.ts';
 import { members, ROOT } from '../rules/repository.ts';
 import { sourcesUnder } from '../rules/sources.ts';
@@ -15,6 +16,27 @@ describe('imports follow the layers in', () => {
     expect(sources.flatMap((source) => layerViolations(source, member, all))).toEqual([]);
     expect(cycleFaults(sources)).toEqual([]);
   });
+});
+
+describe.each(Object.entries(FOLDER_RULES))('the order of the folders of %s', (root, rules) => {
+  it('is kept by every import', () => {
+    const sources = sourcesUnder(ROOT, root);
+    expect(sources.length).toBeGreaterThan(0);
+    expect(sources.flatMap((source) => folderFaults(source, root, rules))).toEqual([]);
+  });
+});
+
+it.each([
+  ['low/a.ts', `import type { B } from '../high/b.ts';`, 1],
+  ['low/a.ts', `await import('../index.ts');`, 1],
+  ['high/b.ts', `import '../low/old/c.ts';`, 1],
+  ['other/d.ts', '', 1],
+  ['high/b.ts', `import '../low/a.ts'; import '../low/old/index.ts';`, 0],
+  ['low/old/index.ts', `export * from './c.ts';`, 0],
+  ['index.ts', `export * from './high/b.ts';`, 0],
+])('the order of folders judges %s with %s', (file, text, count) => {
+  const rules = { order: ['low', 'high'], sealed: ['low/old'] };
+  expect(folderFaults({ file: `src/${file}`, text }, 'src', rules)).toHaveLength(count);
 });
 
 describe('an import cycle', () => {

@@ -11,7 +11,7 @@ import type { Cut } from '@ds/shard';
 import type { StoreStatus } from '../../interfaces/store.ts';
 import type { ReplicaReader } from '../../stores/backup-source/replica-readers.ts';
 import type { StoreHost } from '../../stores/host/host.ts';
-import { userKeyOf } from '../../stores/layered/router.ts';
+import { userKeyOf } from '../../stores/layered/index.ts';
 import type { StoreRecord } from '../../stores/records.ts';
 
 export const STALE_WARNING =

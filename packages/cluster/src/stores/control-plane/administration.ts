@@ -38,8 +38,7 @@ import { messageOf, pause, until } from '../../member/waiting.ts';
 import { checkChanges } from '../alteration.ts';
 import { type Definition, hasLeader, isRaft, STORE_NAME } from '../definition.ts';
 import type { StoreHost } from '../host/host.ts';
-import { userWriteOf } from '../layered/ordered-store.ts';
-import { isOrdered, userKeyOf } from '../layered/router.ts';
+import { isOrdered, userKeyOf, userWriteOf } from '../layered/index.ts';
 import {
   type HostRecord,
   infoOf,

@@ -16,7 +16,7 @@ import {
   type ResumePoint,
 } from '../alteration.ts';
 import type { StoreHost } from '../host/host.ts';
-import { Conversion } from '../legacy/conversion.ts';
+import { Conversion } from '../legacy/index.ts';
 import {
   isMoving,
   leaversOf,

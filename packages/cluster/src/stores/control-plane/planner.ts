@@ -10,8 +10,7 @@
 import { configureShards } from '@ds/raft-store/host';
 import { messageOf } from '../../member/waiting.ts';
 import type { StoreHost } from '../host/host.ts';
-import { gateOf } from '../layered/open-store.ts';
-import { createRouter } from '../layered/router.ts';
+import { createRouter, gateOf } from '../layered/index.ts';
 import { randomId, type StoreRecord, withoutShardsFrom } from '../records.ts';
 import { AlterationRunner } from './alter-runner.ts';
 import { CAN_PLAN } from './heartbeats.ts';

@@ -27,10 +27,13 @@ import {
   routeShard,
 } from '../client/shard-route.ts';
 import { isRaft } from '../definition.ts';
-import { type OpenStore, SharedStore } from '../layered/open-store.ts';
-import { type Converted, followConversion } from '../legacy/converted-access.ts';
-import { openOldShardView } from '../legacy/old-shard-view.ts';
-import { waitingOutSeals } from '../legacy/seal.ts';
+import { type OpenStore, SharedStore } from '../layered/index.ts';
+import {
+  type Converted,
+  followConversion,
+  openOldShardView,
+  waitingOutSeals,
+} from '../legacy/index.ts';
 import { placementOf, type StoreRecord, serversOf } from '../records.ts';
 import { checkShardAccess } from '../store-requests.ts';
 import { type Duplex, duplex } from '../topologies/channels.ts';

@@ -5,7 +5,7 @@
  * Cost: at most one read per put without `replaces`, at the level that matches its `ack`.
  */
 import type { BatchOptions, Input, Kv, Version, Write } from '@ds/kv';
-import { PutCoalescer, replacedBy } from '../layered/put-coalescer.ts';
+import { PutCoalescer, replacedBy } from '../layered/index.ts';
 
 export function withReplacingPuts(kv: Kv): Kv {
   const queue = new PutCoalescer(read);

@@ -30,7 +30,7 @@ import {
 } from '@ds/shard/stored';
 import { compareBytes } from '@ds/storage';
 import { type Definition, partitionKeyOf } from '../definition.ts';
-import { MARKER } from '../layered/transaction-gate.ts';
+import { MARKER } from '../layered/index.ts';
 import { isKey } from './seal.ts';
 
 export type Bounds = Pick<PageRequest, 'gte' | 'lt'>;

@@ -16,7 +16,7 @@ import type { CoordinationMachine } from '@ds/raft/coordination';
 import { utf8 } from '@ds/raft-store/legacy';
 import { compareBytes } from '@ds/storage';
 import { codeOf, pause } from '../../member/waiting.ts';
-import { MARKER } from '../layered/transaction-gate.ts';
+import { MARKER } from '../layered/index.ts';
 
 /** No longer than the marker, for whose condition every batch has left room. */
 export const SEAL: Uint8Array = utf8(`${RESERVED_PREFIX}s`);

@@ -9,7 +9,7 @@ import type { MemberChange } from '@ds/raft';
 import { createRaftGroups, type RaftGroup, type RaftGroups } from '@ds/raft/kv';
 import { forceNewReplica } from '@ds/raft/server';
 import { openShard } from '@ds/raft-store/host';
-import { SealableReplica } from '../legacy/seal.ts';
+import { SealableReplica } from '../legacy/index.ts';
 import { hasSameMembers, isMoving, placementOf, proposed, type ShardRecord } from '../records.ts';
 import { withPrefix } from './channels.ts';
 import { PreferredLeader, type Replica, type ReplicaContext } from './replica.ts';

@@ -1,0 +1,40 @@
+/** The order of the folders within a package that is large enough to need one. Types count too. */
+import { posix } from 'node:path';
+import { importsOf } from './imports.ts';
+import { type Fault, fault, type Source } from './sources.ts';
+
+export interface FolderRules {
+  /** Lowest first. An entry imports only itself and earlier ones; the entry points import any. */
+  readonly order: readonly string[];
+  /** Folders that other code imports only through their `index.ts`. */
+  readonly sealed: readonly string[];
+}
+
+/** By the folder of the sources. */
+export const FOLDER_RULES: Readonly<Record<string, FolderRules>> = {
+  'packages/cluster/src': {
+    order: ['errors.ts', 'interfaces', 'member', 'stores', 'services', 'api', 'operator'],
+    sealed: ['stores/legacy', 'stores/layered'],
+  },
+};
+
+export function folderFaults(source: Source, root: string, rules: FolderRules): Fault[] {
+  const file = posix.relative(root, source.file);
+  const rankOf = (path: string): number => {
+    const rank = rules.order.indexOf(path.split('/')[0]!);
+    return rank < 0 ? rules.order.length : rank;
+  };
+  if (rankOf(file) === rules.order.length && file.includes('/')) {
+    return [fault(source, 0, `its folder is none of ${rules.order.join(', ')}`)];
+  }
+  return importsOf(source).flatMap(({ specifier, position }) => {
+    if (!specifier.startsWith('.')) return [];
+    const target = posix.join(posix.dirname(file), specifier);
+    if (rankOf(target) > rankOf(file)) return [fault(source, position, `${target} is above it`)];
+    const entered = rules.sealed.find(
+      (folder) => target.startsWith(`${folder}/`) && !file.startsWith(`${folder}/`),
+    );
+    if (entered === undefined || target === `${entered}/index.ts`) return [];
+    return [fault(source, position, `${target} is private; import ${entered}/index.ts`)];
+  });
+}
