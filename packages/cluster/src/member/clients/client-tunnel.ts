@@ -27,7 +27,7 @@ import {
   type Unsubscribe,
 } from '@ds/transport';
 import type { ClientTransport } from '../access/access-control.ts';
-import { type Cargo, decodeCargo, Fragmentation } from '../network/link-messages.ts';
+import { decodeFragment, type Fragment, Fragmentation } from '../network/link-messages.ts';
 
 /** The client of this member. */
 export interface LocalClient {
@@ -45,8 +45,8 @@ export interface TunnelOptions extends Pick<Transport, 'self' | 'maxMessageBytes
 type TunnelMessage =
   | [kind: 'hello', client: string]
   | [kind: 'welcome', client: string]
-  | [kind: 'request', client: string, Cargo]
-  | [kind: 'reply', client: string, Cargo];
+  | [kind: 'request', client: string, Fragment]
+  | [kind: 'reply', client: string, Fragment];
 
 /** The least that `serveKv` accepts. On a transport with smaller messages, a member has no clients. */
 export const MIN_TUNNEL_MESSAGE_BYTES = 16_384;
@@ -61,7 +61,10 @@ export class Tunnel {
   readonly #requests: Fragmentation;
   readonly #replies: Fragmentation;
   /** By client: the clients that this member serves. */
-  readonly #guests = new Map<string, { readonly member: string; readonly incarnation: number }>();
+  readonly #servedClients = new Map<
+    string,
+    { readonly member: string; readonly incarnation: number }
+  >();
   /** The other members that serve the local client. */
   readonly #hosts = new Set<string>();
   #members: Transport | undefined;
@@ -84,7 +87,7 @@ export class Tunnel {
   clients(listener: ClientTransport | undefined): ClientTransport {
     const table = this.#table;
     const { self, maxMessageBytes } = listener ?? this.#options;
-    const peers = (): string[] => [...this.#guests.keys(), ...(listener?.peers() ?? [])];
+    const peers = (): string[] => [...this.#servedClients.keys(), ...(listener?.peers() ?? [])];
     return {
       self,
       maxMessageBytes,
@@ -94,7 +97,8 @@ export class Tunnel {
         const direct = listener.channel(name, decode);
         return {
           name,
-          send: (to, message) => (this.#guests.has(to) ? tunnelled : direct).send(to, message),
+          send: (to, message) =>
+            (this.#servedClients.has(to) ? tunnelled : direct).send(to, message),
           onMessage: (handle) => both(tunnelled.onMessage(handle), direct.onMessage(handle)),
           onDrain: (onDrain) => both(tunnelled.onDrain(onDrain), direct.onDrain(onDrain)),
           isClosed: () => direct.isClosed(),
@@ -118,13 +122,13 @@ export class Tunnel {
     this.#channel = members.channel('cluster-tunnel', auxiliary(decodeTunnelMessage));
     this.#channel.onMessage((from, message) => this.#receive(from, message));
     this.#channel.onDrain((member) => {
-      const guest = this.#guestOf(member);
-      if (guest !== undefined) this.#table.drain(guest);
+      const client = this.#clientOf(member);
+      if (client !== undefined) this.#table.drain(client);
       this.#local?.onMember('drained', member);
     });
     this.#unsubscribe = members.onPeer(({ kind, peer }) => {
       if (kind === 'up') return this.#greet(peer);
-      this.#dismissGuestOf(peer);
+      this.#disconnectClientOf(peer);
       this.#loseHost(peer);
     });
   }
@@ -145,7 +149,7 @@ export class Tunnel {
     this.#timer?.cancel();
     this.#local = undefined;
     this.#hosts.clear();
-    this.#dismissGuestOf(this.#options.self);
+    this.#disconnectClientOf(this.#options.self);
   }
 
   /** Sends a message of the local client, which `measurePlain` counts as `bytes`. */
@@ -156,8 +160,8 @@ export class Tunnel {
       this.#table.deliver(id, channel, message);
       return 'queued';
     }
-    return this.#requests.send(channel, message, bytes, (cargo) =>
-      this.#post(member, ['request', id, cargo]),
+    return this.#requests.send(channel, message, bytes, (fragment) =>
+      this.#post(member, ['request', id, fragment]),
     );
   }
 
@@ -174,13 +178,13 @@ export class Tunnel {
   }
 
   #reply(client: string, channel: string, message: unknown, bytes: number): SendResult {
-    const member = this.#guests.get(client)?.member;
+    const member = this.#servedClients.get(client)?.member;
     if (member === undefined) return 'unreachable';
     if (member === this.#options.self) {
       return this.#local!.deliver(member, channel, message, bytes) ? 'queued' : 'saturated';
     }
-    return this.#replies.send(channel, message, bytes, (cargo) =>
-      this.#post(member, ['reply', client, cargo]),
+    return this.#replies.send(channel, message, bytes, (fragment) =>
+      this.#post(member, ['reply', client, fragment]),
     );
   }
 
@@ -218,24 +222,24 @@ export class Tunnel {
   }
 
   #admit(client: string, member: string): void {
-    if (this.#guests.has(client)) return;
-    this.#dismissGuestOf(member);
+    if (this.#servedClients.has(client)) return;
+    this.#disconnectClientOf(member);
     const incarnation = ++this.#incarnation;
-    this.#guests.set(client, { member, incarnation });
+    this.#servedClients.set(client, { member, incarnation });
     this.#table.peerChanged({ kind: 'up', peer: client, incarnation });
   }
 
-  #dismissGuestOf(member: string): void {
-    const client = this.#guestOf(member);
+  #disconnectClientOf(member: string): void {
+    const client = this.#clientOf(member);
     if (client === undefined) return;
-    const { incarnation } = this.#guests.get(client)!;
-    this.#guests.delete(client);
+    const { incarnation } = this.#servedClients.get(client)!;
+    this.#servedClients.delete(client);
     this.#requests.forget(member);
     this.#table.peerChanged({ kind: 'down', peer: client, incarnation });
   }
 
-  #guestOf(member: string): string | undefined {
-    for (const [client, guest] of this.#guests) if (guest.member === member) return client;
+  #clientOf(member: string): string | undefined {
+    for (const [client, served] of this.#servedClients) if (served.member === member) return client;
     return undefined;
   }
 
@@ -256,7 +260,7 @@ const decodeEnvelope = tagged<TunnelMessage>('tunnel message', {
 /** @throws {TypeError} for malformed input */
 export function decodeTunnelMessage(plain: unknown): TunnelMessage {
   const message = decodeEnvelope(plain);
-  if (message[0] === 'request' || message[0] === 'reply') decodeCargo(message[2]);
+  if (message[0] === 'request' || message[0] === 'reply') decodeFragment(message[2]);
   return message;
 }
 

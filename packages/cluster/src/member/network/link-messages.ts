@@ -44,8 +44,9 @@ export interface Report {
 export type Probe = ['ping', sentMs: number] | ['pong', sentMs: number, Report];
 export type Part = ['part', channel: string, id: number, index: number, count: number, Uint8Array];
 /** A message of another channel, or a part of one. */
-export type Cargo = Part | ['message', channel: string, message: unknown];
-export type Payload = Probe | Cargo;
+/** One part of a message, or the whole of one that fits. */
+export type Fragment = Part | ['message', channel: string, message: unknown];
+export type Payload = Probe | Fragment;
 export type LinkMessage = Probe | ['relay', route: readonly string[], Payload];
 
 /** Enough for five members that are connected only in a line. */
@@ -76,13 +77,16 @@ const PROBES = {
   ],
 };
 
-const CARGO = {
+const FRAGMENTS = {
   message: [text, anything],
   part: [text, natural, within(0, MAX_PARTS - 1), within(1, MAX_PARTS), bytes],
 };
 
-export const decodeCargo: (plain: unknown) => Cargo = tagged<Cargo>('carried message', CARGO);
-const decodePayload = tagged<Payload>('relayed message', { ...PROBES, ...CARGO });
+export const decodeFragment: (plain: unknown) => Fragment = tagged<Fragment>(
+  'carried message',
+  FRAGMENTS,
+);
+const decodePayload = tagged<Payload>('relayed message', { ...PROBES, ...FRAGMENTS });
 const decodeOuter = tagged<LinkMessage>('link message', {
   ...PROBES,
   relay: [isRoute, anything],
@@ -113,7 +117,7 @@ export class Fragmentation {
     channel: string,
     message: unknown,
     bytes: number,
-    post: (cargo: Cargo) => SendResult,
+    post: (fragment: Fragment) => SendResult,
   ): SendResult {
     if (bytes <= this.#room) return post(['message', channel, message]);
     for (const part of splitMessage(channel, ++this.#lastId, message, this.#room)) {
@@ -123,21 +127,21 @@ export class Fragmentation {
     return 'queued';
   }
 
-  /** Calls `deliver` if `cargo` completes a message. A missing or reordered part loses its message. */
+  /** Calls `deliver` if `fragment` completes a message. A missing or reordered part loses its message. */
   receive(
     origin: string,
-    cargo: Cargo,
+    fragment: Fragment,
     deliver: (channel: string, message: unknown) => void,
   ): void {
-    if (cargo[0] === 'message') {
-      deliver(cargo[1], cargo[2]);
+    if (fragment[0] === 'message') {
+      deliver(fragment[1], fragment[2]);
       return;
     }
-    const [, channel, id, index, count] = cargo;
+    const [, channel, id, index, count] = fragment;
     const parts = index === 0 ? [] : (this.#parts.get(origin) ?? []);
     this.forget(origin);
     if (parts.length !== index || (index > 0 && parts[0]![2] !== id)) return;
-    if (parts.push(cargo) < count) {
+    if (parts.push(fragment) < count) {
       this.#parts.set(origin, parts);
       return;
     }

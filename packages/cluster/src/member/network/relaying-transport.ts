@@ -175,8 +175,8 @@ export class Relay {
 
   #submit(to: string, channel: string, message: unknown, bytes: number): SendResult {
     const path = this.#paths.get(to)!.current!;
-    return this.#fragmentation.send(channel, message, bytes, (cargo) =>
-      this.#sendThrough(path, to, cargo),
+    return this.#fragmentation.send(channel, message, bytes, (fragment) =>
+      this.#sendThrough(path, to, fragment),
     );
   }
 

@@ -3,10 +3,11 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { openBroker, type QueueCounts } from '@ds/broker';
+import { checkOptions } from '@ds/internal';
 import { note } from '@ds/internal/command';
 import { openSagas } from '@ds/saga';
 import type { OpenClusterOptions } from '../../api/embedded/default-stack.ts';
-import { openCluster } from '../../api/open-cluster.ts';
+import { type AnyOptions, FIELDS, openInThisThread } from '../../api/embedded/default-stack.ts';
 import type { Cluster } from '../../interfaces/cluster.ts';
 import { memberFileSystem } from '../../member/files/member-file-system.ts';
 import { type RestoreClusterResult, restoreClusterFrom } from '../backup/restore-cluster.ts';
@@ -53,12 +54,11 @@ export async function restoreAll(session: Session, where: string, options: Optio
   const { signal } = session;
   const state = await restoreDirectory(session, where, member, encryptionKey);
   const location = await openLocation(where);
-  const onProblem = (problem: string): void => {
-    // The other members are started only after the restore, so their absence is expected.
-    if (!problem.includes('no connection with ')) note(`warning: ${problem}`);
-  };
+  const onProblem = (problem: string): void => note(`warning: ${problem}`);
   try {
-    await using cluster = await openCluster({ ...member, onProblem });
+    const given = checkOptions<AnyOptions>('openCluster', { ...member, onProblem }, FIELDS);
+    // The other members are started only after the restore.
+    await using cluster = await openInThisThread({ ...given, expectsPeers: false });
     const stores = await restoreStores(cluster, {
       read: () => location.read(),
       encryptionKey,
