@@ -2,4 +2,6 @@
 import { workerData } from 'node:worker_threads';
 import { serveMember } from './api/thread/serve-member.ts';
 
-serveMember(workerData);
+serveMember(workerData, async (member, calls) =>
+  (await import('./operator/serve-operated-member.ts')).serveOperatedMember(member, calls),
+);

@@ -1,12 +1,20 @@
 /** Members on worker threads, which run from a build. */
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { openWebSocketTransport } from '@ds/transport-ws';
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
-import { backupStores, tokensOf } from '../../src/admin.ts';
+import {
+  backupStores,
+  createAdminHandler,
+  restoreStores,
+  tokensOf,
+  verifyBackup,
+} from '../../src/admin.ts';
 import {
   type AuditEntry,
   ClusterError,
@@ -14,6 +22,7 @@ import {
   type MemberHandle,
   type OpenClusterOptions,
 } from '../../src/index.ts';
+import { ClusterMetrics } from '../../src/metrics.ts';
 import { openQueue } from '../../src/services.ts';
 import { freeAddress } from '../free-address.ts';
 import type { Request } from './application.ts';
@@ -160,7 +169,6 @@ it('a member on a thread has the calls of a member', async () => {
   expect([channel.send('a', 'hello'), channel.send('b', '')]).toEqual(['queued', 'unreachable']);
   expect(await received).toEqual(['a', 'hello']);
 
-  for (const use of [backupStores, tokensOf]) expect(() => use(cluster)).toThrow(/thread\.module/);
   await cluster.put('command', 'back up');
   await vi.waitFor(async () => expect(await cluster.get('backed-up')).toBe(1), PATIENT);
 
@@ -210,4 +218,52 @@ it.for<[object, RegExp]>([
   [{ thread: { program: 'file.js' } }, /thread must be a boolean, or \{ module \}/],
 ])('an option that cannot work on a thread is rejected: %j', async ([options, message]) => {
   await expect(open('refused', options)).rejects.toThrow(message);
+});
+
+it("the operator's tools work on the application's thread", async () => {
+  const audit: AuditEntry[] = [];
+  const cluster = await open('operated', { onAudit: (entry) => audit.push(entry) });
+  using metrics = new ClusterMetrics(cluster);
+  const tokens = tokensOf(cluster);
+  await tokens.create('billing', ['write:queue:emails']);
+  await expect(tokens.grant('billing', ['nonsense'])).rejects.toBeInstanceOf(RangeError);
+  expect(await tokens.list()).toMatchObject([{ name: 'billing' }]);
+
+  const store = await cluster.store('s', { topology: 'raft' }, { encoding: 'text' });
+  for (const name of 'abc') await store.put(name, name.repeat(200_000));
+  await (await cluster.objects('files')).put('file', 'text');
+  const backup = await collect(backupStores(cluster, { encryptionKey: key }));
+  const rename = { s: 'copy', files: 'more' };
+  await restoreStores(cluster, { read: () => backup, rename, encryptionKey: key });
+  const copy = await cluster.store('copy', undefined, { encoding: 'text' });
+  expect((await copy.get('c'))?.value).toBe('c'.repeat(200_000));
+  expect(await (await (await cluster.objects('more')).get('file'))!.text()).toBe('text');
+  const syncs = /ds_raft_sync_seconds_count [1-9]/;
+  await vi.waitFor(async () => expect(await metrics.text()).toMatch(syncs), PATIENT);
+
+  const handler = createAdminHandler(cluster, { token: 'a'.repeat(32) });
+  const server = createServer(handler).listen(0, '127.0.0.1');
+  onTestFinished(() => void server.close().closeAllConnections());
+  await once(server, 'listening');
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const post = (operation: string, body: object, secret = 'a'.repeat(32)) =>
+    fetch(`${url}/admin/v1/${operation}`, {
+      method: 'POST',
+      headers: { authorization: `Bearer ${secret}` },
+      body: JSON.stringify(body),
+    });
+  expect(await (await fetch(url)).text()).toContain('</html>');
+  expect((await post('drop', { store: 's' }, 'wrong')).status).toBe(401);
+  expect(await (await post('drop', { store: 's' })).text()).toContain('{"result":null}');
+  const request = { action: 'request drop {"store":"s"}', address: '127.0.0.1' };
+  expect(audit).toContainEqual(expect.objectContaining(request));
+  // A reader that leaves must not hold up the next backup.
+  await (await post('backup', {})).body!.cancel();
+  const sent = new Uint8Array(await (await post('backup', {})).arrayBuffer());
+  expect((await verifyBackup([sent])).stores).toMatchObject([{ name: 'copy', records: 3 }]);
+  expect((await fetch(`${url}/ready`)).status).toBe(200);
+  handler.close();
+  await vi.waitFor(async () => expect((await fetch(`${url}/ready`)).status).toBe(503), PATIENT);
+  await cluster.close();
+  expect((await fetch(`${url}/live`)).status).toBe(503);
 });

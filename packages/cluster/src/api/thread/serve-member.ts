@@ -15,6 +15,7 @@ import { serveClientLink } from './client-link.ts';
 import { cloneError } from './cloned-errors.ts';
 import { argumentsOf, type Forwarded, invoke } from './forwarding.ts';
 import { objectsHandlers } from './objects-bridge.ts';
+import { type LoadTools, OPERATE } from './operator-calls.ts';
 import {
   currentInstant,
   type MemberState,
@@ -33,12 +34,17 @@ interface UserModule {
 
 const STATE_INTERVAL_MS = 100;
 
-export function serveMember(ports: Ports): void {
+export function serveMember(ports: Ports, loadTools: LoadTools): void {
   const calls = new Calls(ports.calls);
-  calls.serve({ open: (request: OpenRequest) => open(calls, ports, request) });
+  calls.serve({ open: (request: OpenRequest) => open(calls, ports, request, loadTools) });
 }
 
-async function open(calls: Calls, ports: Ports, request: OpenRequest): Promise<number> {
+async function open(
+  calls: Calls,
+  ports: Ports,
+  request: OpenRequest,
+  loadTools: LoadTools,
+): Promise<number> {
   const { merges, openTransport, start } = await load(request.module);
   const onProblem = (problem: string): void => calls.notify('problem', problem);
   const transport = await openTransport?.();
@@ -72,6 +78,7 @@ async function open(calls: Calls, ports: Ports, request: OpenRequest): Promise<n
   serveClientLink(ports.client, tunnel!, request.client);
   serveBridge(ports.transport, member.transport, onProblem);
   serveOpen(calls, ports, member, close);
+  serveTools(calls, member, loadTools);
   // A transport without a limit may report Infinity, which the bridge rejects.
   return Math.min(member.transport.maxMessageBytes, Number.MAX_SAFE_INTEGER);
 }
@@ -135,6 +142,16 @@ function serveOpen(
     close: async () => {
       ring?.close();
       await close().finally(publish);
+    },
+  });
+}
+
+function serveTools(calls: Calls, member: MemberHandle, loadTools: LoadTools): void {
+  let tools: ReturnType<LoadTools> | undefined;
+  calls.serve({
+    [OPERATE]: async (request, context) => {
+      tools ??= loadTools(member, calls);
+      return (await tools)(request, context);
     },
   });
 }

@@ -24,8 +24,8 @@ import { reviveError } from './cloned-errors.ts';
 import { forward } from './forwarding.ts';
 import type { MemberThread } from './member-thread.ts';
 import { objectsBridge } from './objects-bridge.ts';
+import { THREAD_CALLS } from './operator-calls.ts';
 import { currentInstant, STORES_METHODS } from './protocol.ts';
-import { THREADED } from './refuse-threaded.ts';
 
 export class ThreadedMember extends RemoteClient implements MemberHandle {
   readonly transport: Transport;
@@ -36,7 +36,7 @@ export class ThreadedMember extends RemoteClient implements MemberHandle {
 
   constructor(options: RemoteClientOptions, thread: MemberThread, transport: Transport) {
     super(options);
-    Object.defineProperty(this, THREADED, { value: true });
+    Object.defineProperty(this, THREAD_CALLS, { value: thread.calls });
     this.#thread = thread;
     this.transport = transport;
     const { calls } = thread;

@@ -22,7 +22,6 @@ import {
 } from '@ds/internal';
 import { bodyOf, hasToken, PAGE_HEADERS } from '@ds/internal/operator-pages';
 import { Gauge } from 'prom-client';
-import { refuseThreaded } from '../../api/thread/refuse-threaded.ts';
 import { ClusterError } from '../../errors.ts';
 import type { Cluster, MemberHandle } from '../../interfaces/cluster.ts';
 import { accessControls } from '../../member/access/access-control.ts';
@@ -33,6 +32,7 @@ import { decodePieces } from '../backup/object-pieces.ts';
 import { MemberObjectsTarget } from '../backup/objects-target.ts';
 import { MemberRestoreTarget } from '../backup/restore-target.ts';
 import { ClusterMetrics } from '../metrics/cluster-metrics.ts';
+import { type Routes, threadedMemberOf } from '../operated-member.ts';
 import { describeRequest } from './access-operations.ts';
 import { whyNotReady } from './health.ts';
 import { OPERATIONS, type Operation, type Operations } from './operations.ts';
@@ -95,10 +95,11 @@ export function createAdminHandler(
   cluster: Cluster,
   options: AdminHandlerOptions = {},
 ): AdminHandler {
-  refuseThreaded('createAdminHandler', cluster);
   argument('createAdminHandler: the cluster', cluster, MEMBER);
   const { token = [] } = checkOptions('createAdminHandler', options, FIELDS);
-  const routes = new Routes(cluster, [token].flat(), systemClock);
+  const tokens = [token].flat();
+  const routes =
+    threadedMemberOf(cluster)?.openRoutes(tokens) ?? new MemberRoutes(cluster, tokens, systemClock);
   const close = (): void => routes.close();
   const listener = (request: IncomingMessage, response: ServerResponse): void => {
     void routes.answer(request, response);
@@ -106,7 +107,7 @@ export function createAdminHandler(
   return Object.assign(listener, { close, [Symbol.dispose]: close });
 }
 
-class Routes {
+export class MemberRoutes implements Routes {
   readonly #cluster: Cluster;
   readonly #tokens: readonly string[];
   readonly #clock: Clock;

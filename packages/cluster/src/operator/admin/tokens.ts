@@ -13,7 +13,6 @@ import {
   validator,
 } from '@ds/internal';
 import { type CoordinationCommand, decodeResult, encodeCommand } from '@ds/raft/coordination';
-import { refuseThreaded } from '../../api/thread/refuse-threaded.ts';
 import { ClusterError } from '../../errors.ts';
 import type { Cluster, WaitOptions } from '../../interfaces/cluster.ts';
 import { type AccessControl, accessControls } from '../../member/access/access-control.ts';
@@ -26,6 +25,7 @@ import { membersBefore } from '../../stores/control-plane/placement.ts';
 import type { StoreHost } from '../../stores/host/host.ts';
 import { storeHostOf } from '../../stores/lazy-stores.ts';
 import { whyUnenforceable } from '../../stores/store-requests.ts';
+import { threadedMemberOf } from '../operated-member.ts';
 
 /** A named token, without its secret. */
 export interface TokenInfo {
@@ -81,8 +81,10 @@ const RELEASES_MS = 5_000;
  * ```
  */
 export function tokensOf(cluster: Cluster): Tokens {
-  refuseThreaded('tokensOf', cluster);
-  return new ClusterTokens(argument('tokensOf: the cluster', cluster, MEMBER), {});
+  return (
+    threadedMemberOf(cluster)?.tokens ??
+    new ClusterTokens(argument('tokensOf: the cluster', cluster, MEMBER), {})
+  );
 }
 
 export class ClusterTokens implements Tokens {

@@ -17,7 +17,6 @@ import {
 } from '@ds/internal';
 import { KvError } from '@ds/kv';
 import type { Cut, ShardedKv } from '@ds/shard';
-import { refuseThreaded } from '../../api/thread/refuse-threaded.ts';
 import { ClusterError } from '../../errors.ts';
 import type { Cluster, WaitOptions } from '../../interfaces/cluster.ts';
 import type { StoreInfo } from '../../interfaces/store.ts';
@@ -27,6 +26,7 @@ import { bytesOfRecord } from '../../stores/backup-source/record-pages.ts';
 import { surveyOf } from '../../stores/control-plane/status.ts';
 import type { StoreHost } from '../../stores/host/host.ts';
 import { storeHostOf } from '../../stores/lazy-stores.ts';
+import { threadedMemberOf } from '../operated-member.ts';
 import { objectStoreSections, staleObjectStoreSections } from './backup-objects.ts';
 import { checkSecret, seal } from './envelope.ts';
 import { type Section, writeSections } from './format.ts';
@@ -89,7 +89,6 @@ export function backupStores(
   cluster: Cluster,
   options: BackupStoresOptions = {},
 ): AsyncIterable<Uint8Array> {
-  refuseThreaded('backupStores', cluster);
   argument('backupStores: the cluster', cluster, MEMBER);
   const {
     stores,
@@ -102,6 +101,8 @@ export function backupStores(
   if (stores?.length === 0) {
     throw new RangeError('backupStores: stores is empty: name a store, or omit it for all');
   }
+  const threaded = threadedMemberOf(cluster);
+  if (threaded) return threaded.backup({ stores, objects, allowStale, signal, ...envelope });
   const read = allowStale ? staleSectionsOf : sectionsOf;
   return closable((end) =>
     seal(writeSections(read(cluster, stores, objects, eitherSignal(signal, end))), envelope),

@@ -8,7 +8,7 @@
  * Invariant: a backup that is damaged, or does not fit, changes nothing.
  */
 
-import { type Clock, sleep } from '@ds/clock';
+import { type Clock, sleep, systemClock } from '@ds/clock';
 import {
   signal as abortSignal,
   anything,
@@ -27,7 +27,6 @@ import {
   syncFunction,
 } from '@ds/internal';
 import { isReservedKey } from '@ds/kv/intents';
-import { refuseThreaded } from '../../api/thread/refuse-threaded.ts';
 import { ClusterError } from '../../errors.ts';
 import type { Cluster, WaitOptions } from '../../interfaces/cluster.ts';
 import type { StoreDefinition, StoreInfo } from '../../interfaces/store.ts';
@@ -35,6 +34,7 @@ import { type Bytes, invalid } from '../../member/state-backup/framing.ts';
 import { bytesOfRecord, type StoreRecord } from '../../stores/backup-source/record-pages.ts';
 import { isRaft } from '../../stores/definition.ts';
 import { storeHostOf } from '../../stores/lazy-stores.ts';
+import { type RestoreTargets, threadedMemberOf } from '../operated-member.ts';
 import { MEMBER } from './backup-stores.ts';
 import { type BackupKeyOptions, checkSecret, unseal } from './envelope.ts';
 import { IndexCheck } from './index-check.ts';
@@ -167,13 +167,24 @@ export async function restoreStores(
   cluster: Cluster,
   options: RestoreStoresOptions,
 ): Promise<RestoreStoresResult> {
-  refuseThreaded('restoreStores', cluster);
   argument('restoreStores: the cluster', cluster, MEMBER);
   const given = checkOptions('restoreStores', options, FIELDS);
   checkSecret('restoreStores', given.encryptionKey);
-  const { clock } = (await storeHostOf(cluster)).parts;
-  const target = new MemberRestoreTarget(cluster, given.signal);
-  return new Restore(target, new MemberObjectsTarget(cluster, given.signal), clock, given).run();
+  const threaded = threadedMemberOf(cluster);
+  const { signal } = given;
+  const { stores, objects } = threaded?.restoreTargets(signal) ?? restoreTargetsOf(cluster, signal);
+  const clock = threaded ? systemClock : (await storeHostOf(cluster)).parts.clock;
+  return new Restore(stores, objects, clock, given).run();
+}
+
+export function restoreTargetsOf(
+  cluster: Cluster,
+  signal: AbortSignal | undefined,
+): RestoreTargets {
+  return {
+    stores: new MemberRestoreTarget(cluster, signal),
+    objects: new MemberObjectsTarget(cluster, signal),
+  };
 }
 
 interface Plan {

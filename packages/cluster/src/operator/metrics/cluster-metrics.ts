@@ -2,10 +2,10 @@
 
 import { argument, object } from '@ds/internal';
 import { Gauge, Registry } from 'prom-client';
-import { refuseThreaded } from '../../api/thread/refuse-threaded.ts';
 import type { Cluster, ClusterStatus } from '../../interfaces/cluster.ts';
 import type { ReplicaStatus } from '../../interfaces/store.ts';
-import { addRaftMetrics } from './raft-metrics.ts';
+import { threadedMemberOf } from '../operated-member.ts';
+import { registerRaftMetrics, watchRaft } from './raft-metrics.ts';
 
 const MEMBER = object<Cluster>('a member from openCluster', 'status');
 
@@ -24,7 +24,6 @@ export class ClusterMetrics implements Disposable {
   readonly #unsubscribe: () => void;
 
   constructor(cluster: Omit<Cluster, 'objects' | 'store' | 'stores'> & Partial<Cluster>) {
-    refuseThreaded('ClusterMetrics', cluster);
     argument('ClusterMetrics: the cluster', cluster, MEMBER);
     const registers = [this.registry];
     const gauge = (name: string, help: string, value: (status: ClusterStatus) => number): void => {
@@ -42,10 +41,11 @@ export class ClusterMetrics implements Disposable {
     gauge('ds_store_bytes', 'Disk usage of the storage engine.', (s) => s.storeBytes);
     // A wrapper that was written for 0.3.0 has no stores.
     addReplicaMetrics(this.registry, () => cluster.stores?.localStatus() ?? []);
-    this.#unsubscribe = addRaftMetrics(this.registry, {
-      status: () => cluster.status().raft,
-      transportStatus: () => cluster.transport.status(),
-    });
+    const status = () => cluster.status().raft;
+    const node = { status, transportStatus: () => cluster.transport.status() };
+    const listener = registerRaftMetrics(this.registry, node);
+    this.#unsubscribe =
+      threadedMemberOf(cluster)?.watchRaft(listener) ?? watchRaft(status, listener);
   }
 
   /** The `Content-Type` of `text()`, which follows `registry.setContentType`. */

@@ -5,6 +5,7 @@
  */
 import type { RaftStatus } from '@ds/raft';
 import { Counter, Gauge, Histogram, type Registry } from 'prom-client';
+import type { RaftListener } from '../operated-member.ts';
 import { onRaftEvent } from './diagnostics.ts';
 import { HistogramBuffer } from './histogram-buffer.ts';
 
@@ -23,6 +24,11 @@ const SYNC_BUCKETS_SECONDS = [0.0002, 0.0005, 0.001, 0.002, 0.005, 0.01, 0.05, 0
  * returned function when the node closes.
  */
 export function addRaftMetrics(registry: Registry, node: RaftMetricsSource): () => void {
+  return watchRaft(() => node.status(), registerRaftMetrics(registry, node));
+}
+
+/** Returns the listener that feeds those metrics that count events. */
+export function registerRaftMetrics(registry: Registry, node: RaftMetricsSource): RaftListener {
   const registers = [registry];
   const gauge = (name: string, help: string, value: () => number): void => {
     const made: Gauge = new Gauge({ name, help, registers, collect: () => made.set(value()) });
@@ -78,7 +84,7 @@ export function addRaftMetrics(registry: Registry, node: RaftMetricsSource): () 
       }
     },
   });
-  return observe(registers, node);
+  return countEvents(registers);
 }
 
 function refusedConnections(node: RaftMetricsSource): [reason: string, count: number][] {
@@ -88,9 +94,7 @@ function refusedConnections(node: RaftMetricsSource): [reason: string, count: nu
 }
 
 /** Registers the metrics that are driven by events rather than read from the status. */
-function observe(registers: Registry[], node: RaftMetricsSource): () => void {
-  const initial = node.status();
-  const { self } = initial;
+function countEvents(registers: Registry[]): RaftListener {
   const changes = new Counter({
     name: 'ds_raft_leader_changes_total',
     help: 'Leader changes seen by this member.',
@@ -104,16 +108,26 @@ function observe(registers: Registry[], node: RaftMetricsSource): () => void {
     collect: () => times.flush(),
   });
   const times = new HistogramBuffer((seconds) => syncs.observe(seconds));
+  return {
+    onLeaderChange: () => changes.inc(),
+    onSync: (elapsedMs) => times.add(elapsedMs / 1_000),
+  };
+}
+
+/** Reports the events of a node on this thread, until the result is called. */
+export function watchRaft(status: () => RaftStatus, listener: RaftListener): () => void {
+  const initial = status();
+  const { self } = initial;
   // Compare terms, not names: a leader that is deposed and re-elected also causes an outage.
   let leaderTerm = initial.leader === undefined ? undefined : initial.term;
   const stopChanges = onRaftEvent('change', self, () => {
     // The event may concern a member of the same name in another cluster of this process.
-    const { leader, term } = node.status();
+    const { leader, term } = status();
     if (leader === undefined || term === leaderTerm) return;
     leaderTerm = term;
-    changes.inc();
+    listener.onLeaderChange();
   });
-  const stopSyncs = onRaftEvent('sync', self, ({ elapsedMs }) => times.add(elapsedMs / 1_000));
+  const stopSyncs = onRaftEvent('sync', self, ({ elapsedMs }) => listener.onSync(elapsedMs));
   return () => {
     stopChanges();
     stopSyncs();
