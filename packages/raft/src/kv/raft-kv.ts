@@ -254,7 +254,8 @@ class RaftBackend {
     call: WriteCall,
   ): Promise<Version> {
     const { fence, bookmark } = call;
-    if (this.#node.isOutOfSpace && writes.some(({ type }) => type === 'put')) {
+    const isRefused = this.#node.isOutOfSpace && writes.some(({ type }) => type === 'put');
+    if (isRefused && !this.#machine.isDeletion?.(command)) {
       const message =
         'the write had no effect, because the disks of too many members are full; ' +
         'delete keys or free disk space';
