@@ -39,9 +39,17 @@ export function messageOf(error: unknown): string {
  * any later one can succeed. A loop that retries other failures must end with such an error.
  */
 export function finalCauseOf(error: unknown): Error | undefined {
-  // The bound guards against a cycle of causes.
-  for (let each = Object(error), depth = 0; depth < 8; each = Object(each.cause), depth += 1) {
-    if (each.isFinal === true) return each;
-  }
-  return undefined;
+  return causesOf(error).find(({ isFinal }) => isFinal === true);
+}
+
+/** Whether a server has refused the call for lack of a grant, which may be given later. */
+export function isDenied(error: unknown): boolean {
+  return causesOf(error).some(({ code }) => String(code).endsWith('_PERMISSION_DENIED'));
+}
+
+/** The error and its causes. The bound guards against a cycle. */
+function causesOf(error: unknown): (Error & { code?: unknown; isFinal?: unknown })[] {
+  const chain = [Object(error)];
+  while (chain.length < 8 && chain.at(-1).cause) chain.push(Object(chain.at(-1).cause));
+  return chain;
 }

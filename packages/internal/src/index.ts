@@ -62,7 +62,7 @@ export {
   type TransactionOrigin,
   untilRelayed,
 } from './calls/part-of-transaction.ts';
-export { CodedError, finalCauseOf, messageOf } from './coded-error.ts';
+export { CodedError, finalCauseOf, isDenied, messageOf } from './coded-error.ts';
 export { countWhile } from './collections/binary-search.ts';
 export { type Link, LinkedQueue } from './collections/linked-queue.ts';
 export { MinHeap } from './collections/min-heap.ts';

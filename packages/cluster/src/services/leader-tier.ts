@@ -24,7 +24,7 @@ import {
   type Tier,
 } from '@ds/cache/redis';
 import { sleep } from '@ds/clock';
-import { argument, eitherSignal, validator } from '@ds/internal';
+import { argument, eitherSignal, isDenied, validator } from '@ds/internal';
 import { NAME } from '../interfaces/validators.ts';
 import { MAX_BYTES } from '../member/keys/values.ts';
 import { type CacheReply, type FoundValue, POLL_MS } from './cache-server.ts';
@@ -262,10 +262,6 @@ export class LeaderTier implements Tier {
     }
     return this.#session.lease;
   }
-}
-
-function isDenied(error: unknown): boolean {
-  return Object(error).code === 'CLUSTER_PERMISSION_DENIED';
 }
 
 function checked(key: string): string {

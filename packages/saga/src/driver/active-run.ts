@@ -26,7 +26,7 @@
  * unloaded: its history and its index entry are enough to resume it.
  */
 import type { Clock, Timer } from '@ds/clock';
-import { requireSync } from '@ds/internal';
+import { isDenied, requireSync } from '@ds/internal';
 import type { JournalError, StreamWrite } from '@ds/journal';
 import { Attempt, type AttemptListener } from '../attempt.ts';
 import {
@@ -476,7 +476,7 @@ export class ActiveRun<Tx> implements AttemptListener {
     if (outdated) outdated.reject?.(error);
     this.#pending.unshift(...applied.filter((pending) => pending !== outdated));
     // After a conflict or an append with an unknown outcome, the history is the source of truth.
-    if (this.#state !== 'writing') this.#stop(error);
+    if (this.#state !== 'writing' || (this.#version === 0 && isDenied(error))) this.#stop(error);
     else if (isConflict(error)) void this.#load();
     else if (isTransient(error)) void this.#deps.histories.pause(error).then(() => this.#load());
     else this.#stop(error);

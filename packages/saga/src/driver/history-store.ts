@@ -4,7 +4,13 @@
  */
 
 import type { Clock } from '@ds/clock';
-import { finalCauseOf, freshFrozenCopy, type TraceContext, traceContextOf } from '@ds/internal';
+import {
+  finalCauseOf,
+  freshFrozenCopy,
+  isDenied,
+  type TraceContext,
+  traceContextOf,
+} from '@ds/internal';
 import {
   type Journal,
   JournalError,
@@ -187,6 +193,8 @@ export class HistoryStore<Tx> {
           return this.append(id, version, events, { ...options, trace: undefined });
         }
         if (isRefused || once || this.#isClosed || !isTransient(error)) throw error;
+        // A saga that is running waits for its grant to return, but a caller's start must not.
+        if (version === 0 && isDenied(error)) throw error;
         await this.pause(error);
       }
     }

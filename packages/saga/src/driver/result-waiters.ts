@@ -5,7 +5,7 @@
  * Invariant: a caller gets the outcome of its own run (run-identity.ts), or an error. If the id has
  * passed to a later run, that outcome comes from replaced-runs.ts.
  */
-import { InFlightMap, offAbort, onAbort } from '@ds/internal';
+import { InFlightMap, isDenied, offAbort, onAbort } from '@ds/internal';
 import { type IndexState, indexStateOf } from '../core/index-entry.ts';
 import type { RunCore } from '../core/run-core.ts';
 import { type RunId, UNKNOWN_RUN } from '../core/run-identity.ts';
@@ -141,7 +141,7 @@ export class ResultWaiters<Tx> {
         }
       } catch (error) {
         if (signal.aborted) return;
-        if (isTransient(error)) await this.#histories.pause(error);
+        if (isTransient(error) && !isDenied(error)) await this.#histories.pause(error);
         else this.fail(id, error);
       }
     }
@@ -155,7 +155,7 @@ export class ResultWaiters<Tx> {
       try {
         isKnown = await this.#locate(waiter);
       } catch (error) {
-        if (isTransient(error)) await this.#histories.pause(error);
+        if (isTransient(error) && !isDenied(error)) await this.#histories.pause(error);
         else waiter.reject(error);
       }
     }

@@ -5,7 +5,7 @@
  * it. Any other member forwards them. See read-server.ts for scans and watches.
  */
 import { type Clock, sleep } from '@ds/clock';
-import { eitherSignal, WriteWindow } from '@ds/internal';
+import { eitherSignal, isDenied, WriteWindow } from '@ds/internal';
 import { createKv, createRemoteKv, type Kv, KvError } from '@ds/kv';
 import { RaftClient, RaftError } from '@ds/raft';
 import { raftKvGuarantees } from '@ds/raft/kv';
@@ -13,7 +13,7 @@ import { compareBytes } from '@ds/storage';
 import type { Transport } from '@ds/transport';
 import { isRefusal } from '../../errors.ts';
 import type { Change, ClusterJournal, Entry, LockHolder } from '../../interfaces/cluster.ts';
-import { denialOf, throwWithDenial } from '../../member/access/denials.ts';
+import { throwWithDenial } from '../../member/access/denials.ts';
 import type { Admission } from '../../member/clients/admission.ts';
 import { SEND_WINDOW_BYTES, withBackpressure } from '../../member/keys/backpressure.ts';
 import type { KeyLease } from '../../member/keys/expiring-keys.ts';
@@ -334,7 +334,7 @@ export class RemoteClient extends ClusterApi {
 
 /** Whether a member has refused a query because it runs an earlier release. */
 function isUnknownQuery(error: unknown): boolean {
-  return isRefusal(error) && denialOf(error) === undefined;
+  return isRefusal(error) && !isDenied(error);
 }
 
 function leaderFirst(servers: readonly string[], leader: string | undefined): readonly string[] {

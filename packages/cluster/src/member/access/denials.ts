@@ -32,12 +32,6 @@ export function throwWithDenial(error: unknown): never {
   throw error;
 }
 
-/** The denial that has directly caused `error`, if any. */
-export function denialOf(error: unknown): ClusterError | undefined {
-  const { cause } = Object(error);
-  return Object(cause).code === 'CLUSTER_PERMISSION_DENIED' ? cause : undefined;
-}
-
 /**
  * A revocation is final. The plain token is not revoked but configured, so the members may accept
  * it again after their next restart.
