@@ -36,6 +36,15 @@ it('returns what was sealed, at every length around a block', async () => {
   await fc.assert(property, { seed: 1, numRuns: 30 });
 });
 
+it('opens a backup with its key file, whether or not either side has trimmed the text', async () => {
+  const texts = ['', '\n', '\r\n'].map((end) => encryptionKey + end);
+  for (const written of [...texts, `\ufeff${encryptionKey}\r\n`]) {
+    const sealed = await whole(seal([noise(9)], { encryptionKey: written }));
+    for (const key of texts) expect(await whole(unseal([sealed], key))).toEqual(noise(9));
+    await expect(whole(unseal([sealed], `${encryptionKey}!`))).rejects.toMatchObject(INVALID);
+  }
+});
+
 it('compresses, and encrypts the same backup differently each time', async () => {
   const plain = Buffer.alloc(100_000, 'orders');
   expect((await whole(seal([plain], { compress: true }))).length).toBeLessThan(1_000);

@@ -63,8 +63,12 @@ export async function runGrants(seed: number, steps?: readonly GrantsStep[]): Pr
   const random = seededRandom(seed, 'grants');
   await using cluster = new SimulatedCluster({ world: { seed } });
   const site = new GrantsSite(cluster, random, await cluster.member(drawOne(random, MEMBERS)));
-  const others = ['narrow', 'narrow', 'restore', 'operate', 'fillDisks'] as const;
-  const drawn = Array.from({ length: STEPS_PER_RUN - 1 }, () => drawOne(random, others));
+  const others = ['narrow', 'narrow', 'restore', 'operate', 'operate'] as const;
+  const drawn: GrantsStep[] = Array.from({ length: STEPS_PER_RUN - 1 }, () =>
+    drawOne(random, others),
+  );
+  // Any two seeds in a row reach full disks.
+  if (seed % 2 === 0) drawn[drawInteger(random, 0, drawn.length - 1)] = 'fillDisks';
   try {
     await site.start();
     for (const step of steps ?? (['narrow', ...drawn] as const)) {
@@ -147,7 +151,9 @@ class GrantsSite {
 
   async narrow(): Promise<void> {
     const present = PARTS.filter((part) => !this.#absentSinceMs.has(part));
-    const parts = present.filter(() => this.#random() < 0.35);
+    const chosen = drawOne(this.#random, LOCKS);
+    const isFirst = this.counts.takeovers === 0;
+    const parts = present.filter((part) => this.#random() < 0.35 || (isFirst && part === chosen));
     if (parts.length === 0) return;
     await this.#ungrant(parts);
     const lost = LOCKS.filter((lock) => parts.includes(lock)).map((lock) => `rival's ${lock}`);

@@ -8,7 +8,7 @@ import type { TokenRecord } from '../../src/member/access/token-table.ts';
 import { Admission } from '../../src/member/clients/admission.ts';
 import * as storesModule from '../../src/stores/client/client-stores.ts';
 import { storeHostOf } from '../../src/stores/lazy-stores.ts';
-import { connectSimulated, MEMBERS } from '../simulated-member.ts';
+import { connectSimulated } from '../simulated-member.ts';
 import type { SimulatedCluster } from '../stores/simulated-cluster.ts';
 
 export const LEASE_MS = 2_000;
@@ -32,14 +32,15 @@ export async function connectLimited(
   await cluster.world.runFor(300);
 
   const self = `${identityOf(name)}/x`;
+  const servers = node.status().members;
   const admission = new Admission();
   cluster.world.addNode(self, (environment) =>
-    connectSimulated(environment, LEASE_MS, { storesModule, admission, hasGrants: true }),
+    connectSimulated(environment, LEASE_MS, { servers, storesModule, admission, hasGrants: true }),
   );
   const refusing = { peers: () => [], problemWith: () => ({ reason: 'wrong-token' }) };
   access.tokens.get(name)!.revocation.signal.addEventListener('abort', () => {
     cluster.world.after(20, () =>
-      admission.update(refusing as unknown as Transport, MEMBERS, true),
+      admission.update(refusing as unknown as Transport, servers, true),
     );
   });
   return cluster.member(self);

@@ -144,6 +144,16 @@ describe('export and import', () => {
     );
   });
 
+  it.each([
+    ['a,1,text,1.79861E+12', 'expiresAtMs must be a time'],
+    ['a,1,Text,', 'encoding must be'],
+    ['YQ==,1e5,base64,', 'value must be valid base64'],
+  ])('name the wrong cell of the exported row %s', async (row, problem) => {
+    await member.store('edited', { topology: 'single' });
+    const file = fileOf('edited.csv', `key,value,encoding,expiresAtMs\r\n${row}\r\n`);
+    await expect(run('import', 'edited', file)).rejects.toThrow(`line 2: ${problem}`);
+  });
+
   it('leave out expired entries, and keep the last record of a key', async () => {
     await member.store('last', { topology: 'single' });
     const lines =
