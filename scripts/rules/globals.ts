@@ -66,7 +66,7 @@ const ALLOWED = [
   // The permissions of a member's directory, and the secrets of new tokens.
   /^packages\/cluster\/src\/(member\/files\/member-file-system|operator\/admin\/tokens)\.ts$/,
   // A member on a worker thread, and the ports to it.
-  /^packages\/cluster\/src\/(member-worker|api\/thread\/[\w-]+)\.ts$/,
+  /^packages\/cluster\/src\/(member-worker|api\/thread\/[\w-]+|operator\/serve-operated-member)\.ts$/,
   // The salt of an encrypted backup, which must not be predictable.
   /^packages\/cluster\/src\/operator\/backup\/envelope\.ts$/,
   // The gzip streams of a batch job, which are deterministic.
