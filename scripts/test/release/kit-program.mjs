@@ -10,7 +10,7 @@ import { workerCompactor } from '@ds/kit/storage-lsm/node';
 
 // The store compacts by itself when its worker fails, so watch the worker's events.
 const events = [];
-const compactor = workerCompactor();
+const compactor = workerCompactor({ minJobBytes: 0 });
 const listen = compactor.listen.bind(compactor);
 compactor.listen = (listener) =>
   listen((event) => {
