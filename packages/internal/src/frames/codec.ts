@@ -2,8 +2,8 @@
  * The platform-specific part of message encoding. All other framing code is shared between Node and
  * browsers.
  *
- * node-codec.ts uses msgpackr and `Buffer`. The browser codec of transport-ws uses `TextDecoder`
- * and `DataView` to keep the bundle small. A test there checks that both produce the same bytes.
+ * node-codec.ts uses msgpackr and `Buffer`. portable-codec.ts uses `TextDecoder`
+ * and `DataView` to keep the bundle small. A test of transport-ws checks that both produce the same bytes.
  */
 
 /** An encoded message in the range [`start`, `end`), valid until the next `pack`. */

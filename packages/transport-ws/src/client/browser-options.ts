@@ -13,6 +13,7 @@ import {
   validator,
 } from '@ds/internal';
 import type { Codec } from '@ds/internal/frames';
+import { portableCodec } from '@ds/internal/portable-codec';
 import { Backoff, type BackoffOptions } from '@ds/resilience';
 import { checkNodeId, type HandlerErrorListener, type NodeId } from '@ds/transport';
 import {
@@ -25,7 +26,6 @@ import {
 } from '../connection/common-options.ts';
 import type { ProblemListener } from '../connection/connection-errors.ts';
 import type { FrameSocket } from '../connection/frame-socket.ts';
-import { browserCodec } from './browser-codec.ts';
 import {
   type DialOptions,
   dial,
@@ -162,7 +162,7 @@ export function resolveBrowserOptions(options: BrowserTransportOptions): Resolve
     token: typeof token === 'string' ? () => token : token,
     carriers: [...carriers],
     WebSocket: WebSocket ?? (carriers.includes('websocket') ? ownWebSocket() : undefined),
-    codec: browserCodec,
+    codec: portableCodec,
     dial,
     sendRequest,
     ...resolveCommonOptions(given, DEFAULTS),

@@ -3,7 +3,7 @@
  * listeners of the given nodes and reconnects automatically.
  *
  * Framing, batching and limits are shared with node-to-node connections. Only the handshake
- * (client-handshake.ts) and the platform layer (browser-socket.ts, browser-codec.ts) differ.
+ * (client-handshake.ts) and the platform layer (browser-socket.ts, the codec) differ.
  */
 
 import type {

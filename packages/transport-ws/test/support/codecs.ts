@@ -2,9 +2,9 @@
 
 import type { Codec } from '@ds/internal/frames';
 import { nodeCodec } from '@ds/internal/node-codec';
-import { browserCodec } from '../../src/client/browser-codec.ts';
+import { portableCodec } from '@ds/internal/portable-codec';
 
 export const codecs: readonly (readonly [host: string, codec: Codec])[] = [
   ['node', nodeCodec],
-  ['browser', browserCodec],
+  ['browser', portableCodec],
 ];

@@ -1,5 +1,5 @@
 /**
- * Small MessagePack encoder for browsers (browser-codec.ts). Its output has exactly the size that
+ * Small MessagePack encoder for portable-codec.ts. Its output has exactly the size that
  * `measurePlain` reports, and `MsgpackReader` decodes it.
  *
  * The message must already be validated as plain data; it is not checked again.
@@ -9,7 +9,7 @@
  *
  * Source: https://github.com/msgpack/msgpack/blob/master/spec.md
  */
-import type { Packed } from '@ds/internal/frames';
+import type { Packed } from './codec.ts';
 
 const FIRST_BYTES = 1_024;
 const KEPT_BYTES = 65_536;

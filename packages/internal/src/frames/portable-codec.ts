@@ -1,17 +1,17 @@
 /**
- * Message codec built on standard browser APIs.
+ * Message codec built on standard APIs, for browsers and for transports that have no dependencies.
  *
  * msgpackr is not used here: it would be two thirds of the bundle, and its reader calls `new
  * Function`, which a strict Content-Security-Policy forbids.
  */
-import type { Codec, Packed } from '@ds/internal/frames';
+import type { Codec, Packed } from './codec.ts';
 import { MsgpackWriter } from './msgpack-writer.ts';
 
 // `ignoreBOM` preserves a leading byte order mark instead of stripping it.
-const strict = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
-const writer = new MsgpackWriter();
+const strict = /* @__PURE__ */ new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
+const writer = /* @__PURE__ */ new MsgpackWriter();
 
-export const browserCodec: Codec = {
+export const portableCodec: Codec = {
   allocate: (length) => new Uint8Array(length),
   pack: (message) => writer.write(message),
   place(packed: Packed, target, at) {
