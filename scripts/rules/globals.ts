@@ -19,7 +19,9 @@ const ALLOWED = [
   /^packages\/clock\/src\/ntp\/udp-socket\.ts$/,
   // The file system of Node.
   /^packages\/storage\/src\/node([-/][\w/-]+)?\.ts$/,
-  // Its lock, apart from the protocol.
+  // The origin private file system of a browser.
+  /^packages\/storage\/src\/opfs\/opfs-file-system\.ts$/,
+  // Node's directory lock, apart from the protocol.
   /^packages\/storage\/src\/directory-lock\/(?!protocol)[\w-]+\.ts$/,
   // The pauses between attempts at a file that another program has open.
   /^packages\/internal\/src\/busy-files\.ts$/,
@@ -27,6 +29,8 @@ const ALLOWED = [
   /^packages\/crdt\/src\/browser\/indexed-db\.ts$/,
   // The socket file of a transport.
   /^packages\/transport-\w+\/src\/(\w+\/)?([\w-]+-)?socket\.ts$/,
+  // The transports without a socket: message ports, IPC, and broadcast channels with Web Locks.
+  /^packages\/transport\/src\/local\/(thread|process|tab)-medium\.ts$/,
   // The HTTP and gRPC clients of etcd.
   /^packages\/kv\/src\/etcd\/(gateway|grpc)\.ts$/,
   // The HTTP client of S3.

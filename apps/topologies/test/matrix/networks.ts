@@ -2,6 +2,8 @@
 import { randomBytes, randomUUID } from 'node:crypto';
 import type { Transport } from '@ds/transport';
 import { MemoryNetwork } from '@ds/transport/memory';
+import { type IpcChannel, openProcessTransport } from '@ds/transport/processes';
+import { openThreadTransport, ThreadRelay } from '@ds/transport/threads';
 import { openNatsTransport } from '@ds/transport-nats';
 import { openWebSocketTransport, type WebSocketTransport } from '@ds/transport-ws';
 import { NODES } from './protocol.ts';
@@ -15,6 +17,23 @@ export interface Network {
 export function memoryNetwork(): Network {
   const network = new MemoryNetwork();
   return { join: async (self) => network.join(self), leave: (transport) => transport.close() };
+}
+
+export function threadNetwork(): Network {
+  const relay = new ThreadRelay();
+  return {
+    join: (self) => openThreadTransport({ self, port: relay.createPort() }),
+    leave: (transport) => transport.close(),
+  };
+}
+
+/** Every message travels to the process `relay` and back. */
+export function processNetwork(relay: IpcChannel): Network {
+  const settings = { relay, network: randomUUID(), joinTimeoutMs: 120_000 };
+  return {
+    join: (self) => openProcessTransport({ ...settings, self }),
+    leave: (transport) => transport.close(),
+  };
 }
 
 /** A restarted node gets a new port, since another process may have taken its old one. */

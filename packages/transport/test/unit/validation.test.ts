@@ -1,7 +1,11 @@
+import { EventEmitter } from 'node:events';
 import { systemClock } from '@ds/clock';
 import { sweepValidation } from '@ds/internal/sweep';
 import * as transport from '../../src/index.ts';
 import * as memory from '../../src/memory.ts';
+import * as processes from '../../src/processes.ts';
+import * as tabs from '../../src/tabs.ts';
+import * as threads from '../../src/threads.ts';
 
 const { MemoryNetwork } = memory;
 // Ports are implemented by users and may have extra members.
@@ -94,3 +98,57 @@ sweepValidation(
   { channel: () => new MemoryNetwork().join('a').channel('chat', asIs) },
   { channel: { args: () => [], methods: channel } },
 );
+
+const local = () => ({
+  self: 'a',
+  network: 'shop',
+  maxMessageBytes: 1_000,
+  maxQueuedBytes: 2_000,
+  onHandlerError: () => {},
+});
+const close = (opened: transport.Transport) => opened.close();
+
+/** The parent's end of an IPC channel whose other end is served by a relay. */
+function channelToRelay(): processes.IpcChannel {
+  const [near, far] = [new EventEmitter(), new EventEmitter()];
+  const end = (own: EventEmitter, other: EventEmitter): processes.IpcChannel =>
+    Object.freeze(
+      Object.create({
+        send: (message: object) => queueMicrotask(() => other.emit('message', message)),
+        on: own.on.bind(own),
+        off: own.off.bind(own),
+      }),
+    );
+  new processes.ProcessRelay().add(end(far, near));
+  return end(near, far);
+}
+
+sweepValidation(threads, {
+  ThreadRelay: { args: () => [], methods: { createPort: { args: () => [] } } },
+  openThreadTransport: {
+    args: () => [{ ...local(), port: new threads.ThreadRelay().createPort() }],
+    close,
+  },
+});
+
+sweepValidation(processes, {
+  ProcessRelay: {
+    args: () => [],
+    methods: { add: { args: () => [channelToRelay()] }, join: { args: () => [local()], close } },
+  },
+  openProcessTransport: {
+    args: () => [{ ...local(), relay: channelToRelay() }],
+    // Without `relay`, the call would post to the test runner's own IPC channel.
+    call: (options: processes.ProcessTransportOptions) =>
+      processes.openProcessTransport(
+        options?.self && options.relay === undefined
+          ? { ...options, relay: channelToRelay() }
+          : options,
+      ),
+    close,
+  },
+});
+
+sweepValidation(tabs, {
+  openTabTransport: 'needs a browser, and checks the same options as ProcessRelay.join',
+});

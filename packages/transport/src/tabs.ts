@@ -1,0 +1,2 @@
+export type { LocalTransportOptions } from './local/local-transport.ts';
+export { openTabTransport } from './local/tab-medium.ts';
