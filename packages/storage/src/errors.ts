@@ -10,6 +10,7 @@ export type StorageErrorCode =
   | 'STORAGE_BUSY'
   | 'STORAGE_FULL'
   | 'STORAGE_TOO_MANY_FILES'
+  | 'STORAGE_UNSUPPORTED'
   | 'STORAGE_IO'
   | 'STORAGE_FAILED'
   | 'STORAGE_CORRUPT'

@@ -9,8 +9,9 @@
  * O(bytes) to read and write.
  */
 import { checkOptions, integer } from '@ds/internal';
+import { DirectoryTree } from './directory-tree.ts';
 import { StorageError } from './errors.ts';
-import { checkOpening, checkPath, checkTransfer } from './file-arguments.ts';
+import { checkPath, checkTransfer } from './file-arguments.ts';
 import type { File, FileSystem, Lock, OpenOptions } from './file-system.ts';
 import { checkInteger } from './limits.ts';
 import { PagedContent } from './paged-content.ts';
@@ -23,8 +24,6 @@ export interface MemoryFileSystemOptions {
   readonly maxBytes?: number;
 }
 
-type Directory = Map<string, Directory | MemoryFile>;
-
 /** An inode, shared by the file's names and handles. */
 interface MemoryFile {
   readonly content: PagedContent;
@@ -32,13 +31,10 @@ interface MemoryFile {
   handles: number;
 }
 
-const isDirectory = (node: Directory | MemoryFile): node is Directory => node instanceof Map;
-
 /** A {@link FileSystem} in memory, for tests and browsers. Its data ends with the process. */
 export class MemoryFileSystem implements FileSystem {
   readonly #maxBytes: number;
-  readonly #root: Directory = new Map();
-  readonly #locks = new Map<string, Lock>();
+  readonly #tree = new DirectoryTree<MemoryFile>((file) => this.#freeIfUnused(file));
   #bytes = 0;
   #locksTaken = 0;
 
@@ -54,46 +50,20 @@ export class MemoryFileSystem implements FileSystem {
   }
 
   open(path: string, options: OpenOptions): File {
-    const { mode } = checkOpening(path, options);
-    const { directory, name } = this.#parent(path);
-    let file = directory.get(name);
-    if (file === undefined) {
-      if (mode === 'read') throw notFound(path);
-      file = { content: new PagedContent(), names: 1, handles: 0 };
-      directory.set(name, file);
-    } else if (mode === 'create') {
-      throw exists(path);
-    }
-    if (isDirectory(file)) throw isADirectory(path);
-    return this.#handle(path, file, mode);
+    const create = (): MemoryFile => ({ content: new PagedContent(), names: 0, handles: 0 });
+    return this.#handle(path, this.#tree.open(path, options, create), options.mode);
   }
 
   rename(from: string, to: string): void {
-    const source = this.#parent(from);
-    const file = this.#file(from);
-    const target = this.#parent(to);
-    const replaced = target.directory.get(target.name);
-    // POSIX: renaming one hard link onto another link of the same file keeps both.
-    if (replaced === file) return;
-    if (replaced && isDirectory(replaced)) throw isADirectory(to);
-    source.directory.delete(source.name);
-    target.directory.set(target.name, file);
-    if (replaced) this.#drop(replaced, 'names');
+    this.#tree.rename(from, to);
   }
 
   link(existing: string, added: string): void {
-    const file = this.#file(existing);
-    const { directory, name } = this.#parent(added);
-    if (directory.has(name)) throw exists(added);
-    directory.set(name, file);
-    file.names += 1;
+    this.#tree.link(existing, added);
   }
 
   remove(path: string): void {
-    const file = this.#file(path);
-    const { directory, name } = this.#parent(path);
-    directory.delete(name);
-    this.#drop(file, 'names');
+    this.#tree.remove(path);
   }
 
   freeBytes(): number {
@@ -105,23 +75,16 @@ export class MemoryFileSystem implements FileSystem {
   }
 
   list(directory: string): string[] {
-    return [...this.#directory(directory).keys()].sort();
+    return this.#tree.list(directory);
   }
 
   mkdir(directory: string): void {
-    let current = this.#root;
-    for (const name of segments(directory)) {
-      let next = current.get(name);
-      if (next === undefined) current.set(name, (next = new Map()));
-      if (!isDirectory(next)) throw notADirectory(directory);
-      current = next;
-    }
+    this.#tree.mkdir(directory);
   }
 
   lock(path: string): Lock {
-    this.#parent(path);
-    const key = segments(path).join('/');
-    if (this.#locks.has(key)) {
+    const lock = this.#tree.lock(path, this.#locksTaken + 1);
+    if (lock === undefined) {
       throw new StorageError(
         'STORAGE_LOCKED',
         `${path} is locked by another user of this in-memory file system`,
@@ -129,54 +92,14 @@ export class MemoryFileSystem implements FileSystem {
       );
     }
     this.#locksTaken += 1;
-    const lock: Lock = {
-      path,
-      id: this.#locksTaken,
-      release: () => {
-        if (this.#locks.get(key) === lock) this.#locks.delete(key);
-      },
-    };
-    this.#locks.set(key, lock);
     return lock;
   }
 
   async syncDirectory(directory: string): Promise<void> {
-    this.#directory(directory);
+    this.#tree.checkDirectory(directory);
   }
 
-  /** Resolves the parent directory of `path`, which itself need not exist. */
-  #parent(path: string): { directory: Directory; name: string } {
-    const names = segments(path);
-    const name = names.pop();
-    if (name === undefined) throw isADirectory(path);
-    return { directory: this.#walk(names, path), name };
-  }
-
-  #directory(path: string): Directory {
-    return this.#walk(segments(path), path);
-  }
-
-  #walk(names: readonly string[], path: string): Directory {
-    let current = this.#root;
-    for (const name of names) {
-      const next = current.get(name);
-      if (next === undefined) throw notFound(path);
-      if (!isDirectory(next)) throw notADirectory(path);
-      current = next;
-    }
-    return current;
-  }
-
-  #file(path: string): MemoryFile {
-    const { directory, name } = this.#parent(path);
-    const file = directory.get(name);
-    if (file === undefined) throw notFound(path);
-    if (isDirectory(file)) throw isADirectory(path);
-    return file;
-  }
-
-  #drop(file: MemoryFile, reference: 'names' | 'handles'): void {
-    file[reference] -= 1;
+  #freeIfUnused(file: MemoryFile): void {
     if (file.names + file.handles === 0) this.#bytes -= file.content.size;
   }
 
@@ -253,28 +176,9 @@ export class MemoryFileSystem implements FileSystem {
       close: () => {
         if (closed) return;
         closed = true;
-        this.#drop(file, 'handles');
+        file.handles -= 1;
+        this.#freeIfUnused(file);
       },
     };
   }
 }
-
-/** Splits a path into names from the root, ignoring a leading `/` and resolving `..`. */
-function segments(path: string): string[] {
-  const names: string[] = [];
-  for (const name of checkPath(path).split('/')) {
-    if (name === '..') names.pop();
-    else if (name !== '' && name !== '.') names.push(name);
-  }
-  return names;
-}
-
-const notFound = (path: string) =>
-  new StorageError('STORAGE_NOT_FOUND', `${path} does not exist`, { path });
-const exists = (path: string) => new StorageError('STORAGE_EXISTS', `${path} exists`, { path });
-const isADirectory = (path: string) =>
-  new StorageError('STORAGE_NOT_A_FILE', `${path} is a directory`, { path });
-const notADirectory = (path: string) =>
-  new StorageError('STORAGE_NOT_A_DIRECTORY', `a component of ${path} is not a directory`, {
-    path,
-  });

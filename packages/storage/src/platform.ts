@@ -1,12 +1,25 @@
 /** The file system that the engines' openers use by default. Node has its own version of this entry. */
+import { segments } from './directory-tree.ts';
 import { StorageError } from './errors.ts';
+import { openOpfsFileSystem } from './opfs/opfs-file-system.ts';
 import type { OpenPlatformFileSystem } from './platform-file-system.ts';
 
-/** @private */
+/**
+ * Each store gets a file system of its own, so that different tabs can open different stores.
+ * @private
+ */
 export const openPlatformFileSystem: OpenPlatformFileSystem = async (directory) => {
-  throw new StorageError(
-    'STORAGE_INVALID_ARGUMENT',
-    `this platform has no default file system for ${directory}; pass the option fileSystem`,
-    { path: directory },
-  );
+  const name = `/${segments(directory).join('/')}`;
+  const fileSystem = await openOpfsFileSystem({ name });
+  // An opener would not find a backup in this file system, and would create an empty store instead.
+  const mkdir = fileSystem.mkdir.bind(fileSystem);
+  fileSystem.mkdir = (path) => {
+    if (`${name}/`.startsWith(['', ...segments(path), ''].join('/'))) return mkdir(path);
+    throw new StorageError(
+      'STORAGE_UNSUPPORTED',
+      `${path} is outside the file system of the store ${directory}; pass the option fileSystem, from openOpfsFileSystem, to keep both in one`,
+      { path },
+    );
+  };
+  return { fileSystem, close: () => fileSystem.close() };
 };

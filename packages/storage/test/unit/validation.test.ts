@@ -3,7 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { systemClock } from '@ds/clock';
 import { sweepValidation } from '@ds/internal/sweep';
-import { afterAll } from 'vitest';
+import { afterAll, expect, it } from 'vitest';
+import * as browser from '../../src/browser.ts';
 import * as conformance from '../../src/conformance.ts';
 import * as storage from '../../src/index.ts';
 import * as memory from '../../src/memory.ts';
@@ -167,3 +168,14 @@ const runner = { describe: () => {}, it: () => {}, expect: () => quiet };
 const suite = { args: () => [{ ...runner, create: () => ({}) }], anyKey: ['0'] };
 
 sweepValidation(conformance, { fileSystemConformance: suite, keyValueStoreConformance: suite });
+
+sweepValidation(browser, { openOpfsFileSystem: 'succeeds only in a browser; see the next test' });
+
+it('openOpfsFileSystem checks its options before it looks for a browser', async () => {
+  const open = (options: object) => browser.openOpfsFileSystem(options as never);
+  await expect(open({})).rejects.toThrow(/name/);
+  await expect(open({ name: 'a', spareFiles: 0 })).rejects.toThrow(/spareFiles/);
+  await expect(open({ name: 'a', lockTimeoutMs: -1 })).rejects.toThrow(/lockTimeoutMs/);
+  await expect(open({ name: 'a', wait: true })).rejects.toThrow(/wait/);
+  await expect(open({ name: 'a' })).rejects.toMatchObject({ code: 'STORAGE_UNSUPPORTED' });
+});

@@ -1,0 +1,1 @@
+new Worker('/writer.js', { type: 'module' });

@@ -1,0 +1,188 @@
+/**
+ * The bookkeeping of the browser's file system, with the simulated disk in place of the browser's.
+ * It is tested here because `@ds/storage` is below the simulator.
+ */
+import { SimDisk, seededRandom } from '@ds/sim';
+import { type Engine, SEEDS_PER_WORKLOAD, sweep } from '@ds/sim/engines';
+import type { FileSystem } from '@ds/storage';
+import { fileSystemConformance } from '@ds/storage/conformance';
+import { describe, expect, it } from 'vitest';
+// @boundaries-ignore the device interface is private to that package
+import type { Device } from '../../../storage/src/opfs/device.ts';
+// @boundaries-ignore as above
+import { PoolFileSystem } from '../../../storage/src/opfs/pool-file-system.ts';
+import { openLsmStore } from '../../src/index.ts';
+import { seedsFrom } from '../seeds.ts';
+import { TINY } from '../tiny.ts';
+
+/** Changes a device, to plant a bug. */
+type Plant = (device: Device) => Device;
+
+async function openPool(
+  disk: FileSystem,
+  name: string,
+  spareFiles: number,
+  plant?: Plant,
+): Promise<PoolFileSystem> {
+  disk.mkdir(name);
+  const device: Device = {
+    name,
+    list: async () => disk.list(name),
+    async open(file) {
+      const opened = disk.open(`${name}/${file}`, { mode: 'write' });
+      // The browser offers no sync of a directory, and is trusted to keep the files it creates.
+      await disk.syncDirectory(name).catch((error: unknown) => {
+        opened.close();
+        throw error;
+      });
+      return opened;
+    },
+    remove: async (file) => disk.remove(`${name}/${file}`),
+  };
+  const random = seededRandom(1, 'locks');
+  return PoolFileSystem.open({ device: plant?.(device) ?? device, spareFiles, random });
+}
+
+function contents(fileSystem: FileSystem): string {
+  const textOf = (name: string): string => {
+    const file = fileSystem.open(name, { mode: 'read' });
+    const bytes = new Uint8Array(file.size());
+    file.read(0, bytes);
+    file.close();
+    return `${name}=${new TextDecoder().decode(bytes)}`;
+  };
+  return fileSystem.list('/').map(textOf).join();
+}
+
+fileSystemConformance({
+  describe,
+  it,
+  expect,
+  async create() {
+    const disk = new SimDisk({ random: seededRandom(1) });
+    const fileSystem = await openPool(disk.fileSystem(), '/pool', 12);
+    fileSystem.mkdir('/root');
+    await fileSystem.syncDirectory('/');
+    return { disk, fileSystem, root: '/root', close() {} };
+  },
+  crash({ disk }) {
+    disk.crash();
+    return openPool(disk.fileSystem(), '/pool', 12);
+  },
+  failNextDatasync: ({ disk }) => disk.failNext('datasync', 'fail'),
+});
+
+/** Creates, replaces and removes files in a tiny pool. `allowed` has the states that may survive. */
+async function churn(fileSystem: FileSystem, allowed: string[]): Promise<void> {
+  const step = async (change: () => void): Promise<void> => {
+    change();
+    allowed.push(contents(fileSystem));
+    await fileSystem.syncDirectory('/');
+    allowed.splice(0, allowed.length - 1);
+  };
+  for (let round = 0; round < 3; round += 1) {
+    const file = fileSystem.open('draft', { mode: 'create' });
+    file.write(0, new TextEncoder().encode(`round ${round}`));
+    await file.datasync();
+    file.close();
+    await step(() => fileSystem.rename('draft', 'state'));
+    // It reuses the slot of an earlier state, and must never show that state's bytes.
+    await step(() => fileSystem.open(`empty-${round}`, { mode: 'create' }).close());
+    await step(() => fileSystem.link('state', 'copy'));
+    await step(() => fileSystem.remove('copy'));
+  }
+}
+
+const ignoreFault = (error: unknown): void => {
+  if (!/^STORAGE_(CLOSED|IO)$/.test((error as { code?: string }).code ?? '')) throw error;
+};
+
+/**
+ * Stops the workload at each disk call: by a power loss, or by a kill whose recovery then suffers a
+ * power loss. Returns the number of calls.
+ */
+async function crashEverywhere(seed: number, plant?: Plant): Promise<number> {
+  for (let call = 0; ; call += 1) {
+    for (const recoveryCall of [undefined, call % 12]) {
+      const disk = new SimDisk({ random: seededRandom(seed, `${call}`) });
+      const open = () => openPool(disk.fileSystem(), '/pool', 2, plant);
+      const allowed = [''];
+      if (recoveryCall === undefined) disk.failAt(call, 'crash');
+      // A dead process makes no further calls, and leaves the page cache as it is.
+      else disk.onCall(() => (disk.calls > call ? 'fail' : 'ok'));
+      await open()
+        .then((fileSystem) => churn(fileSystem, allowed))
+        .catch(ignoreFault);
+      if (disk.calls <= call) return call;
+      disk.onCall(undefined);
+      if (recoveryCall !== undefined) {
+        disk.crash('process');
+        disk.failAt(disk.calls + recoveryCall, 'crash');
+        await open().catch(ignoreFault);
+      }
+      disk.clearFaults();
+      disk.crash();
+      expect(allowed, `seed ${seed}, call ${call}`).toContain(contents(await open()));
+    }
+  }
+}
+
+describe('the table of names and the pool', () => {
+  it.each(seedsFrom(1, 10))('survive a crash at every disk call (seed %i)', async (seed) => {
+    expect(await crashEverywhere(seed)).toBeGreaterThan(150);
+  });
+
+  const without =
+    (skips: (name: string, size: number) => boolean): Plant =>
+    (device) => ({
+      ...device,
+      async open(name) {
+        const file = await device.open(name);
+        const datasync = file.datasync.bind(file);
+        const skipping = async () => (skips(name, file.size()) ? undefined : datasync());
+        return Object.assign(file, { datasync: skipping });
+      },
+    });
+  it.each([
+    ['the table is not synced', without((name) => name.startsWith('names'))],
+    ['an emptied slot is not synced', without((_, size) => size === 0)],
+  ])('are caught if %s', async (_, plant) => {
+    await expect(crashEverywhere(1, plant)).rejects.toThrow(/seed 1, call|corrupt/);
+  });
+
+  it('survive the corruption of one copy of the table, and report that of both', async () => {
+    const disk = new SimDisk({ random: seededRandom(1) }).fileSystem();
+    const damage = (name: string): void =>
+      disk.open(`/pool/${name}`, { mode: 'write' }).write(30, Uint8Array.of(0));
+    const fileSystem = await openPool(disk, '/pool', 2);
+    const allowed: string[] = [];
+    await churn(fileSystem, allowed);
+    await fileSystem.close();
+    for (const name of ['names-0', 'names-1']) {
+      damage(name);
+      expect([contents(await openPool(disk, '/pool', 2))]).toEqual(allowed);
+    }
+    for (const name of ['names-0', 'names-1']) damage(name);
+    await expect(openPool(disk, '/pool', 2)).rejects.toMatchObject({ code: 'STORAGE_CORRUPT' });
+  });
+});
+
+describe('the LSM tree on that file system keeps its guarantees', () => {
+  const engine: Engine = {
+    async open({ fileSystem: disk, directory }) {
+      const fileSystem = await openPool(disk, directory, 6);
+      try {
+        const store = await openLsmStore({ ...TINY, fileSystem, directory: 'store' });
+        const close = store.close.bind(store);
+        return Object.assign(store, { close: () => close().finally(() => fileSystem.close()) });
+      } catch (error) {
+        await fileSystem.close().catch(ignoreFault);
+        throw error;
+      }
+    },
+  };
+  it.each(seedsFrom(1, 3))('under every disk and machine fault (seed %i)', async (seed) => {
+    const { points } = await sweep(engine, seed * (SEEDS_PER_WORKLOAD + 1));
+    expect(points).toBeGreaterThan(100);
+  });
+});

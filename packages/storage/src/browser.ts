@@ -1,0 +1,5 @@
+export {
+  type OpfsFileSystem,
+  type OpfsFileSystemOptions,
+  openOpfsFileSystem,
+} from './opfs/opfs-file-system.ts';

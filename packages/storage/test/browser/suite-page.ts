@@ -1,0 +1,9 @@
+/** Checks the error on the main thread, and then runs the suite in a worker. */
+import { openOpfsFileSystem } from '../../src/browser.ts';
+
+declare function report(value: unknown): Promise<unknown>;
+
+await report(
+  await openOpfsFileSystem({ name: 'main' }).catch(({ code, message }) => ({ code, message })),
+);
+new Worker('/worker.js', { type: 'module' });

@@ -1,0 +1,96 @@
+import { runSuite } from '@ds/clock/conformance';
+import { type OpfsFileSystem, openOpfsFileSystem } from '../../src/browser.ts';
+import { fileSystemConformance } from '../../src/conformance.ts';
+import { openPlatformFileSystem } from '../../src/platform.ts';
+
+declare function report(value: unknown): Promise<unknown>;
+
+const codeOf = (work: Promise<unknown>): Promise<unknown> => work.catch(({ code }) => code);
+const open = (name: string) => openOpfsFileSystem({ name, spareFiles: 6 });
+
+interface Subject {
+  fileSystem: OpfsFileSystem;
+  readonly root: string;
+  close(): Promise<void>;
+}
+
+/** One file system serves all tests, each in a directory of its own, and is reopened for each. */
+let tests = 0;
+async function create(): Promise<Subject> {
+  const fileSystem = await open('suite');
+  const root = `/test-${++tests}`;
+  fileSystem.mkdir(root);
+  const close = async (): Promise<void> => {
+    for (const name of fileSystem.list(root)) {
+      if (name !== 'sub') fileSystem.remove(`${root}/${name}`);
+    }
+    await fileSystem.close();
+  };
+  return { fileSystem, root, close };
+}
+
+/** Chromium reserves quota in powers of two for each file, so one file cannot take all of it. */
+async function fill({ fileSystem, root }: Subject): Promise<void> {
+  for (let count = 0, size = 2 ** 24; size >= 2 ** 19; count += 1) {
+    if (count > 20) throw new Error("the browser ignores the test's quota");
+    const file = fileSystem.open(`${root}/filler-${count}`, { mode: 'create' });
+    try {
+      file.preallocate(size);
+    } catch (error) {
+      if ((error as { code?: string }).code !== 'STORAGE_FULL') throw error;
+      fileSystem.remove(file.path);
+      size /= 2;
+    }
+    file.close();
+    await fileSystem.syncDirectory(root);
+  }
+}
+
+const results = await runSuite((runner) => {
+  const { it, expect } = runner;
+  fileSystemConformance({ ...runner, create, fill });
+
+  it('a removal frees quota for other files', async () => {
+    const subject = await create();
+    const { fileSystem, root } = subject;
+    const file = fileSystem.open(`${root}/other`, { mode: 'create' });
+    await fill(subject);
+    const grow = async () => file.preallocate(2 ** 22);
+    expect(await codeOf(grow())).toBe('STORAGE_FULL');
+    fileSystem.remove(`${root}/filler-0`);
+    await fileSystem.syncDirectory(root);
+    // The browser may take a moment to account for it.
+    for (let tries = 0; tries < 200 && (await codeOf(grow())); tries += 1) {
+      await new Promise((resolve) => setTimeout(resolve, 25));
+    }
+    expect(file.size()).toBe(2 ** 22);
+    await subject.close();
+  });
+
+  it('a second user is refused, or waits its turn and finds the files', async () => {
+    const first = await open('turns');
+    const impatient = openOpfsFileSystem({ name: 'turns', lockTimeoutMs: 0 });
+    expect(await codeOf(impatient)).toBe('STORAGE_LOCKED');
+    const waiting = openOpfsFileSystem({ name: 'turns', lockTimeoutMs: Number.POSITIVE_INFINITY });
+    first.open('note', { mode: 'create' }).close();
+    await first.close();
+    const second = await waiting;
+    expect(second.list('/')).toEqual(['note']);
+    await second.close();
+  });
+
+  it('the pool grows for a writer that awaits only its own syncs', async () => {
+    const fileSystem = await open('growth');
+    for (let i = 0; i < 20; i += 1) await fileSystem.open(`${i}`, { mode: 'create' }).datasync();
+    expect(fileSystem.list('/').length).toBe(20);
+    await fileSystem.close();
+  });
+
+  it("an opener's file system refuses a directory that no opener would find", async () => {
+    const { fileSystem, close } = await openPlatformFileSystem('./data/users');
+    fileSystem.mkdir('./data/users');
+    expect(await codeOf((async () => fileSystem.mkdir('data/user'))())).toBe('STORAGE_UNSUPPORTED');
+    await close();
+  });
+});
+await report(results.map(({ title, error }) => ({ title, error: error && String(error) })));
