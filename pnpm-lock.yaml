@@ -534,6 +534,12 @@ importers:
       '@ds/streams':
         specifier: workspace:*
         version: link:../../packages/streams
+      playwright-core:
+        specifier: 1.65.1
+        version: 1.65.1
+      vite:
+        specifier: 8.3.8
+        version: 8.3.8(@types/node@20.19.25)(esbuild@0.27.7)
 
   apps/flights:
     dependencies:

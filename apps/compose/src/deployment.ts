@@ -1,10 +1,10 @@
 import type { Shop } from './shop.ts';
 
-export const TRANSPORTS = ['websocket', 'nats', 'simulator'] as const;
+export const TRANSPORTS = ['websocket', 'nats', 'cluster', 'simulator'] as const;
 
 export type TransportName = (typeof TRANSPORTS)[number];
 
-/** Three nodes, in processes or in the simulator. */
+/** The nodes, in processes or in the simulator. */
 export interface Deployment {
   /** Starts or restarts a node, and resolves when it serves. That needs a majority of the nodes. */
   start(id: string): Promise<void>;

@@ -2,7 +2,7 @@ import type { Clock } from '@ds/clock';
 import type { FileSystem } from '@ds/storage';
 import type { Transport } from '@ds/transport';
 
-/** Everything that differs between a process and the simulator. */
+/** Everything that differs between a process, a browser tab and the simulator. */
 export interface Host {
   readonly self: string;
   readonly transport: Transport;

@@ -1,23 +1,42 @@
 /** `npm run demo -- compose` */
-import { DemoError, runDemo } from '@ds/demo';
+import { fileURLToPath } from 'node:url';
+import { DemoError, PageServer, runDemo, type Terminal } from '@ds/demo';
 import { TRANSPORTS } from './deployment.ts';
 import { Processes } from './processes.ts';
 import { Simulated } from './simulated.ts';
 import { type Check, tellStory } from './story.ts';
 
-await runDemo({
-  help: `Three nodes that each use nine packages over one transport. Kills a node, checks each
-package's guarantee, and exits with 0 if all hold. It has no page, so it is always headless.
+const CHOICES = [...TRANSPORTS, 'tabs'].join(', ');
 
-  --transport NAME   ${TRANSPORTS.join(', ')} (default: websocket)
+/** Serves static files only: the nodes run in the visitor's tabs. */
+async function serveTabs(port: number, { say, interrupted }: Terminal): Promise<number> {
+  const directory = fileURLToPath(new URL('./web', import.meta.url));
+  const page = await PageServer.listen({ directory, port, obey: () => undefined });
+  say(`Open the first node: ${page.url}\nPress Ctrl-C to stop.`);
+  await interrupted;
+  await page.close();
+  return 0;
+}
+
+await runDemo({
+  help: `Three nodes that each use nine packages over one transport. Kills a node, adds one and
+retires one, checks each guarantee, and exits with 0 if all hold. With --transport tabs, it serves
+a page instead, on which the nodes run in your browser's tabs.
+
+  --transport NAME   ${CHOICES} (default: websocket)
   --seed N           the simulator's seed (default: 1)
+  --port PORT        the page's port, which is part of the origin that owns the data
   --json             prints the checks as JSON on the last line
 `,
   options: { transport: 'text', seed: [0, 2 ** 32 - 1] },
-  async run({ transport: name = 'websocket', seed = 1, json }, { say, signal }) {
+  async run({ transport: name = 'websocket', seed = 1, json, port, headless }, terminal) {
+    const { say, signal } = terminal;
+    if (name === 'tabs' && headless)
+      throw new DemoError('--transport tabs needs a browser; omit --headless.');
+    if (name === 'tabs') return serveTabs(port, terminal);
     const transport = TRANSPORTS.find((each) => each === name);
     if (transport === undefined) {
-      throw new DemoError(`--transport must be one of ${TRANSPORTS.join(', ')}, got ${name}.`);
+      throw new DemoError(`--transport must be one of ${CHOICES}, got ${name}.`);
     }
     const nodes =
       transport === 'simulator' ? new Simulated(seed, say) : new Processes(transport, signal);

@@ -2,6 +2,7 @@
 import { systemClock } from '@ds/clock';
 import { nodeFileSystem } from '@ds/storage/node';
 import type { Transport } from '@ds/transport';
+import { openProcessTransport } from '@ds/transport/processes';
 import { openNatsTransport } from '@ds/transport-nats';
 import { openWebSocketTransport } from '@ds/transport-ws';
 import { openNode } from './node.ts';
@@ -9,6 +10,7 @@ import type { Call, Reply, Settings } from './processes.ts';
 import { codeOf, Shop } from './shop.ts';
 
 function openTransport({ self, key: hex, network }: Settings): Promise<Transport> {
+  if (network === 'cluster') return openProcessTransport({ self, joinTimeoutMs: 60_000 });
   const key = Buffer.from(hex, 'hex');
   if ('servers' in network) return openNatsTransport({ self, key, cluster: 'shop', ...network });
   const listen = { port: Number(new URL(network.peers[self]!).port) };
@@ -38,6 +40,10 @@ async function answer({ id, method, args }: Call): Promise<Reply> {
   }
 }
 
-process.on('message', async (call: Call) => process.send!(await answer(call)));
+process.on('message', async (message: object) => {
+  // In a cluster, the transport shares this channel.
+  if (!('@ds/transport' in message)) process.send!(await answer(message as Call));
+});
+process.send!({ isListening: true });
 // A node never outlives the demo.
 process.on('disconnect', () => process.exit());

@@ -3,17 +3,20 @@ import { ClusterCache } from '@ds/cache/cluster';
 import { HybridLogicalClock } from '@ds/clock';
 import { Document } from '@ds/crdt/document';
 import { replicate } from '@ds/crdt/sync';
-import { HashRing } from '@ds/hashring';
 import { applyJournal, openReplicatedJournal } from '@ds/journal/machine';
 import { DistributedLimiter } from '@ds/ratelimit/distributed';
 import { openSagas, type Sagas } from '@ds/saga';
 import { openBtreeStore } from '@ds/storage-btree';
 import { openLsmStore } from '@ds/storage-lsm';
 import type { Host } from './host.ts';
+import { type Membership, type OpenMembership, openMembership } from './membership.ts';
 import { type Group, openGroup } from './raft-group.ts';
-import { applyStock, BOARD, LIMIT, NODES, type Order, orderSaga } from './rules.ts';
+import { applyStock, BOARD, LIMIT, type Order, orderSaga } from './rules.ts';
 
-export async function openNode(host: Host): Promise<ShopNode> {
+export async function openNode(
+  host: Host,
+  join: OpenMembership = openMembership,
+): Promise<ShopNode> {
   const { self, transport, fileSystem, directory, clock, random, onProblem } = host;
   const ports = { transport, clock, random, onProblem };
 
@@ -23,9 +26,9 @@ export async function openNode(host: Host): Promise<ShopNode> {
   const stock = await openGroup(host, 'stock', { store: lsm, apply: applyStock });
   const orders = await openGroup(host, 'orders', { store: btree, apply: applyJournal });
 
-  // The cache and the limiter find each key's owner on one ring. It is fixed, so it has no lag.
-  const view = new HashRing({ epoch: 1, nodes: NODES });
-  const leases = { leaseMs: 1_000, viewLagMs: 0 };
+  // The cache and the limiter find each key's owner on one ring. Nodes join and leave it.
+  const membership = await join(host, [stock.member, orders.member]);
+  const { view, leases } = membership;
   const cache = new ClusterCache<number>({ ...ports, view, ...leases, maxEntries: 1_000 });
   const limiter = new DistributedLimiter({ ...ports, view, ...LIMIT, whenUnavailable: 'deny' });
 
@@ -41,12 +44,12 @@ export async function openNode(host: Host): Promise<ShopNode> {
   const order = orderSaga(self, stock.client);
   const sagas = await openSagas({ journal, sagas: [order], leaseMs: 3_000, clock, random });
 
-  return { stock, view, cache, limiter, board, timestamps, order, sagas };
+  return { stock, membership, cache, limiter, board, timestamps, order, sagas };
 }
 
 export interface ShopNode {
   readonly stock: Group;
-  readonly view: HashRing;
+  readonly membership: Membership;
   readonly cache: Pick<ClusterCache<number>, 'fetch' | 'delete' | 'status'>;
   readonly limiter: Pick<DistributedLimiter, 'decide'>;
   readonly board: Document<typeof BOARD>;

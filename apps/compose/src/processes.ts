@@ -1,21 +1,27 @@
-/** Runs each node as a child process, with its files in a temporary directory. */
-import { type ChildProcess, fork } from 'node:child_process';
+/** Runs each node as a child process or a `node:cluster` worker, with its files in a temporary directory. */
+import { type ChildProcess, fork, type StdioOptions } from 'node:child_process';
+import cluster from 'node:cluster';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { fileURLToPath } from 'node:url';
 import { DemoError, freePorts, type NatsServer, startNatsServer } from '@ds/demo';
+import { ProcessRelay } from '@ds/transport/processes';
 import type { Deployment } from './deployment.ts';
-import { NODES } from './rules.ts';
+import { NEWCOMER, NODES } from './rules.ts';
 import type { Shop } from './shop.ts';
 
 export interface Settings {
   readonly self: string;
   readonly key: string;
   readonly directory: string;
-  readonly network: { readonly servers: string } | { readonly peers: Record<string, string> };
+  readonly network:
+    | 'cluster'
+    | { readonly servers: string }
+    | { readonly peers: Record<string, string> };
 }
 
 export interface Call {
@@ -34,7 +40,8 @@ export interface Reply {
 const TIMEOUT_MS = 300_000;
 
 export class Processes implements Deployment {
-  readonly #transport: 'websocket' | 'nats';
+  readonly #transport: 'websocket' | 'nats' | 'cluster';
+  readonly #relay = new ProcessRelay();
   readonly #directory = mkdtempSync(join(tmpdir(), 'ds-compose-'));
   readonly #key = randomBytes(32).toString('hex');
   readonly #children = new Map<string, ChildProcess>();
@@ -45,7 +52,7 @@ export class Processes implements Deployment {
   #nats: NatsServer | undefined;
   #lastCall = 0;
 
-  constructor(transport: 'websocket' | 'nats', signal: AbortSignal) {
+  constructor(transport: 'websocket' | 'nats' | 'cluster', signal: AbortSignal) {
     this.#transport = transport;
     this.#ended = this.#failed.signal;
     signal.addEventListener('abort', () => this.#failed.abort(signal.reason), { once: true });
@@ -53,9 +60,9 @@ export class Processes implements Deployment {
 
   async start(self: string): Promise<void> {
     this.#network ??= this.#openNetwork();
-    const network = await this.#network;
+    const network = networkOf(self, await this.#network);
     this.#ended.throwIfAborted();
-    const child = fork(new URL('./node.js', import.meta.url), { stdio: ['ignore', 2, 2, 'ipc'] });
+    const child = this.#fork();
     this.#children.set(self, child);
     child.on('message', (reply: Reply) => this.#waiting.get(reply.id)?.(reply));
     child.on('error', (error) => this.#failed.abort(error));
@@ -64,6 +71,8 @@ export class Processes implements Deployment {
       this.#children.delete(self);
       this.#failed.abort(new DemoError(`Node ${self} exited with ${code ?? signal}.`));
     });
+    // A cluster worker drops the messages that arrive before its program listens.
+    await once(child, 'message');
     const directory = join(this.#directory, self);
     await this.#call(self, 'open', [
       { self, key: this.#key, directory, network } satisfies Settings,
@@ -100,18 +109,32 @@ export class Processes implements Deployment {
 
   async close(): Promise<void> {
     this.#failed.abort(new DemoError('The demo has ended.'));
-    await Promise.all([...NODES.map((id) => this.kill(id)), Promise.allSettled([this.#network])]);
+    await Promise.all([
+      ...[...this.#children.keys()].map((id) => this.kill(id)),
+      Promise.allSettled([this.#network]),
+    ]);
     await this.#nats?.close();
     rmSync(this.#directory, { recursive: true, force: true });
   }
 
+  #fork(): ChildProcess {
+    const exec = fileURLToPath(new URL('./node.js', import.meta.url));
+    const stdio: StdioOptions = ['ignore', 2, 2, 'ipc'];
+    if (this.#transport !== 'cluster') return fork(exec, { stdio });
+    cluster.setupPrimary({ exec, args: [], stdio });
+    // A worker repeats the errors of its process, which `start` handles.
+    return this.#relay.add(cluster.fork().on('error', () => {})).process;
+  }
+
   async #openNetwork(): Promise<Settings['network']> {
+    if (this.#transport === 'cluster') return 'cluster';
     if (this.#transport === 'nats') {
       this.#nats = await startNatsServer((error) => this.#failed.abort(error));
       return { servers: this.#nats.url };
     }
-    const ports = await freePorts(NODES.length);
-    return { peers: Object.fromEntries(NODES.map((id, i) => [id, `ws://127.0.0.1:${ports[i]}`])) };
+    const ids = [...NODES, NEWCOMER];
+    const ports = await freePorts(ids.length);
+    return { peers: Object.fromEntries(ids.map((id, i) => [id, `ws://127.0.0.1:${ports[i]}`])) };
   }
 
   async #call(node: string, method: Call['method'], args: readonly unknown[]): Promise<unknown> {
@@ -126,4 +149,10 @@ export class Processes implements Deployment {
       throw Object.assign(new DemoError(`${node}: ${error.message}`), { code: error.code });
     return result;
   }
+}
+
+/** The founders do not know the address of the newcomer, which dials them. */
+function networkOf(self: string, network: Settings['network']): Settings['network'] {
+  if (network === 'cluster' || 'servers' in network || self === NEWCOMER) return network;
+  return { peers: Object.fromEntries(NODES.map((id) => [id, network.peers[id]!])) };
 }

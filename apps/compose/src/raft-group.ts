@@ -28,7 +28,9 @@ export async function openGroup(
   const directory = `${host.directory}/${name}-log`;
   const log = await openRaftLog({ ...identity, fileSystem, directory, segmentBytes: 2 ** 16 });
   const machine = await openKvStateMachine(state);
-  const group = { ...identity, name, members: NODES, heartbeatIntervalMs: 200 };
+  // A node that is not a founder starts without members, and waits until the leader adds it.
+  const members = NODES.includes(self) ? NODES : [];
+  const group = { ...identity, name, members, heartbeatIntervalMs: 200 };
   const member = await openRaftNode({ ...group, ...ports, log, machine });
   const client = new RaftClient({ ...ports, name: `${name}-client`, servers: NODES, member });
   return { machine, member, client };

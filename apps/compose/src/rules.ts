@@ -4,7 +4,10 @@ import type { RaftClient, Transaction } from '@ds/raft';
 import { NonRetryableError, type Saga, saga } from '@ds/saga';
 import type { Reader } from '@ds/storage';
 
+/** The founding nodes. */
 export const NODES: readonly string[] = ['a', 'b', 'c'];
+/** The node that joins later. */
+export const NEWCOMER = 'd';
 export const LIMIT = { limit: 5, per: 'day' } as const;
 const NOTE = { text: '', wallMs: 0, logical: 0 };
 /** The schema of the shared document: notes with hybrid timestamps. */

@@ -7,6 +7,13 @@ export interface Note extends HybridTimestamp {
   readonly text: string;
 }
 
+export interface OrderRow extends Partial<OrderResults> {
+  readonly id: string;
+  readonly state: string;
+}
+
+const LISTED_ORDERS = 8;
+
 export class Shop {
   readonly #node: ShopNode;
 
@@ -18,8 +25,17 @@ export class Shop {
     return this.#node.stock.member.status().leader;
   }
 
-  async ownerOf(key: string): Promise<string> {
-    return this.#node.view.ownerOf(key).node;
+  async ownerOf(key: string): Promise<string | undefined> {
+    return this.#node.membership.view()?.ownerOf(key).node;
+  }
+
+  async ring(): Promise<{ epoch: number; nodes: string[] } | undefined> {
+    const ring = this.#node.membership.view();
+    return ring && { epoch: ring.epoch, nodes: ring.nodes.map(({ id }) => id).sort() };
+  }
+
+  retire(id: string): Promise<void> {
+    return this.#node.membership.retire(id);
   }
 
   increment(counter: string): Promise<number> {
@@ -67,6 +83,27 @@ export class Shop {
 
   async placeOrder(id: string): Promise<void> {
     await this.#node.sagas.start(this.#node.order, id, id);
+  }
+
+  async placeNextOrder(): Promise<void> {
+    await this.placeOrder(`order-${await this.increment('orders')}`);
+  }
+
+  /** The last orders of `placeNextOrder`, newest first. */
+  async latestOrders(): Promise<OrderRow[]> {
+    const last = await this.read('orders');
+    const rows: OrderRow[] = [];
+    for (let number = last; number > Math.max(0, last - LISTED_ORDERS); number -= 1) {
+      const id = `order-${number}`;
+      try {
+        const { state, ending, results } = await this.#node.sagas.describe(id);
+        rows.push({ id, state: ending ?? state, ...(results as Partial<OrderResults>) });
+      } catch (error) {
+        // Its number was drawn, and its node has not started it yet, or died before it could.
+        if (codeOf(error) !== 'SAGA_NOT_FOUND') throw error;
+      }
+    }
+    return rows;
   }
 
   async awaitsPayment(id: string): Promise<boolean> {

@@ -1,8 +1,8 @@
-/** What the demo does: uses every package, kills the Raft leader, and checks each guarantee. */
+/** What the demo does: uses every package, kills the Raft leader, replaces a node, and checks each guarantee. */
 import { isDeepStrictEqual } from 'node:util';
 import { compareTimestamps } from '@ds/clock';
 import type { Deployment } from './deployment.ts';
-import { LIMIT, NODES, RESERVED } from './rules.ts';
+import { LIMIT, NEWCOMER, NODES, RESERVED } from './rules.ts';
 import { type Shop, unlessUnavailable } from './shop.ts';
 
 export interface Check {
@@ -40,15 +40,15 @@ export async function tellStory(nodes: Deployment, narrator: Narrator): Promise<
   const [first, second] = survivors.map((id) => nodes.shop(id)) as [Shop, Shop];
   narrator.say(`Nodes ${NODES.join(', ')} are up, and ${victim} leads.`);
 
-  // The ring is fixed, so the keys of a dead node have no owner until it returns.
+  // The keys of a dead node move, and a new owner begins with full buckets. These keys stay.
   let keys = 0;
   const keyOfSurvivor = (prefix: string): Promise<string> =>
     until(async () => {
       const key = `${prefix}-${++keys}`;
-      return (await first.ownerOf(key)) !== victim && key;
+      return survivors.includes((await first.ownerOf(key)) ?? victim) && key;
     });
   const user = await keyOfSurvivor('user');
-  const owners = await on(NODES, (shop) => shop.ownerOf(user));
+  const owners = await on(NODES, (shop) => until(() => shop.ownerOf(user)));
   check(
     'hashring',
     new Set(owners).size === 1,
@@ -64,6 +64,7 @@ export async function tellStory(nodes: Deployment, narrator: Narrator): Promise<
   });
   narrator.say(`All three have cached ${price}, which was loaded once.`);
 
+  const { epoch } = await until(() => first.ring());
   await until(() => nodes.shop(victim).admit(user));
   const question = await nodes.shop(victim).addNote(`${victim}: who ships ${ORDER}?`);
   await until(async () =>
@@ -111,9 +112,11 @@ export async function tellStory(nodes: Deployment, narrator: Narrator): Promise<
     const decision = await until(async () => ({ isAllowed: await shop.admit(user) }));
     if (decision.isAllowed) allowed += 1;
   }
+  // One change drops the dead node. On a stalled machine there are more, which may move the key.
+  const moves = Math.max(0, (await until(() => first.ring())).epoch - epoch - 1);
   check(
     'ratelimit',
-    allowed > 1 && allowed <= LIMIT.limit,
+    allowed > 1 && allowed <= LIMIT.limit * (1 + moves),
     `${allowed} of ${requests + 1} requests on three nodes were allowed, with a limit of ${LIMIT.limit}`,
   );
 
@@ -149,5 +152,39 @@ export async function tellStory(nodes: Deployment, narrator: Narrator): Promise<
     'crdt',
     boards.every((board) => isDeepStrictEqual(board, boards[0])),
     `the three boards read ${JSON.stringify(texts)}`,
+  );
+
+  // One survivor retires. The other raises a price throughout, which the restarted node reads.
+  const [staying, retiring] = survivors as [string, string];
+  const load = { isOn: true, writes: 0, wrong: 0 };
+  const loading = (async () => {
+    while (load.isOn) {
+      const written = await unlessUnavailable(first.incrementCached('busy'));
+      load.writes += 1;
+      const read = await nodes.shop(victim).readCached('busy');
+      if (written !== undefined && (written !== load.writes || read !== written)) load.wrong += 1;
+      await nodes.sleep(POLL_MS);
+    }
+  })();
+  const replacing = (async () => {
+    await nodes.start(NEWCOMER);
+    narrator.say(`\n${NEWCOMER} has joined under load.`);
+    await first.retire(retiring);
+    await nodes.kill(retiring);
+    narrator.say(`${retiring} has retired.`);
+    load.isOn = false;
+  })();
+  await Promise.all([loading, replacing]);
+  const remaining = [staying, victim, NEWCOMER].sort();
+  await until(async () =>
+    (await on(remaining, (shop) => shop.ring())).every((ring) =>
+      isDeepStrictEqual(ring?.nodes, remaining),
+    ),
+  );
+  const writes = await nodes.shop(NEWCOMER).read('busy');
+  check(
+    'raft/ring',
+    load.wrong === 0 && writes === load.writes,
+    `the ring is ${remaining.join(', ')}; ${NEWCOMER} reads ${writes} of ${load.writes} writes, and ${load.wrong} reads were stale`,
   );
 }

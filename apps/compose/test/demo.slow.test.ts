@@ -9,20 +9,24 @@ import { TRANSPORTS } from '../src/deployment.ts';
 import type { Check } from '../src/story.ts';
 
 const run = demoRunner({ root: fileURLToPath(new URL('..', import.meta.url)), programs: PROGRAMS });
-const PACKAGES = 'cache clock crdt hashring raft ratelimit saga storage-btree storage-lsm';
+const PACKAGES =
+  'cache clock crdt hashring raft raft/ring ratelimit saga storage-btree storage-lsm';
 
 function hasNats(): boolean {
   const env = { ...process.env, PATH: `${process.env.PATH}${delimiter}/usr/sbin` };
   return spawnSync(process.env.NATS_SERVER || 'nats-server', ['--version'], { env }).status === 0;
 }
 
-it.for(TRANSPORTS)('all nine guarantees survive a kill: %s', async (transport, context) => {
-  context.skip(transport === 'nats' && process.env.CI !== 'true' && !hasNats(), 'no nats-server');
-  const demo = run(context, '--headless', '--json', '--transport', transport);
-  expect([await demo.exited, demo.output]).toEqual([0, expect.stringContaining('9 of 9')]);
-  const { checks } = demo.result<{ checks: Check[] }>();
-  expect(checks.map((check) => check.package).sort()).toEqual(PACKAGES.split(' '));
-});
+it.for(TRANSPORTS)(
+  'all guarantees survive a kill and a change of nodes: %s',
+  async (transport, context) => {
+    context.skip(transport === 'nats' && process.env.CI !== 'true' && !hasNats(), 'no nats-server');
+    const demo = run(context, '--headless', '--json', '--transport', transport);
+    expect([await demo.exited, demo.output]).toEqual([0, expect.stringContaining('10 of 10')]);
+    const { checks } = demo.result<{ checks: Check[] }>();
+    expect(checks.map((check) => check.package).sort()).toEqual(PACKAGES.split(' '));
+  },
+);
 
 it('an unknown transport is rejected with the known ones', async (context) => {
   const demo = run(context, '--transport', 'pigeon');

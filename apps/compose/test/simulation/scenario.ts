@@ -5,7 +5,9 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import { compareTimestamps, sleep } from '@ds/clock';
+import { HashRing } from '@ds/hashring';
 import { chaos, drawOne, type NodeEnvironment, skewClocks, World } from '@ds/sim';
+import type { OpenMembership } from '../../src/membership.ts';
 import { openNode, type ShopNode } from '../../src/node.ts';
 import { LIMIT, NODES, RESERVED } from '../../src/rules.ts';
 import { codeOf, Shop, unlessUnavailable } from '../../src/shop.ts';
@@ -32,6 +34,14 @@ export type Counts = Record<
 
 const CHAOS_MS = 2_000;
 const USER = 'ada';
+const RING = new HashRing({ epoch: 1, nodes: NODES });
+
+/** A fixed ring keeps the limiter's bound exact. ring-scenario.ts changes one under faults. */
+const fixedMembership: OpenMembership = async () => ({
+  view: () => RING,
+  leases: { leaseMs: 1_000, viewLagMs: 0 },
+  retire: () => Promise.reject(new Error('the ring is fixed')),
+});
 
 export async function runShop(seed: number, mutant?: Mutant): Promise<Counts> {
   const world = new World({ seed });
@@ -39,9 +49,12 @@ export async function runShop(seed: number, mutant?: Mutant): Promise<Counts> {
   try {
     for (const id of NODES) {
       world.addNode(id, async (host) => {
-        const node = await openNode({ ...host, directory: 'data', onProblem: () => {} });
+        const node = await openNode(
+          { ...host, directory: 'data', onProblem: () => {} },
+          fixedMembership,
+        );
         const shop = new Shop({ ...node, ...mutant?.(node, host) });
-        audit.startCallers(shop, host, node.view.ownerOf(USER).node);
+        audit.startCallers(shop, host, RING.ownerOf(USER).node);
         return shop;
       });
     }

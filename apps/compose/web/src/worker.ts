@@ -1,0 +1,51 @@
+/** The program of one tab's node: the same `openNode`, on the browser's disk and between tabs. */
+import { systemClock as clock, sleep } from '@ds/clock';
+import { openOpfsFileSystem } from '@ds/storage/browser';
+import type { Transport } from '@ds/transport';
+import { openTabTransport } from '@ds/transport/tabs';
+import { openNode } from '../../src/node.ts';
+import { type OrderRow, Shop } from '../../src/shop.ts';
+import type { Command, Snapshot } from './messages.ts';
+
+const REFRESH_MS = 300;
+
+let transport: Transport | undefined;
+let shop: Shop | undefined;
+let orders: readonly OrderRow[] | undefined;
+let failure: string | undefined;
+
+function fail(error: unknown): void {
+  failure = error instanceof Error ? error.message : String(error);
+}
+
+async function run(self: string): Promise<never> {
+  const fileSystem = await openOpfsFileSystem({ name: `shop-${self}` });
+  transport = await openTabTransport({ self, network: 'shop' });
+  const onProblem = (problem: string): void => console.warn(`${self}: ${problem}`);
+  const ports = { transport, fileSystem, clock, random: Math.random, onProblem };
+  shop = new Shop(await openNode({ self, directory: 'data', ...ports }));
+  for (;;) {
+    // Without a majority this waits, and the page keeps the last orders that it has read.
+    try {
+      orders = await shop.latestOrders();
+    } catch (error) {
+      onProblem(`cannot read the orders: ${error}`);
+    }
+    await sleep(clock, REFRESH_MS);
+  }
+}
+
+function obey(command: Command): Promise<unknown> {
+  if (command.type === 'start') return run(command.self);
+  failure = undefined;
+  if (command.type === 'order') return shop!.placeNextOrder();
+  return command.type === 'pay' ? shop!.pay(command.id, true) : shop!.retire(command.id);
+}
+
+addEventListener('message', ({ data }) => void obey(data as Command).catch(fail));
+
+setInterval(async () => {
+  const up = transport ? [transport.self, ...transport.peers()] : [];
+  const [ring, leader] = [await shop?.ring(), await shop?.leader()];
+  postMessage({ up, ring: ring?.nodes, leader, orders, failure } satisfies Snapshot);
+}, REFRESH_MS);
