@@ -172,10 +172,10 @@ class LocalTransport implements Transport, AsyncDisposable {
 
   async #leave(): Promise<void> {
     this.flush();
+    // As on the other transports. Protocols stop sending when they see their peers go down.
+    for (const address of this.#byAddress.keys()) this.#disconnect(address);
     this.#table.close();
     this.#loopback.close();
-    this.#byAddress.clear();
-    this.#byId.clear();
     await this.#attachment!.leave();
   }
 

@@ -50,7 +50,9 @@ export async function openThreadTransport(
 ): Promise<Transport & AsyncDisposable> {
   const { port } = checkOptions('openThreadTransport', options, {
     ...LOCAL_FIELDS,
-    port: required(object('a port from ThreadRelay.createPort', 'postMessage', 'on', 'close')),
+    port: required(
+      object<NodePort>('a port from ThreadRelay.createPort', 'postMessage', 'on', 'close'),
+    ),
   });
   return openLocalTransport(options, threadMedium(port));
 }

@@ -46,6 +46,17 @@ export function remotePeerTests({ it, expect }: TestRunner, create: () => Remote
     await transport.close();
   });
 
+  it('a transport that closes reports its peers as down to its own listeners', async () => {
+    const peers = create();
+    const [one, other] = [await peers.open('one'), await peers.open('other')];
+    await until(() => [...one.peers()].length === 1);
+    const events: string[] = [];
+    one.onPeer(({ kind, peer }) => events.push(`${peer} ${kind}`));
+    await one.close();
+    expect(events).toEqual(['other down']);
+    await other.close();
+  });
+
   it('an id in use is refused, and is free once its node has closed', async () => {
     const peers = create();
     const first = await peers.open('twin');
