@@ -80,14 +80,16 @@ async function churn(fileSystem: FileSystem, allowed: string[]): Promise<void> {
     await fileSystem.syncDirectory('/');
     allowed.splice(0, allowed.length - 1);
   };
-  for (let round = 0; round < 3; round += 1) {
+  for (let round = 0; round < 2; round += 1) {
     const file = fileSystem.open('draft', { mode: 'create' });
     file.write(0, new TextEncoder().encode(`round ${round}`));
     await file.datasync();
     file.close();
     await step(() => fileSystem.rename('draft', 'state'));
-    // It reuses the slot of an earlier state, and must never show that state's bytes.
-    await step(() => fileSystem.open(`empty-${round}`, { mode: 'create' }).close());
+    // One of these reuses the slot of an earlier state, and must never show that state's bytes.
+    for (const name of [`a${round}`, `b${round}`, `c${round}`]) {
+      await step(() => fileSystem.open(name, { mode: 'create' }).close());
+    }
     await step(() => fileSystem.link('state', 'copy'));
     await step(() => fileSystem.remove('copy'));
   }

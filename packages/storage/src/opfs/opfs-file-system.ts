@@ -6,6 +6,7 @@
 import { systemClock } from '@ds/clock';
 import {
   checkOptions,
+  eitherSignal,
   type Fields,
   integer,
   messageOf,
@@ -152,7 +153,7 @@ function acquireLock(options: OpfsFileSystemOptions): Promise<() => Promise<void
     const timer = Number.isFinite(lockTimeoutMs)
       ? systemClock.setTimer(lockTimeoutMs, expire)
       : undefined;
-    const either = AbortSignal.any(signal ? [signal, timeout.signal] : [timeout.signal]);
+    const either = eitherSignal(signal, timeout.signal);
     try {
       return (await request({ signal: either }))!;
     } catch (error) {

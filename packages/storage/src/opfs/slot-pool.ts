@@ -68,7 +68,7 @@ export class SlotPool {
 
   /** @throws {StorageError} `STORAGE_TOO_MANY_FILES`, or the error that keeps the pool empty */
   take(path: string): Slot {
-    const slot = this.#spare.pop();
+    const slot = this.#spare.shift();
     const cause = this.#problem;
     if (this.#isLow()) void this.refill();
     if (slot !== undefined) return slot;
