@@ -519,6 +519,9 @@ importers:
       '@ds/gossip':
         specifier: workspace:*
         version: link:../../packages/gossip
+      '@ds/internal':
+        specifier: workspace:*
+        version: link:../../packages/internal
       '@ds/kv':
         specifier: workspace:*
         version: link:../../packages/kv
@@ -1359,6 +1362,13 @@ importers:
       msgpackr:
         specifier: 2.1.3
         version: 2.1.3
+    devDependencies:
+      esbuild:
+        specifier: 0.27.7
+        version: 0.27.7
+      playwright-core:
+        specifier: 1.65.1
+        version: 1.65.1
 
   packages/journal:
     dependencies:

@@ -16,7 +16,7 @@ import { build } from 'esbuild';
 const PROGRAMS = { chromium: '/usr/bin/chromium', firefox: '/usr/bin/firefox-esr' };
 
 export type BrowserName = keyof typeof PROGRAMS;
-export const BROWSERS = Object.keys(PROGRAMS) as BrowserName[];
+export const BROWSERS: readonly BrowserName[] = Object.keys(PROGRAMS) as BrowserName[];
 
 /** In CI a missing browser is a failure, and elsewhere a reason to skip. */
 export function lacksBrowser(name: BrowserName): boolean {

@@ -1,10 +1,9 @@
 /** Kills Chromium during writes. `DS_KILLS=200` sets the number of kills. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
+import { BrowserRun, lacksBrowser } from '@ds/internal/browsers';
 import { seededRandom } from '@ds/sim';
 import { expect, it } from 'vitest';
-// @boundaries-ignore browsers are started in one way, at the root
-import { BrowserRun, lacksBrowser } from '../../../../scripts/testing/browsers.ts';
 
 const KILLS = Number(process.env.DS_KILLS ?? 2);
 const file = (name: string): string => fileURLToPath(new URL(name, import.meta.url));

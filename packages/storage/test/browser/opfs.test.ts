@@ -1,7 +1,6 @@
 import { fileURLToPath } from 'node:url';
+import { BROWSERS, BrowserRun, lacksBrowser } from '@ds/internal/browsers';
 import { expect, it } from 'vitest';
-// @boundaries-ignore browsers are started in one way, at the root
-import { BROWSERS, BrowserRun, lacksBrowser } from '../../../../scripts/testing/browsers.ts';
 
 const file = (name: string): string => fileURLToPath(new URL(name, import.meta.url));
 

@@ -57,7 +57,9 @@ const results = await runSuite((runner) => {
     await fill(subject);
     const grow = async () => file.preallocate(2 ** 22);
     expect(await codeOf(grow())).toBe('STORAGE_FULL');
-    fileSystem.remove(`${root}/filler-0`);
+    for (const name of fileSystem.list(root)) {
+      if (name !== 'other') fileSystem.remove(`${root}/${name}`);
+    }
     await fileSystem.syncDirectory(root);
     // The browser may take a moment to account for it.
     for (let tries = 0; tries < 200 && (await codeOf(grow())); tries += 1) {
