@@ -7,6 +7,8 @@ export default defineConfig({
   format: ['esm'],
   target: 'es2023',
   platform: 'node',
+  // The browser's benchmark takes these from the root.
+  external: ['esbuild', 'playwright-core'],
   sourcemap: true,
   clean: true,
 });

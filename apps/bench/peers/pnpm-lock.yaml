@@ -29,12 +29,18 @@ importers:
       '@fastify/http-proxy':
         specifier: 11.6.5
         version: 11.6.5
+      '@sqlite.org/sqlite-wasm':
+        specifier: 3.55.0-build1
+        version: 3.55.0-build1
       '@thi.ng/vclock':
         specifier: 0.1.10
         version: 0.1.10
       better-sqlite3:
         specifier: 12.9.0
         version: 12.9.0
+      browser-level:
+        specifier: 3.0.0
+        version: 3.0.0
       bullmq:
         specifier: 6.9.0
         version: 6.9.0(ioredis@6.2.0)(pg@8.23.1)(redis@6.4.0)
@@ -56,6 +62,9 @@ importers:
       etcd3:
         specifier: 1.1.2
         version: 1.1.2
+      events:
+        specifier: 3.3.0
+        version: 3.3.0
       express-rate-limit:
         specifier: 8.7.6
         version: 8.7.6(express@5.3.0)
@@ -581,6 +590,10 @@ packages:
     peerDependencies:
       '@redis/client': ^6.4.0
 
+  '@sqlite.org/sqlite-wasm@3.55.0-build1':
+    resolution: {integrity: sha512-2ajHNbyUy2uYQRSRJzHOV/AofeV2Cf0EuXg/3oCvlvJa7QXurx2BEn5YiDsCpnUcilXbtc178Tf5um1ZpYZ5BA==}
+    engines: {node: '>=22'}
+
   '@thi.ng/api@7.2.0':
     resolution: {integrity: sha512-4NcwHXxwPF/JgJG/jSFd9rjfQNguF0QrHvd6e+CEf4T0sFChqetW6ZmJ6/a2X+noDVntgulegA+Bx0HHzw+Tyw==}
 
@@ -707,6 +720,9 @@ packages:
   body-parser@2.4.0:
     resolution: {integrity: sha512-Ifk1KcLrxaGt1occQagQNFNNOqRt1LFuehEnHHzB8Z6cRgIxRU1TBaiIsUiCdA+gy5PL7Y1IX31DNKkRmxtXjQ==}
     engines: {node: '>=18'}
+
+  browser-level@3.0.0:
+    resolution: {integrity: sha512-kGXtLh29jMwqKaskz5xeDLtCtN1KBz/DbQSqmvH7QdJiyGRC7RAM8PPg6gvUiNMa+wVnaxS9eSmEtP/f5ajOVw==}
 
   bson@7.4.0:
     resolution: {integrity: sha512-zFNJ0eg6BmjzPzZRrwJzh67B9BIRQglcfD9TLJen6hazs2OCBo8xzpRXhcAVhJF/L+7zUlyTgceVBszLqwiHOg==}
@@ -2484,6 +2500,8 @@ snapshots:
     dependencies:
       '@redis/client': 6.4.0
 
+  '@sqlite.org/sqlite-wasm@3.55.0-build1': {}
+
   '@thi.ng/api@7.2.0': {}
 
   '@thi.ng/vclock@0.1.10':
@@ -2641,6 +2659,10 @@ snapshots:
       type-is: 2.1.0
     transitivePeerDependencies:
       - supports-color
+
+  browser-level@3.0.0:
+    dependencies:
+      abstract-level: 3.1.1
 
   bson@7.4.0: {}
 

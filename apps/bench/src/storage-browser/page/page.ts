@@ -1,0 +1,1 @@
+new Worker(`/workload.js${location.search}`, { type: 'module' });
