@@ -123,6 +123,16 @@ it("works under Jest's default settings", async () => {
   );
 });
 
+it('importing the services leaves no handle that Jest would report as open', async () => {
+  const program = `
+const open = new Map();
+const init = (id, type) => type.startsWith('ds:') && open.set(id, type);
+require('node:async_hooks').createHook({ init, destroy: (id) => open.delete(id) }).enable();
+${COMMONJS}
+process.once('beforeExit', () => setImmediate(() => console.log(JSON.stringify([...open.values()]))));`;
+  expect((await node(project, write(project, 'main.cjs', program))).trim()).toBe('[]');
+});
+
 it('works under Vitest with jsdom, whose Uint8Array is not that of Node', async () => {
   const test = `test('the cluster', async () => {
   expect(Buffer.alloc(1)).not.toBeInstanceOf(Uint8Array);

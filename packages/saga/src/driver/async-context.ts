@@ -7,7 +7,7 @@
  */
 interface Resource {
   runInAsyncScope<Result>(work: () => Result): Result;
-  emitDestroy(): Resource;
+  emitDestroy(): void;
 }
 
 interface Host {
@@ -17,8 +17,9 @@ interface Host {
 }
 
 const hooks = (globalThis as Host).process?.getBuiltinModule?.('node:async_hooks');
-// It holds only a context, which outlives this. Otherwise Jest would report it as an open handle.
-const root = hooks && new hooks.AsyncResource('ds:saga').emitDestroy();
+const root = hooks && new hooks.AsyncResource('ds:saga');
+// Its context stays usable. Without this, Jest would report the resource as an open handle.
+root?.emitDestroy();
 
 /** Calls `work` in the context in which this module was loaded, which is normally empty. */
 export function detached<Result>(work: () => Result): Result {
