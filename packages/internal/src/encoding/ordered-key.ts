@@ -41,9 +41,26 @@ const float = /* @__PURE__ */ new DataView(/* @__PURE__ */ new ArrayBuffer(8));
  * @throws {TypeError | RangeError} for a part that has no place in the order, such as NaN
  */
 export function encodeOrderedKey(key: OrderedKey): Uint8Array {
+  const plain = typeof key === 'string' ? encodePlainKey(key) : undefined;
+  if (plain !== undefined) return plain;
   const out = writeParts(key);
   out.byte(END);
   return out.take();
+}
+
+/** The commonest key, in one pass. Returns `undefined` for a string that needs UTF-8 or escapes. */
+function encodePlainKey(text: string): Uint8Array | undefined {
+  const { length } = text;
+  // The first byte of the terminator and `END` are zeros already.
+  const bytes = new Uint8Array(1 + length + TERMINATOR_BYTES + 1);
+  for (let at = 0; at < length; at += 1) {
+    const unit = text.charCodeAt(at);
+    if (unit === 0 || unit >= 0x80) return undefined;
+    bytes[1 + at] = unit;
+  }
+  bytes[0] = STRING;
+  bytes[length + TERMINATOR_BYTES] = 1;
+  return bytes;
 }
 
 /** The bytes that begin the encoding of `key`, and of each key with these leading parts. */

@@ -3,6 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { MemoryFileSystem } from '@ds/storage/memory';
 import { expect, it, onTestFinished } from 'vitest';
+// @boundaries-ignore bundles are measured the same way in every package
+import { bundleOf } from '../../../../scripts/checks/packed-bytes.ts';
 import { openBtree } from '../../src/index.ts';
 
 it('a path alone opens a store on disk, which a wrong encoding leaves unlocked and whole', async () => {
@@ -18,6 +20,14 @@ it('a path alone opens a store on disk, which a wrong encoding leaves unlocked a
   const second = await openBtree<{ name: string }>(directory);
   expect(second.get(['user', 7])?.name).toBe('Ada');
   await second.close();
+});
+
+it('a program that uses only bytes bundles none of the typed layer', () => {
+  const hasTypedLayer = (name: string): boolean => {
+    const bundle = bundleOf(`export { ${name} } from '../../src/index.ts';`, import.meta.dirname);
+    return Buffer.from(bundle).includes('STORAGE_WRONG_ENCODING');
+  };
+  expect(['openBtreeStore', 'openBtree'].map(hasTypedLayer)).toEqual([false, true]);
 });
 
 it('typed transactions are serializable, and roll back when they throw', async () => {

@@ -84,6 +84,14 @@ describe('typed keys', () => {
       SEEDED,
     ));
 
+  it('are the same alone and as a tuple of one', () =>
+    fc.assert(
+      fc.asyncProperty(fc.oneof(text, part), async (key) => {
+        expect((await filled([[key]])).db.get(key)).toBe(0);
+      }),
+      SEEDED,
+    ));
+
   it('match a tuple prefix by whole parts, and a string prefix by characters', () =>
     fc.assert(
       fc.asyncProperty(
