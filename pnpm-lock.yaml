@@ -380,6 +380,9 @@ importers:
       '@ds/raft':
         specifier: workspace:*
         version: link:../../packages/raft
+      '@ds/raft-store':
+        specifier: workspace:*
+        version: link:../../packages/raft-store
       '@ds/ratelimit':
         specifier: workspace:*
         version: link:../../packages/ratelimit
