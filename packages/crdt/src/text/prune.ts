@@ -18,10 +18,9 @@ import { BEGINNING } from './event-graph.ts';
 import { eventIdOf } from './event-ids.ts';
 import { History, type TextChange } from './history.ts';
 import { INSERT, REVERT } from './operation-log.ts';
-import { reportsById } from './reports.ts';
 import { Rope } from './rope.ts';
 import { VISIBLE } from './span-tree.ts';
-import type { CharacterRun, Reports } from './update.ts';
+import type { CharacterRun, VersionVector } from './update.ts';
 
 /** The type of the `pruning` option. Its methods are for `Text` only. */
 export interface Pruning {
@@ -30,7 +29,7 @@ export interface Pruning {
    * `history` itself if there are none. Without `replica`, retains the edits that any replica may
    * still undo.
    */
-  forget(history: History, reports: Reports, replica?: number): History;
+  forget(history: History, reports: ReadonlyMap<number, VersionVector>, replica?: number): History;
   /**
    * Applies a received snapshot. Returns the new history, or `history` if it covers the snapshot,
    * and the text change.
@@ -49,7 +48,7 @@ export interface Pruning {
  */
 export const pruning: Pruning = {
   forget(history, reports, replica) {
-    const cut = stableCut(history, reportsById(reports, history.graph.counts(), replica), replica);
+    const cut = stableCut(history, reports, replica);
     return cut === BEGINNING ? history : restOf(history, cut, snapshotAt(history, cut));
   },
   receive(history, base) {

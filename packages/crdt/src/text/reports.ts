@@ -13,7 +13,7 @@ import type { Reports, VersionVector } from './update.ts';
 export function reportsById(
   reports: Reports,
   known: VersionVector,
-  own: number | undefined,
+  own: number,
 ): ReadonlyMap<number, VersionVector> {
   const byId = new Map<number, VersionVector>();
   let unattributed: Map<number, number> | undefined;

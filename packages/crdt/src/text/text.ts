@@ -44,6 +44,7 @@ import { pendingSegments } from './pending-updates.ts';
 import type { Pruning } from './prune.ts';
 import { replayUnderNewId } from './reassign-replica.ts';
 import { ReplicaIdConflictDetector } from './replica-id-conflict.ts';
+import { reportsById } from './reports.ts';
 import { type Archive, readArchive, writeArchive } from './serialize.ts';
 import {
   BASE,
@@ -334,7 +335,8 @@ export class Text {
     }
     argument('prune: the reports', reports, reportMap);
     const { graph } = this.#history;
-    this.#opened = this.#pruning.forget(this.#history, reports, this.replica);
+    const byId = reportsById(reports, graph.counts(), this.replica);
+    this.#opened = this.#pruning.forget(this.#history, byId, this.replica);
     this.#archived = undefined;
     return graph.length - this.#opened.graph.length;
   }
