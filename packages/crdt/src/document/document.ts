@@ -299,7 +299,10 @@ export class Document<S extends DocumentSchema> {
     if (!pruning) throw new TypeError('the `pruning` option is required');
     this.#checkIdle('forget');
     const sequence = this.#steps.first ?? this.edits;
-    return pruning.forget(this.#commits, reports, { replica: this.replica, sequence });
+    // `pruning` resolves names itself, which keeps that code out of bundles that do not prune. Its
+    // released type mentions only ids.
+    const byId = reports as ReadonlyMap<number, VersionVector>;
+    return pruning.forget(this.#commits, byId, { replica: this.replica, sequence });
   }
 
   /**
