@@ -6,10 +6,13 @@ import { LOCAL_FIELDS, type LocalTransportOptions, openLocalTransport } from './
 import type { Medium, Packet } from './medium.ts';
 import { type Pipe, Relay, relayMedium } from './relay.ts';
 
+/** The host's `MessagePort`. Naming Node's would make the declarations need Node's types. */
+type Port = InstanceType<typeof MessagePort>;
+
 /** Options of {@link openThreadTransport}. */
 export interface ThreadTransportOptions extends LocalTransportOptions {
   /** A port from {@link ThreadRelay.createPort}. The transport closes it when it closes. */
-  readonly port: NodePort;
+  readonly port: Port;
 }
 
 /**
@@ -27,10 +30,10 @@ export class ThreadRelay {
   readonly #relay = new Relay();
 
   /** Returns a port for one node. Transfer it to a worker, or use it in this thread. */
-  createPort(): NodePort {
-    const { port1, port2 } = new MessageChannel() as unknown as Record<'port1' | 'port2', NodePort>;
+  createPort(): Port {
+    const { port1, port2 } = new MessageChannel();
     this.#relay.serve(pipeOf(port1));
-    port1.unref();
+    asNodePort(port1).unref();
     return port2;
   }
 }
@@ -57,7 +60,7 @@ export async function openThreadTransport(
   return openLocalTransport(options, threadMedium(port));
 }
 
-export function threadMedium(port: NodePort): Medium {
+export function threadMedium(port: Port): Medium {
   const join = relayMedium({
     pipe: pipeOf(port),
     address: crypto.randomUUID(),
@@ -77,7 +80,12 @@ export function threadMedium(port: NodePort): Medium {
   };
 }
 
-function pipeOf(port: NodePort): Pipe {
+function asNodePort(port: Port): NodePort {
+  return port as unknown as NodePort;
+}
+
+function pipeOf(given: Port): Pipe {
+  const port = asNodePort(given);
   return {
     post: (message) => port.postMessage(message),
     listen(onMessage, onClose) {

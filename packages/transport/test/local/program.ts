@@ -13,7 +13,7 @@ if (parentPort === null) {
   const relay = new ThreadRelay();
   parentPort.on('message', () => {
     const port = relay.createPort();
-    parentPort!.postMessage(port, [port]);
+    parentPort!.postMessage(port, [port as never]);
   });
 } else {
   echo(await openThreadTransport({ self: 'echo', port: workerData.port, joinTimeoutMs: 120_000 }));

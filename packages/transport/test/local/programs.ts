@@ -1,6 +1,6 @@
 /** Starts the roles of program.ts from source, in a process or a thread. */
 import { type ChildProcess, fork } from 'node:child_process';
-import { type MessagePort, Worker } from 'node:worker_threads';
+import { Worker } from 'node:worker_threads';
 
 const PROGRAM = new URL('./program.ts', import.meta.url);
 const HOOKS = new URL('../../../../scripts/testing/register-typescript.mjs', import.meta.url);
@@ -17,6 +17,6 @@ export function startThread(role: Role, port?: MessagePort): Worker {
     eval: true,
     execArgv: ['--conditions=@ds/source'],
     workerData: { role, port },
-    transferList: port ? [port] : [],
+    transferList: port ? [port as never] : [],
   });
 }
