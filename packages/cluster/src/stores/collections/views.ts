@@ -40,10 +40,13 @@ const LIST: Fields<CollectionListOptions> = {
   reverse: flag,
   cursor: ID,
 };
-const TTL = validator<number | null>(
-  'a positive integer, or null for no TTL',
-  (value) => value === null || integer(1).accepts(value),
-);
+/** The store or transaction validates the other options. */
+const PUT: Fields<{ readonly ttlMs?: number | null }> = {
+  ttlMs: validator(
+    'a positive integer, or null for no TTL',
+    (value) => value === null || integer(1).accepts(value),
+  ),
+};
 const OPTIONS = validator<Record<string, unknown>>('an object of options', isPlainObject);
 
 function keyOf({ name, prefix }: Resolved, id: unknown): string {
@@ -62,7 +65,9 @@ export function writesOf(collection: Resolved, write: Writer): object {
       write(() => {
         const { ttlMs = collection.ttlMs ?? null, ...rest } =
           given === undefined ? {} : argument('put: the options', given, OPTIONS);
-        const ttl = argument('put: ttlMs', ttlMs, TTL) !== null && { ttlMs };
+        const ttl = checkOptions('put', { ttlMs: ttlMs as number | null }, PUT).ttlMs !== null && {
+          ttlMs,
+        };
         return {
           key: keyOf(collection, id),
           put: { value, schema },
