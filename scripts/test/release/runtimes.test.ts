@@ -23,11 +23,17 @@ import {
 import { reservePorts } from '../../../packages/internal/test/reserve-ports.ts';
 import { asEsm, asWorker, runnableExamples, withoutDisk } from '../../checks/example.mjs';
 import { publicPackages, ROOT, SCRATCH } from '../../setup/workspace.mjs';
+import { IS_EXTENDED } from '../../testing/extended.ts';
 import { attempt, run, TIMEOUT_MS, temporaryDirectory, unavailable, write } from './project.ts';
 import { checkService } from './starter.ts';
 import { testOnWorkerd } from './workerd.ts';
 
 const PACKAGES = publicPackages().map(({ name }) => name);
+/** The newest Node runs only these without DS_EXTENDED, because it differs least. */
+const MOST_USED = [
+  ...['clock', 'crdt', 'raft', 'storage-lsm', 'storage-btree', 'hashring', 'saga', 'cache'],
+  ...['ratelimit', 'transport-ws'],
+];
 /** Each is the name of an npm package and of its program. */
 const INSTALLED = ['node', 'bun', 'deno', 'workerd'];
 const FRESH_MS = 7 * 24 * 3_600_000;
@@ -63,7 +69,8 @@ beforeAll(async () => {
 
 describe.each(Object.entries(RUNTIMES))('under %s', (runtime, [program, ...args]) => {
   // readmes.test.ts runs them under the Node of the tests.
-  it.for(program === process.execPath ? [] : PACKAGES)(
+  const packages = runtime === 'the newest Node' && !IS_EXTENDED ? MOST_USED : PACKAGES;
+  it.for(program === process.execPath ? [] : packages)(
     'the examples of @ds/%s run',
     async (name, context) => {
       need(program, context);
