@@ -1,5 +1,9 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { sweepValidation } from '@ds/internal/sweep';
 import { MemoryFileSystem } from '@ds/storage/memory';
+import { afterAll } from 'vitest';
 import * as btree from '../../src/index.ts';
 
 const key = new Uint8Array([1]);
@@ -18,9 +22,16 @@ const options = (): object => ({
   bufferBytes: 4_096,
 });
 
+// The sweep also leaves out `fileSystem`, and the store is then opened on the real disk.
+const scratch = mkdtempSync(join(tmpdir(), 'ds-validation-'));
+afterAll(() => rmSync(scratch, { recursive: true, force: true }));
+
 sweepValidation(btree, {
   openBtree: {
-    args: () => ['d', { fileSystem: new MemoryFileSystem(), encoding: 'text', maxValueBytes: 100 }],
+    args: () => [
+      mkdtempSync(join(scratch, 'store-')),
+      { fileSystem: new MemoryFileSystem(), encoding: 'text', maxValueBytes: 100 },
+    ],
     close: (db: { close(): Promise<void> }) => db.close(),
   },
   openBtreeStore: {

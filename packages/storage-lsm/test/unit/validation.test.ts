@@ -1,5 +1,9 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { sweepValidation } from '@ds/internal/sweep';
 import { MemoryFileSystem } from '@ds/storage/memory';
+import { afterAll } from 'vitest';
 import { tableName } from '../../src/files/file-names.ts';
 import * as lsm from '../../src/index.ts';
 
@@ -19,9 +23,16 @@ function withTable(): MemoryFileSystem {
   return fileSystem;
 }
 
+// The sweep also leaves out `fileSystem`, and the store is then opened on the real disk.
+const scratch = mkdtempSync(join(tmpdir(), 'ds-validation-'));
+afterAll(() => rmSync(scratch, { recursive: true, force: true }));
+
 sweepValidation(lsm, {
   openLsm: {
-    args: () => ['d', { fileSystem: new MemoryFileSystem(), encoding: 'text', maxValueBytes: 100 }],
+    args: () => [
+      mkdtempSync(join(scratch, 'store-')),
+      { fileSystem: new MemoryFileSystem(), encoding: 'text', maxValueBytes: 100 },
+    ],
     close: (db: { close(): Promise<void> }) => db.close(),
   },
   openLsmStore: {
