@@ -71,10 +71,10 @@ export const bench: Bench = {
       target: 'ratio >= 2.5',
       against: LMDB,
     },
-    rate('h. typed put', 'ratio >= 1'),
-    cost('h. typed put'),
-    rate('h. typed get', 'ratio >= 1'),
-    cost('h. typed get'),
+    rate('i. typed put', 'ratio >= 1'),
+    cost('i. typed put'),
+    rate('i. typed get', 'ratio >= 1'),
+    cost('i. typed get'),
   ],
   syncs: {
     measure: {

@@ -83,10 +83,10 @@ export const bench: Bench = {
       target: 'ratio >= 1',
       against: LEVEL,
     },
-    rate('h. typed put', 'ratio >= 1'),
-    cost('h. typed put'),
-    rate('h. typed get', 'ratio >= 1'),
-    cost('h. typed get'),
+    rate('i. typed put', 'ratio >= 1'),
+    cost('i. typed put'),
+    rate('i. typed get', 'ratio >= 1'),
+    cost('i. typed get'),
   ],
   syncs: {
     measure: {

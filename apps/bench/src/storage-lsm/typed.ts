@@ -1,5 +1,5 @@
 /**
- * Part h: `put` and `get` with string keys and JSON values, through each library's one-call API and
+ * Part i: `put` and `get` with string keys and JSON values, through each library's one-call API and
  * with its defaults. It uses a tenth of the records, because a put costs far more than a batch's share.
  */
 import { peer } from '../contender.ts';
@@ -58,7 +58,7 @@ export async function typedFigures(
   if (open === undefined) return {};
   const count = Math.ceil(records.count / 10);
   const written = await open(directory);
-  const puts = await figuresOf('h. typed put', count, async () => {
+  const puts = await figuresOf('i. typed put', count, async () => {
     for (let first = 0; first < count; first += IN_FLIGHT) {
       const ids = Array.from({ length: Math.min(IN_FLIGHT, count - first) }, (_, i) =>
         records.shuffled(first + i),
@@ -77,7 +77,7 @@ export async function typedFigures(
     }
   };
   get(WARM_UP_GETS);
-  const gets = await figuresOf('h. typed get', GETS, async () => get(GETS));
+  const gets = await figuresOf('i. typed get', GETS, async () => get(GETS));
   await reopened.close();
   return { ...puts, ...gets };
 }

@@ -1,5 +1,5 @@
 /**
- * The workloads a to h, the same for every engine: each in the order in which a user would meet
+ * The workloads a to i, the same for every engine: each in the order in which a user would meet
  * it, in one process, so that the peak of memory is that of the whole.
  *
  * `--records N` makes it smaller. `--only=writers` runs 12,800 durable puts of 64 writers and
@@ -118,7 +118,7 @@ export async function runEngine({
       const kept = join(values.folder ?? folder, about.name.replaceAll('/', '-'));
       const context = { open, records, folder, figures, inBulk: values['bulk-load'] === 'on' };
       await round(context, kept, { caches, loadsAgain: values['random-loads'] === 'every' });
-      if (selects('h.'))
+      if (selects('i.'))
         Object.assign(figures, await typedFigures(about.name, join(folder, 'typed'), records));
       const name = 'f. size after a sequential load';
       if (compresses !== undefined && compressed !== false && selects('f.')) {
