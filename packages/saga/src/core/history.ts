@@ -152,8 +152,8 @@ export type SagaEvent =
       readonly payload?: unknown;
       /** Identifies the request, so that its repetition does nothing. */
       readonly key?: string;
-      /** If the run ends without reading the signal, a new one starts with this input. */
-      readonly restart?: { readonly input: unknown };
+      /** If the run ends without reading the signal, a new one starts: with this input, or else with that run's. */
+      readonly restart?: { readonly input?: unknown };
     }
   | {
       readonly type: 'received';
@@ -169,8 +169,8 @@ export type SagaEvent =
       readonly payload?: unknown;
       /** Identifies the request, so that its repetition does nothing. */
       readonly key?: string;
-      /** If the run ends without reading the signal, a new one starts with this input. */
-      readonly restart?: { readonly input: unknown };
+      /** If the run ends without reading the signal, a new one starts: with this input, or else with that run's. */
+      readonly restart?: { readonly input?: unknown };
     }
   /** The oldest such signal was rejected with `error`, or else is followed by `signalled`. */
   | {

@@ -145,6 +145,11 @@ export class RunCore {
     ];
   }
 
+  /** Whether this round has consumed a signal. */
+  get hasReadSignal(): boolean {
+    return [...this.signals.keys()].some((name) => this.steps.get(name)?.status === 'ended');
+  }
+
   /** The field by which the next `started` event, followed by `unread`, keeps the request keys. */
   carriedKeys(unread: readonly SignalEvent[]): { keys: CarriedKeys } | undefined {
     const keys = this.keys?.carried(new Set(unread.map(({ key }) => key)));

@@ -7,8 +7,9 @@
  *
  * A saga that continues as new buffers its signals, and may end before it has read them all. These
  * pass to its *successor*, the next run under the same id. If one of them was sent with `reuseId`,
- * the append that ends the run also starts the successor. Each signal starts at most one run, as if
- * it had arrived after the end, so a saga that never reads it does not start for ever.
+ * the append that ends the run also starts the successor. Once it is first in line, a signal starts
+ * at most one run, as if it had arrived after the end, so a saga that never reads it does not start
+ * for ever.
  */
 import { jsonEqual } from '@ds/internal';
 import { type Definition, isEndless, type Sequence, type SignalNode } from '../definition/steps.ts';
@@ -37,11 +38,19 @@ export interface Request {
   readonly signal?: Signal | undefined;
   /** See request-keys.ts. */
   readonly key?: string | undefined;
+  /** Set if the journal limits the size of an append. */
+  readonly maxBacklogBytes?: number | undefined;
 }
+
+type Restart = NonNullable<SignalEvent['restart']>;
 
 /** Limits the signal backlog, which every round has to rewrite. */
 const MAX_UNREAD = 1_000;
 const MAX_UNREAD_LENGTH = 2 ** 20;
+/** The characters of a signal's event besides its payload: mostly its name and key. */
+const MAX_SIGNAL_OVERHEAD = 400;
+
+const encoder = new TextEncoder();
 
 /**
  * The events that begin a run.
@@ -57,20 +66,28 @@ export function startEvents(
   const { name: saga, version } = definition;
   let started: SagaEvent = { type: 'started', saga, version, input, atMs, by };
   if (key !== undefined && signal === undefined) started = { ...started, key };
-  const inherited = ended ? inheritedSignals(ended, definition) : [];
+  const inherited = ended ? rebased(inheritedSignals(ended, definition), ended, input) : [];
   if (ended) started = { ...started, round: ended.round + 1, ...ended.carriedKeys(inherited) };
   // Behind inherited signals, this one may remain unread in turn.
-  const restart = inherited.length > 0 ? start : undefined;
+  const restart = inherited.length > 0 && start.reuseId ? {} : undefined;
   const hasUnchecked = inherited.some(({ type }) => type === 'signal-sent');
   const own = signal ? [signalEvent(blank, signal, key, restart, hasUnchecked)] : [];
   return [started, ...inherited, ...own];
 }
 
 /** The events of a request for a saga that exists. A repeated start has none. */
-export function joinEvents(core: RunCore, { start, signal, key }: Request): SagaEvent[] {
+export function joinEvents(
+  core: RunCore,
+  { start, signal, key, maxBacklogBytes }: Request,
+): SagaEvent[] {
   const { id, definition } = core;
   const isSameKind = start === undefined || start.definition.name === definition.name;
-  if (signal && isSameKind) return [signalEvent(core, signal, key, start)];
+  if (signal && isSameKind) {
+    const restart = start?.reuseId ? restartWith(start.input, core.firstInput) : undefined;
+    const event = signalEvent(core, signal, key, restart);
+    if (maxBacklogBytes !== undefined) checkBacklogFits(core, event, maxBacklogBytes);
+    return [event];
+  }
   // The version is ignored, because during a rolling deploy a retry can reach any version.
   if (isSameKind && jsonEqual(core.firstInput, start!.input)) return [];
   throw idTaken(id, signal && definition.name);
@@ -91,12 +108,31 @@ export function successorEvents(ended: RunCore, atMs: number): SagaEvent[] | und
   const first = inherited.find(({ restart }) => restart !== undefined);
   if (first === undefined) return undefined;
   const { restart, ...used } = first;
+  // The successor may end on an earlier signal, and so leave this one unread in turn. The signal
+  // keeps its right to a start only while the runs read some, or they could follow each other for ever.
+  const keepsRight = first !== inherited[0] && ended.hasReadSignal;
   const { name: saga, version } = successor;
-  const start = { saga, version, input: restart!.input, atMs, by: owner!, round: round + 1 };
+  const { input = ended.firstInput } = restart!;
+  const start = { saga, version, input, atMs, by: owner!, round: round + 1 };
+  const signals = inherited.map((each) => (each === first && !keepsRight ? used : each));
   return [
     { type: 'started', ...start, ...ended.carriedKeys(inherited) },
-    ...inherited.map((each) => (each === first ? used : each)),
+    ...rebased(signals, ended, input),
   ];
+}
+
+/** The senders usually all pass the same input, and a copy in each signal would fill the backlog. */
+function restartWith(input: unknown, inputOfRun: unknown): Restart {
+  return jsonEqual(input, inputOfRun) ? {} : { input };
+}
+
+/** The signals of `ended`, for a run with another input. */
+function rebased(signals: SignalEvent[], ended: RunCore, inputOfRun: unknown): SignalEvent[] {
+  return signals.map((event) => {
+    if (event.restart === undefined) return event;
+    const { input = ended.firstInput } = event.restart;
+    return { ...event, restart: restartWith(input, inputOfRun) };
+  });
 }
 
 /** The signals that a run has accepted and not read, and that its successor has a step for. */
@@ -109,7 +145,7 @@ function signalEvent(
   core: RunCore,
   { name, payload }: Signal,
   key: string | undefined,
-  start: Start | undefined,
+  restart: Restart | undefined,
   isBehindUnchecked = core.unchecked.length > 0,
 ): SignalEvent {
   const { id, definition, ending } = core;
@@ -118,7 +154,7 @@ function signalEvent(
     const message = `the signal '${step}' is too late: saga '${id}' has ended: ${ending}`;
     throw new SagaError('SAGA_NOT_POSSIBLE', message, { id });
   }
-  const mayRestart = start?.reuseId === true && isEndless(definition.steps);
+  const mayRestart = restart !== undefined && isEndless(definition.steps);
   checkInTime(step, core, mayRestart);
   const checked = definition.isOutline ? undefined : checkedPayload(node, payload);
   // A checked signal would overtake those that the owner has yet to check, so it waits with them.
@@ -127,7 +163,7 @@ function signalEvent(
       ? { type: 'signal-sent', name: step, payload }
       : { type: 'signalled', name: step, payload: checked };
   if (key === undefined && !mayRestart) return event;
-  return { ...event, ...(key && { key }), ...(mayRestart && { restart: { input: start.input } }) };
+  return { ...event, ...(key && { key }), ...(mayRestart && { restart }) };
 }
 
 /** @param mayRestart whether the signal would start a successor if this run did not read it */
@@ -147,6 +183,20 @@ function checkInTime(step: string, core: RunCore, mayRestart: boolean): void {
     why = `was rejected: saga '${id}' has a signal backlog of ${MAX_UNREAD_LENGTH} characters; retry later`;
   }
   if (why) throw new SagaError('SAGA_NOT_POSSIBLE', `the signal '${step}' ${why}`, { id });
+}
+
+/** A new round rewrites the backlog in one append. If that were too large, the saga could not go on. */
+function checkBacklogFits(core: RunCore, event: SignalEvent, maxBytes: number): void {
+  if (!isEndless(core.definition.steps)) return;
+  const backlog = [...core.unread(), ...core.unchecked];
+  if (backlog.length === 0) return;
+  // A character takes at most three bytes. Most backlogs are far from the limit, and are not encoded.
+  const added = JSON.stringify([core.firstInput, core.unchecked, event]).length;
+  if (3 * (core.signalLength + added + MAX_SIGNAL_OVERHEAD * backlog.length) <= maxBytes) return;
+  if (encoder.encode(JSON.stringify([core.firstInput, backlog, event])).length <= maxBytes) return;
+  const { id } = core;
+  const message = `the signal '${event.name}' was rejected: the signal backlog of saga '${id}' would exceed ${maxBytes} bytes; retry later`;
+  throw new SagaError('SAGA_NOT_POSSIBLE', message, { id });
 }
 
 /** Whether the choices of this round still allow it to reach a `continueAsNew`. */

@@ -32,6 +32,7 @@ import {
   SoleOwnership,
 } from './heartbeats-and-takeover.ts';
 import { type HistoryStore, isTransient, type RecordedEvent } from './history-store.ts';
+import { JournalIndex, MAX_BACKLOG_BYTES } from './journal-index.ts';
 import { Quarantine } from './quarantine.ts';
 import { ResultWaiters, type RunReference } from './result-waiters.ts';
 import { Retention } from './retention.ts';
@@ -152,6 +153,7 @@ export class SagaExecutor<Tx> {
       histories,
       retention: this.#retention,
       isShared: shared !== undefined,
+      maxBacklogBytes: index instanceof JournalIndex ? MAX_BACKLOG_BYTES : undefined,
       workerName: () => this.name,
       withTakeover: (core, event) => this.#withTakeover(core, event),
       submit: (id, pending) => this.#submitExternal(id, pending),

@@ -60,6 +60,21 @@ export class ReplacedRuns<Tx> {
     return found && (freshFrozenCopy('a record', found) as ReplacedRun);
   }
 
+  /** The outcomes from the oldest of `runs` on, by run. All that are kept, if one is missing. */
+  async since(id: string, runs: readonly RunId[]): Promise<Map<RunId, ReplacedRun>> {
+    const missing = new Set(runs);
+    const outcomes = new Map<RunId, ReplacedRun>();
+    if (missing.size === 0) return outcomes;
+    await newestMatch(this.#journal, { stream: streamOf(id) }, (outcome: ReplacedRun) => {
+      // Only `UNKNOWN_RUN` can occur twice.
+      if (!outcomes.has(outcome.run))
+        outcomes.set(outcome.run, freshFrozenCopy('a record', outcome) as ReplacedRun);
+      missing.delete(outcome.run);
+      return missing.size === 0;
+    });
+    return outcomes;
+  }
+
   async trim(id: string): Promise<void> {
     await this.#journal.retain(streamOf(id), { maxRecords: KEPT_RUNS });
   }

@@ -11,6 +11,7 @@
  * The saga's own history could not serve as the receipt. A request may be refused or change nothing,
  * and a history is removed when it expires.
  */
+import type { Clock } from '@ds/clock';
 import { crc32 } from '@ds/internal';
 import type { Journal, StreamWrite } from '@ds/journal';
 import { isConflict } from '../journal-errors.ts';
@@ -21,6 +22,8 @@ import type { RunReference } from './result-waiters.ts';
 const LANES = 64;
 /** A lane keeps at least this many receipts, and is trimmed once per this many. */
 const KEPT_RECEIPTS = 256;
+/** It also keeps those of this period, because a burst would outrun the callers that poll for them. */
+const KEPT_MS = 60_000;
 
 /** What a receipt says of a request that was applied or refused. Absent before 0.7.0. */
 export interface RequestOutcome {
@@ -67,6 +70,7 @@ export type LaneStep = (lane: LaneState) => Promise<number | undefined>;
 
 export class Lanes<Tx> {
   readonly #journal: Journal<Tx>;
+  readonly #clock: Clock;
   readonly #afterRead: () => Promise<void>;
   readonly #signal: AbortSignal;
   /** The last receipt that this worker knows of. An outdated one makes the next append conflict. */
@@ -74,8 +78,14 @@ export class Lanes<Tx> {
   readonly #queues = new Map<string, Promise<unknown>>();
 
   /** @param afterRead reads what else is appended together with receipts */
-  constructor(journal: Journal<Tx>, afterRead: () => Promise<void>, signal: AbortSignal) {
+  constructor(
+    journal: Journal<Tx>,
+    clock: Clock,
+    afterRead: () => Promise<void>,
+    signal: AbortSignal,
+  ) {
     this.#journal = journal;
+    this.#clock = clock;
     this.#afterRead = afterRead;
     this.#signal = signal;
   }
@@ -110,8 +120,15 @@ export class Lanes<Tx> {
     if (position === undefined) return void this.#known.set(stream, last);
     const version = last.version + 1;
     this.#known.set(stream, { stream, version, position });
-    if (version % KEPT_RECEIPTS === 0)
-      await this.#journal.retain(stream, { maxRecords: KEPT_RECEIPTS });
+    if (version % KEPT_RECEIPTS === 0) await this.#trim(stream, version);
+  }
+
+  async #trim(stream: string, version: number): Promise<void> {
+    let fromVersion = version - KEPT_RECEIPTS + 1;
+    const sinceMs = Math.max(0, Math.floor(this.#clock.now()) - KEPT_MS);
+    for await (const [recent] of this.#journal.read({ stream, sinceMs, limit: 1 }))
+      fromVersion = Math.min(fromVersion, recent!.version);
+    await this.#journal.retain(stream, { fromVersion });
   }
 
   async #read(stream: string): Promise<LaneState> {

@@ -69,7 +69,12 @@ export class RequestReader<Tx> {
   constructor(options: RequestReaderOptions<Tx>) {
     this.#options = options;
     this.#held = new HeldRequests(options.journal);
-    this.#lanes = new Lanes(options.journal, () => this.#readHeld(), this.#closing.signal);
+    this.#lanes = new Lanes(
+      options.journal,
+      options.clock,
+      () => this.#readHeld(),
+      this.#closing.signal,
+    );
     this.#running = this.#run();
   }
 

@@ -38,6 +38,8 @@ export class ResultWaiters<Tx> {
   readonly #waiting = new InFlightMap<string, Set<Waiter>>();
   /** The waiters whose run is being searched among the replaced ones. */
   readonly #searching = new Set<Waiter>();
+  /** Those of them whose search has yet to begin, by id. */
+  readonly #nextSearch = new Map<string, Waiter[]>();
   readonly #followed = new Map<string, AbortController>();
 
   /** @param observe calls `notify` if the saga is in memory, and otherwise `follow` */
@@ -68,7 +70,8 @@ export class ResultWaiters<Tx> {
         reject: settling(reject),
       };
       onAbort(signal, leave);
-      this.#add(waiter);
+      this.#add(id, [waiter]);
+      this.#observe(id);
     });
   }
 
@@ -86,7 +89,7 @@ export class ResultWaiters<Tx> {
     if (waiters === undefined) return;
     for (const waiter of waiters) {
       waiter.run ??= core.run;
-      if (waiter.run !== core.run || mayHavePassedOn(core, waiter)) void this.#search(waiter);
+      if (waiter.run !== core.run || mayHavePassedOn(core, waiter)) this.#search(waiter);
       else if (core.ending !== undefined) settle(waiter, core);
       else if (indexState.state === 'parked') waiter.reject(parked(core));
     }
@@ -109,14 +112,12 @@ export class ResultWaiters<Tx> {
     }
   }
 
-  /** @param mayUseMemory false if the saga in memory may be behind its history */
-  #add(waiter: Waiter, mayUseMemory = true): void {
-    const { id } = waiter;
-    this.#waiting.set(id, (this.#waiting.get(id) ?? new Set<Waiter>()).add(waiter));
-    // A reader that began before this call could show it an earlier run as the current one.
+  #add(id: string, added: readonly Waiter[]): void {
+    const waiters = this.#waiting.get(id) ?? new Set<Waiter>();
+    for (const waiter of added) waiters.add(waiter);
+    this.#waiting.set(id, waiters);
+    // A reader that began before this call could show them an earlier run as the current one.
     this.#stopFollowing(id);
-    if (mayUseMemory) this.#observe(id);
-    else this.follow(id);
   }
 
   #remove(waiter: Waiter): void {
@@ -147,41 +148,60 @@ export class ResultWaiters<Tx> {
     }
   }
 
-  /** Finds out what has become of the waiter's run. If that still exists, the wait continues. */
-  async #search(waiter: Waiter): Promise<void> {
+  /**
+   * Finds out what has become of the waiter's run. If that still exists, the wait continues. The
+   * waiters of an id share the reads, because a saga may have a waiter for each of its many signals.
+   */
+  #search(waiter: Waiter): void {
+    const { id } = waiter;
     this.#remove(waiter);
     this.#searching.add(waiter);
-    for (let isKnown = false; !isKnown && !waiter.isSettled; ) {
-      try {
-        isKnown = await this.#locate(waiter);
-      } catch (error) {
-        if (isTransient(error) && !isDenied(error)) await this.#histories.pause(error);
-        else waiter.reject(error);
-      }
-    }
-    this.#searching.delete(waiter);
-    if (!waiter.isSettled) this.#add(waiter, false);
+    if (this.#nextSearch.get(id)?.push(waiter)) return;
+    const waiters = [waiter];
+    this.#nextSearch.set(id, waiters);
+    // The others of this turn join it. Later ones need a read that begins after they were added.
+    void Promise.resolve().then(() => {
+      this.#nextSearch.delete(id);
+      return this.#searchAll(id, waiters);
+    });
   }
 
-  /** Resolves with false if the waiter has moved on to the next run, which may be replaced too. */
-  async #locate(waiter: Waiter): Promise<boolean> {
-    const { id, run } = waiter;
+  async #searchAll(id: string, waiters: readonly Waiter[]): Promise<void> {
+    const open = (): Waiter[] => waiters.filter(({ isSettled }) => !isSettled);
+    for (let isKnown = false; !isKnown && open().length > 0; ) {
+      try {
+        await this.#locate(id, open());
+        isKnown = true;
+      } catch (error) {
+        if (isTransient(error) && !isDenied(error)) await this.#histories.pause(error);
+        else for (const { reject } of open()) reject(error);
+      }
+    }
+    for (const waiter of waiters) this.#searching.delete(waiter);
+    if (open().length === 0) return;
+    this.#add(id, open());
+    // The saga in memory may be behind its history.
+    this.follow(id);
+  }
+
+  /** Settles each waiter, or leaves it with the current run. */
+  async #locate(id: string, waiters: readonly Waiter[]): Promise<void> {
     // The history is read first. If it shows a later run, the outcome is already stored.
     const { core } = await this.#histories.replay(id);
-    if (core.run === run) {
-      // Its end is durable and has no successor, so its signal was not passed on.
-      if (core.ending !== undefined) settle(waiter, core);
-      return true;
+    const earlier = waiters.flatMap(({ run }) => (run === core.run ? [] : run!));
+    const outcomes = await this.#histories.replaced.since(id, earlier);
+    for (const waiter of waiters) {
+      // A waiter may follow its signal through several runs.
+      while (!waiter.isSettled && waiter.run !== core.run && outcomes.has(waiter.run!))
+        settleOrPassOn(waiter, outcomes.get(waiter.run!)!);
+      if (waiter.isSettled) continue;
+      if (waiter.run === core.run) {
+        // Its end is durable and has no successor, so its signal was not passed on.
+        if (core.ending !== undefined) settle(waiter, core);
+      } else if (core.run !== UNKNOWN_RUN) waiter.reject(replacedWithoutOutcome(id));
+      // A worker before 0.7.0 has continued the run as new.
+      else waiter.run = UNKNOWN_RUN;
     }
-    const replaced = await this.#histories.replaced.find(id, (each) => each.run === run);
-    if (replaced) {
-      settleOrPassOn(waiter, replaced);
-      return false;
-    }
-    if (core.run !== UNKNOWN_RUN) throw replacedWithoutOutcome(id);
-    // A worker before 0.7.0 has continued the run as new.
-    waiter.run = UNKNOWN_RUN;
-    return true;
   }
 }
 

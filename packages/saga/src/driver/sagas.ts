@@ -513,7 +513,8 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
 
   /**
    * Waits until a start or signal that a transaction has committed is applied or refused. Resolves
-   * with undefined if there is no such request. The receipts of about the last 16,000 requests are kept.
+   * with undefined if there is no such request. A receipt is kept for at least a minute, and until its
+   * saga and the others of its lane, one in 64, have had 256 further requests.
    * @param request the `requestId` of a start's handle, or the `idempotencyKey` of a signal
    * @throws {SagaError} `SAGA_NOT_FOUND` if no worker handles the request within 30 seconds
    *

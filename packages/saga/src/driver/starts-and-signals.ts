@@ -51,6 +51,8 @@ export interface StartsAndSignalsParts<Tx> {
   readonly histories: HistoryStore<Tx>;
   readonly retention: Retention<Tx>;
   readonly isShared: boolean;
+  /** Set if the journal limits the size of an append. */
+  readonly maxBacklogBytes: number | undefined;
   /** This worker's current name. */
   readonly workerName: () => string;
   /** Adds the takeover, if needed, to an event for a saga that exists. */
@@ -94,7 +96,7 @@ export class StartsAndSignals<Tx> {
 
   /** After a conflict, the run calls `succeed` and `produce` again with the new state. */
   async #try(id: string, request: StartOrSignal, receipt: Receipt | undefined): Promise<Accepted> {
-    const { histories, withTakeover, submit } = this.#parts;
+    const { histories, maxBacklogBytes, withTakeover, submit } = this.#parts;
     const { start, signal, idempotencyKey, trace } = request;
     let key = idempotencyKey === undefined ? undefined : userKey(idempotencyKey);
     let isNew = false;
@@ -121,7 +123,7 @@ export class StartsAndSignals<Tx> {
       if (isRepeated(core)) return [];
       try {
         if (!core.hasStarted) return begin(core).events;
-        const [event] = joinEvents(core, { start, signal, key });
+        const [event] = joinEvents(core, { start, signal, key, maxBacklogBytes });
         return event ? withTakeover(core, event) : [];
       } catch (error) {
         throw new Refusal(error, core.ending !== undefined);

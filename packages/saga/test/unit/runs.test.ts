@@ -1,5 +1,9 @@
+import { type Journal, openJournal } from '@ds/journal';
+import { MemoryStore } from '@ds/storage/memory';
 import { describe, expect, it } from 'vitest';
 import { NonRetryableError, type Sagas, saga } from '../../src/index.ts';
+import { distant } from '../simulation/distant-journal.ts';
+import { Outboxes } from '../simulation/outboxes.ts';
 import { errorOf, Fixture } from './fixture.ts';
 
 const AGAIN = { reuseId: true };
@@ -87,7 +91,7 @@ describe('a cart that collects signals', () => {
       place.until(
         sagas.signalWithStart(cart, 'c', { input: [], name: 'item', payload, ...AGAIN, ...more }),
       );
-    return { place, send, sagas: await place.open() };
+    return { place, cart, send, sagas: await place.open() };
   }
 
   it('passes those after its checkout to a successor, which their handles follow', async () => {
@@ -133,6 +137,94 @@ describe('a cart that collects signals', () => {
     );
     expect((await place.until(first.result())).paid).toEqual(['book', 'ink']);
     expect((await place.until((await send(sagas, 'checkout')).result())).paid).toEqual(['pen']);
+  });
+
+  it('passes a signal on again if the successor ends on an earlier one', async () => {
+    const { place, send, sagas } = await shop();
+    await send(sagas, 'book');
+    await place.until(
+      Promise.all(['ink', 'checkout', 'checkout'].map((item) => sagas.signal('c', 'item', item))),
+    );
+    const pen = (await send(sagas, 'pen')).result();
+    await place.clock.run(5_000);
+    await send(sagas, 'checkout');
+    expect((await place.until(pen)).paid).toEqual(['pen']);
+  });
+
+  it("starts each successor with its sender's input, which does not fill the backlog", async () => {
+    const { place, send, sagas } = await shop();
+    const large = ['x'.repeat(90_000)];
+    const inputs = Array.from({ length: 16 }, (_, at) => (at === 2 ? ['other'] : large));
+    const runs = [];
+    for (const input of inputs) runs.push(await send(sagas, 'checkout', { input }));
+    await place.clock.run(20_000);
+    const results = await place.until(Promise.all(runs.map((run) => run.result())));
+    expect(results.map(({ paid }) => paid?.[0]?.length)).toEqual(
+      inputs.map(([each]) => each.length),
+    );
+  });
+
+  /** Like a cluster's journal, it has no transactions and limits an append. */
+  async function sharedShop() {
+    const { place, cart, send } = await shop();
+    const journal = await openJournal({ store: new MemoryStore(), clock: place.clock });
+    const environment = { clock: place.clock, random: () => 0 };
+    const remote = distant(journal, environment);
+    const outboxes = new Outboxes(journal, environment as never);
+    outboxes.hasOutages = false;
+    const counts = { reads: 0 };
+    const limited: Journal = {
+      ...remote,
+      ...outboxes.methods,
+      read: (options) => {
+        if (options?.stream === 'saga:c') counts.reads += 1;
+        return remote.read(options);
+      },
+      append: async (writes) => {
+        if (JSON.stringify(writes).length > 1_000_000) throw new RangeError('too large');
+        return remote.append(writes);
+      },
+    };
+    const open = (sagas: (typeof cart)[]) => place.openBeside({ journal: { ...limited }, sagas });
+    return { place, cart, send, open, outboxes, counts };
+  }
+
+  it('accepts no backlog that its journal could not rewrite', async () => {
+    const { place, cart, send, open } = await sharedShop();
+    const sagas = await open([cart]);
+    await send(sagas, 'checkout');
+    const item = 'x'.repeat(340_000);
+    const first = await send(sagas, 'checkout');
+    for (const _ of 'ab') await send(sagas, item);
+    expect((await errorOf(send(sagas, item))).message).toMatch(/backlog.*retry later/);
+    expect((await place.until(first.result())).paid).toEqual([]);
+  });
+
+  it('shares the reads of its history between the handles', async () => {
+    const { place, cart, send, open, counts } = await sharedShop();
+    const client = await open([]);
+    const signal = { input: [], name: 'item', payload: 'checkout', ...AGAIN };
+    await send(await open([cart]), 'checkout');
+    const sending = Array.from({ length: 20 }, () => client.signalWithStart('cart', 'c', signal));
+    const results = (await place.until(Promise.all(sending))).map((run) => run.result());
+    counts.reads = 0;
+    await place.clock.run(25_000);
+    expect(await place.until(Promise.all(results))).toHaveLength(20);
+    // A read for each handle and run would make over 400.
+    expect(counts.reads).toBeLessThan(200);
+  });
+
+  it('keeps the receipts of a burst of transactions until their callers have read them', async () => {
+    const { place, cart, open, outboxes } = await sharedShop();
+    const sagas = await open([cart]);
+    await outboxes.transaction('a', async (transaction) => {
+      const first = { input: [], name: 'item', payload: 'pen', idempotencyKey: 'first' };
+      await sagas.signalWithStart(cart, 'c', { ...first, transaction });
+      for (let sent = 0; sent < 520; sent += 1) await sagas.start(cart, 'c', [], { transaction });
+    });
+    await place.clock.run(1_000);
+    const receipt = await place.until(sagas.receipt('c', 'first'));
+    expect(receipt).toEqual({ status: 'applied' });
   });
 
   it('counts a resent signal once, across rounds, restarts and runs', async () => {
