@@ -24,9 +24,9 @@ export class Outboxes {
   /** The methods that a cluster adds to its journal. */
   readonly methods = {
     store: null,
-    appendOnceIn: async (tx: object, writes: readonly StreamWrite[]) =>
+    appendOnceIn: async (tx: object, writes: readonly StreamWrite[]): Promise<void> =>
       void this.#buffers.get(tx)!.push(writes),
-    untilRelayed: async (store: string | undefined) => {
+    untilRelayed: async (store: string | undefined): Promise<void> => {
       const relays = (store ? [store] : STORES).map((each) => this.#relays.get(each));
       const isRelayed = await Promise.race([Promise.all(relays), this.#elapse(1_750)]);
       if (!isRelayed) throw new Error('a store is unavailable');

@@ -55,12 +55,12 @@ async function run(world: World, warnings: () => number): Promise<RequestsRun> {
   const charges = new Map<string, number>();
   const cart = saga<string[]>('cart')
     .signal<'item', string>('item')
-    .choice('next', ({ results }) => (results.item.startsWith(CHECKOUT) ? 'pay' : 'more'), {
-      more: (branch) => branch.continueAsNew(({ input, results }) => [...input, results.item]),
+    .choice('next', ({ results }) => (results.item!.startsWith(CHECKOUT) ? 'pay' : 'more'), {
+      more: (branch) => branch.continueAsNew(({ input, results }) => [...input, results.item!]),
       pay: (branch) =>
         branch.step('paid', {
           run: async ({ input, results, idempotencyKey }) => {
-            carts.set(idempotencyKey, [...input, results.item]);
+            carts.set(idempotencyKey, [...input, results.item!]);
             await elapse(random() * 60);
             return carts.get(idempotencyKey);
           },

@@ -23,8 +23,8 @@ describe('a handle', () => {
       runs.push(await place.until(sagas.start(payment, 'p', amount, AGAIN)));
       await place.clock.run(10);
     }
-    expect(await place.until(runs[0].result())).toEqual({ charged: 10 });
-    expect((await errorOf(place.until(runs[1].result()))).code).toBe('SAGA_COMPENSATED');
+    expect(await place.until(runs[0]!.result())).toEqual({ charged: 10 });
+    expect((await errorOf(place.until(runs[1]!.result()))).code).toBe('SAGA_COMPENSATED');
     expect(await place.until(sagas.result('p'))).toEqual({ charged: 30 });
   });
 
@@ -71,8 +71,8 @@ it('a start that is refused for its payload does not disturb the other calls of 
   const [invalid, valid] = [undefined, 'yes'].map((payload) =>
     sagas.signalWithStart(review, 'r', { name: 'verdict', payload, ...AGAIN }),
   );
-  expect((await errorOf(place.until(invalid))).name).toBe('SyntaxError');
-  expect(await place.until((await place.until(valid)).result())).toEqual({ verdict: 'yes' });
+  expect((await errorOf(place.until(invalid!))).name).toBe('SyntaxError');
+  expect(await place.until((await place.until(valid!)).result())).toEqual({ verdict: 'yes' });
 });
 
 describe('a cart that collects signals', () => {
@@ -80,7 +80,7 @@ describe('a cart that collects signals', () => {
     const cart = saga<string[]>('cart')
       .signal<'item', string>('item')
       .choice('next', ({ results }) => (results.item === 'checkout' ? 'pay' : 'more'), {
-        more: (branch) => branch.continueAsNew(({ input, results }) => [...input, results.item]),
+        more: (branch) => branch.continueAsNew(({ input, results }) => [...input, results.item!]),
         pay: (branch) =>
           branch
             .sleep('charge', 1_000)
@@ -160,7 +160,7 @@ describe('a cart that collects signals', () => {
     await place.clock.run(20_000);
     const results = await place.until(Promise.all(runs.map((run) => run.result())));
     expect(results.map(({ paid }) => paid?.[0]?.length)).toEqual(
-      inputs.map(([each]) => each.length),
+      inputs.map(([each]) => each?.length),
     );
   });
 
