@@ -29,7 +29,12 @@ export type {
   TransactionContext,
 } from './definition/steps.ts';
 export * from './deprecated.ts';
-export { openSagas, redefineSagas, type SagasOptions } from './driver/open-sagas.ts';
+export {
+  openMemorySagas,
+  openSagas,
+  redefineSagas,
+  type SagasOptions,
+} from './driver/open-sagas.ts';
 export type { Entry, RunIndex } from './driver/run-index.ts';
 export { type RunStatus, replay } from './driver/run-status.ts';
 export type {

@@ -17,6 +17,7 @@ import {
 } from '@ds/internal';
 import { type Journal, openJournal } from '@ds/journal';
 import type { KeyValueStore, Transaction } from '@ds/storage';
+import { MemoryStore } from '@ds/storage/memory';
 import { isChoreography } from '../choreography/choreography.ts';
 import { Events } from '../choreography/events.ts';
 import { stepsIn } from '../core/internal-transitions.ts';
@@ -122,6 +123,24 @@ const redefiners = /* @__PURE__ */ sharedByCopies(
  */
 export function openSagas<Tx = Transaction>(options: SagasOptions<Tx>): Promise<Sagas<Tx>> {
   return openWith(options, sagaRules);
+}
+
+/**
+ * Opens sagas in a store of their own in memory, for tests and first steps. They do not survive the
+ * process; for that, pass a store on disk to {@link openSagas}.
+ *
+ * @example
+ * ```ts
+ * const sagas = await openMemorySagas({ sagas: [order] });
+ * ```
+ */
+export async function openMemorySagas(
+  options: Pick<SagasOptions, 'sagas' | 'maxRunning' | 'retentionMs' | 'clock' | 'random'>,
+): Promise<Sagas> {
+  const { sagas, maxRunning, retentionMs, clock, random } = SAGAS_FIELDS;
+  const fields = { sagas, maxRunning, retentionMs, clock, random };
+  const given = checkOptions('openMemorySagas', options, fields);
+  return openSagas({ ...given, store: new MemoryStore() });
 }
 
 /**

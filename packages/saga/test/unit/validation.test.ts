@@ -70,6 +70,7 @@ sweepValidation(package_, {
     args: () => [definition, { steps: { one: 'ended' } }],
     anyKey: ['0', '1', '1.steps'],
   },
+  openMemorySagas: { args: () => [{ sagas: [definition], maxRunning: 5 }], close },
   openSagas: {
     args: () => [{ store: new MemoryStore(), sagas: [definition], maxRunning: 5 }],
     close,
