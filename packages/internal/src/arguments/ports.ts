@@ -3,7 +3,7 @@
  * implementation is accepted wherever it works. This package cannot import the ports' types.
  */
 import type { Validator } from './check.ts';
-import { object } from './validators.ts';
+import { object, validator } from './validators.ts';
 
 type Port = Record<string, unknown>;
 
@@ -37,5 +37,12 @@ export const TRANSPORT_WITH_PEERS: Validator = /* @__PURE__ */ object<Port>(
 
 /** A `KeyValueStore` that can read and write, and has these further methods. */
 export function keyValueStore(...methods: readonly ('snapshot' | 'sync')[]): Validator {
-  return object<Port>('a KeyValueStore', 'get', 'range', 'write', ...methods);
+  const kind = "a KeyValueStore (openLsmStore's bytes, not openLsm's typed view)";
+  const { words, accepts } = object<Port>(kind, 'get', 'range', 'write', ...methods);
+  return validator(words, (value) => accepts(value) && !isTypedView(value as Port));
+}
+
+/** A typed view has the same methods, and would encode the caller's bytes a second time. */
+function isTypedView({ encoding, store, maxKeyBytes }: Port): boolean {
+  return typeof encoding === 'string' && store !== undefined && maxKeyBytes === undefined;
 }

@@ -146,6 +146,8 @@ describe('a typed store', () => {
     const store = new MemoryStore();
     await store.write([{ type: 'put', key: Buffer.from('user'), value: Buffer.from('1\n') }]);
     expect(() => typedStore(store)).toThrow(/the key "user" was written as raw bytes/);
+    const view = typedStore(new MemoryStore());
+    expect(() => typedStore(view as never)).toThrow(/must be a KeyValueStore .* typed view/);
   });
 
   it('rejects invalid input, and changes nothing', async () => {
