@@ -9,8 +9,17 @@
  * Invariant: a key outside all reported ranges has the value that it had in the damaged store.
  * Cost: one read of the store, one write of its live data, and memory for its logs.
  */
-import { arrayOf, checkOptions, type Fields, name, object, required, signal } from '@ds/internal';
-import { type BasicFileSystem, openDirectory } from '@ds/storage';
+import {
+  arrayOf,
+  checkOptions,
+  decodeOrderedKey,
+  type Fields,
+  name,
+  object,
+  required,
+  signal,
+} from '@ds/internal';
+import { type BasicFileSystem, type Key, openDirectory, type TypedKeyRange } from '@ds/storage';
 import {
   assertNoForeignFiles,
   encodeFileHeader,
@@ -18,7 +27,8 @@ import {
   mergeFragments,
   takeLock,
 } from '@ds/storage/engine';
-import type { BlockCodec } from '../block/block-codec.ts';
+import { openPlatformFileSystem } from '@ds/storage/platform';
+import { type BlockCodec, SNAPPY } from '../block/block-codec.ts';
 import { levelCapacityBytes } from '../compaction/leveled.ts';
 import { Retention } from '../compaction/retention.ts';
 import { TableOutput } from '../compaction/table-output.ts';
@@ -26,7 +36,7 @@ import { LOG_FORMAT } from '../files/file-formats.ts';
 import { LOCK_NAME, logName } from '../files/file-names.ts';
 import { Manifest } from '../levels/manifest.ts';
 import { LEVELS } from '../levels/version.ts';
-import { type ResolvedOptions, resolveOptions } from '../options.ts';
+import { type ResolvedOptions, resolveOptions, type Settings } from '../options.ts';
 import { TableSet } from '../table/table-cache.ts';
 import type { TableFacts } from '../table/table-file.ts';
 import { type LostRange, type Remains, readRemains } from './remains.ts';
@@ -37,9 +47,9 @@ export interface SalvageOptions {
   readonly directory: string;
   /** The directory of the new store, which must be empty or absent. */
   readonly target: string;
-  /** The file system of both directories. */
-  readonly fileSystem: BasicFileSystem;
-  /** The codec of the new store's blocks. @default none */
+  /** The file system of both directories. @default the platform's own */
+  readonly fileSystem?: BasicFileSystem | undefined;
+  /** The codec of the new store's blocks. @default snappyCodec() */
   readonly compression?: BlockCodec | undefined;
   /** Codecs other than Snappy that the damaged store uses. @default none */
   readonly codecs?: readonly BlockCodec[];
@@ -52,16 +62,17 @@ export interface SalvageReport {
   /** The number of keys in the new store. */
   readonly entries: number;
   /** One range for each damaged part. Ranges may overlap. Empty if nothing was lost. */
-  readonly lost: readonly LostRange[];
+  readonly lost: readonly (LostRange & {
+    /** For a store of `openLsm`: the bounds as its keys. A bound that is no such key is left open. */
+    readonly typed: TypedKeyRange;
+  })[];
 }
 
 const CODEC = object<BlockCodec>('a codec', 'compress', 'decompress');
 const FIELDS: Fields<SalvageOptions> = {
   directory: required(name),
   target: required(name),
-  fileSystem: required(
-    object<BasicFileSystem>('a FileSystem, such as nodeFileSystem(),', 'open', 'lock'),
-  ),
+  fileSystem: object<BasicFileSystem>('a FileSystem, such as nodeFileSystem(),', 'open', 'lock'),
   compression: CODEC,
   codecs: arrayOf(CODEC),
   signal,
@@ -76,14 +87,27 @@ const FIELDS: Fields<SalvageOptions> = {
  *
  * @example
  * ```ts
- * const { lost } = await salvageLsmStore({ directory: 'data', target: 'saved', fileSystem });
- * for (const { gte, lte, reason } of lost) console.log(gte, lte, reason);
+ * const { lost } = await salvageLsmStore({ directory: 'data', target: 'saved' });
+ * for (const { typed, reason } of lost) console.log(typed.gte, typed.lte, reason);
  * ```
  */
 export async function salvageLsmStore(options: SalvageOptions): Promise<SalvageReport> {
   const { target, signal: aborted, ...given } = checkOptions('salvageLsmStore', options, FIELDS);
   aborted?.throwIfAborted();
-  const settings = resolveOptions(given);
+  const platform = given.fileSystem ? undefined : await openPlatformFileSystem(given.directory);
+  try {
+    const { fileSystem = platform!.fileSystem, compression = SNAPPY } = given;
+    return await salvage(resolveOptions({ ...given, fileSystem, compression }), target, aborted);
+  } finally {
+    await platform?.close();
+  }
+}
+
+async function salvage(
+  settings: Settings,
+  target: string,
+  aborted: AbortSignal | undefined,
+): Promise<SalvageReport> {
   const { fileSystem } = settings;
   const source = { ...settings, directory: fileSystem.resolve(settings.directory) };
   const tables = new TableSet({ ...source, blockCacheBytes: 0, maxOpenTables: 64 });
@@ -100,13 +124,28 @@ export async function salvageLsmStore(options: SalvageOptions): Promise<SalvageR
       );
       return {
         entries: written.reduce((sum, { entries }) => sum + entries, 0),
-        lost: remains.lost,
+        lost: remains.lost.map((range) => ({
+          ...range,
+          typed: { gte: typedKeyOf(range.gte), lte: typedKeyOf(range.lte) },
+        })),
       };
     } finally {
       lock.release();
     }
   } finally {
     tables.closeAll();
+  }
+}
+
+function typedKeyOf(bound: Uint8Array | undefined): Key | undefined {
+  if (bound === undefined) return undefined;
+  try {
+    const { parts, rest } = decodeOrderedKey(bound);
+    if (parts.length === 0 || rest.length > 0) return undefined;
+    return parts.length === 1 ? parts[0] : parts;
+  } catch {
+    // The store holds raw bytes, or the bound is that of a range deletion.
+    return undefined;
   }
 }
 

@@ -1,13 +1,16 @@
 /** Salvaging a damaged store, and rewriting the tables of an intact one. */
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { drawInteger, drawOne, seededRandom } from '@ds/sim';
 import { compareBytes } from '@ds/storage';
 import { readWholeFile } from '@ds/storage/engine';
 import type { MemoryFileSystem } from '@ds/storage/memory';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { parseFileName } from '../../src/files/file-names.ts';
 import {
   type LostRange,
   type LsmStore,
+  openLsm,
   openLsmStore,
   salvageLsmStore,
   snappyCodec,
@@ -82,6 +85,28 @@ describe('a salvage', () => {
     await saved.write([{ type: 'put', key: text(keyText(199)), value: text('later') }]);
     await saved.compactRange();
     expect(contentsOf(saved)).toEqual(kept.set(keyText(199), 'later'));
+  });
+
+  it('needs only the paths of a typed store, and reports its keys', async () => {
+    const root = mkdtempSync(`${tmpdir()}/ds-salvage-`);
+    onTestFinished(() => rmSync(root, { recursive: true, force: true }));
+    const [directory, target] = [`${root}/damaged`, `${root}/saved`];
+    const ids = Array.from({ length: 1_000 }, (_, id) => id);
+    const db = await openLsm(directory);
+    await db.write(ids.map((id) => ({ type: 'put', key: ['user', id], value: 'x'.repeat(50) })));
+    await db.store.compactRange();
+    await db.close();
+    const table = readdirSync(directory).find((name) => parseFileName(name)?.kind === 'table');
+    const bytes = readFileSync(`${directory}/${table}`);
+    bytes[bytes.length >> 1]! ^= 1;
+    writeFileSync(`${directory}/${table}`, bytes);
+
+    const { lost } = await salvageLsmStore({ directory, target });
+    await using saved = await openLsm(target);
+    const missing = ids.filter((id) => saved.get(['user', id]) === undefined);
+    expect(lost.map(({ typed }) => typed)).toEqual([
+      { gte: ['user', missing[0]! - 1], lte: ['user', missing.at(-1)! + 1] },
+    ]);
   });
 
   it('refuses a target with a store, a source without one, and an unknown codec', async () => {
