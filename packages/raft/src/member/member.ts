@@ -46,7 +46,8 @@ export interface ObjectStateOptions<State, Command, Result, Query, Answer> {
   /**
    * Executes one command by changing `state` in place, and returns its result. It must be synchronous
    * and deterministic, so put times and random numbers into the command. If it throws, or stores what
-   * JSON cannot hold, its changes are undone and `propose` rejects with `RAFT_REFUSED`.
+   * JSON cannot hold, its changes are undone and `propose` rejects with `RAFT_REFUSED`. The state's
+   * objects inherit nothing, so any name is a safe key; use `in` instead of `hasOwnProperty`.
    */
   readonly apply: (state: State, command: Command, entry: CommittedEntry) => Result;
   /** Answers a query synchronously, without changing `state`. @default returns the whole state */

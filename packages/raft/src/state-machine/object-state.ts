@@ -62,11 +62,19 @@ class Draft implements ProxyHandler<Container> {
   }
 
   get(target: Container, key: string): unknown {
-    // A key may come from a client, and must not lead to the prototype that all objects share.
-    if (!Object.hasOwn(target, key)) return key === '__proto__' ? undefined : target[key];
+    if (!Object.hasOwn(target, key)) return this.has(target, key) ? target[key] : undefined;
     const value = target[key];
     const isOldPart = typeof value === 'object' && value !== null && !this.#assigned.has(value);
     return isOldPart ? this.of(value) : value;
+  }
+
+  /**
+   * An object inherits nothing. A key such as `constructor` may come from a client, and would lead to
+   * a function that the whole process shares, and that no snapshot includes. An array has its methods.
+   */
+  has(target: Container, key: string): boolean {
+    if (Object.hasOwn(target, key)) return true;
+    return Array.isArray(target) && key !== '__proto__' && key in target;
   }
 
   set(target: Container, key: string, value: unknown): boolean {

@@ -66,11 +66,11 @@ it.each<[string, (state: { list: unknown[]; field?: unknown }) => unknown]>([
   expect(state).toStrictEqual({ list: [1] });
 });
 
-it('the key __proto__ is an ordinary field', () => {
+it.each(['__proto__', 'constructor', 'toString'])('the key %s is an ordinary field', (key) => {
   const state: Record<string, { n?: number }> = {};
-  const key = '__proto__';
+  expect(key in readOnlyState(state)).toBe(false);
   for (const _ of [1, 2]) updateState(state, (draft) => ((draft[key] ??= { n: 0 }).n! += 1));
-  expect(JSON.stringify(state)).toBe('{"__proto__":{"n":2}}');
+  expect(JSON.stringify(state)).toBe(`{"${key}":{"n":2}}`);
   expect('n' in {}).toBe(false);
 });
 
