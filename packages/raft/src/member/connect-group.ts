@@ -8,6 +8,7 @@ import {
   type RaftClientStatus,
 } from '../clients/client.ts';
 import { nodeId } from '../validators.ts';
+import { windowed } from './call-window.ts';
 import { CODECS, ENCODING, type RaftEncoding } from './codec.ts';
 import type { RaftCalls } from './member.ts';
 
@@ -59,12 +60,13 @@ export function connectRaftGroup<Member extends RaftCalls<never, unknown, never>
   if (servers.length === 0) throw new RangeError('connectRaftGroup: members must not be empty');
   const client = new RaftClient({ ...ports, servers, name: `${name}-client` });
   const { encode, decode } = CODECS[encoding];
+  const propose = windowed(client.propose);
+  const ask = windowed(client.query.bind(client));
   const close = (): void => client.close();
   return {
     propose: async (command, options) =>
-      decode(await client.propose(encode('propose: the command', command), options)),
-    query: async (query, options) =>
-      decode(await client.query(encode('query: the query', query), options)),
+      decode(await propose(encode('propose: the command', command), options)),
+    query: async (query, options) => decode(await ask(encode('query: the query', query), options)),
     status: () => client.status(),
     close,
     [Symbol.dispose]: close,

@@ -1,7 +1,14 @@
 /** Builds the state machine and the query function of a member, for each kind of state. */
 import { isPromise, jsonText } from '@ds/internal';
-import { type Key, type KeyValueStore, typedReader, typedTransaction } from '@ds/storage';
+import {
+  type FileSystem,
+  type Key,
+  type KeyValueStore,
+  typedReader,
+  typedTransaction,
+} from '@ds/storage';
 import { MemoryStore } from '@ds/storage/memory';
+import { RaftError } from '../errors.ts';
 import type { CommittedEntry } from '../log/entry.ts';
 import type { StoreLocation } from '../server/replica.ts';
 import { type KvStateMachine, openKvStateMachine } from '../state-machine/kv-state-machine.ts';
@@ -81,4 +88,26 @@ export function memberState(who: string, options: StateOptions): MemberState {
       query ? query(typedReader(machine), asked) : typedReader(machine).get(asked as Key),
     ),
   };
+}
+
+/**
+ * The other kind of state would start empty, and replay the old commands or find them compacted.
+ * @throws {RaftError} `RAFT_WRONG_IDENTITY` if `directory` holds the other kind
+ */
+export function checkKindOfState(
+  fileSystem: FileSystem,
+  directory: string,
+  hasStore: boolean,
+): void {
+  let names: readonly string[];
+  try {
+    names = fileSystem.list(directory);
+  } catch (error) {
+    if (Object(error).code === 'STORAGE_NOT_FOUND') return;
+    throw error;
+  }
+  if (!names.includes(hasStore ? 'state' : 'store')) return;
+  const [found, given] = hasStore ? ['initial', 'openStore'] : ['openStore', 'initial'];
+  const text = `${directory} was created with the option ${found}, but is opened with ${given}; pass ${found}, or copy the data into a new group`;
+  throw new RaftError('RAFT_WRONG_IDENTITY', text, { path: directory });
 }

@@ -23,6 +23,7 @@ import { openRaftNode } from '../node/open-node.ts';
 import { checkMembers, NODE_FIELDS } from '../node/options.ts';
 import { openReplicaWith } from '../server/replica.ts';
 import { CLOSE, fileSystem as fileSystemKind, nodeId } from '../validators.ts';
+import { windowed } from './call-window.ts';
 import { CODECS, ENCODING } from './codec.ts';
 import type {
   ObjectStateOptions,
@@ -31,7 +32,7 @@ import type {
   RawStateOptions,
   StoreStateOptions,
 } from './member.ts';
-import { memberState, type StateOptions } from './member-state.ts';
+import { checkKindOfState, memberState, type StateOptions } from './member-state.ts';
 
 /** The validators of {@link RaftMemberOptions}. */
 export function memberFields(): Fields<RaftMemberOptions> {
@@ -118,6 +119,7 @@ export async function openRaftMember(
     const platform = given ? undefined : await openPlatformFileSystem(directory);
     opened.push(() => platform?.close());
     const fileSystem = completeFileSystem(given ?? platform!.fileSystem);
+    checkKindOfState(fileSystem, directory, openStore !== undefined);
     const replica = await openReplicaWith(
       {
         ...{ fileSystem, directory, self, clusterId, segmentBytes, raft: { ...raft, clock } },
@@ -144,6 +146,7 @@ export async function openRaftMember(
     node.onChange(follow);
 
     const { encode, decode } = CODECS[encoding ?? 'json'];
+    const propose = windowed(client.propose);
     let closing: Promise<void> | undefined;
     const close = async (options?: CloseOptions): Promise<void> => {
       checkOptions('close', options, CLOSE);
@@ -157,7 +160,7 @@ export async function openRaftMember(
       async propose(command, options) {
         // A change of the membership alone emits no event.
         follow(node.status());
-        return decode(await client.propose(encode('propose: the command', command), options));
+        return decode(await propose(encode('propose: the command', command), options));
       },
       async query(asked, options) {
         const encoded = encode('query: the query', asked);

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { type NodeEnvironment, World } from '@ds/sim';
 import { MemoryFileSystem, MemoryStore } from '@ds/storage/memory';
+import { openLsmStore } from '@ds/storage-lsm';
 import { MemoryNetwork } from '@ds/transport/memory';
 import { describe, expect, expectTypeOf, it, onTestFinished } from 'vitest';
 import {
@@ -63,6 +64,19 @@ describe('a member with an object', () => {
     expectTypeOf(client.handle.propose).parameter(0).toEqualTypeOf<number>();
     expectTypeOf(on('a').propose).returns.resolves.toEqualTypeOf<number>();
     expectTypeOf(on('a').query).returns.resolves.toEqualTypeOf<{ count: number }>();
+  });
+
+  it('queues a burst that exceeds the room of its client, and applies it in order', async () => {
+    const { settle, on } = await simulate(openCounter);
+    const follower = members.map(on).find((member) => member.status().role !== 'leader')!;
+    const burst = Array.from({ length: 5_000 }, () => follower.propose(1));
+    const controller = new AbortController();
+    const aborted = follower.propose(1, { signal: controller.signal });
+    controller.abort(new Error('too late'));
+    await expect(aborted).rejects.toThrow('too late');
+    const counts = await settle(Promise.all(burst));
+    expect(counts.findIndex((count, i) => count !== i + 1)).toBe(-1);
+    expect(await settle(follower.query())).toEqual({ count: 5_000 });
   });
 
   it('undoes a command that throws, and rejects one that JSON would change', async () => {
@@ -177,6 +191,23 @@ it.each([
   const options = { ...alone(fileSystem), apply: () => 1, ...state };
   await expect(openRaftMember(options as never)).rejects.toThrow(message);
   expect(fileSystem.list('.')).toEqual([]);
+});
+
+it('a directory is refused with the other kind of state, and stays usable', async () => {
+  const openStored = (options: RaftMemberOptions) =>
+    openRaftMember({ ...options, openStore: openLsmStore, apply: (_, by: number) => by });
+  for (const [open, other] of [
+    [openCounter, openStored],
+    [openStored, openCounter],
+  ] as const) {
+    const options = alone();
+    for (const _ of [1, 2]) {
+      const member = await open(options);
+      await member.propose(1);
+      await member.close();
+      await expect(other(options)).rejects.toMatchObject({ code: 'RAFT_WRONG_IDENTITY' });
+    }
+  }
 });
 
 it('an async apply is refused with the remedy', async () => {
