@@ -3,7 +3,8 @@
 //
 //   node kernel/compile.mjs            renews the file
 //   node kernel/compile.mjs --check    only compares it
-import { readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import asc from 'assemblyscript/asc';
 
@@ -16,6 +17,11 @@ const ARGUMENTS = [
 
 let code;
 const { error, stderr } = await asc.main(ARGUMENTS, {
+  // The sources end in .as, because the tools for TypeScript cannot parse decorators on functions.
+  readFile(name, directory) {
+    const path = join(directory, name.replace(/\.ts$/, '.as'));
+    return existsSync(path) ? readFileSync(path, 'utf8') : null;
+  },
   writeFile(_, contents) {
     code = Buffer.from(contents);
   },

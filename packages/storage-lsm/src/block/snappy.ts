@@ -14,7 +14,7 @@
  * are copied 16 bytes at a time instead, up to {@link OVERRUN} bytes past their end where there is
  * room, and the next element overwrites the excess. Input and output are the caller's buffers.
  *
- * kernel/snappy.ts must make the same choices, so that both write the same bytes.
+ * kernel/snappy.as must make the same choices, so that both write the same bytes.
  *
  * Source: format_description.txt of google/snappy.
  */

@@ -6,7 +6,7 @@
  * tombstone can be dropped if no snapshot is older and no deeper level can hold older data.
  *
  * Entries must arrive in key order, newest first. Cost: O(log snapshots) per entry.
- * kernel/merge.ts applies the same rules to an input without range tombstones.
+ * kernel/merge.as applies the same rules to an input without range tombstones.
  */
 import {
   type Cursor,

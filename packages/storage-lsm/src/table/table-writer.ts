@@ -2,7 +2,7 @@
  * Writes a table (SSTable) from sorted entries. Keeps only the write buffer, the index and the key
  * hashes in memory.
  *
- * The entries come either one by one, or as blocks that the kernel has encoded. kernel/table-writer.ts
+ * The entries come either one by one, or as blocks that the kernel has encoded. kernel/table-writer.as
  * must make the same choices as this file, so that both write the same bytes.
  *
  * The table is durable only after `file.datasync()` and a sync of the directory.
