@@ -140,7 +140,7 @@ it('status reports an outbox that is stalled, and a drop what it could not deliv
   await cluster.run(add(1));
   await cluster.world.runFor(11_000);
   const { stores } = await cluster.run(member.stores.status());
-  expect(stores[0].problems).toEqual([expect.stringContaining('1 entries with jobs')]);
+  expect(stores[0]!.problems).toEqual([expect.stringContaining('1 entries with jobs')]);
   await cluster.run(member.stores.drop('shop'));
   expect(cluster.alerts.join()).toMatch(
     /may not have been delivered: up to 1 entries in the outbox/,
@@ -165,6 +165,10 @@ it('a client sees a saga as soon as its start is committed, and learns of a refu
   });
   await expect(cluster.run(other.result())).rejects.toMatchObject({ code: 'SAGA_ID_TAKEN' });
   expect(await cluster.run(elsewhere.receipt('s', 'unknown'))).toBe(undefined);
+  const again = shop.transaction((transaction) =>
+    sagas.start(ship, 's', 'rum', { transaction, reuseId: true }),
+  );
+  await cluster.run(again.then(() => sagas.cancel('s')));
   const { sagaRequests } = await cluster.run(inspectorOf(member).survey());
   expect(sagaRequests).toEqual({ refused: 1, refusedLately: true, waitingMs: 0 });
 });

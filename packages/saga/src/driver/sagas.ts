@@ -168,6 +168,7 @@ export interface ListOptions {
   readonly limit?: number | undefined;
 }
 
+const MAX_REUSING = 1_024;
 const MAX_ID_BYTES = 200;
 const idKind: Validator<string> = word(MAX_ID_BYTES);
 
@@ -212,6 +213,8 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
   readonly #outcomes: RequestOutcomes<Tx> | undefined;
   /** The preparations of this turn's starts with `reuseId`, by id. */
   readonly #cohorts = new Map<string, { members: Promise<unknown>[]; ready: Promise<unknown> }>();
+  /** The latest transactions of this process that reuse an id, by that id, oldest first. */
+  readonly #reusing = new Map<string, TransactionOrigin>();
   readonly #closed = new AbortController();
   #closing: Promise<void> | undefined;
 
@@ -469,6 +472,7 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
       ...(signal && { signal }),
     });
     const origin = originOf(transaction!);
+    if (reuseId && origin) this.#noteReuse(id, origin);
     let reference: RunReference | undefined;
     const result = async (options?: WaitOptions): Promise<unknown> => {
       const stop = this.#stopSignal('result', options);
@@ -626,14 +630,27 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
     return await this.#executor.result(id, run, signal);
   }
 
-  /** If `call` finds no saga, repeats it after any start that a transaction has committed. */
+  #noteReuse(id: string, origin: TransactionOrigin): void {
+    this.#reusing.delete(id);
+    this.#reusing.set(id, origin);
+    if (this.#reusing.size > MAX_REUSING) this.#reusing.delete(this.#reusing.keys().next().value!);
+  }
+
+  /**
+   * Makes `call` after any start that a transaction has committed, if it finds no saga or one that
+   * refuses it as ended, or if this process has committed a start that reuses the id.
+   */
   async #orOnceStarted<T>(id: string, call: () => Promise<T>, options?: WaitOptions): Promise<T> {
+    const reusing = this.#reusing.get(id);
     try {
-      return await call();
+      if (!reusing?.hasCommitted()) return await call();
     } catch (error) {
-      if (this.#outcomes === undefined || !hasCode(error, 'SAGA_NOT_FOUND')) throw error;
+      const isMiss =
+        hasCode(error, 'SAGA_NOT_FOUND') || (error instanceof Refusal && error.hasEnded);
+      if (this.#outcomes === undefined || !isMiss) throw error;
     }
-    const cause = await this.#outcomes.untilStarted(id, this.#stopSignal('result', options));
+    const cause = await this.#outcomes!.untilStarted(id, this.#stopSignal('result', options));
+    if (reusing?.hasCommitted() && this.#reusing.get(id) === reusing) this.#reusing.delete(id);
     try {
       return await call();
     } catch (error) {
