@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { ManualClock } from '@ds/clock/memory';
 import { openJournal } from '@ds/journal';
+import type { Sagas } from '@ds/saga';
 import { MemoryStore } from '@ds/storage/memory';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { bundle, extractRelease, hasRelease } from './bundle.ts';
@@ -54,15 +55,18 @@ describe.skipIf(!hasRelease(RELEASE) && process.env.CI !== 'true')(`sagas and ${
         appendOnceIn: (_: object, writes: never) => shared.append(writes),
       };
       const journal = new Proxy(shared, {
-        get: (_, name) => (name in own ? own[name] : shared[name]?.bind?.(shared)),
+        get: (_, name) =>
+          name in own ? Reflect.get(own, name) : Reflect.get(shared, name)?.bind?.(shared),
       });
       return until(openSagas({ journal, clock, sagas: isWorker ? [cart] : [] }));
     };
-    const send = async (sagas, payload: string, inTransaction = false) => {
+    const send = async (sagas: Sagas, payload: string, inTransaction = false) => {
       const attempt = { hasCommitted: true, dependOn() {} };
       const more = inTransaction && { transaction: { [TRANSACTION]: { store: 's', tx: attempt } } };
       const options = { input: '', name: 'item', payload, reuseId: true, ...more };
-      const run = await until(sagas.signalWithStart('cart', 'c', options));
+      const run = await until(
+        sagas.signalWithStart<string, { paid: string }>('cart', 'c', options),
+      );
       await clock.run(2_000);
       return run;
     };
@@ -76,7 +80,7 @@ describe.skipIf(!hasRelease(RELEASE) && process.env.CI !== 'true')(`sagas and ${
       const workers = [await open(released), await open(current)];
       // Three calls per cart, so that each release starts, continues and ends the other's runs.
       for (const [at, item] of [...'ab.cd.ef.gh.'].entries()) {
-        const run = await send(workers[at % 2], item, inTransaction);
+        const run = await send(workers[at % 2]!, item, inTransaction);
         if (item === '.') expect((await until(run.result())).paid).toBe(paid.at(-1));
       }
       expect(paid).toEqual(['ab', 'cd', 'ef', 'gh']);

@@ -1,10 +1,22 @@
 /** One set of rules for a collection on the store, in a transaction and in a snapshot. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { type Collections, collection, openCollections } from '../../src/index.ts';
+import {
+  type Collections,
+  collection,
+  openCollections,
+  type StoreHandle,
+} from '../../src/index.ts';
 import { SimulatedCluster } from '../stores/simulated-cluster.ts';
 
-const schemaOf = (validate) => ({ '~standard': { version: 1, vendor: 'test', validate } });
-const positive = (value) => (value.n > 0 ? { value } : { issues: [{ message: 'not positive' }] });
+type Counted = { n: number };
+type Result = { value: Counted } | { issues: { message: string }[] };
+const schemaOf = (validate: (value: unknown) => Result | Promise<Result>) => ({
+  '~standard': { version: 1 as const, vendor: 'test', validate },
+});
+const positive = (value: unknown): Result =>
+  (value as Counted).n > 0
+    ? { value: value as Counted }
+    : { issues: [{ message: 'not positive' }] };
 const DEFINITIONS = {
   notes: collection()
     .index('byUser', ['user', 'at'])
@@ -23,22 +35,29 @@ beforeAll(async () => {
   db = await cluster.run(
     openCollections(await cluster.member('a'), 'app', DEFINITIONS, { shards: 2 }),
   );
-  const put = (tx) => IDS.map((id, at) => tx.notes.put(id, { user: 'ada', at, tags: ['x', 'y'] }));
+  const put = (tx: Db) =>
+    IDS.map((id, at) => tx.notes.put(id, { user: 'ada', at, tags: ['x', 'y'] }));
   await cluster.run(db.transaction((tx) => Promise.all(put(tx))));
 });
 afterAll(() => cluster[Symbol.asyncDispose]());
 
-const WRITABLE = {
+type Db = Pick<typeof db, keyof typeof DEFINITIONS>;
+type Within = <T>(body: (each: Db) => Promise<T>) => Promise<T>;
+const NAMES = ['plain', 'checked', 'awaited'] as const;
+
+const WRITABLE: Record<string, Within> = {
   'on the store': (body) => cluster.run(body(db)),
   'in a transaction': (body) => cluster.run(db.transaction(body)),
 };
-const READABLE = {
+const READABLE: Record<string, Within> = {
   ...WRITABLE,
   'in a snapshot': (body) =>
-    cluster.run(db.snapshot().then((snapshot) => body(snapshot).finally(() => snapshot.close()))),
+    cluster.run(
+      db.snapshot().then((snapshot) => body(snapshot as never).finally(() => snapshot.close())),
+    ),
 };
 
-async function idsOf(records): Promise<string[]> {
+async function idsOf(records: AsyncIterable<{ id: string }> | { id: string }[]): Promise<string[]> {
   const ids = [];
   for await (const { id } of records) ids.push(id);
   return ids;
@@ -48,7 +67,7 @@ describe.each(Object.entries(READABLE))('a collection %s', (_, within) => {
   it.each([
     ['byUser', { prefix: ['ada'] }],
     ['byAt', {}],
-  ])('pages through %s with cursors that the store shares', async (index, bounds) => {
+  ] as const)('pages through %s with cursors that the store shares', async (index, bounds) => {
     for (const reverse of [false, true]) {
       const ids = await within(async ({ notes }) => {
         const first = await db.notes.query(index, { ...bounds, reverse, limit: 7 });
@@ -96,7 +115,7 @@ describe.each(Object.entries(READABLE))('a collection %s', (_, within) => {
   it.each([{ eq: 'ada' }, { eq: ['ada', 1, 2] }, { prefix: ['ada', 1, 2] }, { lt: ['ada', 1, 2] }])(
     'rejects the query %j, which has the wrong number of fields',
     (query) =>
-      expect(within(({ notes }) => notes.query('byUser', query))).rejects.toThrow(
+      expect(within(({ notes }) => notes.query('byUser', query as never))).rejects.toThrow(
         /has the fields user, at/,
       ),
   );
@@ -111,38 +130,32 @@ describe.each(Object.entries(READABLE))('a collection %s', (_, within) => {
 });
 
 describe.each(Object.entries(WRITABLE))('a collection %s', (form, within) => {
-  const stored = (name: string, id: string) => cluster.run(db[name].get(form + id));
+  const stored = (name: (typeof NAMES)[number], id: string) => cluster.run(db[name].get(form + id));
 
-  it.each(['plain', 'checked', 'awaited'])(
-    'writes %s records only if their condition holds',
-    async (name) => {
-      const put = (n, condition) =>
-        within((each) => each[name].put(`${form}if`, { n }, { if: condition }));
-      await expect(put(1, 'exists')).rejects.toMatchObject({ code: 'KV_CONFLICT' });
-      await put(2, 'absent');
-      await expect(put(3, 'absent')).rejects.toMatchObject({ code: 'KV_CONFLICT' });
-      expect(await stored(name, 'if')).toEqual({ n: 2 });
-      const remove = () => within((each) => each[name].delete(`${form}if`, { if: 'exists' }));
-      await remove();
-      await expect(remove()).rejects.toMatchObject({ code: 'KV_CONFLICT' });
-    },
-  );
+  it.each(NAMES)('writes %s records only if their condition holds', async (name) => {
+    const put = (n: number, condition: 'absent' | 'exists') =>
+      within((each) => each[name].put(`${form}if`, { n }, { if: condition }));
+    await expect(put(1, 'exists')).rejects.toMatchObject({ code: 'KV_CONFLICT' });
+    await put(2, 'absent');
+    await expect(put(3, 'absent')).rejects.toMatchObject({ code: 'KV_CONFLICT' });
+    expect(await stored(name, 'if')).toEqual({ n: 2 });
+    const remove = () => within((each) => each[name].delete(`${form}if`, { if: 'exists' }));
+    await remove();
+    await expect(remove()).rejects.toMatchObject({ code: 'KV_CONFLICT' });
+  });
 
-  it.each(['plain', 'checked', 'awaited'])(
-    'stores the value that a %s record had at its put',
-    async (name) => {
-      await within((each) => {
-        const value = { n: 0 };
-        return Promise.all(
-          [1, 2, 3].map((n) => each[name].put(form + n, Object.assign(value, { n }))),
-        );
-      });
-      for (const n of [1, 2, 3]) expect(await stored(name, String(n))).toEqual({ n });
-    },
-  );
+  it.each(NAMES)('stores the value that a %s record had at its put', async (name) => {
+    await within((each) => {
+      const value = { n: 0 };
+      return Promise.all(
+        [1, 2, 3].map((n) => each[name].put(form + n, Object.assign(value, { n }))),
+      );
+    });
+    for (const n of [1, 2, 3]) expect(await stored(name, String(n))).toEqual({ n });
+  });
 
   it('keeps a TTL, and otherwise applies the default one', async () => {
-    const expiry = async () => (await cluster.run(db.store.get(`plain/${form}ttl`))).expiresAtMs;
+    const expiry = async () => (await cluster.run(db.store.get(`plain/${form}ttl`)))?.expiresAtMs;
     await within(({ plain }) => plain.put(`${form}ttl`, 1, { keepTtl: true }));
     const first = await expiry();
     expect(first).toBeGreaterThan(0);
@@ -155,7 +168,7 @@ describe.each(Object.entries(WRITABLE))('a collection %s', (form, within) => {
 });
 
 it('the calls of a transaction keep their order, and page through its own writes', async () => {
-  const body = async (tx) => {
+  const body = async (tx: Db) => {
     void tx.awaited.put('order', { n: 1 }, { if: 'absent' });
     void tx.notes.put('own', { user: 'ada', at: 0.5 });
     expect(await tx.awaited.get('order')).toEqual({ n: 1 });
@@ -167,37 +180,39 @@ it('the calls of a transaction keep their order, and page through its own writes
 });
 
 it.each([
-  ['an invalid id', (tx) => tx.plain.put('', 1)],
-  ['an invalid value', (tx) => tx.awaited.put('a', { n: 0 })],
-  ['a failed condition', (tx) => tx.notes.put('100', {}, { if: 'absent' })],
+  ['an invalid id', (tx: Db) => tx.plain.put('', 1)],
+  ['an invalid value', (tx: Db) => tx.awaited.put('a', { n: 0 })],
+  ['a failed condition', (tx: Db) => tx.notes.put('100', {}, { if: 'absent' })],
 ])('%s aborts a transaction that does not await the call', async (_, call) => {
-  const body = (tx): void => void [tx.plain.put('aborted', 1), call(tx)];
+  const body = (tx: Db): void => void [tx.plain.put('aborted', 1), call(tx)];
   await expect(cluster.run(db.transaction(body))).rejects.toThrow();
   expect(await cluster.run(db.plain.get('aborted'))).toBe(undefined);
 });
 
 it('overlapping snapshots on several members do not starve a writer', async () => {
   await using three = new SimulatedCluster();
-  const stores = [];
+  const stores: StoreHandle<number>[] = [];
   for (const id of 'abc') {
     const member = await three.member(id);
     stores.push(
-      await three.run(member.store('s', { topology: 'raft', shards: 3 }, { encoding: 'json' })),
+      await three.run(
+        member.store<number>('s', { topology: 'raft', shards: 3 }, { encoding: 'json' }),
+      ),
     );
   }
   let [taken, worst, isWriting] = [0, 0, true];
-  const read = async (_, reader: number) => {
-    await new Promise((resolve) => three.world.after(3 * reader, resolve));
+  const read = async (_: unknown, reader: number) => {
+    await new Promise<void>((resolve) => three.world.after(3 * reader, resolve));
     for (; isWriting && taken < 400; taken += 1)
-      await (await stores[reader % 3].snapshot()).close();
+      await (await stores[reader % 3]!.snapshot()).close();
   };
   const write = async () => {
     for (let i = 0; i < 8; i += 1) {
       const before = taken;
-      await stores[0].transaction(async (tx) => {
+      await stores[0]!.transaction(async (tx) => {
         for (const key of 'xyzw') await tx.put(key, ((await tx.get(key)) ?? 0) + 1);
       });
-      await stores[1].put('plain', i);
+      await stores[1]!.put('plain', i);
       worst = Math.max(worst, taken - before);
     }
     isWriting = false;

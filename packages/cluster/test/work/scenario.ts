@@ -127,7 +127,7 @@ export async function runWork(seed: number): Promise<WorkRun> {
     const [job, run] = await store.transaction((transaction) =>
       Promise.all([
         imports!.add(id, { transaction }),
-        sagas.start(approval, 'approval', null, { transaction, reuseId: true }),
+        sagas.start(approval, 'approval', undefined, { transaction, reuseId: true }),
       ]),
     );
     imported.push(job);

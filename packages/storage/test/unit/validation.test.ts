@@ -160,6 +160,7 @@ sweepValidation(
 sweepValidation(node, {
   nodeFileSystem: none,
   privateFileSystem: none,
+  hostAccessOf: 'for the engines, which pass a file system that they have validated',
   runInspect: 'a complete program: it reads the command line, prints and sets the exit code',
 });
 

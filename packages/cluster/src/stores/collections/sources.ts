@@ -62,7 +62,11 @@ export function storeWriter(store: StoreHandle<unknown>): Writer {
 }
 
 export function transactionSource(tx: StoreTransaction<unknown>, calls: OrderedCalls): Source {
-  const { tx: attempt }: TransactionScope = Object(tx)[SCOPE];
+  const scope: TransactionScope | undefined = Object(tx)[SCOPE];
+  // The `tx` of a mock has no scope, and so no cursors.
+  const queryPage = (index: string, query: IndexQuery | undefined, options: Options) =>
+    scope?.tx.queryPage(index, query, options) ??
+    tx.query(index, query).then((entries) => ({ entries }));
   return {
     get: (...given) => calls.call(tx.get.bind(tx) as Source['get'], ...given),
     async range(bounds, options) {
@@ -70,7 +74,7 @@ export function transactionSource(tx: StoreTransaction<unknown>, calls: OrderedC
       const entries = await calls.call(range, { ...bounds, limit: bounds.limit + 1 }, options);
       return { entries: entries.slice(0, bounds.limit), more: entries.length > bounds.limit };
     },
-    query: (...given) => calls.call(attempt.queryPage.bind(attempt) as Source['query'], ...given),
+    query: (...given) => calls.call(queryPage as Source['query'], ...given),
   };
 }
 
