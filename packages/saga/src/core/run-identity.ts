@@ -15,9 +15,14 @@ export const UNKNOWN_RUN: RunId = '0';
 
 type Started = Extract<SagaEvent, { readonly type: 'started' }>;
 
+/** Printing a time is slow, and under load many sagas start in the same millisecond. */
+let last = { round: 0, atMs: 0, run: '0@0' };
+
 /** The run that a `started` event begins or continues. */
 export function runOf({ round = 1, atMs, firstInput, run }: Started): RunId {
   if (firstInput !== undefined) return run ?? UNKNOWN_RUN;
   // `replay` takes histories from its caller, whose fields may be of any type.
-  return typeof round === 'number' && typeof atMs === 'number' ? `${round}@${atMs}` : UNKNOWN_RUN;
+  if (typeof round !== 'number' || typeof atMs !== 'number') return UNKNOWN_RUN;
+  if (round !== last.round || atMs !== last.atMs) last = { round, atMs, run: `${round}@${atMs}` };
+  return last.run;
 }

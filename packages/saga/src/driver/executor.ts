@@ -251,18 +251,25 @@ export class SagaExecutor<Tx> {
     return this.#submitExternal(id, { produce });
   }
 
-  async #submitExternal(id: string, pending: PendingEvent): Promise<void> {
-    const { starts, succeed } = pending;
+  #submitExternal(id: string, pending: PendingEvent): Promise<void> {
+    const { produce, starts, succeed, onApplied, receipt } = pending;
     const run = this.find(id) ?? this.#load(id, starts && this.histories.blank(starts, id));
-    const submitted = new Promise<void>((resolve, reject) => {
-      run.enqueue({ ...pending, resolve, reject });
+    return new Promise((done, reject) => {
+      // The event may have made a saga due that no worker can run, in which case the scan parks it.
+      const resolve = (): void =>
+        done(run.definition?.isOutline && !this.isShared ? this.#wakeScanner() : undefined);
+      // Every start comes here, and a literal is several times cheaper than a spread.
+      run.enqueue({ produce, starts, succeed, onApplied, receipt, resolve, reject });
+      // The calls of one turn are decided together, so that no run can end between two of them.
+      if (succeed) void Promise.resolve().then(() => this.#drive(run));
+      else this.#drive(run);
     });
-    // The calls of one turn are decided together, so that no run can end between two of them.
-    if (succeed) await undefined;
-    this.#drive(run);
-    await submitted;
-    // The event may have made a saga due that no worker can run, in which case the scan parks it.
-    if (run.definition?.isOutline && !this.isShared) await this.#scanner.wake();
+  }
+
+  /** After the run that has just written has been unloaded. */
+  async #wakeScanner(): Promise<void> {
+    await undefined;
+    await this.#scanner.wake();
   }
 
   /**

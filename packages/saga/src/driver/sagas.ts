@@ -620,14 +620,15 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
     return await this.#orOnceStarted(id, result, options);
   }
 
-  async #result(
-    id: string,
-    run: RunReference | undefined,
-    options?: WaitOptions,
-  ): Promise<unknown> {
-    const signal = options === undefined ? undefined : checkOptions('result', options, WAIT).signal;
-    this.#checkOpen();
-    return await this.#executor.result(id, run, signal);
+  #result(id: string, run: RunReference | undefined, options?: WaitOptions): Promise<unknown> {
+    try {
+      const signal =
+        options === undefined ? undefined : checkOptions('result', options, WAIT).signal;
+      this.#checkOpen();
+      return this.#executor.result(id, run, signal);
+    } catch (error) {
+      return Promise.reject(error);
+    }
   }
 
   #noteReuse(id: string, origin: TransactionOrigin): void {

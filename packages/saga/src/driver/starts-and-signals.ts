@@ -78,7 +78,8 @@ export class StartsAndSignals<Tx> {
     const { retention } = this.#parts;
     const { start } = request;
     if (start === undefined) return this.#try(id, request, receipt);
-    const release = start.reuseId ? await retention.hold(id) : void (await retention.removalOf(id));
+    const release = start.reuseId ? await retention.hold(id) : undefined;
+    if (release === undefined) await retention.removalOf(id);
     try {
       for (;;) {
         try {
