@@ -1,0 +1,114 @@
+/**
+ * The browser's file system, on a stand-in for the browser that keeps its files in memory.
+ *
+ * Every released version of its format must keep opening. To write the golden files of a folder that
+ * is not there yet: `DS_WRITE_GOLDEN=1 npx vitest run packages/storage/test/unit/opfs.isolated.test.ts`
+ */
+import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { afterEach, expect, it, vi } from 'vitest';
+import { openOpfsFileSystem } from '../../src/browser.ts';
+import { readWholeFile } from '../../src/engine/whole-file.ts';
+import type { BasicFileSystem } from '../../src/file-system.ts';
+import { MemoryFileSystem } from '../../src/memory.ts';
+import { openPlatformFileSystem } from '../../src/platform.ts';
+
+const GOLDEN = new URL('../golden/opfs-v1/', import.meta.url);
+/** Where the browser keeps the store `data/notes`. This name is part of the format. */
+const FOLDER = 'ds-%2Fdata%2Fnotes';
+
+const bytesOf = (text: string): Uint8Array => new TextEncoder().encode(text);
+
+afterEach(() => void vi.unstubAllGlobals());
+
+/** Installs the stand-in. Its reads return at most `maxReadBytes`, as reads that fail midway do. */
+function stubBrowser(): { readonly disk: BasicFileSystem; maxReadBytes: number } {
+  const disk = new MemoryFileSystem();
+  const browser = { disk, maxReadBytes: Number.POSITIVE_INFINITY };
+  const accessHandle = (path: string): object => {
+    const file = disk.open(path, { mode: 'write' });
+    return {
+      read: (target: Uint8Array, { at }: { at: number }) =>
+        file.read(at, target.subarray(0, browser.maxReadBytes)),
+      write(data: Uint8Array, { at }: { at: number }) {
+        file.write(at, data);
+        return data.length;
+      },
+      truncate: (size: number) => file.truncate(size),
+      getSize: () => file.size(),
+      flush() {},
+      close: () => file.close(),
+    };
+  };
+  const getDirectoryHandle = async (folder: string): Promise<object> => {
+    disk.mkdir(folder);
+    return {
+      keys: () => disk.list(folder),
+      getFileHandle: async (name: string) => ({
+        createSyncAccessHandle: async () => accessHandle(`${folder}/${name}`),
+      }),
+      removeEntry: async (name: string) => disk.remove(`${folder}/${name}`),
+    };
+  };
+  vi.stubGlobal('FileSystemFileHandle', { prototype: { createSyncAccessHandle() {} } });
+  vi.stubGlobal('navigator', {
+    storage: { getDirectory: async () => ({ getDirectoryHandle }) },
+    locks: { request: async (_name: string, _how: object, use: (lock: object) => void) => use({}) },
+  });
+  return browser;
+}
+
+function put(fileSystem: BasicFileSystem, path: string, bytes: Uint8Array): void {
+  const file = fileSystem.open(path, { mode: 'write' });
+  file.write(0, bytes);
+  file.close();
+}
+
+function textsIn(fileSystem: BasicFileSystem, directory: string): Record<string, string> {
+  const textOf = (name: string): string =>
+    new TextDecoder().decode(readWholeFile(fileSystem, `${directory}/${name}`));
+  return Object.fromEntries(fileSystem.list(directory).map((name) => [name, textOf(name)]));
+}
+
+it('an opener finds the files of version 1, and can add to them', async () => {
+  if (process.env.DS_WRITE_GOLDEN && !existsSync(GOLDEN)) await writeGolden();
+  const { disk } = stubBrowser();
+  disk.mkdir(FOLDER);
+  for (const name of readdirSync(GOLDEN)) {
+    put(disk, `${FOLDER}/${name}`, readFileSync(new URL(name, GOLDEN)));
+  }
+  const stored = { empty: '', 'grüße "1"': 'hello', link: 'new state', state: 'new state' };
+
+  const first = await openPlatformFileSystem('./data/notes');
+  expect(first.fileSystem.list('data')).toEqual(['notes', 'unused']);
+  expect(first.fileSystem.list('data/unused')).toEqual([]);
+  expect(textsIn(first.fileSystem, 'data/notes')).toEqual(stored);
+  put(first.fileSystem, 'data/notes/link', bytesOf('our'));
+  put(first.fileSystem, 'data/notes/added', bytesOf('x'));
+  await first.close();
+
+  const second = await openPlatformFileSystem('./data/notes');
+  const changed = { added: 'x', link: 'our state', state: 'our state' };
+  expect(textsIn(second.fileSystem, 'data/notes')).toEqual({ ...stored, ...changed });
+  await second.close();
+});
+
+/** Every kind of entry, as a crash between the writes of the table's two copies leaves them. */
+async function writeGolden(): Promise<void> {
+  const { disk } = stubBrowser();
+  const fileSystem = await openOpfsFileSystem({ name: '/data/notes', spareFiles: 5 });
+  fileSystem.mkdir('data/notes');
+  fileSystem.mkdir('data/unused');
+  const texts = { empty: '', 'grüße "1"': 'hello', state: 'old state', draft: 'new state' };
+  for (const [name, text] of Object.entries(texts)) {
+    put(fileSystem, `data/notes/${name}`, bytesOf(text));
+  }
+  await fileSystem.syncDirectory('data/notes');
+  const before = disk.list(FOLDER).filter((name) => name !== 'names-1');
+  const files = new Map(before.map((name) => [name, readWholeFile(disk, `${FOLDER}/${name}`)]));
+  fileSystem.rename('data/notes/draft', 'data/notes/state');
+  fileSystem.link('data/notes/state', 'data/notes/link');
+  await fileSystem.close();
+  files.set('names-1', readWholeFile(disk, `${FOLDER}/names-1`));
+  mkdirSync(GOLDEN, { recursive: true });
+  for (const [name, bytes] of files) writeFileSync(new URL(name, GOLDEN), bytes);
+}
