@@ -208,7 +208,19 @@ function fileOn(handle: AccessHandle, name: string): DeviceFile {
     }
   };
   return {
-    read: (at, target) => call(() => handle.read(target, { at })),
+    read(at, target) {
+      // A failed read does not throw: it returns a short count, or 0. Recovery would take that for
+      // the end of a log, and discard the durable records after it.
+      for (let done = 0; ; ) {
+        const rest = done === 0 ? target : target.subarray(done);
+        const count = call(() => handle.read(rest, { at: at + done }));
+        done += count;
+        if (done === target.length || at + done >= call(() => handle.getSize())) return done;
+        if (count > 0) continue;
+        const message = `the browser failed to read at byte ${at + done}; check the device, and reopen`;
+        throw new StorageError('STORAGE_IO', message, { path: name });
+      }
+    },
     write(at, data) {
       for (let done = 0; done < data.length; ) {
         const rest = done === 0 ? data : data.subarray(done);

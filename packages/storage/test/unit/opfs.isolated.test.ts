@@ -112,3 +112,18 @@ async function writeGolden(): Promise<void> {
   mkdirSync(GOLDEN, { recursive: true });
   for (const [name, bytes] of files) writeFileSync(new URL(name, GOLDEN), bytes);
 }
+
+it('a read that the browser cuts short is never taken for the end of the file', async () => {
+  const browser = stubBrowser();
+  await using fileSystem = await openOpfsFileSystem({ name: 'reads' });
+  put(fileSystem, 'log', bytesOf('0123456789'));
+  const file = fileSystem.open('log', { mode: 'read' });
+  const target = new Uint8Array(16);
+
+  browser.maxReadBytes = 3;
+  expect(target.subarray(0, file.read(2, target))).toEqual(bytesOf('23456789'));
+
+  browser.maxReadBytes = 0;
+  expect(() => file.read(2, target)).toThrow(expect.objectContaining({ code: 'STORAGE_IO' }));
+  expect([file.read(10, target), file.read(11, target)]).toEqual([0, 0]);
+});
