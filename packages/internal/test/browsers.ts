@@ -3,14 +3,14 @@
  * page is served on loopback, runs by itself, and posts its reports to the server.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { EventEmitter, once } from 'node:events';
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
+import type { Readable, Writable } from 'node:stream';
 import { text } from 'node:stream/consumers';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { build } from 'esbuild';
 
 const PROGRAMS = { chromium: '/usr/bin/chromium', firefox: '/usr/bin/firefox-esr' };
@@ -67,6 +67,33 @@ addEventListener('error', (event) => fail(event.error ?? event.message));
 addEventListener('unhandledrejection', (event) => fail(event.reason));
 `;
 
+/** Makes one call at a time. Each message on the pipes is JSON text, followed by a zero byte. */
+function debuggerOf(browser: ChildProcess) {
+  const [input, output] = [browser.stdio[3] as Writable, browser.stdio[4] as Readable];
+  const replies = new EventEmitter();
+  let [buffered, lastId] = ['', 0];
+  output.setEncoding('utf8').on('data', (chunk: string) => {
+    const messages = (buffered + chunk).split('\0');
+    buffered = messages.pop()!;
+    for (const message of messages.map((each) => JSON.parse(each)))
+      replies.emit(`${message.id}`, message);
+  });
+  // Killing the browser resets the pipes.
+  for (const pipe of [input, output])
+    pipe.on('error', (error) => replies.emit(`${lastId}`, { error }));
+  return async (
+    method: string,
+    params: object,
+    sessionId?: string,
+  ): Promise<Record<string, string>> => {
+    const id = ++lastId;
+    input.write(`${JSON.stringify({ id, method, params, sessionId })}\0`);
+    const [{ result, error }] = await once(replies, `${id}`);
+    if (error) throw new Error(`${method} failed: ${error.message}`);
+    return result;
+  };
+}
+
 /** A server and a browser profile. Both outlast the browser, so its storage does too. */
 export class BrowserRun {
   readonly #name: BrowserName;
@@ -109,7 +136,7 @@ export class BrowserRun {
   }
 
   /** Starts the browser on `path`, such as `/main?round=1`. */
-  launch(path: string, firefoxPreferences: object = {}): void {
+  launch(path: string, firefoxPreferences: object = {}, isDebugged = false): void {
     const url = this.#origin() + path;
     const profile = this.#profile;
     const preferences = Object.entries({ ...FIREFOX_PREFERENCES, ...firefoxPreferences }).map(
@@ -119,11 +146,16 @@ export class BrowserRun {
     const flags =
       this.#name === 'firefox'
         ? ['--headless', '--no-remote', '--profile', profile]
-        : [...CHROMIUM_FLAGS, `--user-data-dir=${profile}`, '--remote-debugging-port=0'];
+        : [
+            ...CHROMIUM_FLAGS,
+            `--user-data-dir=${profile}`,
+            ...(isDebugged ? ['--remote-debugging-pipe'] : []),
+          ];
     // In a process group of its own, so that `kill` ends all of its processes together.
     const browser = spawn(PROGRAMS[this.#name], [...flags, url], {
       detached: true,
-      stdio: 'ignore',
+      // Chromium's debugging protocol uses the descriptors 3 and 4.
+      stdio: isDebugged ? ['ignore', 'ignore', 'ignore', 'pipe', 'pipe'] : 'ignore',
       env: { ...process.env, HOME: profile, MOZ_CRASHREPORTER_DISABLE: '1' },
     });
     this.#browser = browser;
@@ -142,18 +174,14 @@ export class BrowserRun {
       this.launch(path, { 'dom.quotaManager.temporaryStorage.fixedLimit': quotaSize / 1_024 });
       return;
     }
-    // Chromium offers this only through its debugging protocol.
-    this.launch('/blank');
-    const { chromium } = await import('playwright-core');
-    const portFile = join(this.#profile, 'DevToolsActivePort');
-    const port = () =>
-      existsSync(portFile) && /^\d+(?=\n)/.exec(readFileSync(portFile, 'utf8'))?.[0];
-    while (this.#browser !== undefined && !port()) await sleep(50);
-    const browser = await chromium.connectOverCDP(`http://127.0.0.1:${port()}`, { timeout: 0 });
-    const page = await browser.contexts()[0]!.newPage();
-    const session = await page.context().newCDPSession(page);
-    await session.send('Storage.overrideQuotaForOrigin', { origin: this.#origin(), quotaSize });
-    await page.goto(this.#origin() + path, { waitUntil: 'commit', timeout: 0 });
+    // Chromium offers this only through its debugging protocol. Playwright can hang when it attaches
+    // to a browser that is loading its first page.
+    this.launch('/blank', {}, true);
+    const call = debuggerOf(this.#browser!);
+    const { targetId } = await call('Target.createTarget', { url: 'about:blank' });
+    const { sessionId } = await call('Target.attachToTarget', { targetId, flatten: true });
+    await call('Storage.overrideQuotaForOrigin', { origin: this.#origin(), quotaSize }, sessionId);
+    await call('Page.navigate', { url: this.#origin() + path }, sessionId);
   }
 
   /** Resolves with the next report, and rejects if a page or worker has failed. */
