@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { sweepValidation } from '@ds/internal/sweep';
+import { openJournal } from '@ds/journal';
 import { MemoryStore } from '@ds/storage/memory';
 import { type Browser, chromium } from 'playwright-core';
 import { build } from 'tsup';
@@ -63,13 +64,12 @@ const post = (body: string, secret = token): Promise<Response> =>
   fetch(url, { method: 'POST', body, headers: { authorization: `Bearer ${secret}` } });
 
 const options = { sagas: { show: () => {}, list: () => {} }, token };
+const journal = await openJournal({ store: new MemoryStore() });
+afterAll(() => journal.close());
 sweepValidation(operators, {
   operatorPage: { args: () => [options], anyKey: ['0.sagas'] },
   sagaCounter: { args: () => [{ read: () => {}, retain: () => {} }], anyKey: ['0'] },
-  countSagaRequests: {
-    args: () => [{ read: async function* () {}, checkpoint: async () => 0 }, 0],
-    anyKey: ['0'],
-  },
+  countSagaRequests: { args: () => [journal, 0] },
   operatorFetch: { args: () => [options], anyKey: ['0.sagas'] },
 });
 
