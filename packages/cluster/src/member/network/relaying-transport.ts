@@ -260,7 +260,8 @@ export class Relay {
     const affected = [...this.#paths].filter(
       ([id, { current }]) => id === peer || current?.[0] === peer,
     );
-    for (const paths of this.#paths.values()) paths.disconnected(peer);
+    const nowMs = this.#options.clock.monotonic();
+    for (const paths of this.#paths.values()) paths.disconnected(peer, nowMs);
     // Also if a relay has taken over: what was sent before that is lost.
     this.#reportDown(peer);
     for (const [member] of affected) this.#choose(member);
