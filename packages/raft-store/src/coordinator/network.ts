@@ -1,5 +1,6 @@
 /** Carries requests to the replicas of one store: by a function call if one is local, else in frames. */
 import type { Clock } from '@ds/clock';
+import { backoffMs } from '@ds/internal';
 import { CallChannel, type CallChannelOptions, type CallFailure } from '@ds/internal/calls';
 import type { Transport } from '@ds/transport';
 import { utf8 } from '../format/codec.ts';
@@ -45,6 +46,11 @@ export type Serve = (call: WireCall, from: string) => Promise<Reply>;
 
 /** Longer than a replica waits for a quorum. */
 const ATTEMPT_MS = 4_500;
+/** As long as a client's transport keeps a silent connection. It doubles with each further timeout. */
+const MIN_AVOIDED_MS = 15_000;
+const MAX_AVOIDED_MS = 300_000;
+/** A probe needs no quorum, so a member that works answers it within a round trip. */
+const PROBE_MS = 1_500;
 const MAX_PENDING = 16_384;
 
 export function openChannel(
@@ -86,6 +92,15 @@ export class Network {
    * change at every request, the retries of one call could meet the same cut-off member every time.
    */
   readonly #relays = new Map<number, string>();
+  /**
+   * On a client, by member: the connections on which requests have timed out. The transport still
+   * reports such a link as up, for a while if it is silent, and again and again if it drops only
+   * large packets.
+   */
+  readonly #avoided = new Map<string, { readonly timeouts: number; readonly untilMs: number }>();
+  /** The members that have yet to answer the probes of `#probedMs`. */
+  readonly #unanswered = new Set<string>();
+  #probedMs = Number.NEGATIVE_INFINITY;
 
   /** @param serve given on a member, which answers the other members on the same channel */
   constructor(endpoint: Endpoint, directory: Directory, serve?: Serve) {
@@ -106,7 +121,8 @@ export class Network {
   }
 
   /**
-   * One attempt, which never rejects. A client reaches an unconnected member through another.
+   * One attempt, which never rejects. A client reaches an unconnected or avoided member through
+   * another.
    * @param signal abandons the attempt, whose outcome is then uncertain
    */
   async send(
@@ -119,7 +135,7 @@ export class Network {
   ): Promise<Reply> {
     const refusal = this.#refusal?.();
     if (refusal) return denied({ message: refusal.message });
-    const isDirect = this.#isMember || this.#connected.has(member);
+    const isDirect = this.#isMember || this.#isUsable(member);
     const relay = isDirect ? undefined : this.#relayOf(shard);
     const call: WireCall = [
       ++this.#lastId,
@@ -128,12 +144,13 @@ export class Network {
       isRelayed || relay ? 'relay' : 'direct',
       body,
     ];
+    const deadline = this.#clock.monotonic() + ATTEMPT_MS;
     try {
-      const deadline = this.#clock.monotonic() + ATTEMPT_MS;
       const result = await this.#channel.call(relay ?? member, call, deadline, signal);
       if (result[1] === 'redirect' || result[1] === 'uncertain') this.#leave(shard, relay);
       return { status: result[1], leader: result[2], body: result[3] };
     } catch (error) {
+      if (!this.#isMember && this.#clock.monotonic() >= deadline) this.#avoid(relay ?? member);
       this.#leave(shard, relay);
       const { code, message, wasSent = true } = error as CallFailure;
       const isFinal = code === 'TRANSPORT_MESSAGE_TOO_LARGE';
@@ -142,14 +159,49 @@ export class Network {
     }
   }
 
+  /**
+   * On a client whose request is about to time out: finds out which other links are silent too, so
+   * that the retries need not wait for each of them in turn.
+   * @param probe the body of a `'describe'` request
+   */
+  probeLinks(shard: number, probe: Uint8Array): void {
+    const nowMs = this.#clock.monotonic();
+    if (this.#isMember || nowMs - this.#probedMs < ATTEMPT_MS) return;
+    const usable = [...this.#connected].filter((member) => this.#isUsable(member));
+    this.#probedMs = nowMs;
+    for (const member of usable) {
+      const answered = this.send(member, shard, 'describe', probe, false);
+      this.#unanswered.add(member);
+      void answered.then(() => this.#unanswered.delete(member));
+    }
+  }
+
   close(): void {
     this.#unsubscribe();
     this.#channel.close();
   }
 
+  #isUsable(member: string): boolean {
+    if (!this.#connected.has(member)) return false;
+    if (this.#avoided.size + this.#unanswered.size === 0) return true;
+    const nowMs = this.#clock.monotonic();
+    if (this.#unanswered.has(member) && nowMs - this.#probedMs >= PROBE_MS) return false;
+    return (this.#avoided.get(member)?.untilMs ?? nowMs) <= nowMs;
+  }
+
+  #avoid(member: string): void {
+    const nowMs = this.#clock.monotonic();
+    const last = this.#avoided.get(member);
+    // Requests that were in flight together count once.
+    if (last && nowMs < last.untilMs) return;
+    const timeouts = last && nowMs - last.untilMs < MAX_AVOIDED_MS ? last.timeouts + 1 : 1;
+    const untilMs = nowMs + backoffMs(timeouts - 1, MIN_AVOIDED_MS, MAX_AVOIDED_MS);
+    this.#avoided.set(member, { timeouts, untilMs });
+  }
+
   #relayOf(shard: number): string | undefined {
     const relay = this.#relays.get(shard);
-    if (relay !== undefined && this.#connected.has(relay)) return relay;
+    if (relay !== undefined && this.#isUsable(relay)) return relay;
     return this.#chooseRelay(shard, shard);
   }
 
@@ -159,8 +211,11 @@ export class Network {
     this.#chooseRelay(shard, [...this.#connected].indexOf(relay) + 1);
   }
 
+  /** The first usable member from `index` on. An avoided one is the last resort. */
   #chooseRelay(shard: number, index: number): string | undefined {
-    const relay = [...this.#connected][index % this.#connected.size];
+    const connected = [...this.#connected];
+    const ordered = connected.map((_, i) => connected[(index + i) % connected.length]!);
+    const relay = ordered.find((member) => this.#isUsable(member)) ?? ordered[0];
     if (relay !== undefined) this.#relays.set(shard, relay);
     return relay;
   }

@@ -24,6 +24,8 @@ const OVERDUE_MS = 400;
 /** For `'changes'` and `'claim'`, which are long polls: a replica may hold them for a second. */
 const LONG_POLL_OVERDUE_MS = 1_400;
 const CHECK_INTERVAL_MS = 100;
+/** A request that is overdue by longer than an election suggests a silent link. */
+const PROBE_LINKS_AFTER_MS = 1_500;
 /**
  * The body of a `'describe'` request that a replica answers without asking a quorum. It is sent
  * only because every reply names the leader.
@@ -91,6 +93,8 @@ export class PendingAttempts {
     let nextMs = Number.POSITIVE_INFINITY;
     for (const { member, overdueMs } of this.#pending) {
       if (overdueMs <= nowMs) silent.add(member);
+      if (nowMs - overdueMs >= PROBE_LINKS_AFTER_MS)
+        this.#network.probeLinks(this.#shard, UNCONFIRMED);
       nextMs = Math.min(nextMs, overdueMs <= nowMs ? nowMs + CHECK_INTERVAL_MS : overdueMs);
     }
     for (const member of silent) void this.#findSuccessor(member);
