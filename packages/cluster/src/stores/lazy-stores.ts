@@ -61,6 +61,8 @@ export interface HostParts extends StoreSettings {
   readonly agreedClock: Clock;
   readonly fitnessOf: (member: string) => Fitness;
   readonly random: () => number;
+  /** Lets the slow syncs of a Raft group count against this member's fitness. */
+  readonly watchDisk: (node: RaftNode) => void;
   readonly onProblem: (problem: string) => void;
 }
 

@@ -56,6 +56,8 @@ export interface CoreStatus {
   readonly pendingReads: number;
   /** Elections that this node has started since it was opened, excluding pre-votes. */
   readonly electionsStarted: number;
+  /** Leadership transfers that this node has started because its disk or state machine lagged. */
+  readonly slowDiskTransfers?: number;
   /** Snapshots received from a leader since this node was opened. */
   readonly snapshotsInstalled: number;
   /** Messages dropped as protocol violations or for a mismatched identity. */
@@ -88,6 +90,7 @@ export function statusOf(raft: RaftState): CoreStatus {
     pendingReads:
       raft.reads.waiting.length + raft.reads.rounds.length + raft.reads.confirmed.length,
     electionsStarted: raft.electionsStarted,
+    slowDiskTransfers: raft.slowDiskTransfers,
     snapshotsInstalled: raft.snapshotsInstalled,
     messagesRefused: raft.messagesRefused,
   };

@@ -55,7 +55,7 @@ export function detectSlowDisk(raft: RaftState): void {
   if (nowMs - raft.overtaken.sinceMs < thresholdMs) return;
   // If the transfer fails, accept proposals for one election timeout before trying again.
   raft.overtaken = { index: commitIndex, sinceMs: nowMs + 2 * options.electionTimeoutMs };
-  transfer(raft, undefined);
+  transferFromSlowDisk(raft);
 }
 
 /**
@@ -72,8 +72,14 @@ function detectStalledApply(raft: RaftState): void {
   } else if (nowMs - raft.stalled.sinceMs >= thresholdMs) {
     // If the transfer fails, wait the same time again before the next attempt.
     raft.stalled = { index: appliedIndex, sinceMs: nowMs + thresholdMs };
-    transfer(raft, undefined);
+    transferFromSlowDisk(raft);
   }
+}
+
+function transferFromSlowDisk(raft: RaftState): void {
+  const pending = raft.transfer;
+  transfer(raft, undefined);
+  if (raft.transfer !== pending) raft.slowDiskTransfers += 1;
 }
 
 /** Broadcasts the commit index, sends `timeout-now` to the best follower, and steps down. */

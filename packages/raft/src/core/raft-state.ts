@@ -178,6 +178,7 @@ export class RaftState {
   transfer: { readonly to: NodeId; readonly deadlineMs: number; sent: boolean } | undefined;
   /** Slow-disk detection: a committed entry not yet durable here, and when that was first seen. */
   overtaken: { readonly index: number; readonly sinceMs: number } | undefined;
+  slowDiskTransfers = 0;
   /** Stall detection: the applied index, and since when it has not advanced. */
   stalled: { readonly index: number; readonly sinceMs: number } | undefined;
   /** Bytes of entries beyond `appliedIndex`. */

@@ -174,6 +174,7 @@ export class ClusterMember extends ClusterApi implements MemberHandle {
       access,
       clock,
       random,
+      watchDisk: (group) => parts.monitor.slowDisk.watch(group),
       journal: () => this.journal,
       lock: (lock, work, options) => this.lockUnchecked(lock, work, options),
       onProblem: alert,

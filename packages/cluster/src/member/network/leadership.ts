@@ -2,11 +2,12 @@
  * Ranks members as leaders, for the cluster's own Raft group and for the shards of stores alike.
  * Pure: what is known of the members in, a successor out.
  */
+import { backoffMs } from '@ds/internal';
 
 /** What makes a member a better or worse leader. */
 export interface Fitness {
   readonly hasWrongClock: boolean;
-  /** Whether its event loop keeps being blocked for longer than an election timeout. */
+  /** Whether its event loop keeps being blocked, or its disk has recently made it give up leadership. */
   readonly isStalling: boolean;
   readonly isInLeaderZone: boolean;
 }
@@ -43,4 +44,12 @@ export function betterLeader(
   const rank = rankOf(fitnessOf(best));
   if (rank < rankOf({ ...own, isStalling: false })) return best;
   return best === preferred && rank <= rankOf(own) ? best : undefined;
+}
+
+/**
+ * How long a leader waits between two transfers to the same member. A transfer to one that cannot
+ * catch up pauses writes for an election timeout, so the wait grows with the consecutive `failures`.
+ */
+export function transferIntervalMs(failures: number): number {
+  return backoffMs(failures, 5_000, 60_000);
 }

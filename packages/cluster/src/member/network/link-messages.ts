@@ -34,6 +34,8 @@ export interface Report {
   readonly wallMs: number;
   readonly hasWrongClock: boolean;
   readonly isStalling: boolean;
+  /** See slow-disk.ts. Absent before 0.7.0. */
+  readonly hasSlowDisk?: boolean;
   readonly isInLeaderZone: boolean;
   /** The election timeout on which its lease reads rely, or null without them. */
   readonly readLeaseMs: number | null;
@@ -70,6 +72,7 @@ const PROBES = {
       wallMs: finite,
       hasWrongClock: flag,
       isStalling: flag,
+      hasSlowDisk: (value) => value === undefined || flag(value),
       isInLeaderZone: flag,
       readLeaseMs: optional(finite),
       relayed: list(text),

@@ -11,10 +11,11 @@ import type { Transport } from '@ds/transport';
 import type { ClusterProblem } from '../../interfaces/cluster.ts';
 import { RELEASE } from '../membership/release-gate.ts';
 import { AgreedClock } from './agreed-clock.ts';
-import { betterLeader, type Fitness } from './leadership.ts';
+import { betterLeader, type Fitness, transferIntervalMs } from './leadership.ts';
 import type { Report } from './link-messages.ts';
 import { brokenLink, cutOff, mixedLeaseReads, stalling, wrongClock } from './problems.ts';
 import { Relay } from './relaying-transport.ts';
+import { SlowDisk } from './slow-disk.ts';
 
 export interface PeerMonitorOptions {
   readonly transport: Transport;
@@ -36,7 +37,6 @@ const TICKS_TO_SPREAD = 2;
 const REPORT_LIFETIME_MS = 3_000;
 /** A member keeps stalling if it has stalled twice within this time. */
 const STALL_WINDOW_MS = 60_000;
-const TRANSFER_INTERVAL_MS = 5_000;
 /** A transfer pauses writes until its target has the whole log. */
 const MAX_TRANSFER_LAG = 2_000;
 /** Longer than an election. */
@@ -52,6 +52,7 @@ const ALERT_AFTER_MS: Partial<Record<ClusterProblem['kind'], number>> = {
 export class PeerMonitor {
   /** The given transport. */
   readonly direct: Transport;
+  readonly slowDisk: SlowDisk;
   /** The same, with relays. */
   readonly transport: Transport;
   readonly agreedClock: AgreedClock;
@@ -70,12 +71,15 @@ export class PeerMonitor {
   #hadLeaderMs = Number.POSITIVE_INFINITY;
   #tickDueMs = Number.POSITIVE_INFINITY;
   #transferDueMs = Number.NEGATIVE_INFINITY;
+  #failedTransfers = 0;
+  #wasLeader = false;
   #timer: Timer | undefined;
 
   constructor(options: PeerMonitorOptions) {
     const { transport, clock } = options;
     this.#options = options;
     this.direct = transport;
+    this.slowDisk = new SlowDisk(clock);
     this.agreedClock = new AgreedClock(clock, transport.self);
     this.#relay = new Relay({
       transport,
@@ -89,6 +93,7 @@ export class PeerMonitor {
   /** Until then, it only answers pings. */
   start(node: RaftNode): void {
     this.#hadLeaderMs = this.#options.clock.monotonic();
+    this.slowDisk.watch(node);
     this.#tick(node);
   }
 
@@ -105,7 +110,10 @@ export class PeerMonitor {
       // A successor that has not heard of this member's clock yet would hand the leadership back.
       hasWrongClock: isWrong && (member !== this.direct.self || this.#wrongTicks > TICKS_TO_SPREAD),
       // A member that is stalled right now cannot say so.
-      isStalling: report?.isStalling === true || this.#silentMs(member) >= SILENT_MS,
+      isStalling:
+        report?.isStalling === true ||
+        report?.hasSlowDisk === true ||
+        this.#silentMs(member) >= SILENT_MS,
       isInLeaderZone: report?.isInLeaderZone === true,
     };
   };
@@ -149,6 +157,7 @@ export class PeerMonitor {
       wallMs: clock.now(),
       hasWrongClock: this.agreedClock.outliers().has(this.direct.self),
       isStalling: laterMs !== undefined && clock.monotonic() - earlierMs! < STALL_WINDOW_MS,
+      hasSlowDisk: this.slowDisk.isAvoided,
       isInLeaderZone,
       readLeaseMs: leaseReads ? electionTimeoutMs : null,
       relayed: this.#relay.relayed,
@@ -193,7 +202,11 @@ export class PeerMonitor {
     this.#wrongTicks = isWrong ? this.#wrongTicks + 1 : 0;
     this.#relay.probe(this.#members);
     this.#alert(nowMs);
-    if (status.role === 'leader' && nowMs >= this.#transferDueMs) this.#handOver(node, status);
+    // A new leader skips one tick, whose pings tell it why its predecessor has handed over.
+    const mayHandOver = status.role === 'leader' && this.#wasLeader;
+    this.#wasLeader = status.role === 'leader';
+    if (!this.#wasLeader) this.#failedTransfers = 0;
+    if (mayHandOver && nowMs >= this.#transferDueMs) this.#handOver(node, status);
   }
 
   #alert(nowMs: number): void {
@@ -217,8 +230,9 @@ export class PeerMonitor {
     });
     const to = betterLeader(self, candidates, undefined, this.fitnessOf);
     if (to === undefined) return;
-    this.#transferDueMs = this.#options.clock.monotonic() + TRANSFER_INTERVAL_MS;
+    this.#transferDueMs =
+      this.#options.clock.monotonic() + transferIntervalMs(this.#failedTransfers);
     // After a failure this member still leads, and tries again.
-    node.transferLeadership(to).catch(() => {});
+    node.transferLeadership(to).catch(() => (this.#failedTransfers += 1));
   }
 }

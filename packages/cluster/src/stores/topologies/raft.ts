@@ -98,6 +98,7 @@ export async function openRaftReplica(context: ReplicaContext): Promise<Replica>
     throw error;
   });
   const { kv, node } = group;
+  parts.watchDisk(node);
   const preferred = new PreferredLeader(context);
   let forcing: Promise<void> | undefined;
   let wasForced = false;
@@ -191,8 +192,7 @@ export async function openRaftReplica(context: ReplicaContext): Promise<Replica>
       }
       const to = isMoving(shard) ? undefined : preferred.due(shard, isCaughtUp);
       if (to !== undefined) {
-        preferred.noteAttempt(to);
-        await node.transferLeadership(to, { signal });
+        await preferred.attempt(to, () => node.transferLeadership(to, { signal }));
         return false;
       }
       // A deposed leader may have a configuration that was never committed.

@@ -6,7 +6,12 @@ import type { Conflicts } from '@ds/replication';
 import type { KeyValueStore } from '@ds/storage';
 import type { Transport } from '@ds/transport';
 import { wasRemoved } from '../../member/membership/removed-members.ts';
-import { betterLeader, type Fitness, fittest } from '../../member/network/leadership.ts';
+import {
+  betterLeader,
+  type Fitness,
+  fittest,
+  transferIntervalMs,
+} from '../../member/network/leadership.ts';
 import type { HostParts } from '../lazy-stores.ts';
 import type { ShardRecord, StoreRecord } from '../records.ts';
 
@@ -104,13 +109,10 @@ export function isCoordinator(
   return servers.find(isAlive) === self;
 }
 
-/** Leadership returns to the preferred leader at most this often, in case it cannot keep it. */
-const TRANSFER_INTERVAL_MS = 5_000;
-
 /** Decides when a leader gives way to the shard's preferred leader, or to a fitter member. */
 export class PreferredLeader {
   readonly #context: ReplicaContext;
-  #last = { to: '', atMs: 0 };
+  #last = { to: '', atMs: 0, failures: 0 };
 
   constructor(context: ReplicaContext) {
     this.#context = context;
@@ -133,12 +135,18 @@ export class PreferredLeader {
     const able = others.filter((member) => canLead(member) && isCaughtUp(member));
     const to = betterLeader(self, able, preferred, fitnessOf);
     const isRecent =
-      this.#last.to === to && parts.clock.monotonic() - this.#last.atMs < TRANSFER_INTERVAL_MS;
+      this.#last.to === to &&
+      parts.clock.monotonic() - this.#last.atMs <
+        transferIntervalMs(Math.max(0, this.#last.failures - 1));
     return isRecent ? undefined : to;
   }
 
-  noteAttempt(to: string): void {
-    this.#last = { to, atMs: this.#context.parts.clock.monotonic() };
+  /** Runs `transfer`, which counts as failed until it resolves. */
+  async attempt(to: string, transfer: () => Promise<unknown>): Promise<void> {
+    const failures = this.#last.to === to ? this.#last.failures + 1 : 1;
+    this.#last = { to, atMs: this.#context.parts.clock.monotonic(), failures };
+    await transfer();
+    this.#last.failures = 0;
   }
 
   /** The best other leader, for a leader that is leaving or stopping. */

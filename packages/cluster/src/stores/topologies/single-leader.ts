@@ -92,8 +92,7 @@ export async function openSingleLeaderReplica(context: ReplicaContext): Promise<
         ? preferred.successor(shard, isCaughtUp)
         : preferred.due(shard, isCaughtUp);
       if (to === undefined) return false;
-      preferred.noteAttempt(to);
-      await kv.handOver(to, { signal });
+      await preferred.attempt(to, () => kv.handOver(to, { signal }));
       return false;
     },
     /**
