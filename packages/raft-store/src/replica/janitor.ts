@@ -63,12 +63,14 @@ export class Janitor {
     this.#outcomesDueMs = router.clock.monotonic() + OUTCOME_INTERVAL_MS / 60;
   }
 
-  tick(): void {
+  tick(isClockConfirmed: boolean): void {
     const { machine, isLeader } = this.#server;
     const { state } = machine;
     const nowMs = this.#router.clock.monotonic();
     if (!isLeader || state.config === undefined || !machine.isSettled) return;
     this.#recoverOverdue(nowMs);
+    // The other tasks delete by the wall clock, which cannot be undone once that is corrected.
+    if (!isClockConfirmed) return;
     if (this.#expirer.isDue()) this.#start('expire', () => this.#expirer.run());
     if (this.#trimBeforeMs() !== undefined) this.#start('trim', () => this.#trim());
     if (nowMs < this.#outcomesDueMs) return;

@@ -37,6 +37,7 @@ export class AgreedClock implements Clock {
   readonly #self: string;
   readonly #samples = new Map<string, Sample>();
   #agreedOffsetMs: number | undefined;
+  #hasPeers = false;
 
   constructor(local: Clock, self: string) {
     this.local = local;
@@ -48,6 +49,15 @@ export class AgreedClock implements Clock {
   /** Whether a majority of the members has confirmed the time. Never so for a single node. */
   get isAgreed(): boolean {
     return this.#agreedOffsetMs !== undefined;
+  }
+
+  /**
+   * Whether data may be deleted by this time, which is so unless it may be ahead. Without a majority,
+   * some peer must report, and none may be behind. A single node has only its own clock.
+   */
+  get isConfirmed(): boolean {
+    if (this.isAgreed || !this.#hasPeers) return true;
+    return this.#samples.size > 0 && [...this.disputes().values()].every((aheadMs) => aheadMs > 0);
   }
 
   now(): number {
@@ -65,6 +75,7 @@ export class AgreedClock implements Clock {
 
   /** Compares the clocks of `members`, which include this one. */
   compare(members: readonly string[]): void {
+    this.#hasPeers = members.some((member) => member !== this.#self);
     const nowMs = this.local.monotonic();
     for (const [member, { takenMs }] of this.#samples) {
       const isCurrent = members.includes(member) && nowMs - takenMs < SAMPLE_LIFETIME_MS;

@@ -74,7 +74,8 @@ export class Planner {
   }
 
   #isShrinkDue({ shrinksAtMs = Number.POSITIVE_INFINITY, alteration }: StoreRecord): boolean {
-    return alteration === undefined && shrinksAtMs <= this.#host.parts.agreedClock.now();
+    const { agreedClock } = this.#host.parts;
+    return alteration === undefined && shrinksAtMs <= agreedClock.now() && agreedClock.isConfirmed;
   }
 
   async #shrink({ name }: StoreRecord): Promise<void> {

@@ -198,6 +198,7 @@ export class HostedStore {
       clientTransport: access.checked,
       rightsOf: (client) => access.rightsOf(client)?.ofStore(name),
       clock,
+      isClockConfirmed: () => clock.isConfirmed,
       random,
       onProblem,
       journal: this.#hosting.parts.journal,
