@@ -9,6 +9,7 @@
  * - Deletes the outcomes that dead coordinators have left.
  */
 
+import { byteString } from '@ds/internal';
 import { leaseOf } from '../coordinator/barriers.ts';
 import type { Committer } from '../coordinator/committer.ts';
 import type { Router } from '../coordinator/router.ts';
@@ -34,6 +35,8 @@ const RECOVERY_MS = 1_500;
 const RECOVERY_MS_PER_PART = 100;
 /** A replica applies a step of trimming in one turn of the event loop. */
 const TRIM_CHANGES = 1_000;
+/** Earlier replicas ignore the upper bound of a trim. */
+const BOUNDED_TRIM_RELEASE = 7;
 
 type Task = 'expire' | 'trim' | 'outcomes';
 
@@ -48,6 +51,8 @@ export class Janitor {
   #seenMs = new Map<Key, number>();
   #outcomesDueMs: number;
   readonly #expirer: Expirer;
+  /** The end of the change log when its oldest entry was found to be dated in the future. */
+  #misdated: { readonly logEnd: number; readonly seenMs: number } | undefined;
 
   constructor(
     server: ShardServer,
@@ -73,6 +78,7 @@ export class Janitor {
     if (!isClockConfirmed) return;
     if (this.#expirer.isDue()) this.#start('expire', () => this.#expirer.run());
     if (this.#trimBeforeMs() !== undefined) this.#start('trim', () => this.#trim());
+    else this.#trimMisdated(nowMs);
     if (nowMs < this.#outcomesDueMs) return;
     this.#outcomesDueMs = nowMs + OUTCOME_INTERVAL_MS;
     this.#start('outcomes', () => this.#forgetOldOutcomes());
@@ -173,6 +179,34 @@ export class Janitor {
       const outcome = await batcher.submit({ ...step, argument }, router.begin().deadlineMs);
       if (outcome.status !== 'swept' || outcome.count === 0) return;
     }
+  }
+
+  /**
+   * The log is trimmed from its start, so one entry from a clock that was ahead would keep all later
+   * ones until its date. The monotonic clock then tells their age: whatever was in the log one
+   * retention period ago is old enough.
+   */
+  #trimMisdated(nowMs: number): void {
+    const { state, reader, isApplying } = this.#server.machine;
+    const { logStart, logEnd } = state.counters;
+    const { isMoving, feed, epoch, release = 0 } = state.config!;
+    if (this.#misdated && this.#misdated.logEnd <= logStart) this.#misdated = undefined;
+    if (logStart === logEnd || isMoving || isApplying) return;
+    if (feed === undefined || release < BOUNDED_TRIM_RELEASE) return;
+    if (this.#misdated === undefined) {
+      const oldest = reader.get(changeKey(logStart));
+      const isAhead = oldest && decode(readChange, oldest).timeMs > this.#router.clock.now();
+      if (isAhead) this.#misdated = { logEnd, seenMs: nowMs };
+      return;
+    }
+    if (nowMs - this.#misdated.seenMs < feed.retentionMs) return;
+    const upper = byteString(changeKey(Math.min(this.#misdated.logEnd, logStart + TRIM_CHANGES)));
+    const step = { type: 'sweep', task: 'trim', epoch, lower: '', upper } as const;
+    const { batcher } = this.#router.route(state.shard);
+    const { deadlineMs } = this.#router.begin();
+    this.#start('trim', () =>
+      batcher.submit({ ...step, argument: Number.MAX_SAFE_INTEGER }, deadlineMs),
+    );
   }
 
   /**

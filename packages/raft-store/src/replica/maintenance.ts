@@ -73,7 +73,7 @@ export function importItems(
 export function sweep(state: ShardState, changes: Transaction, step: Sweep): Outcome<'sweep'> {
   const { config } = state;
   if (config?.epoch !== step.epoch) return STALE;
-  if (step.task === 'trim') return trim(state, changes, step.argument);
+  if (step.task === 'trim') return trim(state, changes, step);
   if (step.task === 'trim-outbox') return state.outbox.trim(changes, step.argument);
   const maxKeys = step.task === 'backfill' ? SWEEP_KEYS : step.argument || SWEEP_KEYS;
   const rows: Row[] = [];
@@ -132,7 +132,7 @@ function backfill(
 function trim(
   { config, counters }: ShardState,
   changes: Transaction,
-  beforeMs: number,
+  { argument: beforeMs, upper }: Sweep,
 ): Outcome<'sweep'> {
   if (config!.isMoving) return STALE;
   const bounds = { gte: changeKey(counters.logStart), lt: changeKey(counters.logEnd) };
@@ -140,6 +140,7 @@ function trim(
   for (const { key, value } of changes.range({ ...bounds, limit: SWEEP_KEYS })) {
     assert(compareBytes(key, changeKey(counters.logStart)) === 0, 'the change log has no gaps');
     if (decode(readChange, value).timeMs >= beforeMs) break;
+    if (upper !== '' && compareBytes(key, bytesOf(upper)) >= 0) break;
     changes.delete(key);
     counters.logStart += 1;
   }
