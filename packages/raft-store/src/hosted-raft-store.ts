@@ -6,8 +6,10 @@
 import type { Clock } from '@ds/clock';
 import type { CallChannel } from '@ds/internal/calls';
 import type { Transport } from '@ds/transport';
+import { CatchUp } from './alter/catch-up.ts';
 import { openChannel } from './coordinator/network.ts';
 import { utf8 } from './format/codec.ts';
+import type { Config } from './format/config.ts';
 import type { Reply, WireCall, WireResult } from './format/messages.ts';
 import { pinMemberOf } from './format/snapshots.ts';
 import { RaftStore, type RaftStoreParts } from './raft-store.ts';
@@ -28,6 +30,8 @@ export interface HostedRaftStoreParts extends Omit<RaftStoreParts, 'serve'> {
   rightsOf?(client: string): StoreRights | undefined;
   /** The servers of all open local replicas. */
   servers(): readonly ShardServer[];
+  /** The configuration that every shard has been given, unless another is being installed. */
+  installedConfig?(): Config | undefined;
   /** Why the member has no serving replica of `shard`. */
   absenceOf(shard: number): string;
   /** Receives the records that transactions have put into the shards' outboxes. */
@@ -43,6 +47,7 @@ export class HostedRaftStore {
   readonly #guard: ClientGuard;
   readonly #janitors = new WeakMap<ShardServer, Janitor>();
   readonly #relays = new WeakMap<ShardServer, Relay>();
+  readonly #catchUps = new WeakMap<ShardServer, CatchUp>();
   readonly #snapshots: SnapshotServer;
   #reportedFailure = '';
 
@@ -68,6 +73,7 @@ export class HostedRaftStore {
     for (const server of this.#parts.servers()) {
       const { config } = server.machine.state;
       if (config) router.adopt(config);
+      this.#catchUp(server);
       server.tick();
       const janitor =
         this.#janitors.get(server) ??
@@ -76,6 +82,15 @@ export class HostedRaftStore {
       if (!this.isStopping) janitor.tick(this.#parts.isClockConfirmed?.() ?? true);
       this.#relayOf(server)?.tick();
     }
+  }
+
+  #catchUp(server: ShardServer): void {
+    const installed = this.#parts.installedConfig?.();
+    if (installed === undefined || this.isStopping) return;
+    const catchUp =
+      this.#catchUps.get(server) ?? new CatchUp(this.store, server, (error) => this.#report(error));
+    this.#catchUps.set(server, catchUp);
+    catchUp.tick(installed);
   }
 
   #relayOf(server: ShardServer): Relay | undefined {

@@ -225,6 +225,8 @@ export class HostedStore {
       },
       shardKv: (shard) => this.routes[shard],
       servers: () => this.replicas.flatMap((hosted) => hosted?.replica?.server ?? []),
+      installedConfig: () =>
+        this.record.alteration || this.record.pending ? undefined : this.record.config,
       absenceOf: (shard) => this.#absenceOf(shard),
     });
   }
