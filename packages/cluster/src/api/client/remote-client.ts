@@ -35,7 +35,10 @@ import { ClusterApi } from '../cluster-api.ts';
 import { openClientJournal } from '../cluster-journal.ts';
 
 export interface RemoteClientOptions {
-  /** The owner of this client's locks. @default transport.self */
+  /**
+   * The threaded member whose application this is. It owns the locks, and its replicas come first.
+   * @default transport.self
+   */
   readonly self?: string | undefined;
   /** Members to contact, in order of preference. */
   readonly servers: readonly string[];
@@ -79,6 +82,7 @@ export class RemoteClient extends ClusterApi {
   readonly #random: () => number;
   readonly #onProblem: (problem: string) => void;
   readonly #zone: string | undefined;
+  readonly #ownMember: string | undefined;
   #storesModule: StoresModule | undefined;
   readonly #kvWindow = new WriteWindow(SEND_WINDOW_BYTES);
   #stores: ClientStores | undefined;
@@ -123,6 +127,7 @@ export class RemoteClient extends ClusterApi {
     this.#servers = options.servers;
     this.#onProblem = onProblem;
     this.#zone = zone;
+    this.#ownMember = self;
     this.#storesModule = storesModule;
   }
 
@@ -164,6 +169,7 @@ export class RemoteClient extends ClusterApi {
       servers: () => this.#servers,
       onProblem: this.#onProblem,
       zone: this.#zone,
+      ownMember: this.#ownMember,
       admission: this.#admission,
     });
     return this.#stores;

@@ -30,6 +30,8 @@ export interface ClientStoresParts extends Ports {
   readonly servers: () => readonly string[];
   readonly onProblem: (problem: string) => void;
   readonly zone?: string | undefined;
+  /** For the application of a threaded member: that member. */
+  readonly ownMember?: string | undefined;
   readonly admission?: Admission | undefined;
 }
 
@@ -197,8 +199,11 @@ export class ClientStores {
           return placed ? serversOf(placed) : [];
         },
         local: () => undefined,
-        nearby: (shard) =>
-          store.record.shards[shard]?.settled.find((id) => this.#nearby.includes(id)),
+        nearby: (shard) => {
+          const settled = store.record.shards[shard]?.settled ?? [];
+          const own = settled.find((id) => id === this.#parts.ownMember);
+          return own ?? settled.find((id) => this.#nearby.includes(id));
+        },
         refresh: () => void this.#follow(),
       },
       shardKv: (shard) =>
@@ -207,9 +212,10 @@ export class ClientStores {
   }
 
   #shardOf(store: Connected, shard: number): RemoteShard {
-    const { transport, clock, random, admission } = this.#parts;
+    const { transport, clock, random, admission, ownMember } = this.#parts;
     if (store.shards[shard]) return store.shards[shard];
-    const remote = connectShard({ transport, clock, random, shard, record: () => store.record });
+    const record = (): StoreRecord => store.record;
+    const remote = connectShard({ transport, clock, random, shard, record, ownMember });
     store.shards[shard] = admission ? { ...remote, kv: admission.guard(remote.kv) } : remote;
     return store.shards[shard];
   }

@@ -17,6 +17,8 @@ export interface RemoteShardOptions {
   /** The latest record, which must have guarantees. */
   readonly record: () => StoreRecord;
   readonly shard: number;
+  /** The member in this process. Its replica comes first, as in `routeShard`. */
+  readonly ownMember?: string | undefined;
 }
 
 /** A Raft store uses these only for watches. Its `<id>.0` is for the clients of 0.4.0. */
@@ -35,7 +37,7 @@ export interface RemoteShard {
 
 /** Calls go to the preferred leader or the head or, if all replicas are equal, to a random one. */
 export function connectShard(options: RemoteShardOptions): RemoteShard {
-  const { transport, clock, random, record, shard } = options;
+  const { transport, clock, random, record, shard, ownMember } = options;
   const { guarantees } = record();
   const offset = guarantees!.conflicts === 'none' ? 0 : random();
   let current: readonly string[] = [];
@@ -45,6 +47,7 @@ export function connectShard(options: RemoteShardOptions): RemoteShard {
     const all = serversOf(placed);
     const first = Math.floor(offset * Math.min(placed.members.length, placed.settled.length));
     const ordered = [...all.slice(first), ...all.slice(0, first)];
+    ordered.sort((a, b) => Number(b === ownMember) - Number(a === ownMember));
     current = [...ordered.filter(isUp), ...ordered.filter((member) => !isUp(member))];
   };
   refresh(() => true);
