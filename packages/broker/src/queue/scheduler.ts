@@ -2,7 +2,8 @@
  * Fires schedules. A schedule is a stored job template whose state holds its next occurrence.
  *
  * Invariant: an occurrence adds at most one job, because the append that adds the job also moves
- * the schedule past it, and only one process can append at a version.
+ * the schedule past it, and only one process can append at a version. The one exception is a
+ * schedule that a wrong clock has moved into the future; see `#noteStep`.
  */
 import { Cron } from 'croner';
 import type { Backlog, Instant } from './backlog.ts';
@@ -78,6 +79,10 @@ export class Scheduler {
   readonly #broken = new Set<number>();
   /** The last comparison of the wall clock with the journal's. */
   #calibration: { readonly at: Instant; readonly aheadMs: number } | undefined;
+  /** The time minus the monotonic time, at the last look at the clock. */
+  #offsetMs: number | undefined;
+  /** By sequence: the position of a schedule when the clock was set back, and when to check it. */
+  readonly #suspects = new Map<number, { readonly rank: number; readonly checkMs: number }>();
 
   constructor(log: QueueLog, report: (error: unknown) => void) {
     this.#log = log;
@@ -119,6 +124,8 @@ export class Scheduler {
   fire(decision: Decision, now: Instant): void {
     const { backlog } = this.#log;
     if (backlog.scheduled.size === 0 || this.needsCalibration(now)) return;
+    this.#noteStep(now);
+    this.#rewind(decision, now);
     const nowMs = this.timeAt(now);
     let firings = 0;
     const fits = (job: Submission): boolean =>
@@ -142,11 +149,56 @@ export class Scheduler {
           firings += 1;
         }
       } catch (cause) {
-        this.#broken.add(sequence);
-        const message = `this process cannot evaluate schedule '${schedule?.name}'; update its time zone data, or replace the schedule`;
-        this.#report(new RangeError(message, { cause }));
+        this.#markBroken(sequence, cause);
       }
     }
+  }
+
+  /**
+   * A clock that was set back was either ahead, and has left the schedules in the future, or is now
+   * behind. In the second case, the workers with a correct clock keep firing them. So a schedule is
+   * rewound only if it has not moved a minute after it was due by the former clock.
+   */
+  #noteStep(now: Instant): void {
+    const formerMs = this.#offsetMs;
+    this.#offsetMs = this.timeAt(now) - now.monotonicMs;
+    if (formerMs === undefined || formerMs - this.#offsetMs <= MAX_SKEW_MS) return;
+    const { backlog } = this.#log;
+    for (const { rank, sequence } of this.#upcoming(backlog, backlog.scheduled.size)) {
+      const checkMs = Math.max(now.monotonicMs, rank - formerMs) + MAX_SKEW_MS;
+      this.#suspects.set(sequence, { rank, checkMs });
+    }
+  }
+
+  /** A suspect stays until its schedule has moved, because this decision may fail to commit. */
+  #rewind(decision: Decision, now: Instant): void {
+    if (![...this.#suspects.values()].some(({ checkMs }) => checkMs <= now.monotonicMs)) return;
+    const { backlog } = this.#log;
+    const all = this.#upcoming(backlog, backlog.scheduled.size);
+    const ranks = new Map(all.map(({ sequence, rank }) => [sequence, rank]));
+    const nowMs = this.timeAt(now);
+    for (const [sequence, { rank, checkMs }] of this.#suspects) {
+      if (checkMs > now.monotonicMs || decision.isChanged(sequence)) continue;
+      if (ranks.get(sequence) !== rank) {
+        this.#suspects.delete(sequence);
+        continue;
+      }
+      try {
+        const next = occurrences(backlog.entry(sequence).job.schedule!, rank);
+        const isStranded = (next(nowMs + MAX_SKEW_MS) ?? rank) < rank;
+        if (isStranded) decision.advance(sequence, next(nowMs));
+        else this.#suspects.delete(sequence);
+      } catch (cause) {
+        this.#markBroken(sequence, cause);
+      }
+    }
+  }
+
+  #markBroken(sequence: number, cause: unknown): void {
+    const { schedule } = this.#log.backlog.entry(sequence).job;
+    this.#broken.add(sequence);
+    const message = `this process cannot evaluate schedule '${schedule?.name}'; update its time zone data, or replace the schedule`;
+    this.#report(new RangeError(message, { cause }));
   }
 
   #upcoming({ scheduled }: Backlog, count: number): { rank: number; sequence: number }[] {

@@ -1,5 +1,8 @@
+import type { Clock } from '@ds/clock';
+import type { ManualClock } from '@ds/clock/memory';
+import type { Journal } from '@ds/journal';
 import { describe, expect, it } from 'vitest';
-import type { ScheduleOptions } from '../../src/index.ts';
+import { openBroker, type ScheduleOptions } from '../../src/index.ts';
 import { setUp } from './queue-fixture.ts';
 
 const HOUR = 3_600_000;
@@ -114,4 +117,46 @@ it.each<[Partial<ScheduleOptions>, RegExp]>([
   const old = await queue.schedule('s', { everyMs: 5, data: 1 });
   await expect(queue.schedule('s', { ...timing, data: 1 })).rejects.toThrow(message);
   expect(await queue.schedules()).toEqual([old]);
+});
+
+describe('after a clock is set back by a day', () => {
+  async function worker(
+    journal: Journal,
+    clock: ManualClock,
+    error: { ms: number },
+    fired: number[],
+  ) {
+    const own: Clock = {
+      now: () => clock.now() + error.ms,
+      monotonic: () => clock.monotonic(),
+      setTimer: (delayMs, fire) => clock.setTimer(delayMs, fire),
+    };
+    const queue = await (await openBroker({ journal, clock: own })).queue('q');
+    await queue.schedule('s', { everyMs: 10_000, data: 1 });
+    queue.work(({ scheduledAtMs }) => void fired.push(scheduledAtMs!));
+  }
+
+  it('a schedule that it had moved into the future resumes', async () => {
+    const { journal, clock } = await setUp({}, 48 * HOUR);
+    const [error, fired] = [{ ms: 0 }, [] as number[]];
+    await worker(journal, clock, error, fired);
+    await clock.run(25_000);
+    error.ms = -24 * HOUR;
+    await clock.run(120_000);
+    fired.length = 0;
+    await clock.run(60_000);
+    expect(fired).toHaveLength(6);
+    expect(Math.max(...fired)).toBeLessThanOrEqual(clock.now() + error.ms);
+  });
+
+  it('no occurrence is repeated while another worker keeps firing the schedule', async () => {
+    const { journal, clock } = await setUp({}, 48 * HOUR);
+    const [error, fired] = [{ ms: 0 }, [] as number[]];
+    await worker(journal, clock, error, fired);
+    await worker(journal, clock, { ms: 0 }, fired);
+    await clock.run(25_000);
+    error.ms = -24 * HOUR;
+    await clock.run(180_000);
+    expect(fired).toEqual(Array.from({ length: 20 }, (_, i) => 48 * HOUR + (i + 1) * 10_000));
+  });
 });
