@@ -22,6 +22,9 @@ export interface ScheduleOptions {
 /** Widening windows in which to search for a missed time, since there may be one per second. */
 const WINDOWS_MS = [60_000, 3_600_000, 86_400_000, Number.POSITIVE_INFINITY];
 
+/** A clock that is set back by more than this was corrected, and not merely adjusted. */
+const MAX_ADJUSTMENT_MS = 60_000;
+
 export class Schedule {
   readonly #options: ScheduleOptions;
   #afterMs: number;
@@ -52,7 +55,12 @@ export class Schedule {
   }
 
   #tick(): void {
-    const { clock, next } = this.#options;
+    const { clock, next, sinceMs } = this.#options;
+    // A clock that was ahead has started a time in the future. The times before it are still due,
+    // and the ids keep any of them from starting twice.
+    if (this.#afterMs > clock.now() + MAX_ADJUSTMENT_MS) {
+      this.#afterMs = Math.max(sinceMs, Math.floor(clock.now()));
+    }
     const { missedMs, nextMs } = around(next, this.#afterMs, clock.now());
     if (missedMs !== undefined) void this.#start(missedMs);
     else if (nextMs !== undefined) this.#wait(nextMs - clock.now());

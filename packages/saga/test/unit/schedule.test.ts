@@ -49,6 +49,17 @@ describe('a schedule', () => {
     expect(begun).toEqual(['long 2030-01-05', 'long 2030-01-06']);
   });
 
+  it('resumes when a clock that was ahead is corrected', async () => {
+    const work = place();
+    const sagas = await work.open();
+    await work.until(sagas.schedule(report, 'report', nightly, 'short'));
+    work.clock.setWall(work.clock.now() + 100 * DAY_MS);
+    await work.clock.run(DAY_MS / 2);
+    work.clock.setWall(work.clock.now() - 100 * DAY_MS);
+    await work.clock.run(3 * DAY_MS);
+    expect(begun.slice(-2)).toEqual(['short 2030-01-03', 'short 2030-01-04']);
+  });
+
   it('ends when it is stopped, and when there is no further time', async () => {
     const work = place();
     const sagas = await work.open();
