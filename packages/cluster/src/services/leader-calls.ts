@@ -5,6 +5,7 @@
  * This is the only code for them that every member loads. The rest is imported at the first call.
  */
 import { type Clock, deadline, sleep } from '@ds/clock';
+import { backoffMs } from '@ds/internal';
 import { RaftError, type RaftNode } from '@ds/raft';
 import { Requests, type Transport, TransportError } from '@ds/transport';
 import { ClusterError } from '../errors.ts';
@@ -36,6 +37,9 @@ const RETRY_MS = 50;
 const FORWARD_MS = 60_000;
 /** Each open cache of each process keeps one call waiting. */
 const MAX_CALLS = 65_536;
+/** As long as a client's transport keeps a silent connection. It doubles with each further timeout. */
+const MIN_AVOIDED_MS = 15_000;
+const MAX_AVOIDED_MS = 300_000;
 
 export class LeaderServer implements LeaderCaller {
   readonly #parts: LeaderServerParts;
@@ -104,6 +108,17 @@ export function connectToLeader(
   refusal?: () => Error | undefined,
 ): LeaderCaller {
   const requests = openRequests(ports);
+  const { clock } = ports;
+  /** The members whose last request timed out. Their links may be silent, so they are asked last. */
+  const avoided = new Map<string, { readonly timeouts: number; readonly untilMs: number }>();
+  const avoidedForMs = (member: string): number =>
+    avoided.has(member) ? Math.max(0, avoided.get(member)!.untilMs - clock.monotonic()) : 0;
+  const avoid = (member: string): void => {
+    // Requests that were in flight together count once.
+    const timeouts = (avoided.get(member)?.timeouts ?? 0) + Number(avoidedForMs(member) === 0);
+    const untilMs = clock.monotonic() + backoffMs(timeouts - 1, MIN_AVOIDED_MS, MAX_AVOIDED_MS);
+    avoided.set(member, { timeouts, untilMs });
+  };
   return {
     ask(call, timeoutMs, signal) {
       let attempts = 0;
@@ -111,9 +126,17 @@ export function connectToLeader(
         if (refusal?.()) throw refusal();
         const peers = [...ports.transport.peers()];
         const connected = servers().filter((member) => peers.includes(member));
+        if (avoided.size > 0) connected.sort((a, b) => avoidedForMs(a) - avoidedForMs(b));
         const member = connected[attempts++ % connected.length];
         if (member === undefined) throw new RaftError('RAFT_NOT_LEADER', 'no member is connected');
-        return requests.request(member, call, { timeoutMs, signal: limit });
+        try {
+          const answer = await requests.request(member, call, { timeoutMs, signal: limit });
+          avoided.delete(member);
+          return answer;
+        } catch (error) {
+          if (limit.aborted && !signal?.aborted) avoid(member);
+          throw error;
+        }
       });
     },
     close: () => requests.close(),
