@@ -7,6 +7,8 @@ export interface Fault {
   readonly cut?: readonly (readonly [from: string, to: string])[];
   readonly paused?: string;
   readonly wrongClock?: string;
+  /** Its callers have ended with its former process. */
+  readonly restarted?: string;
 }
 
 type Inject = (network: Network, nodes: readonly string[], random: Random) => Fault;
@@ -21,6 +23,11 @@ function victim(network: Network, random: Random): string {
 function block({ world }: Network, cut: NonNullable<Fault['cut']>): Fault {
   for (const [from, to] of cut) world.block(from, to);
   return { cut };
+}
+
+function stepClock(network: Network, id: string, random: Random): void {
+  const offsetMs = drawOne(random, [-1, 1]) * drawOne(random, [30_000, 600_000, 864_000_000]);
+  network.world.node(id).clock.step(offsetMs);
 }
 
 export const FAULTS: Readonly<Record<string, Inject>> = {
@@ -59,8 +66,7 @@ export const FAULTS: Readonly<Record<string, Inject>> = {
   },
   wrongClock(network, _nodes, random) {
     const wrongClock = victim(network, random);
-    const offsetMs = drawOne(random, [-1, 1]) * drawOne(random, [30_000, 600_000, 864_000_000]);
-    network.world.node(wrongClock).clock.step(offsetMs);
+    stepClock(network, wrongClock, random);
     return { wrongClock };
   },
   /** A round trip of 300 ms, to one member or between all nodes. */
@@ -73,6 +79,35 @@ export const FAULTS: Readonly<Record<string, Inject>> = {
       }
     }
     return {};
+  },
+  /** Between two members. It drops the puts, and passes pings. */
+  narrowLink(network, _nodes, random) {
+    const one = victim(network, random);
+    const others = network.members.filter((id) => id !== one);
+    network.narrow(one, drawOne(random, others));
+    return {};
+  },
+  slowDisk(network, _nodes, random) {
+    const sync = exactly(drawOne(random, [200, 500, 1_000]));
+    network.world.node(victim(network, random)).disk.configure({ sync });
+    return {};
+  },
+  wrongClockAtBoot(network, _nodes, random) {
+    const wrongClock = victim(network, random);
+    network.world.crash(wrongClock);
+    stepClock(network, wrongClock, random);
+    network.world.restart(wrongClock);
+    return { wrongClock, restarted: wrongClock };
+  },
+  wrongClockAfterSuspend(network, _nodes, random) {
+    const { world } = network;
+    const wrongClock = victim(network, random);
+    world.suspend(wrongClock);
+    world.after(1_500 * random(), () => {
+      world.resume(wrongClock);
+      stepClock(network, wrongClock, random);
+    });
+    return { wrongClock };
   },
 };
 

@@ -1,5 +1,7 @@
 /** A simulated cluster with the timeouts and the peer monitor of `openCluster`. */
-import type { WorldOptions } from '@ds/sim';
+import type { Clock } from '@ds/clock';
+import type { NodeEnvironment, WorldOptions } from '@ds/sim';
+import { Listeners, measurePlain, type PeerEvent, type Transport } from '@ds/transport';
 import { RemoteClient } from '../../src/api/client/remote-client.ts';
 import type { OpenMemberOptions } from '../../src/api/embedded/open-member.ts';
 import type { ClusterHandle, MemberHandle } from '../../src/index.ts';
@@ -12,6 +14,11 @@ import { SimulatedCluster } from '../stores/simulated-cluster.ts';
 export const FIVE: readonly string[] = ['a', 'b', 'c', 'd', 'e'];
 export const THREE: readonly string[] = FIVE.slice(0, 3);
 
+/** The WebSocket transport gives up a silent member after 3 s, and a client's gives up after 15 s. */
+const MEMBER_DETECTS_MS = 3_000;
+const CLIENT_DETECTS_MS = 15_000;
+const MTU_BYTES = 1_400;
+
 export function exactly(ms: number): Record<'minMs' | 'meanMs' | 'maxMs', number> {
   return { minMs: ms, meanMs: ms, maxMs: ms };
 }
@@ -19,6 +26,7 @@ export function exactly(ms: number): Record<'minMs' | 'meanMs' | 'maxMs', number
 export class Network extends SimulatedCluster {
   readonly members: readonly string[];
   readonly #clients: ClusterHandle[] = [];
+  #narrow: { readonly ends: readonly string[]; isStalled: boolean } | undefined;
 
   constructor(
     members: readonly string[],
@@ -27,8 +35,7 @@ export class Network extends SimulatedCluster {
   ) {
     super({
       members,
-      // The WebSocket transport gives up a silent peer after 3 s.
-      world: { ...world, network: { detect: exactly(3_000), ...world.network } },
+      world: { ...world, network: { detect: exactly(MEMBER_DETECTS_MS), ...world.network } },
       options: (self) => ({
         monitorsPeers: true,
         leaseMs: 5_000,
@@ -38,6 +45,38 @@ export class Network extends SimulatedCluster {
       }),
     });
     this.members = members;
+  }
+
+  override opener(
+    more?: Partial<OpenMemberOptions>,
+  ): (node: NodeEnvironment) => Promise<MemberHandle> {
+    const open = super.opener(more);
+    // The constructor of the base class calls this, before the fields of this one exist.
+    const onSend = (from: string, to: string, message: unknown): void => {
+      if (#narrow in this) this.#stallIfTooLarge(from, to, message);
+    };
+    return (node) => open({ ...node, transport: observed(node.transport, onSend) });
+  }
+
+  /**
+   * From now on the link between two members drops large packets, as with a wrong MTU. A connection
+   * then opens and carries pings, stalls at its first large message, and is given up.
+   */
+  narrow(one: string, other: string): void {
+    this.#narrow = { ends: [one, other], isStalled: false };
+  }
+
+  #stallIfTooLarge(from: string, to: string, message: unknown): void {
+    const link = this.#narrow;
+    if (link === undefined || link.isStalled) return;
+    const isOnLink = link.ends.includes(from) && link.ends.includes(to);
+    if (!isOnLink || measurePlain(message) <= MTU_BYTES) return;
+    link.isStalled = true;
+    this.cut(from, to);
+    this.world.after(MEMBER_DETECTS_MS + 100, () => {
+      link.isStalled = false;
+      this.world.heal();
+    });
   }
 
   /** Resolves when every member knows the leader. */
@@ -50,10 +89,10 @@ export class Network extends SimulatedCluster {
     return this.world.node<MemberHandle>(id).handle;
   }
 
-  /** A client that follows the leader, as one from `connectCluster` does. */
+  /** A client that follows the leader and notices silence as late as one from `connectCluster`. */
   client(id: string, zone?: string): Promise<ClusterHandle> {
     this.world.addNode(id, ({ clock, random, transport: shared }) => {
-      const transport = apart(shared);
+      const transport = noticingLate(apart(shared), clock);
       const onProblem = (problem: string): void => void this.alerts.push(`${id}: ${problem}`);
       const parts = { transport, clock, random, zone, storesModule, onProblem };
       const client = new RemoteClient({ ...parts, servers: this.members });
@@ -96,4 +135,58 @@ export class Network extends SimulatedCluster {
     // Their nodes have crashed, so they only drop their listeners.
     void Promise.allSettled(this.#clients.map((client) => client.close()));
   }
+}
+
+/** Forwards every member of `target`, except those in `own`. */
+function overriding<T extends object>(target: T, own: Partial<T>): T {
+  return new Proxy({} as T, {
+    get(_, key) {
+      const value: unknown = Reflect.get(key in own ? own : target, key);
+      return typeof value === 'function' ? value.bind(target) : value;
+    },
+  });
+}
+
+function observed<T extends Transport>(
+  transport: T,
+  onSend: (from: string, to: string, message: unknown) => void,
+): T {
+  const channel: Transport['channel'] = (name, decode) => {
+    const inner = transport.channel(name, decode);
+    return overriding(inner, {
+      send(to, message) {
+        onSend(transport.self, to, message);
+        return inner.send(to, message);
+      },
+    });
+  };
+  return overriding(transport, { channel } as Partial<T>);
+}
+
+/** The simulator has one detection delay for all nodes. This holds back what a client learns. */
+function noticingLate(transport: Transport, clock: Clock): Transport {
+  const listeners = new Listeners<[PeerEvent]>();
+  const unnoticed = new Map<string, PeerEvent>();
+  const notice = (event: PeerEvent | undefined): void => {
+    if (event === undefined || unnoticed.get(event.peer) !== event) return;
+    unnoticed.delete(event.peer);
+    listeners.emit(event);
+  };
+  transport.onPeer((event) => {
+    notice(unnoticed.get(event.peer));
+    if (event.kind === 'up') return listeners.emit(event);
+    unnoticed.set(event.peer, event);
+    clock.setTimer(CLIENT_DETECTS_MS - MEMBER_DETECTS_MS, () => notice(event));
+  });
+  return {
+    ...transport,
+    peers: () => [...new Set([...transport.peers(), ...unnoticed.keys()])],
+    onPeer: (listener) => listeners.add(listener),
+    channel(name, decode) {
+      const inner = transport.channel(name, decode);
+      return overriding(inner, {
+        send: (to, message) => (unnoticed.has(to) ? 'queued' : inner.send(to, message)),
+      });
+    },
+  };
 }

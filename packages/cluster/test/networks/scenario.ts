@@ -57,10 +57,14 @@ export interface AvailabilityRun {
   readonly maxWaitMs: number;
 }
 
-export async function runAvailability(seed: number): Promise<AvailabilityRun> {
-  const random = seededRandom(seed, 'availability');
+export function runAvailability(seed: number): Promise<AvailabilityRun> {
   const names = Object.keys(FAULTS);
-  const name = names[seed % names.length]!;
+  return runFault(names[seed % names.length]!, seed);
+}
+
+export async function runFault(name: string, seed: number): Promise<AvailabilityRun> {
+  const random = seededRandom(seed, 'availability');
+  const padding = name === 'narrowLink' ? ' '.repeat(2_000) : '';
   const members =
     name === 'partition' || name === 'randomLinks' ? FIVE : drawOne(random, [THREE, THREE, FIVE]);
   const leaseReads = random() < 0.25;
@@ -75,7 +79,9 @@ export async function runAvailability(seed: number): Promise<AvailabilityRun> {
 
   const history = new History<RegisterInput, RegisterOutput>();
   const callers: Caller[] = [];
-  const calls = await network.run(Promise.all(nodes.map((id) => callsOf(network.at(id), history))));
+  const calls = await network.run(
+    Promise.all(nodes.map((id) => callsOf(network.at(id), history, padding))),
+  );
   const stop = new AbortController();
   const faultMs = world.now + IN_FLIGHT_MS + PHASE_MS * random();
   const settledMs = faultMs + SETTLED_MS;
@@ -95,7 +101,9 @@ export async function runAvailability(seed: number): Promise<AvailabilityRun> {
       const voters = usesStore(caller) ? replicas : members;
       const isMajority = (group: string[]): boolean =>
         voters.filter((id) => group.includes(id)).length * 2 > voters.length;
-      return groupsOf(caller.node, members, fault).some(isMajority);
+      return (
+        caller.node !== fault.restarted && groupsOf(caller.node, members, fault).some(isMajority)
+      );
     });
     const waitOf = ({ longestWaitMs, waitingSinceMs = world.now }: Caller): number =>
       Math.max(longestWaitMs, world.now - waitingSinceMs);
@@ -134,6 +142,7 @@ function usesStore({ kind }: Caller): boolean {
 async function callsOf(
   cluster: ClusterHandle,
   history: History<RegisterInput, RegisterOutput>,
+  padding: string,
 ): Promise<Record<string, () => Promise<unknown>>> {
   const { self } = cluster;
   const [store, queue, limiter] = await Promise.all([
@@ -144,7 +153,7 @@ async function callsOf(
   let puts = 0;
   return {
     async put() {
-      const value = `${self} ${++puts}`;
+      const value = `${self} ${++puts}${padding}`;
       const call = history.call({ kind: 'write', value });
       await store.put('register', value);
       call.returned({});
@@ -168,10 +177,13 @@ async function keepCalling(
   stop: AbortSignal,
 ): Promise<void> {
   const elapse = (ms: number) => new Promise<void>((resolve) => world.after(ms, resolve));
+  const node = world.node(caller.node);
+  const { handle } = node;
   await elapse(firstMs - world.now);
   while (!stop.aborted && caller.completedMs < settledMs) {
-    // A paused process makes no calls.
-    if (world.node(caller.node).paused) return;
+    // A paused process makes no calls, and neither does one that has crashed.
+    while (node.paused && !stop.aborted) await elapse(RETRY_MS);
+    if (stop.aborted || node.state !== 'running' || node.handle !== handle) return;
     const startMs = world.now;
     caller.waitingSinceMs ??= startMs;
     try {
