@@ -61,7 +61,9 @@ export type GrantsStep = 'narrow' | 'restore' | 'operate' | 'fillDisks';
 /** @param steps replaces the steps that the seed would choose */
 export async function runGrants(seed: number, steps?: readonly GrantsStep[]): Promise<GrantsRun> {
   const random = seededRandom(seed, 'grants');
-  await using cluster = new SimulatedCluster({ world: { seed } });
+  // The reserve is an eighth of a segment. In the usual small ones, it would not hold a store's record.
+  const log = { segmentBytes: 2 ** 18 };
+  await using cluster = new SimulatedCluster({ world: { seed }, options: () => ({ log }) });
   const site = new GrantsSite(cluster, random, await cluster.member(drawOne(random, MEMBERS)));
   const others = ['narrow', 'narrow', 'restore', 'operate', 'operate'] as const;
   const drawn: GrantsStep[] = Array.from({ length: STEPS_PER_RUN - 1 }, () =>
@@ -174,7 +176,9 @@ class GrantsSite {
 
   async operate(): Promise<void> {
     const [random, store] = [this.#random, 's'];
-    const { shards } = (await this.#cluster.run(this.#member.stores.list()))[0]!;
+    const { shards } = (await this.#cluster.run(this.#member.stores.list())).find(
+      ({ name }) => name === store,
+    )!;
     const member = drawOne(random, shards[0]!.members);
     const commands = [
       () => this.#command('alter', { store, changes: { replicas: drawOne(random, [2, 3]) } }),
@@ -197,7 +201,7 @@ class GrantsSite {
   async fillDisks(): Promise<void> {
     const [cluster, world, member] = [this.#cluster, this.#world, this.#member];
     const name = `runaway${++this.#serial}`;
-    await this.#command('create', { store: name, definition: { topology: 'raft' } });
+    await this.#command('create', { store: name, definition: { topology: 'raft', replicas: 2 } });
     const { clock } = (await storeHostOf(member)).parts;
     const broker = await cluster.run(
       openBroker({ journal: member.journal, clock, random: this.#random }),
@@ -210,8 +214,8 @@ class GrantsSite {
       for (const disk of disks) disk.configure({ capacityBytes: disk.status().bytes });
       const isFull = (id: string): boolean =>
         /disk full/.test(`${world.node<MemberHandle>(id).handle.status().raft.problem}`);
-      for (let jobs = 0; jobs < 100 && !MEMBERS.every(isFull); jobs += 1) {
-        queue.add('x'.repeat(2_000)).catch(() => {});
+      for (let jobs = 0; jobs < 200 && !MEMBERS.every(isFull); jobs += 1) {
+        queue.add('x'.repeat(3_000)).catch(() => {});
         await world.runFor(50);
       }
       this.counts.fullDisks += Number(MEMBERS.every(isFull));
