@@ -7,6 +7,7 @@ import type { StreamWrite } from '@ds/journal';
 import type { SagaEvent } from '../core/history.ts';
 import { userKey, workerKey } from '../core/request-keys.ts';
 import type { RunCore } from '../core/run-core.ts';
+import type { RunId } from '../core/run-identity.ts';
 import { joinEvents, type Signal, type Start, startEvents } from '../core/start-or-signal.ts';
 import { isEndless } from '../definition/steps.ts';
 import { SagaError } from '../errors.ts';
@@ -102,6 +103,7 @@ export class StartsAndSignals<Tx> {
     let key = idempotencyKey === undefined ? undefined : userKey(idempotencyKey);
     let isNew = false;
     let accepted: Accepted | undefined;
+    let firstFound: RunId | undefined;
     const isRepeated = (core: RunCore): boolean => {
       key ??= this.#keyFor(core, request, receipt !== undefined);
       return key !== undefined && core.keys?.find(key) !== undefined;
@@ -131,7 +133,10 @@ export class StartsAndSignals<Tx> {
       }
     };
     const onApplied = (core: RunCore, hasEvents: boolean): void => {
-      const run = hasEvents || key === undefined ? core.run : (core.keys?.find(key) ?? core.run);
+      const found = hasEvents || key === undefined ? undefined : core.keys?.find(key);
+      // If the next reply is lost too, this worker's highest number may be a later run's by then.
+      if (idempotencyKey === undefined) firstFound ??= found;
+      const run = firstFound ?? found ?? core.run;
       accepted = { run, signalKey: signal && key, isNew, hasEvents };
     };
     const pending: PendingEvent = {

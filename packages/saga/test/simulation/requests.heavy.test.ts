@@ -1,5 +1,5 @@
 import { simulation } from '@ds/sim/vitest';
-import { expect } from 'vitest';
+import { expect, it } from 'vitest';
 import { type RequestsRun, runRequests } from './requests.ts';
 
 simulation(
@@ -7,6 +7,10 @@ simulation(
   { seeds: 200, minSeeds: 20, evidence },
   (seed) => runRequests(seed),
 );
+
+it('a handle keeps its run when two replies in a row are lost', async () => {
+  expect((await runRequests(101_595)).lostReplies).toBeGreaterThan(1);
+});
 
 function evidence(runs: readonly RequestsRun[]): void {
   for (const field of ['carts', 'refused', 'held', 'replaced', 'lostReplies'] as const) {
