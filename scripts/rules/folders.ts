@@ -13,7 +13,16 @@ export interface FolderRules {
 /** By the folder of the sources. */
 export const FOLDER_RULES: Readonly<Record<string, FolderRules>> = {
   'packages/cluster/src': {
-    order: ['errors.ts', 'interfaces', 'member', 'stores', 'services', 'api', 'operator'],
+    order: [
+      'errors.ts',
+      'interfaces',
+      'releases',
+      'member',
+      'stores',
+      'services',
+      'api',
+      'operator',
+    ],
     sealed: ['stores/legacy', 'stores/layered'],
   },
 };

@@ -4,7 +4,7 @@ export {
   type AdminHandler,
   type AdminHandlerOptions,
   createAdminHandler,
-} from './operator/admin/handler.ts';
+} from './operator/admin/http-handler.ts';
 export { type TokenInfo, type Tokens, tokensOf } from './operator/admin/tokens.ts';
 export { type BackupStoresOptions, backupStores } from './operator/backup/backup-stores.ts';
 export type { BackupKeyOptions } from './operator/backup/envelope.ts';

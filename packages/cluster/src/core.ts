@@ -4,5 +4,5 @@ export {
   LeaderChannel,
   type LeaderProtocol,
 } from './member/consensus/leader-channel.ts';
-export { Membership, type MembershipOptions } from './member/consensus/membership.ts';
 export { type CoreOptions, type CoreParts, openCore } from './member/consensus/open-core.ts';
+export { Membership, type MembershipOptions } from './member/consensus/reconfiguration.ts';

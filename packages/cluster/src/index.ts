@@ -88,13 +88,13 @@ export {
   type RestoreClusterResult,
   restoreCluster,
 } from './operator/backup/restore-cluster.ts';
-export type * from './stores/collections/api.ts';
 export {
   type CollectionDefinition,
   type CollectionIndexOptions,
   type CollectionOptions,
   collection,
-} from './stores/collections/collection.ts';
+} from './stores/collections/collection-definition.ts';
+export type * from './stores/collections/collection-interfaces.ts';
 export type {
   CollectionQuery,
   FieldPath,

@@ -5,11 +5,11 @@ export {
   openQueue,
   openSagas,
   openTopic,
-} from './services/on-journal.ts';
-export { openCache, type SharedCacheOptions } from './services/open-cache.ts';
+} from './services/journal-services.ts';
 export {
   openRateLimiter,
   type SharedLimiter,
   type SharedLimiterOptions,
   type SharedLimiterStatus,
-} from './services/shared-limiter.ts';
+} from './services/limiter-client.ts';
+export { openCache, type SharedCacheOptions } from './services/open-cache.ts';

@@ -63,7 +63,7 @@ import { NAME, PREFIX, VERSION } from '../interfaces/validators.ts';
 import { SEND_WINDOW_BYTES } from '../member/keys/backpressure.ts';
 import { batchOperations } from '../member/keys/batch.ts';
 import { ExpiringKeys, type KeyLease } from '../member/keys/expiring-keys.ts';
-import { keyOf, lockOf, valueToPut } from '../member/keys/values.ts';
+import { keyOf, lockOf, valueToPut } from '../member/keys/value-format.ts';
 import { CONDITION, type Expectation, expectationOf } from '../member/keys/write-conditions.ts';
 import { acquireNested, runLocked } from '../member/locks/critical-section.ts';
 import { LockAcquirer } from '../member/locks/lock-acquirer.ts';
@@ -75,7 +75,7 @@ import {
   type ServiceContext,
   serviceContexts,
 } from '../services/service-context.ts';
-import type { AnyStore } from '../stores/client/access.ts';
+import type { AnyStore } from '../stores/client/store-handle.ts';
 import type { StoreRequest } from '../stores/definition.ts';
 import { joiningTransactions } from '../stores/transaction-outbox.ts';
 import { CallSignals } from './call-signals.ts';
@@ -200,7 +200,7 @@ export abstract class ClusterApi implements ClusterHandle {
     ...given: [unknown, unknown, unknown]
   ): Promise<StoreRequest>;
   protected abstract openStore(request: StoreRequest, signal: AbortSignal): Promise<AnyStore>;
-  /** See stores/host/relay-waits.ts. */
+  /** See stores/host/outbox-waits.ts. */
   protected abstract untilRelayed(store: string | undefined, signal: AbortSignal): Promise<void>;
 
   async store(name: string, definition?: StoreDefinition, options?: object): Promise<never> {

@@ -9,7 +9,7 @@ import {
 } from '@ds/journal/machine';
 import { RaftError } from '@ds/raft';
 import type { ClusterJournal, FenceOptions } from '../interfaces/cluster.ts';
-import { MAX_BYTES } from '../member/keys/values.ts';
+import { MAX_BYTES } from '../member/keys/value-format.ts';
 import { FENCE, FENCE_NAMES, RENAMED_OPTIONS } from './cluster-api.ts';
 
 type Propose = ReplicatedJournalOptions<FenceOptions>['propose'];

@@ -9,7 +9,7 @@ import {
   type OpenClusterWithTransportOptions,
   openInThisThread,
 } from './embedded/default-stack.ts';
-import { openOrShare } from './embedded/shared-members.ts';
+import { openOrShare } from './embedded/reopen-directory.ts';
 
 /**
  * Opens the local member. A new cluster bootstraps when all members are up; an existing one needs a

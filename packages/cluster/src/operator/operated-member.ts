@@ -6,13 +6,13 @@
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { closable, eitherSignal, messageOf, orAborted } from '@ds/internal';
-import type { CallContext, Calls } from '../api/thread/calls.ts';
-import { splitOptions } from '../api/thread/forwarding.ts';
+import type { CallContext, Calls } from '../api/thread/cross-thread-calls.ts';
+import { splitOptions } from '../api/thread/forward-method.ts';
 import { OPERATE, THREAD_CALLS } from '../api/thread/operator-calls.ts';
 import type { Tokens } from './admin/tokens.ts';
 import type { BackupStoresOptions } from './backup/backup-stores.ts';
-import type { ObjectsTarget } from './backup/objects-target.ts';
-import type { RestoreTarget } from './backup/restore-target.ts';
+import type { ObjectsTarget } from './backup/restore-objects-target.ts';
+import type { RestoreTarget } from './backup/restore-stores-target.ts';
 
 export interface OperatedMember {
   readonly tokens: Tokens;

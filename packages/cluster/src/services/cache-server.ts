@@ -11,7 +11,7 @@
 import { Cache } from '@ds/cache';
 import { type Clock, deadline } from '@ds/clock';
 import { argument, arrayOf, integer, number, onAbort, positive, text } from '@ds/internal';
-import type { LeaderCall } from './leader-requests.ts';
+import type { LeaderCall } from './leader-call-grants.ts';
 
 export type CacheReply = readonly [epoch: string, sequence: number, result: unknown];
 export type FoundValue = readonly [text: string, remainingMs: number, tags: readonly string[]];

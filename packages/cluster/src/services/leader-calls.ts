@@ -10,8 +10,8 @@ import { RaftError, type RaftNode } from '@ds/raft';
 import { Requests, type Transport, TransportError } from '@ds/transport';
 import { ClusterError } from '../errors.ts';
 import type { AccessControl } from '../member/access/access-control.ts';
-import { type LeaderCall, type LeaderRequest, requireNeedOf } from './leader-requests.ts';
-import type { SharedState } from './shared-state.ts';
+import { type LeaderCall, type LeaderRequest, requireNeedOf } from './leader-call-grants.ts';
+import type { SharedState } from './leader-call-server.ts';
 
 export interface LeaderCaller {
   /** Retries only while the call has had no effect. */
@@ -29,7 +29,7 @@ export interface LeaderServerParts extends Ports {
   readonly node: RaftNode;
   readonly access: Pick<AccessControl, 'checked' | 'rightsOf'>;
   /** For simulations, which cannot wait for an import. */
-  readonly sharedStateModule?: typeof import('./shared-state.ts') | undefined;
+  readonly sharedStateModule?: typeof import('./leader-call-server.ts') | undefined;
 }
 
 const RETRY_MS = 50;
@@ -91,7 +91,7 @@ export class LeaderServer implements LeaderCaller {
     const send = (to: string, request: LeaderCall): Promise<unknown> =>
       this.#members.request(to, request, { timeoutMs: FORWARD_MS });
     const { sharedStateModule } = this.#parts;
-    this.#state ??= Promise.resolve(sharedStateModule ?? import('./shared-state.ts')).then(
+    this.#state ??= Promise.resolve(sharedStateModule ?? import('./leader-call-server.ts')).then(
       ({ SharedState }) => new SharedState(this.#parts, send),
     );
     return (await this.#state).answer(call, signal);

@@ -11,8 +11,8 @@ import { Cache } from '@ds/cache';
 import type { Timer } from '@ds/clock';
 import { argument, oneOf, text } from '@ds/internal';
 import { type Decision, RateLimiter } from '@ds/ratelimit';
+import type { LeaderCall, LimiterOperation } from './leader-call-grants.ts';
 import type { LeaderServerParts } from './leader-calls.ts';
-import type { LeaderCall, LimiterOperation } from './leader-requests.ts';
 
 export type Send = (member: string, calls: readonly LeaderCall[]) => Promise<unknown>;
 

@@ -3,8 +3,8 @@ import { TieredCache, type TieredCacheOptions } from '@ds/cache/redis';
 import { argument, isPlainObject, positive, signal, validator } from '@ds/internal';
 import type { ClusterClient, WaitOptions } from '../interfaces/cluster.ts';
 import { NAME } from '../interfaces/validators.ts';
-import { adopt, awaitLeader, contextOf } from './context.ts';
-import { LeaderTier } from './leader-tier.ts';
+import { LeaderTier } from './cache-client.ts';
+import { adopt, awaitLeader, contextOf } from './open-service.ts';
 
 /**
  * Options of {@link openCache}, as for a `TieredCache`. `maxEntries` and `maxWeight` bound this

@@ -1,8 +1,8 @@
 /** The record of an alteration, and the definition that it leads to. Pure. */
 import { anything, checkOptions, type Fields, oneOf, validator } from '@ds/internal';
 import type { AlterationInfo, StoreChanges } from '../interfaces/store.ts';
+import type { StoreRecord } from './catalog-records.ts';
 import { checkDefinition, type Definition } from './definition.ts';
-import type { StoreRecord } from './records.ts';
 
 export type AlterationPhase = AlterationInfo['phase'];
 

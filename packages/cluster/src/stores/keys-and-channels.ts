@@ -1,6 +1,6 @@
 /** What lazy-stores.ts shares with the code that it loads. Every member loads this file. */
 
-/** The catalog's keys in the state machine, beside the prefixes of values.ts. */
+/** The catalog's keys in the state machine, beside the prefixes of value-format.ts. */
 export const RECORDS = 'sc/';
 export const AUTHORITIES = 'sx/';
 /** The definitions and name-node records of object stores. */

@@ -16,7 +16,7 @@ import { ClusterError } from '../errors.ts';
 import type { Cluster } from '../interfaces/cluster.ts';
 import type { MergeFunction, Stores, StoresHandle } from '../interfaces/store.ts';
 import type { AccessControl } from '../member/access/access-control.ts';
-import type { Fitness } from '../member/network/leadership.ts';
+import type { Fitness } from '../member/network/leader-ranking.ts';
 import type { StoreHost } from './host/host.ts';
 import { CLIENT_CHANNEL, decodeText, RELAYED } from './keys-and-channels.ts';
 
@@ -41,7 +41,7 @@ export interface StoreSettings {
   readonly lsm: Partial<LsmStoreOptions> | undefined;
   readonly segmentBytes: number | undefined;
   readonly module: HostModule | undefined;
-  /** No replica opens before this. See disk-guard.ts. */
+  /** No replica opens before this. See foreign-disk-check.ts. */
   readonly diskChecked?: Promise<void> | undefined;
 }
 

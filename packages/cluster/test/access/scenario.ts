@@ -36,8 +36,8 @@ import type { ClusterHandle } from '../../src/index.ts';
 import { idOfToken } from '../../src/member/access/token-format.ts';
 import { encodeQuery } from '../../src/member/reads/read-messages.ts';
 import { openCache, openQueue, openRateLimiter, openTopic } from '../../src/services.ts';
+import type { StoreRecord } from '../../src/stores/catalog-records.ts';
 import { storeHostOf } from '../../src/stores/lazy-stores.ts';
-import type { StoreRecord } from '../../src/stores/records.ts';
 import { Members, PLAIN } from './members.ts';
 import { WireClient } from './wire.ts';
 

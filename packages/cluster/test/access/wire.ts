@@ -14,8 +14,8 @@ import type { Reply, RequestKind } from '../../../raft-store/src/format/messages
 import { type Operation, writeOperation } from '../../../raft-store/src/format/operations.ts';
 import { identityOf, idOfToken } from '../../src/member/access/token-format.ts';
 import { CLIENT, clientUrl } from '../../src/member/clients/client-listener.ts';
+import { pause } from '../../src/member/polling.ts';
 import { view } from '../../src/member/transport-view.ts';
-import { pause } from '../../src/member/waiting.ts';
 
 export interface Tag {
   readonly session: number;

@@ -7,7 +7,7 @@ import {
   readSections,
   type Section,
   writeSections,
-} from '../../src/operator/backup/format.ts';
+} from '../../src/operator/backup/backup-format.ts';
 import {
   decodePieces,
   encodePieces,

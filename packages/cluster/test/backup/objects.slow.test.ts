@@ -15,8 +15,8 @@ import { backupStores, createAdminHandler, restoreStores, verifyBackup } from '.
 import { openMember } from '../../src/api/embedded/open-member.ts';
 import type { Cluster } from '../../src/index.ts';
 import { reportOf } from '../../src/operator/admin/health.ts';
-import { readSections } from '../../src/operator/backup/format.ts';
-import { MemberObjectsTarget } from '../../src/operator/backup/objects-target.ts';
+import { readSections } from '../../src/operator/backup/backup-format.ts';
+import { MemberObjectsTarget } from '../../src/operator/backup/restore-objects-target.ts';
 import { createProgram } from '../../src/operator/cli/program.ts';
 import { collect } from './contents.ts';
 

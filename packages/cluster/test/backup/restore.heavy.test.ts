@@ -3,7 +3,7 @@ import { scan } from '@ds/kv';
 import { describe, expect, it } from 'vitest';
 import { backupStores, restoreStores, verifyBackup } from '../../src/admin.ts';
 import type { Cluster, StoreDefinition } from '../../src/index.ts';
-import { storesBeingRestored } from '../../src/operator/backup/restore-target.ts';
+import { storesBeingRestored } from '../../src/operator/backup/restore-stores-target.ts';
 import { SimulatedCluster, wipeReplicas } from '../stores/simulated-cluster.ts';
 import { collect, contentsOf, textOf } from './contents.ts';
 

@@ -6,7 +6,7 @@ import { RemoteClient } from '../../src/api/client/remote-client.ts';
 import type { OpenMemberOptions } from '../../src/api/embedded/open-member.ts';
 import type { ClusterHandle, MemberHandle } from '../../src/index.ts';
 import { followMembers } from '../../src/member/membership/member-discovery.ts';
-import * as sharedStateModule from '../../src/services/shared-state.ts';
+import * as sharedStateModule from '../../src/services/leader-call-server.ts';
 import * as storesModule from '../../src/stores/client/client-stores.ts';
 import { apart } from '../simulated-member.ts';
 import { SimulatedCluster } from '../stores/simulated-cluster.ts';

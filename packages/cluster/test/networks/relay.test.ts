@@ -4,13 +4,13 @@ import { copyPlain, measurePlain } from '@ds/transport';
 import { MemoryNetwork } from '@ds/transport/memory';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { RELEASE } from '../../src/member/membership/release-gate.ts';
 import {
   decodeLinkMessage,
   joinParts,
   splitMessage,
 } from '../../src/member/network/link-messages.ts';
 import { Relay } from '../../src/member/network/relaying-transport.ts';
+import { RELEASE } from '../../src/releases/release-gate.ts';
 
 const MAX_BYTES = 16_384;
 const REPORT = {

@@ -5,7 +5,7 @@ import { tokensOf } from '../../src/admin.ts';
 import { collection, openCollections } from '../../src/index.ts';
 import { accessControls } from '../../src/member/access/access-control.ts';
 import { browse } from '../../src/operator/admin/store-browser.ts';
-import { explain } from '../../src/operator/cli/failure.ts';
+import { explain } from '../../src/operator/cli/exit-codes.ts';
 import { openQueue, openSagas } from '../../src/services.ts';
 import { SimulatedCluster } from '../stores/simulated-cluster.ts';
 import { codesOf, connectLimited, LEASE_MS } from './limited-client.ts';

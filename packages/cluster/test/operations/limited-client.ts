@@ -5,7 +5,7 @@ import type { Transport } from '@ds/transport';
 import type { ClusterHandle, MemberHandle } from '../../src/index.ts';
 import { identityOf, TOKENS } from '../../src/member/access/token-format.ts';
 import type { TokenRecord } from '../../src/member/access/token-table.ts';
-import { Admission } from '../../src/member/clients/admission.ts';
+import { Admission } from '../../src/member/clients/token-refusal.ts';
 import * as storesModule from '../../src/stores/client/client-stores.ts';
 import { storeHostOf } from '../../src/stores/lazy-stores.ts';
 import { connectSimulated } from '../simulated-member.ts';

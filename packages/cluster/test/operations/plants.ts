@@ -4,7 +4,7 @@
  */
 
 import { AccessControl } from '../../src/member/access/access-control.ts';
-import { Administration } from '../../src/stores/control-plane/administration.ts';
+import { Administration } from '../../src/stores/control-plane/store-administration.ts';
 import { replace as replaceMethod, type StoresBug } from '../stores/plants.ts';
 import { runGrants } from './grants-scenario.ts';
 import { DEFINITIONS, runOperations } from './scenario.ts';

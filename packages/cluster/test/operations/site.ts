@@ -1,8 +1,8 @@
 /** A simulated installation with the store 's', as its operator sees and commands it. */
 import { drawInteger, drawOne, type Random, type World } from '@ds/sim';
 import type { StoreInfo } from '../../src/index.ts';
-import type { Operations } from '../../src/operator/admin/operations.ts';
-import { wireError } from '../../src/operator/admin/protocol.ts';
+import { wireError } from '../../src/operator/admin/admin-protocol.ts';
+import type { Operations } from '../../src/operator/admin/cluster-operations.ts';
 import { type Given, Operator } from '../stores/operator.ts';
 import type { SimulatedCluster } from '../stores/simulated-cluster.ts';
 import type { Workload } from './workload.ts';

@@ -1,9 +1,9 @@
 /** A simulated client that, like one of 0.4.0, names no format. So its stores are layered. */
 import type { Transport } from '@ds/transport';
 import type { ClusterHandle } from '../../src/index.ts';
+import { RAFT_STORE_FORMAT } from '../../src/stores/catalog-records.ts';
 import * as clientModule from '../../src/stores/client/client-stores.ts';
 import { CLIENT_CHANNEL } from '../../src/stores/keys-and-channels.ts';
-import { RAFT_STORE_FORMAT } from '../../src/stores/records.ts';
 import { connectSimulated } from '../simulated-member.ts';
 import type { SimulatedCluster } from '../stores/simulated-cluster.ts';
 

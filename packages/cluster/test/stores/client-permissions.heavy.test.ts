@@ -1,11 +1,11 @@
 import { RaftClient } from '@ds/raft';
 import { type CoordinationCommand, encodeCommand } from '@ds/raft/coordination';
 import { expect, it } from 'vitest';
-import { nameOf } from '../../src/member/keys/values.ts';
+import { nameOf } from '../../src/member/keys/value-format.ts';
 import {
   MemberRestoreTarget,
   storesBeingRestored,
-} from '../../src/operator/backup/restore-target.ts';
+} from '../../src/operator/backup/restore-stores-target.ts';
 import { storeHostOf } from '../../src/stores/lazy-stores.ts';
 import { apart, MEMBERS } from '../simulated-member.ts';
 import { SimulatedCluster } from './simulated-cluster.ts';

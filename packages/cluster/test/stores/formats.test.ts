@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs';
 import { drawInteger, drawOne, seededRandom } from '@ds/sim';
 import { expect, it } from 'vitest';
+import { checkHostRecord, checkStoreRecord, infoOf } from '../../src/stores/catalog-records.ts';
 import { decodeCatalog, encodeCatalog } from '../../src/stores/control-plane/catalog-file.ts';
 import { checkDefinition, checkRequest } from '../../src/stores/definition.ts';
-import { checkHostRecord, checkStoreRecord, infoOf } from '../../src/stores/records.ts';
 
 const GOLDEN = new Uint8Array(readFileSync(new URL('../golden/format-1.catalog', import.meta.url)));
 const recordOf = (key: string): Record<string, unknown> =>

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { diagnose } from '../../src/stores/control-plane/availability.ts';
+import { diagnose } from '../../src/stores/control-plane/shard-diagnosis.ts';
 import { checkDefinition } from '../../src/stores/definition.ts';
 
 it.each([

@@ -6,7 +6,7 @@ import { describe, expect, it, vi } from 'vitest';
 import { backupStores, restoreStores, verifyBackup } from '../../src/admin.ts';
 import type { Cluster, StoreDefinition } from '../../src/index.ts';
 import { forceNewClusterOn } from '../../src/operator/backup/force-new-cluster.ts';
-import { explain } from '../../src/operator/cli/failure.ts';
+import { explain } from '../../src/operator/cli/exit-codes.ts';
 import { storeHostOf } from '../../src/stores/lazy-stores.ts';
 import { collect } from '../backup/contents.ts';
 import { Operator } from './operator.ts';

@@ -1,7 +1,8 @@
 /** Runs the commands of `ds-cluster` on one member of a simulated cluster. */
+
+import type { Call, Progress } from '../../src/operator/admin/admin-protocol.ts';
+import { OPERATIONS, type Operations } from '../../src/operator/admin/cluster-operations.ts';
 import { reportOf } from '../../src/operator/admin/health.ts';
-import { OPERATIONS, type Operations } from '../../src/operator/admin/operations.ts';
-import type { Call, Progress } from '../../src/operator/admin/protocol.ts';
 import { storeHostOf } from '../../src/stores/lazy-stores.ts';
 import type { SimulatedCluster } from './simulated-cluster.ts';
 

@@ -1,6 +1,13 @@
 import { drawInteger, drawOne, seededRandom } from '@ds/sim';
 import { expect, it } from 'vitest';
-import { RELEASE } from '../../src/member/membership/release-gate.ts';
+import { RELEASE } from '../../src/releases/release-gate.ts';
+import {
+  type HostRecord,
+  leaversOf,
+  retired,
+  type StoreRecord,
+  settled,
+} from '../../src/stores/catalog-records.ts';
 import {
   commonRelease,
   type Layout,
@@ -8,13 +15,6 @@ import {
   placeStore,
 } from '../../src/stores/control-plane/placement.ts';
 import { checkDefinition } from '../../src/stores/definition.ts';
-import {
-  type HostRecord,
-  leaversOf,
-  retired,
-  type StoreRecord,
-  settled,
-} from '../../src/stores/records.ts';
 
 /** The control plane of a cluster in which every move finishes immediately. */
 class Model implements Layout {

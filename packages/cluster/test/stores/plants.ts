@@ -2,9 +2,9 @@
 
 // @boundaries-ignore a mutant replaces a method that the package does not export
 import { ReadSet } from '../../../txn/src/distributed/read-set.ts';
+import { type StoreRecord, settled } from '../../src/stores/catalog-records.ts';
 import { Catalog } from '../../src/stores/control-plane/catalog.ts';
 import { TransactionGate } from '../../src/stores/layered/transaction-gate.ts';
-import { type StoreRecord, settled } from '../../src/stores/records.ts';
 import { runStores, type StoresRun } from './scenario.ts';
 
 /** Replaces a method, and returns the function that restores it. */

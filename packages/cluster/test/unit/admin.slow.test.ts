@@ -6,7 +6,7 @@ import { sweepValidation } from '@ds/internal/sweep';
 import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
 import * as admin from '../../src/admin.ts';
 import { openMemoryCluster } from '../../src/memory.ts';
-import { OPERATIONS } from '../../src/operator/admin/operations.ts';
+import { OPERATIONS } from '../../src/operator/admin/cluster-operations.ts';
 import { statusPage } from '../../src/operator/admin/status-page.ts';
 import { collect } from '../backup/contents.ts';
 

@@ -2,7 +2,7 @@ import { ManualClock } from '@ds/clock/memory';
 import type { RaftNode } from '@ds/raft';
 import { encodeCommand } from '@ds/raft/coordination';
 import { expect, it } from 'vitest';
-import { TICKET_PREFIX, ticketOf } from '../../src/member/keys/values.ts';
+import { TICKET_PREFIX, ticketOf } from '../../src/member/keys/value-format.ts';
 import { deferringJoins } from '../../src/member/locks/deferred-joins.ts';
 import type { LockQueues } from '../../src/member/locks/lock-queues.ts';
 

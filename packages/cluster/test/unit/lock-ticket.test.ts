@@ -2,7 +2,7 @@ import { ManualClock } from '@ds/clock/memory';
 import { RaftClient } from '@ds/raft';
 import { openLease } from '@ds/raft/coordination';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { ticketOf } from '../../src/member/keys/values.ts';
+import { ticketOf } from '../../src/member/keys/value-format.ts';
 import { Ticket } from '../../src/member/locks/lock-ticket.ts';
 import { openManualCluster } from '../manual-cluster.ts';
 

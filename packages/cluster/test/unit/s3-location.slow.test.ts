@@ -6,7 +6,7 @@ import { type ObjectStore, openDirectoryObjects } from '@ds/objects';
 import { s3Handler } from '@ds/objects/s3';
 import { MemoryFileSystem } from '@ds/storage/memory';
 import { beforeEach, expect, it, vi } from 'vitest';
-import { openLocation } from '../../src/operator/cli/location.ts';
+import { openLocation } from '../../src/operator/cli/backup-location.ts';
 
 let backups: ObjectStore;
 

@@ -4,8 +4,8 @@ import { aggregate, projection } from '@ds/eventstore';
 import { saga } from '@ds/saga';
 import { describe, expect, it } from 'vitest';
 import type { Cluster, ClusterClient } from '../../src/index.ts';
+import * as sharedStateModule from '../../src/services/leader-call-server.ts';
 import { serviceContexts } from '../../src/services/service-context.ts';
-import * as sharedStateModule from '../../src/services/shared-state.ts';
 import {
   openCache,
   openEventStore,

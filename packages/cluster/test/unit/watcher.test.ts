@@ -1,7 +1,7 @@
 import type { CoordinationEvent, CoordinationMachine } from '@ds/raft/coordination';
 import { expect, it } from 'vitest';
 import type { Change } from '../../src/index.ts';
-import { encodeValue } from '../../src/member/keys/values.ts';
+import { encodeValue } from '../../src/member/keys/value-format.ts';
 import { Watcher } from '../../src/member/keys/watcher.ts';
 
 it('delivers no outdated change, and after a snapshot only the differences', async () => {

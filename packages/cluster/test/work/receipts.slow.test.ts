@@ -1,6 +1,6 @@
 import { saga } from '@ds/saga';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { inspectorOf } from '../../src/operator/admin/inspector.ts';
+import { inspectorOf } from '../../src/operator/admin/journal-inspector.ts';
 import { openQueue, openSagas } from '../../src/services.ts';
 import { SimulatedCluster } from '../stores/simulated-cluster.ts';
 

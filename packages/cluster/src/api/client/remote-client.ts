@@ -14,10 +14,10 @@ import type { Transport } from '@ds/transport';
 import { isRefusal } from '../../errors.ts';
 import type { Change, ClusterJournal, Entry, LockHolder } from '../../interfaces/cluster.ts';
 import { throwWithDenial } from '../../member/access/denials.ts';
-import type { Admission } from '../../member/clients/admission.ts';
+import type { Admission } from '../../member/clients/token-refusal.ts';
 import { SEND_WINDOW_BYTES, withBackpressure } from '../../member/keys/backpressure.ts';
 import type { KeyLease } from '../../member/keys/expiring-keys.ts';
-import { KV_PREFIX } from '../../member/keys/values.ts';
+import { KV_PREFIX } from '../../member/keys/value-format.ts';
 import type { Due, Turn } from '../../member/locks/lock-queues.ts';
 import {
   decodeDue,
@@ -28,8 +28,8 @@ import {
   type Page,
 } from '../../member/reads/read-messages.ts';
 import { connectToLeader, type LeaderCaller } from '../../services/leader-calls.ts';
-import type { AnyStore } from '../../stores/client/access.ts';
 import type { ClientStores } from '../../stores/client/client-stores.ts';
+import type { AnyStore } from '../../stores/client/store-handle.ts';
 import type { StoreRequest } from '../../stores/definition.ts';
 import { ClusterApi } from '../cluster-api.ts';
 import { openClientJournal } from '../cluster-journal.ts';

@@ -32,7 +32,7 @@ import { MIN_TUNNEL_MESSAGE_BYTES, Tunnel } from '../../member/clients/client-tu
 import { memberFileSystem } from '../../member/files/member-file-system.ts';
 import { readFile } from '../../member/files/read-file.ts';
 import { removeTree } from '../../member/files/remove-tree.ts';
-import { ReleaseGate } from '../../member/membership/release-gate.ts';
+import { ReleaseGate } from '../../releases/release-gate.ts';
 import { type OpenMemberOptions, openMember } from './open-member.ts';
 
 /**

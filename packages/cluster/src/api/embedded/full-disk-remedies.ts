@@ -9,7 +9,7 @@ import { byteString } from '@ds/internal';
 import { decodeJournalCommand } from '@ds/journal/machine';
 import { type DecodedOperation, decodeCommand } from '@ds/raft/coordination';
 import { TOKENS } from '../../member/access/token-format.ts';
-import { REMOVED_PREFIX } from '../../member/keys/values.ts';
+import { REMOVED_PREFIX } from '../../member/keys/value-format.ts';
 import { AUTHORITIES, RECORDS } from '../../stores/keys-and-channels.ts';
 
 export function isRemedy(bytes: Uint8Array): boolean {

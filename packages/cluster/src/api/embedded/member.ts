@@ -42,8 +42,8 @@ import {
   type ClientTransport,
 } from '../../member/access/access-control.ts';
 import type { AuditLog } from '../../member/access/audit-log.ts';
-import { serveLimited } from '../../member/access/raft-requests.ts';
-import { authorizeClient } from '../../member/clients/client-permissions.ts';
+import { serveLimited } from '../../member/access/authorize-raft.ts';
+import { authorizeClient } from '../../member/clients/allowed-commands.ts';
 import type { CoreParts } from '../../member/consensus/open-core.ts';
 import { type KeyLease, keyLeaseIn } from '../../member/keys/expiring-keys.ts';
 import { enableTtlAllowance } from '../../member/keys/ttl-allowance.ts';
@@ -54,14 +54,13 @@ import {
   lockOf,
   nameOf,
   ownerOf,
-} from '../../member/keys/values.ts';
+} from '../../member/keys/value-format.ts';
 import { Watcher } from '../../member/keys/watcher.ts';
 import { deferringJoins } from '../../member/locks/deferred-joins.ts';
 import { type Due, LockQueues, type Turn } from '../../member/locks/lock-queues.ts';
 import { type CurrentRing, followRing } from '../../member/membership/current-ring.ts';
 import { MemberChanges } from '../../member/membership/member-changes.ts';
 import { announceMembers } from '../../member/membership/member-discovery.ts';
-import type { ReleaseGate } from '../../member/membership/release-gate.ts';
 import {
   isMarkedRemoved,
   markRemoved,
@@ -71,8 +70,9 @@ import { limitingJournalTime } from '../../member/network/journal-time.ts';
 import type { PeerMonitor } from '../../member/network/peer-monitor.ts';
 import { ReadServer } from '../../member/reads/read-server.ts';
 import { streamState } from '../../member/state-backup/state-format.ts';
+import type { ReleaseGate } from '../../releases/release-gate.ts';
 import { LeaderServer, type LeaderServerParts } from '../../services/leader-calls.ts';
-import type { AnyStore } from '../../stores/client/access.ts';
+import type { AnyStore } from '../../stores/client/store-handle.ts';
 import type { StoreRequest } from '../../stores/definition.ts';
 import { LazyStores, type StoreSettings } from '../../stores/lazy-stores.ts';
 import { ClusterApi, WAIT } from '../cluster-api.ts';

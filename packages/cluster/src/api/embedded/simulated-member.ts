@@ -16,7 +16,7 @@ import type { FileSystem } from '@ds/storage';
 import type { Transport } from '@ds/transport';
 import type { MemberHandle } from '../../interfaces/cluster.ts';
 import { LEASE_TTL, REGION_FIELDS } from '../../interfaces/validators.ts';
-import * as sharedStateModule from '../../services/shared-state.ts';
+import * as sharedStateModule from '../../services/leader-call-server.ts';
 import * as storesModule from '../../stores/host/host.ts';
 import type { OpenClusterOptions } from './default-stack.ts';
 import { openMember } from './open-member.ts';

@@ -1,8 +1,8 @@
 /** `cluster.objects` on the application's thread. Bodies are streamed between the threads. */
 import { isPlainObject } from '@ds/internal';
 import type { Body, ObjectContent, PutOptions, ReplicatedObjects } from '@ds/objects';
-import { type CallContext, type Calls, type Handler, trimmed } from './calls.ts';
-import { argumentsOf, type Forwarded, invoke, splitOptions } from './forwarding.ts';
+import { type CallContext, type Calls, type Handler, trimmed } from './cross-thread-calls.ts';
+import { argumentsOf, type Forwarded, invoke, splitOptions } from './forward-method.ts';
 
 interface ObjectsCall extends Forwarded {
   readonly store: string;

@@ -3,7 +3,7 @@
  *
  *     application's thread                       member's thread
  *       client ------------ client-link.ts -------> member <---> other members and clients
- *                           calls.ts, for what only a member can do
+ *                           cross-thread-calls.ts, for what only a member can do
  *
  * The client sends the calls of a store straight to the replicas. It reaches those on other members
  * through member/clients/client-tunnel.ts.
@@ -18,10 +18,10 @@ import { CLIENT } from '../../member/clients/client-listener.ts';
 import { followMembers } from '../../member/membership/member-discovery.ts';
 import { corrected } from '../../member/network/agreed-clock.ts';
 import type { AnyOptions } from '../embedded/default-stack.ts';
-import { MemberThread } from './member-thread.ts';
-import { type OpenRequest, processTimeMs } from './protocol.ts';
+import { type OpenRequest, processTimeMs } from './thread-protocol.ts';
 import { ThreadedMember } from './threaded-member.ts';
 import { openBridge } from './transport-bridge.ts';
+import { MemberThread } from './worker-lifecycle.ts';
 
 /** @param given options whose types have been checked */
 export async function openThreaded(given: AnyOptions): Promise<MemberHandle> {

@@ -1,6 +1,6 @@
 /** The way from a threaded member's handle to its thread, for the operator's tools. */
 import type { MemberHandle } from '../../interfaces/cluster.ts';
-import type { CallContext, Calls } from './calls.ts';
+import type { CallContext, Calls } from './cross-thread-calls.ts';
 
 /** The property of the handle that holds its {@link Calls}, for all copies of this package. */
 export const THREAD_CALLS: symbol = /* @__PURE__ */ Symbol.for('@ds/cluster/thread-calls');

@@ -21,11 +21,11 @@ import type { StoreLostWrite, StoresHandle } from '../../interfaces/store.ts';
 import { RemoteClient, type RemoteClientOptions } from '../client/remote-client.ts';
 import { WAIT } from '../cluster-api.ts';
 import { reviveError } from './cloned-errors.ts';
-import { forward } from './forwarding.ts';
-import type { MemberThread } from './member-thread.ts';
+import { forward } from './forward-method.ts';
 import { objectsBridge } from './objects-bridge.ts';
 import { THREAD_CALLS } from './operator-calls.ts';
-import { currentInstant, STORES_METHODS } from './protocol.ts';
+import { currentInstant, STORES_METHODS } from './thread-protocol.ts';
+import type { MemberThread } from './worker-lifecycle.ts';
 
 export class ThreadedMember extends RemoteClient implements MemberHandle {
   readonly transport: Transport;

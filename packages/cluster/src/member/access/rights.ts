@@ -4,9 +4,9 @@ import type { StoreRights } from '@ds/raft-store/host';
 import { REQUESTS as SAGA_REQUESTS } from '@ds/saga/access';
 import type { ClusterError } from '../../errors.ts';
 import type { Actor, AuditLog } from './audit-log.ts';
+import { needOfOutbox } from './authorize-journal.ts';
 import { permissionDenied } from './denials.ts';
 import { type Access, covers, type Resource } from './grants.ts';
-import { needOfOutbox } from './journal-requests.ts';
 import type { Token } from './token-table.ts';
 
 const encoder = new TextEncoder();

@@ -1,7 +1,7 @@
 /**
  * The listener for clients. It shares the member's port, under its own path and with its own
  * secrets. A client with the plain token can read and write like a member, but can neither impersonate
- * one nor see traffic between members; see client-permissions.ts. Named tokens are limited by access/.
+ * one nor see traffic between members; see allowed-commands.ts. Named tokens are limited by access/.
  */
 import type { Clock } from '@ds/clock';
 import { orAborted } from '@ds/internal';
@@ -14,7 +14,7 @@ import {
 import type { AccessControl } from '../access/access-control.ts';
 import type { AuditLog } from '../access/audit-log.ts';
 import { idOfToken } from '../access/token-format.ts';
-import { within } from '../waiting.ts';
+import { within } from '../polling.ts';
 
 /** The identity shared by all clients with the plain token; each appends a random suffix. */
 export const CLIENT = 'client';

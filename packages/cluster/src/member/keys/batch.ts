@@ -3,7 +3,7 @@ import { argument, checkOptions, type Fields, oneOf, required, validator } from 
 import type { Condition, CoordinationOperation, Fence } from '@ds/raft/coordination';
 import type { BatchOperation, BatchWrite, KeyCondition } from '../../interfaces/cluster.ts';
 import { NAME, VERSION } from '../../interfaces/validators.ts';
-import { keyOf, MAX_BYTES, valueToPut } from './values.ts';
+import { keyOf, MAX_BYTES, valueToPut } from './value-format.ts';
 import { CONDITION, expectationOf } from './write-conditions.ts';
 
 const MAX_OPERATIONS = 1_000;

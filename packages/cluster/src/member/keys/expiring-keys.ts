@@ -18,7 +18,7 @@ import type {
   CoordinationMachine,
   CoordinationResult,
 } from '@ds/raft/coordination';
-import { keyOf } from './values.ts';
+import { keyOf } from './value-format.ts';
 
 export interface KeyLease {
   /** 0 if the key is absent. */

@@ -20,7 +20,7 @@ import {
   type SecondAllowance,
 } from '@ds/raft/coordination';
 import type { Transport } from '@ds/transport';
-import { keyOf, TTL_ALLOWANCE_KEY } from './values.ts';
+import { keyOf, TTL_ALLOWANCE_KEY } from './value-format.ts';
 
 export const TTL_ALLOWANCE: SecondAllowance<string> = {
   prefix: keyOf(''),

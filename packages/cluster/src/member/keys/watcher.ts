@@ -7,7 +7,7 @@
 import { KeyedQueue, offAbort, onAbort } from '@ds/internal';
 import type { CoordinationEvent, CoordinationMachine } from '@ds/raft/coordination';
 import type { Change } from '../../interfaces/cluster.ts';
-import { decodeValue, keyOf, nameOf } from './values.ts';
+import { decodeValue, keyOf, nameOf } from './value-format.ts';
 
 export class Watcher {
   readonly #machine: CoordinationMachine;

@@ -15,7 +15,7 @@ import { type Clock, sleep, type Timer } from '@ds/clock';
 import { eitherSignal, invokeSafely, offAbort, onAbort, orAborted } from '@ds/internal';
 import type { HeldLock } from '@ds/raft/coordination';
 import { ClusterError } from '../../errors.ts';
-import { STORE_LOCKS } from '../keys/values.ts';
+import { STORE_LOCKS } from '../keys/value-format.ts';
 import { expiryOf } from './lock-ticket.ts';
 
 export interface CriticalSectionOptions {

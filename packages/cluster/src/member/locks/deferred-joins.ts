@@ -7,7 +7,7 @@
 import type { Clock, Timer } from '@ds/clock';
 import type { RaftNode } from '@ds/raft';
 import { decodeCommand } from '@ds/raft/coordination';
-import { lockOfTicket, nameOf, TICKET_PREFIX } from '../keys/values.ts';
+import { lockOfTicket, nameOf, TICKET_PREFIX } from '../keys/value-format.ts';
 import type { LockQueues } from './lock-queues.ts';
 
 const MAX_DELAY_MS = 5;

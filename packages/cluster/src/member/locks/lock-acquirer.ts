@@ -18,7 +18,7 @@ import { type Clock, sleep } from '@ds/clock';
 import { eitherSignal, orAborted, Semaphore } from '@ds/internal';
 import { RaftError } from '@ds/raft';
 import { type Execute, type HeldLock, type Lease, tryAcquireLock } from '@ds/raft/coordination';
-import { lockOf, ticketOf } from '../keys/values.ts';
+import { lockOf, ticketOf } from '../keys/value-format.ts';
 import type { Due, Turn } from './lock-queues.ts';
 import { Ticket } from './lock-ticket.ts';
 

@@ -8,7 +8,7 @@
  */
 import { KeyedQueue, offAbort, onAbort } from '@ds/internal';
 import type { CoordinationEvent, CoordinationMachine } from '@ds/raft/coordination';
-import { LOCK_PREFIX, lockOfTicket, nameOf, ownerOf, TICKET_PREFIX } from '../keys/values.ts';
+import { LOCK_PREFIX, lockOfTicket, nameOf, ownerOf, TICKET_PREFIX } from '../keys/value-format.ts';
 
 /** A caller's position in the queue of a lock. */
 export interface Turn {

@@ -19,7 +19,7 @@ import {
 } from '@ds/raft/coordination';
 import { Backoff } from '@ds/resilience';
 import { isRefusal } from '../../errors.ts';
-import { leaseOfTicket, lockOf, lockOfTicket, TICKET_PREFIX } from '../keys/values.ts';
+import { leaseOfTicket, lockOf, lockOfTicket, TICKET_PREFIX } from '../keys/value-format.ts';
 import type { Due, Turn, Waiter } from './lock-queues.ts';
 
 export interface TicketOptions {

@@ -6,7 +6,7 @@ import type { Clock } from '@ds/clock';
 import type { RaftNode } from '@ds/raft';
 import { type CoordinationMachine, encodeCommand } from '@ds/raft/coordination';
 import { CurrentRing } from '@ds/raft/ring';
-import { DOWN_MEMBERS_KEY, decodeValue, encodeValue } from '../keys/values.ts';
+import { DOWN_MEMBERS_KEY, decodeValue, encodeValue } from '../keys/value-format.ts';
 
 export type { CurrentRing };
 

@@ -9,10 +9,10 @@ import { orAborted } from '@ds/internal';
 import { type MemberChange, RaftError, type RaftNode } from '@ds/raft';
 import type { CoordinationMachine } from '@ds/raft/coordination';
 import { TransportError } from '@ds/transport';
+import { RELEASE, RELEASE_3_OR_EARLIER } from '../../releases/release-gate.ts';
 import { LeaderChannel } from '../consensus/leader-channel.ts';
-import { Membership } from '../consensus/membership.ts';
 import type { CoreParts } from '../consensus/open-core.ts';
-import { RELEASE, RELEASE_3_OR_EARLIER } from './release-gate.ts';
+import { Membership } from '../consensus/reconfiguration.ts';
 import { mayJoin } from './removed-members.ts';
 
 export interface MemberChangesOptions extends CoreParts {

@@ -6,7 +6,7 @@
  */
 import type { RaftStatus } from '@ds/raft';
 import { type CoordinationMachine, encodeCommand } from '@ds/raft/coordination';
-import { REMOVED_PREFIX } from '../keys/values.ts';
+import { REMOVED_PREFIX } from '../keys/value-format.ts';
 
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
 

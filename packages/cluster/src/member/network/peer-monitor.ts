@@ -9,11 +9,11 @@ import type { Clock, Timer } from '@ds/clock';
 import type { RaftNode, RaftStatus } from '@ds/raft';
 import type { Transport } from '@ds/transport';
 import type { ClusterProblem } from '../../interfaces/cluster.ts';
-import { RELEASE } from '../membership/release-gate.ts';
+import { RELEASE } from '../../releases/release-gate.ts';
 import { AgreedClock } from './agreed-clock.ts';
-import { betterLeader, type Fitness, transferIntervalMs } from './leadership.ts';
+import { betterLeader, type Fitness, transferIntervalMs } from './leader-ranking.ts';
 import type { Report } from './link-messages.ts';
-import { brokenLink, cutOff, mixedLeaseReads, stalling, wrongClock } from './problems.ts';
+import { brokenLink, cutOff, mixedLeaseReads, stalling, wrongClock } from './problem-messages.ts';
 import { Relay } from './relaying-transport.ts';
 import { SlowDisk } from './slow-disk.ts';
 

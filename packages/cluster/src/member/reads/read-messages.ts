@@ -17,7 +17,7 @@
 import { ByteReader, ByteWriter } from '@ds/storage/engine';
 import type { Change, Entry } from '../../interfaces/cluster.ts';
 import type { KeyLease } from '../keys/expiring-keys.ts';
-import { decodeValue } from '../keys/values.ts';
+import { decodeValue } from '../keys/value-format.ts';
 import type { Due, Turn } from '../locks/lock-queues.ts';
 
 export type Query =

@@ -13,7 +13,7 @@ import { offAbort, onAbort } from '@ds/internal';
 import { type ServedReads as JournalReads, serveReplicatedJournal } from '@ds/journal/machine';
 import type { CoordinationMachine } from '@ds/raft/coordination';
 import { keyLeaseIn } from '../keys/expiring-keys.ts';
-import { encodeValue, keyOf, lockOf, ownerOf } from '../keys/values.ts';
+import { encodeValue, keyOf, lockOf, ownerOf } from '../keys/value-format.ts';
 import { Watcher } from '../keys/watcher.ts';
 import { LockQueues, type Turn } from '../locks/lock-queues.ts';
 import {

@@ -2,7 +2,7 @@
 import { arrayOf, checkOptions, type Fields, name, required, text } from '@ds/internal';
 import type { WaitOptions } from '../../interfaces/cluster.ts';
 import { accessControls } from '../../member/access/access-control.ts';
-import type { Operation } from './operations.ts';
+import type { Operation } from './cluster-operations.ts';
 import { ClusterTokens, type TokenInfo, type Tokens } from './tokens.ts';
 
 type OfToken = { name: string };

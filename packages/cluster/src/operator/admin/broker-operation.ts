@@ -16,8 +16,8 @@ import {
   validator,
 } from '@ds/internal';
 import { accessControls } from '../../member/access/access-control.ts';
-import { inspectorOf } from './inspector.ts';
-import type { Call } from './protocol.ts';
+import type { Call } from './admin-protocol.ts';
+import { inspectorOf } from './journal-inspector.ts';
 
 export interface BrokerRequest {
   /** With neither, the method is the broker's own. */

@@ -16,9 +16,9 @@ import {
 import { type Entry, scan } from '@ds/kv';
 import { accessControls } from '../../member/access/access-control.ts';
 import { storeHostOf } from '../../stores/lazy-stores.ts';
+import { wireError } from './admin-protocol.ts';
+import type { Operation, WireEntry } from './cluster-operations.ts';
 import type { TypedIndexKey } from './index-keys.ts';
-import type { Operation, WireEntry } from './operations.ts';
-import { wireError } from './protocol.ts';
 
 export interface DataEntry extends WireEntry {
   readonly value: string;

@@ -3,7 +3,7 @@ import { type Clock, deadline } from '@ds/clock';
 import type { Cluster, ClusterProblem } from '../../interfaces/cluster.ts';
 import type { StoresStatus } from '../../interfaces/store.ts';
 import { storeHostOf } from '../../stores/lazy-stores.ts';
-import { storesBeingRestored } from '../backup/restore-target.ts';
+import { storesBeingRestored } from '../backup/restore-stores-target.ts';
 
 export interface ClusterReport extends StoresStatus {
   /** The member that answered. */

@@ -2,11 +2,11 @@
 import { deadline } from '@ds/clock';
 import { orAborted } from '@ds/internal';
 import type { Cluster } from '../../interfaces/cluster.ts';
-import { messageOf } from '../../member/waiting.ts';
+import { messageOf } from '../../member/polling.ts';
 import type { StoreHost } from '../../stores/host/host.ts';
 import type { RepairFindings, Vitals } from '../../stores/host/vitals.ts';
 import { storeHostOf } from '../../stores/lazy-stores.ts';
-import { inspectorOf, type WorkReport } from './inspector.ts';
+import { inspectorOf, type WorkReport } from './journal-inspector.ts';
 
 export interface ObjectStoreReport {
   readonly name: string;

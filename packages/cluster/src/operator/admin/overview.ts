@@ -11,8 +11,8 @@ import type { MemberStatus, ReplicaStatus, StoreStatus } from '../../interfaces/
 import type { DiskUsage } from '../../stores/host/disk-usage.ts';
 import type { Vitals } from '../../stores/host/vitals.ts';
 import { type ClusterReport, reportOf, stallsOf } from './health.ts';
-import type { WorkReport } from './inspector.ts';
 import { bytesIn, type Inventory, inventoryOf, type ObjectStoreReport } from './inventory.ts';
+import type { WorkReport } from './journal-inspector.ts';
 import { showBytes } from './tables.ts';
 
 /** A position in a Raft log. */

@@ -20,11 +20,11 @@ import type { Actor } from '../../member/access/audit-log.ts';
 import { parseGrant } from '../../member/access/grants.ts';
 import { ID_DIGITS, refuseSecret, TOKENS, tokenText } from '../../member/access/token-format.ts';
 import { hashOf, type Token, type TokenRecord } from '../../member/access/token-table.ts';
-import { until, within } from '../../member/waiting.ts';
+import { until, within } from '../../member/polling.ts';
+import { whyUnenforceable } from '../../stores/authorize-stores.ts';
 import { membersBefore } from '../../stores/control-plane/placement.ts';
 import type { StoreHost } from '../../stores/host/host.ts';
 import { storeHostOf } from '../../stores/lazy-stores.ts';
-import { whyUnenforceable } from '../../stores/store-requests.ts';
 import { threadedMemberOf } from '../operated-member.ts';
 
 /** A named token, without its secret. */

@@ -9,10 +9,10 @@
  * Memory: the first piece of each object that is read ahead.
  */
 import type { ObjectContent, ObjectStore } from '@ds/objects';
-import { within } from '../../member/waiting.ts';
+import { within } from '../../member/polling.ts';
 import type { StoreHost } from '../../stores/host/host.ts';
 import type { HostedObjects } from '../../stores/host/hosted-objects.ts';
-import type { Section } from './format.ts';
+import type { Section } from './backup-format.ts';
 import { type ObjectPiece, PieceCounter } from './object-pieces.ts';
 
 const PIECE_BYTES = 2 ** 20;

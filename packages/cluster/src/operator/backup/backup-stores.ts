@@ -20,20 +20,20 @@ import type { Cut, ShardedKv } from '@ds/shard';
 import { ClusterError } from '../../errors.ts';
 import type { Cluster, WaitOptions } from '../../interfaces/cluster.ts';
 import type { StoreInfo } from '../../interfaces/store.ts';
+import { within } from '../../member/polling.ts';
 import { streamSnapshot, streamState } from '../../member/state-backup/state-format.ts';
-import { within } from '../../member/waiting.ts';
 import { bytesOfRecord } from '../../stores/backup-source/record-pages.ts';
-import { surveyOf } from '../../stores/control-plane/status.ts';
+import { surveyOf } from '../../stores/control-plane/store-status.ts';
 import type { StoreHost } from '../../stores/host/host.ts';
 import { storeHostOf } from '../../stores/lazy-stores.ts';
 import { threadedMemberOf } from '../operated-member.ts';
+import { type Section, writeSections } from './backup-format.ts';
 import { objectStoreSections, staleObjectStoreSections } from './backup-objects.ts';
+import { StoreView } from './committed-records.ts';
 import { checkSecret, seal } from './envelope.ts';
-import { type Section, writeSections } from './format.ts';
-import { Instant } from './instant.ts';
-import { storesBeingRestored } from './restore-target.ts';
-import { STALE_WARNING, staleCut } from './stale-cut.ts';
-import { StoreView } from './store-view.ts';
+import { Instant } from './point-in-time.ts';
+import { STALE_WARNING, staleCut } from './read-without-quorum.ts';
+import { storesBeingRestored } from './restore-stores-target.ts';
 
 /** Options of {@link backupStores}. */
 export interface BackupStoresOptions extends WaitOptions {

@@ -10,10 +10,10 @@
 import { byteString, showKey, xxh32 } from '@ds/internal';
 import { UnindexableError, type UniqueEntry, uniqueEntriesOf } from '@ds/raft-store/host';
 import type { StoreDefinition } from '../../interfaces/store.ts';
-import { RELEASE } from '../../member/membership/release-gate.ts';
+import { RELEASE } from '../../releases/release-gate.ts';
 import type { StoreRecord } from '../../stores/backup-source/record-pages.ts';
 import { checkDefinition } from '../../stores/definition.ts';
-import { rejected } from './restore-target.ts';
+import { rejected } from './restore-stores-target.ts';
 
 const REMEDY =
   'restore it with a definition without that index, correct the records, and add the index';

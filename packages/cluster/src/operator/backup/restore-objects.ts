@@ -1,7 +1,7 @@
 /** The part of a restore that concerns object stores. restore-stores.ts calls its steps in order. */
 import { KvError } from '@ds/kv';
 import type { ObjectPiece } from './object-pieces.ts';
-import type { ObjectStorePlan, ObjectsTarget } from './objects-target.ts';
+import type { ObjectStorePlan, ObjectsTarget } from './restore-objects-target.ts';
 import type { BackedUpObjectStore } from './verify-backup.ts';
 
 /** One object store that {@link restoreStores} has filled. */

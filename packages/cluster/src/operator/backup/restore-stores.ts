@@ -36,13 +36,13 @@ import { isRaft } from '../../stores/definition.ts';
 import { storeHostOf } from '../../stores/lazy-stores.ts';
 import { type RestoreTargets, threadedMemberOf } from '../operated-member.ts';
 import { MEMBER } from './backup-stores.ts';
+import { hasTransactions } from './committed-records.ts';
 import { type BackupKeyOptions, checkSecret, unseal } from './envelope.ts';
 import { IndexCheck } from './index-check.ts';
 import { completesObject, type ObjectPiece } from './object-pieces.ts';
-import { MemberObjectsTarget, type ObjectsTarget } from './objects-target.ts';
 import { ObjectsRestore, type RestoredObjectStore } from './restore-objects.ts';
-import { MemberRestoreTarget, type RestoreTarget, rejected } from './restore-target.ts';
-import { hasTransactions } from './store-view.ts';
+import { MemberObjectsTarget, type ObjectsTarget } from './restore-objects-target.ts';
+import { MemberRestoreTarget, type RestoreTarget, rejected } from './restore-stores-target.ts';
 import {
   type BackedUpObjectStore,
   type BackupSummary,

@@ -3,7 +3,6 @@ import { anything, argument, checkOptions, type Validator, validator } from '@ds
 import type { StoreDefinition } from '../../interfaces/store.ts';
 import { type Bytes, invalid } from '../../member/state-backup/framing.ts';
 import type { StoreRecord } from '../../stores/backup-source/record-pages.ts';
-import { type BackupKeyOptions, checkSecret, unseal } from './envelope.ts';
 import {
   type End,
   type Manifest,
@@ -12,7 +11,8 @@ import {
   readSections,
   type Section,
   type StoreTrailer,
-} from './format.ts';
+} from './backup-format.ts';
+import { type BackupKeyOptions, checkSecret, unseal } from './envelope.ts';
 import type { ObjectPiece } from './object-pieces.ts';
 
 /** One store in a backup. */

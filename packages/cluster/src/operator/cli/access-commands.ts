@@ -4,7 +4,7 @@ import { escapeControls } from '@ds/internal/terminal';
 import type { Command } from 'commander';
 import type { AuditEntry } from '../../member/access/audit-log.ts';
 import type { TokenInfo } from '../admin/tokens.ts';
-import { invalid } from './failure.ts';
+import { invalid } from './exit-codes.ts';
 import { action, type Session } from './session.ts';
 import { linesOf, tableOf } from './terminal.ts';
 

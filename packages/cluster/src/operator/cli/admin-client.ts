@@ -5,18 +5,18 @@
 import { request as httpRequest, type IncomingMessage } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import { encodeRecords } from '../../stores/backup-source/record-pages.ts';
-import type { Operations } from '../admin/operations.ts';
 import {
   ADMIN_PATH,
   HEARTBEAT_MS,
   type Line,
   type Progress,
   STALL_TIMEOUT_MS,
-} from '../admin/protocol.ts';
+} from '../admin/admin-protocol.ts';
+import type { Operations } from '../admin/cluster-operations.ts';
 import { encodePieces } from '../backup/object-pieces.ts';
-import type { ObjectsTarget } from '../backup/objects-target.ts';
-import type { RestoreTarget } from '../backup/restore-target.ts';
-import { CommandError, invalid } from './failure.ts';
+import type { ObjectsTarget } from '../backup/restore-objects-target.ts';
+import type { RestoreTarget } from '../backup/restore-stores-target.ts';
+import { CommandError, invalid } from './exit-codes.ts';
 
 export interface AdminClientOptions {
   readonly endpoints: readonly string[];

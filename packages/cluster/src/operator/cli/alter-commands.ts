@@ -2,7 +2,7 @@
 import { integerFrom, note, repeated } from '@ds/internal/command';
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import type { StoreChanges, StoreIndex } from '../../interfaces/store.ts';
-import { invalid } from './failure.ts';
+import { invalid } from './exit-codes.ts';
 import { cancelledBy, moving } from './long-calls.ts';
 import { action, replicaCount, type Session } from './session.ts';
 import { linesOf } from './terminal.ts';

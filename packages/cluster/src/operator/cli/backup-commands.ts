@@ -6,8 +6,8 @@ import { note, Progress, repeated } from '@ds/internal/command';
 import { type Command, InvalidArgumentError } from 'commander';
 import type { StoreDefinition } from '../../interfaces/store.ts';
 import { showBytes } from '../admin/tables.ts';
+import { readSections } from '../backup/backup-format.ts';
 import { seal, unseal } from '../backup/envelope.ts';
-import { readSections } from '../backup/format.ts';
 import { completesObject } from '../backup/object-pieces.ts';
 import {
   Restore,
@@ -17,8 +17,8 @@ import {
 } from '../backup/restore-stores.ts';
 import { type BackupSummary, SummaryBuilder } from '../backup/verify-backup.ts';
 import { backupKeyOf, KEY_FILE, type KeyFileOption } from './backup-key.ts';
-import { CommandError, invalid } from './failure.ts';
-import { openLocation } from './location.ts';
+import { openLocation } from './backup-location.ts';
+import { CommandError, invalid } from './exit-codes.ts';
 import { action, type Session } from './session.ts';
 import { importModule } from './settings.ts';
 import { linesOf, tableOf } from './terminal.ts';

@@ -1,5 +1,5 @@
 /** The `--key-file` option of the commands that write or read a backup. */
-import { invalid } from './failure.ts';
+import { invalid } from './exit-codes.ts';
 import { readSecrets, secretsOf } from './session.ts';
 
 export interface KeyFileOption {

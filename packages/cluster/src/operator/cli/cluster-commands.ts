@@ -2,7 +2,7 @@
 import { integerFrom, note, repeated, writeOut } from '@ds/internal/command';
 import { type Command, Option } from 'commander';
 import type { StoreDefinition, StoreInfo } from '../../interfaces/store.ts';
-import type { WireEntry } from '../admin/operations.ts';
+import type { WireEntry } from '../admin/cluster-operations.ts';
 import {
   inventoryTables,
   membersTable,
@@ -11,7 +11,7 @@ import {
   storesTable,
 } from '../admin/tables.ts';
 import { addAlterCommands } from './alter-commands.ts';
-import { CommandError, invalid } from './failure.ts';
+import { CommandError, invalid } from './exit-codes.ts';
 import { addIndexCommands } from './index-commands.ts';
 import { cancelledBy, moving, showingProgress } from './long-calls.ts';
 import { action, replicaCount, type Session } from './session.ts';

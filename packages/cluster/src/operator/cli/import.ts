@@ -19,10 +19,10 @@ import {
   readRecords,
 } from '@ds/internal/records';
 import { escapeControls } from '@ds/internal/terminal';
+import { wireError } from '../admin/admin-protocol.ts';
 import type { ImportedEntry } from '../admin/data-operations.ts';
-import { wireError } from '../admin/protocol.ts';
+import { CommandError, explain, invalid } from './exit-codes.ts';
 import { type Exported, parseExported } from './export-format.ts';
-import { CommandError, explain, invalid } from './failure.ts';
 import type { Session } from './session.ts';
 import { linesOf } from './terminal.ts';
 

@@ -2,7 +2,7 @@
 import { fromBase64, showKey } from '@ds/internal';
 import { note } from '@ds/internal/command';
 import type { Command } from 'commander';
-import type { WireIndexReport } from '../admin/operations.ts';
+import type { WireIndexReport } from '../admin/cluster-operations.ts';
 import { showingProgress } from './long-calls.ts';
 import { action, type Session } from './session.ts';
 import { linesOf } from './terminal.ts';

@@ -5,9 +5,9 @@ import { buffer } from 'node:stream/consumers';
 import { integerFrom, note, writeOut } from '@ds/internal/command';
 import { printable } from '@ds/internal/terminal';
 import type { Command } from 'commander';
-import type { WireEntry } from '../admin/operations.ts';
+import type { WireEntry } from '../admin/cluster-operations.ts';
 import { addDataCommands } from './data-commands.ts';
-import { CommandError } from './failure.ts';
+import { CommandError } from './exit-codes.ts';
 import { action, type Session } from './session.ts';
 import { entryJson, entryLine } from './terminal.ts';
 

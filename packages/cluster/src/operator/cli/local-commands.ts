@@ -56,7 +56,7 @@ export function addLocalCommands(program: Command): void {
 /** These load queues and sagas, which `serve` should not pay for. */
 function lazily(name: 'restoreState' | 'restoreAll') {
   return action(async (session, where: string, options: LocalOptions) => {
-    await (await import('./restore-commands.ts'))[name](session, where, options);
+    await (await import('./restore-cluster-commands.ts'))[name](session, where, options);
   });
 }
 

@@ -1,11 +1,11 @@
 /** The command tree of `ds-cluster`. Errors are thrown; it never exits the process. */
 import { createProgram as emptyProgram, integerFrom } from '@ds/internal/command';
 import { type Command, Option } from 'commander';
-import { STALL_TIMEOUT_MS } from '../admin/protocol.ts';
+import { STALL_TIMEOUT_MS } from '../admin/admin-protocol.ts';
 import { addAccessCommands } from './access-commands.ts';
 import { addBackupCommands } from './backup-commands.ts';
 import { addClusterCommands } from './cluster-commands.ts';
-import { EXIT_CODES } from './failure.ts';
+import { EXIT_CODES } from './exit-codes.ts';
 import { addKeyCommands } from './key-commands.ts';
 import { addLocalCommands } from './local-commands.ts';
 

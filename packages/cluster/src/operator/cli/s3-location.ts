@@ -1,7 +1,7 @@
 /** A backup in an S3 bucket, configured by the variables that the AWS tools use. */
 import { connectS3, type S3Options } from '@ds/objects/s3';
-import { CommandError, invalid } from './failure.ts';
-import type { Location } from './location.ts';
+import type { Location } from './backup-location.ts';
+import { CommandError, invalid } from './exit-codes.ts';
 
 /** Nothing has a default that could send a backup to another server than the operator meant. */
 export async function s3Location(

@@ -9,10 +9,10 @@ import { Certificates } from '@ds/transport-ws';
 import { openCluster } from '../../api/open-cluster.ts';
 import type { Cluster } from '../../interfaces/cluster.ts';
 import type { AuditEntry } from '../../member/access/audit-log.ts';
-import { createAdminHandler } from '../admin/handler.ts';
 import { withCommands } from '../admin/health.ts';
+import { createAdminHandler } from '../admin/http-handler.ts';
 import { auditLine } from './access-commands.ts';
-import { CommandError, invalid } from './failure.ts';
+import { CommandError, invalid } from './exit-codes.ts';
 import type { Settings } from './settings.ts';
 
 /** With the time that `close` may take, this fits the 30 s that Kubernetes grants by default. */

@@ -5,7 +5,7 @@ import { integerFrom, onInterrupt, whyNoSecretFile, writeOut } from '@ds/interna
 import { printableJson } from '@ds/internal/terminal';
 import type { Command } from 'commander';
 import { AdminClient } from './admin-client.ts';
-import { CommandError, invalid } from './failure.ts';
+import { CommandError, invalid } from './exit-codes.ts';
 import { confirm } from './terminal.ts';
 
 interface GlobalOptions {

@@ -3,8 +3,8 @@ import { dirname, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { explainSyntaxError, isPlainObject } from '@ds/internal';
 import { listenAt, type OpenClusterOptions } from '../../api/embedded/default-stack.ts';
-import { isAdminToken } from '../admin/handler.ts';
-import { invalid } from './failure.ts';
+import { isAdminToken } from '../admin/http-handler.ts';
+import { invalid } from './exit-codes.ts';
 import { readSecrets, readText, secretsOf } from './session.ts';
 
 export interface Address {

@@ -4,9 +4,9 @@ import { createInterface } from 'node:readline';
 import { columns } from '@ds/internal/command';
 import { escapeControls, printable, printableJson } from '@ds/internal/terminal';
 import { refuseSecret } from '../../member/access/token-format.ts';
-import type { WireEntry } from '../admin/operations.ts';
+import type { WireEntry } from '../admin/cluster-operations.ts';
 import type { Table } from '../admin/tables.ts';
-import { CommandError } from './failure.ts';
+import { CommandError } from './exit-codes.ts';
 
 export function linesOf(...lines: readonly string[]): string {
   return lines.map((line) => `${escapeControls(line)}\n`).join('');

@@ -34,7 +34,7 @@ import {
   type Page,
 } from '@ds/kv';
 import { Requests, type Transport, TransportError } from '@ds/transport';
-import type { Replica } from '../topologies/replica.ts';
+import type { Replica } from '../topologies/replica-interface.ts';
 import { decodeRecords, encodeRecords, entryOfRecord, recordOfEntry } from './record-pages.ts';
 
 export interface ReplicaReadersOptions {

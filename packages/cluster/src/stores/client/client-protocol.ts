@@ -13,7 +13,16 @@
 import { arrayOf, text } from '@ds/internal';
 import { ClusterError, type ClusterErrorCode } from '../../errors.ts';
 import type { Rights } from '../../member/access/rights.ts';
-import { messageOf } from '../../member/waiting.ts';
+import { messageOf } from '../../member/polling.ts';
+import { mayRead, maySee } from '../authorize-stores.ts';
+import {
+  checkStoreRecord,
+  definitionsOf,
+  FORMAT,
+  newShard,
+  RAFT_STORE_FORMAT,
+  type StoreRecord,
+} from '../catalog-records.ts';
 import {
   checkRequest,
   checkSameDefinition,
@@ -22,15 +31,6 @@ import {
 } from '../definition.ts';
 import type { StoreHost } from '../host/host.ts';
 import { RELAYED } from '../keys-and-channels.ts';
-import {
-  checkStoreRecord,
-  definitionsOf,
-  FORMAT,
-  newShard,
-  RAFT_STORE_FORMAT,
-  type StoreRecord,
-} from '../records.ts';
-import { mayRead, maySee } from '../store-requests.ts';
 
 /** The other failures concern one member, so the client asks the next. */
 const FINAL: readonly string[] = [

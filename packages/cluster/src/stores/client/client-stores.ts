@@ -10,16 +10,16 @@ import { RaftStore } from '@ds/raft-store/host';
 import { auxiliary, Requests, type Transport, TransportError } from '@ds/transport';
 import { denialIn } from '../../member/access/denials.ts';
 import { idOfClient } from '../../member/access/token-format.ts';
-import type { Admission } from '../../member/clients/admission.ts';
-import { messageOf, pause } from '../../member/waiting.ts';
+import type { Admission } from '../../member/clients/token-refusal.ts';
+import { messageOf, pause } from '../../member/polling.ts';
+import { RAFT_STORE_FORMAT, type StoreRecord, serversOf } from '../catalog-records.ts';
 import { isRaft, type StoreRequest } from '../definition.ts';
 import { CLIENT_CHANNEL, decodeText, RELAYED } from '../keys-and-channels.ts';
 import { type Ports, SharedStore } from '../layered/index.ts';
 import { type Converted, followConversion } from '../legacy/index.ts';
-import { RAFT_STORE_FORMAT, type StoreRecord, serversOf } from '../records.ts';
-import { type AnyStore, openHandle } from './access.ts';
 import { decodeFollowed, decodeOpened } from './client-protocol.ts';
 import { connectShard, type RemoteShard } from './shard-route.ts';
+import { type AnyStore, openHandle } from './store-handle.ts';
 import { UniqueIndexWatch } from './unique-index-watch.ts';
 
 export { checkRequest } from '../definition.ts';
@@ -91,7 +91,7 @@ export class ClientStores {
     return openHandle(following, () => this.#latest(store).record, request, this.#parts.clock);
   }
 
-  /** See host/relay-waits.ts. */
+  /** See host/outbox-waits.ts. */
   async untilRelayed(store: string | undefined, caller: AbortSignal): Promise<void> {
     const signal = eitherSignal(caller, this.#closing.signal);
     try {

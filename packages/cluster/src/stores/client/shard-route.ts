@@ -7,8 +7,8 @@ import type { Clock } from '@ds/clock';
 import { closable, eitherSignal } from '@ds/internal';
 import { type Change, createRemoteKv, type Guarantees, type Input, type Kv } from '@ds/kv';
 import type { Transport } from '@ds/transport';
-import { codeOf, pause } from '../../member/waiting.ts';
-import { type StoreRecord, serversOf } from '../records.ts';
+import { codeOf, pause } from '../../member/polling.ts';
+import { type StoreRecord, serversOf } from '../catalog-records.ts';
 
 export interface RemoteShardOptions {
   readonly transport: Transport;

@@ -3,8 +3,8 @@
  * working after an alteration, but the store no longer rejects its duplicates.
  */
 import { invokeSafely } from '@ds/internal';
+import type { StoreRecord } from '../catalog-records.ts';
 import type { Definition, IndexSpec } from '../definition.ts';
-import type { StoreRecord } from '../records.ts';
 
 export class UniqueIndexWatch {
   readonly #onProblem: (problem: string) => void;

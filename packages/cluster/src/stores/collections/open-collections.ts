@@ -18,8 +18,12 @@ import type { ClusterHandle } from '../../interfaces/cluster.ts';
 import type { StoreIndex } from '../../interfaces/store.ts';
 import { OrderedCalls } from '../client/ordered-calls.ts';
 import { SCOPE } from '../transaction-outbox.ts';
-import type { CollectionDefinitions, Collections, OpenCollectionsOptions } from './api.ts';
-import { COLLECTION_NAME, type CollectionOptions } from './collection.ts';
+import { COLLECTION_NAME, type CollectionOptions } from './collection-definition.ts';
+import type {
+  CollectionDefinitions,
+  Collections,
+  OpenCollectionsOptions,
+} from './collection-interfaces.ts';
 import {
   pagedSource,
   type Source,

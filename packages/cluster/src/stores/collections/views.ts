@@ -15,7 +15,11 @@ import {
 import type { IndexQuery } from '@ds/shard';
 import type { StandardSchema } from '../../interfaces/standard-schema.ts';
 import type { StoreIndex } from '../../interfaces/store.ts';
-import type { CollectionListOptions, CollectionPage, CollectionRecord } from './api.ts';
+import type {
+  CollectionListOptions,
+  CollectionPage,
+  CollectionRecord,
+} from './collection-interfaces.ts';
 import type { Options, Row, Source, Writer } from './sources.ts';
 
 /** A definition with its name and prefix. */

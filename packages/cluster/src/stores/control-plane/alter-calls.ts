@@ -2,7 +2,7 @@
 import { invokeSafely } from '@ds/internal';
 import { ClusterError } from '../../errors.ts';
 import type { AlterOptions, StoreChanges } from '../../interfaces/store.ts';
-import { until } from '../../member/waiting.ts';
+import { until } from '../../member/polling.ts';
 import {
   type Alteration,
   type AlterationResult,
@@ -10,12 +10,12 @@ import {
   changesShards,
   targetOf,
 } from '../alteration.ts';
+import { canHostRaftStores, randomId, type StoreRecord } from '../catalog-records.ts';
 import { type Definition, isRaft } from '../definition.ts';
 import type { StoreHost } from '../host/host.ts';
-import { canHostRaftStores, randomId, type StoreRecord } from '../records.ts';
 import { cancelled } from './alter-runner.ts';
-import { quorumOf } from './availability.ts';
 import { eligibleFor, type Layout } from './placement.ts';
+import { quorumOf } from './shard-diagnosis.ts';
 
 const unsafe = (name: string, why: string): ClusterError =>
   new ClusterError('CLUSTER_UNSAFE_CHANGE', `store '${name}' was not altered, because ${why}`);

@@ -7,7 +7,7 @@
  */
 import { eitherSignal } from '@ds/internal';
 import { Driver, UnindexableError } from '@ds/raft-store/host';
-import { codeOf, messageOf, pause } from '../../member/waiting.ts';
+import { codeOf, messageOf, pause } from '../../member/polling.ts';
 import type { AlteredRecord } from '../alteration.ts';
 import {
   type Alteration,
@@ -15,8 +15,6 @@ import {
   changesShards,
   type ResumePoint,
 } from '../alteration.ts';
-import type { StoreHost } from '../host/host.ts';
-import { Conversion } from '../legacy/index.ts';
 import {
   isMoving,
   leaversOf,
@@ -25,7 +23,9 @@ import {
   type ShardRecord,
   type StoreRecord,
   withoutShardsFrom,
-} from '../records.ts';
+} from '../catalog-records.ts';
+import type { StoreHost } from '../host/host.ts';
+import { Conversion } from '../legacy/index.ts';
 import { eligibleFor, type Layout, wantedReplicas } from './placement.ts';
 
 const RETRY_MS = 500;

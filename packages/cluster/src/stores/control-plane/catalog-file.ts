@@ -7,7 +7,7 @@
  */
 import { crc32 } from '@ds/internal';
 import { type FileSystem, StorageError } from '@ds/storage';
-import { FORMAT } from '../records.ts';
+import { FORMAT } from '../catalog-records.ts';
 
 export interface CatalogCopy {
   readonly cluster: string;

@@ -11,9 +11,7 @@ import { eitherSignal } from '@ds/internal';
 import { type Kv, KvError, scan, type Write } from '@ds/kv';
 import { createRaftKv } from '@ds/raft/kv';
 import { ClusterError } from '../../errors.ts';
-import { isTransient, messageOf, pause } from '../../member/waiting.ts';
-import { AUTHORITIES, RECORDS } from '../keys-and-channels.ts';
-import type { HostParts } from '../lazy-stores.ts';
+import { isTransient, messageOf, pause } from '../../member/polling.ts';
 import {
   checkHostRecord,
   checkStoreRecord,
@@ -23,7 +21,9 @@ import {
   RAFT_STORE_FORMAT,
   type ShardRecord,
   type StoreRecord,
-} from '../records.ts';
+} from '../catalog-records.ts';
+import { AUTHORITIES, RECORDS } from '../keys-and-channels.ts';
+import type { HostParts } from '../lazy-stores.ts';
 import { type CatalogCopy, readCatalog, writeCatalog } from './catalog-file.ts';
 
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true });

@@ -1,9 +1,9 @@
 /** `buildIndexes`: opening a store with a definition that has new indexes builds them. */
 import { eitherSignal } from '@ds/internal';
-import { pause } from '../../member/waiting.ts';
+import { pause } from '../../member/polling.ts';
+import type { StoreRecord } from '../catalog-records.ts';
 import type { Definition } from '../definition.ts';
 import type { StoreHost } from '../host/host.ts';
-import type { StoreRecord } from '../records.ts';
 import { alter } from './alter-calls.ts';
 
 /**

@@ -5,7 +5,7 @@
  */
 import type { Clock } from '@ds/clock';
 import type { ReplicaStatus } from '../../interfaces/store.ts';
-import { isMoving, leaversOf, type StoreRecord } from '../records.ts';
+import { isMoving, leaversOf, type StoreRecord } from '../catalog-records.ts';
 import { type Layout, nextPlacement } from './placement.ts';
 
 const SAMPLE_INTERVAL_MS = 2_000;

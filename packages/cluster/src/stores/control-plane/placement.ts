@@ -13,8 +13,7 @@
  * shard's replicas per zone, a store's replicas per member, all replicas per member, and the leaders
  * per member.
  */
-import { RELEASE } from '../../member/membership/release-gate.ts';
-import { type Definition, hasLeader, mergeOf } from '../definition.ts';
+import { RELEASE } from '../../releases/release-gate.ts';
 import {
   canHostRaftStores,
   type HostRecord,
@@ -27,7 +26,8 @@ import {
   type ShardRecord,
   type StoreRecord,
   withLeader,
-} from '../records.ts';
+} from '../catalog-records.ts';
+import { type Definition, hasLeader, mergeOf } from '../definition.ts';
 
 export interface Layout {
   /** The members of the control plane, voting or not. */

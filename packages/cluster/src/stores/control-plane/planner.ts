@@ -8,10 +8,10 @@
  */
 
 import { configureShards } from '@ds/raft-store/host';
-import { messageOf } from '../../member/waiting.ts';
+import { messageOf } from '../../member/polling.ts';
+import { randomId, type StoreRecord, withoutShardsFrom } from '../catalog-records.ts';
 import type { StoreHost } from '../host/host.ts';
 import { createRouter, gateOf } from '../layered/index.ts';
-import { randomId, type StoreRecord, withoutShardsFrom } from '../records.ts';
 import { AlterationRunner } from './alter-runner.ts';
 import { CAN_PLAN } from './heartbeats.ts';
 import { commonRelease, type Layout, nextPlacement, placeStore } from './placement.ts';

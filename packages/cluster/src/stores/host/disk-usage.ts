@@ -7,7 +7,7 @@
  */
 import { sleep } from '@ds/clock';
 import { orAborted } from '@ds/internal';
-import { codeOf, within } from '../../member/waiting.ts';
+import { codeOf, within } from '../../member/polling.ts';
 import type { HostParts } from '../lazy-stores.ts';
 
 export interface DiskUsage {

@@ -16,14 +16,24 @@ import type { ShardedKv } from '@ds/shard';
 import type { KeyValueStore } from '@ds/storage';
 import { ClusterError } from '../../errors.ts';
 import type { ReplicaStatus } from '../../interfaces/store.ts';
-import { RELEASE } from '../../member/membership/release-gate.ts';
 import { wasRemoved } from '../../member/membership/removed-members.ts';
-import { messageOf, pause, until, within } from '../../member/waiting.ts';
+import { messageOf, pause, until, within } from '../../member/polling.ts';
+import { RELEASE } from '../../releases/release-gate.ts';
 import { ReplicaReaders } from '../backup-source/replica-readers.ts';
-import { type AnyStore, openHandle } from '../client/access.ts';
+import {
+  canHostRaftStores,
+  definitionsOf,
+  formerRecordOf,
+  type HostRecord,
+  isOfRemovedShard,
+  RAFT_STORE_FORMAT,
+  randomId,
+  type ShardRecord,
+  type StoreRecord,
+} from '../catalog-records.ts';
 import { answerClient } from '../client/client-protocol.ts';
+import { type AnyStore, openHandle } from '../client/store-handle.ts';
 import { UniqueIndexWatch } from '../client/unique-index-watch.ts';
-import { Administration } from '../control-plane/administration.ts';
 import { Catalog } from '../control-plane/catalog.ts';
 import { besideNewIndexes, buildMissingIndexes } from '../control-plane/deploy-indexes.ts';
 import {
@@ -35,6 +45,7 @@ import {
 import { MoveProgress } from '../control-plane/move-progress.ts';
 import { commonRelease, type Layout, placeStore } from '../control-plane/placement.ts';
 import { Planner } from '../control-plane/planner.ts';
+import { Administration } from '../control-plane/store-administration.ts';
 import {
   checkSameDefinition,
   type Definition,
@@ -43,26 +54,15 @@ import {
   type StoreRequest,
 } from '../definition.ts';
 import type { HostParts } from '../lazy-stores.ts';
-import {
-  canHostRaftStores,
-  definitionsOf,
-  formerRecordOf,
-  type HostRecord,
-  isOfRemovedShard,
-  RAFT_STORE_FORMAT,
-  randomId,
-  type ShardRecord,
-  type StoreRecord,
-} from '../records.ts';
 import { isFull } from '../topologies/raft.ts';
-import type { Replica } from '../topologies/replica.ts';
+import type { Replica } from '../topologies/replica-interface.ts';
 import { DiskMeter } from './disk-usage.ts';
-import { GrantWatch } from './grant-watch.ts';
 import { HostedObjects } from './hosted-objects.ts';
 import { HostedStore } from './hosted-store.ts';
 import { MemberCalls } from './member-calls.ts';
-import { RelayWaits } from './relay-waits.ts';
+import { RelayWaits } from './outbox-waits.ts';
 import { sweep } from './replica-directories.ts';
+import { GrantWatch } from './unusable-grants.ts';
 
 export { checkRequest } from '../definition.ts';
 export { checkObjectsRequest } from './hosted-objects.ts';

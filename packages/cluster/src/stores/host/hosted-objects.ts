@@ -19,7 +19,7 @@ import type { RepairReport, ReplicatedObjects } from '@ds/objects';
 import type { Transport } from '@ds/transport';
 import { ClusterError } from '../../errors.ts';
 import type { ObjectsOptions } from '../../interfaces/cluster.ts';
-import { codeOf, isTransient, messageOf, pause, until, within } from '../../member/waiting.ts';
+import { codeOf, isTransient, messageOf, pause, until, within } from '../../member/polling.ts';
 import { delegate } from '../client/shard-route.ts';
 import { OBJECT_STORES_SHIFT } from '../control-plane/heartbeats.ts';
 import { OBJECTS } from '../keys-and-channels.ts';

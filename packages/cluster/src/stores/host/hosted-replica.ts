@@ -1,6 +1,6 @@
 /**
  * Reconciles one local replica with its shard's record: opens it, lets its topology converge on the
- * placement, records the result, and finally retires it. See records.ts for these steps.
+ * placement, records the result, and finally retires it. See catalog-records.ts for these steps.
  *
  * One step runs at a time. It keeps no state of its own, so after a crash the next tick resumes it.
  *
@@ -15,16 +15,22 @@ import type { KeyValueStore } from '@ds/storage';
 import { openBtreeStore } from '@ds/storage-btree';
 import { openLsmStore } from '@ds/storage-lsm';
 import type { ReplicaStatus, StoreTopology } from '../../interfaces/store.ts';
-import { messageOf, pause } from '../../member/waiting.ts';
+import { messageOf, pause } from '../../member/polling.ts';
+import {
+  isMoving,
+  retired,
+  type ShardRecord,
+  type StoreRecord,
+  settled,
+} from '../catalog-records.ts';
 import type { Catalog } from '../control-plane/catalog.ts';
 import { CAN_LEAD, type Heartbeats } from '../control-plane/heartbeats.ts';
 import type { HostParts } from '../lazy-stores.ts';
-import { isMoving, retired, type ShardRecord, type StoreRecord, settled } from '../records.ts';
 import { openChainReplica } from '../topologies/chain.ts';
 import { openLeaderlessReplica } from '../topologies/leaderless.ts';
 import { openMultiLeaderReplica } from '../topologies/multi-leader.ts';
 import { openRaftReplica } from '../topologies/raft.ts';
-import type { Replica, ReplicaContext } from '../topologies/replica.ts';
+import type { Replica, ReplicaContext } from '../topologies/replica-interface.ts';
 import { openSingleLeaderReplica } from '../topologies/single-leader.ts';
 import type { MemberCalls } from './member-calls.ts';
 import { withReplacingPuts } from './replacing-puts.ts';

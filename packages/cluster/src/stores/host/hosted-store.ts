@@ -17,8 +17,9 @@ import {
   serveKv,
 } from '@ds/kv';
 import { HostedRaftStore } from '@ds/raft-store/host';
-import { messageOf } from '../../member/waiting.ts';
-import type { StoreAccess } from '../client/access.ts';
+import { messageOf } from '../../member/polling.ts';
+import { checkShardAccess } from '../authorize-stores.ts';
+import { placementOf, type StoreRecord, serversOf } from '../catalog-records.ts';
 import {
   channelOf,
   connectShard,
@@ -26,6 +27,7 @@ import {
   type RemoteShard,
   routeShard,
 } from '../client/shard-route.ts';
+import type { StoreAccess } from '../client/store-handle.ts';
 import { isRaft } from '../definition.ts';
 import { type OpenStore, SharedStore } from '../layered/index.ts';
 import {
@@ -34,8 +36,6 @@ import {
   openOldShardView,
   waitingOutSeals,
 } from '../legacy/index.ts';
-import { placementOf, type StoreRecord, serversOf } from '../records.ts';
-import { checkShardAccess } from '../store-requests.ts';
 import { type Duplex, duplex } from '../topologies/channels.ts';
 import { HostedReplica, type Hosting } from './hosted-replica.ts';
 

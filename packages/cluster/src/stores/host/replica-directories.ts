@@ -5,9 +5,10 @@
  * replica has written the flag `retired` after handing everything over. Any other unused directory
  * is set aside for an operator.
  */
+
+import type { StoreRecord } from '../catalog-records.ts';
 import { listIfPresent } from '../control-plane/catalog-file.ts';
 import type { HostParts } from '../lazy-stores.ts';
-import type { StoreRecord } from '../records.ts';
 
 export type Flag = 'filled' | 'retired';
 

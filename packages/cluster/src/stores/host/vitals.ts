@@ -1,6 +1,6 @@
 /** What a member measures about itself for operators. No decision of the cluster depends on it. */
 import type { RepairReport } from '@ds/objects';
-import { messageOf } from '../../member/waiting.ts';
+import { messageOf } from '../../member/polling.ts';
 import type { DiskUsage } from './disk-usage.ts';
 import type { StoreHost } from './host.ts';
 

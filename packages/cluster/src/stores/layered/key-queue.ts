@@ -6,7 +6,7 @@
  */
 import { byteString, offAbort, onAbort } from '@ds/internal';
 import { KvError } from '@ds/kv';
-import { isTransient, messageOf } from '../../member/waiting.ts';
+import { isTransient, messageOf } from '../../member/polling.ts';
 
 /** Starts a waiting call, or fails it. */
 type Waiter = (failure: KvError | undefined) => void;

@@ -36,7 +36,7 @@ import {
 } from '@ds/kv/intents';
 import { type DistributedTransactions, type Encoding, openTransactions, TxnError } from '@ds/txn';
 import type { StoreLostWrite } from '../../interfaces/store.ts';
-import { codeOf, isTransient, messageOf, pause } from '../../member/waiting.ts';
+import { codeOf, isTransient, messageOf, pause } from '../../member/polling.ts';
 import { PutBatcher } from './put-batcher.ts';
 import { PutCoalescer } from './put-coalescer.ts';
 import type { Ports } from './router.ts';

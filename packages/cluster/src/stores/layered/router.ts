@@ -10,8 +10,8 @@ import { fromBase64, toBase64 } from '@ds/internal';
 import { type Guarantees, type Kv, openKv, scan } from '@ds/kv';
 import { openSharded, type ShardedKv } from '@ds/shard';
 import { MemoryStore } from '@ds/storage/memory';
+import type { StoreRecord } from '../catalog-records.ts';
 import { partitionKeyOf } from '../definition.ts';
-import type { StoreRecord } from '../records.ts';
 
 export interface Ports {
   readonly clock: Clock;

@@ -13,7 +13,7 @@ import type { Clock } from '@ds/clock';
 import { byteString, crc32 } from '@ds/internal';
 import type { Kv } from '@ds/kv';
 import { RESERVED_PREFIX } from '@ds/kv/intents';
-import { pause } from '../../member/waiting.ts';
+import { pause } from '../../member/polling.ts';
 
 const SLOTS = 64;
 const POLL_INTERVAL_MS = 200;

@@ -34,16 +34,16 @@ import {
 } from '@ds/raft-store/legacy';
 import type { AlteredRecord } from '../alteration.ts';
 import { changesShards } from '../alteration.ts';
-import type { StoreHost } from '../host/host.ts';
-import type { HostedStore } from '../host/hosted-store.ts';
-import { markOf } from '../keys-and-channels.ts';
 import {
   canHostRaftStores,
   hasSameMembers,
   newShard,
   randomId,
   type StoreRecord,
-} from '../records.ts';
+} from '../catalog-records.ts';
+import type { StoreHost } from '../host/host.ts';
+import type { HostedStore } from '../host/hosted-store.ts';
+import { markOf } from '../keys-and-channels.ts';
 import { oldShardOf } from './old-layout.ts';
 import { OldShardCopy } from './old-shard-copy.ts';
 

@@ -3,6 +3,6 @@
  * conversion to the current format, and the views that keep earlier handles working afterwards.
  */
 export { Conversion } from './conversion.ts';
-export { type Converted, followConversion } from './converted-access.ts';
+export { type Converted, followConversion } from './converted-handle.ts';
 export { openOldShardView } from './old-shard-view.ts';
 export { SealableReplica, waitingOutSeals } from './seal.ts';

@@ -31,7 +31,7 @@ import {
   type StoredItem,
 } from '@ds/raft-store/legacy';
 import { compareBytes } from '@ds/storage';
-import { pause } from '../../member/waiting.ts';
+import { pause } from '../../member/polling.ts';
 import type { CopyPosition } from '../alteration.ts';
 import type { OldShard } from './old-layout.ts';
 import { isKey, LOCK, SEAL } from './seal.ts';

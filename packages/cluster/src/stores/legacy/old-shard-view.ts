@@ -26,7 +26,7 @@ import {
   type WriteCall,
 } from '@ds/kv';
 import { compareBytes } from '@ds/storage';
-import type { Predecessor } from '../records.ts';
+import type { Predecessor } from '../catalog-records.ts';
 import { oldShardOf } from './old-layout.ts';
 
 const MIN_PAGE_ENTRIES = 100;

@@ -15,7 +15,7 @@ import { RESERVED_PREFIX } from '@ds/kv/intents';
 import type { CoordinationMachine } from '@ds/raft/coordination';
 import { utf8 } from '@ds/raft-store/legacy';
 import { compareBytes } from '@ds/storage';
-import { codeOf, pause } from '../../member/waiting.ts';
+import { codeOf, pause } from '../../member/polling.ts';
 import { MARKER } from '../layered/index.ts';
 
 /** No longer than the marker, for whose condition every batch has left room. */

@@ -1,8 +1,13 @@
 /** A shard as a chain, whose authority is the control plane. */
 import { openChain } from '@ds/replication';
-import { until, within } from '../../member/waiting.ts';
-import { hasSameMembers, isMoving, type ShardRecord, serversOf } from '../records.ts';
-import { changesOf, isCoordinator, type Replica, type ReplicaContext } from './replica.ts';
+import { until, within } from '../../member/polling.ts';
+import { hasSameMembers, isMoving, type ShardRecord, serversOf } from '../catalog-records.ts';
+import {
+  changesOf,
+  isCoordinator,
+  type Replica,
+  type ReplicaContext,
+} from './replica-interface.ts';
 
 /** How long a former node waits for the view that removed it, before it sets its data aside. */
 const VIEW_MS = 10_000;

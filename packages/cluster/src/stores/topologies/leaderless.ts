@@ -1,8 +1,8 @@
 /** A shard as a leaderless store, whose views have the shard's epochs. */
 import { orAborted } from '@ds/internal';
 import { type ClusterView, openLeaderless } from '@ds/replication';
-import { firstDefinitionOf, isMoving, serversOf } from '../records.ts';
-import { isCoordinator, type Replica, type ReplicaContext } from './replica.ts';
+import { firstDefinitionOf, isMoving, serversOf } from '../catalog-records.ts';
+import { isCoordinator, type Replica, type ReplicaContext } from './replica-interface.ts';
 
 export async function openLeaderlessReplica(context: ReplicaContext): Promise<Replica> {
   const { self, common } = context;

@@ -6,8 +6,8 @@
  * then lists itself as settled. The record cannot tell which ones have: a settled one may be wiped.
  */
 import { openMultiLeader } from '@ds/replication';
-import { isMoving, type ShardRecord } from '../records.ts';
-import type { Replica, ReplicaContext } from './replica.ts';
+import { isMoving, type ShardRecord } from '../catalog-records.ts';
+import type { Replica, ReplicaContext } from './replica-interface.ts';
 
 export async function openMultiLeaderReplica(context: ReplicaContext): Promise<Replica> {
   const { self, common, isAlive } = context;

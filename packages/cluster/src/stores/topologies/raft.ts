@@ -9,10 +9,16 @@ import type { MemberChange } from '@ds/raft';
 import { createRaftGroups, type RaftGroup, type RaftGroups } from '@ds/raft/kv';
 import { forceNewReplica } from '@ds/raft/server';
 import { openShard } from '@ds/raft-store/host';
+import {
+  hasSameMembers,
+  isMoving,
+  placementOf,
+  proposed,
+  type ShardRecord,
+} from '../catalog-records.ts';
 import { SealableReplica } from '../legacy/index.ts';
-import { hasSameMembers, isMoving, placementOf, proposed, type ShardRecord } from '../records.ts';
 import { withPrefix } from './channels.ts';
-import { PreferredLeader, type Replica, type ReplicaContext } from './replica.ts';
+import { PreferredLeader, type Replica, type ReplicaContext } from './replica-interface.ts';
 
 /** A transfer pauses writes until its target has the whole log. */
 const MAX_TRANSFER_LAG = 2_000;

@@ -1,9 +1,14 @@
 /** A shard with a single leader, which a lock of the control plane nominates. */
 import { openSingleLeader } from '@ds/replication';
-import { STORE_LOCKS } from '../../member/keys/values.ts';
-import { codeOf, messageOf, pause, until, within } from '../../member/waiting.ts';
-import { hasSameMembers, isMoving } from '../records.ts';
-import { changesOf, PreferredLeader, type Replica, type ReplicaContext } from './replica.ts';
+import { STORE_LOCKS } from '../../member/keys/value-format.ts';
+import { codeOf, messageOf, pause, until, within } from '../../member/polling.ts';
+import { hasSameMembers, isMoving } from '../catalog-records.ts';
+import {
+  changesOf,
+  PreferredLeader,
+  type Replica,
+  type ReplicaContext,
+} from './replica-interface.ts';
 
 const CAMPAIGN_PAUSE_MS = 100;
 /** A handover holds back writes until its target has the whole log. */

@@ -1,0 +1,140 @@
+/**
+ * Enforces the wire policy: a member talks to members of its own release and of the adjacent ones.
+ *
+ * 1. The first message of a connection makes the receiver ask for the sender's release. Other nodes
+ *    on a shared transport send nothing on the cluster's channels, and are never asked.
+ * 2. A member that is further apart counts as disconnected until it reconnects, as it does when it
+ *    is upgraded. The refusal is reported with the upgrade path.
+ *
+ * Messages pass while the question is open, so that compatible members connect without a delay.
+ * Silence is never taken for an old release: the question is repeated with the next message.
+ */
+import { invokeSafely } from '@ds/internal';
+import type { Channel, PeerEvent, Transport, Unsubscribe } from '@ds/transport';
+import { warn } from '../errors.ts';
+
+/** Releases are numbered by their minor version, so 7 is 0.7.0. */
+export const RELEASE = 7;
+/** The newest release that cannot be told from its predecessors. */
+export const RELEASE_3_OR_EARLIER = 3;
+
+/** Resolves with undefined if the member did not answer. */
+type AskRelease = (member: string) => Promise<number | undefined>;
+
+export class ReleaseGate {
+  /** The transport that was given, which the application's own channels keep using. */
+  readonly ungated: Transport;
+  /** The same transport without the refused members. */
+  readonly gated: Transport;
+  readonly #onProblem: (problem: string) => void;
+  /** The members that were asked, each with a token of the connection on which it was. */
+  readonly #asked = new Map<string, symbol>();
+  readonly #refusals = new Map<string, Error>();
+  /** The `incarnation` of each connection that has come up since `start`. */
+  readonly #incarnations = new Map<string, number>();
+  readonly #listeners = new Set<(event: PeerEvent) => void>();
+  #ask: AskRelease | undefined;
+  #unsubscribe: Unsubscribe | undefined;
+
+  constructor(transport: Transport, onProblem: (problem: string) => void = warn) {
+    this.ungated = transport;
+    this.#onProblem = onProblem;
+    const peers = (): string[] =>
+      [...transport.peers()].filter((peer) => !this.#refusals.has(peer));
+    this.gated = {
+      self: transport.self,
+      maxMessageBytes: transport.maxMessageBytes,
+      channel: (name, decode) => this.#guard(transport.channel(name, decode)),
+      peers,
+      onPeer: (listener) => this.#onPeer(listener),
+      problemWith: (peer) => this.#refusals.get(peer) ?? transport.problemWith?.(peer),
+      flush: () => transport.flush?.(),
+      status: () => ({ ...transport.status(), peers: peers() }),
+      close: () => transport.close(),
+      ...(transport.setPeer && { setPeer: transport.setPeer.bind(transport) }),
+      ...(transport.removePeer && { removePeer: transport.removePeer.bind(transport) }),
+    };
+  }
+
+  /** The reason of a current refusal. */
+  get problem(): string | undefined {
+    const [refusal] = this.#refusals.values();
+    return refusal?.message;
+  }
+
+  start(ask: AskRelease): void {
+    this.#ask = ask;
+    this.#unsubscribe = this.ungated.onPeer(({ kind, peer, incarnation }) => {
+      if (kind === 'up') this.#incarnations.set(peer, incarnation);
+      else this.#incarnations.delete(peer);
+      this.#asked.delete(peer);
+      this.#refusals.delete(peer);
+    });
+  }
+
+  close(): void {
+    this.#ask = undefined;
+    this.#asked.clear();
+    this.#unsubscribe?.();
+  }
+
+  /** A refused member's real disconnection repeats the `down` of its refusal, so it is left out. */
+  #onPeer(listener: (event: PeerEvent) => void): Unsubscribe {
+    const down = new Set<string>();
+    const deliver = (event: PeerEvent): void => {
+      if (event.kind === 'up') down.delete(event.peer);
+      else if (down.delete(event.peer)) return;
+      else if (this.#refusals.has(event.peer)) down.add(event.peer);
+      listener(event);
+    };
+    this.#listeners.add(deliver);
+    const unsubscribe = this.ungated.onPeer(deliver);
+    return () => {
+      this.#listeners.delete(deliver);
+      unsubscribe();
+    };
+  }
+
+  #guard<M>(channel: Channel<M>): Channel<M> {
+    return {
+      name: channel.name,
+      send: (to, message) => (this.#refusals.has(to) ? 'unreachable' : channel.send(to, message)),
+      onMessage: (handle) =>
+        channel.onMessage((from, message) => {
+          if (this.#refusals.has(from)) return;
+          if (!this.#asked.has(from)) void this.#check(from);
+          handle(from, message);
+        }),
+      onDrain: (listener) => channel.onDrain(listener),
+      // Channels of transports written for release 0.1.0 lack the method.
+      isClosed: () => channel.isClosed?.() ?? false,
+      close: () => channel.close(),
+    };
+  }
+
+  async #check(member: string): Promise<void> {
+    if (this.#ask === undefined) return;
+    const connection = Symbol(member);
+    this.#asked.set(member, connection);
+    if (member === this.ungated.self) return;
+    const release = await this.#ask(member);
+    if (this.#asked.get(member) !== connection) return;
+    if (release === undefined) this.#asked.delete(member);
+    else if (Math.abs(release - RELEASE) > 1) this.#refuse(member, release);
+  }
+
+  #refuse(member: string, release: number): void {
+    const [older, newer] = [Math.min(release, RELEASE), Math.max(release, RELEASE)];
+    const earlier = release === RELEASE_3_OR_EARLIER ? ' or earlier' : '';
+    const message =
+      `member '${member}' is refused: it runs release 0.${release}.0${earlier}, and this member ` +
+      `runs 0.${RELEASE}.0. A rolling upgrade takes one release at a time: upgrade the older ` +
+      `members to 0.${older + 1}.0 first, or stop all members and start them on 0.${newer}.0`;
+    this.#refusals.set(member, new Error(message));
+    const incarnation = this.#incarnations.get(member) ?? 0;
+    for (const listener of [...this.#listeners]) {
+      invokeSafely('cluster', listener, { kind: 'down', peer: member, incarnation });
+    }
+    invokeSafely('cluster', this.#onProblem, message);
+  }
+}
