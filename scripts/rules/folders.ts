@@ -8,6 +8,8 @@ export interface FolderRules {
   readonly order: readonly string[];
   /** Folders that other code imports only through their `index.ts`. */
   readonly sealed: readonly string[];
+  /** The only folders whose code and comments name a release, such as 0.4.0. */
+  readonly namingReleases: readonly string[];
 }
 
 /** By the folder of the sources. */
@@ -24,8 +26,20 @@ export const FOLDER_RULES: Readonly<Record<string, FolderRules>> = {
       'operator',
     ],
     sealed: ['stores/legacy', 'stores/layered'],
+    namingReleases: ['releases', 'stores/legacy'],
   },
 };
+
+/** A version, but not a part of an IP address. */
+const RELEASE = /(?<![\d.])0\.\d+\.0(?!\.?\d)/g;
+
+export function releaseFaults(source: Source, root: string, rules: FolderRules): Fault[] {
+  const folders = rules.namingReleases;
+  if (folders.some((folder) => source.file.startsWith(`${root}/${folder}/`))) return [];
+  return [...source.text.matchAll(RELEASE)].map(({ 0: version, index }) =>
+    fault(source, index, `it names ${version}, which only ${folders.join(' and ')} may do`),
+  );
+}
 
 export function folderFaults(source: Source, root: string, rules: FolderRules): Fault[] {
   const file = posix.relative(root, source.file);

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { cycleFaults } from '../rules/cycles.ts';
-import { FOLDER_RULES, folderFaults } from '../rules/folders.ts';
+import { FOLDER_RULES, folderFaults, releaseFaults } from '../rules/folders.ts';
 import { type Layer, layerViolations, type Member } from '../rules/layers.ts';
 import { members, ROOT } from '../rules/repository.ts';
 import { sourcesUnder } from '../rules/sources.ts';
@@ -24,6 +24,21 @@ describe.each(Object.entries(FOLDER_RULES))('the order of the folders of %s', (r
     expect(sources.length).toBeGreaterThan(0);
     expect(sources.flatMap((source) => folderFaults(source, root, rules))).toEqual([]);
   });
+
+  it('confines the names of releases', () => {
+    const sources = sourcesUnder(ROOT, root);
+    expect(sources.flatMap((source) => releaseFaults(source, root, rules))).toEqual([]);
+  });
+});
+
+const RULES = { order: ['low', 'high'], sealed: ['low/old'], namingReleases: ['low/old'] };
+
+it.each([
+  ['low/a.ts', '// Absent before 0.6.0.', 1],
+  ['low/a.ts', `connect('10.0.0.1', '0.0.0.0');`, 0],
+  ['low/old/c.ts', '// Absent before 0.6.0.', 0],
+])('the names of releases are judged in %s with %s', (file, text, count) => {
+  expect(releaseFaults({ file: `src/${file}`, text }, 'src', RULES)).toHaveLength(count);
 });
 
 it.each([
@@ -35,8 +50,7 @@ it.each([
   ['low/old/index.ts', `export * from './c.ts';`, 0],
   ['index.ts', `export * from './high/b.ts';`, 0],
 ])('the order of folders judges %s with %s', (file, text, count) => {
-  const rules = { order: ['low', 'high'], sealed: ['low/old'] };
-  expect(folderFaults({ file: `src/${file}`, text }, 'src', rules)).toHaveLength(count);
+  expect(folderFaults({ file: `src/${file}`, text }, 'src', RULES)).toHaveLength(count);
 });
 
 describe('an import cycle', () => {

@@ -298,7 +298,7 @@ export interface ClusterClient extends AsyncDisposable {
    * One process queues up to 100 waiters per lock in the cluster; further ones join as these are
    * served.
    *
-   * During an upgrade, processes of release 0.2.0 and clients connected to them can overtake
+   * During an upgrade, processes of a release without lock queues, and their clients, can overtake
    * waiters, and `lockHolder` fails on such clients. Mutual exclusion always holds.
    *
    * @throws {ClusterError} `CLUSTER_LOCK_LOST` if the lock was lost before `work` finished
@@ -387,7 +387,7 @@ export interface ClusterClient extends AsyncDisposable {
    *   keys of `kv`, not a `LockHandle`. Backups include its keys.
    * - Unlike the other calls, its calls time out: after 5 seconds on a member, and after at most 15
    *   on a client. They fail with `KvError`.
-   * - Members of release 0.2.0 replicate its writes, but do not serve it. A client skips them.
+   * - Members of a release without it replicate its writes, but do not serve it. A client skips them.
    */
   readonly kv: Kv;
   /** Opens or creates a store. See {@link ClusterHandle.store}. */

@@ -12,11 +12,20 @@
 import { invokeSafely } from '@ds/internal';
 import type { Channel, PeerEvent, Transport, Unsubscribe } from '@ds/transport';
 import { warn } from '../errors.ts';
+import { isCompatible, RELEASE, versionOf } from './features.ts';
 
-/** Releases are numbered by their minor version, so 7 is 0.7.0. */
-export const RELEASE = 7;
 /** The newest release that cannot be told from its predecessors. */
-export const RELEASE_3_OR_EARLIER = 3;
+const RELEASE_3_OR_EARLIER = 3;
+
+/**
+ * The release of a member whose answer to the question is `error`, or undefined if it gave none.
+ * 0.3.0 and earlier cannot decode the question, and 0.4.0 rejects it.
+ */
+export function releaseOfRefusal(error: unknown): number | undefined {
+  const { code, remoteCode } = Object(error);
+  if (remoteCode === 'REQUEST_MALFORMED') return RELEASE_3_OR_EARLIER;
+  return code === 'REQUEST_FAILED' ? RELEASE_3_OR_EARLIER + 1 : undefined;
+}
 
 /** Resolves with undefined if the member did not answer. */
 type AskRelease = (member: string) => Promise<number | undefined>;
@@ -120,16 +129,16 @@ export class ReleaseGate {
     const release = await this.#ask(member);
     if (this.#asked.get(member) !== connection) return;
     if (release === undefined) this.#asked.delete(member);
-    else if (Math.abs(release - RELEASE) > 1) this.#refuse(member, release);
+    else if (!isCompatible(release)) this.#refuse(member, release);
   }
 
   #refuse(member: string, release: number): void {
     const [older, newer] = [Math.min(release, RELEASE), Math.max(release, RELEASE)];
     const earlier = release === RELEASE_3_OR_EARLIER ? ' or earlier' : '';
     const message =
-      `member '${member}' is refused: it runs release 0.${release}.0${earlier}, and this member ` +
-      `runs 0.${RELEASE}.0. A rolling upgrade takes one release at a time: upgrade the older ` +
-      `members to 0.${older + 1}.0 first, or stop all members and start them on 0.${newer}.0`;
+      `member '${member}' is refused: it runs release ${versionOf(release)}${earlier}, and this member ` +
+      `runs ${versionOf(RELEASE)}. A rolling upgrade takes one release at a time: upgrade the older ` +
+      `members to ${versionOf(older + 1)} first, or stop all members and start them on ${versionOf(newer)}`;
     this.#refusals.set(member, new Error(message));
     const incarnation = this.#incarnations.get(member) ?? 0;
     for (const listener of [...this.#listeners]) {

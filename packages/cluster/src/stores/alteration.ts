@@ -13,7 +13,7 @@ export interface Alteration {
   readonly target: Definition;
   /** The shards that existed before it. A cancel removes the others. */
   readonly formerShards: number;
-  /** Whether it begins by converting a store of 0.4.0. */
+  /** Whether it begins by converting a legacy store. */
   readonly converts?: boolean | undefined;
   /** The random token of the one driver that may change the record. */
   readonly driver?: string | undefined;

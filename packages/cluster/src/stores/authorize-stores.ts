@@ -9,6 +9,7 @@ import type { KvAccess } from '@ds/kv';
 import { covers, type Grant } from '../member/access/grants.ts';
 import type { Rights } from '../member/access/rights.ts';
 import type { Token } from '../member/access/token-table.ts';
+import { LEGACY_STORES_VERSION } from '../releases/features.ts';
 import type { StoreRecord } from './catalog-records.ts';
 
 /** For the `Kv` of a shard, through which a Raft store serves only watches. */
@@ -56,7 +57,10 @@ export function whyUnenforceable(
 ): string | undefined {
   if (grant.prefix === '' || !covers(grant, 'read', 'store', name)) return undefined;
   if (config === undefined) {
-    const kind = definition.topology === 'raft' ? 'has the format of 0.4.0' : 'is no Raft store';
+    const kind =
+      definition.topology === 'raft'
+        ? `has the format of ${LEGACY_STORES_VERSION}`
+        : 'is no Raft store';
     return `store '${name}' ${kind}, and has no grants by key prefix; grant the whole store`;
   }
   if (grant.access === 'read') return undefined;

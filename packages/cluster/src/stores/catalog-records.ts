@@ -16,7 +16,7 @@ import type { StoreInfo } from '../interfaces/store.ts';
 import { type Alteration, type AlterationResult, alterationInfoOf } from './alteration.ts';
 import { checkDefinition, type Definition, STORE_NAME } from './definition.ts';
 
-/** The format of a Raft store's record. A member of 0.4.0 ignores it, and says so. */
+/** The format of a Raft store's record. An older member ignores it, and says so. */
 export const RAFT_STORE_FORMAT = 2;
 /** The format of all other records. */
 export const FORMAT = 1;
@@ -72,7 +72,7 @@ export interface StoreRecord {
   readonly removedEpoch?: number | undefined;
   /** The Raft store that a conversion is filling (legacy/conversion.ts). */
   readonly successor?: StoreRecord | undefined;
-  /** The store of 0.4.0 from which this one was converted. */
+  /** The legacy store from which this one was converted. */
   readonly predecessor?: Predecessor | undefined;
   /** Only in the result of `formerRecordOf`: the id of the store that serves its calls. */
   readonly convertedTo?: string;
@@ -95,9 +95,9 @@ export interface HostRecord {
   readonly merges: readonly string[];
   /** A `'leaving'` member gives up its replicas even if no other member can take them. */
   readonly state: 'active' | 'draining' | 'leaving';
-  /** The latest format of stores that it can host. Absent before 0.5.0. */
+  /** The latest format of stores that it can host. An older member omits it. */
   readonly format?: number;
-  /** The minor version that it runs, such as 6. Absent before 0.6.0. */
+  /** The minor version that it runs, such as 6. An older member omits it. */
   readonly release?: number;
 }
 

@@ -10,7 +10,7 @@ import {
   splitMessage,
 } from '../../src/member/network/link-messages.ts';
 import { Relay } from '../../src/member/network/relaying-transport.ts';
-import { RELEASE } from '../../src/releases/release-gate.ts';
+import { RELEASE } from '../../src/releases/features.ts';
 
 const MAX_BYTES = 16_384;
 const REPORT = {

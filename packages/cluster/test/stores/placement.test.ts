@@ -1,6 +1,6 @@
 import { drawInteger, drawOne, seededRandom } from '@ds/sim';
 import { expect, it } from 'vitest';
-import { RELEASE } from '../../src/releases/release-gate.ts';
+import { RELEASE } from '../../src/releases/features.ts';
 import {
   type HostRecord,
   leaversOf,

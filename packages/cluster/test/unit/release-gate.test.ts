@@ -1,7 +1,8 @@
 import { ManualClock } from '@ds/clock/memory';
 import { MemoryNetwork } from '@ds/transport/memory';
 import { expect, it } from 'vitest';
-import { RELEASE, ReleaseGate } from '../../src/releases/release-gate.ts';
+import { RELEASE } from '../../src/releases/features.ts';
+import { ReleaseGate } from '../../src/releases/release-gate.ts';
 
 /** The gate of 'here', whose peer gives `answers` in turn when it is asked for its release. */
 async function connect(...answers: (number | undefined)[]) {

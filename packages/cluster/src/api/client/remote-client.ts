@@ -248,7 +248,7 @@ export class RemoteClient extends ClusterApi {
       return decodeDue(await this.#client.query(question, options));
     } catch (error) {
       if (!isUnknownQuery(error)) throw error;
-      // A member of release 0.2.0 does not know this query, so poll the lock itself.
+      // An older member does not know this query, so poll the lock itself.
       if (turn.ticket !== 0) await sleep(this.#clock, POLL_MS * (0.5 + this.#random()), signal);
       return { token: 0 };
     }

@@ -35,7 +35,7 @@ export interface OpenMemberOptions
   readonly leaderZone?: string | undefined;
   readonly electionTimeoutMs?: number | undefined;
   readonly leaseReads?: boolean | undefined;
-  /** For simulations: without it a member relays nothing and compares no clocks, as in 0.5.0. @default true */
+  /** For simulations: without it a member relays nothing and compares no clocks. @default true */
   readonly monitorsPeers?: boolean | undefined;
   readonly merges?: Readonly<Record<string, MergeFunction>> | undefined;
   /** The gate of which `transport` is the gated side. Simulated members all run one release. */

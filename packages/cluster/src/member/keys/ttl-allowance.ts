@@ -1,7 +1,7 @@
 /**
  * Gives keys with a TTL a limit of their own, beside that of locks, once every member can apply it.
  *
- * A member of 0.4.0 has one limit for both. It would refuse a command that a later member accepts,
+ * An older member has one limit for both. It would refuse a command that a later member accepts,
  * and their states would diverge. So the limits change at one log entry, which writes a key:
  *
  *  1. When the leader applies a key with a TTL, it asks every member, non-voters included.

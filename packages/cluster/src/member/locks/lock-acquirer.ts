@@ -8,7 +8,7 @@
  *  4. A holder that knows the next waiter hands the lock over instead of deleting it: one batch
  *     moves the lock's key to that waiter's lease and overwrites its queue key (lock-ticket.ts).
  *
- * Only the lock's key provides mutual exclusion. Processes of release 0.2.0 use the same key and
+ * Only the lock's key provides mutual exclusion. The oldest processes use the same key and
  * ignore the queue, so they can overtake a waiter but never share a lock with it.
  *
  * Cost: two commands per lock, including the release, or three after step 3. Between two holders

@@ -9,7 +9,8 @@ import { orAborted } from '@ds/internal';
 import { type MemberChange, RaftError, type RaftNode } from '@ds/raft';
 import type { CoordinationMachine } from '@ds/raft/coordination';
 import { TransportError } from '@ds/transport';
-import { RELEASE, RELEASE_3_OR_EARLIER } from '../../releases/release-gate.ts';
+import { RELEASE } from '../../releases/features.ts';
+import { releaseOfRefusal } from '../../releases/release-gate.ts';
 import { LeaderChannel } from '../consensus/leader-channel.ts';
 import type { CoreParts } from '../consensus/open-core.ts';
 import { Membership } from '../consensus/reconfiguration.ts';
@@ -25,8 +26,8 @@ const ADMISSION_INTERVAL_MS = 200;
 const TYPES = ['voter', 'learner', 'remove'] as const;
 
 /**
- * Asks for a member's release. No node has this id, so no release changes anything: 0.3.0 and
- * earlier cannot decode the type, 0.4.0 rejects the id, and later ones answer with their number.
+ * Asks for a member's release. No node has this id, so no release changes anything: a member
+ * answers with its number, or refuses in a way that `releaseOfRefusal` recognizes.
  */
 const RELEASE_PROBE: MemberChange = { type: 'learner', id: '' };
 const PROBE_MS = 2_000;
@@ -78,9 +79,7 @@ export class MemberChanges {
       const release = await requests.request(member, RELEASE_PROBE, { timeoutMs: PROBE_MS });
       return release ?? undefined;
     } catch (error) {
-      const { code, remoteCode } = Object(error);
-      if (remoteCode === 'REQUEST_MALFORMED') return RELEASE_3_OR_EARLIER;
-      return code === 'REQUEST_FAILED' ? RELEASE_3_OR_EARLIER + 1 : undefined;
+      return releaseOfRefusal(error);
     }
   }
 

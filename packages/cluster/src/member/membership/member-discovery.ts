@@ -4,8 +4,8 @@
  *
  *     announcement: [group id, configuration index, isCommitted, [[member, address], ...], term]
  *
- * `term` is 0 unless the sender leads, and absent before 0.4.0. Clients send their writes to the
- * leader of the highest term, which saves the hop through a follower.
+ * `term` is 0 unless the sender leads, and an older member omits it. Clients send their writes to
+ * the leader of the highest term, which saves the hop through a follower.
  *
  * A process that predates this channel ignores it. An announcement may be stale or rolled back, so
  * a client drops a member only when a later, committed configuration of the same cluster omits it.

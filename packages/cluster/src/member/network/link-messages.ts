@@ -1,5 +1,5 @@
 /**
- * The messages between members that concern their links. Members before 0.6.0 ignore the channel.
+ * The messages between members that concern their links. Older members ignore the channel.
  *
  *     ['ping', sentMs]                    `sentMs` is the sender's monotonic time
  *     ['pong', sentMs, report]            on the path on which the ping came
@@ -34,7 +34,7 @@ export interface Report {
   readonly wallMs: number;
   readonly hasWrongClock: boolean;
   readonly isStalling: boolean;
-  /** See slow-disk.ts. Absent before 0.7.0. */
+  /** See slow-disk.ts. An older member omits it. */
   readonly hasSlowDisk?: boolean;
   readonly isInLeaderZone: boolean;
   /** The election timeout on which its lease reads rely, or null without them. */

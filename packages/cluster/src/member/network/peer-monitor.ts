@@ -9,7 +9,7 @@ import type { Clock, Timer } from '@ds/clock';
 import type { RaftNode, RaftStatus } from '@ds/raft';
 import type { Transport } from '@ds/transport';
 import type { ClusterProblem } from '../../interfaces/cluster.ts';
-import { RELEASE } from '../../releases/release-gate.ts';
+import { isCompatible, RELEASE } from '../../releases/features.ts';
 import { AgreedClock } from './agreed-clock.ts';
 import { betterLeader, type Fitness, transferIntervalMs } from './leader-ranking.ts';
 import type { Report } from './link-messages.ts';
@@ -141,7 +141,7 @@ export class PeerMonitor {
     return [...new Map(problems.map((problem) => [problem.message, problem])).values()];
   }
 
-  /** 0 without a report, as for this member and for one before 0.6.0. */
+  /** 0 without a report, as for this member and for an older one. */
   #silentMs(member: string): number {
     const report = this.#reports.get(member);
     return report ? this.#options.clock.monotonic() - report.receivedMs : 0;
@@ -166,7 +166,7 @@ export class PeerMonitor {
 
   #onReport(member: string, report: Report, sentMs: number): boolean {
     // A relay must not connect what release-gate.ts keeps apart.
-    if (Math.abs(report.release - RELEASE) > 1) return false;
+    if (!isCompatible(report.release)) return false;
     this.#reports.set(member, { ...report, receivedMs: this.#options.clock.monotonic() });
     this.agreedClock.observe(member, report.wallMs, sentMs);
     this.agreedClock.compare(this.#members);

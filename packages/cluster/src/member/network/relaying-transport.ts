@@ -163,7 +163,7 @@ export class Relay {
       send: (to, message) => (this.#isRelayed(to) ? relayed : direct).send(to, message),
       onMessage: (handle) => both(direct.onMessage(handle), relayed.onMessage(handle)),
       onDrain: (listener) => both(direct.onDrain(listener), drains.add(listener)),
-      // Channels of transports written for release 0.1.0 lack the method.
+      // The channels of an older transport lack the method.
       isClosed: () => direct.isClosed?.() ?? false,
       close: () => {
         direct.close();

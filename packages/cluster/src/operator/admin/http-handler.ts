@@ -219,7 +219,7 @@ export class MemberRoutes implements Routes {
           allowStale: flag,
         } as Fields<BackupStoresOptions>,
       );
-      // Only on request, because a client of 0.4.0 cannot read them.
+      // Only on request, because an older client cannot read them.
       const objects = url.searchParams.get('objects') === 'true';
       audit.changed(describeRequest(operation, options)!, actor);
       return this.#sendBackup({ ...options, objects }, response, signal);

@@ -21,6 +21,7 @@ import { parseGrant } from '../../member/access/grants.ts';
 import { ID_DIGITS, refuseSecret, TOKENS, tokenText } from '../../member/access/token-format.ts';
 import { hashOf, type Token, type TokenRecord } from '../../member/access/token-table.ts';
 import { until, within } from '../../member/polling.ts';
+import { FIRST_RELEASE, firstVersionWith } from '../../releases/features.ts';
 import { whyUnenforceable } from '../../stores/authorize-stores.ts';
 import { membersBefore } from '../../stores/control-plane/placement.ts';
 import type { StoreHost } from '../../stores/host/host.ts';
@@ -46,7 +47,7 @@ export interface Tokens {
   /**
    * Resolves with the token for `connectCluster`. Only its hash is stored, so it cannot be shown again.
    * @throws {RangeError} if a grant is malformed or cannot be enforced, or a valid token has the name
-   * @throws {ClusterError} `CLUSTER_UNSAFE_CHANGE` while a member runs a release before 0.6.0
+   * @throws {ClusterError} `CLUSTER_UNSAFE_CHANGE` while a member runs a release without named tokens
    */
   create(name: string, grants: readonly string[], options?: WaitOptions): Promise<string>;
   /** All tokens by name, including the revoked ones. */
@@ -237,10 +238,10 @@ async function checkGrants(
   const { clock } = host.parts;
   await host.started(signal);
   await host.catalog.sync(signal);
-  const older = (): string[] => membersBefore(6, host.layout());
+  const older = (): string[] => membersBefore(FIRST_RELEASE.namedTokens, host.layout());
   await within(clock, RELEASES_MS, signal, (limit) => until(clock, limit, () => !older().length));
   if (older().length > 0) {
-    const message = `named tokens need release 0.6.0 on every member; upgrade, start or remove ${older().join(', ')}`;
+    const message = `named tokens need release ${firstVersionWith('namedTokens')} on every member; upgrade, start or remove ${older().join(', ')}`;
     throw new ClusterError('CLUSTER_UNSAFE_CHANGE', message);
   }
   const grants = all.map(parseGrant);

@@ -119,7 +119,7 @@ const SUCCESSORS: Readonly<Record<Section['type'] | 'start', readonly FrameType[
   'object-store-end': ['object-store', 'end'],
 };
 
-/** Version 2 adds object stores and expiry times. A backup without them has version 1, as in 0.4.0. */
+/** Version 2 adds object stores and expiry times. A backup without them has version 1. */
 const VERSION = 2;
 const FRAME_HEADER_BYTES = 13;
 const MAX_FRAME_BYTES = 2 ** 26;

@@ -52,11 +52,11 @@ export interface BackupStoresOptions extends WaitOptions {
    * @default false
    */
   readonly allowStale?: boolean | undefined;
-  /** Compresses the backup. Release 0.5.0 cannot read it then. @default false */
+  /** Compresses the backup. A release that lacks this option cannot read it then. @default false */
   readonly compress?: boolean | undefined;
   /**
    * Encrypts and authenticates the backup with this random secret of at least 32 characters. It
-   * cannot be restored without it, or by release 0.5.0.
+   * cannot be restored without it, or by a release that lacks this option.
    */
   readonly encryptionKey?: string | undefined;
 }

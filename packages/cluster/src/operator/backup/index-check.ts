@@ -10,7 +10,7 @@
 import { byteString, showKey, xxh32 } from '@ds/internal';
 import { UnindexableError, type UniqueEntry, uniqueEntriesOf } from '@ds/raft-store/host';
 import type { StoreDefinition } from '../../interfaces/store.ts';
-import { RELEASE } from '../../releases/release-gate.ts';
+import { RELEASE } from '../../releases/features.ts';
 import type { StoreRecord } from '../../stores/backup-source/record-pages.ts';
 import { checkDefinition } from '../../stores/definition.ts';
 import { rejected } from './restore-stores-target.ts';

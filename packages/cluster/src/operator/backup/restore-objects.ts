@@ -51,7 +51,7 @@ export class ObjectsRestore {
   ): Promise<BackedUpObjectStore[]> {
     const occupied: BackedUpObjectStore[] = [];
     for (const store of stores) {
-      // Without keys, existing objects are the only reason for a rejection, also on 0.5.0.
+      // Without keys, existing objects are the only reason for a rejection, in every release.
       const plans = this.plansOf([store]).map((plan) => ({ ...plan, maxKeyBytes: 0 }));
       try {
         await this.#parts.target.check(digest, plans);
@@ -63,7 +63,7 @@ export class ObjectsRestore {
     return occupied;
   }
 
-  /** Without object stores, nothing is asked of the member, which may be of 0.4.0. */
+  /** Without object stores, nothing is asked of the member, which may be too old for them. */
   async check(digest: string, stores: readonly BackedUpObjectStore[]): Promise<void> {
     if (stores.length > 0) await this.#parts.target.check(digest, this.plansOf(stores));
   }

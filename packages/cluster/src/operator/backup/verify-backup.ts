@@ -36,7 +36,7 @@ export interface BackupSummary extends Manifest {
   readonly hasClusterState: boolean;
   /** The stores, in the order of the file. */
   readonly stores: readonly BackedUpStore[];
-  /** The object stores. Absent if they were excluded, or if a member of 0.4.0 wrote the backup. */
+  /** The object stores. Absent if they were excluded, or if the member was too old to back them up. */
   readonly objectStores?: readonly BackedUpObjectStore[];
 }
 

@@ -86,7 +86,7 @@ export class AdminClient {
     const endpoint = this.#options.endpoints[this.#current]!;
     try {
       const body = JSON.stringify({ stores, allowStale });
-      // In the query, which a member of 0.4.0 ignores.
+      // In the query, which an older member ignores.
       const path = `backup?objects=${objects}`;
       const response = await this.#post(endpoint, path, body, signal, BACKUP_SILENCE_MS);
       if (response.statusCode !== 200) await resultOf(response, endpoint, {});

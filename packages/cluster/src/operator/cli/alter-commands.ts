@@ -2,6 +2,7 @@
 import { integerFrom, note, repeated } from '@ds/internal/command';
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import type { StoreChanges, StoreIndex } from '../../interfaces/store.ts';
+import { LEGACY_STORES_VERSION } from '../../releases/features.ts';
 import { invalid } from './exit-codes.ts';
 import { cancelledBy, moving } from './long-calls.ts';
 import { action, replicaCount, type Session } from './session.ts';
@@ -34,7 +35,7 @@ export function addAlterCommands(stores: Command): void {
     .option('--changes', 'keep a change feed for a day')
     .option('--no-changes', 'delete the change feed')
     .option('--retention <ms>', 'keep a change feed for this long', integerFrom(1))
-    .option('--convert', 'give a store of release 0.4.0 the current format')
+    .option('--convert', `give a store of release ${LEGACY_STORES_VERSION} the current format`)
     .action(action(alter));
   stores
     .command('cancel-alteration <store>')

@@ -39,7 +39,7 @@ export class ClusterMetrics implements Disposable {
       (s) => s.raft.pendingProposals,
     );
     gauge('ds_store_bytes', 'Disk usage of the storage engine.', (s) => s.storeBytes);
-    // A wrapper that was written for 0.3.0 has no stores.
+    // A wrapper that was written for an older release has no stores.
     addReplicaMetrics(this.registry, () => cluster.stores?.localStatus() ?? []);
     const status = () => cluster.status().raft;
     const node = { status, transportStatus: () => cluster.transport.status() };

@@ -6,9 +6,10 @@
  *     ['follow', [id, ...], null, format]
  *         ->  { records, dropped: [id, ...], up: [member, ...], zones }
  *     ['relayed', the hash of a store's name or null]
- *         ->  {} or { error: message }; from 0.7.0 on
+ *         ->  {} or { error: message }; an older member refuses it
  *
- * `zones` lists `[member, zone]`, and is absent before 0.6.0. `format` is the latest that the client can use. A client of 0.4.0 sends none.
+ * `zones` lists `[member, zone]`, and an older member omits it. `format` is the latest that the
+ * client can use. An older client sends none.
  */
 import { arrayOf, text } from '@ds/internal';
 import { ClusterError, type ClusterErrorCode } from '../../errors.ts';
@@ -19,7 +20,6 @@ import {
   checkStoreRecord,
   definitionsOf,
   FORMAT,
-  newShard,
   RAFT_STORE_FORMAT,
   type StoreRecord,
 } from '../catalog-records.ts';
@@ -31,6 +31,7 @@ import {
 } from '../definition.ts';
 import type { StoreHost } from '../host/host.ts';
 import { RELAYED } from '../keys-and-channels.ts';
+import { asOneShard } from '../legacy/index.ts';
 
 /** The other failures concern one member, so the client asks the next. */
 const FINAL: readonly string[] = [
@@ -131,23 +132,6 @@ async function openLimited(
   });
   checkSameDefinition(name, compared, definition);
   return hosted;
-}
-
-/** A Raft store for a client of 0.4.0, which every member serves (legacy/client-view.ts of `@ds/raft-store`). */
-function asOneShard(
-  { name, id, definition, isReady, guarantees }: StoreRecord,
-  members: readonly string[],
-): StoreRecord {
-  const { topology, replicas, engine } = definition;
-  const shards = [newShard(members)];
-  return {
-    name,
-    id,
-    definition: { topology, replicas, shards: 1, engine },
-    isReady,
-    shards,
-    guarantees: guarantees!,
-  };
 }
 
 /** Throws the member's final error. */

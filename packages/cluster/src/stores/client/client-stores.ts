@@ -12,6 +12,7 @@ import { denialIn } from '../../member/access/denials.ts';
 import { idOfClient } from '../../member/access/token-format.ts';
 import type { Admission } from '../../member/clients/token-refusal.ts';
 import { messageOf, pause } from '../../member/polling.ts';
+import { firstVersionWith } from '../../releases/features.ts';
 import { RAFT_STORE_FORMAT, type StoreRecord, serversOf } from '../catalog-records.ts';
 import { isRaft, type StoreRequest } from '../definition.ts';
 import { CLIENT_CHANNEL, decodeText, RELAYED } from '../keys-and-channels.ts';
@@ -98,7 +99,7 @@ export class ClientStores {
       const { error } = Object(JSON.parse(await this.#ask([RELAYED, store ?? null], signal)));
       if (error !== undefined) throw new KvError('KV_UNAVAILABLE', String(error));
     } catch (error) {
-      // A member before 0.7.0 takes the request for malformed, and cannot wait.
+      // An older member takes the request for malformed, and cannot wait.
       if (!(error instanceof TransportError && error.code === 'REQUEST_FAILED')) throw error;
     }
   }
@@ -119,8 +120,9 @@ export class ClientStores {
     let obstacle = '';
     const alert = clock.setTimer(ALERT_MS, () => {
       const advice =
-        'A new store needs a majority of the voters, and a member before release 0.4.0 serves ' +
-        'no stores. Run `ds-cluster status`, then start or upgrade the members';
+        'A new store needs a majority of the voters, and a member before release ' +
+        `${firstVersionWith('stores')} serves no stores. ` +
+        'Run `ds-cluster status`, then start or upgrade the members';
       onProblem(
         `store('${name}') has waited for ${ALERT_MS / 1_000} seconds: ${obstacle}. ${advice}`,
       );

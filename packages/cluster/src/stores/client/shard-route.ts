@@ -21,7 +21,7 @@ export interface RemoteShardOptions {
   readonly ownMember?: string | undefined;
 }
 
-/** A Raft store uses these only for watches. Its `<id>.0` is for the clients of 0.4.0. */
+/** A Raft store uses these only for watches. Its `<id>.0` is for older clients. */
 export function channelOf(
   { id, config }: Pick<StoreRecord, 'id' | 'config'>,
   shard: number,

@@ -3,6 +3,7 @@ import { invokeSafely } from '@ds/internal';
 import { ClusterError } from '../../errors.ts';
 import type { AlterOptions, StoreChanges } from '../../interfaces/store.ts';
 import { until } from '../../member/polling.ts';
+import { firstVersionWith } from '../../releases/features.ts';
 import {
   type Alteration,
   type AlterationResult,
@@ -122,7 +123,10 @@ function checkFeasible(
   const { name, definition: former, shards, isReady } = record;
   if (!isReady) throw unsafe(name, 'it is still being created');
   const old = layout.members.filter((member) => !canHostRaftStores(layout.hosts.get(member)));
-  if (old.length > 0) throw unsafe(name, `${old.join(', ')} must first run release 0.5.0 or later`);
+  if (old.length > 0) {
+    const needed = firstVersionWith('raftStores');
+    throw unsafe(name, `${old.join(', ')} must first run release ${needed} or later`);
+  }
   if (converts && !isRaft(former)) {
     throw unsafe(
       name,

@@ -240,7 +240,7 @@ export class Catalog {
 
   #encode(record: object): string {
     const { group } = this.#parts.node.status().configuration;
-    // A member of 0.4.0 would ignore the seals of a conversion, and so must not host the store.
+    // An older member would ignore the seals of a conversion, and so must not host the store.
     const { config, successor } = record as Partial<StoreRecord>;
     const format = config || successor ? RAFT_STORE_FORMAT : FORMAT;
     return JSON.stringify({ format, group, record });

@@ -13,7 +13,7 @@
  * shard's replicas per zone, a store's replicas per member, all replicas per member, and the leaders
  * per member.
  */
-import { RELEASE } from '../../releases/release-gate.ts';
+import { FIRST_RELEASE, RELEASE } from '../../releases/features.ts';
 import {
   canHostRaftStores,
   type HostRecord,
@@ -47,16 +47,13 @@ export function membersBefore(release: number, { members, hosts }: Layout): stri
   return members.filter((member) => (hosts.get(member)?.release ?? 0) < release);
 }
 
-/** Replicas take any `release` in a store's configuration to mean at least this one. */
-const FIRST_CONFIGURED_RELEASE = 6;
-
 /**
  * The `release` for the configuration of a Raft store: the lowest that the members have reported,
- * so that a store gets every feature that all of them have. Undefined while one is before 0.6.0.
+ * so that a store gets every feature that all of them have. Undefined while one reports none.
  */
 export function commonRelease({ members, hosts }: Layout): number | undefined {
   const lowest = Math.min(RELEASE, ...members.map((member) => hosts.get(member)?.release ?? 0));
-  return lowest < FIRST_CONFIGURED_RELEASE ? undefined : lowest;
+  return lowest < FIRST_RELEASE.configuredRelease ? undefined : lowest;
 }
 
 type Placeable = Pick<StoreRecord, 'definition' | 'config'>;

@@ -18,7 +18,7 @@ import { ClusterError } from '../../errors.ts';
 import type { ReplicaStatus } from '../../interfaces/store.ts';
 import { wasRemoved } from '../../member/membership/removed-members.ts';
 import { messageOf, pause, until, within } from '../../member/polling.ts';
-import { RELEASE } from '../../releases/release-gate.ts';
+import { firstVersionWith, RELEASE } from '../../releases/features.ts';
 import { ReplicaReaders } from '../backup-source/replica-readers.ts';
 import {
   canHostRaftStores,
@@ -497,16 +497,16 @@ export class StoreHost {
     if (!isRaftStore && (definition.indexes || definition.changes)) {
       const names = old.map((host) => host.name).join(', ');
       throw new RangeError(
-        `store: indexes and changes need release 0.5.0 on every member; upgrade ${names}`,
+        `store: indexes and changes need release ${firstVersionWith('raftStores')} on every member; upgrade ${names}`,
       );
     }
     const kind = isRaftStore ? { config: initialConfig(definition, commonRelease(layout)) } : {};
     const shards = this.placeShards(definition, kind);
     if (shards === undefined) {
       const needs = merge === undefined ? '' : `, and have the merge function '${merge}'`;
-      return `too few of ${layout.members.join(', ')} can host it. A member must be up, run release 0.4.0 or later, not be draining${needs}`;
+      return `too few of ${layout.members.join(', ')} can host it. A member must be up, run release ${firstVersionWith('stores')} or later, not be draining${needs}`;
     }
-    // A member of 0.4.0 would ignore them, and so disagree about a leaderless store's quorums.
+    // An older member would ignore them, and so disagree about a leaderless store's quorums.
     const keepsHistory = formerDefinitions.length > 0 && old.length === 0;
     const fresh = {
       name,

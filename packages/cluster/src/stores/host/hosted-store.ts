@@ -4,8 +4,8 @@
  * Other members are served only from a local replica, so a call is forwarded at most once. Clients
  * are served for every shard, so one with an outdated placement is slower but never wrong.
  *
- * A Raft store uses those routes only for watches. Its calls go through raft-store/. Once a store of
- * 0.4.0 is converted, its routes and servers stay, and lead to its successor.
+ * A Raft store uses those routes only for watches. Its calls go through `@ds/raft-store`. Once a
+ * legacy store is converted, its routes and servers stay, and lead to its successor.
  */
 import {
   createKv,

@@ -14,7 +14,7 @@ import { type Vitals, vitalsOf } from './vitals.ts';
 export interface MemberReport {
   readonly replicas: readonly ReplicaStatus[];
   readonly setAside: readonly string[];
-  /** See `MoveProgress`. Absent before 0.5.0. */
+  /** See `MoveProgress`. An older member omits it. */
   readonly idleMoves?: readonly string[];
 }
 
@@ -57,7 +57,7 @@ export class MemberCalls {
     throw new TypeError(`'${member}' sent a malformed status`);
   }
 
-  /** Rejects for a member before 0.6.0. */
+  /** Rejects for an older member. */
   async vitals(member: string, signal: AbortSignal): Promise<Vitals> {
     const vitals = Object(await this.#ask(member, ['vitals'], STATUS_TIMEOUT_MS, signal));
     if (Array.isArray(vitals.logs) && Array.isArray(vitals.repairs)) return vitals;

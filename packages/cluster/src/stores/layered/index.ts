@@ -1,6 +1,6 @@
 /**
  * The only way into this folder, which holds the stores whose router and transactions are layered on
- * each shard's `Kv`: every topology but Raft, and the Raft stores of release 0.4.0.
+ * each shard's `Kv`: every topology but Raft, and the legacy Raft stores.
  */
 export { gateOf, type OpenStore, SharedStore } from './open-store.ts';
 export { userWriteOf } from './ordered-store.ts';

@@ -1,12 +1,13 @@
 /**
  * One process's access to a layered store, in which a router and transactions stand on each shard's
- * `Kv`. That is every topology but Raft, and a Raft store of 0.4.0.
+ * `Kv`. That is every topology but Raft, and a legacy Raft store.
  */
 import { orAborted } from '@ds/internal';
 import { createKv, type Kv, KvError, textKv, update } from '@ds/kv';
 import type { ShardedKv } from '@ds/shard';
 import { type DistributedTransactions, type Encoding, TxnError } from '@ds/txn';
 import { isTransient, pause } from '../../member/polling.ts';
+import { LEGACY_STORES_VERSION } from '../../releases/features.ts';
 import type { StoreRecord } from '../catalog-records.ts';
 import type { StoreAccess } from '../client/store-handle.ts';
 import { isRaft } from '../definition.ts';
@@ -40,7 +41,7 @@ export async function openStore(
       await pause(ports.clock, closed, RETRY_MS);
     }
   }
-  // `OrderedStore` handles intents, in a way that is also safe beside coordinators of 0.4.0.
+  // `OrderedStore` handles intents, in a way that is also safe beside older coordinators.
   router?.transactionHooks?.showIntents?.();
   const kv = router ?? shards[0]!;
   return new OpenStore(
@@ -158,7 +159,10 @@ export class OpenStore implements StoreAccess {
   #lacks(feature: string): KvError {
     const { name, definition } = this.#record;
     const [cause, remedy] = isRaft(definition)
-      ? ['has the format of 0.4.0', `call stores.alter('${name}', { convert: true })`]
+      ? [
+          `has the format of ${LEGACY_STORES_VERSION}`,
+          `call stores.alter('${name}', { convert: true })`,
+        ]
       : [`is ${definition.topology}`, "restore a backup of it into a new 'raft' store"];
     const message = `store '${name}' ${cause}, which has no ${feature}; ${remedy}`;
     return new KvError('KV_UNSUPPORTED', message);

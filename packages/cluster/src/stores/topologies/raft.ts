@@ -70,7 +70,7 @@ export function withoutMember(shard: ShardRecord, member: string): ShardRecord {
   return isUnchanged ? shard : proposed(shard, others);
 }
 
-/** A store of 0.4.0 keeps its coordination machine. */
+/** A legacy store keeps its coordination machine. */
 async function openGroup(
   context: ReplicaContext,
   groups: RaftGroups,
