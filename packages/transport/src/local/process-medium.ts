@@ -2,7 +2,8 @@
  * Processes: each has Node's IPC channel to the relay, which closes when the process dies.
  *
  * The application may use the same channel, so every message is wrapped in an object with the one
- * key {@link TAG}, and all others are ignored. The channel carries JSON, so frames are base64.
+ * key {@link TAG}, and all others are left to the application. The channel carries JSON, so frames
+ * are base64.
  */
 import { argument, checkOptions, fromBase64, object, toBase64 } from '@ds/internal';
 import { TransportError } from '../errors.ts';
@@ -25,10 +26,14 @@ export interface IpcChannel {
     options: undefined,
     callback: (error: Error | null) => void,
   ): unknown;
-  /** Subscribes to `message`, `disconnect` or `exit`. */
-  on(event: string, listener: (message: unknown) => void): unknown;
+  /** Subscribes to an event, as on an `EventEmitter`. */
+  prependListener(event: string, listener: (...args: unknown[]) => void): unknown;
   /** Ends a subscription. */
-  off(event: string, listener: (message: unknown) => void): unknown;
+  off(event: string, listener: (...args: unknown[]) => void): unknown;
+  /** Returns the listeners of an event, in order. */
+  listeners(event: string): object[];
+  /** Calls the listeners of an event. */
+  emit(event: string, ...args: unknown[]): unknown;
 }
 
 /** Options of {@link openProcessTransport}. */
@@ -37,7 +42,14 @@ export interface ProcessTransportOptions extends LocalTransportOptions {
   readonly relay?: IpcChannel | undefined;
 }
 
-const CHANNEL_WORDS = 'a cluster worker or a child process with an IPC channel';
+const CHANNEL = object<IpcChannel>(
+  'a cluster worker or a child process with an IPC channel',
+  'send',
+  'prependListener',
+  'off',
+  'listeners',
+  'emit',
+);
 
 /**
  * Connects child processes, and forwards their messages without decoding them. It needs no closing.
@@ -54,7 +66,7 @@ export class ProcessRelay {
 
   /** Serves `child` until it exits, and returns it. Call it in the tick of the fork. */
   add<Child extends IpcChannel>(child: Child): Child {
-    argument('ProcessRelay.add', child, object<IpcChannel>(CHANNEL_WORDS, 'send', 'on', 'off'));
+    argument('ProcessRelay.add', child, CHANNEL);
     if (!this.#children.has(child)) this.#relay.serve(pipeOf(child));
     this.#children.add(child);
     return child;
@@ -85,7 +97,7 @@ export async function openProcessTransport(
 ): Promise<Transport & AsyncDisposable> {
   const { relay = process as IpcChannel } = checkOptions('openProcessTransport', options, {
     ...LOCAL_FIELDS,
-    relay: object<IpcChannel>(CHANNEL_WORDS, 'send', 'on', 'off'),
+    relay: CHANNEL,
   });
   if (relay.send === undefined) {
     throw new TransportError(
@@ -118,20 +130,57 @@ function pipeOf(channel: IpcChannel): Pipe {
     post: (message) =>
       void channel.send!({ [TAG]: message }, undefined, undefined, ignoreClosedChannel),
     listen(onMessage, onClose) {
-      const unwrap = (message: unknown): void => {
+      const unwrap = (message: unknown, handle: unknown): void => {
         const own = (message as { [TAG]?: RelayMessage } | null)?.[TAG];
         if (own !== undefined) onMessage(own);
+        // Several transports may listen, and only the first keeps the message.
+        else if (channel.listeners('message')[0] === unwrap && !isApplicationListening(channel)) {
+          backlogOf(channel).push([message, handle]);
+        }
       };
       // A grandchild that has inherited the channel can keep it open beyond the exit.
       const ends = channel === process ? ['disconnect'] : ['disconnect', 'exit'];
-      channel.on('message', unwrap);
-      for (const event of ends) channel.on(event, onClose);
+      // First in line, because a `once` listener is removed before it is called, and would be missed.
+      channel.prependListener('message', Object.assign(unwrap, { [OWN_LISTENER]: true }));
+      for (const event of ends) channel.prependListener(event, onClose);
       return () => {
         channel.off('message', unwrap);
         for (const event of ends) channel.off(event, onClose);
       };
     },
   };
+}
+
+/** Marks our listeners, also for other copies of this package. */
+const OWN_LISTENER = Symbol.for('@ds/transport listener');
+
+function isApplicationListening(channel: IpcChannel): boolean {
+  return channel.listeners('message').some((listener) => !(OWN_LISTENER in listener));
+}
+
+type Backlog = [message: unknown, handle: unknown][];
+
+const backlogs = new WeakMap<IpcChannel, Backlog>();
+
+/**
+ * The application's messages that arrived before it listened. Node queues those only while a
+ * channel has no listener at all, so ours must take over that job.
+ */
+function backlogOf(channel: IpcChannel): Backlog {
+  const known = backlogs.get(channel);
+  if (known !== undefined) return known;
+  const backlog: Backlog = [];
+  backlogs.set(channel, backlog);
+  const replay = (): void => {
+    while (backlog.length > 0 && isApplicationListening(channel)) {
+      channel.emit('message', ...backlog.shift()!);
+    }
+  };
+  // Ahead of Node's own replay, whose messages arrived after the transport had closed.
+  channel.prependListener('newListener', (event) => {
+    if (event === 'message') process.nextTick(replay);
+  });
+  return backlog;
 }
 
 /** Two ends of a pipe within one process. */

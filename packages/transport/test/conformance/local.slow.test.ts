@@ -69,10 +69,38 @@ describe('processes', () => {
   it('networks are separate, and the application keeps its own messages', async () => {
     const a = await openProcessTransport({ self: 'a', relay: child, network: 'one' });
     const b = await openProcessTransport({ self: 'b', relay: child, network: 'two' });
-    for (const message of [{ type: 'leave' }, 7, [null], 'ping']) child.send(message);
-    expect((await once(child, 'message'))[0]).toBe('pong');
+    for (const message of [{ type: 'leave' }, 7, [null], { ping: 0 }]) child.send(message);
+    expect((await once(child, 'message'))[0]).toEqual({ pong: 0 });
     expect([...a.peers(), ...b.peers()]).toEqual([]);
     await Promise.all([a.close(), b.close()]);
+  });
+
+  it('messages that arrive before the application listens reach it once, and in order', async (test) => {
+    const relay = forkProgram('relay');
+    test.onTestFinished(() => void relay.kill());
+    const open = (self: string) =>
+      openProcessTransport({ self, relay, joinTimeoutMs: patiently.timeout });
+    const transports = [await open('a'), await open('b')];
+    for (const ping of [1, 2, 3]) relay.send({ ping });
+    // The channel keeps its order, so the three answers arrive before this join ends.
+    transports.push(await open('c'));
+
+    expect((await once(relay, 'message'))[0]).toEqual({ pong: 1 });
+    const later: object[] = [];
+    relay.on('message', (message: object) => 'pong' in message && later.push(message));
+    relay.send({ ping: 4 });
+    transports.push(await open('d'));
+    expect(later).toEqual([{ pong: 2 }, { pong: 3 }, { pong: 4 }]);
+    await Promise.all(transports.map((each) => each.close()));
+  });
+
+  it('a child gets the messages that were sent before it opened its transport', async (test) => {
+    const peer = new ProcessRelay().add(forkProgram('echo'));
+    test.onTestFinished(() => void peer.kill());
+    peer.send({ ping: 1 });
+    const received: unknown[] = [];
+    peer.on('message', (message) => received.push(message));
+    await vi.waitFor(() => expect(received).toContainEqual({ pong: 1 }), patiently);
   });
 
   it('all peers go down when the relay dies', async () => {

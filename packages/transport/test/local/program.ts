@@ -8,7 +8,9 @@ if (parentPort === null) {
   if (process.argv[2] === 'relay') new ProcessRelay().add(process);
   else echo(await openProcessTransport({ self: 'echo', joinTimeoutMs: 120_000 }));
   // The application's own use of the channel.
-  process.on('message', (message) => message === 'ping' && process.send!('pong'));
+  process.on('message', ({ ping }: { ping?: number }) => {
+    if (ping !== undefined) process.send!({ pong: ping });
+  });
 } else if (workerData.role === 'relay') {
   const relay = new ThreadRelay();
   parentPort.on('message', () => {

@@ -115,8 +115,10 @@ function channelToRelay(): processes.IpcChannel {
     Object.freeze(
       Object.create({
         send: (message: object) => queueMicrotask(() => other.emit('message', message)),
-        on: own.on.bind(own),
+        prependListener: own.prependListener.bind(own),
         off: own.off.bind(own),
+        listeners: own.listeners.bind(own),
+        emit: own.emit.bind(own),
       }),
     );
   new processes.ProcessRelay().add(end(far, near));
