@@ -1,18 +1,25 @@
 /**
  * Tabs and workers of one origin. There is no relay, so any of them may close.
  *
- * Each node reads a `BroadcastChannel` of its own, its inbox, and holds two Web Locks, which the
- * browser releases when the tab or worker ends:
+ * A node holds two Web Locks, which the browser releases when its tab or worker ends: one on its
+ * id, so that no two live nodes share it, and one on its address, which its peers wait for to
+ * notice its death.
  *
- * 1. A lock on its id, so that no two live nodes share one.
- * 2. A lock on its address. Newcomers find their peers by listing these locks, and a peer notices
- *    the node's death by waiting for it. A node takes it before it lists the others, so of two that
- *    start concurrently, at least one finds the other.
+ * A `BroadcastChannel` copies a message to every context that has it open, so each pair of nodes
+ * has a channel of its own. Only introductions use the *lobby*, which all nodes share:
  *
- * Two nodes are connected once each has greeted the other. A node greets only one address per id at
- * a time, so a reloaded tab is reported as down before it is reported as up again.
+ * 1. A newcomer posts its address in the lobby, and every node answers there with its own.
+ * 2. A node that learns of a peer opens the pair's channel, and posts a greeting on it.
+ * 3. On the first greeting that it receives, it greets again and reports the peer as up.
+ *
+ * A browser opens a channel asynchronously, and what others post before that is lost. But a node's
+ * own post follows its opening, so on any channel the later of two nodes reaches the earlier one,
+ * which then answers. That is why steps 1 and 3 have an answer.
+ *
+ * A node has a channel to only one address per id at a time, so a reloaded tab is reported as down
+ * before it is reported as up again.
  */
-import { checkOptions } from '@ds/internal';
+import { checkOptions, messageOf } from '@ds/internal';
 import { TransportError } from '../errors.ts';
 import type { NodeId, Transport } from '../transport.ts';
 import { LOCAL_FIELDS, type LocalTransportOptions, openLocalTransport } from './local-transport.ts';
@@ -23,7 +30,7 @@ import { type Address, type Attachment, type Endpoint, idInUse, type Packet } fr
  * so run protocols with timeouts, such as Raft, in a worker.
  *
  * @throws {TransportError} `TRANSPORT_NODE_ID_IN_USE` if another tab keeps the id for
- *   `joinTimeoutMs`, or `TRANSPORT_UNAVAILABLE` outside a secure context
+ *   `joinTimeoutMs`, or `TRANSPORT_UNAVAILABLE` where Web Locks are missing or forbidden
  * @example
  * ```ts
  * const transport = await openTabTransport({ self: crypto.randomUUID() });
@@ -36,18 +43,19 @@ export async function openTabTransport(
   return openLocalTransport(options, tabMedium);
 }
 
-/** A letter without a packet is a greeting. */
-interface Letter {
-  readonly from: Address;
-  readonly packet?: Packet;
+interface Introduction {
+  readonly address: Address;
+  readonly id: NodeId;
+  readonly isAnswer: boolean;
 }
+
+/** On a pair's channel, every other message is a {@link Packet}. */
+const GREETING = 'hello';
 
 interface Peer {
   readonly id: NodeId;
-  readonly outbox: BroadcastChannel;
-  isGreeted: boolean;
-  hasGreeted: boolean;
-  isUp: boolean;
+  /** Undefined until this peer's predecessor is known to be dead. */
+  channel: BroadcastChannel | undefined;
 }
 
 type Release = () => Promise<void>;
@@ -63,117 +71,96 @@ export async function tabMedium(endpoint: Endpoint): Promise<Attachment> {
   const releaseId = await hold(`@ds/transport id ${JSON.stringify([network, self])}`, {
     signal: timeout,
   }).catch((error: unknown) => {
-    throw timeout.aborted ? idInUse(endpoint) : error;
+    if (timeout.aborted) throw idInUse(endpoint);
+    throw new TransportError(
+      'TRANSPORT_UNAVAILABLE',
+      `the browser refused a Web Lock (${messageOf(error)}); allow this site to store data, and give a sandboxed frame allow-same-origin`,
+      { cause: error },
+    );
   });
-  const node = new TabNode(endpoint, releaseId);
-  try {
-    await node.announce();
-  } catch (error) {
-    await node.leave();
+  const address = `@ds/transport node ${crypto.randomUUID()}`;
+  // Before any peer learns the address, since a free lock means that its node is dead.
+  const releaseAddress = await hold(address, {}).catch(async (error: unknown) => {
+    await releaseId();
     throw error;
-  }
-  return node;
+  });
+  return new TabNode(endpoint, address, () => releaseAddress().then(releaseId));
 }
 
 class TabNode implements Attachment {
   readonly #endpoint: Endpoint;
-  /** An address is this prefix, a UUID and the node's id. It names the inbox and the lock. */
-  readonly #prefix: string;
   readonly #address: Address;
-  readonly #inbox: BroadcastChannel;
+  readonly #releaseLocks: Release;
+  readonly #lobby: BroadcastChannel;
   readonly #peers = new Map<Address, Peer>();
   readonly #left = new AbortController();
-  readonly #releaseId: Release;
-  #releaseAddress: Release | undefined;
 
-  constructor(endpoint: Endpoint, releaseId: Release) {
+  constructor(endpoint: Endpoint, address: Address, releaseLocks: Release) {
     this.#endpoint = endpoint;
-    this.#releaseId = releaseId;
-    this.#prefix = `@ds/transport node ${JSON.stringify(endpoint.network)} `;
-    this.#address = `${this.#prefix}${crypto.randomUUID()} ${endpoint.self}`;
-    this.#inbox = new BroadcastChannel(this.#address);
-  }
-
-  async announce(): Promise<void> {
-    // A browser registers a channel asynchronously, and drops what is posted to it before that.
-    const probe = new BroadcastChannel(this.#address);
-    await new Promise((resolve) => {
-      this.#inbox.onmessage = resolve;
-      probe.postMessage(null);
-    });
-    probe.close();
-    this.#inbox.onmessage = ({ data }) => this.#read(data as Letter);
-
-    this.#releaseAddress = await hold(this.#address, {});
-    const { held = [] } = await navigator.locks.query();
-    for (const { name = '', mode } of held) {
-      // A shared holder is a peer that has just noticed the death of that node.
-      const isNode = mode === 'exclusive' && name.startsWith(this.#prefix);
-      if (isNode && name !== this.#address) this.#peerAt(name);
-    }
-    this.#connectPeers();
+    this.#address = address;
+    this.#releaseLocks = releaseLocks;
+    this.#lobby = new BroadcastChannel(`@ds/transport lobby ${JSON.stringify(endpoint.network)}`);
+    this.#lobby.onmessage = ({ data }) => this.#meet(data as Introduction);
+    this.#introduce({ isAnswer: false });
   }
 
   post(to: Address, packet: Packet): void {
-    this.#peers.get(to)?.outbox.postMessage({ from: this.#address, packet } satisfies Letter);
+    this.#peers.get(to)?.channel?.postMessage(packet);
   }
 
-  async leave(): Promise<void> {
+  leave(): Promise<void> {
     this.#left.abort();
-    this.#inbox.close();
-    for (const { outbox } of this.#peers.values()) outbox.close();
+    this.#lobby.close();
+    for (const { channel } of this.#peers.values()) channel?.close();
     this.#peers.clear();
-    await this.#releaseAddress?.();
-    await this.#releaseId();
+    return this.#releaseLocks();
   }
 
-  #read({ from, packet }: Letter): void {
-    if (packet !== undefined) {
-      this.#endpoint.received(from, packet);
-      return;
-    }
-    this.#peerAt(from).hasGreeted = true;
-    this.#connectPeers();
+  #introduce({ isAnswer }: Pick<Introduction, 'isAnswer'>): void {
+    const own: Introduction = { address: this.#address, id: this.#endpoint.self, isAnswer };
+    this.#lobby.postMessage(own);
   }
 
-  /** Starts watching a peer if it is new. */
-  #peerAt(address: Address): Peer {
-    let peer = this.#peers.get(address);
-    if (peer !== undefined) return peer;
-    const id = address.slice(address.indexOf(' ', this.#prefix.length) + 1);
-    const outbox = new BroadcastChannel(address);
-    peer = { id, outbox, isGreeted: false, hasGreeted: false, isUp: false };
-    this.#peers.set(address, peer);
+  #meet({ address, id, isAnswer }: Introduction): void {
+    if (!isAnswer) this.#introduce({ isAnswer: true });
+    // This node holds the lock on its id, so a message with that id is from a dead predecessor.
+    if (this.#peers.has(address) || id === this.#endpoint.self) return;
+    this.#peers.set(address, { id, channel: undefined });
     const { signal } = this.#left;
     navigator.locks
       .request(address, { mode: 'shared', signal }, () => this.#forget(address))
       .catch((error: unknown) => {
         if (!signal.aborted) throw error;
       });
-    return peer;
+    this.#connect(id);
   }
 
   #forget(address: Address): void {
-    this.#peers.get(address)?.outbox.close();
+    const peer = this.#peers.get(address);
+    // The lock was granted just before this node left.
+    if (peer === undefined) return;
+    peer.channel?.close();
     this.#peers.delete(address);
     this.#endpoint.left(address);
-    this.#connectPeers();
+    this.#connect(peer.id);
   }
 
-  #connectPeers(): void {
-    const greetedIds = new Set<NodeId>([this.#endpoint.self]);
-    for (const { id, isGreeted } of this.#peers.values()) if (isGreeted) greetedIds.add(id);
-    for (const [address, peer] of this.#peers) {
-      if (!greetedIds.has(peer.id)) {
-        greetedIds.add(peer.id);
-        peer.isGreeted = true;
-        peer.outbox.postMessage({ from: this.#address } satisfies Letter);
-      }
-      if (peer.isGreeted && peer.hasGreeted && !peer.isUp) {
-        peer.isUp = true;
-        this.#endpoint.joined(address, peer.id);
-      }
-    }
+  /** Opens a channel to the first known address of `id`, unless it has one. */
+  #connect(id: NodeId): void {
+    const first = [...this.#peers].find(([, peer]) => peer.id === id);
+    if (first === undefined || first[1].channel !== undefined) return;
+    const [address, peer] = first;
+    const channel = new BroadcastChannel([this.#address, address].sort().join(' '));
+    peer.channel = channel;
+    // A peer sends packets only after it has answered a greeting, so its first message is one.
+    channel.onmessage = () => {
+      channel.onmessage = ({ data }) => {
+        if (data !== GREETING) this.#endpoint.received(address, data as Packet);
+      };
+      channel.postMessage(GREETING);
+      this.#endpoint.joined(address, id);
+    };
+    channel.postMessage(GREETING);
   }
 }
 

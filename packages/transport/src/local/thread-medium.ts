@@ -1,6 +1,7 @@
 /** Worker threads: each has a message port to the relay, which Node closes when the thread ends. */
 import type { MessagePort as NodePort } from 'node:worker_threads';
 import { checkOptions, object, required } from '@ds/internal';
+import { TransportError } from '../errors.ts';
 import type { Transport } from '../transport.ts';
 import { LOCAL_FIELDS, type LocalTransportOptions, openLocalTransport } from './local-transport.ts';
 import type { Medium, Packet } from './medium.ts';
@@ -29,9 +30,18 @@ export interface ThreadTransportOptions extends LocalTransportOptions {
 export class ThreadRelay {
   readonly #relay = new Relay();
 
-  /** Returns a port for one node. Transfer it to a worker, or use it in this thread. */
+  /**
+   * Returns a port for one node. Transfer it to a worker, or use it in this thread.
+   * @throws {TransportError} `TRANSPORT_UNAVAILABLE` in a browser
+   */
   createPort(): Port {
     const { port1, port2 } = new MessageChannel();
+    if (asNodePort(port1).on === undefined) {
+      throw new TransportError(
+        'TRANSPORT_UNAVAILABLE',
+        "ThreadRelay needs Node's message ports; connect web workers with openTabTransport of @ds/transport/tabs",
+      );
+    }
     this.#relay.serve(pipeOf(port1));
     asNodePort(port1).unref();
     return port2;
