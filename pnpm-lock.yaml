@@ -148,6 +148,22 @@ importers:
         specifier: 4.1.12
         version: 4.1.12(@opentelemetry/api@1.9.1)(@types/node@20.19.25)(@vitest/coverage-v8@4.1.12)(jsdom@26.1.0)(vite@8.3.8(@types/node@20.19.25)(esbuild@0.27.7))
 
+  apps/bank:
+    dependencies:
+      '@ds/cluster':
+        specifier: workspace:*
+        version: link:../../packages/cluster
+    devDependencies:
+      '@ds/demo':
+        specifier: workspace:*
+        version: link:../../packages/demo
+      '@ds/sim':
+        specifier: workspace:*
+        version: link:../../packages/sim
+      playwright-core:
+        specifier: 1.65.1
+        version: 1.65.1
+
   apps/bench:
     dependencies:
       '@ds/broker':

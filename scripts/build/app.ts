@@ -17,7 +17,7 @@ export default function app(entry: Record<string, string>, external: string[] = 
 /**
  * The worker thread entries of all dependencies. Each is looked up beside the code that starts it.
  */
-function threadPrograms(folder: string): Record<string, string> {
+export function threadPrograms(folder: string): Record<string, string> {
   const { dependencies = {}, ds = {} } = JSON.parse(
     readFileSync(join(folder, 'package.json'), 'utf8'),
   ) as { dependencies?: Record<string, string>; ds?: { entries?: string[] } };
@@ -26,12 +26,12 @@ function threadPrograms(folder: string): Record<string, string> {
     .map((file) => [basename(file, '.ts'), join(folder, file)]);
   const below = Object.keys(dependencies)
     .filter((name) => name.startsWith('@ds/'))
-    .map((name) => threadPrograms(folderOf(name)));
+    .map((name) => threadPrograms(folderOf(name, folder)));
   return Object.assign({}, ...below, Object.fromEntries(own));
 }
 
-/** The folder of a package or of another app, from that of the app being built. */
-function folderOf(name: string): string {
-  const folder = join('../../packages', basename(name));
-  return existsSync(folder) ? folder : join('..', basename(name));
+/** The folder of a package or of another app, from that of one which depends on it. */
+function folderOf(name: string, from: string): string {
+  const folder = join(from, '../../packages', basename(name));
+  return existsSync(folder) ? folder : join(from, '../../apps', basename(name));
 }

@@ -5,7 +5,7 @@ import {
   runProgram,
   UsageError,
 } from '../../packages/internal/src/command/index.ts';
-import { writeStarter } from '../starter/write-starter.mjs';
+import { writeStarter } from './write-starter.mjs';
 
 const beside = (/** @type {string} */ path) => new URL(path, import.meta.url);
 

@@ -52,7 +52,7 @@ export async function buildKit() {
     const { exports } = chunks.find(({ fileName }) => fileName === `${flatName(path)}.js`);
     writeEntryPoint(path, exports.includes('default'));
   }
-  cpSync(join(ROOT, 'scripts/starter/template'), join(DIST, 'starter'), { recursive: true });
+  cpSync(join(ROOT, 'apps/bank/starter'), join(DIST, 'starter'), { recursive: true });
   writeCommand('ds', 'ds');
   for (const [name, file] of commands()) writeCommand(name, programs.get(file));
 }

@@ -6,6 +6,8 @@ import { join } from 'node:path';
 import { build as bundle } from 'tsup';
 import { build as buildPage } from 'vite';
 import { afterAll, beforeAll, expect, type TestContext } from 'vitest';
+// @boundaries-ignore how apps are built is decided once, at the root
+import { threadPrograms } from '../../../scripts/build/app.ts';
 // @boundaries-ignore how programs are built is decided once, at the root
 import program from '../../../scripts/build/program.ts';
 import { findChromium } from '../src/index.ts';
@@ -72,7 +74,8 @@ export class BuiltDemo {
     const directory = mkdtempSync(join(parent, 'demo-test-'));
     writeFileSync(join(directory, 'package.json'), '{ "type": "module" }');
     const sources = Object.entries(programs).map(([name, source]) => [name, join(root, source)]);
-    const options = program(Object.fromEntries(sources), directory, [...external]);
+    const entries = { ...threadPrograms(root), ...Object.fromEntries(sources) };
+    const options = program(entries, directory, [...external]);
     await bundle({ ...options, outExtension: () => ({ js: '.js' }) });
     const outDir = join(directory, 'web');
     const web = join(root, 'web');

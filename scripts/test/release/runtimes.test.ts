@@ -90,7 +90,7 @@ describe.each(Object.entries(RUNTIMES))('under %s', (runtime, [program, ...args]
   it('the starter serves, with its member on a thread', async (context) => {
     need(program, context);
     const cwd = join(project, runtime, 'starter');
-    const sources = join(ROOT, 'scripts/starter/template/src');
+    const sources = join(ROOT, 'apps/bank/starter/src');
     for (const name of readdirSync(sources)) {
       const code = asEsm(readFileSync(join(sources, name), 'utf8')).replaceAll(".ts'", ".js'");
       write(cwd, name.replace(/ts$/, 'js'), code);

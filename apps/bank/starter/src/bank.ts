@@ -20,7 +20,8 @@ export async function openBank(cluster: ClusterHandle) {
     accounts: collection<number>(),
     outcomes: collection<'paid' | 'insufficient funds'>(),
   });
-  const receipts = await openQueue<Transfer>(cluster, 'receipts');
+  // If a node dies during a job, another one gets the job when its lease ends.
+  const receipts = await openQueue<Transfer>(cluster, 'receipts', { leaseMs: 5_000 });
   const balance = async (account: string, { accounts }: Pick<typeof bank, 'accounts'> = bank) =>
     (await accounts.get(account)) ?? OPENING_BALANCE;
 

@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
 import { openCluster } from '@ds/cluster';
-import { openBank } from './bank.ts';
+import { openBank, type Transfer } from './bank.ts';
 import { createBankServer } from './http.ts';
 
 const { SELF, KEY, MEMBERS, HOST = '127.0.0.1', PORT = '3000' } = process.env;
@@ -17,7 +17,10 @@ const cluster = await openCluster({
   thread: { module: new URL('admin.js', import.meta.url) },
 });
 const bank = await openBank(cluster);
-bank.receipts.work(({ data }) => console.log(`receipt: ${data.from} paid ${data.amount}`));
+// A job can be delivered twice, so a real receipt would use the id as its idempotency key.
+const printReceipt = ({ id, from, to, amount }: Transfer): void =>
+  console.log(`receipt ${id}: ${from} paid ${amount} to ${to}`);
+bank.receipts.work(({ data }) => printReceipt(data), { concurrency: 16 });
 const server = createBankServer(bank);
 await once(server.listen(Number(PORT), HOST), 'listening');
 const { port } = server.address() as AddressInfo;
