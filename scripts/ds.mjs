@@ -9,6 +9,7 @@ const OLDEST_NODE = [20, 19];
 const COMMANDS = [
   'demo',
   'docs',
+  'reference',
   'pack',
   'bump',
   'release',

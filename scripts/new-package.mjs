@@ -27,7 +27,9 @@ write('tsup.config.ts', tsupConfig());
 for (const entry of ['index', ...entries]) write(`src/${entry}.ts`, 'export {};\n');
 write('test/unit/validation.test.ts', validationTest());
 write('README.md', readme());
-console.log(`Created packages/${name}. Next: run \`npx pnpm@10 install\` and write its README.`);
+console.log(
+  `Created packages/${name}. Next: run \`npx pnpm@10 install\`, write its README, and run \`npm run reference\`.`,
+);
 
 function manifest() {
   return {

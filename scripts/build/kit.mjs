@@ -4,6 +4,7 @@
 //             is flat because code finds its worker programs beside its own file.
 //   dist/api  one re-export per entry point, which the root's wildcard `exports` resolves to.
 //   dist/bin  the commands.
+//   dist/docs  the API reference of each package.
 //   dist/starter  the template of `ds new`.
 //
 // An entry point with a version for Node is bundled twice, and imported as `#platform/NAME`. The
@@ -18,7 +19,14 @@ import { dts } from 'rolldown-plugin-dts';
 import { build as vite } from 'vite';
 import { members, ROOT, readJson } from '../setup/workspace.mjs';
 import { portable } from './interop.mjs';
-import { APP, commands, entryPoints, nodeEntryPoints, siblingPrograms } from './kit-contents.mjs';
+import {
+  APP,
+  commands,
+  entryPoints,
+  kitMembers,
+  nodeEntryPoints,
+  siblingPrograms,
+} from './kit-contents.mjs';
 
 const DIST = join(ROOT, 'dist');
 const LIB = join(DIST, 'lib');
@@ -53,6 +61,7 @@ export async function buildKit() {
     writeEntryPoint(path, exports.includes('default'));
   }
   cpSync(join(ROOT, 'apps/bank/starter'), join(DIST, 'starter'), { recursive: true });
+  await writeReferences();
   writeCommand('ds', 'ds');
   for (const [name, file] of commands()) writeCommand(name, programs.get(file));
 }
@@ -162,6 +171,17 @@ function writeEntryPoint(path, hasDefault) {
   write(`${file}.d.ts`, reexport('js'));
   write(`${file}.cjs`, `module.exports = require('${conditional ?? `${target}.cjs`}');\n`);
   write(`${file}.d.cts`, reexport('cjs'));
+}
+
+async function writeReferences() {
+  await import('../testing/register-typescript.mjs');
+  const { Api } = await import('../reference/api.ts');
+  const { fullPage } = await import('../reference/full-page.ts');
+  const api = new Api();
+  for (const { name, manifest } of kitMembers()) {
+    const text = fullPage(api.packageNamed(manifest.name), { scope: '@ds/kit/' });
+    write(join(DIST, 'docs', `${name}.md`), text);
+  }
 }
 
 function writeCommand(name, program) {

@@ -1,6 +1,7 @@
 import { readFileSync, rmSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { Options } from 'tsup';
+import { writeFullReference } from '../reference/full-page.ts';
 import { writeDeclarations } from './declarations.ts';
 import { portable } from './interop.mjs';
 import { pureInitializers } from './pure-initializers.ts';
@@ -22,6 +23,7 @@ interface Target {
 /** Builds a package. The entries are the `@ds/source` targets of its `exports`. */
 export default function config(more: Options = {}): Options[] {
   const manifest = JSON.parse(readFileSync('package.json', 'utf8')) as {
+    name: string;
     exports: Record<string, string | Target>;
     ds?: { entries?: string[]; browserSafe?: boolean };
   };
@@ -50,7 +52,10 @@ export default function config(more: Options = {}): Options[] {
       esbuildOptions: (options) => {
         options.sourcesContent = false;
       },
-      onSuccess: () => writeDeclarations(sources),
+      onSuccess: async () => {
+        await writeDeclarations(sources);
+        writeFullReference(manifest.name);
+      },
     },
     // `treeshake` makes Rollup convert the chunks to CommonJS. tsup's default, sucrase, lets
     // `this.#bytes = x` overwrite an export named `bytes`.

@@ -1,44 +1,82 @@
 /** The API reference is generated from doc comments, so these are its completeness checks. */
-import { readFileSync } from 'node:fs';
-import { join, posix } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { markdownFiles } from '../../apps/site/src/repository.ts';
-import { ExportReader, isPrivate } from '../rules/doc-comments.ts';
-import { members, ROOT } from '../setup/workspace.mjs';
+import { Api, type Package } from '../reference/api.ts';
+import { ExportReader } from '../reference/exports.ts';
+import { fullPage } from '../reference/full-page.ts';
+import { indexPage } from '../reference/index-page.ts';
+import { withApiLinks } from '../reference/links.ts';
+import { outdatedPages } from '../reference/update.ts';
 
-const read = (file: string): string => readFileSync(join(ROOT, file), 'utf8');
+const packages = new Api().publicPackages();
 
-const packages = members('packages').map(({ name, manifest }) => {
-  const targets = Object.entries<{ '@ds/source'?: string }>(manifest.exports ?? {});
-  const entryPoints = targets.flatMap(([subpath, { '@ds/source': source }]): [string, string][] =>
-    source ? [[posix.join(manifest.name, subpath), posix.join('packages', name, source)]] : [],
-  );
-  return { name, entryPoints, isPublic: !manifest.private };
-});
-const reader = new ExportReader(read, new Map(packages.flatMap(({ entryPoints }) => entryPoints)));
-const documented = (file: string) => reader.exportsOf(file).filter((each) => !isPrivate(each));
-const publicPackages = packages.filter(({ isPublic }) => isPublic);
-
-it.each(publicPackages)('$name documents every export, and has an example', ({ entryPoints }) => {
-  const exports = entryPoints.flatMap(([, file]) => documented(file));
+it.each(packages)('$name documents every export, and has an example', (api) => {
+  const exports = api.entries.flatMap((entry) => entry.exports);
   const bare = exports.filter(({ comment }) => comment === '');
   expect(bare.map(({ file, name }) => `${file}: ${name}`)).toEqual([]);
   expect(exports.some(({ comment }) => comment.includes('@example'))).toBe(true);
+  const page = fullPage(api);
+  expect(exports.filter(({ name }) => !page.includes(`\n### ${name}\n`))).toEqual([]);
 });
 
-it('a link to an entry point names a documented export', () => {
-  const entryFiles = publicPackages.flatMap(({ entryPoints }) => entryPoints.map(([, f]) => f));
-  const broken = markdownFiles(ROOT).flatMap((page) => {
-    const prose = read(page).replace(/^```.*?^```|`[^`\n]*`/gms, '');
-    return [...prose.matchAll(/\]\((?!https?:)([^)#]+\.ts)#([\w$]+)/g)]
-      .filter(([, path = '', name]) => {
-        const file = posix.join(posix.dirname(page), path);
-        if (!entryFiles.includes(file)) return !/^L\d+$/.test(name!);
-        return reader.exportsOf(file, name).every(isPrivate);
-      })
-      .map(([, path, name]) => `${page}: ${path}#${name}`);
+it('every docs/api.md, and every link to an export, is up to date', () => {
+  expect([...outdatedPages(packages).keys()], 'run `npm run reference`').toEqual([]);
+});
+
+describe('the reference of a small package', () => {
+  const files: Record<string, string> = {
+    'p/src/index.ts': `/** The package. */\nexport { Box, open, open as make } from './box.ts';`,
+    'p/src/box.ts': `
+/**
+ * Opens a {@link Box}. See [the guide](../docs/guide.md#boxes). @throws {RangeError} if it is full
+ * @example
+ * \`\`\`ts
+ * open({ size: 1 }); // not a @default
+ * \`\`\`
+ */
+export async function open({ size }: { size: number } = { size: 0 }): Promise<Box> { return secret; }
+/** Holds things. */
+export class Box {
+  #secret = 1;
+  /** @private */
+  inspect(): void {}
+  /** Adds one. */
+  put(thing: string): void;
+  put(secret: unknown): void {}
+}`,
+  };
+  const exports = new ExportReader((file) => files[file]!, new Map()).exportsOf('p/src/index.ts');
+  const entries = [{ specifier: '@ds/p', file: 'p/src/index.ts', exports }];
+  const api: Package = { name: '@ds/p', folder: 'p', featured: ['open'], entries };
+
+  it('has an index with signatures and first sentences, and what the README uses first', () => {
+    expect(indexPage(api)).toContain(
+      '### Functions\n\n- **[`open`](../src/box.ts)** `(options?: { size: number }): Promise<Box>`<br>\n  Opens a `Box`.\n',
+    );
+    expect(indexPage(api)).toContain('Holds things. Methods: `put`.');
   });
-  expect(broken).toEqual([]);
+
+  it('has a full page with members and examples, and without implementations', () => {
+    const page = fullPage(api, { href: (file) => file });
+    expect(page).toContain('function make(options?: { size: number }): Promise<Box>;');
+    expect(page).toContain('class Box {\n  /** Adds one. */\n  put(thing: string): void;\n}');
+    expect(page).toContain('[the guide](p/docs/guide.md#boxes).\n\n**Throws:** `RangeError` if');
+    expect(page).toContain('**Example:**\n\n```ts\nopen({ size: 1 }); // not a @default\n```');
+    expect(page).not.toMatch(/secret|inspect|The package/);
+  });
+
+  it.each([
+    ['src/index.ts', 'docs/api.md'],
+    ['src/index.ts#Box.put', 'src/box.ts#Box.put'],
+    ['src/moved.ts#open', 'src/box.ts#open'],
+    ['src/box.ts', 'src/box.ts'],
+    ['src/box.ts#L3', 'src/box.ts#L3'],
+  ])('is where a link to %s leads: %s', (given, expected) => {
+    expect(withApiLinks('p/README.md', `[it](${given})`, [api])).toBe(`[it](${expected})`);
+  });
+
+  it('rejects a link to a name that is not exported', () => {
+    expect(() => withApiLinks('p/README.md', '[it](src/box.ts#shut)', [api])).toThrow(/shut/);
+  });
 });
 
 describe('the comment of an export', () => {

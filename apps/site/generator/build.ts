@@ -66,6 +66,14 @@ export async function build(
       for (const { name } of part.exports) links.move(url, name, part.url);
     }
   }
+  // An export of several packages belongs to the one that declares it.
+  for (const isOwn of [true, false]) {
+    for (const [index, { folder, url }] of entries.entries()) {
+      for (const { file, name } of modules[index]!.exports) {
+        if (file.startsWith(`${folder}/`) === isOwn) links.declare(file, name, url);
+      }
+    }
+  }
   const render = markdown.render.bind(markdown);
   const templates: Template[] = [
     ...manual,

@@ -1,9 +1,9 @@
 /**
  * Maps the links of the repository's Markdown to the site.
  *
- * A page is written once, with links that work in a clone. On the site, a link to an entry point's
- * source leads to its reference, one to `apps/lab` to the lab, and one to any other file or folder
- * to a page that shows it.
+ * A page is written once, with links that work in a clone. On the site, a link to a package's
+ * `docs/api.md` or to the declaration of an export leads to the reference, one to `apps/lab` to the
+ * lab, and one to any other file or folder to a page that shows it.
  */
 import { existsSync, statSync } from 'node:fs';
 import { join, posix } from 'node:path';
@@ -35,13 +35,20 @@ export class Links {
   readonly folders: Set<string> = new Set();
   readonly images: Set<string> = new Set();
   readonly #root: string;
-  readonly #references: Map<string, string>;
+  /** The reference of each entry point, by its source and by its section of `docs/api.md`. */
+  readonly #references = new Map<string, string>();
+  /** The reference that has each export, by `file#name` of its declaration. */
+  readonly #declared = new Map<string, string>();
   /** The pages of the exports that are not on their entry point's page, by `url#name`. */
   readonly #moved = new Map<string, string>();
 
-  constructor(root: string, entries: readonly Pick<EntryPoint, 'file' | 'url'>[]) {
+  constructor(root: string, entries: readonly Omit<EntryPoint, 'description'>[]) {
     this.#root = root;
-    this.#references = new Map(entries.map(({ file, url }) => [file, url]));
+    for (const { specifier, folder, file, url } of entries) {
+      const index = `${folder}/docs/api.md`;
+      if (!this.#references.has(index)) this.#references.set(index, url);
+      this.#references.set(`${index}#${specifier.replace(/[@/]/g, '')}`, url).set(file, url);
+    }
   }
 
   /**
@@ -53,7 +60,15 @@ export class Links {
     if (path.startsWith('/'))
       return this.locate(path.replace(/\/$/, '/index.html').slice(1) + fragment);
     const target = path === '' ? file : posix.join(posix.dirname(file), decodeURIComponent(path));
-    return this.locate(this.#urlOf(target.replace(/\/$/, '')) + fragment);
+    const section = this.#references.get(target + fragment);
+    if (section !== undefined) return section;
+    const reference = this.#declared.get(target + fragment.split('.')[0]);
+    return this.locate((reference ?? this.#urlOf(target.replace(/\/$/, ''))) + fragment);
+  }
+
+  /** Sends the links to an export's declaration in `file` to the first reference that is given for it. */
+  declare(file: string, name: string, url: string): void {
+    if (!this.#declared.has(`${file}#${name}`)) this.#declared.set(`${file}#${name}`, url);
   }
 
   /** Sends the links to an export of the entry point at `url`, and to its members, to `page`. */

@@ -22,6 +22,8 @@ interface Manifest {
   readonly exports: Record<string, string | { readonly '@ds/source'?: string }>;
 }
 
+/** The generated index of a package's exports. The site has its own reference in its place. */
+const API_INDEX = /^packages\/[^/]+\/docs\/api\.md$/;
 const GENERATED = new Set(['node_modules', 'dist', 'coverage']);
 
 /** The files and folders directly in `folder`, without hidden and generated ones. */
@@ -38,12 +40,12 @@ export function filesUnder(root: string, folder: string): string[] {
   );
 }
 
-/** Other folders of a clone may hold its user's data. */
+/** The hand-written pages. Other folders of a clone may hold its user's data. */
 export function markdownFiles(root: string): string[] {
   return [
     ...entriesOf(root, '.').map(({ path }) => path),
     ...['docs', 'packages', 'apps'].flatMap((folder) => filesUnder(root, folder)),
-  ].filter((file) => file.endsWith('.md'));
+  ].filter((file) => file.endsWith('.md') && !API_INDEX.test(file));
 }
 
 /** The entry points of the public packages, each package's main one first. */

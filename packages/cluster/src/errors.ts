@@ -27,7 +27,10 @@ export interface ClusterErrorOptions extends ErrorOptions {
   readonly key?: string | undefined;
 }
 
-/** Match on `code`. `RaftError` and `StorageError` from lower layers propagate unchanged. */
+/**
+ * The error class of this package. Match on `code`. `RaftError` and `StorageError` from lower layers
+ * propagate unchanged.
+ */
 export class ClusterError extends CodedError<ClusterErrorCode> {
   protected static override readonly codePrefix = 'CLUSTER_';
   override readonly name = 'ClusterError';

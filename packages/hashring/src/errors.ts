@@ -1,7 +1,7 @@
 /** Runtime error codes. See docs/errors.md. */
 export type HashringErrorCode = 'HASHRING_NO_NODES' | 'HASHRING_EPOCH';
 
-/** Match on `code`. Programming mistakes throw `TypeError` or `RangeError` instead. */
+/** The error class of this package. Match on `code`. Programming mistakes throw `TypeError` or `RangeError` instead. */
 export class HashringError extends Error {
   override readonly name = 'HashringError';
   /** The reason; the [errors page](../docs/errors.md) gives the remedies. */

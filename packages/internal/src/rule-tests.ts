@@ -8,6 +8,7 @@ export interface RuleTest<Context> {
   run(context: Context): void | Promise<void>;
 }
 
+/** What a conformance suite has left untested. */
 export interface Coverage {
   /** The titles of tests that were not registered because the subject lacks a capability. */
   readonly uncovered: readonly string[];

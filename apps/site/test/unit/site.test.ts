@@ -28,6 +28,9 @@ describe('a link that works in the repository', () => {
     ['..', 'kv/index.html'],
     ['../README.md#install', 'kv/index.html#install'],
     ['../src/index.ts#Kv.put', 'api/kv/index.html#Kv.put'],
+    ['../src/kv.ts#Kv.put', 'api/kv/index.html#Kv.put'],
+    ['api.md', 'api/kv/index.html'],
+    ['api.md#dskvetcd', 'api/kv/etcd.html'],
     ['../src/kv.ts', 'source/kv/src/kv.ts.html'],
     ['../src/', 'source/kv/src.html'],
     ['../../apps/lab#scenario=raft', 'lab/index.html#scenario=raft'],
@@ -37,7 +40,11 @@ describe('a link that works in the repository', () => {
   ])('leads from %s to %s', (href, url) => {
     const files = ['README.md', 'docs/etcd.md', 'src/index.ts', 'src/kv.ts'];
     const root = folderWith(Object.fromEntries(files.map((file) => [`kv/${file}`, ''])));
-    const links = new Links(root, [{ file: 'kv/src/index.ts', url: 'api/kv/index.html' }]);
+    const links = new Links(root, [
+      { specifier: '@ds/kv', folder: 'kv', file: 'kv/src/index.ts', url: 'api/kv/index.html' },
+      { specifier: '@ds/kv/etcd', folder: 'kv', file: 'kv/src/etcd.ts', url: 'api/kv/etcd.html' },
+    ]);
+    links.declare('kv/src/kv.ts', 'Kv', 'api/kv/index.html');
     expect(links.resolve('kv/docs/etcd.md', href)).toBe(url);
   });
 

@@ -1,6 +1,6 @@
 /**
- * Finds the exports of an entry point with their doc comments, from which the site generates the
- * API reference. It only parses, and follows re-exports, so it needs no type checker.
+ * Finds the exports of an entry point, with their declarations and doc comments. It only parses, and
+ * follows re-exports, so it needs no type checker.
  */
 import { posix } from 'node:path';
 import ts from 'typescript';
@@ -11,9 +11,11 @@ export interface Exported {
   readonly file: string;
   /** The doc comments of its declarations and re-exports, joined. Empty if it has none. */
   readonly comment: string;
+  /** Several for overloads, and for a type and a value of one name. */
+  readonly declarations: readonly ts.Statement[];
 }
 
-export function isPrivate({ comment }: Exported): boolean {
+export function isPrivate({ comment }: Pick<Exported, 'comment'>): boolean {
   return /(^|[\s*])@(private|internal)\b/.test(comment);
 }
 
@@ -49,7 +51,8 @@ export class ExportReader {
         }
       } else if (ts.isNamespaceExport(exportClause)) {
         const name = exportClause.name.text;
-        if (isWanted(name)) found.set(name, [{ name, file, comment: commentOf(statement) }]);
+        const comment = commentOf(statement);
+        if (isWanted(name)) found.set(name, [{ name, file, comment, declarations: [statement] }]);
       } else {
         for (const element of exportClause.elements) {
           const name = element.name.text;
@@ -58,7 +61,10 @@ export class ExportReader {
           const targets = moduleSpecifier
             ? this.#imported(file, moduleSpecifier, original)
             : this.#local(file, original);
-          const own = commentOf(statement) + commentOf(element);
+          const above = commentOf(statement);
+          // Unless it has a tag, the comment that opens a file of re-exports describes the file.
+          const isOfFile = statement.pos === 0 && !/@(private|deprecated)\b/.test(above);
+          const own = (isOfFile ? '' : above) + commentOf(element);
           found.set(
             name,
             targets.map((target) => ({ ...target, name, comment: own + target.comment })),
@@ -74,7 +80,7 @@ export class ExportReader {
     const { statements } = this.#parse(file);
     const declarations = statements.filter((statement) => namesOf(statement).includes(name));
     if (declarations.length > 0) {
-      return [{ name, file, comment: declarations.map(commentOf).join('') }];
+      return [{ name, file, comment: declarations.map(commentOf).join(''), declarations }];
     }
     return statements
       .filter(ts.isImportDeclaration)
@@ -122,7 +128,7 @@ function namesOf(statement: ts.Statement): string[] {
 }
 
 /** The doc comment directly above a node. One that a blank line follows describes the file. */
-function commentOf(node: ts.Node): string {
+export function commentOf(node: ts.Node): string {
   const { text } = node.getSourceFile();
   const ranges = ts.getLeadingCommentRanges(text, node.pos) ?? [];
   const last = ranges.findLast(({ pos }) => text.startsWith('/**', pos));

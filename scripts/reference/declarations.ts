@@ -1,0 +1,133 @@
+/**
+ * Prints declarations without their implementation. `isolatedDeclarations` requires every public type
+ * to be written out, so the source text has them all.
+ */
+import ts from 'typescript';
+import { commentOf, type Exported, isPrivate } from './exports.ts';
+
+const MAX_COLUMNS = 100;
+
+export const KINDS = ['Functions', 'Classes', 'Constants', 'Types', 'Deprecated'] as const;
+export type Kind = (typeof KINDS)[number];
+
+type Callable = ts.SignatureDeclaration & { readonly body?: ts.Node | undefined };
+
+export function kindOf({ comment, declarations }: Exported): Kind {
+  // An export is current if only one of its overloads is deprecated.
+  if (/@deprecated\b/.test(comment.split('*/')[0]!)) return 'Deprecated';
+  if (declarations.some(ts.isFunctionDeclaration)) return 'Functions';
+  if (declarations.some(ts.isClassDeclaration)) return 'Classes';
+  return declarations.some(ts.isVariableStatement) ? 'Constants' : 'Types';
+}
+
+/** What follows the name, on one line: a function's first overload, a constructor, or an interface's bases. */
+export function shortSignature({ declarations }: Exported): string | undefined {
+  const call =
+    declarations.find(ts.isFunctionDeclaration) ??
+    publicMembers(declarations).find(ts.isConstructorDeclaration);
+  if (call) return oneLine(signature('', call, ''));
+  const bases = declarations.find(ts.isInterfaceDeclaration)?.heritageClauses?.[0];
+  return bases && oneLine(bases.getText());
+}
+
+/** The methods that a class or interface declares itself. */
+export function methodNames({ declarations }: Exported): string[] {
+  const methods = publicMembers(declarations).filter(
+    (each) => ts.isMethodDeclaration(each) || ts.isMethodSignature(each),
+  );
+  const current = methods.filter((each) => !/@deprecated\b/.test(commentOf(each)));
+  return [...new Set(current.flatMap(({ name }) => (ts.isIdentifier(name) ? name.text : [])))];
+}
+
+/** The export as TypeScript. Members keep their doc comments. */
+export function declarationText({ name, declarations }: Exported): string {
+  const texts = withoutImplementations(declarations).map((node) => {
+    if (ts.isFunctionDeclaration(node)) return `${signature(`function ${name}`, node, '')};`;
+    if (ts.isVariableStatement(node)) {
+      return `const ${name}${typeOrValue(node.declarationList.declarations[0]!)};`;
+    }
+    const isBlock = ts.isClassDeclaration(node) || ts.isInterfaceDeclaration(node);
+    const text = isBlock ? blockText(node) : node.getText();
+    // An export may have another name than its declaration.
+    return text.replace(/^(?:export )?((?:abstract )?\w+) \w+/, `$1 ${name}`);
+  });
+  return texts.join('\n');
+}
+
+function blockText(node: ts.ClassDeclaration | ts.InterfaceDeclaration): string {
+  const head = node.getSourceFile().text.slice(node.getStart(), node.members.pos);
+  const lines = publicMembers([node]).flatMap((member) => [commentOf(member), memberText(member)]);
+  const body = lines.filter(Boolean).map((line) => `\n  ${line}`);
+  return `${head}${body.join('')}${body.length > 0 ? '\n' : ''}}`;
+}
+
+function memberText(member: ts.ClassElement | ts.TypeElement): string {
+  if (!ts.isClassElement(member)) return member.getText();
+  const modifiers = (ts.canHaveModifiers(member) ? (ts.getModifiers(member) ?? []) : [])
+    .map((each) => each.getText())
+    .filter((word) => !['async', 'override', 'declare'].includes(word));
+  const accessor = ts.isGetAccessor(member) ? ['get'] : ts.isSetAccessor(member) ? ['set'] : [];
+  const mark = (member as ts.PropertyDeclaration).questionToken ? '?' : '';
+  const name = (member.name?.getText() ?? 'constructor') + mark;
+  const head = [...modifiers, ...accessor, name].join(' ');
+  if (ts.isPropertyDeclaration(member)) return `${head}${typeOrValue(member)};`;
+  return `${signature(head, member as Callable, '  ')};`;
+}
+
+function publicMembers(nodes: readonly ts.Statement[]): (ts.ClassElement | ts.TypeElement)[] {
+  return nodes.flatMap((node) => {
+    if (!ts.isClassDeclaration(node) && !ts.isInterfaceDeclaration(node)) return [];
+    return withoutImplementations<ts.ClassElement | ts.TypeElement>(node.members).filter(
+      (member) =>
+        !ts.isClassStaticBlockDeclaration(member) &&
+        !ts.isSemicolonClassElement(member) &&
+        !/^#|^\[Symbol\.hasInstance/.test(member.name?.getText() ?? '') &&
+        !(ts.getCombinedModifierFlags(member) & ts.ModifierFlags.Private) &&
+        !isPrivate({ comment: commentOf(member) }),
+    );
+  });
+}
+
+/** The signature that implements overloads is not one that a caller can use. */
+function withoutImplementations<Node extends ts.Node>(nodes: readonly Node[]): Node[] {
+  const nameOf = (node: ts.Node): string | undefined => (node as Callable).name?.getText();
+  return nodes.filter((node, index) => {
+    const previous = nodes[index - 1];
+    const followsOverload =
+      previous?.kind === node.kind && nameOf(previous) === nameOf(node) && !hasBody(previous);
+    return !(followsOverload && hasBody(node));
+  });
+}
+
+function hasBody(node: ts.Node): boolean {
+  return (node as Callable).body !== undefined;
+}
+
+function signature(head: string, call: Callable, indent: string): string {
+  const generics = call.typeParameters?.map((each) => each.getText()).join(', ');
+  const start = `${head}${generics ? `<${generics}>` : ''}(`;
+  const end = call.type ? `): ${call.type.getText()}` : ')';
+  const parameters = call.parameters.map(parameterText);
+  const line = start + parameters.join(', ') + end;
+  if (indent.length + line.length < MAX_COLUMNS || parameters.length === 0) return line;
+  return [start, ...parameters.map((each) => `  ${each},`), end].join(`\n${indent}`);
+}
+
+function parameterText(parameter: ts.ParameterDeclaration): string {
+  const { dotDotDotToken, name, questionToken, initializer, type } = parameter;
+  const shown = (dotDotDotToken ? '...' : '') + (ts.isIdentifier(name) ? name.text : 'options');
+  if (type === undefined) return shown + typeOrValue(parameter);
+  return `${shown}${questionToken || initializer ? '?' : ''}: ${type.getText()}`;
+}
+
+/** Only a literal may lack a type. */
+function typeOrValue(node: { readonly type?: ts.Node; readonly initializer?: ts.Node }): string {
+  return node.type ? `: ${node.type.getText()}` : ` = ${node.initializer!.getText()}`;
+}
+
+function oneLine(code: string): string {
+  return code
+    .replace(/\/\*.*?\*\//gs, '')
+    .replace(/\s+/g, ' ')
+    .replace(/(?<=[(<]) |,? (?=[)>])|;(?= \})/g, '');
+}

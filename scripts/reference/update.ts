@@ -1,0 +1,19 @@
+/** What `npm run reference` has to write. A test requires that it is nothing. */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { markdownFiles } from '../../apps/site/src/repository.ts';
+import { ROOT } from '../setup/workspace.mjs';
+import { type Package, read } from './api.ts';
+import { indexFile, indexPage } from './index-page.ts';
+import { withApiLinks } from './links.ts';
+
+/** The new text of each index and each page of the manual that is out of date, by file. */
+export function outdatedPages(packages: readonly Package[]): Map<string, string> {
+  const pages = [
+    ...packages.map((each) => [indexFile(each), indexPage(each)] as const),
+    ...markdownFiles(ROOT).map((file) => [file, withApiLinks(file, read(file), packages)] as const),
+  ];
+  return new Map(
+    pages.filter(([file, text]) => !existsSync(join(ROOT, file)) || read(file) !== text),
+  );
+}
