@@ -24,7 +24,13 @@ const OVERDUE_MS = 20;
 export class SharedTimer {
   readonly #clock: Source;
   readonly #delayMs: number;
-  readonly #fire: () => void;
+  readonly #callback: () => void;
+  readonly #fire = (): void => {
+    // Cancelling is not enough: a timer cannot be cancelled through another set of host functions.
+    if (!this.#isPending) return;
+    this.cancel();
+    this.#callback.call(undefined);
+  };
   /** Undefined if a user's clock returns no handle. Such a timer fires, and is then ignored. */
   readonly #original: { cancel(): void } | undefined;
   #backup: { cancel(): void } | undefined;
@@ -35,12 +41,7 @@ export class SharedTimer {
   constructor(clock: Source, delayMs: number, fire: () => void) {
     this.#clock = clock;
     this.#delayMs = delayMs;
-    this.#fire = () => {
-      // Cancelling is not enough: a timer cannot be cancelled through another set of host functions.
-      if (!this.#isPending) return;
-      this.cancel();
-      fire();
-    };
+    this.#callback = fire;
     this.#setAtMs = clock.monotonic?.() ?? 0;
     this.#dueMs = this.#setAtMs + delayMs;
     this.#original = clock.setTimer(delayMs, this.#fire);

@@ -164,13 +164,17 @@ export function abortable(pending: PendingProposal, signal: AbortSignal): Pendin
   const { resolve, reject } = pending;
   const abort = (): void => reject(signal.reason);
   onAbort(signal, abort);
-  pending.resolve = (result) => {
+  // V8 allocates a function literal that is assigned to a property in the old generation, where it
+  // would keep the command alive until a full collection. So these are named first.
+  const resolveAndRelease = (result: Uint8Array): void => {
     offAbort(signal, abort);
     resolve(result);
   };
-  pending.reject = (reason) => {
+  const rejectAndRelease = (reason: unknown): void => {
     offAbort(signal, abort);
     reject(reason);
   };
+  pending.resolve = resolveAndRelease;
+  pending.reject = rejectAndRelease;
   return pending;
 }
