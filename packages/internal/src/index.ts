@@ -92,7 +92,13 @@ export {
   sharedByCopies,
 } from './copies.ts';
 export { byteString, fromBase64, toBase64, toBase64Url } from './encoding/base64.ts';
-export { nextPool, pooledBytes, pooledCopy } from './encoding/byte-pool.ts';
+export {
+  canSharePools,
+  newPool,
+  pooledBytes,
+  pooledCopy,
+  privateBytes,
+} from './encoding/byte-pool.ts';
 export { ByteReader, ByteWriter, grow } from './encoding/bytes.ts';
 export { crc32 } from './encoding/crc32.ts';
 export { decimalText, floorOf, parseDecimal, signedBigEndian } from './encoding/decimal.ts';

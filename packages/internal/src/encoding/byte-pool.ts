@@ -2,9 +2,13 @@
  * Allocates small byte arrays from a shared pool, as Node does for its buffers. An `ArrayBuffer` of
  * its own costs a small value more time in allocation and garbage collection than its processing.
  *
- * Invariants: no byte is handed out twice. A pool cannot be transferred to another thread, which
- * would empty every value in it, including writes that are still queued; a runtime that cannot
- * prevent that gets no pool. A value that is kept for long keeps its whole pool alive.
+ * Detaching a pool would empty every value in it, including writes that are still queued. Pools are
+ * therefore marked as untransferable. On older runtimes, such as Node 20, that mark stops only
+ * `postMessage`, and a byte stream still detaches the buffer of a chunk. There, only
+ * {@link privateBytes} uses the pool, and each value that can reach a user has its own buffer.
+ *
+ * Invariants: no byte is handed out twice. No user receives a view of a pool that can be detached.
+ * Cost: a value that is kept for long keeps its whole pool alive.
  */
 
 interface Threads {
@@ -17,27 +21,24 @@ interface Host {
   };
 }
 
+/** The part of ES2024's `ArrayBuffer` that Node 20 lacks. */
+type ResizableBuffers = new (
+  length: number,
+  options: { maxByteLength: number },
+) => { transfer?(length: number): unknown };
+
 const MAX_POOLED_BYTES = 512;
 const POOL_BYTES = 8192;
 
 let pool: ArrayBuffer | undefined;
 let used = POOL_BYTES;
-let canPool = true;
 let threads: Threads | undefined;
+/** What the runtime refuses to do with a marked buffer. */
+let protection: 'nothing' | 'messages' | 'detaching' | undefined;
 
 /** Returns `length` zero bytes, whose `buffer` may hold other values too. */
 export function pooledBytes(length: number): Uint8Array {
-  if (length > MAX_POOLED_BYTES || !canPool) return new Uint8Array(length);
-  if (used + length >= (pool?.byteLength ?? 0)) {
-    pool = nextPool(pool, POOL_BYTES);
-    used = 0;
-    canPool = pool !== undefined;
-    if (!canPool) return new Uint8Array(length);
-  }
-  const bytes = new Uint8Array(pool!, used, length);
-  // Aligned to 8 bytes, so that callers can create wider typed views of a value.
-  used = (used + length + 7) & ~7;
-  return bytes;
+  return canSharePools() ? privateBytes(length) : new Uint8Array(length);
 }
 
 export function pooledCopy(value: Uint8Array): Uint8Array {
@@ -48,27 +49,54 @@ export function pooledCopy(value: Uint8Array): Uint8Array {
 }
 
 /**
- * Returns the buffer that follows the pool `previous`, or `undefined` if values must not share one.
- *
- * The byte streams of Node 20 detach even an untransferable buffer, including Node's own pool of
- * `Buffer`s. A detached pool has no length, and shows that this program does that, so it ends pooling.
+ * Like {@link pooledBytes}, but pooled on more runtimes. Neither the result nor a view of it may be
+ * handed to a user. It may be lent to a store or a file.
  */
-export function nextPool(
-  previous: ArrayBuffer | undefined,
-  bytes: number,
-): ArrayBuffer | undefined {
-  if (previous?.byteLength === 0) return undefined;
-  const next = new ArrayBuffer(bytes);
-  return preventTransfer(next) ? next : undefined;
+export function privateBytes(length: number): Uint8Array {
+  protection ??= probeProtection();
+  if (length > MAX_POOLED_BYTES || protection === 'nothing') return new Uint8Array(length);
+  if (used + length >= POOL_BYTES) {
+    pool = newPool(POOL_BYTES);
+    used = 0;
+  }
+  const bytes = new Uint8Array(pool!, used, length);
+  // Aligned to 8 bytes, so that callers can create wider typed views of a value.
+  used = (used + length + 7) & ~7;
+  return bytes;
 }
 
-function preventTransfer(buffer: ArrayBuffer): boolean {
+/** Whether values that are handed to users may share a buffer from {@link newPool}. */
+export function canSharePools(): boolean {
+  protection ??= probeProtection();
+  return protection === 'detaching';
+}
+
+/** Returns a buffer that is marked as untransferable. Call {@link canSharePools} first. */
+export function newPool(bytes: number): ArrayBuffer {
+  const buffer = new ArrayBuffer(bytes);
+  threads!.markAsUntransferable(buffer);
+  return buffer;
+}
+
+/**
+ * The probe must not detach its buffer: the first detached buffer slows all typed arrays of the
+ * thread. So it asks for a transfer beyond the buffer's maximum length, which always fails. A buffer
+ * that cannot be detached fails earlier, with a `TypeError` instead of a `RangeError`.
+ */
+function probeProtection(): NonNullable<typeof protection> {
+  const probe = new (ArrayBuffer as ResizableBuffers)(0, { maxByteLength: 0 });
   try {
-    threads ??= (globalThis as Host).process?.getBuiltinModule?.('node:worker_threads');
-    threads?.markAsUntransferable(buffer);
-    return threads !== undefined;
+    threads = (globalThis as Host).process?.getBuiltinModule?.('node:worker_threads');
+    if (threads === undefined) return 'nothing';
+    threads.markAsUntransferable(probe);
   } catch {
     // Another runtime may have the module without this function.
-    return false;
+    return 'nothing';
   }
+  try {
+    probe.transfer?.(1);
+  } catch (error) {
+    if ((error as Error).name === 'TypeError') return 'detaching';
+  }
+  return 'messages';
 }

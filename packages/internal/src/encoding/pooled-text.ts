@@ -1,5 +1,5 @@
 /** Encodes short text into the byte pool, because `TextEncoder.encode` allocates a buffer per call. */
-import { pooledBytes } from './byte-pool.ts';
+import { privateBytes } from './byte-pool.ts';
 
 /** Up to this length, a loop is faster than a call of the platform's encoder. */
 const LOOP_LENGTH = 32;
@@ -7,11 +7,11 @@ const POOLED_LENGTH = 500;
 
 const encoder = /* @__PURE__ */ new TextEncoder();
 
-/** Returns `headroom` zero bytes, followed by `text` in UTF-8. */
+/** Returns `headroom` zero bytes, followed by `text` in UTF-8, under the rules of `privateBytes`. */
 export function pooledText(text: string, headroom = 0): Uint8Array {
   if (text.length <= POOLED_LENGTH) {
     // Assumes ASCII, which has one byte per code unit.
-    const bytes = pooledBytes(headroom + text.length);
+    const bytes = privateBytes(headroom + text.length);
     if (copyAscii(text, bytes, headroom)) return bytes;
   }
   const encoded = encoder.encode(text);

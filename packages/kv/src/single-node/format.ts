@@ -1,5 +1,5 @@
 /** The keys and records of a single-node store. See docs/format.md. */
-import { byteString, crc32, pooledBytes, prefixedKey } from '@ds/internal';
+import { byteString, crc32, prefixedKey, privateBytes } from '@ds/internal';
 import { showKey } from '../bytes.ts';
 import { KvError } from '../errors.ts';
 import type { Entry, Version } from '../kv.ts';
@@ -89,7 +89,7 @@ export function versionOf(sequence: number, incarnation: number): Version {
 }
 
 export function encodeRecord(sequence: number, incarnation: number, value: Uint8Array): Uint8Array {
-  const bytes = pooledBytes(STAMP_BYTES + value.length);
+  const bytes = privateBytes(STAMP_BYTES + value.length);
   setUint48(bytes, 0, sequence);
   setUint48(bytes, 6, incarnation);
   bytes.set(value, STAMP_BYTES);

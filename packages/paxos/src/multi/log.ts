@@ -9,7 +9,7 @@
  * `Acceptor` serves all slots: its promise covers every slot, and its vote moves on with the log.
  * The log and the state machine reach the disk together. See docs/format.md.
  */
-import { pooledBytes } from '@ds/internal';
+import { privateBytes } from '@ds/internal';
 import type { KeyRange, Reader } from '@ds/storage';
 import type { Disk } from '../member/disk.ts';
 import { corrupt, encodeRecord, RecordReader } from '../member/records.ts';
@@ -156,7 +156,7 @@ export class Log {
 
   /** Big-endian, so that the engine appends slots in order. */
   #keyOf(slot: number): Uint8Array {
-    const key = pooledBytes(8);
+    const key = privateBytes(8);
     key[0] = dataPrefix(this.#head.generation) + 1;
     for (let at = 7, rest = slot; at > 0; at -= 1, rest = Math.floor(rest / 256)) key[at] = rest;
     return key;

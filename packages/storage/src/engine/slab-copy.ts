@@ -5,10 +5,10 @@
  * As with Node's `Buffer`, a retained copy keeps its entire 8 KiB slab alive. Long strings get
  * their own buffer, and tiny ones are allocated on the JavaScript heap.
  *
- * A slab cannot be transferred, which would empty every copy in it. Where `nextPool` cannot ensure
- * that, each copy gets a buffer of its own.
+ * Copies are handed to users, and detaching a slab would empty every copy in it. Where the runtime
+ * cannot prevent that, each copy gets a buffer of its own.
  */
-import { nextPool } from '@ds/internal';
+import { canSharePools, newPool } from '@ds/internal';
 
 const POOL_BYTES = 8192;
 const OWN_FROM_BYTES = 2048;
@@ -20,8 +20,7 @@ export const MAX_VIEW_COPY_BYTES = 256;
 
 let pool: ArrayBuffer | undefined;
 let poolView: DataView | undefined;
-let used = 0;
-let canPool = true;
+let used = POOL_BYTES;
 
 /**
  * Copies `source[start, end)`. The result may share its `buffer` with other copies.
@@ -47,7 +46,9 @@ export function copyOfViewed(
   end: number,
 ): Uint8Array {
   const length = end - start;
-  if (length <= HEAP_UP_TO_BYTES || length > MAX_VIEW_COPY_BYTES) return copyOf(source, start, end);
+  if (length <= HEAP_UP_TO_BYTES || length > MAX_VIEW_COPY_BYTES || !canSharePools()) {
+    return copyOf(source, start, end);
+  }
   const at = allocate(length);
   poolView ??= new DataView(pool!);
   copyBetween(view, start, poolView, at, length);
@@ -72,16 +73,15 @@ export function readTarget(length: number): Uint8Array {
 }
 
 function fromPool(length: number): Uint8Array {
+  if (!canSharePools()) return new Uint8Array(new ArrayBuffer(length));
   const at = allocate(length);
   return new Uint8Array(pool!, at, length);
 }
 
 /** Returns the offset of `length` free bytes in `pool`, which it may replace. */
 function allocate(length: number): number {
-  if (!canPool || used + length >= (pool?.byteLength ?? 0)) {
-    const next = canPool ? nextPool(pool, POOL_BYTES) : undefined;
-    canPool = next !== undefined;
-    pool = next ?? new ArrayBuffer(length);
+  if (used + length >= POOL_BYTES) {
+    pool = newPool(POOL_BYTES);
     poolView = undefined;
     used = 0;
   }

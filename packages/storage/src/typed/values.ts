@@ -8,8 +8,8 @@ import {
   jsonText,
   messageOf,
   oneOf,
-  pooledBytes,
   pooledText,
+  privateBytes,
   show,
   type Validator,
 } from '@ds/internal';
@@ -62,7 +62,7 @@ export function encodeValue(encoding: Encoding, value: unknown): Uint8Array {
     throw invalidValue('a value must be well-formed Unicode, got a lone surrogate');
   }
   if (encoding === 'bytes' && value instanceof Uint8Array) {
-    const stored = pooledBytes(value.length + 1);
+    const stored = privateBytes(value.length + 1);
     stored.set(value);
     stored[value.length] = TAGS.bytes;
     return stored;

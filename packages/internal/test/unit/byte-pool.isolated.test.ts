@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { pooledBytes, pooledCopy, pooledText } from '../../src/index.ts';
+import { pooledBytes, pooledCopy, pooledText, privateBytes } from '../../src/index.ts';
 
 it('pooled arrays start as zeros and never overlap', () => {
   const arrays = Array.from({ length: 200 }, (_, i) => pooledBytes(i * 3));
@@ -16,10 +16,27 @@ it('a transfer of one array to another thread empties no other', () => {
   try {
     structuredClone(buffer, { transfer: [buffer] });
   } catch (error) {
-    // Node 20 copies the buffer instead.
+    // A runtime that protects the pool refuses the transfer.
     expect(error).toMatchObject({ name: 'DataCloneError' });
   }
-  expect(arrays).toEqual(Array(3).fill(Uint8Array.of(1, 2)));
+  expect(arrays.toSpliced(1, 1)).toEqual(Array(2).fill(Uint8Array.of(1, 2)));
+});
+
+it('a byte stream that takes one array empties no other', () => {
+  const arrays = [
+    privateBytes(100),
+    pooledBytes(100),
+    pooledBytes(100),
+    pooledText('a'.repeat(100)),
+  ];
+  const chunk = arrays.splice(1, 1)[0] as Uint8Array<ArrayBuffer>;
+  try {
+    new ReadableStream({ type: 'bytes', start: (bytes) => bytes.enqueue(chunk) });
+  } catch (error) {
+    // A runtime that protects the pool refuses the chunk.
+    expect(error).toMatchObject({ name: 'TypeError' });
+  }
+  expect(arrays.map(({ length }) => length)).toEqual([100, 100, 100]);
 });
 
 it('pooled arrays are aligned for wider typed views', () => {

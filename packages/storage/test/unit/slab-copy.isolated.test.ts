@@ -1,4 +1,5 @@
-/** A detached slab ends pooling in the whole process, so these tests need a process of their own. */
+/** A detached buffer slows every typed array of its process, so these tests have their own. */
+import { canSharePools } from '@ds/internal';
 import { expect, it } from 'vitest';
 import { copyOf, copyOfViewed, readTarget } from '../../src/engine.ts';
 
@@ -25,16 +26,18 @@ function stream(value: Uint8Array<ArrayBuffer>): void {
   attempt(() => new ReadableStream({ type: 'bytes', start: (bytes) => bytes.enqueue(value) }));
 }
 
-it('copies share a slab, and transferring one to a thread empties no other', () => {
-  const values = copies();
-  expect(new Set(values.map(({ buffer }) => buffer)).size).toBeLessThanOrEqual(2);
-  attempt(() => structuredClone(values[4], { transfer: [values[4]!.buffer] }));
-  expect(values).toEqual(Array(9).fill(source));
+it('copies share a slab exactly if the runtime cannot detach it', () => {
+  const buffers = new Set(copies().map(({ buffer }) => buffer));
+  expect(buffers.size <= 2).toBe(canSharePools());
 });
 
-it('after a byte stream has taken one copy, no later one can empty another', () => {
-  stream(copies().at(-1)!);
-  const values = copies();
-  stream(values[4]!);
-  expect(values.toSpliced(4, 1)).toEqual(Array(8).fill(source));
+it.each([
+  ['a thread', (value) => attempt(() => structuredClone(value, { transfer: [value.buffer] }))],
+  ['a byte stream', stream],
+] satisfies [string, typeof stream][])('giving one copy to %s empties no other', (_, give) => {
+  for (const given of [3, 4, 5]) {
+    const values = copies();
+    give(values[given]!);
+    expect(values.toSpliced(given, 1)).toEqual(Array(8).fill(source));
+  }
 });
