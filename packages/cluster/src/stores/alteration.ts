@@ -1,6 +1,7 @@
 /** The record of an alteration, and the definition that it leads to. Pure. */
 import { anything, checkOptions, type Fields, oneOf, validator } from '@ds/internal';
 import type { AlterationInfo, StoreChanges } from '../interfaces/store.ts';
+import { messageOf } from '../member/polling.ts';
 import type { StoreRecord } from './catalog-records.ts';
 import { checkDefinition, type Definition } from './definition.ts';
 
@@ -77,8 +78,14 @@ const CHANGES: Fields<StoreChanges> = {
 
 export function checkChanges(given: unknown): StoreChanges {
   const changes = checkOptions<StoreChanges>('alter: the changes', given as StoreChanges, CHANGES);
-  if (Object.keys(changes).length > 0) return structuredClone(changes);
-  throw new TypeError(`alter: the changes must set one of ${Object.keys(CHANGES).join(', ')}`);
+  if (Object.keys(changes).length === 0) {
+    throw new TypeError(`alter: the changes must set one of ${Object.keys(CHANGES).join(', ')}`);
+  }
+  try {
+    return structuredClone(changes);
+  } catch (cause) {
+    throw new TypeError(`alter: the changes must be plain data: ${messageOf(cause)}`, { cause });
+  }
 }
 
 /** @throws {TypeError | RangeError} for a definition that cannot work */

@@ -27,6 +27,7 @@ import { openQueue } from '../../src/services.ts';
 import { freeAddress } from '../free-address.ts';
 import type { Request } from './application.ts';
 import { Application, buildPrograms, OUT } from './applications.ts';
+import { collect, outcomesOn } from './member-suite.ts';
 
 const MODULE = join(OUT, 'beside-member.js');
 const PATIENT = { timeout: 120_000 };
@@ -51,11 +52,16 @@ async function open(folder: string, more: Partial<OpenClusterOptions> = {}): Pro
   return cluster;
 }
 
-async function collect<T>(items: AsyncIterable<T>): Promise<T[]> {
-  const all: T[] = [];
-  for await (const item of items) all.push(item);
-  return all;
-}
+it('every call has the same outcome with a thread as without one', async () => {
+  const expected = await outcomesOn(await open('suite', { thread: false }));
+  expect(expected).toMatchObject({
+    'a queue': { value: 'job' },
+    'a conflict': { code: 'CLUSTER_CONFLICT' },
+    'get after close': { code: 'CLUSTER_CLOSED' },
+  });
+  const actual = await outcomesOn(await open('threaded-suite'));
+  expect(actual).toEqual(expected);
+});
 
 it('applications that block for 3 s cause no election, and the calls of others go on', async () => {
   const members = { a: await freeAddress(), b: await freeAddress(), c: await freeAddress() };

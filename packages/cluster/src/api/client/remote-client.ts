@@ -45,7 +45,7 @@ export interface RemoteClientOptions {
   /** Closed together with the client. */
   readonly transport: Transport;
   readonly clock: Clock;
-  /** For the journal and the services, which store wall times. @default clock */
+  /** For the journal, the stores and the services, which store wall times. @default clock */
   readonly agreedClock?: Clock | undefined;
   /** A number in [0, 1). @default Math.random */
   readonly random?: (() => number) | undefined;
@@ -79,6 +79,7 @@ export class RemoteClient extends ClusterApi {
   readonly #admission: Admission | undefined;
   readonly #hasGrants: boolean;
   readonly #clock: Clock;
+  readonly #agreedClock: Clock;
   readonly #random: () => number;
   readonly #onProblem: (problem: string) => void;
   readonly #zone: string | undefined;
@@ -123,6 +124,7 @@ export class RemoteClient extends ClusterApi {
     this.#admission = admission;
     this.#hasGrants = hasGrants;
     this.#clock = clock;
+    this.#agreedClock = agreedClock ?? clock;
     this.#random = random;
     this.#servers = options.servers;
     this.#onProblem = onProblem;
@@ -164,7 +166,7 @@ export class RemoteClient extends ClusterApi {
     const { ClientStores } = this.#storesModule!;
     this.#stores ??= new ClientStores({
       transport: this.#transport,
-      clock: this.#clock,
+      clock: this.#agreedClock,
       random: this.#random,
       servers: () => this.#servers,
       onProblem: this.#onProblem,

@@ -5,6 +5,7 @@
 import {
   argument,
   callable,
+  checkOptions,
   invokeSafely,
   isPlainObject,
   signal as signalKind,
@@ -19,7 +20,11 @@ export interface Forwarded {
 /** Splits the options of the method `who` into what is sent and what stays. */
 export function splitOptions(who: string, options: unknown = {}): [unknown, CallContext] {
   const isObject = isPlainObject(options) || Object(options).signal !== undefined;
-  if (!isObject) return [options, {}];
+  if (!isObject) {
+    // The clone of a signal or a promise would pass for an empty object of options.
+    if (Object.keys(Object(options)).length === 0) checkOptions(who, options as object, {});
+    return [options, {}];
+  }
   const { signal, onProgress, ...sent } = options as CallContext;
   if (signal !== undefined) argument(`${who}: signal`, signal, signalKind);
   if (onProgress === undefined) return [sent, { signal }];

@@ -26,7 +26,8 @@ export function objectsBridge(
   const call = async <T>(method: string, leading: unknown[], given: unknown): Promise<T> => {
     const [options, context] = splitOptions(method, given);
     const name = method === 'get' || method === 'upload' ? `objects.${method}` : 'objects.call';
-    return calls.call(name, { store, method, leading, options } satisfies ObjectsCall, context);
+    const request: ObjectsCall = { store, method, leading, options };
+    return calls.call<T>(name, request, context).catch(asObjectsError);
   };
   const close = async (): Promise<void> => {};
   return {
@@ -77,6 +78,13 @@ export function objectsBridge(
     close,
     [Symbol.asyncDispose]: close,
   };
+}
+
+/** Without a thread, the store is closed together with its member, and says so itself. */
+async function asObjectsError(cause: unknown): Promise<never> {
+  if (Object(cause).code !== 'CLUSTER_CLOSED') throw cause;
+  const { ObjectsError } = await import('@ds/objects');
+  throw new ObjectsError('OBJECTS_CLOSED', 'the object store is closed', { cause });
 }
 
 async function concatenate(body: AsyncIterable<Uint8Array>, length: number): Promise<Uint8Array> {

@@ -22,6 +22,7 @@ import { ID_DIGITS, refuseSecret, TOKENS, tokenText } from '../../member/access/
 import { hashOf, type Token, type TokenRecord } from '../../member/access/token-table.ts';
 import { until, within } from '../../member/polling.ts';
 import { FIRST_RELEASE, firstVersionWith } from '../../releases/features.ts';
+import { serviceContexts } from '../../services/service-context.ts';
 import { whyUnenforceable } from '../../stores/authorize-stores.ts';
 import { membersBefore } from '../../stores/control-plane/placement.ts';
 import type { StoreHost } from '../../stores/host/host.ts';
@@ -120,7 +121,7 @@ export class ClusterTokens implements Tokens {
         hash: hashOf(token),
         sealKey: randomBytes(16).toString('hex'),
         grants: [...new Set(grants)],
-        createdAtMs: host.parts.clock.now(),
+        createdAtMs: host.parts.agreedClock.now(),
       };
     });
     return token;
@@ -128,6 +129,7 @@ export class ClusterTokens implements Tokens {
 
   async list(options?: WaitOptions): Promise<TokenInfo[]> {
     const { signal } = checkOptions('list', options, { signal: signalKind });
+    serviceContexts.get(this.#cluster)?.closed.throwIfAborted();
     await this.#access.parts.node.readIndex({ signal });
     return this.#access.tokens.all().map(({ record }) => infoOf(record));
   }
@@ -163,7 +165,7 @@ export class ClusterTokens implements Tokens {
   async revoke(name: string, options?: WaitOptions): Promise<void> {
     await this.#change('revoke', name, [], options, async (former, host) => {
       if (former?.revokedAtMs !== undefined) return former;
-      return { ...valid(name, former), grants: [], revokedAtMs: host.parts.clock.now() };
+      return { ...valid(name, former), grants: [], revokedAtMs: host.parts.agreedClock.now() };
     });
   }
 
