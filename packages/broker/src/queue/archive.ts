@@ -19,8 +19,10 @@
 import { word } from '@ds/internal';
 import type { JournalRecord } from '@ds/journal';
 import { codeOf } from '../session.ts';
+import { DUPLICATE_KEPT_MS } from './job-transitions.ts';
 import type { QueueLog } from './log.ts';
 import { readArchived, readDuplicate, type StoredJob } from './records.ts';
+import { MAX_SKEW_MS, type Scheduler } from './scheduler.ts';
 
 const NEVER = Number.POSITIVE_INFINITY;
 const recordId = /* @__PURE__ */ word(128);
@@ -28,16 +30,27 @@ const recordId = /* @__PURE__ */ word(128);
 /** A job, and the version of its record. */
 export type Archived = readonly [version: number, job: StoredJob];
 
+/** When the retention of a record began, and how long it lasts. */
+function retentionOf(record: JournalRecord): { fromMs: number; forMs: number } {
+  const duplicate = readDuplicate(record);
+  if (duplicate)
+    return { fromMs: duplicate.keepUntil - DUPLICATE_KEPT_MS, forMs: DUPLICATE_KEPT_MS };
+  const { keepUntil = 0, finishedAt = 0 } = readArchived(record)?.state ?? {};
+  return { fromMs: finishedAt, forMs: keepUntil - finishedAt };
+}
+
 export class Archive {
   readonly #log: QueueLog;
+  readonly #scheduler: Scheduler;
   /**
    * What the last removal of expired jobs from the archive found: how many jobs had been archived
    * in total, and the earliest time at which a job's retention ends.
    */
   #trimmed = { count: 0, keepUntil: NEVER, atMs: Number.NEGATIVE_INFINITY };
 
-  constructor(log: QueueLog) {
+  constructor(log: QueueLog, scheduler: Scheduler) {
     this.#log = log;
+    this.#scheduler = scheduler;
   }
 
   /** Whether the queue had archived a job when the backlog was last updated. */
@@ -93,7 +106,12 @@ export class Archive {
     return Math.max(dueInMs, atMs + intervalMs - monotonicMs);
   }
 
-  /** Removes the records before the first job whose retention has not ended. */
+  /**
+   * Removes the records before the first job whose retention has not ended.
+   *
+   * A record that a wrong clock has dated in the future would keep all later ones until its date.
+   * It is at least as old as the next record, so that one's age decides on both.
+   */
   async trim(signal: AbortSignal): Promise<void> {
     const log = this.#log;
     const { wallMs, monotonicMs: atMs } = log.now();
@@ -101,20 +119,34 @@ export class Archive {
     // Stands if the trim fails, so that it is repeated after the interval.
     this.#trimmed = { count, keepUntil: wallMs, atMs };
     let expired: JournalRecord | undefined;
+    /** The longest retention among the misdated records after `expired`. */
+    let misdatedMs: number | undefined;
     for await (const record of this.#records(undefined, 2)) {
-      const keepUntil = (readArchived(record)?.state ?? readDuplicate(record))?.keepUntil ?? 0;
-      if (keepUntil > wallMs || signal.aborted) {
+      const { fromMs, forMs } = retentionOf(record);
+      if (fromMs > wallMs + MAX_SKEW_MS && !signal.aborted) {
+        misdatedMs = Math.max(misdatedMs ?? 0, forMs);
+        continue;
+      }
+      const keepUntil = fromMs + Math.max(misdatedMs ?? 0, forMs);
+      if (keepUntil > wallMs || signal.aborted || !(await this.#hasPassed(keepUntil, record))) {
         if (expired) await log.retain(log.archive, record.version);
         this.#trimmed = { count, keepUntil, atMs };
         return;
       }
-      expired = record;
+      [expired, misdatedMs] = [record, undefined];
     }
-    if (expired?.type === 'job') {
+    if (expired?.type === 'job' && misdatedMs === undefined) {
       await log.endArchive();
       await log.retain(log.archive, expired.version + 1);
     } else if (expired) await log.retain(log.archive, expired.version);
     this.#trimmed = { count, keepUntil: NEVER, atMs };
+  }
+
+  /** Whether the journal's clock agrees that `wallMs` has passed. This process's may be ahead. */
+  async #hasPassed(wallMs: number, { recordedAt }: JournalRecord): Promise<boolean> {
+    if (wallMs <= recordedAt + MAX_SKEW_MS) return true;
+    await this.#scheduler.calibrate();
+    return wallMs <= this.#scheduler.timeAt(this.#log.now());
   }
 
   #retained(record: JournalRecord): StoredJob | undefined {

@@ -166,7 +166,8 @@ export class Committer {
     const hasSettledAll = decision.hasRoom;
     const onCommit = extra(decision, now);
     // Expiry applies `maxAttempts`, which a process without workers may not have configured.
-    if (hasWorkers && hasSettledAll) decision.expire();
+    if (hasWorkers && hasSettledAll)
+      decision.expire(scheduler.needsCalibration(now) ? 0 : scheduler.timeAt(now));
     if (hasWorkers && mayGrant) scheduler.fire(decision, now);
     const grants = mayGrant ? this.#grant(decision, turn) : [];
     if (hasWorkers) decision.archive();

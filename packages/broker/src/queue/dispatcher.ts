@@ -116,7 +116,7 @@ export class Dispatcher implements WorkerHost {
     this.clock = clock;
     this.policy = policy;
     this.log = log;
-    this.archive = new Archive(log);
+    this.archive = new Archive(log, scheduler);
     this.pool = pool;
     this.scheduler = scheduler;
     this.totals = pool.totals;
@@ -571,7 +571,7 @@ export class Dispatcher implements WorkerHost {
     const dueInMs = Math.min(
       (delayed.first(1)[0]?.rank ?? never) - now.wallMs,
       // Completed jobs are removed in batches.
-      (completed.first(1)[0]?.rank ?? never) - now.wallMs + leaseMs,
+      (completed.first(1)[0]?.rank ?? never) - this.scheduler.timeAt(now) + leaseMs,
       this.scheduler.dueInMs(now),
       this.#trimArchive(),
     );

@@ -80,7 +80,7 @@ const MAX_APPEND_BYTES = 950_000;
 const MAX_OUTCOME_BYTES = 150_000;
 const ARCHIVE_RECORD_BYTES = 200;
 /** How long the id of a transaction's job leads to the job that it duplicated. */
-const DUPLICATE_KEPT_MS = 600_000;
+export const DUPLICATE_KEPT_MS = 600_000;
 
 const NEW: JobState = { attempts: 0 };
 
@@ -303,13 +303,13 @@ export class Decision {
     return this.#remove.has(sequence) || this.#update.has(sequence);
   }
 
-  /** Ends the leases that have expired, and removes the completed jobs past their retention. */
-  expire(): void {
+  /** Ends the leases that have expired, and removes the completed jobs kept until `wallMs`. */
+  expire(wallMs: number): void {
     const { leased, completed } = this.#backlog;
     for (const { sequence } of leased.upTo(this.#now.monotonicMs, BATCH_JOBS)) {
       if (!this.isChanged(sequence)) this.#reclaim(this.#backlog.entry(sequence));
     }
-    for (const { sequence } of completed.upTo(this.#now.wallMs, 2 * BATCH_JOBS)) {
+    for (const { sequence } of completed.upTo(wallMs, 2 * BATCH_JOBS)) {
       this.#remove.add(sequence);
     }
   }

@@ -15,7 +15,7 @@ import { type Recurrence, type Submission, sizeOf } from './records.ts';
 type Next = (afterMs: number) => number | undefined;
 
 /** A wall clock that is further ahead of the journal's is not trusted. */
-const MAX_SKEW_MS = 60_000;
+export const MAX_SKEW_MS = 60_000;
 const CALIBRATION_MS = 600_000;
 /** Bounds the time that one decision spends on evaluating expressions. */
 const MAX_FIRINGS = 32;
@@ -100,9 +100,16 @@ export class Scheduler {
     return first ? first.rank - this.timeAt(now) : Number.POSITIVE_INFINITY;
   }
 
-  /** A schedule that seems long overdue may only show that this process's clock is wrong. */
+  /**
+   * A schedule, or the removal of a completed job, that seems long overdue may only show that this
+   * process's clock is wrong.
+   */
   needsCalibration(now: Instant): boolean {
-    return this.dueInMs(now) < -MAX_SKEW_MS && !this.#isCalibrated(now);
+    if (this.#isCalibrated(now)) return false;
+    const { completed } = this.#log.backlog;
+    const isRemovalLate =
+      completed.size > 0 && completed.first(1)[0]!.rank < now.wallMs - MAX_SKEW_MS;
+    return isRemovalLate || this.dueInMs(now) < -MAX_SKEW_MS;
   }
 
   /**

@@ -115,11 +115,6 @@ export class CompactedLog {
       const key = record.metadata?.key as string | undefined;
       if (key !== undefined) latest.set(key, record.version);
     }
-    const expiredAtMs = session.clock.now() - tombstoneMs;
-    const survives = ({ metadata, version: offset, data, recordedAt }: JournalRecord): boolean =>
-      metadata?.key === undefined ||
-      (latest.get(metadata.key as string) === offset &&
-        (data !== null || recordedAt > expiredAtMs));
     const id = `${version + 1}`;
     const stream = this.#streamOf(id);
     let [copied, removed, bytes] = [0, 0, 0];
@@ -131,6 +126,13 @@ export class CompactedLog {
     };
     if (!(await this.#write({ current, obsolete: [...obsolete, id] }, version))) return 0;
     await this.#delete(obsolete);
+    // That record tells the journal's time, in case this process's clock is ahead.
+    const begun = await session.last(`${TOPIC_STREAMS.compaction}/${this.#path}`);
+    const expiredAtMs = Math.min(session.clock.now(), begun?.recordedAt ?? 0) - tombstoneMs;
+    const survives = ({ metadata, version: offset, data, recordedAt }: JournalRecord): boolean =>
+      metadata?.key === undefined ||
+      (latest.get(metadata.key as string) === offset &&
+        (data !== null || recordedAt > expiredAtMs));
     try {
       for await (const record of this.#records(after, through, signal)) {
         if (!survives(record)) {

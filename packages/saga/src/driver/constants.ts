@@ -6,3 +6,6 @@ export const RETRY_MS = 1_000;
  * adjustment. This bounds the delay until a jump is noticed.
  */
 export const MAX_TIMER_MS = 600_000;
+
+/** If a worker's clock and the journal's are further apart, the earlier one is trusted. */
+export const MAX_SKEW_MS = 60_000;

@@ -27,7 +27,7 @@ import type { Definition } from '../definition/steps.ts';
 import { hasEventSubscribers, publishEvents } from '../diagnostics.ts';
 import { SagaError } from '../errors.ts';
 import { isRemoved } from '../journal-errors.ts';
-import { RETRY_MS } from './constants.ts';
+import { MAX_SKEW_MS, RETRY_MS } from './constants.ts';
 import type { Definitions } from './definitions.ts';
 import { GroupCommit, type Together } from './group-commit.ts';
 import { JournalIndex } from './journal-index.ts';
@@ -226,14 +226,21 @@ export class HistoryStore<Tx> {
     return new Promise((resolve) => this.#options.clock.setTimer(RETRY_MS, resolve));
   }
 
-  /** Returns the time at which the schedule `name` was first registered. */
+  /**
+   * Returns the time at which the schedule `name` was first registered. That is the journal's time,
+   * unless it was far ahead of the worker's, as it stays after a wrong clock has been corrected.
+   */
   async scheduledSince(name: string): Promise<number> {
-    const { journal } = this.#options;
+    const { journal, clock } = this.#options;
     const stream = `saga-schedule/${name}`;
-    const records = [{ type: 'begun', id: 'begun' }];
+    const records = [{ type: 'begun', id: 'begun', data: { atMs: Math.floor(clock.now()) } }];
     // The fixed record id makes the first of two concurrent workers win.
     await journal.append([{ stream, records }]);
-    for await (const [record] of journal.read({ stream, limit: 1 })) return record!.recordedAt;
+    for await (const [record] of journal.read({ stream, limit: 1 })) {
+      const { recordedAt, data } = record!;
+      const { atMs = recordedAt } = Object(data);
+      return recordedAt > atMs + MAX_SKEW_MS ? atMs : recordedAt;
+    }
     throw new Error(`the stream '${stream}' was deleted concurrently`);
   }
 

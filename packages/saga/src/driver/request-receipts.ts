@@ -125,7 +125,11 @@ export class Lanes<Tx> {
 
   async #trim(stream: string, version: number): Promise<void> {
     let fromVersion = version - KEPT_RECEIPTS + 1;
-    const sinceMs = Math.max(0, Math.floor(this.#clock.now()) - KEPT_MS);
+    // This worker's clock may be ahead of the journal's, which dates the receipts.
+    let nowMs = Math.floor(this.#clock.now());
+    for await (const [last] of this.#journal.read({ stream, reverse: true, limit: 1 }))
+      nowMs = Math.min(nowMs, last!.recordedAt);
+    const sinceMs = Math.max(0, nowMs - KEPT_MS);
     for await (const [recent] of this.#journal.read({ stream, sinceMs, limit: 1 }))
       fromVersion = Math.min(fromVersion, recent!.version);
     await this.#journal.retain(stream, { fromVersion });

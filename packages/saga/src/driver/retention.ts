@@ -16,6 +16,7 @@ import { type Clock, sleep } from '@ds/clock';
 import { backoffMs } from '@ds/internal';
 import type { JournalRecord } from '@ds/journal';
 import { SagaError } from '../errors.ts';
+import { MAX_SKEW_MS } from './constants.ts';
 import type { HistoryStore } from './history-store.ts';
 import type { Entry, RunIndex } from './run-index.ts';
 import { endOf, isSeal, type Seals } from './seals.ts';
@@ -45,6 +46,7 @@ export class Retention<Tx> {
   /** The number of calls that are about to reuse each id. */
   readonly #holds = new Map<string, number>();
   readonly #closing = new AbortController();
+  #sweptMs = 0;
   #nextMs = 0;
 
   constructor(options: RetentionOptions<Tx>) {
@@ -155,20 +157,31 @@ export class Retention<Tx> {
     const { index, clock, retentionMs, histories } = this.#options;
     const ended = { state: 'ended', owners: this.#options.owners() } as const;
     const nowMs = clock.now();
-    if (nowMs < this.#nextMs) return;
+    // A clock that was ahead during the last sweep must not postpone this one.
+    if (this.#sweptMs <= nowMs && nowMs < this.#nextMs) return;
+    this.#sweptMs = nowMs;
     this.#nextMs = nowMs + EVERY_MS;
     try {
-      const options = { ...ended, untilMs: nowMs - retentionMs, limit: BATCH_SIZE };
+      const untilMs = (await this.#confirmed(nowMs)) - retentionMs;
+      const options = { ...ended, untilMs, limit: BATCH_SIZE };
       let old = await index.list(options);
       // If an entire batch must be kept, moves on to the next one.
       while (old.length > 0 && (await this.#removeAll(old)) === 0) {
         old = await index.list({ ...options, after: old.at(-1) });
       }
       const [next] = await index.list({ ...ended, limit: 1 });
-      this.#nextMs = Math.max((next?.atMs ?? nowMs) + retentionMs, nowMs + EVERY_MS);
+      const oldestMs = Math.min(next?.atMs ?? nowMs, nowMs);
+      this.#nextMs = Math.max(oldestMs + retentionMs, nowMs + EVERY_MS);
     } catch (error) {
       histories.recordError(error);
     }
+  }
+
+  /** `nowMs`, or the time of a shared journal if that is far behind. Heartbeats keep it current. */
+  async #confirmed(nowMs: number): Promise<number> {
+    const { histories, isShared } = this.#options;
+    const journalMs = isShared ? (await histories.last())?.recordedAt : undefined;
+    return journalMs !== undefined && nowMs > journalMs + MAX_SKEW_MS ? journalMs : nowMs;
   }
 
   /** @returns the number of removed sagas */
