@@ -23,8 +23,6 @@ import { isTransient, messageOf } from './waiting.ts';
 
 export interface HostedRaftStoreParts extends Omit<RaftStoreParts, 'serve'> {
   readonly clock: Clock;
-  /** While false, nothing is deleted for its age, because `clock` may be ahead. @default true */
-  isClockConfirmed?(): boolean;
   readonly clientTransport: Transport | undefined;
   /** Undefined for a client that may do everything. The same object until its grants change. */
   rightsOf?(client: string): StoreRights | undefined;
@@ -79,7 +77,7 @@ export class HostedRaftStore {
         this.#janitors.get(server) ??
         new Janitor(server, router, committer, (error) => this.#report(error));
       this.#janitors.set(server, janitor);
-      if (!this.isStopping) janitor.tick(this.#parts.isClockConfirmed?.() ?? true);
+      if (!this.isStopping) janitor.tick();
       this.#relayOf(server)?.tick();
     }
   }

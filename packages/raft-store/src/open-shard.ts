@@ -17,6 +17,8 @@ export interface ShardParts {
   readonly incarnation?: number | undefined;
   /** The leader stamps commands with its time. */
   readonly clock: Clock;
+  /** How far `clock` may be ahead. Nothing is deleted for its age until that much later. @default 0 */
+  readonly unconfirmedMs?: (() => number) | undefined;
   readonly maxMessageBytes: number;
 }
 
@@ -31,7 +33,7 @@ export interface ShardReplica {
 }
 
 export async function openShard(parts: ShardParts): Promise<ShardReplica> {
-  const { groups, shard, members, incarnation, clock } = parts;
+  const { groups, shard, members, incarnation, clock, unconfirmedMs } = parts;
   const group = await groups.openMachine(parts.group, {
     members,
     incarnation,
@@ -39,7 +41,13 @@ export async function openShard(parts: ShardParts): Promise<ShardReplica> {
   });
   const { node, machine } = group;
   const messageBytes = Math.min(Math.floor(parts.maxMessageBytes), 2 ** 20);
-  const server = new ShardServer({ node, machine, clock, maxBytes: messageBytes - 320 });
+  const server = new ShardServer({
+    node,
+    machine,
+    clock,
+    unconfirmedMs,
+    maxBytes: messageBytes - 320,
+  });
   const kv = openLocalKv(server, raftKvGuarantees(messageBytes));
   const salvage = async (): Promise<BackendSnapshot> => {
     const replayed = await group.replayLog!();

@@ -58,7 +58,7 @@ export interface HostParts extends StoreSettings {
   readonly heartbeats: Channel<number>;
   readonly clock: Clock;
   /** For wall times that are stored, or compared with stored ones. See agreed-clock.ts. */
-  readonly agreedClock: Clock & { readonly isConfirmed: boolean };
+  readonly agreedClock: Clock & { readonly unconfirmedMs: () => number };
   readonly fitnessOf: (member: string) => Fitness;
   readonly random: () => number;
   /** Lets the slow syncs of a Raft group count against this member's fitness. */

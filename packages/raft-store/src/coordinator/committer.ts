@@ -65,6 +65,10 @@ export interface Contender {
  */
 export type Settlement = 'removed' | 'replaced' | 'kept';
 
+const KEYS_HELD = 'other transactions held its keys';
+const NOT_EXPIRED =
+  "an expired key was not deleted, because it is in use or no other member confirms the leader's clock";
+
 const UNKNOWN_CONFLICT: FailedCheck = { status: 'conflict' };
 
 export class Committer {
@@ -160,7 +164,7 @@ export class Committer {
           const waitedMs = claims.queuedMs - queuedMs;
           if (isPatient) call = { ...call, deadlineMs: call.deadlineMs + waitedMs };
         }
-        router.checkTime(call, 'other transactions held its keys');
+        router.checkTime(call, plan.checks[0]?.type === 'overdue' ? NOT_EXPIRED : KEYS_HELD);
       }
     } catch (error) {
       if (!(error instanceof UnindexableError)) throw error;

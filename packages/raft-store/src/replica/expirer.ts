@@ -55,7 +55,7 @@ export class Expirer {
       state.nextExpiryMs = Math.min(state.nextExpiryMs, this.#retry.fromMs);
       this.#retry = undefined;
     }
-    return state.counters.mayExpire && state.nextExpiryMs <= clock.now();
+    return state.counters.mayExpire && state.nextExpiryMs <= this.#server.confirmedMs();
   }
 
   /**
@@ -88,7 +88,7 @@ export class Expirer {
 
   /** Up to `limit` expired keys, and the entry of the expiry index that follows them. */
   #findDue(from: Key, limit: number): { due: Key[]; next: Key | undefined } {
-    const nowMs = this.#router.clock.now();
+    const nowMs = this.#server.confirmedMs();
     const due: Key[] = [];
     for (const entry of this.#server.machine.reader.range({ gte: bytesOf(from), lt: EXPIRY_END })) {
       const key = byteString(entry.key);

@@ -68,14 +68,12 @@ export class Janitor {
     this.#outcomesDueMs = router.clock.monotonic() + OUTCOME_INTERVAL_MS / 60;
   }
 
-  tick(isClockConfirmed: boolean): void {
+  tick(): void {
     const { machine, isLeader } = this.#server;
     const { state } = machine;
     const nowMs = this.#router.clock.monotonic();
     if (!isLeader || state.config === undefined || !machine.isSettled) return;
     this.#recoverOverdue(nowMs);
-    // The other tasks delete by the wall clock, which cannot be undone once that is corrected.
-    if (!isClockConfirmed) return;
     if (this.#expirer.isDue()) this.#start('expire', () => this.#expirer.run());
     if (this.#trimBeforeMs() !== undefined) this.#start('trim', () => this.#trim());
     else this.#trimMisdated(nowMs);
@@ -156,7 +154,7 @@ export class Janitor {
     const { isMoving, feed } = state.config!;
     if (logStart === logEnd || isMoving || isApplying) return undefined;
     if (feed === undefined) return Number.MAX_SAFE_INTEGER;
-    const beforeMs = Math.floor(this.#router.clock.now() - feed.retentionMs);
+    const beforeMs = Math.floor(this.#server.confirmedMs() - feed.retentionMs);
     const oldest = reader.get(changeKey(logStart));
     const slackMs = Math.min(5_000, feed.retentionMs / 10);
     return oldest && decode(readChange, oldest).timeMs < beforeMs - slackMs ? beforeMs : undefined;
@@ -231,7 +229,7 @@ export class Janitor {
   async #forgetOldOutcomes(): Promise<void> {
     const { state, reader } = this.#server.machine;
     const router = this.#router;
-    const beforeMs = router.clock.now() - OUTCOME_RETENTION_MS;
+    const beforeMs = this.#server.confirmedMs() - OUTCOME_RETENTION_MS;
     const old = [];
     for (const [part, { state: resolution, participants, timeMs }] of partRecords(reader)) {
       // A prepared part still awaits its outcome, and `resolveTransaction` may still ask for a

@@ -3,7 +3,8 @@
  *
  * The leader proposes a batch of operations to Raft without decoding it, under the coordinator's
  * session. It decodes the batch only if it may have to refuse operations: those that would overtake
- * a claim (claims.ts), and new prepares while a change of the configuration is waiting.
+ * a claim (claims.ts), new prepares while a change of the configuration is waiting, and expiries by a
+ * time that is not confirmed.
  *
  * A read waits for the parts that were prepared on its keys when it arrived: their transaction may
  * have been acknowledged already. It need not wait for later ones, so it cannot starve.
@@ -51,6 +52,8 @@ export interface ShardServerParts {
   readonly node: RaftNode;
   readonly machine: ShardMachine;
   readonly clock: Clock;
+  /** How far `clock` may be ahead. */
+  readonly unconfirmedMs?: (() => number) | undefined;
   /** The largest reply. */
   readonly maxBytes: number;
 }
@@ -93,6 +96,7 @@ export class ShardServer {
   /** The last tick at which this replica had nothing to relay, or its relay had advanced. */
   #relayProgress: { readonly end: number; readonly atMs: number };
   readonly #clock: Clock;
+  readonly #unconfirmedMs: () => number;
   readonly #maxBytes: number;
   readonly #claims = new Claims();
   /**
@@ -104,18 +108,24 @@ export class ShardServer {
   #lastProposal: Promise<unknown> = Promise.resolve();
   #draining = 0;
 
-  constructor({ node, machine, clock, maxBytes }: ShardServerParts) {
+  constructor({ node, machine, clock, unconfirmedMs = () => 0, maxBytes }: ShardServerParts) {
     this.node = node;
     this.machine = machine;
     this.waiters = new Waiters(clock);
     this.leader = node.status().leader;
     this.#clock = clock;
+    this.#unconfirmedMs = unconfirmedMs;
     this.#maxBytes = maxBytes;
     this.#relayProgress = { end: 0, atMs: clock.monotonic() };
     node.onChange(({ leader }) => {
       this.leader = leader;
       if (!this.isLeader) this.#claims.expire(Infinity, Infinity);
     });
+  }
+
+  /** The time by which data may be deleted for its age, which no correction of a clock can undo. */
+  confirmedMs(): number {
+    return this.#clock.now() - this.#unconfirmedMs();
   }
 
   get isLeader(): boolean {
@@ -243,7 +253,7 @@ export class ShardServer {
     const changesConfig = input.byte() === 1 && mayAdminister;
     const batch = input.bytes(input.remaining);
     if (changesConfig) await this.#drain();
-    const isScheduled = !this.#claims.isEmpty || this.#draining > 0;
+    const isScheduled = !this.#claims.isEmpty || this.#draining > 0 || this.#unconfirmedMs() > 0;
     const operations = isScheduled ? readBatch(batch, mayAdminister) : undefined;
     const refused = operations ? this.#overtaking(operations) : NO_POSITIONS;
     const timeMs = Math.max(1, Math.floor(this.#clock.now()));
@@ -278,6 +288,7 @@ export class ShardServer {
   #overtaking(operations: readonly Operation[]): number[] {
     return operations.flatMap((operation, position) => {
       if (operation.type !== 'commit') return [];
+      if (this.#expiresEarly(operation)) return [position];
       const isPrepare = (operation.transaction?.participants.length ?? 1) > 1;
       // The configuration can change only while no part is prepared, so new prepares must wait.
       if (isPrepare && this.#draining > 0) return [position];
@@ -288,6 +299,14 @@ export class ShardServer {
       if (operation.claim === BYPASS_CLAIMS) return [];
       return this.#claims.refuses(this.#footprintOf(operation), operation.claim) ? [position] : [];
     });
+  }
+
+  /** Whether `commit` would delete a key that has not expired by the confirmed time. */
+  #expiresEarly({ checks }: Commit): boolean {
+    if (checks[0]?.type !== 'overdue' || this.#unconfirmedMs() === 0) return false;
+    const { state, reader } = this.machine;
+    const confirmedMs = this.confirmedMs();
+    return checks.some(({ key }) => (state.item(reader, key)?.expiresAtMs ?? 0) > confirmedMs);
   }
 
   /**

@@ -18,8 +18,8 @@ it('a key is deleted although a pass began while its batch was waiting for the d
     return { status: 'committed' };
   };
   const expirer = new Expirer(
-    { machine, isLeader: true } as never,
-    { clock: { now: () => 10, monotonic: () => 0 }, begin: () => ({}) } as never,
+    { machine, isLeader: true, confirmedMs: () => 10 } as never,
+    { clock: { monotonic: () => 0 }, begin: () => ({}) } as never,
     { commit } as never,
   );
   const batch: { type: 'put'; key: Uint8Array; value: Uint8Array }[] = [];
@@ -53,8 +53,8 @@ function startShard(meanwhile = () => {}) {
     return apply(plan, 10);
   };
   const expirer = new Expirer(
-    { machine, isLeader: true } as never,
-    { clock: { now: () => 10, monotonic: () => 0 }, begin: () => ({}) } as never,
+    { machine, isLeader: true, confirmedMs: () => 10 } as never,
+    { clock: { monotonic: () => 0 }, begin: () => ({}) } as never,
     { commit } as never,
   );
   return { state, changes, machine, write, expirer };

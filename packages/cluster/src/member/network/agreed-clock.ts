@@ -37,6 +37,8 @@ export class AgreedClock implements Clock {
   readonly #self: string;
   readonly #samples = new Map<string, Sample>();
   #agreedOffsetMs: number | undefined;
+  /** See `unconfirmedMs`. */
+  #confirmedOffsetMs = Number.NEGATIVE_INFINITY;
   #hasPeers = false;
 
   constructor(local: Clock, self: string) {
@@ -52,13 +54,15 @@ export class AgreedClock implements Clock {
   }
 
   /**
-   * Whether data may be deleted by this time, which is so unless it may be ahead. Without a majority,
-   * some peer must report, and none may be behind. A single node has only its own clock.
+   * How far `now` is ahead of the time that peers have confirmed. Data may be deleted only by that
+   * time. Without a majority, it is the time of the peer that is furthest behind, also after that
+   * peer has fallen silent. Infinity until one has reported. A single node has only its own clock.
    */
-  get isConfirmed(): boolean {
-    if (this.isAgreed || !this.#hasPeers) return true;
-    return this.#samples.size > 0 && [...this.disputes().values()].every((aheadMs) => aheadMs > 0);
-  }
+  readonly unconfirmedMs = (): number => {
+    if (this.isAgreed || !this.#hasPeers) return 0;
+    const aheadMs = this.local.now() - this.local.monotonic() - this.#confirmedOffsetMs;
+    return aheadMs > CLOCK_TOLERANCE_MS ? aheadMs : 0;
+  };
 
   now(): number {
     const wallMs = this.local.now();
@@ -86,6 +90,8 @@ export class AgreedClock implements Clock {
     const agreeing = offsets.filter((offset) => Math.abs(offset - median) <= CLOCK_TOLERANCE_MS);
     if (this.#samples.size > 0) {
       if (agreeing.length * 2 > members.length) this.#agreedOffsetMs = median;
+      const ofPeers = [...this.#samples.values()].map(({ offsetMs }) => offsetMs);
+      this.#confirmedOffsetMs = this.#agreedOffsetMs ?? Math.min(...ofPeers);
       return;
     }
     // The calls of an isolated member wait, and take effect later with the times that they were given.

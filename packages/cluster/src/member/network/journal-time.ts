@@ -13,13 +13,16 @@ import { decodeCommand, encodeCommand } from '@ds/raft/coordination';
 import { withOverrides } from '../locks/deferred-joins.ts';
 import { type AgreedClock, CLOCK_TOLERANCE_MS } from './agreed-clock.ts';
 
-/** Returns a view of `node` that replaces a time too far ahead of the agreed time by that time. */
+/** Returns a view of `node` that replaces a time too far ahead of the confirmed time by that time. */
 export function limitingJournalTime(node: RaftNode, clock: AgreedClock): RaftNode {
   const [header] = encodeCommand({ kind: 'apply', command: new Uint8Array() });
   return withOverrides(node, {
     propose: (command, options) => {
-      const isLimited = command[0] === header && clock.isAgreed;
-      return node.propose(isLimited ? limited(command, clock.now()) : command, options);
+      if (command[0] !== header) return node.propose(command, options);
+      // Members ping each other when they connect, so a leader rarely lacks every peer's time.
+      const aheadMs = clock.unconfirmedMs();
+      const confirmedMs = clock.now() - (Number.isFinite(aheadMs) ? aheadMs : 0);
+      return node.propose(limited(command, confirmedMs), options);
     },
   });
 }

@@ -128,7 +128,7 @@ async function* sectionsOf(
   yield {
     type: 'manifest',
     cluster: clusterName,
-    createdAtMs: clock.now(),
+    createdAtMs: host.parts.agreedClock.now(),
     mayExpire: hasRaftStores(host),
     objectStores: hasObjects ? objectStores.length : undefined,
   };
@@ -186,7 +186,7 @@ async function* staleSectionsOf(
   yield {
     type: 'manifest',
     cluster: clusterName,
-    createdAtMs: clock.now(),
+    createdAtMs: host.parts.agreedClock.now(),
     mayExpire: hasRaftStores(host),
     objectStores: hasObjects ? objectStores.length : undefined,
   };

@@ -31,9 +31,9 @@ import { ClusterError } from '../../errors.ts';
 import type { Cluster, WaitOptions } from '../../interfaces/cluster.ts';
 import type { StoreDefinition, StoreInfo } from '../../interfaces/store.ts';
 import { type Bytes, invalid } from '../../member/state-backup/framing.ts';
+import { serviceContexts } from '../../services/service-context.ts';
 import { bytesOfRecord, type StoreRecord } from '../../stores/backup-source/record-pages.ts';
 import { isRaft } from '../../stores/definition.ts';
-import { storeHostOf } from '../../stores/lazy-stores.ts';
 import { type RestoreTargets, threadedMemberOf } from '../operated-member.ts';
 import { MEMBER } from './backup-stores.ts';
 import { hasTransactions } from './committed-records.ts';
@@ -173,7 +173,7 @@ export async function restoreStores(
   const threaded = threadedMemberOf(cluster);
   const { signal } = given;
   const { stores, objects } = threaded?.restoreTargets(signal) ?? restoreTargetsOf(cluster, signal);
-  const clock = threaded ? systemClock : (await storeHostOf(cluster)).parts.clock;
+  const clock = serviceContexts.get(cluster)?.clock ?? systemClock;
   return new Restore(stores, objects, clock, given).run();
 }
 

@@ -75,7 +75,9 @@ export class Planner {
 
   #isShrinkDue({ shrinksAtMs = Number.POSITIVE_INFINITY, alteration }: StoreRecord): boolean {
     const { agreedClock } = this.#host.parts;
-    return alteration === undefined && shrinksAtMs <= agreedClock.now() && agreedClock.isConfirmed;
+    return (
+      alteration === undefined && shrinksAtMs <= agreedClock.now() - agreedClock.unconfirmedMs()
+    );
   }
 
   async #shrink({ name }: StoreRecord): Promise<void> {

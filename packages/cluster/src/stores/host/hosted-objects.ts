@@ -225,7 +225,7 @@ export class HostedObjects {
 
   async #start(name: string): Promise<ReplicatedObjects> {
     const { parts, closed: signal, heartbeats } = this.#host;
-    const { fileSystem, clock, random } = parts;
+    const { fileSystem, agreedClock: clock, random } = parts;
     const { openReplicatedObjects } = await import('@ds/objects');
     const kv = this.#withLocalConstants([DEFINITIONS + name, `${prefixOf(name)}id`]);
     const { replicas } = decodeDefinition((await kv.get(DEFINITIONS + name, { signal }))!.value);

@@ -114,7 +114,9 @@ export class HostedStore {
   }
 
   openLayered(): Promise<OpenStore> {
-    return this.#shared.open(this.record, this.routes, this.#hosting.parts);
+    const { agreedClock: clock, random } = this.#hosting.parts;
+    const ports = { clock, unconfirmedMs: clock.unconfirmedMs, random };
+    return this.#shared.open(this.record, this.routes, ports);
   }
 
   /** Whether a replica is at or below `directory`. */
@@ -198,7 +200,6 @@ export class HostedStore {
       clientTransport: access.checked,
       rightsOf: (client) => access.rightsOf(client)?.ofStore(name),
       clock,
-      isClockConfirmed: () => clock.isConfirmed,
       random,
       onProblem,
       journal: this.#hosting.parts.journal,

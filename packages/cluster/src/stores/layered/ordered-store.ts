@@ -128,7 +128,10 @@ export class OrderedStore {
   async recover(signal: AbortSignal): Promise<void> {
     if (!(await this.#gate.isMarked())) return;
     const transactions = await this.transactions('bytes');
-    await transactions.recover({ signal, timeoutMs: 2 ** 31 - 1 });
+    // The outcomes of transactions are deleted by their age, so only if the time is confirmed.
+    const isUnconfirmed = (this.#ports.unconfirmedMs?.() ?? 0) > 0;
+    const keepAll = isUnconfirmed && { retentionMs: Number.MAX_SAFE_INTEGER };
+    await transactions.recover({ signal, timeoutMs: 2 ** 31 - 1, ...keepAll });
   }
 
   async close(): Promise<void> {

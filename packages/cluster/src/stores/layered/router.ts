@@ -15,6 +15,8 @@ import { partitionKeyOf } from '../definition.ts';
 
 export interface Ports {
   readonly clock: Clock;
+  /** On a member: see agreed-clock.ts. */
+  readonly unconfirmedMs?: () => number;
   readonly random: () => number;
 }
 

@@ -92,6 +92,7 @@ async function openGroup(
     // Replicas of a removed shard of the same number may still be running.
     incarnation: context.shard().createdEpoch,
     clock: parts.agreedClock,
+    unconfirmedMs: parts.agreedClock.unconfirmedMs,
     maxMessageBytes: parts.transport.maxMessageBytes,
   });
 }
