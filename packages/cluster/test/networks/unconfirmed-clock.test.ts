@@ -46,7 +46,7 @@ it('a member that boots alone with a clock that is ahead deletes no key, even fo
   expect(await network.run(read(others[0]!))).toBeDefined();
 });
 
-it('a member that is cut off goes on expiring keys by the time that was confirmed before', async () => {
+it('a member that is cut off keeps expiring keys by the time that was confirmed before', async () => {
   await using network = new Network(THREE);
   const { host, others, read } = await withSession(network, 14_000);
   network.world.partition([[host], others]);
