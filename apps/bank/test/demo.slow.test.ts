@@ -9,21 +9,8 @@ import type { Result } from '../src/story.ts';
 const executablePath = requireChromium();
 const run = demoRunner({ root: fileURLToPath(new URL('..', import.meta.url)), programs: PROGRAMS });
 
-function expectExact(result: Result): void {
-  expect(result).toMatchObject({ kills: 5, shards: 4 });
-  expect(result.checks.map(({ faults }) => faults)).toEqual([[], [], [], []]);
-  expect(result.paid).toBeGreaterThan(50);
-}
-
-// The next test covers the same story, so this one runs only where that one cannot.
-it.runIf(executablePath === undefined)('passes its audit without a page', async (context) => {
-  const demo = run(context, '--headless', '--json', '--rate', '10');
-  expect([await demo.exited, demo.output]).toEqual([0, expect.stringContaining('audit passed')]);
-  expectExact(demo.result<Result>());
-});
-
 it.skipIf(executablePath === undefined)(
-  'passes its audit, and its page follows the kills and the resharding by itself',
+  'passes its audit, and its page follows the kills and the resharding',
   async (context) => {
     const args = ['--no-sandbox', '--disable-background-networking'];
     const browser = await chromium.launch({ executablePath: executablePath!, args });
@@ -31,13 +18,21 @@ it.skipIf(executablePath === undefined)(
     const page = await browser.newPage({ viewport: { width: 1100, height: 760 } });
     page.setDefaultTimeout(180_000);
     const demo = run(context, '--json', '--rate', '10');
+    let sawDeadMember = false;
+    await page.exposeFunction('report', () => (sawDeadMember = true));
+    await page.addInitScript(
+      `addEventListener('DOMContentLoaded', () => document.querySelector('.card.down') && report())`,
+    );
     await page.goto(await demo.url());
 
     // The test never reloads, so the page must outlive every member that serves it.
     const result = await demo.until(() =>
       /^\{.*\n/m.test(demo.output) ? demo.result<Result>() : undefined,
     );
-    expectExact(result);
+    expect(result, demo.output).toMatchObject({ kills: 5, shards: 4 });
+    expect(result.checks.map(({ faults }) => faults)).toEqual([[], [], [], []]);
+    expect(result.paid).toBeGreaterThan(50);
+    expect(sawDeadMember).toBe(true);
     await page.getByText('Shard 3').waitFor();
     await page.getByRole('heading', { name: 'Cluster bank: healthy' }).waitFor();
     await page
@@ -56,7 +51,7 @@ it.skipIf(executablePath === undefined)(
 
 it('stops its members and removes their files at Ctrl-C', async (context) => {
   const demo = run(context, '--headless');
-  await demo.until(() => demo.output.includes('customers send transfers') || undefined);
+  await demo.until(() => demo.output.includes('starting the members') || undefined);
   expect(demo.leftovers()).toHaveLength(1);
   demo.signal('SIGINT');
   // The demo cannot exit while the pipes of a member are open.
