@@ -104,8 +104,9 @@ function readme() {
     'In a clone of the repository, this prints the install command for your project:\n\n' +
     `\`\`\`sh\nnpm run pack -- ${name}\n\`\`\``;
   const rest = ['Guarantees and limits', 'Performance', 'Documentation'];
+  const reference = '[API reference](docs/api.md)\n';
   const sections = rest.map((title) => `## ${title}\n`);
-  return [`# @ds/${name}\n`, `## Install\n\n${install}\n`, ...sections].join('\n');
+  return [`# @ds/${name}\n`, `## Install\n\n${install}\n`, ...sections, reference].join('\n');
 }
 
 function json(value) {

@@ -60,5 +60,5 @@ export function fullPage(api: Package, options: FullPageOptions = {}): string {
     contents.push(`## ${entry.specifier}`, lists.join('\n'));
   }
   const blocks = [`# API reference of ${api.name}`, ...contents, '## All exports', ...sections];
-  return `${blocks.join('\n\n').replaceAll('@ds/', scope)}\n`;
+  return `${blocks.join('\n\n').replace(/(?<!npx )@ds\/(?!kit)/g, scope)}\n`;
 }

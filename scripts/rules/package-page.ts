@@ -65,6 +65,7 @@ function openingFaults(readme: string): string[] {
   const faults: string[] = [];
   if (!/^# @ds\/[\w-]+\n+[^\n#`]/.test(readme)) faults.push('no sentence under the title');
   if (runnableExamples(readme).length === 0) faults.push('no runnable example in a `ts` block');
+  if (!readme.includes('](docs/api.md)')) faults.push('no link to its API reference, docs/api.md');
   return faults;
 }
 

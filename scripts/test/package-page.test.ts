@@ -30,6 +30,7 @@ const GOOD: PackagePage = {
     "```ts\nimport { raft } from '@ds/raft';\nconsole.log(raft);\n```\n",
     '## Guarantees\n\n## Errors\n\n### `RAFT_NOT_LEADER`\n\nAsk another.\n',
     '## How it works\n\n```\n# not a heading\n```\n\n## References\n',
+    '[API reference](docs/api.md)',
   ].join('\n'),
 };
 
@@ -46,6 +47,7 @@ describe('the package rules detect', () => {
   it.each([
     ['no sentence', withReadme('Consensus for all.\n', '')],
     ['no example', withReadme('```ts', '```js')],
+    ['no link to the reference', withReadme('docs/api.md', 'src/index.ts')],
     ['an error without a heading', withReadme('### `RAFT_NOT_LEADER`', '')],
     ['an import not installed', withReadme("'@ds/raft';", "'@ds/raft/memory';\nimport 'ws';")],
     ['an install from the registry', withReadme('npm run pack -- raft', 'npm i @ds/raft')],
