@@ -139,7 +139,10 @@ export interface FileSystem {
    * @throws {StorageError} `STORAGE_LOCKED`, naming the owner.
    */
   lock(path: string): Lock;
-  /** Resolves when the creations, renames, links and removals in `directory` are durable. */
+  /**
+   * Resolves when the creations, renames, links and removals in `directory` are durable. As with
+   * `datasync`, a full device is `STORAGE_IO`, because those changes may still survive.
+   */
   syncDirectory(directory: string): Promise<void>;
   /**
    * The bytes that this process may still write to the volume of `directory`, or `undefined` if

@@ -334,6 +334,21 @@ class SimFile implements File {
     });
   }
 
+  /**
+   * @internal A sync that takes no simulated time, to stand in for a browser's `flush`. Under the
+   * name `datasyncBlocking`, engines would use it and escape the disk's latency.
+   */
+  flush(): void {
+    this.#check(false);
+    const image = this.#image;
+    this.#fileSystem.call(
+      'datasync',
+      this.path,
+      (fault) => fault === 'crash' || image.sync(image.changes),
+      () => this.#device.failSync(image, image.changes),
+    );
+  }
+
   close(): void {
     this.#open = false;
     this.#fileSystem.openFiles.delete(this);

@@ -4,16 +4,25 @@
  */
 import { SimDisk, seededRandom } from '@ds/sim';
 import { type Engine, SEEDS_PER_WORKLOAD, sweep } from '@ds/sim/engines';
-import type { FileSystem } from '@ds/storage';
+import type { File, FileSystem } from '@ds/storage';
 import { fileSystemConformance } from '@ds/storage/conformance';
 import { describe, expect, it } from 'vitest';
 // @boundaries-ignore the device interface is private to that package
 import type { Device } from '../../../storage/src/opfs/device.ts';
 // @boundaries-ignore as above
 import { PoolFileSystem } from '../../../storage/src/opfs/pool-file-system.ts';
+// @boundaries-ignore both engines are swept on the one stand-in for the browser
+import { openBtreeStore } from '../../../storage-btree/src/index.ts';
+// @boundaries-ignore as above
+import { TINY as TINY_BTREE } from '../../../storage-btree/test/tiny.ts';
 import { openLsmStore } from '../../src/index.ts';
 import { seedsFrom } from '../seeds.ts';
 import { TINY } from '../tiny.ts';
+
+interface Place {
+  readonly fileSystem: FileSystem;
+  readonly directory: string;
+}
 
 /** Changes a device, to plant a bug. */
 type Plant = (device: Device) => Device;
@@ -29,13 +38,14 @@ async function openPool(
     name,
     list: async () => disk.list(name),
     async open(file) {
-      const opened = disk.open(`${name}/${file}`, { mode: 'write' });
+      const opened = disk.open(`${name}/${file}`, { mode: 'write' }) as File & { flush?(): void };
       // The browser offers no sync of a directory, and is trusted to keep the files it creates.
       await disk.syncDirectory(name).catch((error: unknown) => {
         opened.close();
         throw error;
       });
-      return opened;
+      // The sweep reads corrupted copies from a MemoryFileSystem, which has nothing to flush.
+      return Object.assign(opened, { datasyncBlocking: () => opened.flush?.() });
     },
     remove: async (file) => disk.remove(`${name}/${file}`),
   };
@@ -45,6 +55,8 @@ async function openPool(
 
 function contents(fileSystem: FileSystem): string {
   const textOf = (name: string): string => {
+    // A crash may tear its bytes, which are synced only just before it is renamed.
+    if (name === 'draft') return name;
     const file = fileSystem.open(name, { mode: 'read' });
     const bytes = new Uint8Array(file.size());
     file.read(0, bytes);
@@ -81,7 +93,8 @@ async function churn(fileSystem: FileSystem, allowed: string[]): Promise<void> {
     allowed.splice(0, allowed.length - 1);
   };
   for (let round = 0; round < 2; round += 1) {
-    const file = fileSystem.open('draft', { mode: 'create' });
+    await step(() => fileSystem.open('draft', { mode: 'create' }).close());
+    const file = fileSystem.open('draft', { mode: 'write' });
     file.write(0, new TextEncoder().encode(`round ${round}`));
     await file.datasync();
     file.close();
@@ -140,9 +153,9 @@ describe('the table of names and the pool', () => {
       ...device,
       async open(name) {
         const file = await device.open(name);
-        const datasync = file.datasync.bind(file);
-        const skipping = async () => (skips(name, file.size()) ? undefined : datasync());
-        return Object.assign(file, { datasync: skipping });
+        const { datasyncBlocking } = file;
+        const skipping = () => (skips(name, file.size()) ? undefined : datasyncBlocking());
+        return Object.assign(file, { datasyncBlocking: skipping });
       },
     });
   it.each([
@@ -150,6 +163,51 @@ describe('the table of names and the pool', () => {
     ['an emptied slot is not synced', without((_, size) => size === 0)],
   ])('are caught if %s', async (_, plant) => {
     await expect(crashEverywhere(1, plant)).rejects.toThrow(/seed 1, call|corrupt/);
+  });
+
+  it('keep unsynced files, renames and removals when the process is killed', async () => {
+    const disk = new SimDisk({ random: seededRandom(1) });
+    const reopen = (): Promise<PoolFileSystem> => {
+      disk.crash('process');
+      return openPool(disk.fileSystem(), '/pool', 2);
+    };
+    let fileSystem = await reopen();
+    fileSystem.open('log', { mode: 'create' }).write(0, new TextEncoder().encode('record'));
+    fileSystem = await reopen();
+    expect(contents(fileSystem)).toBe('log=record');
+
+    fileSystem.rename('log', 'old');
+    await Promise.resolve();
+    fileSystem = await reopen();
+    expect(contents(fileSystem)).toBe('old=record');
+
+    fileSystem.remove('old');
+    await Promise.resolve();
+    expect(contents(await reopen())).toBe('');
+  });
+
+  it.each(seedsFrom(1, 10))('never reuse a slot whose sync failed (seed %i)', async (seed) => {
+    const disk = new SimDisk({ random: seededRandom(seed) });
+    const fileSystem = await openPool(disk.fileSystem(), '/pool', 1);
+    const file = fileSystem.open('old', { mode: 'create' });
+    file.write(0, new TextEncoder().encode('stale'));
+    await file.datasync();
+    fileSystem.remove('old');
+    await fileSystem.syncDirectory('/');
+    file.close();
+    let failures = 0;
+    disk.onCall(({ operation, path }) =>
+      operation === 'datasync' && path === '/pool/slot-0' && failures++ === 0 ? 'fail' : 'ok',
+    );
+    // The pool recycles the removed file's slot for one of these.
+    for (const name of ['a', 'b', 'c']) {
+      fileSystem.open(name, { mode: 'create' }).close();
+      // Each sync waits for one attempt to refill the pool.
+      for (const _ of [1, 2]) await fileSystem.syncDirectory('/');
+    }
+    expect(failures).toBe(2);
+    disk.crash();
+    expect(contents(await openPool(disk.fileSystem(), '/pool', 1))).toBe('a=,b=,c=');
   });
 
   it('survive the corruption of one copy of the table, and report that of both', async () => {
@@ -169,12 +227,15 @@ describe('the table of names and the pool', () => {
   });
 });
 
-describe('the LSM tree on that file system keeps its guarantees', () => {
+describe.each([
+  ['LSM tree', (place: Place) => openLsmStore({ ...TINY, ...place })],
+  ['B+tree', (place: Place) => openBtreeStore({ ...TINY_BTREE, ...place })],
+])('the %s on that file system keeps its guarantees', (_, openStore) => {
   const engine: Engine = {
     async open({ fileSystem: disk, directory }) {
       const fileSystem = await openPool(disk, directory, 6);
       try {
-        const store = await openLsmStore({ ...TINY, fileSystem, directory: 'store' });
+        const store = await openStore({ fileSystem, directory: 'store' });
         const close = store.close.bind(store);
         return Object.assign(store, { close: () => close().finally(() => fileSystem.close()) });
       } catch (error) {

@@ -6,7 +6,7 @@
  */
 import type { File } from '../file-system.ts';
 
-export type DeviceFile = Omit<File, 'path' | 'datasyncBlocking'>;
+export type DeviceFile = Omit<Required<File>, 'path' | 'datasync'>;
 
 export interface Device {
   /** For error messages. */

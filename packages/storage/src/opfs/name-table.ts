@@ -42,6 +42,8 @@ export class NameTable {
   #generation: number;
   /** The copy to write next: the one that may not be durable. */
   #next: number;
+  /** The JSON that both copies are known to hold durably. */
+  #committed: string | undefined;
 
   /** The caller must commit before it relies on {@link recovered}, which may not be durable yet. */
   constructor(files: readonly DeviceFile[], deviceName: string) {
@@ -57,11 +59,14 @@ export class NameTable {
   }
 
   /**
-   * Calls must not overlap. After a failure, a crash may leave these entries or those of any
-   * earlier attempt since the last success. A retry is safe, because it rewrites the whole copy.
+   * After a failure, a crash may leave these entries or those of any earlier attempt since the last
+   * success. A retry is safe, because it rewrites the whole copy.
    */
-  async commit(entries: readonly NameEntry[]): Promise<void> {
-    const body = new TextEncoder().encode(JSON.stringify(entries));
+  commit(entries: readonly NameEntry[]): void {
+    const json = JSON.stringify(entries);
+    if (json === this.#committed) return;
+    this.#committed = undefined;
+    const body = new TextEncoder().encode(json);
     for (let written = 0; written < 2; written += 1) {
       const file = this.#files[this.#next]!;
       this.#generation += 1;
@@ -73,9 +78,10 @@ export class NameTable {
         ignoreResourceExhaustion(error);
       }
       file.write(0, bytes);
-      await file.datasync();
+      file.datasyncBlocking();
       this.#next = 1 - this.#next;
     }
+    this.#committed = json;
   }
 }
 

@@ -79,8 +79,8 @@ type Folder = FileSystemDirectoryHandle & { keys(): AsyncIterable<string> };
  * Opens or creates a file system that survives a reload. It works only in a dedicated worker, and
  * in one tab at a time. Any number of stores and logs can share it.
  *
- * @throws {StorageError} `STORAGE_UNSUPPORTED` outside a dedicated worker, `STORAGE_LOCKED` if
- *   another tab keeps it open, or `STORAGE_FULL`
+ * @throws {StorageError} `STORAGE_UNSUPPORTED` outside a dedicated worker or if storage is blocked,
+ *   `STORAGE_LOCKED` if another tab keeps it open, or `STORAGE_FULL`
  * @example
  * ```ts
  * const fileSystem = await openOpfsFileSystem({ name: 'shop' });
@@ -113,7 +113,9 @@ function checkHost(path: string): void {
 }
 
 async function lockAndOpen(options: OpfsFileSystemOptions): Promise<[() => Promise<void>, Folder]> {
-  const release = await acquireLock(options);
+  const release = await acquireLock(options).catch((error: unknown) => {
+    throw isForbidden(error) ? translate(options.name, error) : error;
+  });
   try {
     const root = await navigator.storage.getDirectory();
     const folder = await root.getDirectoryHandle(`ds-${encodeURIComponent(options.name)}`, {
@@ -147,7 +149,7 @@ function acquireLock(options: OpfsFileSystemOptions): Promise<() => Promise<void
       released.catch(reject);
     });
   const wait = async (): Promise<() => Promise<void>> => {
-    const message = `${path} is open in another tab or worker; close it there, or open it with lockTimeoutMs: Infinity to wait`;
+    const message = `${path} is open already, here or in another tab or worker; close it there, or wait with openOpfsFileSystem({ name, lockTimeoutMs: Infinity })`;
     const timeout = new AbortController();
     const expire = (): void => timeout.abort(new StorageError('STORAGE_LOCKED', message, { path }));
     const timer = Number.isFinite(lockTimeoutMs)
@@ -237,7 +239,7 @@ function fileOn(handle: AccessHandle, name: string): DeviceFile {
         if (size > handle.getSize()) handle.truncate(size);
       }),
     size: () => call(() => handle.getSize()),
-    async datasync() {
+    datasyncBlocking() {
       try {
         handle.flush();
       } catch (cause) {
@@ -255,6 +257,10 @@ function isBusy(error: unknown): boolean {
   return (error as Error).name === 'NoModificationAllowedError';
 }
 
+function isForbidden(error: unknown): boolean {
+  return (error as Error | undefined)?.name === 'SecurityError';
+}
+
 function full(path: string, cause: unknown): StorageError {
   const message =
     "the origin's storage quota is exhausted; delete data, or free space on the device";
@@ -266,6 +272,10 @@ function translate(path: string, cause: unknown): StorageError {
   // The second is the name that Firefox gives to the same condition.
   if (name === 'QuotaExceededError' || name === 'NS_ERROR_FILE_NO_DEVICE_SPACE')
     return full(path, cause);
+  if (isForbidden(cause)) {
+    const message = `cannot open ${path}: the browser forbids this page to store files (${messageOf(cause)}); allow the site to store data, or pass a MemoryFileSystem as fileSystem`;
+    return new StorageError('STORAGE_UNSUPPORTED', message, { path, cause });
+  }
   const code = isBusy(cause) ? 'STORAGE_LOCKED' : 'STORAGE_IO';
   return new StorageError(code, `${name} in the file system ${path}: ${messageOf(cause)}`, {
     path,

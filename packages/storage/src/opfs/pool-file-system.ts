@@ -2,13 +2,18 @@
  * A `FileSystem` on a host that cannot open, rename or link files synchronously.
  *
  * Contents live in the anonymous slots of a pool (slot-pool.ts), as in SQLite's `opfs-sahpool`.
- * Names live in memory, and `syncDirectory` commits all of them to a table (name-table.ts). A
- * rename or link is thus a change of that table, and is atomic.
+ * Names live in memory, and are committed together to a table (name-table.ts). A rename or link is
+ * thus a change of that table, and is atomic.
+ *
+ * Callers expect unsynced changes to survive the death of their process, as they do in a page cache:
+ * an engine acknowledges writes to a new log before it syncs the directory. So a commit does not
+ * wait for `syncDirectory`. It happens before the next write, and at the latest in a microtask.
  *
  * Invariant: a slot is emptied only when no name, no handle and no table that a crash could bring
  * back refers to it. Cost: a commit writes all names twice, with two syncs.
  */
 import type { Clock } from '@ds/clock';
+import { messageOf } from '@ds/internal';
 import { DirectoryTree } from '../directory-tree.ts';
 import { StorageError } from '../errors.ts';
 import { checkPath, checkTransfer } from '../file-arguments.ts';
@@ -34,12 +39,11 @@ export class PoolFileSystem implements FileSystem, AsyncDisposable {
   readonly #options: PoolOptions;
   readonly #pool: SlotPool;
   readonly #tableFiles: DeviceFile[] = [];
-  readonly #tree = new DirectoryTree<Slot>((slot) => this.#unlinked(slot));
+  readonly #tree = new DirectoryTree<Slot>((slot) => this.#releaseIfUnused(slot));
   #table!: NameTable;
   /** The slots of the last committed table, and of every attempt since. */
   #pinned = new Set<Slot>();
   #hasChanges = false;
-  #lastCommit: Promise<unknown> = Promise.resolve();
   #closing: Promise<void> | undefined;
 
   private constructor(options: PoolOptions) {
@@ -65,7 +69,7 @@ export class PoolFileSystem implements FileSystem, AsyncDisposable {
 
   open(path: string, options: OpenOptions): File {
     const slot = this.#names(path).open(path, options, () => {
-      this.#hasChanges = true;
+      this.#commitSoon();
       return this.#pool.take(path);
     });
     return this.#handle(path, slot, options.mode);
@@ -73,17 +77,17 @@ export class PoolFileSystem implements FileSystem, AsyncDisposable {
 
   rename(from: string, to: string): void {
     this.#names(from).rename(from, to);
-    this.#hasChanges = true;
+    this.#commitSoon();
   }
 
   link(existing: string, added: string): void {
     this.#names(existing).link(existing, added);
-    this.#hasChanges = true;
+    this.#commitSoon();
   }
 
   remove(path: string): void {
     this.#names(path).remove(path);
-    this.#hasChanges = true;
+    this.#commitSoon();
   }
 
   list(directory: string): string[] {
@@ -92,7 +96,7 @@ export class PoolFileSystem implements FileSystem, AsyncDisposable {
 
   mkdir(directory: string): void {
     this.#names(directory).mkdir(directory);
-    this.#hasChanges = true;
+    this.#commitSoon();
   }
 
   /** Only this object uses the device, so locks need no file. */
@@ -106,12 +110,20 @@ export class PoolFileSystem implements FileSystem, AsyncDisposable {
 
   async syncDirectory(directory: string): Promise<void> {
     this.#names(directory).checkDirectory(directory);
-    await this.#commit();
+    try {
+      this.#commit();
+    } catch (cause) {
+      // Never `STORAGE_FULL`, which tells an engine that its last change has not happened.
+      const message = `the sync of ${directory} failed: ${messageOf(cause)}`;
+      throw new StorageError('STORAGE_IO', message, { path: directory, cause });
+    }
     await this.#pool.whenStocked();
   }
 
   close(): Promise<void> {
-    this.#closing ??= this.#commit().finally(() => this.#closeFiles());
+    this.#closing ??= Promise.resolve()
+      .then(() => this.#commit())
+      .finally(() => this.#closeFiles());
     return this.#closing;
   }
 
@@ -142,7 +154,7 @@ export class PoolFileSystem implements FileSystem, AsyncDisposable {
     if (missing !== undefined) throw corrupt(`${slotName(missing)} is missing`);
 
     // Until this commit, a power loss could bring back an older table, with other slots in use.
-    await this.#table.commit(entries);
+    this.#table.commit(entries);
     const slots = await this.#pool.load(used, existing);
     for (const [path, number] of entries) {
       if (number === null) this.#tree.mkdir(path);
@@ -150,17 +162,17 @@ export class PoolFileSystem implements FileSystem, AsyncDisposable {
     }
   }
 
-  /** Resolves when all changes of names that were made before the call are durable. */
-  #commit(): Promise<void> {
-    const commit = this.#lastCommit.then(() => this.#writeTable());
-    // A failure leaves `#hasChanges` set, so the next commit tries again and reports its own.
-    this.#lastCommit = commit.catch(() => {});
-    return commit;
+  #commitSoon(): void {
+    this.#hasChanges = true;
+    // A failure leaves `#hasChanges` set, so the next write or sync tries again and reports its own.
+    Promise.resolve()
+      .then(() => this.#commit())
+      .catch(() => {});
   }
 
-  async #writeTable(): Promise<void> {
+  /** Makes all changes of names durable, and frees the slots that they have left unused. */
+  #commit(): void {
     if (!this.#hasChanges) return;
-    this.#hasChanges = false;
     const entries: NameEntry[] = [];
     const named = new Set<Slot>();
     for (const [path, slot] of this.#tree.entries()) {
@@ -169,21 +181,11 @@ export class PoolFileSystem implements FileSystem, AsyncDisposable {
       named.add(slot);
       this.#pinned.add(slot);
     }
-    try {
-      await this.#table.commit(entries);
-    } catch (error) {
-      this.#hasChanges = true;
-      throw error;
-    }
+    this.#table.commit(entries);
+    this.#hasChanges = false;
     const before = this.#pinned;
     this.#pinned = named;
     for (const slot of before) this.#releaseIfUnused(slot);
-  }
-
-  #unlinked(slot: Slot): void {
-    // Callers expect a removal to free space without a sync, and only a commit can allow that.
-    if (this.#pinned.has(slot)) void this.#commit();
-    else this.#releaseIfUnused(slot);
   }
 
   #releaseIfUnused(slot: Slot): void {
@@ -220,7 +222,11 @@ export class PoolFileSystem implements FileSystem, AsyncDisposable {
     };
     const change = (position: number, call: (file: DeviceFile) => void): void => {
       checkInteger('a position or size', position, 0);
-      use(mode === 'read' ? refuseWrite : call);
+      use((file) => {
+        if (mode === 'read') throw new StorageError('STORAGE_IO', 'the file is open read-only');
+        this.#commit();
+        call(file);
+      });
     };
     return {
       path,
@@ -236,9 +242,7 @@ export class PoolFileSystem implements FileSystem, AsyncDisposable {
       preallocate: (size) => change(size, (file) => file.preallocate(size)),
       size: () => use((file) => file.size()),
       datasync: async () => {
-        await use((file) => file.datasync()).catch((error: unknown) => {
-          throw atPath(path, error);
-        });
+        use((file) => file.datasyncBlocking());
         await this.#pool.whenStocked();
       },
       close: () => {
@@ -249,10 +253,6 @@ export class PoolFileSystem implements FileSystem, AsyncDisposable {
       },
     };
   }
-}
-
-function refuseWrite(): never {
-  throw new StorageError('STORAGE_IO', 'the file is open read-only');
 }
 
 function atPath(path: string, error: unknown): unknown {

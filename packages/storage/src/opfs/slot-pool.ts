@@ -101,15 +101,7 @@ export class SlotPool {
 
   /** Never rejects. A failure is reported by {@link take}, once it matters. */
   refill(): Promise<void> {
-    this.#refilling ??= this.#recycleAndGrow()
-      .then(
-        () => undefined,
-        (error: unknown) => error,
-      )
-      .then((problem) => {
-        this.#problem = problem;
-        this.#refilling = undefined;
-      });
+    this.#refilling ??= Promise.resolve().then(() => this.#recycleAndGrow());
     return this.#refilling;
   }
 
@@ -136,15 +128,33 @@ export class SlotPool {
   }
 
   async #recycleAndGrow(): Promise<void> {
-    while (!this.#isClosed && (this.#dirty.length > 0 || this.#spare.length < this.#spareFiles)) {
-      const slot = this.#dirty[0];
-      if (slot === undefined) {
-        await this.#grow(this.#spareFiles - this.#spare.length);
-      } else {
-        slot.file.truncate(0);
-        await slot.file.datasync();
-        this.#spare.push(this.#dirty.shift()!);
+    try {
+      while (!this.#isClosed && (this.#dirty.length > 0 || this.#spare.length < this.#spareFiles)) {
+        const slot = this.#dirty.shift();
+        if (slot === undefined) await this.#grow(this.#spareFiles - this.#spare.length);
+        else await this.#recycle(slot);
       }
+      this.#problem = undefined;
+    } catch (error) {
+      this.#problem = error;
+    }
+    // In the same tick as the loop's last check, so that no caller waits for a refill that is over.
+    this.#refilling = undefined;
+  }
+
+  async #recycle(slot: Slot): Promise<void> {
+    const { number, file } = slot;
+    try {
+      if (file.size() > 0) file.truncate(0);
+      // Also if it looks empty, because its truncation may not be durable yet.
+      file.datasyncBlocking();
+      this.#spare.push(slot);
+    } catch (error) {
+      // A second sync could succeed without making the truncation durable, so replace the file.
+      file.close();
+      this.#open.delete(number);
+      await this.#device.remove(slotName(number));
+      throw error;
     }
   }
 

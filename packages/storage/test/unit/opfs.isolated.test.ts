@@ -127,3 +127,15 @@ it('a read that the browser cuts short is never taken for the end of the file', 
   expect(() => file.read(2, target)).toThrow(expect.objectContaining({ code: 'STORAGE_IO' }));
   expect([file.read(10, target), file.read(11, target)]).toEqual([0, 0]);
 });
+
+it('a page that may not store data is told so', async () => {
+  const forbid = () => Promise.reject(new DOMException('access is denied', 'SecurityError'));
+  for (const refusal of [{ locks: { request: forbid } }, { storage: { getDirectory: forbid } }]) {
+    stubBrowser();
+    Object.assign(navigator, refusal);
+    await expect(openOpfsFileSystem({ name: 'blocked' })).rejects.toMatchObject({
+      code: 'STORAGE_UNSUPPORTED',
+      message: expect.stringContaining('allow the site'),
+    });
+  }
+});
