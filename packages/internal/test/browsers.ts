@@ -27,6 +27,9 @@ const CHROMIUM_FLAGS = [
   ...['--headless', '--no-sandbox', '--no-zygote', '--disable-gpu', '--no-first-run'],
   ...['--disable-popup-blocking', '--disable-extensions', '--disable-breakpad'],
   ...['--disable-background-networking', '--disable-component-update', '--disable-sync'],
+  // Fewer processes, which halves the cost of a start. Pages keep processes of their own.
+  ...['--in-process-gpu', '--enable-features=NetworkServiceInProcess2'],
+  '--disable-features=SpareRendererForSitePerProcess,WebUIOmniboxPopup,WebUIOmniboxAimPopup,InitialWebUI,WebUIReloadButton,PreloadTopChromeWebUI',
   '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1',
 ];
 
@@ -196,8 +199,8 @@ export class BrowserRun {
     return value as T;
   }
 
-  /** Kills every process of the browser with SIGKILL, and returns the reports not yet read. */
-  async kill<T>(): Promise<T[]> {
+  /** Kills every process of the browser with SIGKILL, and rejects if a page had failed. */
+  async kill(): Promise<void> {
     const browser = this.#browser;
     this.#browser = undefined;
     if (browser?.pid !== undefined) {
@@ -205,9 +208,7 @@ export class BrowserRun {
       await once(browser, 'exit');
     }
     this.#server.closeAllConnections();
-    const unread: T[] = [];
-    while (this.#reports.length > 0) unread.push(await this.next<T>());
-    return unread;
+    while (this.#reports.length > 0) await this.next();
   }
 
   async close(): Promise<void> {

@@ -8,27 +8,30 @@ import { expect, it } from 'vitest';
 const KILLS = Number(process.env.DS_KILLS ?? 2);
 const file = (name: string): string => fileURLToPath(new URL(name, import.meta.url));
 
-it(`${KILLS} kills of the browser lose no durable write`, {
+it(`${KILLS} kills of the browser lose no acknowledged write`, {
   timeout: (KILLS + 1) * 90_000,
 }, async (context) => {
   context.skip(lacksBrowser('chromium'), 'no chromium');
   const entries = { page: file('kill-page.ts'), writer: file('kill-writer.ts') };
   const run = await BrowserRun.serve('chromium', entries);
   context.onTestFinished(() => run.close());
-  const random = seededRandom(1);
+  const random = seededRandom(Number(process.env.DS_FIRST_SEED ?? 1));
   /** The last acknowledged batch of each store. */
-  let acknowledged = [0, 0];
+  let acknowledged = [-1, -1];
   for (let kills = 0; ; kills += 1) {
     run.launch('/page');
-    const recovered = await run.next<number[]>();
+    // The writer fails unless it finds all of these batches.
+    const before = acknowledged;
+    acknowledged = await run.next<number[]>();
     for (const [i, batch] of acknowledged.entries()) {
-      expect(recovered[i], `store ${i} after ${kills} kills`).toBeGreaterThanOrEqual(batch);
+      expect(batch, `store ${i} after ${kills} kills`).toBeGreaterThan(before[i]!);
     }
     if (kills === KILLS) break;
-    const reports = [await run.next<number[]>(), await run.next<number[]>()];
+    expect([await run.next(), await run.next()].sort()).toEqual([0, 1]);
     await sleep(random() * 200);
-    reports.push(...(await run.kill<number[]>()));
-    acknowledged = acknowledged.map((_, i) => Math.max(...reports.map((each) => each[i]!)));
+    await run.kill();
   }
-  expect(Math.min(...acknowledged)).toBeGreaterThanOrEqual(KILLS);
+  console.log(
+    `${KILLS} kills; acknowledged batches of the LSM tree and the B+tree: ${acknowledged}`,
+  );
 });
