@@ -13,15 +13,19 @@ import type { Packed } from './codec.ts';
 
 const FIRST_BYTES = 1_024;
 const KEPT_BYTES = 65_536;
+/** A string up to this length has a header of one byte. */
+const SHORT_STRING_BYTES = 0x1f;
 
 export class MsgpackWriter {
   readonly #encoder: TextEncoder = new TextEncoder();
   #bytes: Uint8Array<ArrayBuffer> = new Uint8Array(FIRST_BYTES);
+  /** A view of `#bytes`, which is replaced with it. */
+  #numbers: DataView = new DataView(this.#bytes.buffer);
   #at = 0;
 
   /** Encodes `message`. The result is valid until the next call. */
   write(message: unknown): Packed {
-    if (this.#bytes.length > KEPT_BYTES) this.#bytes = new Uint8Array(FIRST_BYTES);
+    if (this.#bytes.length > KEPT_BYTES) this.#use(new Uint8Array(FIRST_BYTES));
     this.#at = 0;
     this.#value(message);
     return Object.assign(this.#bytes, { start: 0, end: this.#at });
@@ -39,7 +43,7 @@ export class MsgpackWriter {
         this.#head(value ? 0xc3 : 0xc2);
         break;
       case 'bigint':
-        this.#view(0xd3, 8).setBigInt64(1, value);
+        this.#view(0xd3, 8).setBigInt64(this.#at - 8, value);
         break;
       default:
         if (value === null) this.#head(0xc0);
@@ -57,13 +61,13 @@ export class MsgpackWriter {
       this.#length(value.length, { short: 0x90, inShort: 0x0f, one: 0, two: 0xdc });
       for (const element of value) this.#value(element);
     } else {
-      const fields: [string, unknown][] = [];
+      let fields = 0;
       // `for...in` enumerates the same keys as `measurePlain`.
-      for (const key in value) fields.push([key, (value as Record<string, unknown>)[key]]);
-      this.#length(fields.length, { short: 0x80, inShort: 0x0f, one: 0, two: 0xde });
-      for (const [key, field] of fields) {
+      for (const _ in value) fields += 1;
+      this.#length(fields, { short: 0x80, inShort: 0x0f, one: 0, two: 0xde });
+      for (const key in value) {
         this.#string(key);
-        this.#value(field);
+        this.#value((value as Record<string, unknown>)[key]);
       }
     }
   }
@@ -71,6 +75,7 @@ export class MsgpackWriter {
   #string(value: string): void {
     // At most three bytes per UTF-16 code unit, plus five for the header.
     this.#reserve(value.length * 3 + 5);
+    if (value.length <= SHORT_STRING_BYTES && this.#shortAscii(value)) return;
     // Encode after the longest possible header, then shift the text if the header is shorter.
     const guess = this.#at + 5;
     const { written } = this.#encoder.encodeInto(value, this.#bytes.subarray(guess));
@@ -79,15 +84,29 @@ export class MsgpackWriter {
     this.#at += written;
   }
 
+  /** A loop is faster than a call of the platform's encoder. Returns false unless all is ASCII. */
+  #shortAscii(value: string): boolean {
+    const bytes = this.#bytes;
+    const at = this.#at + 1;
+    for (let i = 0; i < value.length; i += 1) {
+      const unit = value.charCodeAt(i);
+      if (unit >= 0x80) return false;
+      bytes[at + i] = unit;
+    }
+    bytes[at - 1] = 0xa0 | value.length;
+    this.#at = at + value.length;
+    return true;
+  }
+
   #number(value: number): void {
     if (Number.isInteger(value) && value >= -(2 ** 31) && value < 2 ** 32) {
       if (value >= -0x20 && value < 0x80) this.#head(value & 0xff);
       else if (value >= 0) this.#unsigned(value, 0xcc, 0xcd, 0xce);
-      else if (value >= -0x80) this.#view(0xd0, 1).setInt8(1, value);
-      else if (value >= -0x8000) this.#view(0xd1, 2).setInt16(1, value);
-      else this.#view(0xd2, 4).setInt32(1, value);
+      else if (value >= -0x80) this.#view(0xd0, 1).setInt8(this.#at - 1, value);
+      else if (value >= -0x8000) this.#view(0xd1, 2).setInt16(this.#at - 2, value);
+      else this.#view(0xd2, 4).setInt32(this.#at - 4, value);
     } else {
-      this.#view(0xcb, 8).setFloat64(1, value);
+      this.#view(0xcb, 8).setFloat64(this.#at - 8, value);
     }
   }
 
@@ -105,9 +124,9 @@ export class MsgpackWriter {
   }
 
   #unsigned(value: number, one: number, two: number, four: number): void {
-    if (one > 0 && value < 0x100) this.#view(one, 1).setUint8(1, value);
-    else if (value < 0x10000) this.#view(two, 2).setUint16(1, value);
-    else this.#view(four, 4).setUint32(1, value);
+    if (one > 0 && value < 0x100) this.#view(one, 1).setUint8(this.#at - 1, value);
+    else if (value < 0x10000) this.#view(two, 2).setUint16(this.#at - 2, value);
+    else this.#view(four, 4).setUint32(this.#at - 4, value);
   }
 
   #head(byte: number): void {
@@ -116,13 +135,12 @@ export class MsgpackWriter {
     this.#at += 1;
   }
 
-  /** Writes the type byte and reserves `length` more bytes, which start at offset 1 of the view. */
+  /** Writes the type byte and reserves `length` more bytes, which end at `#at` of the view. */
   #view(head: number, length: number): DataView {
-    const at = this.#at;
     this.#head(head);
     this.#reserve(length);
     this.#at += length;
-    return new DataView(this.#bytes.buffer, at, length + 1);
+    return this.#numbers;
   }
 
   #reserve(length: number): void {
@@ -130,6 +148,11 @@ export class MsgpackWriter {
     if (needed <= this.#bytes.length) return;
     const larger = new Uint8Array(Math.max(needed, this.#bytes.length * 2));
     larger.set(this.#bytes);
-    this.#bytes = larger;
+    this.#use(larger);
+  }
+
+  #use(bytes: Uint8Array<ArrayBuffer>): void {
+    this.#bytes = bytes;
+    this.#numbers = new DataView(bytes.buffer);
   }
 }
