@@ -155,6 +155,7 @@ class LocalTransport implements Transport, AsyncDisposable {
     this.#flushTimer?.cancel();
     this.#flushTimer = undefined;
     for (const link of this.#byId.values()) link.flush();
+    this.#attachment?.flush?.();
   }
 
   status(): TransportStatus {

@@ -31,6 +31,8 @@ export interface Endpoint {
 export interface Attachment {
   /** Never throws: a packet for a node that has left is dropped. */
   post(to: Address, packet: Packet): void;
+  /** Sends the packets that `post` holds back until the end of the tick, if it does. */
+  flush?(): void;
   /** Tells the other nodes, and frees the id. */
   leave(): void | Promise<void>;
 }

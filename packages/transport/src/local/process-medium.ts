@@ -5,7 +5,8 @@
  * key {@link TAG}, and all others are left to the application. The channel carries JSON, so frames
  * are base64.
  */
-import { argument, checkOptions, fromBase64, object, toBase64 } from '@ds/internal';
+import { systemClock } from '@ds/clock';
+import { argument, checkOptions, fromBase64, object, SharedTimer, toBase64 } from '@ds/internal';
 import { TransportError } from '../errors.ts';
 import type { Transport } from '../transport.ts';
 import { LOCAL_FIELDS, type LocalTransportOptions, openLocalTransport } from './local-transport.ts';
@@ -126,13 +127,28 @@ function pipeOf(channel: IpcChannel): Pipe {
   // A send fails only if the other process is gone, which `disconnect` or `exit` reports. Without a
   // callback, Node would also emit the failure as an `error` event, and end this process.
   const ignoreClosedChannel = (): void => {};
+  // A write costs far more than its bytes, so the messages of one tick share one, whatever their nodes.
+  let batch: RelayMessage[] = [];
+  let timer: SharedTimer | undefined;
+  const flush = (): void => {
+    if (batch.length === 0) return;
+    timer?.cancel();
+    timer = undefined;
+    const envelope = { [TAG]: batch };
+    batch = [];
+    channel.send!(envelope, undefined, undefined, ignoreClosedChannel);
+  };
   return {
-    post: (message) =>
-      void channel.send!({ [TAG]: message }, undefined, undefined, ignoreClosedChannel),
+    flush,
+    post(message) {
+      batch.push(message);
+      if (message.type !== 'packet') flush();
+      else timer = timer?.check() ?? new SharedTimer(systemClock, 0, flush);
+    },
     listen(onMessage, onClose) {
       const unwrap = (message: unknown, handle: unknown): void => {
-        const own = (message as { [TAG]?: RelayMessage } | null)?.[TAG];
-        if (own !== undefined) onMessage(own);
+        const own = (message as { [TAG]?: readonly RelayMessage[] } | null)?.[TAG];
+        if (own !== undefined) for (const each of own) onMessage(each);
         // Several transports may listen, and only the first keeps the message.
         else if (channel.listeners('message')[0] === unwrap && !isApplicationListening(channel)) {
           backlogOf(channel).push([message, handle]);

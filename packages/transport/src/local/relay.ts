@@ -36,6 +36,8 @@ export type RelayMessage =
 export interface Pipe {
   /** Drops the message if the pipe is closed. */
   post(message: RelayMessage): void;
+  /** Sends the packets that `post` holds back until the end of the tick, if it does. */
+  flush?(): void;
   /** `onClose` may be called more than once. */
   listen(onMessage: (message: RelayMessage) => void, onClose: () => void): Unsubscribe;
 }
@@ -142,7 +144,7 @@ export function relayMedium({ pipe, address, remedy, wrap, unwrap }: RelayRoute)
             endpoint.left(message.peer);
             break;
           case 'welcome':
-            resolve({ post, leave });
+            resolve({ post, leave, flush: () => pipe.flush?.() });
             break;
           case 'refused':
             stop();
