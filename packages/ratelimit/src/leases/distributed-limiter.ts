@@ -151,7 +151,8 @@ interface Need<Result> {
   fallback(why: string): Result | Promise<Result>;
 }
 
-interface Waiter extends Need<unknown> {
+interface Waiter {
+  readonly need: Need<unknown>;
   readonly sinceMs: number;
   resolve(result: unknown): void;
   reject(error: unknown): void;
@@ -233,17 +234,25 @@ export class DistributedLimiter implements AsyncLimiter, AsyncDisposable {
     this.#timeoutMs = timeoutMs;
     const draw = invokeSync('DistributedLimiter', 'random', random, undefined, DRAW);
     const session = Math.floor(draw * 2 ** 52);
+    const refillPerMs = limit / this.policy.windowMs;
     this.#server = new LeaseServer({
       buckets: new RateLimiter(bucket),
       burst: capacity,
-      refillPerMs: limit / this.policy.windowMs,
+      refillPerMs,
       leaseMs,
       startsEmpty: checked.newOwner === 'empty',
       firstLease: session,
       rules,
     });
     const roundTrips = this.#roundTrips;
-    this.#client = new LeaseClient({ burst: capacity, leaseMs, session, roundTrips, rules });
+    this.#client = new LeaseClient({
+      burst: capacity,
+      refillPerMs,
+      leaseMs,
+      session,
+      roundTrips,
+      rules,
+    });
     this.#fallback = new FallbackLimiter(checked.whenUnavailable ?? 'local', bucket, {
       source: 'distributed',
       name: checked.name ?? 'default',
@@ -285,7 +294,10 @@ export class DistributedLimiter implements AsyncLimiter, AsyncDisposable {
     const isInLine = this.#queues.size > 0 && this.#queues.has(key);
     const decision = isInLine ? undefined : this.#decideLocally(key, cost, nowMs);
     if (!decision) return this.#decideLater(key, cost, nowMs);
-    if (this.#client.runsLow(key, nowMs)) this.#requestLease(key, 1, nowMs);
+    if (this.#client.runsLow(key, nowMs)) {
+      this.#requestLease(key, this.#knownOwnerOf(key), 1, 0, nowMs);
+      this.#armTimer(nowMs);
+    }
     return decision;
   }
 
@@ -359,9 +371,9 @@ export class DistributedLimiter implements AsyncLimiter, AsyncDisposable {
     return decision;
   }
 
-  async #decideLater(key: string, cost: number, nowMs: number): Promise<Decision> {
+  #decideLater(key: string, cost: number, nowMs: number): Promise<Decision> {
     // A lone surrogate cannot be encoded, so the key is treated as having \uFFFD in its place.
-    if (!key.isWellFormed()) return this.decide(key.toWellFormed(), cost);
+    if (!key.isWellFormed()) return Promise.resolve(this.decide(key.toWellFormed(), cost));
     return this.#wait(key, nowMs, {
       cost,
       attempt: (ms) => this.#decideLocally(key, cost, ms),
@@ -381,9 +393,17 @@ export class DistributedLimiter implements AsyncLimiter, AsyncDisposable {
   }
 
   /** Queues an operation until the owner of `key` responds. */
-  async #wait<Result>(key: string, nowMs: number, need: Need<Result>): Promise<Result> {
-    const owner = this.#owners.of(key);
-    if (!owner) return need.fallback(`the owner of '${key}' is unknown`);
+  #wait<Result>(key: string, nowMs: number, need: Need<Result>): Promise<Result> {
+    // An exception, as from the user's view, becomes a rejection.
+    return new Promise<unknown>((resolve, reject) => {
+      const owner = this.#owners.of(key);
+      if (owner) this.#enqueue(key, owner, { need, sinceMs: nowMs, resolve, reject });
+      else resolve(need.fallback(`the owner of '${key}' is unknown`));
+    }) as Promise<Result>;
+  }
+
+  #enqueue(key: string, owner: Owner, waiter: Waiter): void {
+    const { need, sinceMs: nowMs } = waiter;
     let queue = this.#queues.get(key);
     if (!queue) {
       queue = { waiters: new LinkedQueue(), owner: owner.node, cost: 0, requestAtMs: nowMs };
@@ -393,13 +413,11 @@ export class DistributedLimiter implements AsyncLimiter, AsyncDisposable {
     queue.cost += need.cost;
     const isUnreachable = this.#unreachable.has(owner.node);
     if (isUnreachable) this.#checkName(owner.node);
-    const result = new Promise<unknown>((resolve, reject) => {
-      queue.waiters.push({ ...need, sinceMs: nowMs, resolve, reject });
-    });
-    this.#serve(key, queue, nowMs);
+    queue.waiters.push(waiter);
+    this.#serve(key, queue, nowMs, owner);
+    this.#armTimer(nowMs);
     // Fall back immediately. The request above still goes out, as a probe for the owner's recovery.
     if (isUnreachable) this.#giveUp(key, queue, Number.POSITIVE_INFINITY);
-    return result as Promise<Result>;
   }
 
   /** Responses may have been lost with the previous connection. */
@@ -413,19 +431,18 @@ export class DistributedLimiter implements AsyncLimiter, AsyncDisposable {
   }
 
   /** Completes as many queued calls as possible, and requests a lease for the next one. */
-  #serve(key: string, queue: Queue, nowMs: number): void {
+  #serve(key: string, queue: Queue, nowMs: number, owner?: Owner): void {
     for (let next = queue.waiters.first; next; next = queue.waiters.first) {
-      const result = next.attempt(nowMs);
+      const result = next.need.attempt(nowMs);
       if (!result) break;
       queue.waiters.shift();
-      queue.cost -= next.cost;
+      queue.cost -= next.need.cost;
       next.resolve(result);
     }
     const next = queue.waiters.first;
     if (!next) this.#queues.delete(key);
     else if (queue.requestAtMs <= nowMs && this.#client.mayRequest(key, nowMs))
-      this.#requestLease(key, next.cost, nowMs, queue.cost);
-    this.#armTimer();
+      this.#requestLease(key, owner ?? this.#knownOwnerOf(key), next.need.cost, queue.cost, nowMs);
   }
 
   /**
@@ -440,12 +457,16 @@ export class DistributedLimiter implements AsyncLimiter, AsyncDisposable {
     }
   }
 
-  #requestLease(key: string, need: number, nowMs: number, waiting = 0): void {
-    const owner = this.#knownOwnerOf(key);
+  #requestLease(
+    key: string,
+    owner: Owner | undefined,
+    need: number,
+    waiting: number,
+    nowMs: number,
+  ): void {
     if (!owner) return;
     const wish = this.#client.request(key, owner, need, waiting, nowMs);
     this.#outbox.to(owner.node).wishes.push(wish);
-    this.#armTimer();
   }
 
   /**
@@ -467,9 +488,9 @@ export class DistributedLimiter implements AsyncLimiter, AsyncDisposable {
   #giveUp(key: string, queue: Queue, nowMs: number): void {
     while (queue.waiters.length > 0 && this.#deadlineOf(queue) <= nowMs) {
       const next = queue.waiters.shift()!;
-      queue.cost -= next.cost;
+      queue.cost -= next.need.cost;
       try {
-        next.resolve(next.fallback(`the owner of '${key}' does not answer`));
+        next.resolve(next.need.fallback(`the owner of '${key}' does not answer`));
       } catch (error) {
         next.reject(error);
       }
@@ -484,8 +505,10 @@ export class DistributedLimiter implements AsyncLimiter, AsyncDisposable {
       const answer = this.#answer(wish, from, nowMs);
       this.#outbox.to(from).answers.push(answer);
     }
-    if (answers.length > 0) this.#unreachable.delete(from);
+    if (answers.length === 0) return;
+    this.#unreachable.delete(from);
     for (const answer of answers) this.#onResponse(answer, from, nowMs);
+    this.#armTimer(nowMs);
   }
 
   #answer(wish: LeaseRequest, from: string, nowMs: number): LeaseResponse {
@@ -519,19 +542,20 @@ export class DistributedLimiter implements AsyncLimiter, AsyncDisposable {
   }
 
   /** Arms the single timer: a short delay while calls are queued, a longer one for cleanup. */
-  #armTimer(): void {
+  #armTimer(nowMs: number): void {
     if (this.#isClosed || (this.#queues.size === 0 && this.#client.keys === 0)) return;
     // No response can arrive any more, and the timer would keep the process alive.
     if (this.#queues.size === 0 && this.#channel.isClosed()) return;
     const delayMs = this.#leaseMs / (this.#queues.size > 0 ? 100 : 10);
-    const dueMs = this.#clock.monotonic() + delayMs;
+    const dueMs = nowMs + delayMs;
     if (this.#timer?.check() && this.#timerDueMs <= dueMs) return;
     this.#timer?.cancel();
     this.#timerDueMs = dueMs;
     this.#timer = new SharedTimer(this.#clock, delayMs, () => {
       this.#timer = undefined;
-      this.#tick(this.#clock.monotonic());
-      this.#armTimer();
+      const firedMs = this.#clock.monotonic();
+      this.#tick(firedMs);
+      this.#armTimer(firedMs);
     });
   }
 

@@ -8,8 +8,15 @@
  * 2. A token is either spent once or returned, and never spent after its lease expires.
  * 3. A refund is added to exactly one lease, so it reaches the owner at most once.
  *
+ * The size and lifetime of a lease affect only the number of messages, never the bound:
+ * - A key's first lease covers just the waiting calls, so a key that never recurs costs one request
+ *   and no return. Later leases grow with the demand.
+ * - A lease ends early, so that other processes get its unspent tokens. If they cannot miss them, it
+ *   lasts ten times as long, and so serves a key that recurs only about once a second.
+ *
  * Idle keys use no memory. Pure: each call passes the time. Cost: O(1) per decision.
  */
+import { LinkedQueue } from '@ds/internal';
 import type { Decision } from '../limiter.ts';
 import {
   type LeaseRequest,
@@ -21,11 +28,14 @@ import {
 import type { Owner } from './owners.ts';
 import type { RoundTrips } from './round-trips.ts';
 import type { LeaseRules } from './safety-rules.ts';
+import { SeenKeys } from './seen-keys.ts';
 
 interface Lease {
   readonly id: number;
   readonly owner: string;
-  readonly endsAtMs: number;
+  /** Until then the owner is certain to take the lease back, with any refund or penalty. */
+  readonly returnableUntilMs: number;
+  endsAtMs: number;
   tokens: number;
 }
 
@@ -39,19 +49,21 @@ interface Sent {
   readonly need: number;
   isRepeated: boolean;
   /** The lease ids in its responses so far; 0 for a response without a lease. */
-  readonly answers: number[];
+  answers: readonly number[];
 }
 
 /** The state of one key. */
 interface Account {
   readonly key: string;
-  /** Ordered by expiry. */
-  leases: Lease[];
-  /** The requests for which a response may still arrive, by serial number. */
-  readonly wishes: Map<number, Sent>;
+  /** Oldest first. */
+  leases: readonly Lease[];
+  /** The requests for which a response may still arrive, oldest first. */
+  wishes: readonly Sent[];
   /** The latest request, until it is answered. */
   pending: Sent | undefined;
   requestedAtMs: number;
+  /** Whether the key was requested before its latest request. */
+  hasRecurred: boolean;
   /** Tokens demanded since the last request, which determines the size of the next one. */
   demand: number;
   /** The latest response and its arrival time. */
@@ -59,6 +71,8 @@ interface Account {
   receivedAtMs: number;
   /** How long before the leases expire a prefetch must be sent, to be answered in time. */
   leadMs: number;
+  /** Whether the latest response granted less than its request wanted. */
+  isScarce: boolean;
   /** The token count that the owner's latest response could not cover, or 0. */
   refusedNeed: number;
   /** The time of the next cleanup. */
@@ -73,6 +87,8 @@ export interface Ended {
 
 export interface LeaseClientOptions {
   readonly burst: number;
+  /** Refill rate in tokens per ms. */
+  readonly refillPerMs: number;
   readonly leaseMs: number;
   /** Random, so that an owner does not take a request for a retry of an earlier process. */
   readonly session: number;
@@ -82,12 +98,19 @@ export interface LeaseClientOptions {
 
 /** Each request asks for this multiple of the demand since the previous one. */
 const GROWTH = 4;
+/** The longest lifetime of a lease, as a multiple of `leaseMs`. */
+const MAX_LIFETIME = 4;
+/** Other processes do not miss a lease of up to this share of the tokens that are left. */
+const NEGLIGIBLE_SHARE = 0.01;
+/** Most lists of an account are empty or have one item, so they are replaced instead of grown. */
+const NONE: readonly never[] = [];
 
 export class LeaseClient {
   readonly #options: LeaseClientOptions;
   readonly #accounts = new Map<string, Account>();
-  /** Accounts in order of their next cleanup. */
-  readonly #due = new Set<Account>();
+  /** Every account, in order of its next cleanup. */
+  readonly #due = new LinkedQueue<Account>();
+  readonly #seen = new SeenKeys();
   /** Minimum interval between prefetch requests. */
   readonly #pauseMs: number;
   #lastSerial = 0;
@@ -110,12 +133,6 @@ export class LeaseClient {
     for (const { leases } of this.#accounts.values())
       for (const { tokens } of leases) sum += tokens;
     return sum;
-  }
-
-  /** The time at which {@link clear} next has work. */
-  get dueAtMs(): number {
-    const [first] = this.#due;
-    return first?.dueAtMs ?? Number.POSITIVE_INFINITY;
   }
 
   /** Decides locally. Returns undefined if the owner must be consulted. */
@@ -164,7 +181,9 @@ export class LeaseClient {
     let account = this.#accounts.get(key);
     if (!account) {
       account = accountOf(key);
+      account.hasRecurred = this.#seen.add(key);
       this.#accounts.set(key, account);
+      this.#schedule(account, nowMs);
     }
     account.requestedAtMs = nowMs;
     const { pending } = account;
@@ -175,14 +194,21 @@ export class LeaseClient {
     this.#lastSerial += 1;
     // Queued calls can use the tokens that are already leased.
     const own = waiting > 0 ? tokensOf(account, nowMs) : 0;
-    const want = Math.min(this.#options.burst, GROWTH * (account.demand + waiting));
+    const { burst, session } = this.#options;
+    account.hasRecurred ||= account.lastResponse !== undefined;
+    const growth = account.hasRecurred ? GROWTH : 1;
+    const wish: LeaseRequest = {
+      key,
+      epoch,
+      serial: this.#lastSerial,
+      session,
+      need: Math.max(0, need - own),
+      waiting: Math.max(0, waiting - own),
+      want: Math.min(burst, growth * (account.demand + waiting)),
+    };
     account.demand = 0;
-    this.#schedule(account, nowMs);
-    const lacking = { need: Math.max(0, need - own), waiting: Math.max(0, waiting - own) };
-    const { session } = this.#options;
-    const wish = { key, epoch, serial: this.#lastSerial, session, ...lacking, want };
-    account.pending = { wish, owner, atMs: nowMs, need, isRepeated: false, answers: [] };
-    account.wishes.set(wish.serial, account.pending);
+    account.pending = { wish, owner, atMs: nowMs, need, isRepeated: false, answers: NONE };
+    account.wishes = appended(account.wishes, account.pending);
     return wish;
   }
 
@@ -198,15 +224,15 @@ export class LeaseClient {
   }
 
   /**
-   * Whether a request for queued calls may be sent now. The delay after the previous request
-   * batches calls, and is longer while a response is outstanding.
+   * Whether a request for queued calls may be sent now. While tokens are scarce, a delay after the
+   * previous request batches calls. A longer one applies while a response is outstanding.
    */
   mayRequest(key: string, nowMs: number): boolean {
     const account = this.#accounts.get(key);
     if (!account) return true;
     const { leaseMs, roundTrips } = this.#options;
     const sinceMs = nowMs - account.requestedAtMs;
-    if (account.pending === undefined) return sinceMs >= leaseMs / 100;
+    if (account.pending === undefined) return !account.isScarce || sinceMs >= leaseMs / 100;
     const expectedMs = Math.min(1.5 * roundTrips.to(account.pending.owner), leaseMs);
     return sinceMs >= Math.max(leaseMs / 5, expectedMs);
   }
@@ -220,22 +246,26 @@ export class LeaseClient {
     const account = this.#accounts.get(answer.key);
     if (!account) return 'ignored';
     this.#forgetRequests(account, nowMs);
-    const sent = account.wishes.get(answer.serial);
+    const sent = account.wishes.find(({ wish }) => wish.serial === answer.serial);
     if (sent?.owner !== owner || sent.answers.includes(answer.lease)) return 'ignored';
-    sent.answers.push(answer.lease);
-    if (sent.answers.length > 1) return answer.tokens > 0 ? 'surplus' : 'ignored';
-    if (!sent.isRepeated) account.wishes.delete(answer.serial);
+    const isFirst = sent.answers.length === 0;
+    if (sent.isRepeated) sent.answers = appended(sent.answers, answer.lease);
+    else account.wishes = without(account.wishes, sent);
+    if (!isFirst) return answer.tokens > 0 ? 'surplus' : 'ignored';
     if (account.pending === sent) account.pending = undefined;
     this.#options.roundTrips.record(owner, nowMs - sent.atMs);
     account.leadMs = answer.mayExtend ? 1.25 * this.#options.roundTrips.to(owner) : 0;
     account.lastResponse = answer;
     account.receivedAtMs = nowMs;
+    account.isScarce = answer.lease === 0 || answer.tokens < sent.wish.want;
     const isRefused = answer.isOpen && answer.retryAfterMs > 0;
     account.refusedNeed = isRefused ? (answer.lease === 0 ? sent.need : 1) : 0;
     if (answer.lease !== 0) {
-      const endsAtMs = this.#endOfLease(sent, answer, nowMs);
-      account.leases.push({ id: answer.lease, owner, endsAtMs, tokens: answer.tokens });
-      account.leases.sort((a, b) => a.endsAtMs - b.endsAtMs);
+      const returnableUntilMs = this.#endOfLease(sent, answer, nowMs);
+      const isLong = account.hasRecurred && this.#isNegligible(answer);
+      const endsAtMs = isLong ? nowMs + MAX_LIFETIME * this.#options.leaseMs : returnableUntilMs;
+      const lease = { id: answer.lease, owner, returnableUntilMs, endsAtMs, tokens: answer.tokens };
+      account.leases = appended(account.leases, lease);
     }
     return 'accepted';
   }
@@ -246,8 +276,17 @@ export class LeaseClient {
    */
   #endOfLease({ atMs, owner }: Sent, { mayExtend }: LeaseResponse, nowMs: number): number {
     const { rules, leaseMs, roundTrips } = this.#options;
-    const usefulMs = mayExtend ? Math.min(2 * roundTrips.to(owner), 4 * leaseMs) : 0;
+    const usefulMs = mayExtend ? Math.min(2 * roundTrips.to(owner), MAX_LIFETIME * leaseMs) : 0;
     return Math.max(rules.endsAtMs(atMs, leaseMs), nowMs + Math.max(usefulMs, leaseMs / 100));
+  }
+
+  /**
+   * Whether the bucket has plenty of tokens besides these, and refills as many within `leaseMs`. The
+   * second condition matters because a busy owner may forget a long lease, and ignore its return.
+   */
+  #isNegligible({ tokens, remaining }: LeaseResponse): boolean {
+    const { refillPerMs, leaseMs } = this.#options;
+    return tokens > 0 && tokens <= NEGLIGIBLE_SHARE * remaining && tokens <= refillPerMs * leaseMs;
   }
 
   /**
@@ -255,8 +294,10 @@ export class LeaseClient {
    * @returns false if there is no active lease, so that one must be requested first
    */
   refund(key: string, cost: number, nowMs: number): boolean {
-    const lease = this.#accounts.get(key)?.leases.at(-1);
-    if (!lease || lease.endsAtMs <= nowMs) return false;
+    const lease = returnableLease(this.#accounts.get(key), nowMs);
+    if (!lease) return false;
+    // Other processes may be waiting for a refund, however small the lease was.
+    lease.endsAtMs = lease.returnableUntilMs;
     const { rules, burst } = this.#options;
     lease.tokens = Math.min(burst, rules.refunded(lease.tokens, cost));
     return true;
@@ -269,30 +310,33 @@ export class LeaseClient {
    */
   penalize(key: string, cost: number, nowMs: number): readonly Ended[] | undefined {
     const account = this.#accounts.get(key);
-    const last = account?.leases.at(-1);
-    if (!account || !last || last.endsAtMs <= nowMs) return undefined;
+    const last = returnableLease(account, nowMs);
+    if (!account || !last) return undefined;
     const beyond = cost - tokensOf(account, nowMs);
     spend(account, cost, nowMs);
     if (beyond <= 0) return [];
-    account.leases.pop();
+    account.leases = without(account.leases, last);
     return [{ owner: last.owner, rest: { key, lease: last.id, tokens: -beyond } }];
   }
 
   /** Removes expired leases, requests and idle accounts. Returns the leases to send back. */
   clear(nowMs: number): readonly Ended[] {
     const rests: Ended[] = [];
-    for (const account of this.#due) {
-      if (account.dueAtMs > nowMs) break;
-      this.#due.delete(account);
-      const over = account.leases.filter(({ endsAtMs }) => endsAtMs <= nowMs);
-      account.leases = account.leases.filter(({ endsAtMs }) => endsAtMs > nowMs);
-      for (const { id, owner, tokens } of over) {
+    const { leaseMs } = this.#options;
+    while (this.#due.first !== undefined && this.#due.first.dueAtMs <= nowMs) {
+      const account = this.#due.shift()!;
+      for (const lease of account.leases) {
+        const { id, owner, tokens, endsAtMs } = lease;
+        // A spent lease is needed only to carry a refund or a penalty.
+        if ((tokens > 0 ? endsAtMs : lease.returnableUntilMs) > nowMs) continue;
+        account.leases = without(account.leases, lease);
         if (tokens > 0) rests.push({ owner, rest: { key: account.key, lease: id, tokens } });
       }
-      const { leaseMs } = this.#options;
       this.#forgetRequests(account, nowMs);
-      const isIdle = nowMs - Math.max(account.requestedAtMs, account.receivedAtMs) >= leaseMs;
-      if (isIdle && account.leases.length + account.wishes.size === 0)
+      // Beyond its leases, an account is useful only for its demand or its cached denial.
+      const keptMs = account.hasRecurred || account.refusedNeed > 0 ? leaseMs : 0;
+      const isIdle = nowMs - Math.max(account.requestedAtMs, account.receivedAtMs) >= keptMs;
+      if (isIdle && account.leases.length + account.wishes.length === 0)
         this.#accounts.delete(account.key);
       else this.#schedule(account, nowMs);
     }
@@ -303,19 +347,18 @@ export class LeaseClient {
   #forgetRequests(account: Account, nowMs: number): void {
     const { leaseMs, roundTrips } = this.#options;
     const isCrowded = this.#accounts.size > MAX_REMEMBERED;
-    for (const [serial, sent] of account.wishes) {
+    for (const sent of account.wishes) {
       const keptMs = isCrowded ? leaseMs + roundTrips.to(sent.owner) : REMEMBERED_LEASES * leaseMs;
       if (nowMs - sent.atMs < keptMs) break;
-      account.wishes.delete(serial);
+      account.wishes = without(account.wishes, sent);
       if (account.pending === sent) account.pending = undefined;
     }
   }
 
   /** The delay is constant, so insertion order is also due order. */
   #schedule(account: Account, nowMs: number): void {
-    if (this.#due.has(account)) return;
     account.dueAtMs = nowMs + this.#options.leaseMs / 5;
-    this.#due.add(account);
+    this.#due.push(account);
   }
 
   /**
@@ -336,18 +379,34 @@ export class LeaseClient {
 }
 
 function accountOf(key: string): Account {
-  const never = Number.NEGATIVE_INFINITY;
-  const times = { requestedAtMs: never, receivedAtMs: never, leadMs: 0, dueAtMs: 0 };
-  const counts = { demand: 0, refusedNeed: 0 };
   return {
     key,
-    leases: [],
-    wishes: new Map(),
+    leases: NONE,
+    wishes: NONE,
     pending: undefined,
+    requestedAtMs: Number.NEGATIVE_INFINITY,
+    hasRecurred: false,
+    demand: 0,
     lastResponse: undefined,
-    ...times,
-    ...counts,
+    receivedAtMs: Number.NEGATIVE_INFINITY,
+    leadMs: 0,
+    isScarce: false,
+    refusedNeed: 0,
+    dueAtMs: 0,
   };
+}
+
+function appended<Item>(list: readonly Item[], item: Item): Item[] {
+  return list.length === 0 ? [item] : list.concat([item]);
+}
+
+/** @param item must be in the list */
+function without<Item>(list: readonly Item[], item: Item): readonly Item[] {
+  return list.length === 1 ? NONE : list.filter((each) => each !== item);
+}
+
+function returnableLease(account: Account | undefined, nowMs: number): Lease | undefined {
+  return account?.leases.findLast(({ returnableUntilMs }) => returnableUntilMs > nowMs);
 }
 
 function tokensOf({ leases }: Account, nowMs: number): number {

@@ -35,13 +35,17 @@ export interface LeaseServerOptions {
   readonly rules: LeaseRules;
 }
 
+/** The remembered leases of one start of one holder, by the serial number of their request. */
+interface Requests {
+  readonly session: number;
+  readonly bySerial: Map<number, Lent>;
+}
+
 interface Lent {
-  readonly key: string;
   readonly holder: string;
-  readonly tokens: number;
   readonly overAtMs: number;
-  /** Identifies the request, if its sender retries idempotently. */
-  readonly request: string | undefined;
+  /** Where its request is recorded, if the sender retries idempotently. */
+  readonly requests: Requests | undefined;
   readonly response: LeaseResponse;
   isReturned: boolean;
 }
@@ -57,23 +61,32 @@ export class LeaseServer {
   readonly #options: LeaseServerOptions;
   /** When this node first saw each epoch, oldest first. */
   readonly #epochs: { readonly epoch: number; readonly sinceMs: number }[] = [];
-  /** The leases of the last `leaseMs`, oldest first. */
-  readonly #lent = new Map<number, Lent>();
-  /** Older leases, for which a retry or a return may still arrive over a slow link. */
-  readonly #overdue = new Map<number, Lent>();
-  /** The leases of both maps, by request. */
-  readonly #byRequest = new Map<string, Lent>();
-  #lastLease: number;
+  /**
+   * The remembered leases, by their distance from `firstLease`. Ids are consecutive, so three counts
+   * divide them by age, and no scan is needed:
+   *
+   *     forgotten ≤ #forgotten < overdue ≤ #expired < active ≤ #granted
+   *
+   * An overdue lease is older than `leaseMs`, but a retry or a return may still arrive over a slow link.
+   */
+  readonly #leases = new Map<number, Lent>();
+  #forgotten = 0;
+  #expired = 0;
+  #granted = 0;
+  /** By holder. It has several entries while the leases from before its restart are remembered. */
+  readonly #requests = new Map<string, readonly Requests[]>();
 
   constructor(options: LeaseServerOptions) {
     this.#options = options;
-    this.#lastLease = options.firstLease;
   }
 
   /** Tokens in outstanding leases. */
   get lent(): number {
     let sum = 0;
-    for (const { tokens, isReturned } of this.#lent.values()) if (!isReturned) sum += tokens;
+    for (let at = this.#expired + 1; at <= this.#granted; at += 1) {
+      const { response, isReturned } = this.#leases.get(at)!;
+      if (!isReturned) sum += response.tokens;
+    }
     return sum;
   }
 
@@ -89,35 +102,32 @@ export class LeaseServer {
     sinceEpoch: number = ownEpoch ?? wish.epoch,
   ): LeaseResponse {
     this.#forget(nowMs);
-    const { rules, leaseMs, buckets } = this.#options;
+    const { rules, leaseMs, buckets, firstLease } = this.#options;
     const { key, need, waiting, want, session, serial } = wish;
-    const request = session === undefined ? undefined : `${session} ${serial} ${holder}`;
-    const earlier = request === undefined ? undefined : this.#byRequest.get(request);
-    if (earlier?.key === key) return earlier.response;
+    const known = this.#requests.get(holder)?.find((each) => each.session === session);
+    const earlier = known?.bySerial.get(serial)?.response;
+    if (earlier?.key === key) return earlier;
     if (!rules.mayLend(wish.epoch, ownEpoch)) return closed(wish, DISAGREEMENT_MS);
     const opensAtMs = rules.opensAtMs(this.#since(sinceEpoch, nowMs), leaseMs);
     if (nowMs < opensAtMs) return closed(wish, Math.ceil(opensAtMs - nowMs));
     if (this.#options.startsEmpty) this.#capLevel(key, nowMs - opensAtMs);
-    const { remaining } = buckets.peek(key);
+    // The level matters only if the request could use more than it needs.
+    const remaining = Math.max(waiting, want) > need ? buckets.peek(key).remaining : 0;
     const ahead = Math.min(want, Math.floor(remaining / SHARE));
     const tokens = Math.max(need, Math.min(waiting, remaining), ahead);
     const decision = buckets.decide(key, tokens);
     // A request for 0 tokens always gets a lease, which carries later refunds back to the owner.
     if (!decision.allowed && tokens > 0) return answerTo(wish, 0, 0, decision);
-    this.#lastLease += 1;
-    const lease = this.#lastLease;
-    // Report the remaining level, so that the client can deny its other queued calls locally.
-    const response = answerTo(
-      wish,
-      lease,
-      tokens,
-      buckets.peek(key),
-      this.#overdue.size < MAX_REMEMBERED / 2,
-    );
-    const overAtMs = nowMs + leaseMs;
-    const lent: Lent = { key, holder, tokens, overAtMs, request, response, isReturned: false };
-    this.#lent.set(lease, lent);
-    if (request !== undefined) this.#byRequest.set(request, lent);
+    // If the bucket is empty now, say when it refills, so that the client can deny other calls locally.
+    const left = decision.remaining > 0 ? decision : buckets.peek(key);
+    const mayExtend = this.#expired - this.#forgotten < MAX_REMEMBERED / 2;
+    this.#granted += 1;
+    const response = answerTo(wish, firstLease + this.#granted, tokens, left, mayExtend);
+    const requests =
+      known ?? (session === undefined ? undefined : this.#addSession(holder, session));
+    const lent: Lent = { holder, overAtMs: nowMs + leaseMs, requests, response, isReturned: false };
+    this.#leases.set(this.#granted, lent);
+    requests?.bySerial.set(serial, lent);
     return response;
   }
 
@@ -128,10 +138,10 @@ export class LeaseServer {
 
   takeBack({ key, lease, tokens }: LeaseReturn, holder: string, nowMs: number): void {
     this.#forget(nowMs);
-    const lent = this.#lent.get(lease) ?? this.#overdue.get(lease);
-    const isKnown = lent?.key === key && lent.holder === holder && !lent.isReturned;
+    const { buckets, rules, firstLease } = this.#options;
+    const lent = this.#leases.get(lease - firstLease);
+    const isKnown = lent?.response.key === key && lent.holder === holder && !lent.isReturned;
     if (isKnown) lent.isReturned = true;
-    const { buckets, rules } = this.#options;
     const change = rules.givenBack(tokens, isKnown);
     if (change < 0) buckets.penalize(key, -change);
     else buckets.refund(key, change);
@@ -140,18 +150,32 @@ export class LeaseServer {
   /** Ages the leases. Unless returned, their tokens count as spent, and the bucket refills over time. */
   #forget(nowMs: number): void {
     const { buckets, rules, leaseMs } = this.#options;
-    for (const [lease, lent] of this.#lent) {
-      if (lent.overAtMs > nowMs) break;
-      this.#lent.delete(lease);
-      this.#overdue.set(lease, lent);
-      if (!lent.isReturned) buckets.refund(lent.key, rules.unheardRest(lent.tokens));
+    for (; this.#expired < this.#granted; this.#expired += 1) {
+      const { overAtMs, response, isReturned } = this.#leases.get(this.#expired + 1)!;
+      if (overAtMs > nowMs) break;
+      const rest = isReturned ? 0 : rules.unheardRest(response.tokens);
+      if (rest > 0) buckets.refund(response.key, rest);
     }
-    for (const [lease, { overAtMs, request }] of this.#overdue) {
+    for (; this.#forgotten < this.#expired; this.#forgotten += 1) {
+      const { overAtMs, holder, requests, response } = this.#leases.get(this.#forgotten + 1)!;
       const isRecent = nowMs < overAtMs + REMEMBERED_LEASES * leaseMs;
-      if (isRecent && this.#overdue.size <= MAX_REMEMBERED) break;
-      this.#overdue.delete(lease);
-      if (request !== undefined) this.#byRequest.delete(request);
+      if (isRecent && this.#expired - this.#forgotten <= MAX_REMEMBERED) break;
+      this.#leases.delete(this.#forgotten + 1);
+      requests?.bySerial.delete(response.serial);
+      if (requests?.bySerial.size === 0) this.#removeSession(holder, requests);
     }
+  }
+
+  #addSession(holder: string, session: number): Requests {
+    const requests: Requests = { session, bySerial: new Map() };
+    this.#requests.set(holder, [requests, ...(this.#requests.get(holder) ?? [])]);
+    return requests;
+  }
+
+  #removeSession(holder: string, requests: Requests): void {
+    const others = this.#requests.get(holder)?.filter((each) => each !== requests) ?? [];
+    if (others.length > 0) this.#requests.set(holder, others);
+    else this.#requests.delete(holder);
   }
 
   /**
@@ -159,8 +183,7 @@ export class LeaseServer {
    * least as old, so a newer epoch's time is a safe substitute.
    */
   #since(epoch: number, nowMs: number): number {
-    const known = this.#epochs.find((each) => each.epoch >= epoch);
-    if (known) return known.sinceMs;
+    for (const known of this.#epochs) if (known.epoch >= epoch) return known.sinceMs;
     // Epochs old enough to affect no decision are merged into the newest of them.
     const { leaseMs, burst, refillPerMs } = this.#options;
     const settledMs = nowMs - leaseMs - burst / refillPerMs;

@@ -93,7 +93,8 @@ function isListOf<Part>(list: unknown, isPart: (part: Part) => boolean): boolean
 
 function isLeaseRequest(wish: LeaseRequest): boolean {
   const { key, epoch, serial, session = 0, need, waiting, want } = wish;
-  return isKey(key) && [epoch, serial, session, need, waiting, want].every(isCount);
+  const isIdentified = isKey(key) && isCount(epoch) && isCount(serial) && isCount(session);
+  return isIdentified && isCount(need) && isCount(waiting) && isCount(want);
 }
 
 function isLeaseReturn({ key, lease, tokens }: LeaseReturn): boolean {
@@ -102,7 +103,8 @@ function isLeaseReturn({ key, lease, tokens }: LeaseReturn): boolean {
 
 function isLeaseResponse(answer: LeaseResponse): boolean {
   const { key, serial, lease, tokens, remaining, retryAfterMs, resetAfterMs, isOpen } = answer;
-  const counts = [serial, lease, tokens, remaining, retryAfterMs, resetAfterMs];
-  const flags = [isOpen, answer.mayExtend ?? false];
-  return isKey(key) && counts.every(isCount) && flags.every((flag) => typeof flag === 'boolean');
+  const isIdentified = isKey(key) && isCount(serial) && isCount(lease);
+  const hasLevel = isCount(remaining) && isCount(retryAfterMs) && isCount(resetAfterMs);
+  const hasFlags = typeof isOpen === 'boolean' && typeof (answer.mayExtend ?? false) === 'boolean';
+  return isIdentified && isCount(tokens) && hasLevel && hasFlags;
 }

@@ -38,7 +38,10 @@ export class Outbox {
   to(node: string): Parts {
     this.#timer?.check();
     let parts = this.#parts.get(node);
-    if (parts && Object.values(parts).some((list) => list.length >= this.#maxParts)) {
+    if (
+      parts &&
+      Math.max(parts.wishes.length, parts.rests.length, parts.answers.length) >= this.#maxParts
+    ) {
       this.#send(node, parts);
       parts = undefined;
     }

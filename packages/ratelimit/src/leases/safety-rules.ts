@@ -9,7 +9,7 @@ export interface LeaseRules {
   /** When a node that learned of its ownership at `sinceMs` may start granting leases. */
   opensAtMs(sinceMs: number, leaseMs: number): number;
   /**
-   * When a lease requested at `askedAtMs` expires, unless its response is slow. Its unspent tokens
+   * When a lease requested at `askedAtMs` expires, unless it is extended. Its unspent tokens
    * may be returned afterwards.
    */
   endsAtMs(askedAtMs: number, leaseMs: number): number;

@@ -177,6 +177,11 @@ describe('several processes', () => {
   });
 });
 
+it('blockMs is rejected, since a block would not reach the leases of other processes', () => {
+  const options = { blockMs: 1_000 } as Partial<DistributedLimiterOptions>;
+  expect(() => processes('a', options)).toThrow("DistributedLimiter has no option 'blockMs'");
+});
+
 it('a transport that is closed first does no harm', async () => {
   const clock = new ManualClock();
   const transport = new MemoryNetwork({ clock }).join('a');
