@@ -80,6 +80,40 @@ describe('openRing', () => {
     expect(problems).toEqual([]);
   });
 
+  it('an owner that misses a ring pauses only the keys that this ring gave to others', async () => {
+    const { world } = createWorld();
+    const open = async ({ self, transport, fileSystem, clock, random }: NodeEnvironment) => {
+      const ports = { transport, clock, random };
+      const disk = { fileSystem, directory: 'ring', electionPriority: self === 'a' ? 1 : 0 };
+      const ring = await openRing({ ...ports, ...disk, members });
+      const { view } = ring;
+      return { ring, limiter: new DistributedLimiter({ ...ports, view, limit: 9, per: 'second' }) };
+    };
+    const [a] = members.map((id) => world.addNode(id, open));
+    await world.runFor(4_000);
+    const { ring, limiter } = a!.handle;
+    const delayedKeys = async (): Promise<string[]> => {
+      const waiting = new Set(keys);
+      for (const key of keys)
+        void Promise.resolve(limiter.decide(key)).then(() => waiting.delete(key));
+      await world.runFor(100);
+      const delayed = [...waiting];
+      await world.runFor(3_000);
+      return delayed;
+    };
+    await delayedKeys();
+    // An idle limiter does not look at its view.
+    world.addNode('d', open);
+    await world.runFor(3_000);
+    const missed = ring.view()!;
+    void ring.remove('d');
+    await world.runFor(3_000);
+    expect(ring.view()!.epoch).toBe(missed.epoch + 1);
+    const moved = keys.filter((key) => missed.ownerOf(key).node === 'd');
+    expect(moved).not.toEqual([]);
+    expect(await delayedKeys()).toEqual(moved);
+  });
+
   it('shrinks to one node, also by removing its leader, but not further', async () => {
     const { world } = createWorld();
     const open = ({ transport, fileSystem, clock, random }: NodeEnvironment) =>

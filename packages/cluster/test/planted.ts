@@ -7,6 +7,7 @@ import { deadline } from '@ds/clock';
 import { type CaughtBug, hunt, type SoakOptions } from '@ds/sim';
 import { ClusterMember, type MemberParts } from '../src/api/embedded/member.ts';
 import type { FenceOptions, LockHandle, WaitOptions, WriteOptions } from '../src/index.ts';
+import { DOWN_MEMBERS_KEY } from '../src/member/keys/value-format.ts';
 import { BACKUP_PLANTS } from './backup/plants.ts';
 import { NETWORK_PLANTS } from './networks/plants.ts';
 import { OPERATIONS_PLANTS } from './operations/plants.ts';
@@ -94,7 +95,12 @@ class ChangesItsRingWithoutAnEpoch extends ClusterMember {
       const record = parts.machine.lookup(key);
       return record && { ...record, version: 0 };
     };
-    super({ ...parts, machine: changed(parts.machine, { lookup }) });
+    const watch: MemberParts['machine']['watch'] = (listener, prefix) => {
+      const isRing = prefix === DOWN_MEMBERS_KEY;
+      // After a reset, the ring reads the list through `lookup`.
+      return parts.machine.watch(isRing ? () => listener({ type: 'reset' }) : listener, prefix);
+    };
+    super({ ...parts, machine: changed(parts.machine, { lookup, watch }) });
   }
 }
 

@@ -155,5 +155,6 @@ export {
 } from './observability/trace-scope.ts';
 export { UnknownOwners } from './placement/unknown-owners.ts';
 export { ViewDisagreements } from './placement/view-disagreements.ts';
+export { latestView, MAX_VIEW_HISTORY, missedViews } from './placement/view-history.ts';
 export { VIEW_OR_GETTER, viewGetter, viewLagOf } from './placement/view-option.ts';
 export { type Coverage, type RuleTest, registerRules, unsupported } from './rule-tests.ts';

@@ -5,13 +5,14 @@
  * because invalidations may still go to the previous owner. Before confirming an invalidation, it
  * also waits for all leases of the previous owner to expire.
  *
- * Ownership continues without a pause across consecutive views. It restarts if epochs were skipped,
- * or if the node did not observe the view often enough: a missed view may have had another owner,
- * which granted copies unknown to this node.
+ * Ownership continues without a pause across consecutive views. It restarts if a view in between is
+ * unknown, or if the node did not observe the view often enough: a missed view may have had another
+ * owner, which granted copies unknown to this node.
  *
  * Invariant: while {@link OwnershipTracker.of} returns a start for a key, no other node has
  * confirmed an invalidation of that key since that start.
  */
+import { missedViews } from '@ds/internal';
 import type { NodeId } from '@ds/transport';
 import type { Instant } from '../lease.ts';
 import type { ClusterView } from './view.ts';
@@ -81,14 +82,14 @@ export class OwnershipTracker {
     this.#observedAt = now;
     this.#isTrusted = monotonicMs >= this.#trustedFromMs;
     if (view.epoch === last?.epoch) return false;
-    const isNext = view.epoch - 1 === last?.epoch;
-    const seen: Seen = {
-      view,
-      epoch: view.epoch,
+    const missed = missedViews(last, view);
+    const added = [...(missed ?? []), view].map((each) => ({
+      view: each,
+      epoch: each.epoch,
       atMs: monotonicMs,
-      isContiguous: isContiguous && isNext,
-    };
-    this.#seen = [...this.#seen.slice(1 - MAX_VIEWS), seen];
+      isContiguous: isContiguous && missed !== undefined,
+    }));
+    this.#seen = [...this.#seen, ...added].slice(-MAX_VIEWS);
     return true;
   }
 

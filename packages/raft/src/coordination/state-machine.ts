@@ -30,8 +30,10 @@ import {
   required,
 } from '@ds/internal';
 import type { KeyValueStore, Transaction } from '@ds/storage';
-import type { Unsubscribe } from '@ds/transport';
+import { Listeners, type Unsubscribe } from '@ds/transport';
 import type { CommittedEntry } from '../log/entry.ts';
+import type { Configuration } from '../members/configuration.ts';
+import { decodeConfiguration } from '../members/configuration-codec.ts';
 import type { RaftNode } from '../node/node.ts';
 import {
   KeyValueMachine,
@@ -112,6 +114,11 @@ export interface CoordinationMachineOptions {
 export interface CoordinationMachine extends KvStateMachine, CoordinationReader {
   /** Calls `listener` once, in order, for every change of a key that starts with `prefix`. */
   watch(listener: (event: CoordinationEvent) => void, prefix?: Text): Unsubscribe;
+  /**
+   * Calls `listener` for every applied change of the membership, with the index of its entry.
+   * @private
+   */
+  watchConfiguration?(listener: (index: number, configuration: Configuration) => void): Unsubscribe;
   /** Number of live leases. */
   readonly leases: number;
   /** The TTL with which a live lease was granted. */
@@ -156,6 +163,7 @@ const FIELDS: Fields<CoordinationMachineOptions> = {
 
 class Coordinator extends KeyValueMachine implements CoordinationMachine {
   readonly #watchers = new WatchIndex();
+  readonly #configurationWatchers = new Listeners<[index: number, configuration: Configuration]>();
   readonly #map: CoordinationMap;
   readonly #hasApply: boolean;
   readonly #isCostly: CoordinationMachineOptions['isCostly'];
@@ -220,6 +228,10 @@ class Coordinator extends KeyValueMachine implements CoordinationMachine {
     return this.#watchers.add(bytesOf('watch: the prefix', begin), listener);
   }
 
+  watchConfiguration(listener: (index: number, configuration: Configuration) => void): Unsubscribe {
+    return this.#configurationWatchers.add(listener);
+  }
+
   override snapshot(): CoordinationSnapshot {
     const snapshot = super.snapshot();
     return {
@@ -237,6 +249,11 @@ class Coordinator extends KeyValueMachine implements CoordinationMachine {
     // Emit only after the write, so that a listener's reads reflect the events.
     const events = this.#map.takeEvents();
     for (const event of events) this.#watchers.emit(event);
+    if (this.#configurationWatchers.size === 0) return results;
+    for (const { kind, index, command } of entries) {
+      if (kind !== 'configuration') continue;
+      this.#configurationWatchers.emit(index, decodeConfiguration(command));
+    }
     return results;
   }
 

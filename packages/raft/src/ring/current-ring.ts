@@ -10,12 +10,16 @@
  * all members agree on it. A false suspicion is safe: the excluded member either sees its exclusion
  * or has no ring.
  *
+ * Each ring carries its predecessors, from which an owner learns that a key has stayed with it, even
+ * if it has not seen every ring in between.
+ *
  * Invariant: a ring is a function of the committed log, and its epoch identifies it.
  *
  * Cost: one read every `REFRESH_MS`, and one write when a member fails or returns.
  */
 import { type Clock, sleep } from '@ds/clock';
 import { HashRing } from '@ds/hashring';
+import { latestView } from '@ds/internal';
 import type { NodeId } from '@ds/transport';
 import type { RaftNode } from '../node/node.ts';
 
@@ -29,6 +33,14 @@ export interface Roster {
   readonly nodes: readonly NodeId[];
   /** The nodes that own no keys, because the leader did not hear from them. */
   readonly down: readonly unknown[];
+  /** The rosters just before this one, oldest first, with none missing. */
+  readonly earlier?: readonly Roster[];
+}
+
+/** The options of one ring. */
+interface LiveNodes {
+  readonly epoch: number;
+  readonly nodes: readonly NodeId[];
 }
 
 /** @private */
@@ -36,7 +48,7 @@ export interface CurrentRingOptions {
   readonly node: Pick<RaftNode, 'readIndex' | 'status' | 'self'>;
   readonly clock: Clock;
   /** Reads the local state. Returns `undefined` if that has no roster which is certain to stay. */
-  readonly readRoster: () => Roster | undefined;
+  readonly readRoster: (signal: AbortSignal) => Roster | undefined;
   /** Proposes another list of down members. Called on the leader, in the turn of `readRoster`. */
   readonly writeDown: (down: readonly NodeId[], signal: AbortSignal) => Promise<unknown>;
 }
@@ -55,6 +67,7 @@ export class CurrentRing {
   readonly #options: CurrentRingOptions;
   readonly #closed = new AbortController();
   #ring: HashRing | undefined;
+  #history: readonly LiveNodes[] = [];
   /**
    * Start of the read that confirmed the ring, on both clocks: the monotonic one stops in a
    * suspend.
@@ -71,6 +84,11 @@ export class CurrentRing {
   /** Undefined unless the ring was confirmed recently. */
   get current(): HashRing | undefined {
     return this.leftMs >= 0 ? this.#ring : undefined;
+  }
+
+  /** The latest ring and its predecessors as plain data, oldest first. */
+  get history(): readonly LiveNodes[] {
+    return this.#history;
   }
 
   /** How long `current` stays valid without another confirmation. */
@@ -94,23 +112,22 @@ export class CurrentRing {
       await node
         .readIndex({ signal })
         .then(() => {
-          const roster = readRoster();
+          const roster = readRoster(signal);
           if (roster === undefined) return;
           this.#confirm(roster, sinceMs);
           return this.#publishDownMembers(roster, signal);
         })
         .catch(() => {});
-      await sleep(clock, REFRESH_MS, signal).catch(() => {});
+      // A slow read, as during an election, has used up part of its ring's validity, or all of it.
+      const leftMs = sinceMs.monotonic + REFRESH_MS - clock.monotonic();
+      await sleep(clock, Math.max(0, leftMs), signal).catch(() => {});
     }
   }
 
-  #confirm(
-    { epoch, nodes, down }: Roster,
-    sinceMs: { readonly monotonic: number; readonly wall: number },
-  ): void {
-    if (epoch !== this.#ring?.epoch) {
-      const live = nodes.filter((node) => !down.includes(node));
-      this.#ring = new HashRing({ epoch, nodes: live.length > 0 ? live : nodes });
+  #confirm(roster: Roster, sinceMs: { readonly monotonic: number; readonly wall: number }): void {
+    if (roster.epoch !== this.#ring?.epoch) {
+      this.#history = [...(roster.earlier ?? []), roster].map(liveNodesOf);
+      this.#ring = latestView(this.#history, (options) => new HashRing(options));
     }
     this.#confirmedMs = sinceMs;
   }
@@ -135,4 +152,9 @@ export class CurrentRing {
     });
     if (silent.join() !== down.join()) await writeDown(silent, signal);
   }
+}
+
+function liveNodesOf({ epoch, nodes, down }: Roster): LiveNodes {
+  const live = nodes.filter((node) => !down.includes(node));
+  return { epoch, nodes: live.length > 0 ? live : [...nodes] };
 }

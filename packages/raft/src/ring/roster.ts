@@ -1,18 +1,21 @@
 /**
  * The replicated state of `openRing`.
  *
- * Each change raises the epoch by exactly 1. A cache or a limiter that sees consecutive epochs knows
- * that it has missed no ring, and so keeps serving the keys whose owner is unchanged.
+ * Each change raises the epoch by 1. The last few rosters are kept, so that a node which misses one
+ * can still tell which of its keys have stayed.
  *
  * Every command is idempotent.
  */
+import { MAX_VIEW_HISTORY } from '@ds/internal';
 import type { NodeId } from '@ds/transport';
+import type { Roster } from './current-ring.ts';
 
 export interface RosterState {
   /** 0 until the first leader has added the members. */
   epoch: number;
   nodes: NodeId[];
   down: NodeId[];
+  earlier: Roster[];
   /** Nodes whose admission was lost with a leader, and that the next one must add again. */
   joining: NodeId[];
   /** Nodes that have left the ring, and that the leader must still remove from the Raft group. */
@@ -37,6 +40,7 @@ export const EMPTY_ROSTER: RosterState = {
   epoch: 0,
   nodes: [],
   down: [],
+  earlier: [],
   joining: [],
   leaving: [],
 };
@@ -69,5 +73,9 @@ export function applyToRoster(roster: RosterState, command: RosterCommand): read
 function change(roster: RosterState, nodes: NodeId[], silent: readonly NodeId[]): void {
   const down = nodes.filter((id) => silent.includes(id));
   if (JSON.stringify([nodes, down]) === JSON.stringify([roster.nodes, roster.down])) return;
-  Object.assign(roster, { epoch: roster.epoch + 1, nodes, down });
+  const { epoch } = roster;
+  // The empty roster of epoch 0 has no ring.
+  const replaced = epoch === 0 ? [] : [{ epoch, nodes: roster.nodes, down: roster.down }];
+  const earlier = [...roster.earlier, ...replaced].slice(1 - MAX_VIEW_HISTORY);
+  Object.assign(roster, { epoch: epoch + 1, nodes, down, earlier });
 }

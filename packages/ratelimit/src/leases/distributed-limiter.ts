@@ -515,13 +515,13 @@ export class DistributedLimiter implements AsyncLimiter, AsyncDisposable {
     const owner = this.#knownOwnerOf(wish.key);
     if (owner === undefined) return this.#server.answer(wish, from, undefined, nowMs);
     const isOwner = owner.node === this.#self;
-    const since = this.#owners.since(wish.key, owner);
-    if (since !== undefined) this.#disagreements.check(from, wish.epoch, owner.epoch, isOwner);
+    this.#disagreements.check(from, wish.epoch, owner.epoch, isOwner);
     if (!isOwner) return this.#server.answer(wish, from, undefined, nowMs);
     this.#server.learn(owner.epoch, nowMs);
+    const since = this.#owners.since(wish.key, owner);
     // A key that stays must not stall while a new view spreads. The sender may be behind, within this
-    // node's ownership, or one view ahead, in which it has found this node to be the owner too.
-    const isAgreed = since !== undefined && since <= wish.epoch && wish.epoch <= owner.epoch + 1;
+    // node's ownership, or ahead, in a view in which it has found this node to be the owner too.
+    const isAgreed = since !== undefined && since <= wish.epoch;
     const epoch = isAgreed ? wish.epoch : owner.epoch;
     return this.#server.answer(wish, from, epoch, nowMs, since ?? owner.epoch);
   }

@@ -1,5 +1,5 @@
 /** Finds a key's owner, through either the `view` or the `ownerOf` option. */
-import { argument, validator, viewGetter } from '@ds/internal';
+import { argument, MAX_VIEW_HISTORY, missedViews, validator, viewGetter } from '@ds/internal';
 import { invokeSync } from '../invoke-callback.ts';
 
 /** A key's owner and the epoch in which it became the owner, as in a view of `@ds/hashring`. */
@@ -38,8 +38,6 @@ export interface OwnerOptions {
 }
 
 const WHO = 'DistributedLimiter';
-/** Bounds the lookups per lease request. Ownership that is older counts as starting then. */
-const MAX_VIEWS = 8;
 
 const OWNER = validator<Owner | undefined>(
   '{ node, epoch } with a string and a non-negative integer, or undefined',
@@ -61,14 +59,17 @@ export function ownersFrom({ view, ownerOf }: OwnerOptions): Owners {
 }
 
 function ownersInView(getView: () => LimiterView | undefined): Owners {
-  /** The latest views, newest first, as long as their epochs are consecutive. */
+  /**
+   * The latest views, oldest first, with none missing. Their number bounds the lookups per lease
+   * request. Ownership that is older counts as starting with the first.
+   */
   let recent: readonly LimiterView[] = [];
   const current = (): LimiterView | undefined => {
     const view = invokeSync(WHO, 'view', getView, undefined, VIEW);
-    if (view === undefined || view.epoch === recent[0]?.epoch) return view;
-    // A skipped view may have had another owner for any key.
-    const isNext = view.epoch - 1 === recent[0]?.epoch;
-    recent = isNext ? [view, ...recent.slice(0, MAX_VIEWS - 1)] : [view];
+    if (view === undefined || view.epoch === recent.at(-1)?.epoch) return view;
+    const missed = missedViews(recent.at(-1), view);
+    // An unknown view may have had another owner for any key.
+    recent = missed === undefined ? [view] : [...recent, ...missed, view].slice(-MAX_VIEW_HISTORY);
     return view;
   };
   return {
@@ -78,9 +79,10 @@ function ownersInView(getView: () => LimiterView | undefined): Owners {
       const owner = { node: view.ownerOf(key).node, epoch: view.epoch };
       return argument(`${WHO}: the owner in the view`, owner, OWNER);
     },
-    since(key, { node, epoch }) {
-      const moved = recent.findIndex((view, age) => age > 0 && view.ownerOf(key).node !== node);
-      return epoch + 1 - (moved < 0 ? recent.length : moved);
+    since(key, { node }) {
+      let first = recent.length - 1;
+      while (first > 0 && recent[first - 1]!.ownerOf(key).node === node) first -= 1;
+      return recent[first]!.epoch;
     },
     nodes: () => current()?.nodes,
   };

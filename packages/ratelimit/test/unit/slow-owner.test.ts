@@ -132,6 +132,22 @@ describe('mistakes of assembly', () => {
     expect([limiter('b').status().allowedAlone, problems]).toEqual([3, []]);
   });
 
+  it('nodes whose ownerOf disagrees say so', async () => {
+    const world = new World({ seed: 1 });
+    const problems: string[] = [];
+    const [a] = ['a', 'b'].map((id) =>
+      world.addNode(id, ({ transport, clock, random }) => {
+        const ownerOf = () => ({ node: id === 'a' ? 'b' : 'a', epoch: 1 });
+        const ports = { transport, clock, random, onProblem: problems.push.bind(problems) };
+        return new DistributedLimiter({ ...ports, limit: 5, per: 'day', ownerOf });
+      }),
+    );
+    await world.runFor(100);
+    void a!.handle.decide('ada');
+    await world.runFor(2_000);
+    expect(problems).toEqual([expect.stringContaining('different views with the same epoch 1')]);
+  });
+
   it('an unbound method as ownerOf names the view option', async () => {
     class Ring {
       readonly owner = { node: 'a', epoch: 1 };

@@ -58,7 +58,7 @@ import {
 import { Watcher } from '../../member/keys/watcher.ts';
 import { deferringJoins } from '../../member/locks/deferred-joins.ts';
 import { type Due, LockQueues, type Turn } from '../../member/locks/lock-queues.ts';
-import { type CurrentRing, followRing } from '../../member/membership/current-ring.ts';
+import { currentRings, followRing } from '../../member/membership/current-ring.ts';
 import { MemberChanges } from '../../member/membership/member-changes.ts';
 import { announceMembers } from '../../member/membership/member-discovery.ts';
 import {
@@ -113,7 +113,6 @@ export class ClusterMember extends ClusterApi implements MemberHandle {
   readonly #client: RaftClient;
   /** A handle of its own, so that closing `kv` does not affect clients. */
   readonly #served: { readonly kv: Kv; readonly server: KvServer } | undefined;
-  #ring: CurrentRing | undefined;
   #closing: Promise<void> | undefined;
 
   constructor(parts: MemberParts) {
@@ -232,8 +231,12 @@ export class ClusterMember extends ClusterApi implements MemberHandle {
   readonly ring = (): HashRing | undefined => {
     // A refresh loop started after `close` would never be stopped.
     if (this.isClosed) return undefined;
-    this.#ring ??= followRing(this.#parts);
-    return this.#ring.current;
+    let ring = currentRings.get(this);
+    if (ring === undefined) {
+      ring = followRing({ ...this.#parts, client: this.#client });
+      currentRings.set(this, ring);
+    }
+    return ring.current;
   };
 
   protected async checkStoreRequest(...given: [unknown, unknown, unknown]): Promise<StoreRequest> {
@@ -386,7 +389,7 @@ export class ClusterMember extends ClusterApi implements MemberHandle {
     this.#stopEnabling();
     accessControls.get(this)!.close();
     this.#readServer?.close();
-    this.#ring?.close();
+    currentRings.get(this)?.close();
     this.#changes.close();
     this.#leaderServer.close();
     this.#parts.gate?.close();

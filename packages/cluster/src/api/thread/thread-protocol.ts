@@ -1,6 +1,7 @@
 /** What the application's thread and the member's thread agree on. Both run the same release. */
 import type { MessagePort } from 'node:worker_threads';
 import type { ReplicatedObjectsStatus } from '@ds/objects';
+import type { CurrentRing } from '@ds/raft/ring';
 import type { TransportStatus } from '@ds/transport';
 import type { ClusterStatus, Members } from '../../interfaces/cluster.ts';
 import type { ReplicaStatus, StoresHandle } from '../../interfaces/store.ts';
@@ -39,9 +40,7 @@ export interface MemberState {
   /** Of each object store that the application has opened. */
   readonly objects: ReadonlyMap<string, ReplicatedObjectsStatus & { repairError: ClonedError }>;
   /** Absent before the first call of `ring`, and while the member has none. */
-  readonly ring:
-    | { readonly epoch: number; readonly nodes: readonly string[]; readonly until: Instant }
-    | undefined;
+  readonly ring: { readonly history: CurrentRing['history']; readonly until: Instant } | undefined;
 }
 
 /** A time on both clocks, because the monotonic one stops in a suspend. */

@@ -6,7 +6,7 @@
  * an application that hangs.
  */
 import { HashRing } from '@ds/hashring';
-import { checkOptions, closable, eitherSignal, invokeSafely } from '@ds/internal';
+import { checkOptions, closable, eitherSignal, invokeSafely, latestView } from '@ds/internal';
 import type { ReplicatedObjects } from '@ds/objects';
 import type { Transport } from '@ds/transport';
 import type {
@@ -80,10 +80,12 @@ export class ThreadedMember extends RemoteClient implements MemberHandle {
     this.#wantsRing = true;
     const { ring } = this.#thread.state;
     if (ring === undefined) return undefined;
-    const { epoch, nodes, until } = ring;
+    const { history, until } = ring;
     const now = currentInstant();
     if (now.monotonicMs > until.monotonicMs || now.wallMs > until.wallMs) return undefined;
-    if (this.#ring?.epoch !== epoch) this.#ring = new HashRing({ epoch, nodes });
+    if (this.#ring?.epoch !== history.at(-1)!.epoch) {
+      this.#ring = latestView(history, (options) => new HashRing(options));
+    }
     return this.#ring;
   };
 

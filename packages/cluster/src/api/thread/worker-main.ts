@@ -1,5 +1,4 @@
 /** The member's thread: it opens an ordinary member, and answers the application's thread. */
-import { systemClock } from '@ds/clock';
 import { argument, callable, recordOf, syncFunction } from '@ds/internal';
 import type { ReplicatedObjects } from '@ds/objects';
 import type { Transport } from '@ds/transport';
@@ -7,7 +6,7 @@ import type { MemberHandle } from '../../interfaces/cluster.ts';
 import type { MergeFunction } from '../../interfaces/store.ts';
 import { accessControls } from '../../member/access/access-control.ts';
 import type { Tunnel } from '../../member/clients/client-tunnel.ts';
-import { type CurrentRing, followRing } from '../../member/membership/current-ring.ts';
+import { currentRings } from '../../member/membership/current-ring.ts';
 import { serviceContexts } from '../../services/service-context.ts';
 import { openInThisThread, TRANSPORT } from '../embedded/default-stack.ts';
 import { serveClientLink } from './client-link.ts';
@@ -105,10 +104,9 @@ function serveOpen(
   member: MemberHandle,
   close: () => Promise<unknown>,
 ): void {
-  const { node, machine } = accessControls.get(member)!.parts;
+  const { node } = accessControls.get(member)!.parts;
   const objects = new Map<string, ReplicatedObjects>();
-  let ring: CurrentRing | undefined;
-  const publish = (): void => ports.state.postMessage(stateOf(member, objects, ring));
+  const publish = (): void => ports.state.postMessage(stateOf(member, objects));
   // The thread is terminated after `close`, which ends this timer.
   setInterval(publish, STATE_INTERVAL_MS);
   // The node is in the middle of a step when it reports a change.
@@ -136,11 +134,8 @@ function serveOpen(
     lostWrites: (call: Forwarded) =>
       calls.offer((signal) => invoke(member.stores, 'lostWrites', argumentsOf(call, { signal }))),
     clearLostWrites: (store: string) => member.stores.clearLostWrites(store),
-    ring: () => {
-      ring ??= followRing({ node, machine, clock: systemClock });
-    },
+    ring: () => void member.ring(),
     close: async () => {
-      ring?.close();
       await close().finally(publish);
     },
   });
@@ -159,9 +154,9 @@ function serveTools(calls: Calls, member: MemberHandle, loadTools: LoadTools): v
 function stateOf(
   member: MemberHandle,
   objects: ReadonlyMap<string, ReplicatedObjects>,
-  source: CurrentRing | undefined,
 ): MemberState {
   const now = currentInstant();
+  const source = currentRings.get(member);
   const [ring, leftMs = 0] = [source?.current, source?.leftMs];
   const until = { monotonicMs: now.monotonicMs + leftMs, wallMs: now.wallMs + leftMs };
   const statuses = [...objects].map(([name, store]) => {
@@ -175,6 +170,6 @@ function stateOf(
     agreedOffsetMs: serviceContexts.get(member)!.clock.now() - now.monotonicMs,
     dropped: member.transport.status().dropped,
     objects: new Map(statuses),
-    ring: ring && { epoch: ring.epoch, nodes: ring.nodes.map(({ id }) => id), until },
+    ring: ring && { history: source!.history, until },
   };
 }
