@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { exactly, Network, THREE } from './network.ts';
+import { exactly, FIVE, Network, THREE } from './network.ts';
 
 it('a client goes around a silent link to the leader, although its transport still reports it as up', async () => {
   await using network = new Network(THREE, undefined, { network: { detect: exactly(60_000) } });
@@ -18,4 +18,17 @@ it('a client goes around a silent link to the leader, although its transport sti
   // It tries the link again after 15 s, and then avoids it for 30 s.
   expect(slow).toEqual([5, 5]);
   expect((await network.run(store.get('count')))?.value).toBe(41);
+});
+
+it('a client finds its one working link without waiting for each of the others', async () => {
+  await using network = new Network(FIVE);
+  await network.started();
+  const client = await network.client('client');
+  await network.run(client.put('k', 0));
+
+  // The last in the client's round-robin order.
+  const working = FIVE.at(FIVE.indexOf(network.leaders().cluster!) - 1);
+  for (const id of FIVE) if (id !== working) network.cut('client', id);
+  expect(await network.time(() => client.put('k', 1))).toBeLessThan(4_500);
+  expect(await network.time(() => client.get('k'))).toBeLessThan(100);
 });

@@ -65,6 +65,7 @@ import {
   type ServeClientsOptions,
   serveOn,
 } from './serve-clients.ts';
+import { SilentServers } from './silent-servers.ts';
 
 /** Options of {@link RaftClient}. */
 export interface RaftClientOptions {
@@ -201,13 +202,14 @@ export class RaftClient implements Disposable {
   #leaderFailures = 0;
   readonly #pending = new InFlightMap<PendingRequest, PendingRequest>();
   readonly #batcher: ProposalBatcher;
+  readonly #silent = new SilentServers((server) => this.#probe(server));
   readonly #unsubscribe: Unsubscribe;
   /** Group id from the first response; 0 until then. */
   #group = 0;
   readonly #alerts: OperatorAlerts;
   /** The cause in the open alert. */
   #alertedCause: string | undefined;
-  /** The transport error of the latest attempt, if it had one. */
+  /** The transport error of the latest attempt, or the overload that it met. */
   #failure: unknown;
 
   constructor(given: RaftClientOptions) {
@@ -237,7 +239,10 @@ export class RaftClient implements Disposable {
       maxMessageBytes: messageLimit(transport),
       request: (server, request) => this.#send(server, request, undefined),
     });
-    this.#unsubscribe = transport.onPeer(({ peer }) => this.#batcher.forget(peer));
+    this.#unsubscribe = transport.onPeer(({ peer }) => {
+      this.#batcher.forget(peer);
+      this.#silent.forget(peer);
+    });
     if (member) serveOn(this.#requests, { node: member, transport, query });
     if (member === undefined || proxy === undefined) return;
     this.#served = openClientChannel('RaftClient', { transport: proxy.transport, ...common });
@@ -381,6 +386,7 @@ export class RaftClient implements Disposable {
     let mayBatch = true;
     const startedMs = this.#clock.monotonic();
     const attempt = (server: NodeId) => this.#request(server, request(), ended, mayBatch);
+    this.#silent.passOver(failover);
     const final = await failover.retry(attempt, {
       classify: (response, server) => {
         maybeApplied ||= response.kind === 'uncertain' || response.kind === 'omitted';
@@ -388,6 +394,9 @@ export class RaftClient implements Disposable {
         return this.#classify(response, server, failover);
       },
       beforeWait: () => {
+        this.#silent.passOver(failover);
+        // A member's own transport reports a silent peer as soon as a probe would.
+        if (!this.#options.member) this.#silent.attemptFailed(this.#failure, failover.servers);
         if (this.#clock.monotonic() - startedMs >= ALERT_AFTER_MS) this.#alertUnavailable();
       },
       signal: ended,
@@ -405,14 +414,18 @@ export class RaftClient implements Disposable {
     const nowMs = this.#clock.monotonic();
     if (nowMs < this.#leaderProbeDueMs) return;
     this.#leaderProbeDueMs = nowMs + LEADER_PROBE_INTERVAL_MS;
-    const maxMessageBytes = messageLimit(this.#options.transport);
-    this.#send(leader, { kind: 'batch', maxMessageBytes, proposals: [] }, undefined).then(
+    this.#probe(leader).then(
       ({ group }) => {
         if (this.#leader === leader && group === this.#group) this.#failover.prefer(leader);
       },
       // Proposals stay with the current server, and a later call probes again.
       () => {},
     );
+  }
+
+  #probe(server: NodeId): Promise<Addressed<unknown>> {
+    const maxMessageBytes = messageLimit(this.#options.transport);
+    return this.#send(server, { kind: 'batch', maxMessageBytes, proposals: [] }, undefined);
   }
 
   /** A probe does not show that the leader can commit, so each failed return delays the next. */
@@ -462,11 +475,13 @@ export class RaftClient implements Disposable {
     // With `member`, the members' clients serve each other without `serveClients`.
     const toServe = member ? '' : `, and ${servers.join(', ')} must call serveClients`;
     const why = this.#failure === undefined ? 'no leader' : messageOf(this.#failure);
-    const cause =
-      member || servers.some((server) => this.#isConnected(server))
-        ? `a majority of the cluster must be up${toServe}`
-        : `none of the servers ${servers.join(', ')} is reachable; start them, or pass the ` +
-          'current members to setServers if they were replaced';
+    let cause = `a majority of the cluster must be up${toServe}`;
+    if (this.#failure instanceof Overload) cause = OVERLOAD_REMEDY;
+    else if (!member && !servers.some((server) => this.#isConnected(server))) {
+      cause =
+        `none of the servers ${servers.join(', ')} is reachable; start them, or pass the ` +
+        'current members to setServers if they were replaced';
+    }
     // The last error changes with each server that is tried, which is no reason to alert again.
     if (cause === this.#alertedCause) return;
     this.#alertedCause = cause;
@@ -495,6 +510,7 @@ export class RaftClient implements Disposable {
       answer.then(
         (response) => {
           this.#pending.delete(pending);
+          this.#silent.forget(server);
           resolve(response as Addressed<ClientResponse | BatchResponse>);
         },
         (error: unknown) => {
@@ -518,7 +534,7 @@ export class RaftClient implements Disposable {
       if (body.kind === 'batch') {
         throw new TransportError('REQUEST_FAILED', `'${server}' sent a batch for one request`);
       }
-      this.#failure = undefined;
+      this.#failure = body.kind === 'overloaded' ? new Overload(server) : undefined;
       const isCommitted = request.kind === 'propose' && body.kind === 'result';
       if (isCommitted && server === this.#leader) this.#leaderFailures = 0;
       this.#group ||= group;
@@ -558,6 +574,18 @@ export class RaftClient implements Disposable {
   }
 }
 
+/** A response carries no reason, so the remedy covers both. */
+const OVERLOAD_REMEDY = "free the members' disks if they are full, or send fewer commands";
+
+/** No `Error`, because a stack trace for each rejected attempt would add to the overload. */
+class Overload {
+  readonly message: string;
+
+  constructor(server: NodeId) {
+    this.message = `'${server}' admits no more commands`;
+  }
+}
+
 function refuseQuery(): never {
   throw new TypeError('this cluster serves no queries: each member reads its own state machine');
 }
@@ -574,7 +602,10 @@ function otherGroup(server: NodeId): RaftError {
 function withCause(reason: unknown, server: NodeId, failure: unknown): unknown {
   if (!isError(reason) || reason.cause !== undefined) return reason;
   const text = `'${server}' has not responded: check that it is up and serves clients`;
-  const value = new Error(text, { cause: failure });
+  const value =
+    failure instanceof Overload
+      ? new RaftError('RAFT_OVERLOADED', `${failure.message}: ${OVERLOAD_REMEDY}`)
+      : new Error(text, { cause: failure });
   Reflect.defineProperty(reason, 'cause', { value, configurable: true, writable: true });
   return reason;
 }

@@ -108,6 +108,31 @@ describe('a client', () => {
     expect(text(await service.driven(client.query(bytes(''))))).toBe('12');
   });
 
+  it('blames no outage when the leader admits no commands', async () => {
+    const { clock, network } = new Service();
+    const codecs = { decodeRequest: (plain: unknown) => plain, decodeResponse: () => undefined };
+    const server = new Requests({
+      transport: network.join('a'),
+      clock,
+      name: 'raft-client',
+      ...codecs,
+    });
+    server.serve(async () => [1, 'overloaded'] as never);
+    const problems: string[] = [];
+    const onProblem = (problem: string): void => void problems.push(problem);
+    using client = new RaftClient({
+      servers: ['a'],
+      transport: network.join('x'),
+      clock,
+      onProblem,
+    });
+    const stop = new AbortController();
+    clock.setTimer(12_000, () => stop.abort(new Error('too late')));
+    const call = client.propose(bytes('x'), { signal: stop.signal });
+    await expect(driven(clock, call)).rejects.toMatchObject({ cause: { code: 'RAFT_OVERLOADED' } });
+    expect(problems).toEqual([expect.stringContaining("free the members' disks")]);
+  });
+
   it('keeps many commands in flight, each applied once', async () => {
     const service = await Service.open();
     const client = service.client();
