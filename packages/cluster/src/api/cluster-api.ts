@@ -683,7 +683,7 @@ async function withTimeout<T>(
     return await orAborted(call(limit.signal), limit.signal);
   } catch (cause) {
     if (signal?.aborted || !limit.signal.aborted) throw cause;
-    const message = `no result within ${timeoutMs} ms, and a write may still take effect; check that a majority of the voters is up`;
+    const message = `no result within ${timeoutMs} ms, and a write may still take effect; check that a majority of the voters is up and has free disk space`;
     throw new ClusterError('CLUSTER_TIMEOUT', message, { cause });
   }
 }

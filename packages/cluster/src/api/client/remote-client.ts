@@ -356,7 +356,7 @@ function whyWaiting(transport: Transport): string {
     connected === ''
       ? 'this client has lost the connection to every member that it knows. Check that they are ' +
         'running and reachable; if they were replaced, connect again with the current members'
-      : `no leader responds through ${connected}. Check that a majority of the members is up, and ` +
-        'that those named were not removed from the cluster';
+      : `no leader responds through ${connected}. Check that a majority of the members is up and ` +
+        'has free disk space, and that those named were not removed from the cluster';
   return `calls have waited for 10 seconds: ${cause}`;
 }

@@ -20,6 +20,7 @@ import type { IndexProblem, IndexReport } from '@ds/raft-store';
 import { ClusterError } from '../../errors.ts';
 import type { StoreChanges, StoreDefinition, StoreInfo } from '../../interfaces/store.ts';
 import { infoOf, isMoving, leaversOf, type ShardRecord } from '../../stores/catalog-records.ts';
+import { CAN_LEAD } from '../../stores/control-plane/heartbeats.ts';
 import { hasSuccessor } from '../../stores/control-plane/placement.ts';
 import { creationProblem } from '../../stores/control-plane/store-status.ts';
 import type { StoreHost } from '../../stores/host/host.ts';
@@ -215,7 +216,7 @@ export const OPERATIONS: Operations = {
     ({ store, member, ...options }: OfShard & { force?: boolean | undefined }, call) => {
       const needs = {
         ...needsStore(store, options.force),
-        obstacle: () => whyNotLeading(store, member),
+        obstacle: (host: StoreHost) => whyNotLeading(store, member, host),
       };
       return supervised(call, needs, ({ signal }) =>
         call.cluster.stores.promote(store, member, { ...options, signal }),
@@ -392,7 +393,10 @@ function whyNotJoined(member: string, { parts, heartbeats }: StoreHost): string 
   return `${transport.problemWith?.(member)?.message ?? `'${member}' is not connected`}; ${remedy}`;
 }
 
-function whyNotLeading(store: string, member: string): string {
+function whyNotLeading(store: string, member: string, { heartbeats }: StoreHost): string {
+  if (heartbeats.isAlive(member) && !heartbeats.has(member, CAN_LEAD)) {
+    return `'${member}' cannot lead, because its disk is full or it is shutting down`;
+  }
   return `'${member}' does not lead '${store}' yet; see \`ds-cluster stores show ${store}\``;
 }
 

@@ -89,7 +89,10 @@ async function obstacleOf(
   const { node, clock } = host.parts;
   const confirm = (limit: AbortSignal) => node.readIndex({ signal: limit });
   if (!isLocal && !(await within(clock, QUORUM_MS, signal, confirm))) {
-    return { waitingFor: 'a majority of the voters does not answer; start them' };
+    // A member that cannot write also cannot apply the entries that a read waits for.
+    const full = node.status().problems?.find(({ kind }) => kind === 'disk-full');
+    const noQuorum = 'a majority of the voters does not answer; start them';
+    return { waitingFor: full ? `${noQuorum}, or free the disk of '${node.self}'` : noQuorum };
   }
   const survey = await surveyOf(host, signal);
   const diagnoses = survey.diagnoses.filter((diagnosis) => isNeeded(diagnosis, host));
