@@ -2,12 +2,12 @@
  * One seeded run of an operator's commands under a service with a named token. The service leads a
  * job, takes a lock, works on a queue, consumes a topic, runs sagas, writes a store, and follows keys,
  * a topic, a store and its change feed. At random moments the operator removes and restores its
- * grants, alters, drains and promotes, and applies the remedies for disks that are all full. Each run
- * ends with a revocation. It checks:
+ * grants, runs the commands of commands.ts, and applies the remedies for disks that are all full. Each
+ * run ends with a revocation. It checks:
  *  1. A value that is written while a grant is absent does not reach the service meanwhile.
  *  2. A call without its grant fails, and every failure has its true cause.
  *  3. No lock has two holders, and another process soon gets a lock whose grant is gone.
- *  4. Every command ends, and every remedy succeeds on full disks.
+ *  4. Every command succeeds. On full disks every remedy does, and another command may blame the disk.
  *  5. Everything resumes when the grants return, and everything ends after a revocation.
  */
 import { openBroker } from '@ds/broker';
@@ -19,6 +19,7 @@ import { storeHostOf } from '../../src/stores/lazy-stores.ts';
 import { MEMBERS } from '../simulated-member.ts';
 import { Operator } from '../stores/operator.ts';
 import { SimulatedCluster } from '../stores/simulated-cluster.ts';
+import { CHANGES, type Command, REQUESTS } from './commands.ts';
 import { codesOf, connectLimited, LEASE_MS } from './limited-client.ts';
 
 const GRANTS = {
@@ -36,6 +37,7 @@ type Part = keyof typeof GRANTS;
 const PARTS = Object.keys(GRANTS) as Part[];
 const LOCKS = ['cron', 'report'] as const;
 
+const INDEXES = { byN: { fields: 'n', prefix: 'p/' } };
 const TOKEN = { name: 'service' };
 const JSON_VALUES = { encoding: 'json' } as const;
 const STEPS_PER_RUN = 4;
@@ -81,7 +83,7 @@ export async function runGrants(seed: number, steps?: readonly GrantsStep[]): Pr
     await site.restore();
     await site.revoke();
   } catch (error) {
-    const context = site.history.join('\n    ');
+    const context = [...site.history, ...cluster.describe().split('\n')].join('\n    ');
     throw new Error(`${(error as Error).message}\n    ${context}`, { cause: error });
   } finally {
     site.stop();
@@ -123,7 +125,7 @@ class GrantsSite {
 
   async start(): Promise<void> {
     const [cluster, member] = [this.#cluster, this.#member];
-    const definition = { topology: 'raft', changes: true, replicas: 2 } as const;
+    const definition = { topology: 'raft', changes: true, replicas: 2, indexes: INDEXES } as const;
     const store = await cluster.run(member.store('s', definition, JSON_VALUES));
     const topic = await cluster.run(openTopic<number>(member, 'events', { partitions: 1 }));
     const queue = await cluster.run(openQueue(member, 'jobs', { leaseMs: LEASE_MS }));
@@ -175,34 +177,18 @@ class GrantsSite {
   }
 
   async operate(): Promise<void> {
-    const [random, store] = [this.#random, 's'];
-    const { shards } = (await this.#cluster.run(this.#member.stores.list())).find(
-      ({ name }) => name === store,
-    )!;
-    const member = drawOne(random, shards[0]!.members);
-    const commands = [
-      () => this.#command('alter', { store, changes: { replicas: drawOne(random, [2, 3]) } }),
-      () => {
-        const indexes = { [`i${++this.#serial}`]: { fields: 'n', prefix: 'p/' } };
-        return this.#command('alter', { store, changes: { indexes } });
-      },
-      () => this.#command('promote', { store, member }),
-      () => this.#command('repair', { store }),
-      () => this.#command('check-indexes', { store, repair: true }),
-      async () => {
-        await this.#command('alter', { store, changes: { replicas: 2 } });
-        await this.#command('drain', { member });
-        await this.#command('undrain', { member });
-      },
-    ];
-    await this.#disturbing(drawOne(random, commands));
+    await this.#disturbing(async () => {
+      await this.#apply(drawOne(this.#random, Object.values(REQUESTS)));
+      await this.#apply(drawOne(this.#random, Object.values(CHANGES)));
+    });
   }
 
   async fillDisks(): Promise<void> {
     const [cluster, world, member] = [this.#cluster, this.#world, this.#member];
     const name = `runaway${++this.#serial}`;
-    await this.#command('create', { store: name, definition: { topology: 'raft', replicas: 2 } });
-    const { clock } = (await storeHostOf(member)).parts;
+    const definition = { topology: 'raft', replicas: 2, indexes: INDEXES } as const;
+    await this.#command('create', { store: name, definition });
+    const { clock, node } = (await storeHostOf(member)).parts;
     const broker = await cluster.run(
       openBroker({ journal: member.journal, clock, random: this.#random }),
     );
@@ -211,22 +197,42 @@ class GrantsSite {
     await cluster.run(topic.publish([{ value: 1 }, { value: 2 }]));
     await this.#disturbing(async () => {
       const disks = MEMBERS.map((id) => world.node(id).disk);
-      for (const disk of disks) disk.configure({ capacityBytes: disk.status().bytes });
       const isFull = (id: string): boolean =>
         /disk full/.test(`${world.node<MemberHandle>(id).handle.status().raft.problem}`);
-      for (let jobs = 0; jobs < 200 && !MEMBERS.every(isFull); jobs += 1) {
-        queue.add('x'.repeat(3_000)).catch(() => {});
-        await world.runFor(50);
-      }
-      this.counts.fullDisks += Number(MEMBERS.every(isFull));
+      /** A member may make room by compacting its log. One that is full keeps its reserve. */
+      const fill = async (): Promise<void> => {
+        for (let jobs = 0; !node.isOutOfSpace; jobs += 1) {
+          if (jobs === 300) throw world.stalled('the disks do not fill');
+          for (const { id, disk } of MEMBERS.map((each) => world.node(each))) {
+            if (!isFull(id)) disk.configure({ capacityBytes: disk.status().bytes });
+          }
+          queue.add('x'.repeat(4_000)).catch(() => {});
+          await world.runFor(30);
+        }
+      };
+      await fill();
+      this.counts.fullDisks += 1;
+      await world.runFor(drawInteger(this.#random, 0, 1_200));
+      await this.#apply(drawOne(this.#random, Object.values(REQUESTS))).catch((error) => {
+        if (!/disk/i.test(error.message) || error.code === undefined) throw error;
+        this.#note(`${error.code}: ${error.message}`);
+      });
       const part = PARTS.find((each) => !this.#absentSinceMs.has(each));
       const remedies = {
         ungrant: () => part && this.#ungrant([part]),
         drop: () => this.#command('drop', { store: name }),
         'delete a queue': () => cluster.run(broker.deleteQueue(name)),
+        'drop an index': () =>
+          this.#command('alter', { store: name, changes: { indexes: { byN: null } } }),
+        'add a member': () => {
+          const added = `new${++this.#serial}`;
+          cluster.start(added);
+          return this.#command('add-member', { member: added });
+        },
         retain: () => cluster.run(topic.retain({ maxRecords: 1 })),
       };
       const [title, remedy] = drawOne(this.#random, Object.entries(remedies));
+      await fill();
       this.#note(`the disks are full: ${title}`);
       await remedy();
       for (const disk of disks) disk.configure({ capacityBytes: 2 ** 30 });
@@ -345,6 +351,13 @@ class GrantsSite {
     for (const part of parts) this.#doubtfulUntilMs.set(part, Infinity);
     await this.#command('ungrant', { ...TOKEN, grants: parts.map((part) => GRANTS[part]) });
     for (const part of parts) this.#absentSinceMs.set(part, this.#world.now + LAG_MS);
+  }
+
+  async #apply(command: Command): Promise<void> {
+    const [cluster, member, random] = [this.#cluster, this.#member, this.#random];
+    const { shards } = (await cluster.run(member.stores.list())).find(({ name }) => name === 's')!;
+    const [replica, name] = [drawOne(random, shards[0]!.members), `new${++this.#serial}`];
+    await command({ cluster, member, random, replica, name, run: this.#command.bind(this) });
   }
 
   async #command(...[name, given]: Parameters<Operator['run']>): Promise<void> {
