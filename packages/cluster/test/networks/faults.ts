@@ -1,5 +1,6 @@
 /** The lasting faults of the availability simulation. */
 import { drawOne, drawPartition, type Random } from '@ds/sim';
+import { SINGLE_STORE } from './gray-checks.ts';
 import { exactly, type Network } from './network.ts';
 
 export interface Fault {
@@ -7,6 +8,9 @@ export interface Fault {
   readonly cut?: readonly (readonly [from: string, to: string])[];
   readonly paused?: string;
   readonly wrongClock?: string;
+  /** The ends of the link that drops large packets. */
+  readonly narrow?: readonly [string, string];
+  readonly slowDisk?: string;
   /** Its callers have ended with its former process. */
   readonly restarted?: string;
 }
@@ -84,19 +88,31 @@ export const FAULTS: Readonly<Record<string, Inject>> = {
   narrowLink(network, _nodes, random) {
     const one = victim(network, random);
     const others = network.members.filter((id) => id !== one);
-    network.narrow(one, drawOne(random, others));
-    return {};
+    const narrow = [one, drawOne(random, others)] as const;
+    network.narrow(...narrow);
+    return { narrow };
   },
   slowDisk(network, _nodes, random) {
     const sync = exactly(drawOne(random, [200, 500, 1_000]));
-    network.world.node(victim(network, random)).disk.configure({ sync });
-    return {};
+    const slowDisk = victim(network, random);
+    network.world.node(slowDisk).disk.configure({ sync });
+    return { slowDisk };
   },
-  wrongClockAtBoot(network, _nodes, random) {
-    const wrongClock = victim(network, random);
-    network.world.crash(wrongClock);
+  /** Its network comes up a few seconds after it. It often holds the only replica of a store. */
+  wrongClockAtBoot(network, nodes, random) {
+    const { world, members } = network;
+    const host = members.find((id) =>
+      network
+        .at(id)
+        .stores.localStatus()
+        .some(({ store }) => store === SINGLE_STORE),
+    )!;
+    const wrongClock = drawOne(random, [host, victim(network, random)]);
+    world.crash(wrongClock);
     stepClock(network, wrongClock, random);
-    network.world.restart(wrongClock);
+    world.partition([[wrongClock], nodes.filter((id) => id !== wrongClock)]);
+    world.after(3_500 * random(), () => world.heal());
+    world.restart(wrongClock);
     return { wrongClock, restarted: wrongClock };
   },
   wrongClockAfterSuspend(network, _nodes, random) {

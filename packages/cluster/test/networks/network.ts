@@ -25,6 +25,8 @@ export function exactly(ms: number): Record<'minMs' | 'meanMs' | 'maxMs', number
 
 export class Network extends SimulatedCluster {
   readonly members: readonly string[];
+  /** How often the narrow link has stalled. */
+  stalls = 0;
   readonly #clients: ClusterHandle[] = [];
   #narrow: { readonly ends: readonly string[]; isStalled: boolean } | undefined;
 
@@ -69,9 +71,10 @@ export class Network extends SimulatedCluster {
   #stallIfTooLarge(from: string, to: string, message: unknown): void {
     const link = this.#narrow;
     if (link === undefined || link.isStalled) return;
-    const isOnLink = link.ends.includes(from) && link.ends.includes(to);
+    const isOnLink = from !== to && link.ends.includes(from) && link.ends.includes(to);
     if (!isOnLink || measurePlain(message) <= MTU_BYTES) return;
     link.isStalled = true;
+    this.stalls += 1;
     this.cut(from, to);
     this.world.after(MEMBER_DETECTS_MS + 100, () => {
       link.isStalled = false;

@@ -5,7 +5,8 @@
  * - each caller that reaches a majority, directly or through other members, completes each of its
  *   calls within `BOUND_MS`, retries included;
  * - the store's history is linearizable, also for the callers that are cut off;
- * - a wrong clock is reported, does not lead, and makes no key expire early or late.
+ * - a wrong clock is reported, does not lead, and makes no key expire early or late;
+ * - traffic and leadership do not keep returning to a failing link or a slow disk.
  *
  * Calls are most of the cost of a run, so they are placed where they can fail. Each caller makes one
  * as the fault begins or while the members adapt to it, and one once they have adapted. The callers
@@ -22,7 +23,8 @@ import {
 } from '@ds/sim';
 import type { ClusterHandle } from '../../src/index.ts';
 import { openQueue, openRateLimiter } from '../../src/services.ts';
-import { FAULTS, type Fault, groupsOf } from './faults.ts';
+import { FAULTS, groupsOf } from './faults.ts';
+import { checkGrayFailure, JSON_VALUES, storeSession } from './gray-checks.ts';
 import { FIVE, Network, THREE } from './network.ts';
 
 /** The transport's 3 s for a silent peer, an election with a split vote, and a timed-out attempt. */
@@ -35,7 +37,6 @@ const IN_FLIGHT_MS = 8;
 const PHASE_MS = 500;
 const THINK_MS = 1_500;
 const RETRY_MS = 100;
-const JSON_VALUES = { encoding: 'json' } as const;
 
 interface Caller {
   readonly node: string;
@@ -68,7 +69,13 @@ export async function runFault(name: string, seed: number): Promise<Availability
   const members =
     name === 'partition' || name === 'randomLinks' ? FIVE : drawOne(random, [THREE, THREE, FIVE]);
   const leaseReads = random() < 0.25;
-  await using network = new Network(members, () => ({ leaseReads }), { seed });
+  // A preference is what would hand leadership back to a slow disk.
+  const leaderZone = name === 'slowDisk' ? { leaderZone: drawOne(random, THREE) } : undefined;
+  const options = (self: string) => ({
+    leaseReads,
+    ...(leaderZone && { zone: self, ...leaderZone }),
+  });
+  await using network = new Network(members, options, { seed });
   const { world } = network;
   await network.started();
   const nodes = [...members, 'client'];
@@ -76,6 +83,7 @@ export async function runFault(name: string, seed: number): Promise<Availability
   const store = await network.run(network.at('a').store('s', { topology: 'raft' }, JSON_VALUES));
   const replicas = (await network.run(network.at('a').stores.list()))[0]!.shards[0]!.members;
   await network.run(store.put('lasting', 0, { ttlMs: 25_000 }));
+  if (name === 'wrongClockAtBoot') await storeSession(network);
 
   const history = new History<RegisterInput, RegisterOutput>();
   const callers: Caller[] = [];
@@ -120,7 +128,7 @@ export async function runFault(name: string, seed: number): Promise<Availability
     const { verdict, violation } = checkLinearizability(registerModel(), history.operations);
     if (verdict !== 'linearizable')
       throw world.violated('linearizability', `${violation?.message}`);
-    await checkClock(network, fault);
+    await checkGrayFailure(network, fault);
     const problems = members.flatMap((id) => network.at(id).status().problems!);
     const links = problems.filter(({ kind }) => kind === 'broken-link');
     return {
@@ -197,23 +205,4 @@ async function keepCalling(
     const pauseMs = Math.min(thinkMs, Math.max(0, settledMs - world.now));
     await elapse(caller.waitingSinceMs === undefined ? pauseMs : RETRY_MS);
   }
-}
-
-async function checkClock(network: Network, { wrongClock }: Fault): Promise<void> {
-  if (wrongClock === undefined) return;
-  const { world, members } = network;
-  const check = (holds: boolean, text: string): void => {
-    if (!holds) throw world.violated('one wrong clock is harmless', text, wrongClock);
-  };
-  const { cluster, shards } = network.leaders();
-  check(![cluster, ...shards].includes(wrongClock), 'it leads');
-  for (const id of members) {
-    const problems = network.at(id).status().problems!;
-    check(problems.length === 1 && problems[0]!.node === wrongClock, `'${id}' does not report it`);
-  }
-  const store = await network.run(network.at(wrongClock).store('s', undefined, JSON_VALUES));
-  await network.run(store.put('brief', 0, { ttlMs: 200 }));
-  await world.runFor(250);
-  check((await network.run(store.get('brief'))) === undefined, 'a key outlives its TTL');
-  check((await network.run(store.get('lasting'))) !== undefined, 'a key has expired early');
 }
