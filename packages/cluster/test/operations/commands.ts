@@ -6,7 +6,7 @@ import { toBase64 } from '@ds/internal';
 import { drawInteger, drawOne, type Random } from '@ds/sim';
 import { backupStores, restoreStores } from '../../src/admin.ts';
 import type { MemberHandle } from '../../src/index.ts';
-import type { Operations } from '../../src/operator/admin/operations.ts';
+import type { Operations } from '../../src/operator/admin/cluster-operations.ts';
 import { collect } from '../backup/contents.ts';
 import type { Given } from '../stores/operator.ts';
 import type { SimulatedCluster } from '../stores/simulated-cluster.ts';
@@ -24,12 +24,22 @@ export interface CommandContext {
 
 export type Command = (context: CommandContext) => Promise<void>;
 
+type Change =
+  | ('alter' | 'cancel-alteration' | 'drain' | 'rebuild')
+  | ('add-member' | 'begin-restore' | 'broker');
+/** The scenario's own steps, and the later steps of a change. */
+type Elsewhere =
+  | ('grant' | 'ungrant' | 'revoke-token')
+  | ('undrain' | 'remove-member' | 'finish-restore' | 'drop');
+/** The scenario has no object store. */
+type Omitted = `${string}-objects-restore`;
+
 const store = 's';
 const base64 = (text: string): string => toBase64(new TextEncoder().encode(text));
 const [key, value, prefix] = [base64('p/operator'), base64('{"n":0}'), base64('p/')];
 
 /** One request each, so a failure leaves nothing to undo. */
-export const REQUESTS = {
+export const REQUESTS: Record<Exclude<keyof Operations, Change | Elsewhere | Omitted>, Command> = {
   status: ({ run }) => run('status', {}),
   list: ({ run }) => run('list', {}),
   tokens: ({ run }) => run('tokens', {}),
@@ -50,19 +60,10 @@ export const REQUESTS = {
   'create-token': ({ run, name }) => run('create-token', { name, grants: ['read:key:k'] }),
   create: ({ run, name }) =>
     run('create', { store: name, definition: { topology: 'raft', replicas: 1 } }),
-} satisfies Partial<Record<keyof Operations, Command>>;
+};
 
-/** The scenario's own steps, and the later steps of the changes below. */
-type Elsewhere =
-  | ('grant' | 'ungrant' | 'revoke-token')
-  | ('undrain' | 'remove-member' | 'finish-restore' | 'drop');
-/** The scenario has no object store. */
-type Omitted = `${string}-objects-restore`;
-
-export const CHANGES: Record<
-  Exclude<keyof Operations, keyof typeof REQUESTS | Elsewhere | Omitted>,
-  Command
-> = {
+/** Several steps each, after which the service can work as before. */
+export const CHANGES: Record<Change, Command> = {
   alter: ({ run, random, name }) => {
     const changes = drawOne(random, [
       { replicas: drawOne(random, [2, 3]) },

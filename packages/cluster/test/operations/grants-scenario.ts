@@ -203,7 +203,9 @@ class GrantsSite {
       const fill = async (): Promise<void> => {
         for (let jobs = 0; !node.isOutOfSpace; jobs += 1) {
           if (jobs === 300) throw world.stalled('the disks do not fill');
-          for (const { id, disk } of MEMBERS.map((each) => world.node(each))) {
+          // A member that fills alone spends its reserve, and cannot serve the operator's commands.
+          const filling = MEMBERS.filter((id) => id !== member.self || MEMBERS.some(isFull));
+          for (const { id, disk } of filling.map((each) => world.node(each))) {
             if (!isFull(id)) disk.configure({ capacityBytes: disk.status().bytes });
           }
           queue.add('x'.repeat(4_000)).catch(() => {});

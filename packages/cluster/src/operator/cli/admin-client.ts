@@ -154,7 +154,7 @@ export class AdminClient {
       } catch (error) {
         const failure = failureOf(error, endpoint, interrupted);
         if (failure.code !== UNREACHABLE) throw failure;
-        const late = `${endpoint}: no result within ${timeoutMs} ms; is a majority of the voters up? See 'ds-cluster status'`;
+        const late = `${endpoint}: no result within ${timeoutMs} ms; is a majority of the voters up, and has this member free disk space? See 'ds-cluster status'`;
         failures.push(limit.signal.aborted ? late : failure.message);
       } finally {
         clearTimeout(timer);
