@@ -20,7 +20,7 @@
  */
 import { compareBytes, successor } from '../bytes.ts';
 import { type Cursor, compareRanges, NO_BYTES } from './cursor.ts';
-import { sortKeys, wordAt } from './key-sort.ts';
+import { type Keys, sortKeys, wordAt } from './key-sort.ts';
 import { RangeTombstones } from './range-tombstones.ts';
 import { copyOf, viewOf } from './slab-copy.ts';
 
@@ -40,7 +40,7 @@ const PENDING_HEIGHT = LINKS;
 /** The searching inserts after a read that are still linked immediately. */
 const EAGER_INSERTS = 256;
 /** Bounds the pause in which pending nodes are linked to a few milliseconds. */
-const MAX_PENDING = 4096;
+const MAX_PENDING = 16_384;
 
 const MAX_HEIGHT = 12;
 /** Size of the first allocation. Many stores hold only a few entries before they are closed. */
@@ -188,49 +188,42 @@ export class Memtable implements MemtableMemory {
     if (this.#pending === MAX_PENDING) this.#linkPending();
   }
 
-  /** Links the pending nodes in key order. Each search continues from the previous node's place. */
   #linkPending(): void {
-    const { nodes } = this;
-    const before = this.#before.fill(HEAD);
-    const sorted = this.#sortedPending();
-    this.#pending = 0;
-    for (let i = 0; i < sorted.length; i += 1) {
-      const node = sorted[i]!;
-      // Climb to the highest level on which the search has to move, then descend as usual.
-      let level = 0;
-      for (; level + 1 < this.#height; level += 1) {
-        const next = nodes[before[level + 1]! + LINKS + level + 1]!;
-        if (next === 0 || !this.#precedes(next, node)) break;
-      }
-      for (let at = before[level]!; level >= 0; level -= 1) {
-        let next = nodes[at + LINKS + level]!;
-        for (; next !== 0 && this.#precedes(next, node); next = nodes[at + LINKS + level]!) {
-          at = next;
-        }
-        before[level] = at;
-      }
-      const height = nodes[node + PENDING_HEIGHT]!;
-      this.#link(node, height, before);
-      for (let each = 0; each < height; each += 1) before[each] = node;
-    }
+    const pending = this.#takePending();
+    sortKeys(pending, new NodeKeys(this, this.#prefixLength), this.#prefixLength);
+    this.#before.fill(HEAD);
+    for (let i = 0; i < pending.length; i += 1) this.#linkNext(pending[i]!);
   }
 
-  #sortedPending(): Int32Array {
-    const { nodes } = this;
-    const count = this.#pending;
-    const pending = new Int32Array(count);
-    const starts = new Int32Array(count);
-    const lengths = new Int32Array(count);
-    // Newest first, which is the order that the versions of a key must keep.
-    for (let i = count - 1, node = this.#firstPending; i >= 0; i -= 1) {
+  /** Newest first, which is the order that the versions of a key must keep. */
+  #takePending(): Int32Array {
+    const pending = new Int32Array(this.#pending);
+    this.#pending = 0;
+    for (let i = pending.length - 1, node = this.#firstPending; i >= 0; i -= 1) {
       pending[i] = node;
-      starts[i] = nodes[node + KEY_START]!;
-      lengths[i] = nodes[node + KEY_LENGTH]!;
-      node += LINKS + nodes[node + PENDING_HEIGHT]!;
+      node += LINKS + this.nodes[node + PENDING_HEIGHT]!;
     }
-    const order = sortKeys({ bytes: this.data, starts, lengths }, this.#prefixLength);
-    for (let i = 0; i < count; i += 1) order[i] = pending[order[i]!]!;
-    return order;
+    return pending;
+  }
+
+  /** Links a pending node. The search continues from the place of the one before it in key order. */
+  #linkNext(node: number): void {
+    const { nodes } = this;
+    const before = this.#before;
+    // Climb to the highest level on which the search has to move, then descend as usual.
+    let level = 0;
+    for (; level + 1 < this.#height; level += 1) {
+      const next = nodes[before[level + 1]! + LINKS + level + 1]!;
+      if (next === 0 || !this.#precedes(next, node)) break;
+    }
+    for (let at = before[level]!; level >= 0; level -= 1) {
+      let next = nodes[at + LINKS + level]!;
+      for (; next !== 0 && this.#precedes(next, node); next = nodes[at + LINKS + level]!) at = next;
+      before[level] = at;
+    }
+    const height = nodes[node + PENDING_HEIGHT]!;
+    this.#link(node, height, before);
+    for (let each = 0; each < height; each += 1) before[each] = node;
   }
 
   /**
@@ -529,6 +522,29 @@ export class Memtable implements MemtableMemory {
     let height = 1;
     for (let bits = x >>> 0; height < MAX_HEIGHT && (bits & 3) === 0; bits >>>= 2) height += 1;
     return height;
+  }
+}
+
+/** The keys of a memtable's nodes. The first two words come from the nodes, which lie closer together. */
+class NodeKeys implements Keys {
+  readonly #nodes: Int32Array;
+  readonly #data: Uint8Array;
+  readonly #prefixLength: number;
+
+  constructor({ nodes, data }: MemtableMemory, prefixLength: number) {
+    this.#nodes = nodes;
+    this.#data = data;
+    this.#prefixLength = prefixLength;
+  }
+
+  lengthOf(node: number): number {
+    return this.#nodes[node + KEY_LENGTH]!;
+  }
+
+  wordOf(node: number, depth: number): number {
+    const index = (depth - this.#prefixLength) >> 2;
+    if (index < 2) return this.#nodes[node + WORD + index]!;
+    return wordAt(this.#data, this.#nodes[node + KEY_START]!, this.lengthOf(node), depth);
   }
 }
 

@@ -48,7 +48,7 @@ describe('a memtable', () => {
   it.each([
     ['of one pending node', [257, 258, 259]],
     ['of several lengths', [300, 5, 900, 400]],
-    ['beyond the limit of pending nodes', [9000]],
+    ['beyond the limit of pending nodes', [34_000]],
   ])('keeps every version in order after runs %s', (_, runs) => {
     const { memtable, keys, insert, sorted } = modelled(runs.length);
     for (const [index, run] of runs.entries()) {
