@@ -17,7 +17,7 @@ const MAX_EXPANSION: u64 = 22;
 const MAX_HASH_BITS = 13;
 
 /**
- * For each hash of four bytes, the position at which they were last seen. It follows the static
+ * For each hash of five bytes, the position at which they were last seen. It follows the static
  * data, which would store its zeros in the module.
  */
 const lastSeen: usize = (__heap_base + 63) & ~63;
@@ -26,19 +26,20 @@ export const FREE_MEMORY: usize = lastSeen + (4 << MAX_HASH_BITS);
 
 /** Compresses `length` bytes to `output`, and returns the address after them. */
 export function compress(input: usize, length: u32, output: usize): usize {
-  const hashBits = max(4, min(MAX_HASH_BITS, 31 - <i32>clz(length - 1)));
+  const hashBits = max(4, min(MAX_HASH_BITS, 32 - <i32>clz(length - 1)));
   memory.fill(lastSeen, 0, 4 << hashBits);
   let to = output;
   let literalStart: u32 = 0;
   let misses: u32 = 0;
   for (let at: u32 = 1; at + TAIL_BYTES < length; ) {
     const word = load<u32>(input + at);
-    const slot = lastSeen + (((word * 0x9e3779b1) >> (32 - hashBits)) << 2);
+    const hash = word * 0x9e3779b1 + <u32>load<u8>(input + at, 4) * 0x85ebca77;
+    const slot = lastSeen + ((hash >> (32 - hashBits)) << 2);
     const earlier = load<u32>(slot);
     store<u32>(slot, at);
     const offset = at - earlier;
     if (load<u32>(input + earlier) != word || offset > MAX_OFFSET) {
-      const stride = 1 + (misses >> 4);
+      const stride = 1 + (misses >> 5);
       at += stride;
       misses += stride;
       continue;

@@ -37,7 +37,10 @@ const MAX_LOOP_BYTES = 256;
 export const MAX_EXPANSION = 22;
 
 const MAX_HASH_BITS = 13;
-/** For each hash of four bytes, the position at which they were last seen in the current block. */
+/**
+ * For each hash of five bytes, the position at which they were last seen in the current block.
+ * Hashing four finds more matches but shorter ones, which save no space and take longer to decode.
+ */
 const lastSeen = /* @__PURE__ */ new Int32Array(2 ** MAX_HASH_BITS);
 
 /** The room that {@link compressInto} needs for `length` bytes. */
@@ -47,9 +50,9 @@ export function maxCompressedBytes(length: number): number {
 
 /** Compresses the first `length` bytes of `input` to `output` at `start`, and returns the end. */
 export function compressInto(input: Words, length: number, output: Words, start: number): number {
-  const { words } = input;
-  // About one entry for two bytes. Clearing it makes the output depend on the input alone.
-  const shift = 32 - Math.max(4, Math.min(MAX_HASH_BITS, 31 - Math.clz32(length - 1)));
+  const { bytes, words } = input;
+  // About one entry for each byte. Clearing it makes the output depend on the input alone.
+  const shift = 32 - Math.max(4, Math.min(MAX_HASH_BITS, 32 - Math.clz32(length - 1)));
   const table = lastSeen.fill(0, 0, 1 << (32 - shift));
   const lastProbe = length - OVERRUN;
   let to = start;
@@ -57,20 +60,19 @@ export function compressInto(input: Words, length: number, output: Words, start:
   let misses = 0;
   for (let at = 1; at < lastProbe; ) {
     const word = words.getInt32(at, true);
-    const slot = Math.imul(word, 0x9e3779b1) >>> shift;
+    const slot = (Math.imul(word, 0x9e3779b1) + Math.imul(bytes[at + 4]!, 0x85ebca77)) >>> shift;
     const earlier = table[slot]!;
     table[slot] = at;
     const offset = at - earlier;
     if (words.getInt32(earlier, true) !== word || offset > MAX_OFFSET) {
       // The stride grows with the bytes that did not match, so incompressible data costs little.
-      const stride = 1 + (misses >> 4);
+      const stride = 1 + (misses >> 5);
       at += stride;
       misses += stride;
       continue;
     }
     const end = matchEnd(input, at + MIN_MATCH, offset, length);
     // A stride may have stepped over the start of the match.
-    const { bytes } = input;
     while (at > literalStart && at > offset && bytes[at - 1] === bytes[at - 1 - offset]) at -= 1;
     if (at > literalStart) to = putLiteral(input, literalStart, at - literalStart, output, to);
     to = putCopy(output.bytes, to, offset, end - at);
