@@ -11,11 +11,14 @@
  * Invariant: the segments never exceed the budget.
  */
 import { sharedByCopies } from '@ds/internal';
-import { NO_BYTES, viewOf } from '@ds/storage/engine';
-import { inWords, NO_WORDS, type Words } from './xxhash32.ts';
+import { NO_BYTES } from '@ds/storage/engine';
+import { inWords, NO_WORDS, rangeOf, type Words } from './xxhash32.ts';
 
 const MIB = 1024 * 1024;
-const MAX_SEGMENT_BYTES = 256 * 1024;
+const SEGMENT_BYTES = 256 * 1024;
+/** Each hit reads the objects of its segment. Fewer of them stay in the CPU's cache more easily. */
+const LARGE_SEGMENT_BYTES = MIB;
+const LARGE_FROM_BUDGET_BYTES = 256 * MIB;
 /** An eviction removes at most this share of the budget, unless a large block needs more. */
 const MAX_SEGMENT_SHARE = 1 / 16;
 /** A block above this share of a segment gets a segment of its own, so that little is wasted. */
@@ -101,7 +104,8 @@ export class BlockCache {
 
   constructor(budgetBytes: number) {
     this.#budgetBytes = budgetBytes;
-    this.#segmentBytes = Math.min(MAX_SEGMENT_BYTES, Math.floor(budgetBytes * MAX_SEGMENT_SHARE));
+    const usualBytes = budgetBytes < LARGE_FROM_BUDGET_BYTES ? SEGMENT_BYTES : LARGE_SEGMENT_BYTES;
+    this.#segmentBytes = Math.min(usualBytes, Math.floor(budgetBytes * MAX_SEGMENT_SHARE));
   }
 
   /** The result is valid until the next call of this cache. */
@@ -122,14 +126,14 @@ export class BlockCache {
 
   /** May cache a copy of `block`, which must not be cached yet, as block `index` of `owner`. */
   offer(owner: BlockOwner, index: number, block: CachedBlock): void {
-    const { bytes, start, length } = block;
+    const { start, length } = block;
     if (length === 0 || length > this.#budgetBytes) return;
     if (!this.hasRoomFor(length)) {
       this.#offers = (this.#offers + 1) % ADMIT_EVERY;
       if (this.#offers !== 0) return;
     }
     const segment = this.#segmentFor(length);
-    segment.bytes.set(viewOf(bytes, start, start + length), segment.usedBytes);
+    segment.bytes.set(rangeOf(block, start, start + length), segment.usedBytes);
     if (owner.cachedBlocks === 0) owner.places = new Uint32Array(owner.blockCount * FIELDS);
     const at = index * FIELDS;
     owner.places[at + SLOT] = segment.slot;

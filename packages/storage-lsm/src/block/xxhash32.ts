@@ -21,6 +21,11 @@ export function inWords(bytes: Uint8Array): Words {
   return { bytes, words: new DataView(bytes.buffer, bytes.byteOffset, bytes.length) };
 }
 
+/** A view of `bytes[start, end)`. V8 finds the buffer of a `DataView` faster than that of an array. */
+export function rangeOf({ words }: Words, start: number, end: number): Uint8Array {
+  return new Uint8Array(words.buffer, words.byteOffset + start, end - start);
+}
+
 /** Returns the unsigned XXH32 of `bytes[start, end)`. */
 export function xxhash32(memory: Words, start: number, end: number, seed: number): number {
   return xxh32(memory.bytes, start, end, seed, memory.words);

@@ -9,7 +9,7 @@ import { fromBase64 } from '@ds/internal';
 import { viewOf } from '@ds/storage/engine';
 import type { BlockBytes } from '../block/block-cache.ts';
 import { MAX_EXPANSION } from '../block/snappy.ts';
-import type { Words } from '../block/xxhash32.ts';
+import { rangeOf, type Words } from '../block/xxhash32.ts';
 import { JAVASCRIPT_KERNEL } from './javascript-kernel.ts';
 import {
   FOUND,
@@ -72,13 +72,13 @@ export class WasmKernel implements Kernel {
 
   checksum(memory: Words, start: number, end: number, seed: number): number {
     if (end - start > MAX_INPUT_BYTES) return JAVASCRIPT_KERNEL.checksum(memory, start, end, seed);
-    this.#bytes.set(viewOf(memory.bytes, start, end), INPUT);
+    this.#bytes.set(rangeOf(memory, start, end), INPUT);
     return this.#exports.checksum(INPUT, end - start, seed) >>> 0;
   }
 
   compress(input: Words, length: number, output: Words, start: number): number {
     if (length > MAX_INPUT_BYTES) return JAVASCRIPT_KERNEL.compress(input, length, output, start);
-    this.#bytes.set(viewOf(input.bytes, 0, length), INPUT);
+    this.#bytes.set(rangeOf(input, 0, length), INPUT);
     const end = this.#exports.compress(INPUT, length, OUTPUT);
     output.bytes.set(viewOf(this.#bytes, OUTPUT, end), start);
     return start + end - OUTPUT;
@@ -96,7 +96,7 @@ export class WasmKernel implements Kernel {
     if (inputBytes > MAX_INPUT_BYTES || length > MAX_OUTPUT_BYTES) {
       return JAVASCRIPT_KERNEL.decompress(input, inputStart, inputEnd, output, start, end);
     }
-    this.#bytes.set(viewOf(input.bytes, inputStart, inputEnd), INPUT);
+    this.#bytes.set(rangeOf(input, inputStart, inputEnd), INPUT);
     if (this.#exports.decompress(INPUT, inputBytes, OUTPUT, length) === 0) return false;
     output.bytes.set(viewOf(this.#bytes, OUTPUT, OUTPUT + length), start);
     return true;
@@ -109,7 +109,7 @@ export class WasmKernel implements Kernel {
       return JAVASCRIPT_KERNEL.search(block, key, newest, match);
     }
     const bytes = this.#bytes;
-    bytes.set(viewOf(block.bytes, start, start + length), INPUT);
+    bytes.set(rangeOf(block, start, start + length), INPUT);
     bytes.set(key, KEY);
     const result = this.#exports.search(INPUT, length, OUTPUT, KEY, keyLength, newest);
     if (result !== FOUND) return result as SearchResult;

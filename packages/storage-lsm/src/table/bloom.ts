@@ -47,9 +47,9 @@ export function* buildFilter(
 function putAll(filter: Uint8Array, hashes: Uint32Array): void {
   const last = filter.length - 1;
   const probes = filter[last]!;
-  for (const keyHash of hashes) {
-    const block = Math.floor((keyHash * (last >>> 6)) / TWO_TO_32) * BLOCK_BYTES;
-    let hash = keyHash;
+  for (let i = 0; i < hashes.length; i += 1) {
+    const block = (((hashes[i]! * (last >>> 6)) / TWO_TO_32) | 0) * BLOCK_BYTES;
+    let hash = hashes[i]! | 0;
     for (let probe = 0; probe < probes; probe += 1) {
       hash = Math.imul(hash, SPREAD);
       filter[block + (hash >>> 26)]! |= 1 << ((hash >>> 23) & 7);
@@ -61,8 +61,8 @@ function putAll(filter: Uint8Array, hashes: Uint32Array): void {
 export function filterMayContain(filter: Uint8Array, keyHash: number): boolean {
   const last = filter.length - 1;
   if (last < BLOCK_BYTES) return true;
-  const block = Math.floor((keyHash * (last >>> 6)) / TWO_TO_32) * BLOCK_BYTES;
-  let hash = keyHash;
+  const block = (((keyHash * (last >>> 6)) / TWO_TO_32) | 0) * BLOCK_BYTES;
+  let hash = keyHash | 0;
   let probes = filter[last]!;
   if (probes % 2 === 1) {
     hash = Math.imul(hash, SPREAD);

@@ -77,8 +77,12 @@ export class SortedKeys {
     const samples = this.#samples;
     const group = countBelow(samples, word);
     let low = group * SAMPLE_INTERVAL;
+    // Counting lets the group's cache misses overlap, which a binary search would take in turn.
+    const groupEnd = Math.min(high, low + SAMPLE_INTERVAL);
+    for (let i = low; i < groupEnd; i += 1) low += Number(words[i]! < word);
+    if (low === high || words[low] !== word) return low;
     // After a tie with the sample, the key may be in any later group.
-    if (group < samples.length && samples[group]! > word) high = low + SAMPLE_INTERVAL - 1;
+    if (group < samples.length && samples[group]! > word) high = groupEnd - 1;
     while (low < high) {
       const middle = (low + high) >>> 1;
       const difference = words[middle]! - word;

@@ -31,7 +31,7 @@ import {
 } from '../block/block-codec.ts';
 import { BlockCursor } from '../block/block-cursor.ts';
 import { BlockSpace } from '../block/block-space.ts';
-import { inWords, NO_WORDS, type Words } from '../block/xxhash32.ts';
+import { inWords, NO_WORDS, rangeOf, type Words } from '../block/xxhash32.ts';
 import { TABLE_FORMAT } from '../files/file-formats.ts';
 import {
   ABSENT,
@@ -293,7 +293,7 @@ export class Table {
     // If an unreadable neighbour makes this read fail, the next attempt reads only its own block.
     const missesLeft = this.#missesBeforeReadAhead;
     this.#missesBeforeReadAhead = this.blockCount;
-    const read = this.file.read(origin, viewOf(memory.bytes, 0, needed));
+    const read = this.file.read(origin, rangeOf(memory, 0, needed));
     if (read < needed) throw corrupt(path, origin + read, 'the file is truncated');
     this.#missesBeforeReadAhead = missesLeft;
     for (let other = first; other < end; other += 1) {

@@ -105,7 +105,7 @@ describe('a block cache', () => {
       for (let index = 0; index < 32; index += 1) cache.offer(passing, index, blockOf(4096, 2));
       cache.drop(passing);
     }
-    expect(cache.bytes).toBeLessThan(2 * 2 ** 20);
+    expect(cache.bytes).toBeLessThan(5 * 2 ** 20);
   });
 });
 
