@@ -280,16 +280,20 @@ export class Background {
     const task = this.#task;
     this.#task = 'flush';
     const { memtable, segment } = oldest;
-    const facts = await flushMemtable(memtable, {
+    const nextSegment = log.segmentAfter(segment);
+    const written = flushMemtable(memtable, {
       options,
       snapshots: snapshots.sequences(),
       scratch: this.#scratch,
       newFileNumber: () => versions.newFileNumber(),
       onSlice: onProgress,
     });
+    // The manifest will name the next segment. Its sync also writes out all of that segment's
+    // records, so it runs beside the flush: throttled writers would wait for it afterwards.
+    const synced = log.syncHeader(nextSegment);
+    await Promise.allSettled([written, synced]);
+    const [facts] = await Promise.all([written, synced]);
     if (this.#scratch.isLarge) this.#scratch = new TableScratch();
-    const nextSegment = log.segmentAfter(segment);
-    await log.syncHeader(nextSegment);
     await versions.applyNew(facts === undefined ? [] : [facts], {
       added: facts === undefined ? [] : [{ level: 0, facts }],
       logNumber: nextSegment.number,

@@ -1,9 +1,10 @@
-import { type FaultPoint, injectFault } from '@ds/sim/engines';
-import { it } from 'vitest';
+import type { DiskCall } from '@ds/sim';
+import { injectFaultEverywhere, SEEDS_PER_WORKLOAD, sweep } from '@ds/sim/engines';
+import { describe, expect, it } from 'vitest';
 // @boundaries-ignore one suite for all engines of the repository
 import { describeFaults } from '../../../sim/test/engine-suites/faults.ts';
 import { seedsFrom } from '../seeds.ts';
-import { lsmEngine } from './lsm-engine.ts';
+import { fileKind, KERNELS, lsmEngine } from './lsm-engine.ts';
 
 const engine = lsmEngine();
 
@@ -19,15 +20,24 @@ describeFaults({
   ],
 });
 
-/** Regression fault points, each with the mechanism that it exercises. */
-const REGRESSIONS: readonly (readonly [lacked: string, point: FaultPoint])[] = [
-  // Corruption in a log that a checkpoint copies must not be mistaken for a torn tail.
-  ['a claim', { seed: 401, callIndex: 178, fault: 'bit rot' }],
-  ['a claim', { seed: 401, callIndex: 183, fault: 'bit rot' }],
-  // `verify` must accept the new manifest during a manifest rewrite.
-  ['the number of the next manifest', { seed: 6, callIndex: 466, fault: 'disk stays full' }],
-];
+describe.each(Object.entries(KERNELS))('with Snappy in %s', (_, kernel) => {
+  const seeds = seedsFrom(1, 1).map((number) => number * (SEEDS_PER_WORKLOAD + 1));
+  it.each(seeds)('every guarantee holds under every fault (seed %d)', async (seed) => {
+    const { points } = await sweep(lsmEngine({ kernel }), seed);
+    expect(points).toBeGreaterThan(100);
+  });
+});
 
-it.each(REGRESSIONS)('the fault point that needs %s passes at %o', async (_lacked, point) => {
-  await injectFault(engine, point);
+it('corruption in a log that a checkpoint copies is not mistaken for a torn tail', async () => {
+  const takes = ({ operation, path }: DiskCall): boolean =>
+    operation === 'read' && fileKind(path) === 'log';
+  const met = await injectFaultEverywhere(engine, { seed: 401, fault: 'bit rot', takes });
+  expect(met).toBeGreaterThan(0);
+});
+
+it('verify accepts the new manifest while a full disk delays the switch to it', async () => {
+  const takes = ({ operation, path }: DiskCall): boolean =>
+    operation === 'write' && fileKind(path) === 'manifest';
+  const met = await injectFaultEverywhere(engine, { seed: 6, fault: 'disk stays full', takes });
+  expect(met).toBeGreaterThan(0);
 });
