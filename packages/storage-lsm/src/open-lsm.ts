@@ -7,9 +7,12 @@ import { openPlatformFileSystem } from '@ds/storage/platform';
 import { defaultCompactor } from '@ds/storage-lsm/platform';
 import { type BlockCodec, SNAPPY } from './block/block-codec.ts';
 import type { Compactor } from './compaction/compactor.ts';
-import { openLsmStore } from './open.ts';
-import { FIELDS, type LsmStoreOptions } from './options.ts';
+import { openWithSettings } from './open.ts';
+import { FIELDS, type LsmStoreOptions, resolveOptions } from './options.ts';
 import type { LsmStore } from './store.ts';
+
+/** Twice that of `openLsmStore`, which halves the number of compactions of level 0. */
+const MEMTABLE_BYTES = 16 * 1024 * 1024;
 
 /** The options of {@link openLsm}. */
 export interface LsmOptions<E extends Encoding = Encoding>
@@ -24,18 +27,20 @@ export interface LsmOptions<E extends Encoding = Encoding>
   readonly compactor?: Compactor | false | undefined;
   /** See {@link LsmStoreOptions.sharedCache}. @default true */
   readonly sharedCache?: boolean;
+  /** See {@link LsmStoreOptions.memtableBytes}. @default 16777216 (16 MiB) */
+  readonly memtableBytes?: number;
 }
 
 /** The options whose defaults differ from those of `openLsmStore`. */
-type Fast = 'compression' | 'compactor' | 'sharedCache';
+type Fast = 'compression' | 'compactor' | 'sharedCache' | 'memtableBytes';
 type Given = Omit<LsmStoreOptions, Fast> & Pick<LsmOptions, Fast>;
 
 /**
  * Opens or creates the store in `directory`, with keys of type `K` and JSON values of type `V`.
  * A write that has resolved survives a crash of the process. With `durable: true`, it also survives
  * a power loss. Unlike `openLsmStore`, it compresses, compacts in a worker thread, and uses the
- * shared cache by default.
- * @throws {StorageError} `STORAGE_WRONG_ENCODING`, or as {@link openLsmStore} does
+ * shared cache and larger memtables by default.
+ * @throws {StorageError} `STORAGE_WRONG_ENCODING`, or as `openLsmStore` does
  *
  * @example
  * ```ts
@@ -57,20 +62,22 @@ export function openLsm<V = unknown, K extends Key = Key, E extends Encoding = '
       compactor: orFalse(FIELDS.compactor),
     },
     openPlatformFileSystem,
-    open: (given: Given) => openLsmStore(withFastDefaults(given)),
+    open: openWithFastDefaults,
     View: TypedStore<ValueOf<E, V>, K, LsmStore>,
   });
 }
 
-function withFastDefaults(given: Given): LsmStoreOptions {
-  const { compression = SNAPPY, sharedCache = true } = given;
+async function openWithFastDefaults(given: Given): Promise<LsmStore> {
+  const { compression = SNAPPY, sharedCache = true, memtableBytes = MEMTABLE_BYTES } = given;
   const { compactor = defaultCompactor(given.fileSystem) } = given;
-  return {
+  const options = {
     ...given,
     sharedCache,
     compression: compression || undefined,
     compactor: compactor || undefined,
   };
+  // The default is no option, so that a small volume still lowers it.
+  return openWithSettings(options, { ...resolveOptions(options), memtableBytes });
 }
 
 function orFalse({ words, accepts }: Validator): Validator {

@@ -11,6 +11,7 @@ import {
   type LsmStoreOptions,
   type ReadOnlyLsmStoreOptions,
   resolveOptions,
+  type Settings,
 } from './options.ts';
 import { openReadOnly, type ReadOnlyLsmStore } from './read-only-store.ts';
 import { findStoreId, recover } from './recovery.ts';
@@ -57,8 +58,15 @@ export async function openWithDecisions(
   decisions: SafetyDecisions,
   kernel?: Kernel,
 ): Promise<LsmStore> {
-  const settings = resolveOptions(options, decisions, kernel);
-  const { fileSystem, compactor } = settings;
+  return openWithSettings(options, resolveOptions(options, decisions, kernel));
+}
+
+/** @internal On a small volume, the sizes in `settings` that `options` does not give are lowered. */
+export async function openWithSettings(
+  options: LsmStoreOptions,
+  settings: Settings,
+): Promise<LsmStore> {
+  const { fileSystem, compactor, decisions } = settings;
   if (compactor !== undefined && compactorsInUse.has(compactor)) {
     throw new TypeError('openLsmStore: compactor belongs to another store; create one per store');
   }

@@ -27,3 +27,19 @@ it('typed data reopens in key order, and only with its own encoding', async () =
   expect(names).toEqual(['Ada', 'Grace']);
   await second.close();
 });
+
+it('has memtables of 16 MiB, unless the volume is small or another size is given', async () => {
+  const MIB = 1024 * 1024;
+  const mibBeforeFlush = async (maxBytes: number, memtableBytes?: number): Promise<number> => {
+    const fileSystem = new MemoryFileSystem({ maxBytes });
+    const sizes = memtableBytes === undefined ? {} : { memtableBytes };
+    await using db = await openLsm('d', { fileSystem, encoding: 'bytes', ...sizes });
+    for (let mib = 0; ; mib += 1) {
+      await db.put(mib, new Uint8Array(MIB));
+      if (db.store.status().memtableBytes < (mib + 1) * MIB) return mib;
+    }
+  };
+  expect(await mibBeforeFlush(1024 * MIB)).toBe(16);
+  expect(await mibBeforeFlush(64 * MIB)).toBe(2);
+  expect(await mibBeforeFlush(64 * MIB, 4 * MIB)).toBe(4);
+});
