@@ -15,13 +15,21 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
+import { build } from 'esbuild';
 import { beforeAll, describe, expect, it, onTestFinished, type TestContext } from 'vitest';
 import {
   CERTIFICATE,
   CERTIFICATE_KEY,
 } from '../../../packages/gateway/test/support/certificate.ts';
 import { reservePorts } from '../../../packages/internal/test/reserve-ports.ts';
-import { asEsm, asWorker, runnableExamples, withoutDisk } from '../../checks/example.mjs';
+import { bundle, openBrowser, runInBrowser } from '../../checks/browser.mjs';
+import {
+  asEsm,
+  asWorker,
+  runnableExamples,
+  withoutDisk,
+  withoutTopLevelAwait,
+} from '../../checks/example.mjs';
 import { publicPackages, ROOT, SCRATCH } from '../../setup/workspace.mjs';
 import { IS_EXTENDED } from '../../testing/extended.ts';
 import { attempt, run, TIMEOUT_MS, temporaryDirectory, unavailable, write } from './project.ts';
@@ -100,6 +108,12 @@ describe.each(Object.entries(RUNTIMES))('under %s', (runtime, [program, ...args]
     await checkService(cwd, [program, ...flags, 'main.js'], 1);
   });
 
+  it('the LSM tree compresses in WebAssembly, and compacts in a thread', async (context) => {
+    need(program, context);
+    const cwd = join(project, runtime, 'lsm');
+    await run(cwd, program, ...args, write(cwd, 'main.mjs', lsmProgram(cwd, 'WebAssembly', true)));
+  });
+
   it('the gateway proxies uploads and slow downloads over both protocols', async (context) => {
     need(program, context);
     const cwd = join(project, runtime, 'gateway');
@@ -153,11 +167,46 @@ describe('on workerd', () => {
     await testOnWorkerd(workerd, join(project, 'workerd', name), code);
   });
 
+  it('the LSM tree compresses in JavaScript', async (context) => {
+    need(workerd, context);
+    const cwd = join(project, 'workerd', 'lsm');
+    await testOnWorkerd(workerd, cwd, asWorker(lsmProgram(cwd, 'JavaScript', false, 'memory')));
+  });
+
   it('objects that outlive a request work without the timers that it set', async (context) => {
     need(workerd, context);
     const cwd = join(project, 'lost-timers');
     write(cwd, 'long-lived-objects.mjs', beside('long-lived-objects.mjs'));
     await testOnWorkerd(workerd, cwd, beside('lost-timers-worker.mjs'));
+  });
+});
+
+describe('the LSM tree', () => {
+  it.for([
+    ['esm', 'out.mjs'],
+    ['cjs', 'out.cjs'],
+  ] as const)('works in a single-file bundle of the format %s', async ([format, name]) => {
+    const cwd = join(project, 'lsm-bundle', format);
+    const main = write(cwd, 'main.mjs', withoutTopLevelAwait(lsmProgram(cwd, 'WebAssembly')));
+    const options = { bundle: true, minify: true, platform: 'node', logLevel: 'error' } as const;
+    await build({ ...options, entryPoints: [main], format, outfile: join(cwd, name) });
+    await run(cwd, process.execPath, name);
+  });
+
+  it('works in a Node without WebAssembly', async () => {
+    const cwd = join(project, 'lsm-jitless');
+    const main = write(cwd, 'main.mjs', lsmProgram(cwd, 'JavaScript', true));
+    await run(cwd, process.execPath, '--jitless', main);
+  });
+
+  it('compresses in WebAssembly in Chromium', async (context) => {
+    const browser = await openBrowser();
+    if (browser === undefined) return unavailable(context, 'there is no /usr/bin/chromium');
+    onTestFinished(() => browser.close());
+    const cwd = join(project, 'lsm-chromium');
+    write(cwd, 'main.mjs', lsmProgram(cwd, 'WebAssembly', false, 'memory'));
+    const { folder, complaint } = await bundle(cwd, 'main.mjs');
+    expect([complaint, await runInBrowser(browser, folder, 0)]).toEqual(['', '']);
   });
 });
 
@@ -195,6 +244,21 @@ async function startMember(cwd: string, program: string, args: string[]) {
       expect(await closed, log).toEqual([0, null]);
     },
   };
+}
+
+/** Copies runtime-lsm.mjs to `cwd`, and returns a program that runs it with these expectations. */
+function lsmProgram(
+  cwd: string,
+  kernel: 'WebAssembly' | 'JavaScript',
+  hasThread = false,
+  files: 'disk' | 'memory' = 'disk',
+): string {
+  write(cwd, 'runtime-lsm.mjs', beside('runtime-lsm.mjs'));
+  const options = files === 'memory' ? '{ fileSystem: new MemoryFileSystem() }' : '{}';
+  return `
+    import { MemoryFileSystem } from '@ds/storage/memory';
+    import { exercise } from './runtime-lsm.mjs';
+    await exercise(${JSON.stringify({ kernel, hasThread })}, ${options});`;
 }
 
 function examplesOf(name: string) {
