@@ -7,7 +7,7 @@ import { type Result, Story } from './story.ts';
 
 /** Ends a run that hangs. Generous, because the machine may be busy. */
 const TIMEOUT_MS = 480_000;
-/** Leaves a laptop responsive. */
+/** Transfers per second. It keeps about two cores busy. */
 const DEFAULT_RATE = 60;
 
 function summaryOf(result: Result, isExact: boolean): string {

@@ -20,8 +20,10 @@ export async function openBank(cluster: ClusterHandle) {
     accounts: collection<number>(),
     outcomes: collection<'paid' | 'insufficient funds'>(),
   });
-  // If a node dies during a job, another one gets the job when its lease ends.
-  const receipts = await openQueue<Transfer>(cluster, 'receipts', { leaseMs: 5_000 });
+  // If a node dies during a job, another one gets the job when its lease ends. A short lease
+  // also ends on an overloaded machine, and each time uses up an attempt.
+  const retries = { leaseMs: 5_000, maxAttempts: 20 };
+  const receipts = await openQueue<Transfer>(cluster, 'receipts', retries);
   const balance = async (account: string, { accounts }: Pick<typeof bank, 'accounts'> = bank) =>
     (await accounts.get(account)) ?? OPENING_BALANCE;
 
