@@ -13,13 +13,22 @@ import type { Action, Effect, Scope } from './steps-and-compensation.ts';
 
 type Begin = Extract<Action, { readonly do: 'begin' }>;
 
-/** Advances the saga as far as possible without an effect, and returns the resulting events. */
-export function advance(core: RunCore, nowMs: number): SagaEvent[] {
+/** For a saga whose events did not fit in one append. */
+export interface Stepwise {
+  /** Why the next transition did not fit alone either. It then fails with this error. */
+  readonly failure?: Error | undefined;
+}
+
+/**
+ * Advances the saga as far as possible without an effect, and returns the resulting events.
+ * @param stepwise makes only one transition
+ */
+export function advance(core: RunCore, nowMs: number, stepwise?: Stepwise): SagaEvent[] {
   const events = checkSignals(core);
-  for (;;) {
+  while (stepwise === undefined || events.length === 0) {
     let event: SagaEvent | undefined;
     for (const action of core.next()) {
-      event = eventOf(action, core, nowMs);
+      event = eventOf(action, core, nowMs, stepwise?.failure);
       if (event !== undefined) break;
     }
     if (event === undefined) return events;
@@ -31,8 +40,9 @@ export function advance(core: RunCore, nowMs: number): SagaEvent[] {
     }
     // Stops so that the round is written. Otherwise a saga that never waits would loop here
     // forever.
-    if (isNewRound) return events;
+    if (isNewRound) break;
   }
+  return events;
 }
 
 /** Checks the signals that were sent by processes without the definition. */
@@ -88,10 +98,15 @@ export function withoutIndexes(step: string): string {
   return step.replace(/\/(0|[1-9]\d*)(?=\/)/g, '/*');
 }
 
-function eventOf(action: Action, core: RunCore, nowMs: number): SagaEvent | undefined {
+function eventOf(
+  action: Action,
+  core: RunCore,
+  nowMs: number,
+  failure: Error | undefined,
+): SagaEvent | undefined {
   switch (action.do) {
     case 'begin':
-      return begin(action, core, nowMs);
+      return begin(action, core, nowMs, failure);
     case 'wait': {
       const isOver = action.atMs !== undefined && action.atMs <= nowMs;
       return isOver ? { type: 'woke', step: action.step } : undefined;
@@ -109,9 +124,10 @@ function eventOf(action: Action, core: RunCore, nowMs: number): SagaEvent | unde
   }
 }
 
-function begin(action: Begin, core: RunCore, nowMs: number): SagaEvent {
+function begin(action: Begin, core: RunCore, nowMs: number, known: Error | undefined): SagaEvent {
   const { step, node } = action;
   try {
+    if (known) throw known;
     return begun(action, core, nowMs);
   } catch (error) {
     const failure = { action, error, isPastPivot: core.isPastPivot, nowMs, draw: 0 };

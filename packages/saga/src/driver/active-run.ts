@@ -24,6 +24,9 @@
  *
  * Events that arrive during an append go into the next one. A saga with no running attempt is
  * unloaded: its history and its index entry are enough to resume it.
+ *
+ * If an append exceeds the journal's size limit, the run continues with one request, result or
+ * transition per append. One that is too large alone fails, and the others are unaffected.
  */
 import type { Clock, Timer } from '@ds/clock';
 import { isDenied, requireSync } from '@ds/internal';
@@ -151,6 +154,10 @@ export class ActiveRun<Tx> implements AttemptListener {
   #inherited: readonly string[] = [];
   #replacements: Replacement[] | undefined;
   #timer: Timer | undefined;
+  /** Whether an append of this run has been too large. */
+  #isStepwise = false;
+  /** The version after which the next transition did not fit in an append of its own. */
+  #oversized: { readonly version: number; readonly error: RangeError } | undefined;
 
   /** @param blank the core of a new saga; without it, the history is read first */
   constructor(
@@ -217,7 +224,7 @@ export class ActiveRun<Tx> implements AttemptListener {
     for (const pending of queued) {
       // A blank core stands for an unused id, which only the start that it was made for may assume.
       needsHistory ||= !core.hasStarted && pending.starts !== core.definition;
-      if (needsHistory) {
+      if (needsHistory || (this.#isStepwise && events.length > 0)) {
         this.#pending.push(pending);
         continue;
       }
@@ -242,11 +249,12 @@ export class ActiveRun<Tx> implements AttemptListener {
       this.#core = undefined;
       return void this.#load();
     }
-    if (this.#isOwn) events.push(...advance(core, Math.floor(this.#deps.clock.now())));
+    const alone = this.#isStepwise && events.length > 0 ? applied.at(-1) : undefined;
+    if (this.#isOwn && alone === undefined) events.push(...this.#transitions(core));
     if (events.length > 0) {
       if (core.ending !== undefined && this.#isOwn) core = this.#startSuccessor(core, events);
       this.#recordQueued(core, dueBefore, events);
-      return void this.#write(core, events, applied, receipts);
+      return void this.#write(core, events, applied, receipts, alone);
     }
     this.#state = 'idle';
     for (const { resolve } of applied) resolve?.();
@@ -328,6 +336,13 @@ export class ActiveRun<Tx> implements AttemptListener {
     return owner === this.#deps.ownership.name && !definition.isOutline;
   }
 
+  #transitions(core: RunCore): SagaEvent[] {
+    const nowMs = Math.floor(this.#deps.clock.now());
+    if (!this.#isStepwise) return advance(core, nowMs);
+    const isKnown = this.#oversized?.version === this.#version;
+    return advance(core, nowMs, { failure: isKnown ? this.#oversized!.error : undefined });
+  }
+
   /** Starts the next run together with the end of this one, if an unread signal asks for that. */
   #startSuccessor(ended: RunCore, events: SagaEvent[]): RunCore {
     const first = successorEvents(ended, Math.floor(this.#deps.clock.now()));
@@ -403,11 +418,13 @@ export class ActiveRun<Tx> implements AttemptListener {
     this.#pending.push({ produce });
   }
 
+  /** @param alone in a stepwise run: the one of `applied` that produced the events, if any did */
   async #write(
     core: RunCore,
     events: readonly SagaEvent[],
     applied: readonly PendingEvent[],
     receipts: readonly StreamWrite[],
+    alone: PendingEvent | undefined,
   ): Promise<void> {
     const { histories } = this.#deps;
     const indexState = indexStateOf(core);
@@ -428,7 +445,10 @@ export class ActiveRun<Tx> implements AttemptListener {
     try {
       this.#version = await histories.append(this.id, this.#version, events, options);
     } catch (error) {
-      return this.#fail(error, applied);
+      // The caller of a start that is too large gets the error, and nothing has happened.
+      const maySplit =
+        error instanceof RangeError && this.#version > 0 && this.#state === 'writing';
+      return maySplit ? this.#split(error, events[0]!, applied, alone) : this.#fail(error, applied);
     }
     this.#indexState = indexState;
     if (replacements) histories.replaced.trim(this.id).catch(histories.recordError);
@@ -467,6 +487,23 @@ export class ActiveRun<Tx> implements AttemptListener {
     this.#timer = this.#deps.clock.setTimer(Math.min(MAX_TIMER_MS, delayMs), () =>
       this.#report(READY),
     );
+  }
+
+  /** Continues after an append that was too large, and began with `first`. */
+  #split(
+    error: RangeError,
+    first: SagaEvent,
+    applied: readonly PendingEvent[],
+    alone: PendingEvent | undefined,
+  ): void {
+    this.#pending.unshift(...applied.filter((pending) => pending !== alone));
+    if (!this.#isStepwise) this.#isStepwise = true;
+    else if (alone?.reject) alone.reject(error);
+    else if (alone && first.type === 'ended') {
+      this.#enqueueIfOwner(() => this.#failure(first.step, new ResultError(error.message)));
+    } else if (alone || this.#oversized?.version === this.#version) this.#stop(error);
+    else this.#oversized = { version: this.#version, error };
+    void this.#load();
   }
 
   /** @param applied produced again after the history has been reloaded */

@@ -1,0 +1,85 @@
+/** Events that fit the journal's size limit one by one, but not together. */
+import { type Journal, openJournal } from '@ds/journal';
+import { expect, it } from 'vitest';
+import { type Definition, saga } from '../../src/index.ts';
+import { errorOf, Fixture } from './fixture.ts';
+
+const MAX_APPEND_LENGTH = 10_000;
+const large = 'x'.repeat(6_000);
+
+async function limited(definition: Definition) {
+  const place = new Fixture({ sagas: [definition] });
+  const inner = await openJournal({ store: place.store, clock: place.clock });
+  const journal = {
+    store: null,
+    append: async (writes, options) => {
+      if (JSON.stringify(writes).length > MAX_APPEND_LENGTH) throw new RangeError('too large');
+      return inner.append(writes, options);
+    },
+    read: (options) => inner.read(options),
+    head: (stream) => inner.head(stream),
+    retain: (stream, limits) => inner.retain(stream, limits),
+    deleteStream: (stream) => inner.deleteStream(stream),
+  } satisfies Partial<Journal> as unknown as Journal;
+  const sagas = await place.openBeside({ journal });
+  const handle = await place.until(sagas.start(definition as never, 's', undefined as never));
+  return { place, sagas, result: () => place.until(handle.result()) };
+}
+
+/** A step that counts its calls and compensations in `log`. */
+function logged(log: string[], name: string, result: string) {
+  return {
+    run() {
+      log.push(name);
+      return result;
+    },
+    compensate: () => void log.push(`undo ${name}`),
+  };
+}
+
+const line = saga<string>('line').step('measure', {
+  run: ({ input }) => input.length,
+  compensate: null,
+});
+
+it('records a result and the fan-out over it separately, and runs the step once', async () => {
+  const log: string[] = [];
+  const { result } = await limited(
+    saga('order')
+      .step('load', logged(log, 'load', large))
+      .parallel('lines', line, ({ results }) => [results.load], { concurrency: 1 }),
+  );
+  expect(await result()).toMatchObject({ lines: [{ measure: large.length }] });
+  expect(log).toEqual(['load']);
+});
+
+it('compensates when the input of a fan-out is too large alone', async () => {
+  const log: string[] = [];
+  const { result } = await limited(
+    saga('order')
+      .step('load', logged(log, 'load', large))
+      .parallel('lines', line, ({ results }) => [results.load, results.load], { concurrency: 1 }),
+  );
+  expect((await errorOf(result())).message).toMatch(/too large/);
+  expect(log).toEqual(['load', 'undo load']);
+});
+
+it('fails a step whose result is too large alone, instead of repeating it', async () => {
+  const log: string[] = [];
+  const { result } = await limited(saga('order').step('load', logged(log, 'load', large + large)));
+  expect((await errorOf(result())).message).toMatch(/too large/);
+  expect(log).toEqual(['load', 'undo load']);
+});
+
+it('rejects only the signal that is too large', async () => {
+  const { place, sagas, result } = await limited(saga('order').signal('a').signal('b').signal('c'));
+  const sent = [
+    sagas.signal('s', 'a', large),
+    sagas.signal('s', 'b', large + large),
+    sagas.signal('s', 'c', large),
+  ];
+  const outcomes = await place.until(Promise.allSettled(sent));
+  expect(outcomes.map(({ status }) => status)).toEqual(['fulfilled', 'rejected', 'fulfilled']);
+  await place.until(sagas.signal('s', 'b', 'small'));
+  expect(await result()).toEqual({ a: large, b: 'small', c: large });
+});
