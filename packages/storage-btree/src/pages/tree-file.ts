@@ -2,9 +2,12 @@
  * The data file as numbered pages after two meta pages. It grows by extents and shrinks by
  * truncation.
  *
- * Page `id` (from 1) is at offset `META_BYTES + (id - 1) * pageBytes`. Space is preallocated, so a
- * full disk is detected before a page is partly written. Pages that do not fit on the disk stay in
- * memory, and are read from there, until a checkpoint needs them written.
+ * Page `id` (from 1) is at offset `META_BYTES + (id - 1) * pageBytes`. Pages that do not fit on the
+ * disk stay in memory, and are read from there, until a checkpoint needs them written.
+ *
+ * Invariant: every byte of the file is allocated on the disk, so only growth can find the disk full.
+ * Preallocating means writing zeros, which would double the writes of a load. A long run of pages
+ * therefore extends the file itself, and is cut off again if it does not fit.
  */
 import { type File, isResourceExhausted } from '@ds/storage';
 import { inPreallocatedSpace, isFull, type SpaceReserve } from '@ds/storage/engine';
@@ -12,6 +15,8 @@ import { inPreallocatedSpace, isFull, type SpaceReserve } from '@ds/storage/engi
 /** Size of each of the two meta pages. They share no disk sector. */
 export const META_SLOT_BYTES = 4096;
 export const META_BYTES: number = 2 * META_SLOT_BYTES;
+/** The shortest run that extends the file without preallocation. */
+const MIN_APPEND_PAGES = 8;
 
 export class TreeFile {
   readonly file: File;
@@ -19,6 +24,8 @@ export class TreeFile {
   readonly pageBytes: number;
   readonly #extentBytes: number;
   #size: number;
+  /** The size after the last long run that extended the file, or 0. */
+  #appendedSize = 0;
   /** Released when the disk is full. */
   reserve: SpaceReserve | undefined;
   /** Pages held in memory because the disk was full. */
@@ -44,6 +51,7 @@ export class TreeFile {
   /** Writes `bytes` starting at page `id`. Only the last page may be partial. */
   write(id: number, bytes: Uint8Array): void {
     const pages = Math.ceil(bytes.length / this.pageBytes);
+    const isAppended = this.#tryAppend(id, bytes);
     try {
       this.#ensureAllocated(this.offsetOf(id) + bytes.length);
     } catch (error) {
@@ -53,7 +61,7 @@ export class TreeFile {
       }
       return;
     }
-    this.#put(id, bytes);
+    if (!isAppended) this.#put(id, bytes);
     if (this.#waiting.size === 0) return;
     for (let i = 0; i < pages; i += 1) this.#waiting.delete(id + i);
   }
@@ -105,6 +113,27 @@ export class TreeFile {
     if (this.#size - needed <= kept) return;
     inPreallocatedSpace(this.path, () => this.file.truncate(needed));
     this.#size = needed;
+    this.#appendedSize = 0;
+  }
+
+  /** Extends the file with a long run of whole pages. Returns false if it must be preallocated. */
+  #tryAppend(id: number, bytes: Uint8Array): boolean {
+    const start = this.offsetOf(id);
+    const end = start + bytes.length;
+    // A run that starts beyond the end would leave a hole, which has no space on the disk.
+    if (start > this.#size || end <= this.#size) return false;
+    const pages = bytes.length / this.pageBytes;
+    if (pages < MIN_APPEND_PAGES || !Number.isInteger(pages)) return false;
+    try {
+      this.file.write(start, bytes);
+    } catch (error) {
+      if (!isResourceExhausted(error)) throw error;
+      inPreallocatedSpace(this.path, () => this.file.truncate(this.#size));
+      return false;
+    }
+    this.#size = end;
+    this.#appendedSize = end;
+    return true;
   }
 
   #put(id: number, bytes: Uint8Array): void {
@@ -114,9 +143,10 @@ export class TreeFile {
   #ensureAllocated(end: number): void {
     if (end <= this.#size) return;
     // Grow by up to an eighth of the current size, so that a large file does not grow in tiny
-    // steps.
+    // steps. Between long runs the extents start small again, because the next run needs none.
     const most = this.reserve?.isMissing ? 0 : this.#extentBytes;
-    const ahead = Math.min(most, Math.max(this.pageBytes, this.#size >> 3));
+    const wanted = Math.min(Math.floor(this.#size / 8), this.#size - this.#appendedSize);
+    const ahead = Math.min(most, Math.max(this.pageBytes, wanted));
     try {
       this.#grow(end + ahead);
     } catch (error) {
