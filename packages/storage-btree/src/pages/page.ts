@@ -73,8 +73,8 @@ export class Page {
   recycler: { recycle(page: Page): void } | undefined = undefined;
   /** Whether the arena has a search index of this leaf. */
   isIndexed = false;
-  /** Whether a reader has searched this leaf since it was loaded. */
-  wasSearched = false;
+  /** How often readers have searched this leaf without an index since it was loaded. */
+  searches = 0;
   /** The children that are linked to this branch; see {@link link}. */
   #children: (Page | undefined)[] | undefined;
   /** The frames of the linked children that are indexed leaves; see {@link linkFrame}. */
@@ -102,7 +102,7 @@ export class Page {
     const { bytes } = this;
     this.referenced = true;
     this.isIndexed = false;
-    this.wasSearched = false;
+    this.searches = 0;
     this.#routed = 0;
     this.#separators = undefined;
     this.checksum = getU32(bytes, 0);

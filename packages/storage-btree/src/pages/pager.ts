@@ -18,6 +18,8 @@ import type { TreeFile } from './tree-file.ts';
 
 /** The pages beyond the cache's capacity, for those being loaded, replaced or pinned. */
 const MAX_SPARE_PAGES = 64;
+/** An index reads every cell of its leaf, which costs about as much as this many searches. */
+const SEARCHES_BEFORE_INDEX = 8;
 
 export class Pager {
   readonly file: TreeFile;
@@ -72,12 +74,12 @@ export class Pager {
 
   /**
    * Indexes a leaf that a reader is about to search, and returns whether it has an index. When the
-   * data exceeds the cache, most leaves are evicted after one search, which does not repay an index.
+   * data exceeds the cache, most leaves are evicted before an index would repay its cost.
    */
   index(leaf: Page): boolean {
     if (leaf.isIndexed || leaf.frame === NO_FRAME) return leaf.isIndexed;
-    if (leaf.wasSearched || !this.#cache.isFull) this.arena.index(leaf);
-    leaf.wasSearched = true;
+    if (leaf.searches === SEARCHES_BEFORE_INDEX || !this.#cache.isFull) this.arena.index(leaf);
+    leaf.searches += 1;
     return leaf.isIndexed;
   }
 

@@ -51,7 +51,10 @@ it.each([8, 40])(
       cacheBytes: pages * 512,
     });
     await store.bulkLoad(keys.map((key) => ({ key: text(key), value: text(key) })));
-    const drawn = keys.map(() => drawOne(random, keys));
+    // In a full cache, only a leaf that is searched repeatedly gets an index.
+    const drawn = keys.flatMap(() =>
+      new Array<string>(drawOne(random, [1, 1, 10])).fill(drawOne(random, keys)),
+    );
     expect(drawn.map((key) => toText(store.get(text(key))!))).toEqual(drawn);
   },
 );
