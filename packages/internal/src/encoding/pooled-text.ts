@@ -24,7 +24,8 @@ export function pooledText(text: string, headroom = 0): Uint8Array {
 /** Returns false if `text` is not ASCII. */
 function copyAscii(text: string, target: Uint8Array, start: number): boolean {
   if (text.length > LOOP_LENGTH) {
-    return encoder.encodeInto(text, target.subarray(start)).read === text.length;
+    const rest = start === 0 ? target : target.subarray(start);
+    return encoder.encodeInto(text, rest).read === text.length;
   }
   for (let i = 0; i < text.length; i += 1) {
     const unit = text.charCodeAt(i);
