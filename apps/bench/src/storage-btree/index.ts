@@ -27,6 +27,7 @@ export const bench: Bench = {
   // A random load takes LMDB half a minute. `--random-loads every` repeats it in each round.
   settings: {
     records: '1000000',
+    values: 'synthetic',
     'random-loads': 'first',
     'bulk-load': 'off',
     'cache-mib': 'default',
