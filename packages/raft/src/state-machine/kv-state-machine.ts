@@ -322,7 +322,9 @@ export class KeyValueMachine implements KvStateMachine {
 
   #run(entries: readonly CommittedEntry[]): Unwritten {
     if (!this.#isTableValid) this.#loadTable();
-    const changes = new WriteSet(this.#cache, this.#limits);
+    // Every earlier batch has been written, and a store retains no buffer of a finished write.
+    if (this.#cache.isEmpty) this.#cache.values.rewind();
+    const changes = new WriteSet(this.#cache, this.#limits, this.#cache.values);
     const results = entries.map((entry) => this.applyEntry(entry, changes));
     changes.close();
     if (changes.failure !== undefined) {

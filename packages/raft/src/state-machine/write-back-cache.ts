@@ -20,6 +20,7 @@ import {
   type Snapshot,
   WriteSet,
 } from '@ds/storage';
+import { ValueArena } from './value-arena.ts';
 import { type KeyChange, ownCopy } from './write-set.ts';
 
 /** Bounds the memory, the time of one write, and the use of the reserve of a full disk. */
@@ -29,6 +30,8 @@ const OVERHEAD_BYTES = 64;
 const LARGE_BATCH = 48;
 
 export class WriteBackCache implements Reader {
+  /** Holds the values of the cached changes, and those of the batch that is being applied. */
+  readonly values: ValueArena = new ValueArena();
   readonly #store: KeyValueStore;
   readonly #space: DiskSpace;
   readonly #intervalMs: number;
@@ -63,14 +66,25 @@ export class WriteBackCache implements Reader {
   /** Like the store, it reads the state at the start of the loop, which may follow a flush. */
   range(bounds?: Bounds): Iterable<Entry> {
     if (this.#intervalMs === 0) return this.#store.range(bounds);
-    const scan = () => (this.#changes ?? this.#store).range(bounds)[Symbol.iterator]();
-    return { [Symbol.iterator]: scan };
+    return { [Symbol.iterator]: () => this.#scan(bounds) };
+  }
+
+  #scan(bounds: Bounds | undefined): Iterator<Entry> {
+    if (this.#changes === undefined) return this.#store.range(bounds)[Symbol.iterator]();
+    return this.#scanPinned(bounds);
+  }
+
+  /** Runs at the first step of the loop, by when a flush may have released the cached values. */
+  *#scanPinned(bounds: Bounds | undefined): Iterator<Entry> {
+    this.values.pin();
+    yield* (this.#changes ?? this.#store).range(bounds);
   }
 
   /** Also flushes the cache, so that a series of snapshots copies each change once. */
   snapshot(): Pick<Snapshot, 'get' | 'range' | 'release'> {
     const stored = this.#store.snapshot();
     if (this.#changes === undefined) return stored;
+    this.values.pin();
     const copy = new WriteSet(stored, ownCopy);
     addTo(copy, this.#changes.operations());
     this.#flushInBackground();

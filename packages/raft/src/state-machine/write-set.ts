@@ -23,6 +23,7 @@ import {
 } from '@ds/storage';
 import type { Answer, Session, SessionRecords } from './sessions.ts';
 import { SPACE, u64Key, u64Pair } from './store-keys.ts';
+import { ValueArena } from './value-arena.ts';
 
 /** Must be equal on all members. */
 export interface RecordLimits {
@@ -66,6 +67,7 @@ export class WriteSet implements Transaction, SessionRecords {
   readonly #stored: MonitoredReader;
   readonly #pending: PendingWrites;
   readonly #limits: RecordLimits;
+  readonly #values: ValueArena;
   /** Deletes of the sessions and results that the store holds. */
   readonly #sessionDeletes: KeyChange[] = [];
   /** The results that this batch has cached and not discarded, by session and sequence. */
@@ -73,10 +75,11 @@ export class WriteSet implements Transaction, SessionRecords {
   readonly #changedSessions = new Map<number, Session>();
   #open = true;
 
-  constructor(store: Reader, limits: RecordLimits) {
+  constructor(store: Reader, limits: RecordLimits, values: ValueArena = new ValueArena()) {
     this.#stored = new MonitoredReader(store);
     this.#pending = new PendingWrites(this.#stored, ownCopy);
     this.#limits = limits;
+    this.#values = values;
   }
 
   /** The store's error, if it threw. All results of the batch are then invalid. */
@@ -99,7 +102,7 @@ export class WriteSet implements Transaction, SessionRecords {
   }
 
   put(key: Uint8Array, value: Uint8Array): void {
-    this.putOwned(key, ownCopy(argument('put: the value', value, bytes)));
+    this.putOwned(key, this.#values.copy(argument('put: the value', value, bytes)));
   }
 
   /** Like `put`, but takes ownership of `value` instead of copying it. */
@@ -121,6 +124,7 @@ export class WriteSet implements Transaction, SessionRecords {
   *range(bounds: Bounds = {}): Iterable<Entry> {
     if (!this.#open) throw ended();
     checkBounds(bounds);
+    this.#values.pin();
     for (const { key, value } of this.#pending.range(userBounds(bounds))) {
       yield { key: key.subarray(1), value };
     }
