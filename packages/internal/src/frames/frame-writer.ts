@@ -20,6 +20,8 @@ export const MAX_NUMBERED_CHANNELS = 1_024;
 export const MAX_CHANNEL_BYTES = 66;
 /** A frame is at most this long, unless it holds a single larger message. */
 export const SLAB_BYTES = 65_536;
+/** The slab for a larger message, such as a batch of log entries, and the largest that is reused. */
+const LARGE_SLAB_BYTES = 2 * SLAB_BYTES;
 
 const names = new TextEncoder();
 
@@ -73,13 +75,15 @@ export class FrameWriter {
   }
 
   #reserve(bytes: number): void {
-    if (bytes <= this.#slab.length - this.#at) return;
     if (this.pendingBytes + bytes > SLAB_BYTES) this.flush();
+    if (bytes <= this.#slab.length - this.#at) return;
     // Otherwise the frame moves: cutting it would split the receiver's batch, and double its syncs.
     const pending = this.#slab.subarray(this.#start, this.#at);
-    const length = Math.max(SLAB_BYTES, pending.length + bytes);
-    const isReusable = length === this.#slab.length && this.#isReleased?.();
-    if (!isReusable) this.#slab = this.#codec.allocate(length);
+    const needed = pending.length + bytes;
+    const { length } = this.#slab;
+    const isReusable = needed <= length && length <= LARGE_SLAB_BYTES && this.#isReleased?.();
+    const usual = needed <= SLAB_BYTES ? SLAB_BYTES : LARGE_SLAB_BYTES;
+    if (!isReusable) this.#slab = this.#codec.allocate(Math.max(usual, needed));
     this.#slab.set(pending);
     this.#start = 0;
     this.#at = pending.length;

@@ -43,3 +43,19 @@ it('a slab is reused once its frames are released, and not before', () => {
   expect(buffers.size).toBeGreaterThan(1);
   expect(Buffer.concat(copies).equals(Buffer.concat(framesOf(10, 3)))).toBe(true);
 });
+
+it('a slab that held a larger message is reused, and its later frames keep the usual limit', () => {
+  const frames: Uint8Array[] = [];
+  const writer = new FrameWriter(
+    nodeCodec,
+    (frame) => frames.push(frame),
+    0,
+    () => true,
+  );
+  for (let round = 0; round < 3; round += 1) {
+    writer.add('channel', new Uint8Array(SLAB_BYTES + 1));
+    for (let i = 0; i < 20; i += 1) writer.add('channel', new Uint8Array(9000));
+  }
+  expect(new Set(frames.map(({ buffer }) => buffer)).size).toBe(1);
+  expect(frames.filter(({ length }) => length > SLAB_BYTES)).toHaveLength(3);
+});
