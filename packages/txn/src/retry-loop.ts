@@ -177,8 +177,10 @@ export class Runner {
     call.index = this.#calls.push(call) - 1;
     this.#timer.set(deadlineMs);
     if (signal !== undefined) {
-      call.cancel = () => this.#interrupt(call, signal.reason);
-      onAbort(signal, call.cancel);
+      // Named first: V8 would allocate a literal that is assigned to a property as long-lived.
+      const cancel = (): void => this.#interrupt(call, signal.reason);
+      call.cancel = cancel;
+      onAbort(signal, cancel);
     }
     this.#enqueue(call);
   }

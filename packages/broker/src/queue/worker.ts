@@ -87,11 +87,10 @@ export function announce(event: JobEvent, queue: string, { job, token, attempt }
 
 class Context implements FullJobContext {
   readonly #run: Run;
-  readonly extend: () => Promise<void>;
+  readonly extend = (): Promise<void> => this.#run.worker.extend(this.#run);
 
   constructor(run: Run) {
     this.#run = run;
-    this.extend = () => run.worker.extend(run);
   }
 
   get progress(): (value: unknown) => Promise<void> {
