@@ -40,7 +40,7 @@ async function connect(): Promise<Put> {
     const cluster = await connectCluster({ members, token, onProblem });
     if (topology === 'cluster.put') return (key) => cluster.put(key, TEXT);
     if (topology === 'cluster.kv') return (key) => cluster.kv.put(key, VALUE);
-    const shards = topology === 'cluster.store' ? 1 : 8;
+    const shards = topology === 'cluster.store x8' ? 8 : 1;
     const store = await cluster.store('bench', { topology: 'raft', shards });
     if (topology !== 'cluster.store transactions') return (key) => store.put(key, VALUE);
     return (key) =>
