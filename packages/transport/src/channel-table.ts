@@ -27,6 +27,7 @@ import type {
   Unsubscribe,
 } from './transport.ts';
 import { measurePlain } from './transport.ts';
+import { isZeroCopy } from './zero-copy-channel.ts';
 
 /** Receives errors thrown by handlers. Without one they become unhandled rejections. */
 export type HandlerErrorListener = (error: unknown) => void;
@@ -173,6 +174,15 @@ export class ChannelTable {
       },
       isClosed: () => this.#channels.get(entry.name) !== entry,
     };
+  }
+
+  /**
+   * Whether messages for the channel `name` may hold views of their frame.
+   * @private
+   */
+  acceptsViews(name: string): boolean {
+    const channel = this.#channels.get(name);
+    return channel !== undefined && isZeroCopy(channel.decode);
   }
 
   /** Decodes and dispatches an incoming message, or counts it as dropped. Never throws. */

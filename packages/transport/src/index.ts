@@ -23,3 +23,4 @@ export type {
   Unsubscribe,
 } from './transport.ts';
 export { copyPlain, MAX_PLAIN_DEPTH, measurePlain } from './transport.ts';
+export { zeroCopy } from './zero-copy-channel.ts';

@@ -23,6 +23,8 @@ export interface Codec {
   text(bytes: Uint8Array, start: number, end: number): string | undefined;
   /** Copies a range into a plain `Uint8Array` that does not retain `bytes`. */
   copy(bytes: Uint8Array, start: number, end: number): Uint8Array;
+  /** Like `copy`, but may return a view. Its frame is never overwritten. */
+  view?(bytes: Uint8Array, start: number, end: number): Uint8Array;
   /** Reads eight bytes, big-endian. */
   float64(bytes: Uint8Array, at: number): number;
   int64(bytes: Uint8Array, at: number): bigint;

@@ -20,6 +20,8 @@ export interface FrameReaderOptions {
   readonly maxMessageBytes: number;
   /** Returns false to discard the rest of the frame. */
   readonly deliver: (channel: string, plain: unknown) => boolean;
+  /** Whether a channel's messages may hold views of the frame. @default none may */
+  readonly acceptsViews?: ((channel: string) => boolean) | undefined;
 }
 
 export class FrameReader {
@@ -27,8 +29,10 @@ export class FrameReader {
   readonly #names: string[] = [];
   readonly #maxMessageBytes: number;
   readonly #deliver: (channel: string, plain: unknown) => boolean;
+  readonly #acceptsViews: FrameReaderOptions['acceptsViews'];
 
-  constructor({ codec, maxMessageBytes, deliver }: FrameReaderOptions) {
+  constructor({ codec, maxMessageBytes, deliver, acceptsViews }: FrameReaderOptions) {
+    this.#acceptsViews = acceptsViews;
     this.#plain = new MsgpackReader(codec);
     this.#maxMessageBytes = maxMessageBytes;
     this.#deliver = deliver;
@@ -42,6 +46,7 @@ export class FrameReader {
       while (!plain.done) {
         const channel = this.#channel();
         const start = plain.position;
+        plain.yieldsViews = this.#acceptsViews?.(channel) === true;
         const message = plain.read();
         if (plain.position - start > this.#maxMessageBytes) {
           throw new ProtocolError('too-large', `a message exceeds ${this.#maxMessageBytes} bytes`);

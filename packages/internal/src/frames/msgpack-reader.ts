@@ -28,6 +28,8 @@ const SHORT_STRING_BYTES = 10;
 const PRESIZED_ITEMS = 16;
 
 export class MsgpackReader {
+  /** Whether byte arrays may be views of the frame. */
+  yieldsViews = false;
   readonly #codec: Codec;
   readonly #keys = new KeyCache();
   #bytes: Uint8Array = EMPTY;
@@ -153,7 +155,9 @@ export class MsgpackReader {
 
   #binary(length: number): Uint8Array {
     const start = this.#take(length);
-    return this.#codec.copy(this.#bytes, start, start + length);
+    const codec = this.#codec;
+    if (this.yieldsViews && codec.view) return codec.view(this.#bytes, start, start + length);
+    return codec.copy(this.#bytes, start, start + length);
   }
 
   #string(length: number): string {

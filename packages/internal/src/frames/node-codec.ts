@@ -12,6 +12,9 @@ import type { Codec, Packed } from './codec.ts';
 
 /** Up to this length, a loop is faster than creating a view to copy from. */
 const SHORT_COPY_BYTES = 64;
+const MIN_VIEW_BYTES = 512;
+/** A view keeps its whole buffer alive, which is at most this many times as large. */
+const MAX_RETAINED_FACTOR = 8;
 
 // Plain data needs no records, references or extensions. Without them, encoded sizes equal the
 // result of `measurePlain`.
@@ -44,6 +47,14 @@ export const nodeCodec: Codec = {
     const copy = pooledBytes(length);
     for (let i = 0; i < length; i += 1) copy[i] = bytes[start + i]!;
     return copy;
+  },
+  view(bytes, start, end) {
+    const length = end - start;
+    const { buffer, byteOffset } = bytes;
+    const isSmall = length < MIN_VIEW_BYTES || length * MAX_RETAINED_FACTOR < buffer.byteLength;
+    // A small frame may lie in Node's pool, which a byte stream of Node 20 can detach.
+    if (isSmall || buffer.byteLength === Buffer.poolSize) return this.copy(bytes, start, end);
+    return new Uint8Array(buffer, byteOffset + start, length);
   },
   float64: (bytes, at) => (bytes as Buffer).readDoubleBE(at),
   int64: (bytes, at) => (bytes as Buffer).readBigInt64BE(at),

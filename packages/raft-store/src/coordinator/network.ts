@@ -1,8 +1,8 @@
 /** Carries requests to the replicas of one store: by a function call if one is local, else in frames. */
 import type { Clock } from '@ds/clock';
-import { backoffMs } from '@ds/internal';
+import { backoffMs, pooledCopy } from '@ds/internal';
 import { CallChannel, type CallChannelOptions, type CallFailure } from '@ds/internal/calls';
-import type { Transport } from '@ds/transport';
+import { type Transport, zeroCopy } from '@ds/transport';
 import { utf8 } from '../format/codec.ts';
 import {
   denied,
@@ -64,6 +64,8 @@ export function openChannel(
   };
   return new CallChannel({
     ...WIRE_FORMAT,
+    // The leader copies each batch into its command anyway.
+    ...(server && { decode: zeroCopy(WIRE_FORMAT.decode) }),
     transport,
     clock,
     random,
@@ -148,7 +150,9 @@ export class Network {
     try {
       const result = await this.#channel.call(relay ?? member, call, deadline, signal);
       if (result[1] === 'redirect' || result[1] === 'uncertain') this.#leave(shard, relay);
-      return { status: result[1], leader: result[2], body: result[3] };
+      // A member's channel is zero-copy, and parts of a reply may reach a user.
+      const reply = this.#isMember ? pooledCopy(result[3]) : result[3];
+      return { status: result[1], leader: result[2], body: reply };
     } catch (error) {
       if (!this.#isMember && this.#clock.monotonic() >= deadline) this.#avoid(relay ?? member);
       this.#leave(shard, relay);

@@ -40,6 +40,8 @@ const WRITE_BACK_MS = 100;
 const MAX_RESTORE_REST_MS = 20;
 
 export class ShardMachine implements StateMachine {
+  /** Every value is copied on its way to a user (`entryOf` in items.ts). */
+  readonly acceptsViews = true;
   readonly state: ShardState;
   /** A sequence number that the engine has reached. */
   visibleSequence = 0;

@@ -12,7 +12,7 @@
 
 import type { Clock } from '@ds/clock';
 import { DeadlineTimer, Waiters } from '@ds/internal';
-import type { Channel, NodeId, Unsubscribe } from '@ds/transport';
+import { type Channel, type NodeId, type Unsubscribe, zeroCopy } from '@ds/transport';
 import { RaftCore } from '../core/core.ts';
 import type { RaftEvent, Ready } from '../core/events.ts';
 import type { RaftMessage } from '../core/message.ts';
@@ -125,7 +125,8 @@ export class RaftDriver {
       },
       rules,
     );
-    this.#channel = transport.channel<unknown>(options.channelName, decodeEnvelope);
+    const decode = machine.acceptsViews ? zeroCopy(decodeEnvelope) : decodeEnvelope;
+    this.#channel = transport.channel<unknown>(options.channelName, decode);
     this.#messages = new MessageSender(this.#channel);
     const send = (to: NodeId, message: RaftMessage): boolean => this.#send(to, message);
     const step = (event: RaftEvent): boolean => this.step(event);

@@ -68,6 +68,12 @@ export interface StateMachine {
    * the entries' bytes unless `areOwn` is true.
    */
   apply(entries: readonly CommittedEntry[], areOwn?: boolean): Promise<readonly ApplyResult[]>;
+  /**
+   * Whether commands and snapshot chunks may be views of the transport's frames. The machine must
+   * then hand no part of them to a user.
+   * @private
+   */
+  readonly acceptsViews?: boolean;
   /** Whether `command` only deletes. While disks are full, the leader admits only such commands. */
   isDeletion?(command: Uint8Array): boolean;
   /**

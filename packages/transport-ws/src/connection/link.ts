@@ -26,6 +26,8 @@ export interface LinkOptions extends HeartbeatOptions {
   readonly maxMessageBytes: number;
   readonly maxQueuedBytes: number;
   readonly deliver: (channel: string, plain: unknown) => void;
+  /** Whether a channel's messages may hold views of their frame. @default none may */
+  readonly acceptsViews?: ((channel: string) => boolean) | undefined;
   /** Called when a saturated queue has drained to half its limit. */
   readonly drained: () => void;
 }
@@ -63,6 +65,7 @@ export class Link {
     this.#reader = new FrameReader({
       codec,
       maxMessageBytes,
+      acceptsViews: options.acceptsViews,
       deliver: (channel, plain) => {
         deliver(channel, plain);
         return !this.#stopped;

@@ -237,6 +237,10 @@ class Listener implements ClientListener, ClientHost {
     else void Promise.reject(error);
   }
 
+  acceptsViews(channel: string): boolean {
+    return this.#table.acceptsViews(channel);
+  }
+
   deliver(from: NodeId, channel: string, plain: unknown): void {
     this.#table.deliver(from, channel, plain);
   }

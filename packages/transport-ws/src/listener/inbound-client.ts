@@ -40,6 +40,7 @@ export interface ClientHost {
   refused(reason: RefusalReason): void;
   /** Called when `authenticate` throws. */
   failed(error: unknown): void;
+  acceptsViews(channel: string): boolean;
   deliver(from: NodeId, channel: string, plain: unknown): void;
   drained(client: NodeId): void;
 }
@@ -66,7 +67,7 @@ export class InboundClient {
     this.#onFrame = (hello) => this.#handleHello(hello);
     this.#session = new Session(
       socket,
-      { ...host.options, codec: nodeCodec },
+      { ...host.options, codec: nodeCodec, acceptsViews: (channel) => host.acceptsViews(channel) },
       {
         handshake: (frame) => this.#onFrame(frame),
         deliver: (channel, plain) => host.deliver(this.#name, channel, plain),

@@ -33,6 +33,7 @@ export interface ConnectionHost {
   gone(connection: PeerConnection): void;
   /** Called when this node closes the connection because of the peer's behaviour. */
   refused(reason: RefusalReason, connection: PeerConnection): void;
+  acceptsViews(channel: string): boolean;
   deliver(from: NodeId, channel: string, plain: unknown): void;
   drained(peer: NodeId): void;
 }
@@ -64,7 +65,7 @@ export class PeerConnection {
     this.#onFrame = dialer ? this.#dial(dialer) : this.#answer(new ListenerHandshake(handshake));
     this.#session = new Session(
       socket,
-      { ...host.options, codec: nodeCodec },
+      { ...host.options, codec: nodeCodec, acceptsViews: (channel) => host.acceptsViews(channel) },
       {
         opened: () => {
           if (dialer) this.#session.send(dialer.hello());

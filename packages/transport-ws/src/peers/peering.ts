@@ -53,6 +53,7 @@ export interface PeerLink {
 
 export interface PeeringEvents {
   readonly changed: (event: PeerEvent) => void;
+  readonly acceptsViews: (channel: string) => boolean;
   readonly deliver: (from: NodeId, channel: string, plain: unknown) => void;
   readonly drained: (peer: NodeId) => void;
 }
@@ -247,6 +248,10 @@ export class Peering implements ConnectionHost {
     this.#refused.add(reason);
     // Outbound connections are reported separately, as failed dials with their URL.
     if (!connection?.dialled) this.problems.refused(reason, connection?.peer || undefined);
+  }
+
+  acceptsViews(channel: string): boolean {
+    return this.#events.acceptsViews(channel);
   }
 
   deliver(from: NodeId, channel: string, plain: unknown): void {

@@ -117,6 +117,7 @@ class Node implements WebSocketTransport {
     this.#network = network;
     this.#peering = new Peering(options, network, {
       changed: (event) => this.#table.peerChanged(event),
+      acceptsViews: (channel) => this.#table.acceptsViews(channel),
       deliver: (from, channel, plain) => this.#table.deliver(from, channel, plain),
       drained: (peer) => this.#table.drain(peer),
     });

@@ -64,6 +64,7 @@ class Pair {
       });
       const node = new PeeringUnderTest(options, this.network.port, {
         changed: (event) => this.events[self]!.push(event),
+        acceptsViews: () => false,
         deliver: () => {},
         drained: () => {},
       });

@@ -63,6 +63,7 @@ sweepValidation(transport, {
   },
   TransportError: 'thrown by the package, not made by its users',
   auxiliary: { args: () => [String] },
+  zeroCopy: { args: () => [String] },
   checkNodeId: { args: () => ['a'] },
   copyPlain: { args: () => [{ any: 'data' }], anyKey: ['0'] },
   isTracingRequests: { args: () => [] },
