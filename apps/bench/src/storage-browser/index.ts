@@ -9,7 +9,6 @@ export const bench: Bench = {
   ours: 'ours',
   peers: ['storage-lsm', 'sqlite', 'browser-level'],
   settings: { records: '50000' },
-  rounds: 3,
   measures: [
     { name: 'a. load', ...rate, ...leads },
     { name: 'b. get', ...rate, ...leads },
