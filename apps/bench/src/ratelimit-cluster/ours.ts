@@ -10,7 +10,7 @@ await run({
   about: {
     name: '@ds/ratelimit',
     version: ownVersion('@ds/ratelimit'),
-    configuration: 'DistributedLimiter on @ds/transport/processes, defaults',
+    configuration: 'DistributedLimiter on @ds/transport/processes, without a fallback',
   },
   primary() {
     const relay = new ProcessRelay();
@@ -19,7 +19,9 @@ await run({
   async worker(self) {
     const transport = await openProcessTransport({ self });
     const view = new HashRing({ epoch: 1, nodes: WORKERS });
-    const limiter = new DistributedLimiter({ transport, view, limit: LIMIT, windowMs: WINDOW_MS });
+    // With the default fallback, decisions that never reached an owner would count too.
+    const policy = { limit: LIMIT, windowMs: WINDOW_MS, whenUnavailable: 'deny' } as const;
+    const limiter = new DistributedLimiter({ transport, view, ...policy });
     while ([...transport.peers()].length < WORKERS.length - 1) await sleep(10);
     // An owner that has just started grants nothing for one lease.
     await Promise.all(Array.from({ length: 100 }, (_, i) => limiter.decide(`start:${i}`)));
