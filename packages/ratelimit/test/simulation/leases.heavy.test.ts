@@ -44,7 +44,7 @@ it.each([0.5, 2])(
 );
 
 /** Starting seeds for bugs that take long to find from seed 1. */
-const KNOWN: Readonly<Record<string, number>> = { 'two owners lend in two epochs': 130 };
+const KNOWN: Readonly<Record<string, number>> = { 'two owners lend in two epochs': 183 };
 
 describe('the simulation notices that', () => {
   it.each(Object.keys(plantedBugs))('%s', async (name) => {
