@@ -430,7 +430,8 @@ export interface Cluster extends ClusterClient {
    * Maps keys to owning members, for state partitioned over `transport`: `ring()?.ownerOf(key)`.
    * Undefined while this member cannot confirm the ring, as in a partition or just after the first
    * call. The ring is at most one second stale, and is the same on every member that returns one. A
-   * member that has been silent for 3 seconds owns no keys until it returns.
+   * member that has been silent for 3 seconds owns no keys until it returns. Pass the ring as a `view`:
+   * a change then interrupts only the keys that move.
    *
    * @example
    * ```ts
