@@ -40,7 +40,7 @@ export interface BtreeStoreOptions {
    */
   readonly pageBytes?: number;
   /**
-   * Page cache size, allocated on demand. A lookup that misses the cache costs two to three times
+   * Page cache size, allocated on demand. A lookup that misses the cache costs five to ten times
    * as much as a hit.
    * @default an eighth of the machine's memory, from 32 MiB to 1 GiB
    */
