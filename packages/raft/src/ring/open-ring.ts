@@ -24,7 +24,7 @@ import { applyToRoster, EMPTY_ROSTER, type RosterCommand, type RosterState } fro
 export interface RingOptions extends RaftMemberOptions {
   /**
    * The founding nodes, equal on all nodes. They form the ring once all of them have started. A node
-   * that is not among them joins later, by itself.
+   * that is not among them joins automatically when it starts.
    */
   readonly members: readonly NodeId[];
   /** The ring uses the transport channels `name` and `<name>-client`. @default 'ring' */
@@ -64,7 +64,7 @@ export interface Ring extends AsyncDisposable {
   /** Resolves with the first confirmed ring in which this node owns keys. */
   ready(options?: WaitOptions): Promise<HashRing>;
   /**
-   * Removes a node for good: this one before it retires, or one that is lost. Its keys move at once,
+   * Removes a node permanently: this one before it retires, or a lost one. Its keys move immediately,
    * and it may be stopped when this resolves. To return, it needs an empty directory. Idempotent.
    * Waits for a majority, so pass a signal.
    * @throws {RaftError} `RAFT_REFUSED` for the last node

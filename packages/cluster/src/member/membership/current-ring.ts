@@ -101,7 +101,7 @@ class RosterFollower {
   /**
    * A member that starts from a compacted log has lost the index of its configuration, and uses that of
    * its own snapshot. Its ring is right, but owners refuse requests under an epoch that they never see.
-   * Writing the list again, unchanged, gives all members one epoch, including those of release 0.6.0.
+   * Writing the list again, unchanged, gives all members one epoch, whatever their release.
    */
   #renumber(signal: AbortSignal): void {
     if (this.#isRenumbering) return;
