@@ -128,7 +128,7 @@ it('a read that the browser cuts short is never taken for the end of the file', 
   expect([file.read(10, target), file.read(11, target)]).toEqual([0, 0]);
 });
 
-it('a page that may not store data is told so', async () => {
+it('a page whose storage is blocked gets STORAGE_UNSUPPORTED with the remedy', async () => {
   const forbid = () => Promise.reject(new DOMException('access is denied', 'SecurityError'));
   for (const refusal of [{ locks: { request: forbid } }, { storage: { getDirectory: forbid } }]) {
     stubBrowser();
