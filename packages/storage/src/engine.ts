@@ -82,7 +82,7 @@ export {
   type LogReplayOptions,
   replayLogs,
 } from './engine/log-replay.ts';
-export { ABSENT, Memtable, type MemtableMemory } from './engine/memtable.ts';
+export { ABSENT, Memtable, type MemtableImage, type MemtableMemory } from './engine/memtable.ts';
 export { MergeCursor } from './engine/merge-cursor.ts';
 export { RangeCopier } from './engine/range-copier.ts';
 export {

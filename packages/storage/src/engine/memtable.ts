@@ -68,6 +68,17 @@ export interface MemtableMemory {
 }
 
 /**
+ * The entries of a memtable as plain data, which another thread can receive.
+ * @private
+ */
+export interface MemtableImage extends MemtableMemory {
+  readonly firstSequence: number;
+  readonly lastSequence: number;
+  readonly entries: number;
+  readonly maxEntryBytes: number;
+}
+
+/**
  * A skip list of the recent writes, which keeps every version of a key under its sequence number.
  */
 export class Memtable implements MemtableMemory {
@@ -113,6 +124,29 @@ export class Memtable implements MemtableMemory {
     this.data = memory?.data ?? NO_BYTES;
     this.nodes = memory?.nodes ?? new Int32Array(LINKS + MAX_HEIGHT);
     this.nodes.fill(0, 0, LINKS + MAX_HEIGHT);
+  }
+
+  /**
+   * A memtable on the buffers of `image`, for a forward walk from its first entry and nothing else.
+   * @private
+   */
+  static fromImage({ data, nodes, firstSequence, ...counts }: MemtableImage): Memtable {
+    const memtable = Object.assign(new Memtable(firstSequence, 0), { data, nodes }, counts);
+    memtable.#dataEnd = data.length;
+    memtable.#nodesEnd = nodes.length;
+    return memtable;
+  }
+
+  /**
+   * Views of the entries, without the range tombstones.
+   * @private
+   */
+  image(): MemtableImage {
+    this.prepareRead();
+    const { firstSequence, lastSequence, entries, maxEntryBytes } = this;
+    const data = this.data.subarray(0, this.#dataEnd);
+    const nodes = this.nodes.subarray(0, this.#nodesEnd);
+    return { data, nodes, firstSequence, lastSequence, entries, maxEntryBytes };
   }
 
   /** Whether it has neither entries nor range tombstones. */
