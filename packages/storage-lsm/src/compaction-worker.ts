@@ -4,8 +4,9 @@
  */
 import { parentPort } from 'node:worker_threads';
 import { nodeFileSystem, privateFileSystem } from '@ds/storage/node';
+import type { CompactorEvent } from './compaction/compactor.ts';
 import type { FromThread, ToThread } from './compaction/thread-pool.ts';
-import { runJob } from './job-runner.ts';
+import { runFlushJob, runJob } from './job-runner.ts';
 import { deflateCodec } from './node.ts';
 
 /**
@@ -24,12 +25,19 @@ parentPort?.on('message', async (message: ToThread) => {
     return;
   }
   const { ticket, isPrivate, ...job } = message;
+  const fileSystem = isPrivate ? privateFileSystem() : nodeFileSystem();
+  const report = (event: CompactorEvent): void =>
+    parentPort?.postMessage({ ...event, ticket } satisfies FromThread);
+  if ('memtable' in job) {
+    await runFlushJob(job, { fileSystem, report });
+    return;
+  }
   wanted.add(ticket);
   await runJob(job, {
-    fileSystem: isPrivate ? privateFileSystem() : nodeFileSystem(),
+    fileSystem,
     codecs,
     sliceBytes: SLICE_BYTES,
-    report: (event) => parentPort?.postMessage({ ...event, ticket } satisfies FromThread),
+    report,
     goesOn: () => wanted.has(ticket),
   });
   wanted.delete(ticket);

@@ -5,11 +5,14 @@
 
 import { messageOf } from '@ds/internal';
 import type { FileSystem } from '@ds/storage';
-import type { BlockCodec } from './block/block-codec.ts';
+import { Memtable } from '@ds/storage/engine';
+import { type BlockCodec, SNAPPY, STORED } from './block/block-codec.ts';
 import { type CompactionJob, runCompactionJob } from './compaction/compaction-job.ts';
 import type { CompactorEvent } from './compaction/compactor.ts';
+import { fastestKernel } from './kernel/wasm-kernel.ts';
 import { SAFE_DECISIONS } from './safety-rules.ts';
 import { TableSet } from './table/table-cache.ts';
+import { type FlushJob, flushMemtable } from './write/flush.ts';
 
 /** Bytes read between progress reports. Large, because a worker does not block the main thread. */
 const SLICE_BYTES = 4 * 1024 * 1024;
@@ -63,5 +66,34 @@ export async function runJob(job: CompactionJob, options: RunJobOptions): Promis
   }
   // Before the final event, after which the store may remove the inputs.
   tables.closeAll();
+  report(outcome);
+}
+
+/** Like {@link runJob}, for a flush. It reports each slice as progress, without a count. */
+export async function runFlushJob(
+  { id, directory, memtable, snapshots, shape, sliceBytes }: FlushJob,
+  { fileSystem, report }: Pick<RunJobOptions, 'fileSystem' | 'report'>,
+): Promise<void> {
+  let outcome: CompactorEvent;
+  try {
+    const facts = await flushMemtable(Memtable.fromImage(memtable), {
+      options: {
+        ...shape,
+        compression: shape.codec === STORED ? undefined : SNAPPY,
+        kernel: fastestKernel(),
+        fileSystem,
+        directory,
+        mergeSliceBytes: sliceBytes,
+        decisions: SAFE_DECISIONS,
+      },
+      snapshots,
+      newFileNumber: () => id,
+      onSlice: () => report({ type: 'progress', job: id, entriesRead: 0 }),
+    });
+    const entriesDropped = memtable.entries - (facts?.entries ?? 0);
+    outcome = { type: 'done', job: id, tables: facts ? [facts] : [], entriesDropped };
+  } catch (error) {
+    outcome = { type: 'failed', job: id, reason: messageOf(error) };
+  }
   report(outcome);
 }

@@ -4,7 +4,7 @@ import type { Encoding, Key, OpenerOptions, ValueOf } from '@ds/storage';
 import { openTyped, TypedStore } from '@ds/storage/engine';
 import { openPlatformFileSystem } from '@ds/storage/platform';
 // @boundaries-ignore this package's own entry, of which the export conditions choose the version
-import { defaultCompactor } from '@ds/storage-lsm/platform';
+import { defaultCompactor, defaultFlusher } from '@ds/storage-lsm/platform';
 import { type BlockCodec, SNAPPY } from './block/block-codec.ts';
 import type { Compactor } from './compaction/compactor.ts';
 import { openWithSettings } from './open.ts';
@@ -21,7 +21,8 @@ export interface LsmOptions<E extends Encoding = Encoding>
   /** The codec of new blocks, or `false` for none. @default snappyCodec() */
   readonly compression?: BlockCodec | false | undefined;
   /**
-   * Where compactions run, or `false` for the calling thread.
+   * Where compactions run, or `false` for the calling thread. With the default, flushes use the same
+   * threads.
    * @default `workerCompactor()` on the disk of Node, Bun and Deno; otherwise the calling thread
    */
   readonly compactor?: Compactor | false | undefined;
@@ -76,8 +77,9 @@ async function openWithFastDefaults(given: Given): Promise<LsmStore> {
     compression: compression || undefined,
     compactor: compactor || undefined,
   };
-  // The default is no option, so that a small volume still lowers it.
-  return openWithSettings(options, { ...resolveOptions(options), memtableBytes });
+  const flusher = given.compactor === undefined ? defaultFlusher(given.fileSystem) : undefined;
+  // The default size is no option, so that a small volume still lowers it.
+  return openWithSettings(options, { ...resolveOptions(options), memtableBytes, flusher });
 }
 
 function orFalse({ words, accepts }: Validator): Validator {

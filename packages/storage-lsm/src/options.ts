@@ -19,6 +19,7 @@ import type { Compactor } from './compaction/compactor.ts';
 import type { Kernel } from './kernel/kernel.ts';
 import { fastestKernel } from './kernel/wasm-kernel.ts';
 import { SAFE_DECISIONS, type SafetyDecisions } from './safety-rules.ts';
+import type { Flusher } from './write/flush.ts';
 
 const KIB = 1024;
 const MIB = 1024 * KIB;
@@ -181,6 +182,7 @@ export interface Settings
   readonly compactor: Compactor | undefined;
   readonly decisions: SafetyDecisions;
   readonly kernel: Kernel;
+  readonly flusher?: Flusher | undefined;
 }
 
 /** The settings plus the identity of the opened store. */

@@ -1,8 +1,14 @@
-/** The compactor that `openLsm` uses by default. Node has its own version of this entry. */
+/** The threads that `openLsm` uses by default. Node has its own version of this entry. */
 import type { BasicFileSystem } from '@ds/storage';
 import type { Compactor } from './compaction/compactor.ts';
+import type { Flusher } from './write/flush.ts';
 
 /** @private */
 export function defaultCompactor(_fileSystem: BasicFileSystem): Compactor | undefined {
+  return undefined;
+}
+
+/** @private */
+export function defaultFlusher(_fileSystem: BasicFileSystem): Flusher | undefined {
   return undefined;
 }

@@ -63,7 +63,7 @@ export interface LsmStatus extends StoreStatus, Readonly<ReadStatistics> {
   readonly merges: number;
   /** Trivial moves: compactions that rewrote no data. */
   readonly moves: number;
-  /** Compactions that failed in the `compactor` and were rerun on the store's thread. */
+  /** Compactions and flushes that failed in a thread or `compactor`, and were rerun by the store. */
   readonly failedJobs: number;
   /** The reason for the most recent of those failures. */
   readonly lastJobFailure: string | undefined;

@@ -26,7 +26,7 @@ export async function exercise(expected, options) {
       }
     };
   }
-  const db = await openLsm('data', { memtableBytes: 1 << 20, levelZeroTrigger: 8, ...options });
+  const db = await openLsm('data', { memtableBytes: 2 << 20, ...options });
   for (let first = 0; first < RECORDS; first += BATCH) {
     const ids = Array.from({ length: BATCH }, (_, i) => ((first + i) * 7919) % RECORDS);
     await Promise.all(ids.map((id) => db.put(id, recordOf(id))));

@@ -14,6 +14,7 @@ import { LEVELS, totalBytes, type Version, type VersionEdit } from '../levels/ve
 import type { ResolvedOptions } from '../options.ts';
 import { extentOf, type KeyExtent, overlap, unionOf } from '../table/key-range.ts';
 import type { TableFacts, TableFile } from '../table/table-file.ts';
+import type { TableShape } from '../table/table-writer.ts';
 import type { CompactionJob, JobShape } from './compaction-job.ts';
 
 const LEVEL_GROWTH = 10;
@@ -191,7 +192,7 @@ function beneath(version: Version, level: number, extent: KeyExtent): KeyExtent[
   return unionOf(extents);
 }
 
-function shapeOf(options: ResolvedOptions): JobShape {
+export function shapeOf(options: TableShape): JobShape {
   const { storeId, blockBytes, bloomBitsPerKey, compression } = options;
   return { storeId, blockBytes, bloomBitsPerKey, codec: compression?.id ?? STORED };
 }

@@ -1,5 +1,5 @@
 /**
- * The worker threads that run the compactions of all stores.
+ * The worker threads that run the compactions of all stores, and the flushes of those of `openLsm`.
  *
  * A job goes to an idle thread, or else to a new one. At the limit it joins the thread with the
  * fewest jobs, which alternates between their slices. No job waits in a queue, so the long merge of
@@ -12,6 +12,7 @@ import { availableParallelism } from 'node:os';
 import { Worker } from 'node:worker_threads';
 import type { Clock, Timer } from '@ds/clock';
 import { messageOf, sharedByCopies } from '@ds/internal';
+import type { FlushJob } from '../write/flush.ts';
 import type { CompactionJob } from './compaction-job.ts';
 import type { CompactorEvent } from './compactor.ts';
 
@@ -25,9 +26,14 @@ const IDLE_MS = 400;
 const JOBS_BEFORE_RETRY = 64;
 
 /** A job for compaction-worker.ts. */
-export interface ThreadJob extends CompactionJob {
+export type ThreadJob = (CompactionJob | FlushJob) & {
   /** Whether only their owner may use the new files. */
   readonly isPrivate: boolean;
+};
+
+/** Memory for the flushes of one thread, which runs one of them at a time. It ends with the thread. */
+export interface FlushMemory {
+  memory?: SharedArrayBuffer;
 }
 
 /** Job ids are unique only within a store, so the pool numbers its jobs with tickets. */
@@ -52,6 +58,7 @@ interface Thread {
   readonly worker: Worker;
   /** By ticket. */
   readonly jobs: Map<number, Running>;
+  readonly flushMemory: FlushMemory;
   /** Set while the thread has no job. */
   idle: { readonly timer: Timer; readonly clock: Timers } | undefined;
 }
@@ -82,9 +89,22 @@ export class ThreadPool {
     return false;
   }
 
-  /** @throws if the host refuses to start a thread */
-  run(job: ThreadJob, clock: Timers, report: (event: CompactorEvent) => void): PooledJob {
+  /** Whether the next job would have a thread and a core to itself. */
+  hasSpareThread(): boolean {
+    return [...this.#threads].filter(({ jobs }) => jobs.size > 0).length < maxThreads();
+  }
+
+  /**
+   * A flush must first check {@link hasSpareThread}, so that no other one is using the memory.
+   * @throws if the host refuses to start a thread
+   */
+  run(
+    createJob: (memory: FlushMemory) => ThreadJob,
+    clock: Timers,
+    report: (event: CompactorEvent) => void,
+  ): PooledJob {
     const thread = this.#leastBusy();
+    const job = createJob(thread.flushMemory);
     const ticket = ++this.#lastTicket;
     thread.worker.postMessage({ ...job, ticket } satisfies ToThread);
     thread.idle?.timer.cancel();
@@ -108,9 +128,7 @@ export class ThreadPool {
   #leastBusy(): Thread {
     const [least] = [...this.#threads].sort((a, b) => a.jobs.size - b.jobs.size);
     if (least === undefined) return this.#start();
-    // One core is left to the calling thread.
-    const mayGrow = this.#threads.size < Math.min(MAX_THREADS, availableParallelism() - 1);
-    return least.jobs.size > 0 && mayGrow ? this.#start() : least;
+    return least.jobs.size > 0 && this.#threads.size < maxThreads() ? this.#start() : least;
   }
 
   #start(): Thread {
@@ -126,7 +144,7 @@ export class ThreadPool {
       this.#jobsToDecline = JOBS_BEFORE_RETRY;
       throw error;
     }
-    const thread: Thread = { worker, jobs: new Map(), idle: undefined };
+    const thread: Thread = { worker, jobs: new Map(), flushMemory: {}, idle: undefined };
     let hasAnswered = false;
     let reason = 'the worker exited';
     worker.on('message', (event: FromThread) => {
@@ -181,4 +199,9 @@ export class ThreadPool {
     thread.idle?.timer.cancel();
     if (this.#threads.delete(thread)) await thread.worker.terminate();
   }
+}
+
+/** One core is left to the calling thread. */
+function maxThreads(): number {
+  return Math.min(MAX_THREADS, availableParallelism() - 1);
 }

@@ -8,7 +8,7 @@ import type { Compactor, CompactorEvent } from './compactor.ts';
 import { type PooledJob, type ThreadPool, threadPoolFor } from './thread-pool.ts';
 
 /** Starting a thread takes about as much CPU time as merging this many bytes. */
-const MIN_JOB_BYTES = 2 * 1024 * 1024;
+export const MIN_JOB_BYTES: number = 2 * 1024 * 1024;
 /** The one codec, besides Snappy, that compaction-worker.ts has. */
 const DEFLATE_ID = 1;
 
@@ -52,7 +52,8 @@ export function workerCompactor(options: WorkerCompactorOptions = {}): Compactor
   return new WorkerCompactor(pool, clock, minJobBytes, program === undefined);
 }
 
-function ownProgram(): URL | undefined {
+/** The URL of compaction-worker.js, unless this module cannot know its own. */
+export function ownProgram(): URL | undefined {
   try {
     return new URL('./compaction-worker.js', import.meta.url);
   } catch {
@@ -108,7 +109,10 @@ class WorkerCompactor implements Compactor {
       // A wrapper of this compactor may not have passed `accepts` on.
       const { isPrivate = false, locate = (path: string) => path } = this.#access ?? {};
       const request = { ...job, directory: locate(job.directory), isPrivate };
-      this.#jobs.set(job.id, this.#pool.run(request, this.clock, report));
+      this.#jobs.set(
+        job.id,
+        this.#pool.run(() => request, this.clock, report),
+      );
     } catch (error) {
       const failure = { type: 'failed', job: job.id, reason: messageOf(error) } as const;
       void Promise.resolve(failure).then(report);

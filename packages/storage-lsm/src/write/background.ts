@@ -8,7 +8,7 @@
  * loop only after the space reserve is spent and deleted entries have been reclaimed (disk-full/).
  *
  * Any other error fails the store, which then rejects writes; reopening recovers the data from the
- * tables and the log. A compactor failure is not fatal: the compaction is rerun on this thread.
+ * tables and the log. The failure of a compactor or flusher is not fatal: its job is rerun here.
  */
 
 import { messageOf } from '@ds/internal';
@@ -35,6 +35,7 @@ import { CompactionPicker } from '../compaction/picker.ts';
 import { type JobOutcome, RemoteJob } from '../compaction/remote-job.ts';
 import { CompactionBackoff } from '../disk-full/compaction-backoff.ts';
 import { SpaceReclaimer } from '../disk-full/space-reclaimer.ts';
+import { tableName } from '../files/file-names.ts';
 import type { VersionSet } from '../levels/version-set.ts';
 import type { ResolvedOptions } from '../options.ts';
 import type { Snapshots } from '../read/snapshots.ts';
@@ -273,21 +274,14 @@ export class Background {
 
   /** Flushes the oldest immutable memtable; returns `false` if there is none. */
   async #flushOldest(): Promise<boolean> {
-    const { options, versions, immutables, memtables, log, snapshots } = this.#context;
-    const { reserve, onProgress } = this.#context;
+    const { versions, immutables, memtables, log, reserve, onProgress } = this.#context;
     const oldest = immutables[0];
     if (oldest === undefined) return false;
     const task = this.#task;
     this.#task = 'flush';
     const { memtable, segment } = oldest;
     const nextSegment = log.segmentAfter(segment);
-    const written = flushMemtable(memtable, {
-      options,
-      snapshots: snapshots.sequences(),
-      scratch: this.#scratch,
-      newFileNumber: () => versions.newFileNumber(),
-      onSlice: onProgress,
-    });
+    const written = this.#writeTable(memtable);
     // The manifest will name the next segment. Its sync also writes out all of that segment's
     // records, so it runs beside the flush: throttled writers would wait for it afterwards.
     const synced = log.syncHeader(nextSegment);
@@ -309,6 +303,28 @@ export class Background {
     this.#task = task;
     onProgress();
     return true;
+  }
+
+  /** Writes a memtable in the flusher's thread if that accepts it and succeeds, and otherwise here. */
+  #writeTable(memtable: Memtable): Promise<TableFacts | undefined> {
+    const { options, versions, snapshots, reserve, onProgress } = this.#context;
+    const { flusher, fileSystem, directory } = options;
+    const context = { options, snapshots: snapshots.sequences(), onSlice: onProgress };
+    const newFileNumber = (): number => versions.newFileNumber();
+    const writeHere = (): Promise<TableFacts | undefined> =>
+      flushMemtable(memtable, { ...context, scratch: this.#scratch, newFileNumber });
+    // A closing store has ended its threads, and on a full disk a second attempt would be wasted.
+    if (this.#stopped || reserve.isMissing || !flusher?.accepts(memtable, options)) {
+      return writeHere();
+    }
+    const number = newFileNumber();
+    return flusher.flush(memtable, number, context).catch((error: unknown) => {
+      this.#failedJobs += 1;
+      this.#lastFailure = messageOf(error);
+      const name = tableName(number);
+      if (fileSystem.list(directory).includes(name)) fileSystem.remove(`${directory}/${name}`);
+      return writeHere();
+    });
   }
 
   async #compact(compaction: Compaction): Promise<void> {

@@ -1,20 +1,49 @@
 /** Flushes a memtable to one level-0 table. */
-import { type Memtable, MergeCursor } from '@ds/storage/engine';
+import { type Memtable, type MemtableImage, MergeCursor } from '@ds/storage/engine';
+import type { JobShape } from '../compaction/compaction-job.ts';
 import { memtableLoop } from '../compaction/loop-inputs.ts';
 import { Retention } from '../compaction/retention.ts';
 import { TableOutput } from '../compaction/table-output.ts';
 import type { ResolvedOptions } from '../options.ts';
 import type { TableFacts } from '../table/table-file.ts';
-import type { TableScratch } from '../table/table-writer.ts';
+import type { TableScratch, TableShape } from '../table/table-writer.ts';
 
 export interface FlushContext {
-  readonly options: ResolvedOptions;
+  readonly options: TableShape &
+    Pick<ResolvedOptions, 'fileSystem' | 'directory' | 'mergeSliceBytes' | 'decisions'>;
   /** Sequence numbers of the open snapshots, ascending. */
   readonly snapshots: readonly number[];
   readonly scratch?: TableScratch;
   newFileNumber(): number;
   /** Called between slices. */
   onSlice?(): void;
+}
+
+/** Runs flushes off the calling thread. */
+export interface Flusher {
+  /** Whether `flush` may be called now. */
+  accepts(memtable: Memtable, shape: TableShape): boolean;
+  /**
+   * Like {@link flushMemtable}, to the table `number`. After a rejection nothing touches that file,
+   * but it may exist.
+   */
+  flush(
+    memtable: Memtable,
+    number: number,
+    context: Pick<FlushContext, 'snapshots' | 'onSlice'> & { readonly options: ResolvedOptions },
+  ): Promise<TableFacts | undefined>;
+}
+
+/** A flush as plain data, for a thread. The memtable has no range tombstones. */
+export interface FlushJob {
+  /** The number of the table. */
+  readonly id: number;
+  readonly directory: string;
+  readonly memtable: MemtableImage;
+  readonly snapshots: readonly number[];
+  /** Its codec is Snappy or none. */
+  readonly shape: JobShape;
+  readonly sliceBytes: number;
 }
 
 /**

@@ -1,4 +1,4 @@
-/** Compaction in a real worker thread preserves the data, even if the thread cannot start. */
+/** Compactions and flushes in a real worker thread preserve the data, even if the thread cannot start. */
 import { once } from 'node:events';
 import { mkdtempSync, readdirSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { availableParallelism, tmpdir } from 'node:os';
@@ -6,10 +6,11 @@ import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import type { Worker } from 'node:worker_threads';
 import { ManualClock } from '@ds/clock/memory';
+import type { Reader } from '@ds/storage';
 import { MemoryFileSystem } from '@ds/storage/memory';
-import { nodeFileSystem, privateFileSystem } from '@ds/storage/node';
+import { hostAccessOf, nodeFileSystem, privateFileSystem } from '@ds/storage/node';
 import { build } from 'tsup';
-import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 // @boundaries-ignore how tests build programs is decided once, at the root
 import program from '../../../../scripts/build/program.ts';
 import {
@@ -20,6 +21,9 @@ import {
   snappyCodec,
 } from '../../src/index.ts';
 import { workerCompactor } from '../../src/node.ts';
+import { openWithSettings } from '../../src/open.ts';
+import { resolveOptions } from '../../src/options.ts';
+import { threadFlusher } from '../../src/write/thread-flusher.ts';
 import { text, toText } from '../text.ts';
 import { TINY } from '../tiny.ts';
 
@@ -139,6 +143,98 @@ it('starts no thread for small jobs, other file systems and custom codecs', asyn
     const { merges, failedJobs } = await fill('compaction-worker.mjs', name, changed);
     expect([name, merges > 3, failedJobs, threads.mostAtOnce]).toEqual([name, true, 0, 0]);
   }
+});
+
+describe.skipIf(availableParallelism() < 2)('a flush in a thread', () => {
+  const tablesIn = (name: string): string[] =>
+    readdirSync(join(folder, name)).filter((file) => file.includes('table'));
+
+  async function openFlushing(worker: string, name: string, clock = new ManualClock()) {
+    const fileSystem = privateFileSystem();
+    const program = pathToFileURL(join(folder, worker));
+    const flusher = threadFlusher({
+      program,
+      access: hostAccessOf(fileSystem)!,
+      minBytes: 0,
+      clock,
+    });
+    const flush = vi.spyOn(flusher, 'flush');
+    // The compactor ends the idle thread when the store closes.
+    const compactor = workerCompactor({ program, clock });
+    const directory = join(folder, name);
+    const options = { directory, fileSystem, compactor, compression: snappyCodec() };
+    return {
+      flush,
+      store: await openWithSettings(options, { ...resolveOptions(options), flusher }),
+    };
+  }
+
+  it('keeps the versions that a snapshot reads, and the permissions of the store', async () => {
+    const opened = await openFlushing('compaction-worker.mjs', 'flushed');
+    await using store = opened.store;
+    const keyOf = (i: number): Uint8Array => text(`key ${String(i).padStart(4, '0')}`);
+    const putAll = (count: number, value: string): Promise<void> =>
+      store.write(
+        Array.from({ length: count }, (_, i) => ({
+          type: 'put',
+          key: keyOf((i * 379) % count),
+          value: text(value.repeat(20)),
+        })),
+      );
+    const valuesOf = (reader: Reader): string[] =>
+      Array.from(reader.range(), ({ key, value }) => `${toText(key)} ${toText(value)}`);
+    const expected = (count: number, value: string): string[] =>
+      Array.from({ length: count }, (_, i) => `${toText(keyOf(i))} ${value.repeat(20)}`);
+    // The shared memory grows for the second memtable, and is reused for the third.
+    for (const count of [10, 9000, 9000]) {
+      await putAll(count, 'old');
+      using snapshot = store.snapshot();
+      await putAll(count, 'new');
+      await store.write([{ type: 'delete', key: keyOf(count - 1) }]);
+      await store.compactRange({ gte: text('z') });
+      expect(valuesOf(snapshot)).toEqual(expected(count, 'old'));
+      expect(valuesOf(store)).toEqual(expected(count - 1, 'new'));
+    }
+    expect(opened.flush).toHaveBeenCalledTimes(3);
+    expect(store.status()).toMatchObject({ flushes: 3, failedJobs: 0 });
+    await store.verify();
+    if (process.platform === 'win32') return;
+    const modes = tablesIn('flushed').map((name) => statSync(join(folder, 'flushed', name)).mode);
+    expect(modes.map((mode) => mode & 0o777)).toEqual([0o600, 0o600, 0o600]);
+  });
+
+  it('leaves a memtable with range tombstones to the store', async () => {
+    const opened = await openFlushing('compaction-worker.mjs', 'ranges');
+    await using store = opened.store;
+    await store.write([{ type: 'deleteRange', gte: text('a'), lt: text('b') }]);
+    await store.compactRange({ gte: text('z') });
+    expect([opened.flush.mock.calls, store.status().flushes]).toEqual([[], 1]);
+  });
+
+  it.each([
+    ['dies', 'throw new Error("gone");'],
+    ['hangs', ''],
+  ])('is repeated by the store if the thread %s, and leaves no file', async (name, ending) => {
+    const worker = `
+      import { writeFileSync } from 'node:fs';
+      import { parentPort } from 'node:worker_threads';
+      parentPort.on('message', ({ directory, id }) => {
+        writeFileSync(directory + '/lsm-table-' + String(id).padStart(6, '0'), 'half a table');
+        ${ending}
+      });`;
+    writeFileSync(join(folder, `${name}.mjs`), worker);
+    const clock = new ManualClock();
+    await using store = (await openFlushing(`${name}.mjs`, name, clock)).store;
+    await store.write([{ type: 'put', key: text('key'), value: text('value') }]);
+    const flushed = store.compactRange({ gte: text('z') });
+    if (name === 'hangs') {
+      await vi.waitUntil(() => tablesIn(name).length > 0, { timeout: 60_000 });
+      await clock.advance(30_000);
+    }
+    await flushed;
+    expect(store.status()).toMatchObject({ flushes: 1, failedJobs: 1 });
+    expect([tablesIn(name).length, toText(store.get(text('key'))!)]).toEqual([1, 'value']);
+  });
 });
 
 function compactorOf(worker: string): Compactor {
