@@ -3,7 +3,7 @@
  *
  * All stores of a thread share one small instance for single blocks. Each call copies its block in
  * and its result out, so the instance holds no state, and the block cache can be ordinary memory.
- * The copy costs little, because it fetches the block's cache lines all at once.
+ * The copy costs little, because it fetches the block's cache lines in parallel.
  */
 import { fromBase64 } from '@ds/internal';
 import { viewOf } from '@ds/storage/engine';

@@ -1,5 +1,5 @@
 /**
- * Flushes memtables in the threads of the compactions' pool, so that the calling thread can go on
+ * Flushes memtables in the threads of the compactions' pool, so that the calling thread keeps
  * writing. The thread reads a copy of the memtable in shared memory. Transferring the buffers instead
  * would take them from the store's readers.
  *
