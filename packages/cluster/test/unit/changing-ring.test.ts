@@ -77,7 +77,7 @@ it('a member that restarts from a compacted log gets the epoch of the others', a
   const { node } = accessControls.get(on('b').cluster)!.parts;
   for (let i = 0; i < 20; i += 1) void on('b').cluster.put(`key ${i}`, i);
   await world.runFor(500);
-  void node.takeSnapshot();
+  void (node as typeof node & { takeSnapshot(): Promise<number> }).takeSnapshot();
   await world.runFor(500);
   expect(node.status().snapshotIndex).toBeGreaterThan(node.status().configurationIndex);
   world.crash('b');
