@@ -2,7 +2,7 @@
  * Holds the values that commands put, until the store has copied them. One buffer then serves batch
  * after batch. V8 counts each new buffer towards its next full collection, however briefly it lives.
  *
- * Invariant: a value keeps its bytes until the next `rewind`, and for ever if `pin` is called first.
+ * Invariant: a value keeps its bytes until the next `rewind`, and permanently if `pin` is called first.
  * Cost: retains about twice the values between two rewinds, and at most `MAX_BUFFER_BYTES`.
  */
 
