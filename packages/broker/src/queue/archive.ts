@@ -47,6 +47,8 @@ export class Archive {
    * in total, and the earliest time at which a job's retention ends.
    */
   #trimmed = { count: 0, keepUntil: NEVER, atMs: Number.NEGATIVE_INFINITY };
+  /** A lower bound of the journal's time minus the monotonic time, from the records read so far. */
+  #journalOffsetMs = Number.NEGATIVE_INFINITY;
 
   constructor(log: QueueLog, scheduler: Scheduler) {
     this.#log = log;
@@ -118,35 +120,56 @@ export class Archive {
     const count = log.backlog.counters.archive?.count ?? 0;
     // Stands if the trim fails, so that it is repeated after the interval.
     this.#trimmed = { count, keepUntil: wallMs, atMs };
+    await this.#observeJournalTime();
     let expired: JournalRecord | undefined;
+    /** The first version to keep, if any record is to be removed. */
+    let fromVersion: number | undefined;
     /** The longest retention among the misdated records after `expired`. */
     let misdatedMs: number | undefined;
-    for await (const record of this.#records(undefined, 2)) {
-      const { fromMs, forMs } = retentionOf(record);
-      if (fromMs > wallMs + MAX_SKEW_MS && !signal.aborted) {
-        misdatedMs = Math.max(misdatedMs ?? 0, forMs);
-        continue;
+    let nextMs = NEVER;
+    try {
+      for await (const record of this.#records(undefined, 2)) {
+        if (expired) fromVersion = expired.version + 1;
+        const { fromMs, forMs } = retentionOf(record);
+        if (fromMs > wallMs + MAX_SKEW_MS && !signal.aborted) {
+          misdatedMs = Math.max(misdatedMs ?? 0, forMs);
+          continue;
+        }
+        const keepUntil = fromMs + Math.max(misdatedMs ?? 0, forMs);
+        if (keepUntil > wallMs || signal.aborted || !(await this.#hasPassed(keepUntil, record))) {
+          nextMs = keepUntil;
+          break;
+        }
+        [expired, misdatedMs, fromVersion] = [record, undefined, record.version];
       }
-      const keepUntil = fromMs + Math.max(misdatedMs ?? 0, forMs);
-      if (keepUntil > wallMs || signal.aborted || !(await this.#hasPassed(keepUntil, record))) {
-        if (expired) await log.retain(log.archive, record.version);
-        this.#trimmed = { count, keepUntil, atMs };
-        return;
+      if (expired?.type === 'job' && fromVersion === expired.version) {
+        await log.endArchive();
+        fromVersion += 1;
       }
-      [expired, misdatedMs] = [record, undefined];
+    } finally {
+      // Also if an append has failed, because that is when a full disk needs the space.
+      if (fromVersion !== undefined) await log.retain(log.archive, fromVersion);
     }
-    if (expired?.type === 'job' && misdatedMs === undefined) {
-      await log.endArchive();
-      await log.retain(log.archive, expired.version + 1);
-    } else if (expired) await log.retain(log.archive, expired.version);
-    this.#trimmed = { count, keepUntil: NEVER, atMs };
+    this.#trimmed = { count, keepUntil: nextMs, atMs };
   }
 
-  /** Whether the journal's clock agrees that `wallMs` has passed. This process's may be ahead. */
+  /**
+   * Whether the journal's clock agrees that `wallMs` has passed. This process's may be ahead.
+   * A calibration needs an append, which a full disk rejects, so it is the last resort.
+   */
   async #hasPassed(wallMs: number, { recordedAt }: JournalRecord): Promise<boolean> {
-    if (wallMs <= recordedAt + MAX_SKEW_MS) return true;
+    const provenMs = this.#log.now().monotonicMs + this.#journalOffsetMs;
+    if (wallMs <= Math.max(recordedAt + MAX_SKEW_MS, provenMs)) return true;
     await this.#scheduler.calibrate();
     return wallMs <= this.#scheduler.timeAt(this.#log.now());
+  }
+
+  async #observeJournalTime(): Promise<void> {
+    const log = this.#log;
+    const newest = await log.record({ stream: log.archive, reverse: true });
+    if (newest === undefined) return;
+    const offsetMs = newest.recordedAt - log.now().monotonicMs;
+    this.#journalOffsetMs = Math.max(this.#journalOffsetMs, offsetMs);
   }
 
   #retained(record: JournalRecord): StoredJob | undefined {

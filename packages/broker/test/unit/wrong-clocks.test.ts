@@ -1,7 +1,7 @@
 /** Retention, when one of the processes that share a journal has a clock that is a year off. */
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import type { Queue } from '../../src/index.ts';
-import { type Fixture, setUp } from './queue-fixture.ts';
+import { type Fixture, QUIET, setUp } from './queue-fixture.ts';
 
 const MINUTE_MS = 60_000;
 const YEAR_MS = 365 * 24 * 60 * MINUTE_MS;
@@ -54,4 +54,26 @@ it('a compaction in a process that is ahead keeps a recent tombstone', async () 
     { key: 'b', value: 1 },
   ]);
   expect(await topic.compact({ tombstoneMs: MINUTE_MS })).toBe(0);
+});
+
+it('a completed job that is dated in the future outlives an earlier one', async () => {
+  const fixture = await setUp(RETAINED);
+  await complete(fixture, 0);
+  await fixture.clock.run(8 * MINUTE_MS);
+  const ids = [await complete(fixture, YEAR_MS), await complete(fixture, 0)];
+  await startWorker(fixture, 0);
+  await fixture.clock.run(4 * MINUTE_MS);
+  expect(await archived(fixture)).toEqual(ids);
+});
+
+it('completed jobs are removed while the journal rejects appends', async () => {
+  const fixture = await setUp(RETAINED);
+  await complete(fixture, 0);
+  await fixture.clock.run(5 * MINUTE_MS);
+  const recent = await complete(fixture, 0);
+  (await fixture.start()).queue.work(() => 'done', QUIET);
+  await fixture.clock.run(1_000);
+  vi.spyOn(fixture.journal, 'append').mockRejectedValue(new Error('the disk is full'));
+  await fixture.clock.run(8 * MINUTE_MS);
+  expect(await archived(fixture)).toEqual([recent]);
 });
