@@ -27,6 +27,7 @@
  *
  * If an append exceeds the journal's size limit, the run continues with one request, result or
  * transition per append. One that is too large alone fails, and the others are unaffected.
+ * Transitions alternate with the others, so that a stream of requests cannot starve them.
  */
 import type { Clock, Timer } from '@ds/clock';
 import { isDenied, requireSync } from '@ds/internal';
@@ -156,6 +157,10 @@ export class ActiveRun<Tx> implements AttemptListener {
   #timer: Timer | undefined;
   /** Whether an append of this run has been too large. */
   #isStepwise = false;
+  /** Whether the last append of a stepwise run held a request or a result. */
+  #isTransitionsTurn = false;
+  /** The step whose `catch` returned a result that did not fit in an append of its own. */
+  #oversizedCatch: { readonly step: string; readonly error: RangeError } | undefined;
   /** The version after which the next transition did not fit in an append of its own. */
   #oversized: { readonly version: number; readonly error: RangeError } | undefined;
 
@@ -215,7 +220,7 @@ export class ActiveRun<Tx> implements AttemptListener {
     this.#state = 'writing';
     let core = this.#core!;
     const dueBefore = core.next();
-    const events: SagaEvent[] = [];
+    const events = this.#isTransitionsTurn && this.#isOwn ? this.#transitions(core) : [];
     const applied: PendingEvent[] = [];
     let receipts = NO_WRITES;
     const queued = this.#pending;
@@ -249,8 +254,9 @@ export class ActiveRun<Tx> implements AttemptListener {
       this.#core = undefined;
       return void this.#load();
     }
-    const alone = this.#isStepwise && events.length > 0 ? applied.at(-1) : undefined;
-    if (this.#isOwn && alone === undefined) events.push(...this.#transitions(core));
+    const isFull = this.#isStepwise && events.length > 0;
+    const alone = isFull ? applied.at(-1) : undefined;
+    if (this.#isOwn && !isFull) events.push(...this.#transitions(core));
     if (events.length > 0) {
       if (core.ending !== undefined && this.#isOwn) core = this.#startSuccessor(core, events);
       this.#recordQueued(core, dueBefore, events);
@@ -445,12 +451,12 @@ export class ActiveRun<Tx> implements AttemptListener {
     try {
       this.#version = await histories.append(this.id, this.#version, events, options);
     } catch (error) {
-      // The caller of a start that is too large gets the error, and nothing has happened.
-      const maySplit =
-        error instanceof RangeError && this.#version > 0 && this.#state === 'writing';
+      const maySplit = error instanceof RangeError && this.#state === 'writing';
       return maySplit ? this.#split(error, events[0]!, applied, alone) : this.#fail(error, applied);
     }
     this.#indexState = indexState;
+    this.#isTransitionsTurn = alone !== undefined;
+    if (alone) this.#oversizedCatch = undefined;
     if (replacements) histories.replaced.trim(this.id).catch(histories.recordError);
     if (hasEventSubscribers()) this.#publish(core, events, replacements ?? []);
     for (const { resolve } of applied) resolve?.();
@@ -501,9 +507,16 @@ export class ActiveRun<Tx> implements AttemptListener {
     else if (alone?.reject) alone.reject(error);
     else if (alone && first.type === 'ended') {
       this.#enqueueIfOwner(() => this.#failure(first.step, new ResultError(error.message)));
+    } else if (alone && first.type === 'caught') {
+      this.#oversizedCatch = { step: first.step, error };
+      this.#pending.unshift(alone);
     } else if (alone || this.#oversized?.version === this.#version) this.#stop(error);
     else this.#oversized = { version: this.#version, error };
-    void this.#load();
+    if (this.#version > 0 || this.#state !== 'writing') return void this.#load();
+    // A new saga has no history to return to.
+    const starts = this.#pending[0]?.starts ?? this.#core!.definition;
+    this.#core = this.#deps.histories.blank(starts, this.id);
+    this.#afterWrite(READY);
   }
 
   /** @param applied produced again after the history has been reloaded */
@@ -683,6 +696,7 @@ export class ActiveRun<Tx> implements AttemptListener {
     const isFinal = action.do === 'run' && what.verdict !== 'retry';
     if (isFinal && action.node.fallback) {
       try {
+        if (this.#oversizedCatch?.step === step) throw this.#oversizedCatch.error;
         const value = action.node.fallback({
           ...contextOf(this.#core!, action.scope),
           error,

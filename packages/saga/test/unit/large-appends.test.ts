@@ -1,13 +1,13 @@
 /** Events that fit the journal's size limit one by one, but not together. */
 import { type Journal, openJournal } from '@ds/journal';
 import { expect, it } from 'vitest';
-import { type Definition, saga } from '../../src/index.ts';
+import { type Definition, NonRetryableError, saga } from '../../src/index.ts';
 import { errorOf, Fixture } from './fixture.ts';
 
 const MAX_APPEND_LENGTH = 10_000;
 const large = 'x'.repeat(6_000);
 
-async function limited(definition: Definition) {
+async function limited(definition: Definition, input?: string) {
   const place = new Fixture({ sagas: [definition] });
   const inner = await openJournal({ store: place.store, clock: place.clock });
   const journal = {
@@ -22,7 +22,7 @@ async function limited(definition: Definition) {
     deleteStream: (stream) => inner.deleteStream(stream),
   } satisfies Partial<Journal> as unknown as Journal;
   const sagas = await place.openBeside({ journal });
-  const handle = await place.until(sagas.start(definition as never, 's', undefined as never));
+  const handle = await place.until(sagas.start(definition as never, 's', input as never));
   return { place, sagas, result: () => place.until(handle.result()) };
 }
 
@@ -82,4 +82,52 @@ it('rejects only the signal that is too large', async () => {
   expect(outcomes.map(({ status }) => status)).toEqual(['fulfilled', 'rejected', 'fulfilled']);
   await place.until(sagas.signal('s', 'b', 'small'));
   expect(await result()).toEqual({ a: large, b: 'small', c: large });
+});
+
+it('starts a saga whose input and the fan-out over it fit only separately', async () => {
+  const { result } = await limited(
+    saga<string>('order').parallel('lines', line, ({ input }) => [input], { concurrency: 1 }),
+    large,
+  );
+  expect(await result()).toMatchObject({ lines: [{ measure: large.length }] });
+});
+
+it('rejects only the start that is too large', async () => {
+  const { place, sagas } = await limited(line, 'small');
+  const starts = [sagas.start(line, 't', large + large), sagas.start(line, 't', large)];
+  const outcomes = await place.until(Promise.allSettled(starts));
+  expect(outcomes).toMatchObject([{ reason: { message: 'too large' } }, { status: 'fulfilled' }]);
+  expect(await place.until(sagas.result('t'))).toEqual({ measure: large.length });
+  await expect(place.until(sagas.start(line, 'u', large + large))).rejects.toThrow('too large');
+  await place.until(sagas.start(line, 'u', 'small'));
+});
+
+it('fails a step whose catch returns too much, instead of repeating it', async () => {
+  const log: string[] = [];
+  const { result } = await limited(
+    saga('order')
+      .step('reserve', logged(log, 'reserve', ''))
+      .step('load', {
+        run(): string {
+          log.push('load');
+          throw new NonRetryableError('refused');
+        },
+        catch: () => large + large,
+        compensate: null,
+      }),
+  );
+  expect(await errorOf(result())).toMatchObject({ code: 'SAGA_COMPENSATED' });
+  expect(log).toEqual(['reserve', 'load', 'undo reserve']);
+});
+
+it('makes transitions while requests keep arriving', async () => {
+  const names = ['a', 'b', 'c', 'd', 'e', 'f'];
+  let order = saga('order').signal('first') as Definition & ReturnType<typeof saga>;
+  for (const name of names) order = order.signal(name) as never;
+  const { place, sagas } = await limited(order);
+  await place.until(Promise.all(['first', ...names].map((name) => sagas.signal('s', name, large))));
+  const types: string[] = [];
+  for await (const { type } of sagas.history('s')) types.push(type);
+  const received = types.slice(0, types.lastIndexOf('signalled')).filter((t) => t === 'received');
+  expect(received.length).toBeGreaterThan(1);
 });
