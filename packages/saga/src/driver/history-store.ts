@@ -27,12 +27,13 @@ import type { Definition } from '../definition/steps.ts';
 import { hasEventSubscribers, publishEvents } from '../diagnostics.ts';
 import { SagaError } from '../errors.ts';
 import { isRemoved } from '../journal-errors.ts';
-import { MAX_SKEW_MS, RETRY_MS } from './constants.ts';
+import { RETRY_MS } from './constants.ts';
 import type { Definitions } from './definitions.ts';
 import { GroupCommit, type Together } from './group-commit.ts';
 import { JournalIndex } from './journal-index.ts';
 import { ReplacedRuns } from './replaced-runs.ts';
 import type { RunIndex } from './run-index.ts';
+import type { Creation } from './schedule.ts';
 import { Seals } from './seals.ts';
 
 export interface HistoryStoreOptions<Tx> {
@@ -227,10 +228,9 @@ export class HistoryStore<Tx> {
   }
 
   /**
-   * Returns the time at which the schedule `name` was first registered. That is the journal's time,
-   * unless it was far ahead of the worker's, as it stays after a wrong clock has been corrected.
+   * Returns when the schedule `name` was first registered, by the journal's clock and by the worker's.
    */
-  async scheduledSince(name: string): Promise<number> {
+  async scheduledSince(name: string): Promise<Creation> {
     const { journal, clock } = this.#options;
     const stream = `saga-schedule/${name}`;
     const records = [{ type: 'begun', id: 'begun', data: { atMs: Math.floor(clock.now()) } }];
@@ -239,7 +239,7 @@ export class HistoryStore<Tx> {
     for await (const [record] of journal.read({ stream, limit: 1 })) {
       const { recordedAt, data } = record!;
       const { atMs = recordedAt } = Object(data);
-      return recordedAt > atMs + MAX_SKEW_MS ? atMs : recordedAt;
+      return { journalMs: recordedAt, workerMs: atMs };
     }
     throw new Error(`the stream '${stream}' was deleted concurrently`);
   }

@@ -597,9 +597,9 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
       }
     };
     const { clock, histories } = this.#executor;
-    const sinceMs = await histories.scheduledSince(name);
+    const created = await histories.scheduledSince(name);
     const onError = histories.recordError;
-    const schedule = new Schedule({ clock, next, sinceMs, start, onError });
+    const schedule = new Schedule({ clock, next, created, start, onError });
     this.#checkOpen();
     schedule.begin();
     this.#schedules.add(schedule);

@@ -5,16 +5,22 @@
 
 import type { Clock, Timer } from '@ds/clock';
 import { isDate } from '@ds/internal';
-import { MAX_TIMER_MS, RETRY_MS } from './constants.ts';
+import { MAX_SKEW_MS, MAX_TIMER_MS, RETRY_MS } from './constants.ts';
 
 /** Returns the first wall-clock time after `afterMs`, or null if there is none. */
 export type NextTime = (afterMs: number) => number | Date | null | undefined;
 
+/** When a schedule was created, by the clocks of the journal and of the worker that created it. */
+export interface Creation {
+  readonly journalMs: number;
+  readonly workerMs: number;
+}
+
 export interface ScheduleOptions {
   readonly clock: Clock;
   readonly next: NextTime;
-  /** The schedule's creation time. Earlier times are ignored. */
-  readonly sinceMs: number;
+  /** Earlier times are ignored. */
+  readonly created: Creation;
   readonly start: (atMs: number) => Promise<void>;
   readonly onError: (error: unknown) => void;
 }
@@ -33,12 +39,13 @@ export class Schedule {
 
   constructor(options: ScheduleOptions) {
     this.#options = options;
-    this.#afterMs = options.sinceMs;
+    this.#afterMs = this.#sinceMs();
   }
 
   /** @throws any error of `next`, or a TypeError if it does not return the first later time */
   begin(): void {
-    const { next, sinceMs } = this.#options;
+    const { next } = this.#options;
+    const sinceMs = this.#afterMs;
     const firstMs = timeAfter(next, sinceMs);
     // Times relative to the argument would differ between workers, and so would the ids.
     if (firstMs !== undefined && timeAfter(next, Math.max(sinceMs, firstMs - 1)) !== firstMs) {
@@ -54,13 +61,23 @@ export class Schedule {
     this.#timer?.cancel();
   }
 
+  /**
+   * If the journal's time was far ahead of the worker's, either clock may have been wrong. The
+   * worker's time counts only until the journal's has passed: a journal stays ahead after its clock
+   * is corrected, but a worker that was behind must not leave a missed time from before the creation.
+   */
+  #sinceMs(): number {
+    const { journalMs, workerMs } = this.#options.created;
+    const isAhead = journalMs > workerMs + MAX_SKEW_MS && journalMs > this.#options.clock.now();
+    return isAhead ? workerMs : journalMs;
+  }
+
   #tick(): void {
-    const { clock, next, sinceMs } = this.#options;
+    const { clock, next } = this.#options;
     // A clock that was ahead has started a time in the future. The times before it are still due,
     // and the ids keep any of them from starting twice.
-    if (this.#afterMs > clock.now() + MAX_ADJUSTMENT_MS) {
-      this.#afterMs = Math.max(sinceMs, Math.floor(clock.now()));
-    }
+    if (this.#afterMs > clock.now() + MAX_ADJUSTMENT_MS) this.#afterMs = Math.floor(clock.now());
+    this.#afterMs = Math.max(this.#afterMs, this.#sinceMs());
     const { missedMs, nextMs } = around(next, this.#afterMs, clock.now());
     if (missedMs !== undefined) void this.#start(missedMs);
     else if (nextMs !== undefined) this.#wait(nextMs - clock.now());

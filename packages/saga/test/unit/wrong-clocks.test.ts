@@ -61,3 +61,19 @@ it('a worker that is ahead of a shared journal removes no saga early', async () 
   await run(place, sagas, 'second');
   expect((await place.until(sagas.describe('first'))).results).toEqual({ ship: 'shipped' });
 });
+
+it('a schedule that a worker created while it was behind has missed no earlier time', async () => {
+  const place = new Fixture({ sagas: [order] });
+  const { clock } = place;
+  const sagas = await place.open();
+  await run(place, sagas, 'first');
+  const DAY_MS = 24 * 60 * MINUTE_MS;
+  const daily = (ms: number): number => (Math.floor(ms / DAY_MS) + 1) * DAY_MS;
+  const tomorrowId = `report/${new Date(daily(clock.now())).toISOString()}`;
+  clock.setWall(clock.now() - YEAR_MS);
+  await place.until(sagas.schedule(order, 'report', daily));
+  clock.setWall(clock.now() + YEAR_MS);
+  await clock.run(DAY_MS + MINUTE_MS);
+  const ended = await place.until(sagas.list({ state: 'ended' }));
+  expect(ended.map(({ id }) => id)).toEqual(['first', tomorrowId]);
+});
