@@ -68,7 +68,7 @@ import { CONDITION, type Expectation, expectationOf } from '../member/keys/write
 import { acquireNested, runLocked } from '../member/locks/critical-section.ts';
 import { LockAcquirer } from '../member/locks/lock-acquirer.ts';
 import type { Due, Turn } from '../member/locks/lock-queues.ts';
-import { expiryOf } from '../member/locks/lock-ticket.ts';
+import { causeOfExpiry, expiryOf } from '../member/locks/lock-ticket.ts';
 import type { LeaderCaller } from '../services/leader-calls.ts';
 import {
   closeServices,
@@ -649,9 +649,9 @@ function conflict(key: string, version: number): ClusterError {
   return new ClusterError('CLUSTER_CONFLICT', message, { version, key });
 }
 
-/** If the members have refused to renew the lease, their reason is the cause. */
+/** If a refusal or a failed command has ended the lease, that is the cause. */
 function lockLost(held: HeldLock, message: string, thrown?: unknown): ClusterError {
-  const refusal: Error | undefined = expiryOf(held).reason?.cause;
+  const refusal = causeOfExpiry(held);
   const text = refusal ? `${message}: ${refusal.message}` : message;
   return new ClusterError('CLUSTER_LOCK_LOST', text, { cause: refusal ?? thrown });
 }

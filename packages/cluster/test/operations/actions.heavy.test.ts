@@ -84,6 +84,32 @@ it('a call to sagas fails while their grant is absent, and works once it has ret
   expect(await cluster.run(sagas.result('second'))).toEqual({ book: 'booked' });
 });
 
+it('work that a revocation interrupts has the revocation as its last cause', async () => {
+  await using site = await open(['write:lock:*', 'create:store:s']);
+  const { cluster, client, tokens } = site;
+  const store = await cluster.run(client.store('s', { topology: 'raft' }));
+  const untilFailure = async (call: () => Promise<unknown>): Promise<never> => {
+    for (;;) await call();
+  };
+  let reason: unknown;
+  const held = client.lock('held', async ({ signal }) => {
+    await new Promise((resolve) => signal.addEventListener('abort', resolve));
+    reason = signal.reason;
+  });
+  // A failed request for another lock ends the lease that both share.
+  const others = Array.from({ length: 8 }, (_, i) => [
+    untilFailure(() => client.lock(`other${i}`, () => {})),
+    untilFailure(() => store.put(`k${i}`, 'v')),
+  ]);
+  const outcomes = [held, ...others.flat()].map((call) => call.catch((error) => error));
+  await cluster.world.runFor(200);
+  await cluster.run(tokens.revoke('service'));
+  const errors = [...(await cluster.run(Promise.all(outcomes))), reason];
+  for (const error of errors) {
+    expect(codesOf(error).at(-1)).toMatch(/^CLUSTER_(UNAUTHENTICATED|PERMISSION_DENIED)$/);
+  }
+});
+
 it('no error about tokens quotes one that was passed in place of a name or a grant', async () => {
   await using site = await open([]);
   const secret = '0123abcd'.repeat(8);

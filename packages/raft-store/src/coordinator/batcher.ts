@@ -13,7 +13,7 @@
  * that no call has to wait for a round that holds only cleanups.
  */
 
-import { DeadlineTimer, offAbort, onAbort } from '@ds/internal';
+import { DeadlineTimer, finalCauseOf, messageOf, offAbort, onAbort } from '@ds/internal';
 import { Decoder, encode, NOTHING, textOf } from '../format/codec.ts';
 import type { Key } from '../format/keys.ts';
 import { type Progress, type Reply, readDenial, readProgress } from '../format/messages.ts';
@@ -166,8 +166,8 @@ export class Batcher implements Sender {
   }
 
   #withdraw(pending: Pending, reason: unknown): void {
-    const cause = reason instanceof Error ? reason.message : String(reason);
-    fail(pending, pending.state === 'sent' ? this.#link.uncertain(cause) : reason);
+    const isSent = pending.state === 'sent';
+    fail(pending, isSent ? this.#link.uncertain(messageOf(reason), finalCauseOf(reason)) : reason);
   }
 
   flush(round: Round): void {
@@ -281,8 +281,9 @@ export class Batcher implements Sender {
     if (reply.status === 'ok') this.#schedule();
     else if (!isInDoubt) await this.#refused(batch, reply);
     else {
-      const cause = reply.status === 'denied' ? readDenial(reply).message : textOf(reply.body);
-      for (const pending of batch) fail(pending, this.#link.uncertain(cause));
+      const denial = reply.status === 'denied' ? this.#link.errorOf(reply) : undefined;
+      const why = denial?.message ?? textOf(reply.body);
+      for (const pending of batch) fail(pending, this.#link.uncertain(why, denial?.cause));
       await this.#backOff(reply);
     }
   }

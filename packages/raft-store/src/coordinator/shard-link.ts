@@ -141,9 +141,10 @@ export class ShardLink {
     return new KvError('KV_UNAVAILABLE', message, { leaderHint: leader ?? undefined });
   }
 
-  uncertain(cause: string): KvError {
-    const message = `the write to ${this.#what} may have been applied: ${cause}; read before retrying`;
-    return new KvError('KV_UNCERTAIN', message);
+  /** @param cause the refusal of this client, if that is why the outcome is unknown */
+  uncertain(why: string, cause?: unknown): KvError {
+    const message = `the write to ${this.#what} may have been applied: ${why}; read before retrying`;
+    return new KvError('KV_UNCERTAIN', message, cause === undefined ? {} : { cause });
   }
 
   get #what(): string {

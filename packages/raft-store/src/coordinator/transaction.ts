@@ -482,8 +482,7 @@ export class StoreAttempt implements Attempt {
       // Like an error of the function, a refused value counts only if the reads were consistent.
       const isRefused = error instanceof KvError && REFUSED_VALUE.includes(error.code);
       if (isRefused && writes.length > 0) await this.#conclude(NO_WRITES);
-      if (writes.length === 0 && error instanceof UncertainCommit) throw asTxnError(error.cause);
-      throw asTxnError(error);
+      throw asTxnError(error, writes.length > 0);
     }
   }
 
@@ -545,8 +544,9 @@ const CODES: Readonly<Partial<Record<KvError['code'], TxnErrorCode>>> = {
   KV_CLOSED: 'TXN_CLOSED',
 };
 
-export function asTxnError(cause: unknown): unknown {
-  if (cause instanceof UncertainCommit) {
+/** @param hasWrites false if the commit only validates reads, so that nothing can be in doubt */
+export function asTxnError(cause: unknown, hasWrites = true): unknown {
+  if (cause instanceof UncertainCommit && hasWrites) {
     const id = publicId(cause.transaction);
     const message = `the transaction may have committed, because a shard did not confirm its commit; pass its id '${id}' to resolveTransaction`;
     return new TxnError('TXN_UNCERTAIN', message, { cause, id });

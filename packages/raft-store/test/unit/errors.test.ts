@@ -12,3 +12,9 @@ it('an uncertain commit states its reason once in its chain of causes', () => {
   for (let link = error; link instanceof Error; link = link.cause) messages.push(link.message);
   expect(messages.filter((message) => message.includes(lost.message))).toHaveLength(1);
 });
+
+it('an unconfirmed commit without writes is unavailable, and not in doubt', () => {
+  const lost = new KvError('KV_UNCERTAIN', 'no quorum responded');
+  const uncertain = new UncertainCommit(lost, { id: 'id', participants: [0], layoutEpoch: 1 });
+  expect(asTxnError(uncertain, false)).toMatchObject({ code: 'TXN_UNAVAILABLE' });
+});

@@ -41,6 +41,15 @@ export function expiryOf(held: HeldLock): AbortSignal {
   return held instanceof Ticket ? held.expired : held.lost;
 }
 
+/** The leases that this process gave up after a failed command, each with that failure. */
+const failures = new WeakMap<AbortSignal, unknown>();
+
+/** The refusal or failure that has ended the lease of `held`, if it did not merely expire. */
+export function causeOfExpiry(held: HeldLock): Error | undefined {
+  const expired = expiryOf(held);
+  return expired.reason?.cause ?? failures.get(expired);
+}
+
 export class Ticket implements HeldLock {
   /** 0 until the lock is acquired. */
   token = 0;
@@ -136,7 +145,7 @@ export class Ticket implements HeldLock {
   readonly #lose = (): void => {
     if (this.#lost === undefined) return;
     offAbort(this.expired, this.#lose);
-    const { cause } = Object(this.expired.reason);
+    const cause = causeOfExpiry(this);
     this.#lost.abort(
       new RaftError('RAFT_UNCERTAIN', 'the lock may be held by another owner', { cause }),
     );
@@ -189,7 +198,9 @@ export class Ticket implements HeldLock {
     const sent = send();
     // If the outcome is unknown, only ending the lease is sure to delete the keys.
     this.#pending = sent.catch((error) => {
-      if (!isRefusal(error)) void lease.release();
+      if (isRefusal(error)) return;
+      if (!lease.lost.aborted) failures.set(lease.lost, error);
+      void lease.release();
     });
     const result = await orAborted(sent, signal);
     this.#checkLease();
