@@ -63,9 +63,12 @@ export type GrantsStep = 'narrow' | 'restore' | 'operate' | 'fillDisks';
 /** @param steps replaces the steps that the seed would choose */
 export async function runGrants(seed: number, steps?: readonly GrantsStep[]): Promise<GrantsRun> {
   const random = seededRandom(seed, 'grants');
-  // The reserve is an eighth of a segment. In the usual small ones, it would not hold a store's record.
-  const log = { segmentBytes: 2 ** 18 };
-  await using cluster = new SimulatedCluster({ world: { seed }, options: () => ({ log }) });
+  // The reserves grow with these sizes. With the usual small ones, they would not hold the jobs in flight.
+  const options = () => ({
+    log: { segmentBytes: 2 ** 18 },
+    store: { memtableBytes: 2 ** 17, logPreallocateBytes: 2 ** 16 },
+  });
+  await using cluster = new SimulatedCluster({ world: { seed }, options });
   const site = new GrantsSite(cluster, random, await cluster.member(drawOne(random, MEMBERS)));
   const others = ['narrow', 'narrow', 'restore', 'operate', 'operate'] as const;
   const drawn: GrantsStep[] = Array.from({ length: STEPS_PER_RUN - 1 }, () =>
