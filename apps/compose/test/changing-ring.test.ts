@@ -138,6 +138,51 @@ describe('openRing', () => {
     await refused;
   });
 
+  it.each([
+    ['the only founder is retired', 'a', true],
+    ['the only founder loses its disk', 'a', false],
+    ['all founders are retired', 'abc', true],
+  ])('no second ring serves if %s, and then starts empty', async (_, names, isRetired) => {
+    const { world, problems, onProblem, openUsers } = createWorld();
+    const founders = [...names];
+    let given = { members: founders, directory: 'first' };
+    const open = async (host: NodeEnvironment) => {
+      const { transport, fileSystem, clock, random } = host;
+      const ring = await openRing({ transport, fileSystem, clock, random, onProblem, ...given });
+      return { ring, ...openUsers(host, ring.view) };
+    };
+    const on = (id: string) => world.node<Awaited<ReturnType<typeof open>>>(id).handle;
+    const restartFounders = async (next: typeof given): Promise<void> => {
+      given = next;
+      for (const id of founders) world.crash(id);
+      for (const id of founders) world.restart(id);
+      await world.runFor(100);
+    };
+    const removeFounders = async (): Promise<void> => {
+      for (const id of founders) void on('x').ring.remove(id);
+      await world.runFor(4_000);
+    };
+    for (const id of [...founders, 'x', 'y']) world.addNode(id, open);
+    await world.runFor(5_000);
+    if (isRetired) await removeFounders();
+
+    await restartFounders({ members: founders, directory: 'second' });
+    for (let round = 0; round < 50; round += 1) {
+      for (const id of founders) void on(id).cache.fetch('key', () => round);
+      await world.runFor(100);
+      for (const id of founders) expect(on(id).cache.get('key')).toBeUndefined();
+    }
+    for (const id of founders) expect(on(id).ring.view()).toBeUndefined();
+    expect(problems).toContainEqual(expect.stringContaining('another ring of the same name'));
+    expect(on('x').ring.view()?.nodes).toMatchObject([{ id: 'x' }, { id: 'y' }]);
+
+    // The remedy that the report gives.
+    await removeFounders();
+    await restartFounders({ members: [], directory: 'third' });
+    await world.runFor(5_000);
+    expect(on('a').ring.view()?.nodes).toHaveLength(founders.length + 2);
+  });
+
   it('leases that are too short for its view are rejected', async () => {
     const { world } = createWorld();
     world.addNode('a', async ({ transport, fileSystem, clock, random }) => {

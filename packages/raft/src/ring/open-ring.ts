@@ -19,15 +19,16 @@ import type { ObjectMachine } from '../state-machine/object-machine.ts';
 import { nodeId, WAIT } from '../validators.ts';
 import { CurrentRing, MAX_AGE_MS, REFRESH_MS } from './current-ring.ts';
 import { applyToRoster, EMPTY_ROSTER, type RosterCommand, type RosterState } from './roster.ts';
+import { type RingIdentity, SplitBrainCheck } from './split-brain-check.ts';
 
 /** Options of {@link openRing}: those of `openRaftMember` without a state. */
 export interface RingOptions extends RaftMemberOptions {
   /**
-   * The founding nodes, equal on all nodes. They form the ring once all of them have started. A node
-   * that is not among them joins automatically when it starts.
+   * The founding nodes, which form the ring once all of them have started with this list. A node that
+   * is not in its own list joins automatically, so pass `[]` to a founder that returns.
    */
   readonly members: readonly NodeId[];
-  /** The ring uses the transport channels `name` and `<name>-client`. @default 'ring' */
+  /** The ring uses the transport channels `name`, `<name>-client` and `<name>.id`. @default 'ring' */
   readonly name?: string;
   /** Asked on the leader before it admits a new node. @default every peer of the transport joins */
   readonly mayJoin?: (node: NodeId) => boolean;
@@ -61,12 +62,15 @@ export interface RingStatus {
 export interface Ring extends AsyncDisposable {
   /** Pass it as the option `view`. */
   readonly view: RingView;
-  /** Resolves with the first confirmed ring in which this node owns keys. */
+  /**
+   * Resolves with the first confirmed ring in which this node owns keys.
+   * @throws {RaftError} `RAFT_WRONG_IDENTITY` once it has stopped because of a second ring
+   */
   ready(options?: WaitOptions): Promise<HashRing>;
   /**
    * Removes a node permanently: this one before it retires, or a lost one. Its keys move immediately,
-   * and it may be stopped when this resolves. To return, it needs an empty directory. Idempotent.
-   * Waits for a majority, so pass a signal.
+   * and it may be stopped when this resolves. To return, it needs an empty directory and
+   * `members: []`. Idempotent. Waits for a majority, so pass a signal.
    * @throws {RaftError} `RAFT_REFUSED` for the last node
    */
   remove(id: NodeId, options?: WaitOptions): Promise<void>;
@@ -100,7 +104,7 @@ export async function openRing(options: RingOptions): Promise<Ring> {
     initial: EMPTY_ROSTER,
     apply: applyToRoster,
   });
-  return new RingNode(member, clock, given);
+  return new RingNode(member, clock, name, given);
 }
 
 type RosterMember = RaftMember<RosterCommand, readonly NodeId[], void, RosterState>;
@@ -116,13 +120,14 @@ class RingNode implements Ring {
   readonly #clock: Clock;
   readonly #options: RingOptions;
   readonly #current: CurrentRing;
+  readonly #splitBrain: SplitBrainCheck;
   readonly #closed = new AbortController();
   /** The nodes that this leader is adding to the Raft group, or removing from it. */
   readonly #changing = new Set<string>();
   /** The last refusal that was reported for each such change. */
   readonly #refusals = new Map<string, string>();
 
-  constructor(member: RosterMember, clock: Clock, options: RingOptions) {
+  constructor(member: RosterMember, clock: Clock, name: string, options: RingOptions) {
     this.#member = member;
     this.#clock = clock;
     this.#options = options;
@@ -132,7 +137,14 @@ class RingNode implements Ring {
       readRoster: () => (this.#roster.nodes.length > 0 ? this.#roster : undefined),
       writeDown: (ids) => this.#proposeAsLeader({ type: 'down', ids }),
     });
-    this.view = Object.assign(() => this.#current.current, { maxLagMs: MAX_AGE_MS });
+    const view = () => (this.#closed.signal.aborted ? undefined : this.#current.current);
+    this.view = Object.assign(view, { maxLagMs: MAX_AGE_MS });
+    this.#splitBrain = new SplitBrainCheck({
+      transport: options.transport,
+      channel: `${name}.id`,
+      identify: () => this.#identify(),
+      onOutranked: (peer) => this.#giveWayTo(peer),
+    });
     void this.#maintain();
     // It ends with an error only when the ring closes.
     void Promise.allSettled([this.#finishJoining()]);
@@ -171,6 +183,7 @@ class RingNode implements Ring {
   close(): Promise<void> {
     this.#closed.abort(new RaftError('RAFT_CLOSED', 'the ring was closed'));
     this.#current.close();
+    this.#splitBrain.close();
     return this.#member.close();
   }
 
@@ -180,6 +193,22 @@ class RingNode implements Ring {
 
   get #roster(): RosterState {
     return (this.#member.machine as ObjectMachine<RosterState>).state;
+  }
+
+  #identify(): RingIdentity | undefined {
+    if (this.view() === undefined) return undefined;
+    const { epoch, nodes } = this.#roster;
+    return { group: this.#member.status().configuration.group, epoch, nodeCount: nodes.length };
+  }
+
+  #giveWayTo(peer: NodeId): void {
+    const problem =
+      `'${peer}' belongs to another ring of the same name, so this node has stopped. To join that ` +
+      'ring, call remove there if it still lists this node, empty the directory, and pass members: []';
+    this.#closed.abort(new RaftError('RAFT_WRONG_IDENTITY', problem));
+    // The user's own call of `close` gets the same result.
+    void Promise.allSettled([this.close()]);
+    this.#warn(problem);
   }
 
   #signalOf(who: string, options: WaitOptions | undefined): AbortSignal {
@@ -196,6 +225,7 @@ class RingNode implements Ring {
     while (!signal.aborted) {
       const status = this.#member.status();
       if (status.role === 'leader') this.#reconcile(status);
+      this.#splitBrain.announce();
       // It rejects only when the ring closes.
       await sleep(this.#clock, REFRESH_MS, signal).catch(() => {});
     }
@@ -272,6 +302,10 @@ class RingNode implements Ring {
     const problem = `the ring cannot ${step} yet: ${messageOf(error)}`;
     if (this.#refusals.get(step) === problem) return;
     this.#refusals.set(step, problem);
+    this.#warn(problem);
+  }
+
+  #warn(problem: string): void {
     const warn = (text: string): void => console.warn(`@ds/raft: ${this.#member.self}: ${text}`);
     invokeSafely('@ds/raft: onProblem', this.#options.onProblem ?? warn, problem);
   }

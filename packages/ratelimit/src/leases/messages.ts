@@ -13,7 +13,10 @@ export const MAX_REMEMBERED = 20_000;
 /** Requests tokens for a key. */
 export interface LeaseRequest {
   readonly key: string;
-  /** The ownership epoch in the sender's view. The receiver grants nothing if its own differs. */
+  /**
+   * The epoch of the sender's view. A receiver with a view grants nothing if its ownership began
+   * after that epoch, and one with `ownerOf` grants nothing if its own epoch differs.
+   */
   readonly epoch: number;
   /** Matches the response to this request. A retry repeats it. */
   readonly serial: number;
