@@ -286,7 +286,9 @@ export class Background {
     // records, so it runs beside the flush: throttled writers would wait for it afterwards.
     const synced = log.syncHeader(nextSegment);
     await Promise.allSettled([written, synced]);
-    const [facts] = await Promise.all([written, synced]);
+    // A failed sync must stop the store, even if the flush has only found the disk full.
+    await synced;
+    const facts = await written;
     if (this.#scratch.isLarge) this.#scratch = new TableScratch();
     await versions.applyNew(facts === undefined ? [] : [facts], {
       added: facts === undefined ? [] : [{ level: 0, facts }],

@@ -33,6 +33,21 @@ describe('after a failure in the background', () => {
     await using again = await openOn(disk);
     expect([...again.range()].length).toBe(written);
   });
+
+  it('a failed sync of the log stops writes, although the flush beside it finds the disk full', async () => {
+    const disk = new SimDisk({ random: seededRandom(1) });
+    const store = await openOn(disk);
+    disk.onCall(({ operation, path }) => {
+      if (operation === 'datasync' && fileKind(path) === 'log') return 'fail';
+      return operation === 'write' && fileKind(path) === 'table' ? 'full' : 'ok';
+    });
+    let code: unknown;
+    for (let i = 0; code === undefined && i < 1_000; i += 1) {
+      code = await store.write(record(i)).catch(codeOf);
+    }
+    expect([code, store.status().state]).toEqual(['STORAGE_FAILED', 'failed']);
+    await expect(store.close().catch(codeOf)).resolves.toBe('STORAGE_FAILED');
+  });
 });
 
 const record = (i: number): [{ type: 'put'; key: Uint8Array; value: Uint8Array }] => [
