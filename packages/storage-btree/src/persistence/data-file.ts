@@ -7,7 +7,7 @@
  *
  * A cleanly closed store needs no other file, so a copy of `tree.data` is a complete store.
  */
-import { type File, type FileSystem, StorageError } from '@ds/storage';
+import { type File, type FileSystem, isResourceExhausted, StorageError } from '@ds/storage';
 import {
   assertNoForeignFiles,
   changed,
@@ -167,13 +167,19 @@ export async function publish(
   metaPage: Uint8Array,
 ): Promise<void> {
   try {
-    draft.write(0, metaPage);
-    draft.write(META_SLOT_BYTES, metaPage);
-    await draft.datasync();
-  } finally {
-    draft.close();
+    try {
+      draft.write(0, metaPage);
+      draft.write(META_SLOT_BYTES, metaPage);
+      await draft.datasync();
+    } finally {
+      draft.close();
+    }
+    fileSystem.rename(draft.path, `${directory}/${DATA_NAME}`);
+  } catch (error) {
+    // The draft of a backup may be what has filled the disk.
+    if (isResourceExhausted(error)) fileSystem.remove(draft.path);
+    throw error;
   }
-  fileSystem.rename(draft.path, `${directory}/${DATA_NAME}`);
   await fileSystem.syncDirectory(directory);
 }
 

@@ -149,13 +149,18 @@ async function nameCurrent(
   const path = `${directory}/${newCurrentName(number)}`;
   const file = fileSystem.open(path, { mode: 'create' });
   try {
-    const format = CURRENT_FORMAT;
-    file.write(0, encodeFileHeader({ format, number, firstSequence: 0, storeId }));
-    await file.datasync();
-  } finally {
-    file.close();
+    try {
+      const format = CURRENT_FORMAT;
+      file.write(0, encodeFileHeader({ format, number, firstSequence: 0, storeId }));
+      await file.datasync();
+    } finally {
+      file.close();
+    }
+    fileSystem.rename(path, `${directory}/${CURRENT_NAME}`);
+  } catch (error) {
+    if (isResourceExhausted(error)) fileSystem.remove(path);
+    throw error;
   }
-  fileSystem.rename(path, `${directory}/${CURRENT_NAME}`);
   await fileSystem.syncDirectory(directory);
 }
 

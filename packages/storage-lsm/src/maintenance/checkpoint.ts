@@ -9,12 +9,13 @@
  *
  * Cost: one link per table, and one write and sync of the log.
  */
-import { type FileSystem, openDirectory } from '@ds/storage';
+import { type File, type FileSystem, openDirectory } from '@ds/storage';
 import { assertNoForeignFiles, type LogSegment, type WriteAheadLog } from '@ds/storage/engine';
 import { logName, tableName } from '../files/file-names.ts';
 import { Manifest } from '../levels/manifest.ts';
 import type { Version } from '../levels/version.ts';
 import type { VersionSet } from '../levels/version-set.ts';
+import { removingPartialCopy } from './partial-copy.ts';
 
 export interface CheckpointSource {
   readonly fileSystem: FileSystem;
@@ -35,9 +36,18 @@ const LINKS_PER_SLICE = 32;
  * @throws {StorageError} `STORAGE_EXISTS` if it contains a store, or any file system error
  */
 export async function writeCheckpoint(source: CheckpointSource, target: string): Promise<void> {
-  const { fileSystem, storeId, versions } = source;
+  const { fileSystem } = source;
   const directory = await openDirectory(fileSystem, target);
   assertNoForeignFiles(fileSystem, directory, 'STORAGE_EXISTS');
+  await removingPartialCopy(fileSystem, (created) => writeFiles(source, directory, created));
+}
+
+async function writeFiles(
+  source: CheckpointSource,
+  directory: string,
+  created: string[],
+): Promise<void> {
+  const { fileSystem, storeId, versions } = source;
   // No other code runs until the next await. The version pins the tables and `log.hold()` pins the
   // logs, so the checkpoint omits only records appended later.
   const syncedSequence = source.flushLog();
@@ -51,8 +61,13 @@ export async function writeCheckpoint(source: CheckpointSource, target: string):
   version.hold();
   const releaseLogs = source.log.hold();
   try {
-    await linkTables(source, version, directory);
-    for (const { segment, bytes } of logs) await copyLog(fileSystem, segment, bytes, directory);
+    await linkTables(source, version, directory, created);
+    for (const { segment, bytes } of logs) {
+      const path = `${directory}/${logName(segment.number)}`;
+      const copy = fileSystem.open(path, { mode: 'create' });
+      created.push(path);
+      await copyLog(segment, bytes, copy);
+    }
   } finally {
     releaseLogs();
     versions.release(version);
@@ -70,25 +85,21 @@ async function linkTables(
   { fileSystem, directory }: CheckpointSource,
   version: Version,
   target: string,
+  created: string[],
 ): Promise<void> {
   for (const [i, { facts }] of version.levels.flat().entries()) {
     const name = tableName(facts.number);
     fileSystem.link(`${directory}/${name}`, `${target}/${name}`);
+    created.push(`${target}/${name}`);
     if (i % LINKS_PER_SLICE === LINKS_PER_SLICE - 1) await fileSystem.syncDirectory(target);
   }
 }
 
 /**
- * Copies and syncs the first `bytes` of a segment. Its records are valid only under the same file
- * number and offset.
+ * Copies and syncs the first `bytes` of a segment, and closes `copy`. Its records are valid only
+ * under the same file number and offset.
  */
-async function copyLog(
-  fileSystem: FileSystem,
-  segment: LogSegment,
-  bytes: number,
-  target: string,
-): Promise<void> {
-  const copy = fileSystem.open(`${target}/${logName(segment.number)}`, { mode: 'create' });
+async function copyLog(segment: LogSegment, bytes: number, copy: File): Promise<void> {
   try {
     const buffer = new Uint8Array(Math.min(COPY_BYTES, bytes));
     for (let at = 0; at < bytes; at += buffer.length) {

@@ -33,12 +33,13 @@ import { levelCapacityBytes } from '../compaction/leveled.ts';
 import { Retention } from '../compaction/retention.ts';
 import { TableOutput } from '../compaction/table-output.ts';
 import { LOG_FORMAT } from '../files/file-formats.ts';
-import { LOCK_NAME, logName } from '../files/file-names.ts';
+import { LOCK_NAME, logName, tableName } from '../files/file-names.ts';
 import { Manifest } from '../levels/manifest.ts';
 import { LEVELS } from '../levels/version.ts';
 import { type ResolvedOptions, resolveOptions, type Settings } from '../options.ts';
 import { TableSet } from '../table/table-cache.ts';
 import type { TableFacts } from '../table/table-file.ts';
+import { removingPartialCopy } from './partial-copy.ts';
 import { type LostRange, type Remains, readRemains } from './remains.ts';
 
 /** The options of {@link salvageLsmStore}. */
@@ -117,10 +118,8 @@ async function salvage(
     assertNoForeignFiles(fileSystem, directory, 'STORAGE_EXISTS');
     const lock = takeLock(fileSystem, `${directory}/${LOCK_NAME}`);
     try {
-      const written = await writeStore(
-        remains,
-        { ...settings, directory, storeId: lock.id },
-        aborted,
+      const written = await removingPartialCopy(fileSystem, (created) =>
+        writeStore(remains, { ...settings, directory, storeId: lock.id }, aborted, created),
       );
       return {
         entries: written.reduce((sum, { entries }) => sum + entries, 0),
@@ -153,6 +152,7 @@ async function writeStore(
   { cursors, fragments }: Remains,
   options: ResolvedOptions,
   aborted: AbortSignal | undefined,
+  created: string[],
 ): Promise<readonly TableFacts[]> {
   const { fileSystem, directory, storeId, decisions } = options;
   let nextNumber = 1;
@@ -174,9 +174,11 @@ async function writeStore(
   const written = await output.write(new MergeCursor(cursors, false));
   if (written === undefined) throw aborted!.reason;
   const { tables } = written;
+  for (const { number } of tables) created.push(`${directory}/${tableName(number)}`);
   const sequence = tables.reduce((last, { maxSequence }) => Math.max(last, maxSequence), 0);
   const [logNumber, manifestNumber] = [nextNumber, nextNumber + 1];
   const log = fileSystem.open(`${directory}/${logName(logNumber)}`, { mode: 'create' });
+  created.push(log.path);
   try {
     const header = { format: LOG_FORMAT, number: logNumber, firstSequence: sequence + 1, storeId };
     log.write(0, encodeFileHeader(header));

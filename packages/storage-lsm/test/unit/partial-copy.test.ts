@@ -1,0 +1,39 @@
+/** A checkpoint or salvage that finds the disk full, at each of its disk calls in turn. */
+import { SimDisk, seededRandom } from '@ds/sim';
+import { expect, it } from 'vitest';
+import { openLsmStore, salvageLsmStore } from '../../src/index.ts';
+import { text } from '../text.ts';
+import { TINY } from '../tiny.ts';
+
+const KEYS = 60;
+
+it.each(['checkpoint', 'salvage'])('a %s that does not fit leaves no file behind', async (kind) => {
+  const disk = new SimDisk({ random: seededRandom(1) });
+  const fileSystem = disk.fileSystem();
+  await using store = await openLsmStore({ ...TINY, directory: 'd', fileSystem });
+  for (let i = 0; i < KEYS; i += 1) {
+    await store.write([{ type: 'put', key: text(`key ${i}`), value: new Uint8Array(100) }]);
+  }
+  await store.compactRange();
+  if (kind === 'salvage') await store.close();
+  const copy = (target: string): Promise<unknown> =>
+    kind === 'salvage'
+      ? salvageLsmStore({ directory: 'd', target, fileSystem })
+      : store.checkpoint(target);
+
+  let refusals = 0;
+  for (let call = 0, left = -1; left < 0; call += 1) {
+    const target = `copy-${call}`;
+    left = call;
+    disk.onCall(({ path }) => (path.includes(`${target}/`) && left-- === 0 ? 'full' : 'ok'));
+    const error = await copy(target).catch((cause: unknown) => cause);
+    disk.onCall(undefined);
+    if (Object(error).code !== 'STORAGE_FULL') continue;
+    refusals += 1;
+    expect(fileSystem.list(target).filter((name) => name !== 'lsm-lock')).toEqual([]);
+    await copy(target);
+    await using opened = await openLsmStore({ ...TINY, directory: target, fileSystem });
+    expect([...opened.range()]).toHaveLength(KEYS);
+  }
+  expect(refusals).toBeGreaterThan(3);
+});
