@@ -150,11 +150,8 @@ export class BtreeStore extends ForwardingReader implements KeyValueStore {
       return Promise.reject(error);
     }
     const batch = options?.useReserve ? asDeletion(given) : given;
-    const apply = (): Promise<void> => this.#apply(batch, durable, options?.blockingSync);
-    if (this.#writeLock.isHeld) return this.#writeLock.batch(apply);
-    return this.#deleteReserve.isNeededFor(batch)
-      ? this.#deleteReserve.write(batch, apply)
-      : apply();
+    const admit = (): Promise<void> => this.#admit(batch, durable, options?.blockingSync);
+    return this.#writeLock.isHeld ? this.#writeLock.batch(admit) : admit();
   }
 
   snapshot(): BtreeSnapshot {
@@ -221,7 +218,7 @@ export class BtreeStore extends ForwardingReader implements KeyValueStore {
       view: (isForCounting) => (isForCounting ? this.#countable() : this.#currentView()),
       hold: () => this.#hold().release,
       endOfKeys: () => this.#buffer.endOfKeys(),
-      commit: (batch, durable, mayBlock) => this.#apply(batch, durable, mayBlock),
+      commit: (batch, durable, mayBlock) => this.#admit(batch, durable, mayBlock),
       end,
     });
     return transaction;
@@ -358,6 +355,7 @@ export class BtreeStore extends ForwardingReader implements KeyValueStore {
     this.#writeLock.close(this.#lifecycle.closed());
     try {
       await this.#loading;
+      await this.#deleteReserve.idle();
       await this.#yielder.turn;
       await this.#commit.idle();
       await this.#checkpointer.idle();
@@ -411,13 +409,29 @@ export class BtreeStore extends ForwardingReader implements KeyValueStore {
     }
   }
 
-  #apply(batch: Batch, durable: boolean, mayBlock?: boolean): Promise<void> {
+  /** Every logged write passes here when its turn comes, so that no put uses up the reserve. */
+  #admit(batch: Batch, durable: boolean, mayBlock?: boolean): Promise<void> {
+    return this.#deleteReserve.isNeededFor(batch)
+      ? this.#applyAfterReclaiming(batch, durable)
+      : this.#apply(batch, durable, mayBlock, false);
+  }
+
+  #applyAfterReclaiming(batch: Batch, durable: boolean): Promise<void> {
+    return this.#deleteReserve.write(batch, () => this.#apply(batch, durable, undefined, true));
+  }
+
+  #apply(
+    batch: Batch,
+    durable: boolean,
+    mayBlock: boolean | undefined,
+    hasReclaimed: boolean,
+  ): Promise<void> {
     try {
       this.#lifecycle.checkNotFailed();
       if (batch.length > 0) this.#append(batch, durable);
     } catch (error) {
-      if (!isFull(error) || this.#writeLock.isHeld) return Promise.reject(error);
-      return this.#deleteReserve.write(batch, () => this.#apply(batch, durable));
+      if (!isFull(error) || hasReclaimed) return Promise.reject(error);
+      return this.#applyAfterReclaiming(batch, durable);
     }
     if (durable) return this.#commit.request(mayBlock);
     this.#acknowledgedSequence = this.#buffer.lastSequence;

@@ -64,6 +64,8 @@ export class DeleteReserve {
   /** Puts allowed before the reserve must be restored again. */
   #putsLeft = Number.POSITIVE_INFINITY;
   #restoredRounds = 0;
+  /** The `write` in progress. Never rejects. */
+  #writing: Promise<void> | undefined;
 
   constructor(options: ResolvedOptions, writeLock: WriteLock, context: DeleteReserveContext) {
     const { pageBytes } = context.meta;
@@ -90,18 +92,34 @@ export class DeleteReserve {
     this.reserve.take().catch(() => {});
   }
 
-  /** Reclaims space and then writes, holding the write lock throughout. */
-  async write(batch: Batch, apply: () => Promise<void>): Promise<void> {
-    const end = await this.#writeLock.acquire({ cancel: () => {} });
-    try {
-      await this.#restore().catch((error) => {
-        // A deletion may succeed without a full reserve.
-        if (!isDeletion(batch) || !isFull(error)) throw error;
-      });
-      await apply();
-    } finally {
-      end();
-    }
+  /**
+   * Reclaims space and then writes. It must be the turn of `batch`, which holds the write lock
+   * throughout, so that no later write overtakes it.
+   */
+  write(batch: Batch, apply: () => Promise<void>): Promise<void> {
+    const release = this.#writeLock.takeOver({ cancel: () => {} });
+    const end = (): void => {
+      this.#writing = undefined;
+      release();
+    };
+    const written = this.#restoreAndApply(batch, apply);
+    this.#writing = written.then(end, end);
+    return written;
+  }
+
+  /** Resolves when no write is waiting for space. Never rejects. */
+  async idle(): Promise<void> {
+    while (this.#writing !== undefined) await this.#writing;
+  }
+
+  async #restoreAndApply(batch: Batch, apply: () => Promise<void>): Promise<void> {
+    // Yield first: a committing transaction still holds its pages.
+    await undefined;
+    await this.#restore().catch((error) => {
+      // A deletion may succeed without a full reserve.
+      if (!isDeletion(batch) || !isFull(error)) throw error;
+    });
+    await apply();
   }
 
   /** Restores the reserve. @throws {StorageError} `STORAGE_FULL` if that is impossible */

@@ -19,6 +19,7 @@ import {
   type WriteOptions,
 } from '@ds/storage';
 import {
+  asDeletion,
   type BoundedOperation,
   FIRST_KEY,
   laterKey,
@@ -171,7 +172,8 @@ export class Transaction extends ForwardingReader implements Disposable {
       return Promise.reject(error);
     }
     this.#state = 'committed';
-    const committed = this.#options.commit(this.#operations, durable, options?.blockingSync);
+    const batch = options?.useReserve ? asDeletion(this.#operations) : this.#operations;
+    const committed = this.#options.commit(batch, durable, options?.blockingSync);
     this.#options.end();
     return committed;
   }

@@ -70,11 +70,16 @@ export class WriteLock {
       this.#waiting.push(waiting);
       this.#next();
     });
-    return () => {
-      if (this.#writer !== writer) return;
-      this.#writer = undefined;
-      this.#next();
-    };
+    return () => this.#release(writer);
+  }
+
+  /**
+   * Takes the lock ahead of all waiters, and returns the function that releases it. Only for a
+   * write whose turn it is: the lock is free, or held by the transaction that commits the write.
+   */
+  takeOver(writer: Writer): () => void {
+    this.#writer = writer;
+    return () => this.#release(writer);
   }
 
   /** Queues `write` behind the earlier waiters, and settles with its result. */
@@ -95,6 +100,12 @@ export class WriteLock {
     const others = this.#keep(({ isBatch }) => isBatch);
     for (const { reject } of others) reject(error);
     this.#writer?.cancel();
+  }
+
+  #release(writer: Writer): void {
+    if (this.#writer !== writer) return;
+    this.#writer = undefined;
+    this.#next();
   }
 
   /** Filters the queue and returns the removed waiters. */

@@ -93,6 +93,60 @@ describe('written in random order, each key can be deleted too', () => {
   }
 });
 
+type Write = (store: BtreeStore, batch: Batch) => Promise<void>;
+const WRITES: Record<string, Write> = {
+  batches: (store, batch) => store.write(batch),
+  transactions: (store, batch) =>
+    store.transact((tx) => {
+      for (const each of batch) {
+        if (each.type === 'put') tx.put(each.key, each.value);
+        else if (each.type === 'delete') tx.delete(each.key);
+      }
+    }),
+};
+
+describe.each(Object.entries(WRITES))('with concurrent %s', (_, write) => {
+  const WRITERS = 20;
+
+  it('writers that retry cannot use up the reserve', async () => {
+    const fileSystem = new MemoryFileSystem({ maxBytes: 300_000 });
+    await using store = await openBtreeStore({ ...OPTIONS, directory: 'd', fileSystem });
+    const scattered = (i: number): number => (i * 7_919) % 100_000;
+    let count = 0;
+    for (let isFull = false; !isFull; count += WRITERS) {
+      const ends = await Promise.all(
+        Array.from({ length: WRITERS }, (_, i) => endOf(write(store, put(scattered(count + i))))),
+      );
+      isFull = ends.every((end) => end === 'STORAGE_FULL');
+    }
+    for (let i = 0; i < count; i += 1) {
+      const deletion = write(store, [{ type: 'delete', key: key(scattered(i)) }]);
+      expect(await endOf(deletion), `deletion ${i} of ${count}`).toBe('ok');
+    }
+    expect([...store.range()]).toEqual([]);
+    expect(await endOf(write(store, put(0)))).toBe('ok');
+  });
+
+  it('a write that waits for space keeps its place, also while the store closes', async () => {
+    const { store, count, open } = await filled();
+    await store.write([{ type: 'deleteRange', lt: key(Math.floor(count * 0.9)) }]);
+    const transaction = await store.begin();
+    const writes = [write(store, put(0)), write(store, [{ type: 'delete', key: key(0) }])];
+    transaction.rollback();
+    expect(await Promise.all(writes.map(endOf))).toEqual(['ok', 'ok']);
+    expect(store.get(key(0))).toBeUndefined();
+
+    const refilled = await fill(store, put);
+    const last = endOf(store.write(put(refilled)));
+    const deleted = endOf(store.write([{ type: 'delete', key: key(1) }]));
+    await store.close();
+    expect(await last).toMatch(/STORAGE_(FULL|CLOSED)/);
+    expect(await deleted).toBe('ok');
+    await using again = await open();
+    expect(again.get(key(1))).toBeUndefined();
+  });
+});
+
 it('a range deletion reclaims space, even after reopening', async () => {
   for (const isOpenedAgain of [false, true]) {
     const { store, count, open } = await filled();
