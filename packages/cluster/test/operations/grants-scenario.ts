@@ -46,6 +46,8 @@ const LAG_MS = 300;
 /** A lease ends, and the rival may have to queue behind a waiter that is about to lose its own. */
 const TAKEOVER_MS = 5 * LEASE_MS;
 const RESUME_MS = 30_000;
+/** The default of `ds-cluster`. */
+const COMMAND_TIMEOUT_MS = 15_000;
 const trip = saga('trip').step('book', { run: () => 'booked', compensate: null });
 const quiet = { onError: () => {} };
 
@@ -218,10 +220,7 @@ class GrantsSite {
       await fill();
       this.counts.fullDisks += 1;
       await world.runFor(drawInteger(this.#random, 0, 1_200));
-      await this.#apply(drawOne(this.#random, Object.values(REQUESTS))).catch((error) => {
-        if (!/disk/i.test(error.message) || error.code === undefined) throw error;
-        this.#note(`${error.code}: ${error.message}`);
-      });
+      await this.#requestOnFullDisks();
       const part = PARTS.find((each) => !this.#absentSinceMs.has(each));
       const remedies = {
         ungrant: () => part && this.#ungrant([part]),
@@ -358,17 +357,37 @@ class GrantsSite {
     for (const part of parts) this.#absentSinceMs.set(part, this.#world.now + LAG_MS);
   }
 
-  async #apply(command: Command): Promise<void> {
+  /** It succeeds or names the disk, or else `ds-cluster` times out and refers to `status`, which does. */
+  async #requestOnFullDisks(): Promise<void> {
+    const timeout = new AbortController();
+    this.#world.after(COMMAND_TIMEOUT_MS, () => timeout.abort());
+    try {
+      await this.#apply(drawOne(this.#random, Object.values(REQUESTS)), timeout.signal);
+    } catch (error) {
+      const told = timeout.signal.aborted ? await this.#operator.problems() : [`${error}`];
+      this.#note(told.join('; '));
+      if (!told.some((text) => /disk|no space/.test(text))) throw error;
+    }
+  }
+
+  async #apply(command: Command, signal?: AbortSignal): Promise<void> {
     const [cluster, member, random] = [this.#cluster, this.#member, this.#random];
     const { shards } = (await cluster.run(member.stores.list())).find(({ name }) => name === 's')!;
     const [replica, name] = [drawOne(random, shards[0]!.members), `new${++this.#serial}`];
-    await command({ cluster, member, random, replica, name, run: this.#command.bind(this) });
+    await command({
+      cluster,
+      member,
+      random,
+      replica,
+      name,
+      run: (op, given) => this.#command(op, given, signal),
+    });
   }
 
-  async #command(...[name, given]: Parameters<Operator['run']>): Promise<void> {
+  async #command(...[name, given, signal]: Parameters<Operator['run']>): Promise<void> {
     this.counts.commands += 1;
     this.#note(`${name} ${JSON.stringify(given)}`);
-    await this.#operator.run(name, given);
+    await this.#operator.run(name, given, signal);
   }
 
   async #disturbing(work: () => Promise<unknown>): Promise<void> {
