@@ -86,7 +86,8 @@ export interface RawStateOptions {
 export interface RaftCalls<Command = unknown, Result = unknown, Query = unknown, Answer = unknown> {
   /**
    * Applies `command` exactly once, also if the leader fails meanwhile, and resolves with its result.
-   * @throws {RaftError} `RAFT_REFUSED` if `apply` threw; otherwise as `RaftClient.propose`
+   * @throws {RaftError} `RAFT_REFUSED` if `apply` threw; `RAFT_FAILED` if the group's only member
+   *   has failed, and the command may have been applied; otherwise as `RaftClient.propose`
    */
   readonly propose: (command: Command, options?: CallOptions) => Promise<Result>;
   /** Resolves with the answer of `query` for a state that has every command acknowledged so far. */

@@ -17,6 +17,7 @@ import type { Key } from '@ds/storage';
 import { completeFileSystem } from '@ds/storage/engine';
 import { openPlatformFileSystem } from '@ds/storage/platform';
 import { RaftClient } from '../clients/client.ts';
+import { failed, RaftError } from '../errors.ts';
 import { MAX_SEGMENT_BYTES, MIN_SEGMENT_BYTES } from '../log/open-log.ts';
 import type { CloseOptions, RaftStatus } from '../node/node.ts';
 import { openRaftNode } from '../node/open-node.ts';
@@ -144,6 +145,10 @@ export async function openRaftMember(
     opened.splice(-1, 0, () => client.close());
     const follow = serverFollower(client);
     node.onChange(follow);
+    // Other members take the proposals of one that has failed. A sole member has none.
+    node.onChange(({ state: now, members: all }) => {
+      if (now === 'failed' && all.every((id) => id === self)) client.close();
+    });
 
     const { encode, decode } = CODECS[encoding ?? 'json'];
     const propose = windowed(client.propose);
@@ -160,7 +165,13 @@ export async function openRaftMember(
       async propose(command, options) {
         // A change of the membership alone emits no event.
         follow(node.status());
-        return decode(await propose(encode('propose: the command', command), options));
+        try {
+          return decode(await propose(encode('propose: the command', command), options));
+        } catch (error) {
+          const { failure } = node.status();
+          const isClosed = error instanceof RaftError && error.code === 'RAFT_CLOSED';
+          throw isClosed && failure !== undefined ? failed(failure) : error;
+        }
       },
       async query(asked, options) {
         const encoded = encode('query: the query', asked);

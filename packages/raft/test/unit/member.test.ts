@@ -215,3 +215,16 @@ it('an async apply is refused with the remedy', async () => {
   onTestFinished(() => member.close());
   await expect(member.propose(1)).rejects.toThrow('remove async and await');
 });
+
+it('rejects the proposals of a sole member whose disk has failed', async () => {
+  await using world = new World({ seed: 1 });
+  const options = { members: ['a'], onProblem() {} };
+  const node = world.addNode('a', (ports) => openCounter({ ...portsOf(ports), ...options }));
+  await world.runFor(3_000);
+  node.disk.failAt(node.disk.calls, 'fail');
+  const calls = [node.handle.propose(1).catch((error) => error.code)];
+  await world.runFor(3_000);
+  calls.push(node.handle.propose(1).catch((error) => error.code));
+  await world.runFor(100);
+  expect(await Promise.all(calls)).toEqual(['RAFT_FAILED', 'RAFT_FAILED']);
+});
