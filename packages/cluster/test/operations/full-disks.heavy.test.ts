@@ -4,6 +4,7 @@ import { expect, it } from 'vitest';
 import { tokensOf } from '../../src/admin.ts';
 import { storeHostOf } from '../../src/stores/lazy-stores.ts';
 import { MEMBERS } from '../simulated-member.ts';
+import { Operator } from '../stores/operator.ts';
 import { SimulatedCluster } from '../stores/simulated-cluster.ts';
 
 it('every remedy succeeds while the quorum has no space', async () => {
@@ -55,4 +56,21 @@ it('every remedy succeeds while the quorum has no space', async () => {
     await fillDisks();
     await expect(cluster.run(remedy()), name).resolves.not.toBeInstanceOf(Error);
   }
+});
+
+it('status reports a full quorum through the member that still has space', async () => {
+  await using cluster = new SimulatedCluster({
+    options: () => ({ log: { segmentBytes: 2 ** 18 } }),
+  });
+  const c = await cluster.member('c');
+  const { node } = (await cluster.run(storeHostOf(c))).parts;
+  for (let round = 0; !node.isOutOfSpace; round += 1) {
+    expect(round).toBeLessThan(200);
+    for (const { disk } of ['a', 'b'].map((id) => cluster.world.node(id))) {
+      disk.configure({ capacityBytes: disk.status().bytes });
+    }
+    await cluster.run(Promise.allSettled([c.put('k', 'x'.repeat(4_000), { timeoutMs: 300 })]));
+  }
+  const problems = await new Operator(cluster, 'c').problems();
+  expect(problems).toContainEqual(expect.stringContaining('too many voters have full disks'));
 });

@@ -114,6 +114,11 @@ export async function reportOf(
   }
   const { self, leader = null } = cluster.status();
   problems.push(...problemsOfMember(cluster));
+  // The member that reports may be the one that still has space.
+  if ((await storeHostOf(cluster)).parts.node.isOutOfSpace) {
+    const remedy = 'free space on them, delete data, or add members';
+    problems.push(`too many voters have full disks, so only deletions are accepted; ${remedy}`);
+  }
   for (const { name, isReachable, setAside } of status.members) {
     if (!isReachable) problems.push(`${name}: unreachable; start it, or replace it`);
     for (const directory of setAside) {
