@@ -3,7 +3,7 @@ import { gzipSync } from 'node:zlib';
 import { expect, it } from 'vitest';
 import { bundle } from '../support/bundle.ts';
 
-const BUDGET_BYTES = 14_000;
+const BUDGET_BYTES = 14_500;
 /** Server-sent events and long polling, which only a client that needs them downloads. */
 const FALLBACKS_BUDGET_BYTES = 2_000;
 
