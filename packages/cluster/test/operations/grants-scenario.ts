@@ -240,7 +240,11 @@ class GrantsSite {
       this.#note(`the disks are full: ${title}`);
       await remedy();
       for (const disk of disks) disk.configure({ capacityBytes: 2 ** 30 });
-      await cluster.until(() => !MEMBERS.some(isFull));
+      const replicas = () =>
+        MEMBERS.flatMap((id) => world.node<MemberHandle>(id).handle.stores.localStatus());
+      const hasFullReplica = (): boolean =>
+        replicas().some(({ problems }) => problems.some(({ kind }) => kind === 'disk-full'));
+      await cluster.until(() => !MEMBERS.some(isFull) && !hasFullReplica());
     });
     await cluster.run(broker.close());
   }
