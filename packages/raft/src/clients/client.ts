@@ -386,7 +386,7 @@ export class RaftClient implements Disposable {
     let mayBatch = true;
     const startedMs = this.#clock.monotonic();
     const attempt = (server: NodeId) => this.#request(server, request(), ended, mayBatch);
-    this.#silent.passOver(failover);
+    this.#silent.skipSilent(failover);
     const final = await failover.retry(attempt, {
       classify: (response, server) => {
         maybeApplied ||= response.kind === 'uncertain' || response.kind === 'omitted';
@@ -394,7 +394,7 @@ export class RaftClient implements Disposable {
         return this.#classify(response, server, failover);
       },
       beforeWait: () => {
-        this.#silent.passOver(failover);
+        this.#silent.skipSilent(failover);
         // A member's own transport reports a silent peer as soon as a probe would.
         if (!this.#options.member) this.#silent.attemptFailed(this.#failure, failover.servers);
         if (this.#clock.monotonic() - startedMs >= ALERT_AFTER_MS) this.#alertUnavailable();

@@ -2,7 +2,7 @@
  * Finds the servers whose links drop everything while the transport still reports them as up.
  *
  * Trying them in turn would cost one timeout each. So after a timeout the client probes all servers
- * at once, and its next failover passes over those that did not answer.
+ * at once, and its next failover skips those that did not answer.
  *
  * Invariant: the servers that answer keep their round-robin order, so one that answers quickly but
  * cannot commit does not starve the others. Cost: nothing until a request times out.
@@ -43,7 +43,7 @@ export class SilentServers {
   }
 
   /** Moves `failover` to its next server that is not silent, if there is one. */
-  passOver(failover: Failover): void {
+  skipSilent(failover: Failover): void {
     if (this.#silent.size === 0) return;
     if (failover.servers.every((server) => this.#silent.has(server))) return;
     while (this.#silent.has(failover.server)) failover.skip(failover.server);
