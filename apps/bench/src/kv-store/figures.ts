@@ -33,16 +33,22 @@ export const WORKLOADS: readonly Workload[] = [
   { name: 'reads by lease', part: 'leases', via: 'native', kind: 'get' },
 ];
 
-/** The duration of each load. */
+/** The duration of each load, which `--scale` multiplies. */
 const FRESH_MS = 500;
 const WARM_UP_MS = 750;
 const WARM_MS = 750;
 
 type Figures = Record<string, number>;
 
+function settings(): { part: string; scale: string } {
+  return parseArgs({
+    options: { part: { type: 'string', default: 'load' }, scale: { type: 'string', default: '1' } },
+  }).values;
+}
+
 /** The part that `--part` selects. */
 export function selectedPart(): Part {
-  const { part } = parseArgs({ options: { part: { type: 'string', default: 'load' } } }).values;
+  const { part } = settings();
   if (part === 'load' || part === 'leases' || part === 'failover') return part;
   throw new RangeError(`--part must be load, leases or failover, got '${part}'`);
 }
@@ -75,9 +81,11 @@ export async function runRound(
 }
 
 async function freshAndWarm(store: Store, part: Part): Promise<Figures> {
-  const fresh = await runLoads(store, part, 'fresh', FRESH_MS);
-  await runLoads(store, part, 'warm', WARM_UP_MS);
-  return { ...fresh, ...(await runLoads(store, part, 'warm', WARM_MS)) };
+  const scale = Number(settings().scale);
+  if (!(scale > 0)) throw new RangeError(`--scale must be above 0, got '${settings().scale}'`);
+  const fresh = await runLoads(store, part, 'fresh', FRESH_MS * scale);
+  await runLoads(store, part, 'warm', WARM_UP_MS * scale);
+  return { ...fresh, ...(await runLoads(store, part, 'warm', WARM_MS * scale)) };
 }
 
 /** Runs each load once, single clients first: they warm up the servers least. */

@@ -17,7 +17,7 @@ export const bench: Bench = {
   package: 'kv-store',
   ours: 'ours',
   peers: isOnPath('etcd') ? ['etcd'] : [],
-  settings: { part: 'load' },
+  settings: { part: 'load', scale: '1' },
   measures: [
     ...PHASES.flatMap((phase) =>
       WORKLOADS.flatMap((workload) =>
