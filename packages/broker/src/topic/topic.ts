@@ -141,7 +141,8 @@ export class Topic<V = unknown, Tx = Transaction> {
       readonly signal?: AbortSignal | undefined;
       /**
        * Publishes if and when this transaction commits, as for `Queue.add`. The messages have no
-       * offsets yet, so the result counts all as added and lists none.
+       * offsets yet, so the result counts all as added and lists none. On PostgreSQL it must be
+       * a `pg` client, and other appends wait until the transaction ends.
        */
       readonly transaction?: object | undefined;
     },

@@ -197,19 +197,23 @@ export function hasEnded(): TypeError {
 }
 
 /**
- * Appends in the caller's transaction directly, for a schema that has no outbox table yet. This
- * locks the row with the journal's last position, and so blocks all other appends. The lock lasts
- * until the transaction ends, or until the server ends the session for being idle.
+ * Appends in the caller's transaction directly: for writes that the outbox cannot hold, such as a
+ * topic's messages, or for a schema that has no outbox table yet. This locks the row with the
+ * journal's last position, and so blocks all other appends. The lock lasts until the transaction
+ * ends, or until the server ends the session for being idle.
  */
 export async function appendWithoutOutbox(
   { client, query, xid }: CallerTransaction,
   schema: string,
   history: History,
   writes: readonly PreparedRows[],
+  fitsOutbox: boolean,
 ): Promise<void> {
   if (client === undefined) {
     throw new TypeError(
-      `this transaction requires the table ${schema}.ds_outbox, which is missing or not granted to this role; run \`ds-journal migrate URL --schema ${unquoted(schema)}\` as its owner`,
+      !fitsOutbox
+        ? 'a transaction of Drizzle, Kysely, Knex or Prisma can only add jobs; pass a pg client, or add a job that publishes the messages'
+        : `this transaction requires the table ${schema}.ds_outbox, which is missing or not granted to this role; run \`ds-journal migrate URL --schema ${unquoted(schema)}\` as its owner`,
     );
   }
   // Check that the caller's transaction is still the open one. If it ends after this check, the

@@ -222,7 +222,7 @@ class PostgresJournal<Client extends PostgresClient> implements Journal<Client> 
       this.#history.assertIntact();
       if (fits && (await this.#outbox.isAvailable())) {
         for (const write of writes) await this.#outbox.insert(transaction.write, write);
-      } else await appendWithoutOutbox(transaction, this.#schema, this.#history, prepared);
+      } else await appendWithoutOutbox(transaction, this.#schema, this.#history, prepared, fits);
     });
   }
 
