@@ -375,6 +375,25 @@ describe('a command', () => {
     expect(changeMembers).toHaveBeenCalledTimes(2);
   });
 
+  it.each(['leader', 'follower'])(
+    'exits with 2 if Raft refuses a removal at the %s',
+    async (at) => {
+      await using cluster = new SimulatedCluster();
+      const a = await cluster.member('a');
+      await cluster.run(a.put('k', 'v'));
+      const leader = a.status().leader!;
+      const [follower, down] = ['a', 'b', 'c'].filter((id) => id !== leader) as [string, string];
+      cluster.world.crash(down);
+      await cluster.world.runFor(3_000);
+      const [asked, member] = at === 'leader' ? [leader, follower] : [follower, leader];
+      const removing = new Operator(cluster, asked).run('remove-member', { member, wait: true });
+      expect(await removing.catch(explain)).toMatchObject({
+        code: 'RAFT_UNSAFE_CHANGE',
+        exitCode: 2,
+      });
+    },
+  );
+
   it('ends if the planner hangs, and status names the remedy', async () => {
     await using cluster = new SimulatedCluster({ members: [...'abcd'] });
     const b = await cluster.member('b');

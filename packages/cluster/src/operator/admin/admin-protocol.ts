@@ -47,9 +47,11 @@ export type Line =
   | { readonly error: WireError };
 
 export function wireError(error: unknown): WireError {
-  const { code, message: text = error } = Object(error) as { code?: unknown; message?: unknown };
+  const { code, remoteCode, message: text = error } = Object(error) as Record<string, unknown>;
   // Errors quote their arguments, and an operator may have pasted a token in place of any of them.
   const message = withoutSecrets(String(text));
+  // The leader's refusal of a change of members reads the same through a follower.
+  if (remoteCode === 'RAFT_UNSAFE_CHANGE') return { code: remoteCode, message };
   if (typeof code === 'string') return { code, message };
   const isMistake = [TypeError, RangeError, SyntaxError].some((kind) => error instanceof kind);
   return { code: isMistake ? 'INVALID_ARGUMENT' : 'INTERNAL', message };
