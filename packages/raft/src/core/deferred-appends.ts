@@ -1,5 +1,5 @@
 /**
- * Replicates immediately only to the fastest quorum. The other voters get at most one append per
+ * Replicates immediately only to the fastest quorum. The other voters get one append per
  * `deferredAppendIntervalMs`, so that many entries share their wake-up, sync and response.
  *
  * If a follower of the quorum fails or slows down, a deferred one acknowledges first when its
@@ -17,6 +17,11 @@ import type { RaftState } from './raft-state.ts';
 
 /** Consecutive commits without the chosen quorum that replace it. Fewer would follow mere jitter. */
 const MAX_MISSED_COMMITS = 8;
+/**
+ * An append of this size has amortized its cost, and still fits in the 64 KiB that Node reads from a
+ * socket at once. The follower would have to copy the pieces of a larger one into a new buffer.
+ */
+const MAX_WITHHELD_BYTES = 32 * 1024;
 
 /** Called after each commit. Defers the slowest voters, as many as a quorum can spare. */
 export function chooseDeferred(raft: RaftState): void {
@@ -68,6 +73,7 @@ export function isWithheld(raft: RaftState, progress: Progress): boolean {
   return (
     progress.isDeferred &&
     raft.nowMs < progress.deferredUntilMs &&
+    raft.appendedBytes - progress.caughtUpAtBytes < MAX_WITHHELD_BYTES &&
     raft.missedCommits === 0 &&
     raft.transfer === undefined
   );

@@ -10,7 +10,9 @@ import type { RaftState } from './raft-state.ts';
 export function leaderAppend(raft: RaftState, { kind, command, tag }: Proposal): void {
   const entry: LogEntry = { index: raft.log.lastIndex + 1, term: raft.term, kind, command, tag };
   raft.log.append(entry);
-  raft.unappliedBytes += entryBytes(entry);
+  const bytes = entryBytes(entry);
+  raft.unappliedBytes += bytes;
+  raft.appendedBytes += bytes;
   onEntryAppended(raft, entry);
 }
 

@@ -39,6 +39,8 @@ export class Progress {
   /** Whether a quorum can do without this follower, and when its next append is then due. */
   isDeferred = false;
   deferredUntilMs: number = Number.NEGATIVE_INFINITY;
+  /** The leader's `appendedBytes` when this follower was last sent the end of the log. */
+  caughtUpAtBytes = 0;
   /** Entries for this follower are being read back from the log. */
   loading = false;
   /** Time of the follower's last response, on the core's clock. */

@@ -183,6 +183,8 @@ export class RaftState {
   stalled: { readonly index: number; readonly sinceMs: number } | undefined;
   /** Bytes of entries beyond `appliedIndex`. */
   unappliedBytes = 0;
+  /** Total size of the entries that this node has appended as a leader. */
+  appendedBytes = 0;
 
   // Writes issued to stable storage, and those known to be durable.
   sequence = 0;

@@ -127,6 +127,7 @@ function sendAppend(raft: RaftState, progress: Progress, append: AppendMessage):
   progress.sent(previousIndex + entries.length, bytes);
   if (progress.nextIndex > raft.log.lastIndex) {
     progress.deferredUntilMs = raft.nowMs + (raft.options.deferredAppendIntervalMs ?? 0);
+    progress.caughtUpAtBytes = raft.appendedBytes;
   }
 }
 

@@ -75,9 +75,9 @@ export interface RaftNodeOptions {
   /**
    * The leader sends a steady stream of entries immediately only to the fastest quorum, and to the
    * other voters once per this interval, which saves their CPU and syncs. Those lag by up to that
-   * much, and commits wait as long once when a follower of the quorum fails. `readIndex`, and the
-   * first entry after a pause, do not wait. A stream of reads is confirmed by the fastest quorum too,
-   * and waits for one heartbeat interval when a follower of that quorum fails.
+   * much, and commits wait as long once when a follower of the quorum fails. `readIndex`, a backlog
+   * of 32 KiB, and the first entry after a pause do not wait. A stream of reads is confirmed by the
+   * fastest quorum too, and waits for one heartbeat interval when a follower of that quorum fails.
    *
    * @default 0
    */

@@ -84,6 +84,17 @@ it('a spare voter gets the first entry immediately, and the rest after the inter
   expect(lagOf(deferred)).toBe(0);
 });
 
+it('a backlog of 32 KiB does not wait for the interval', async () => {
+  const { leader, deferred, pass, run, lagOf } = await start();
+  const lags = [];
+  for (let i = 0; i < 6; i += 1) {
+    await run(leader.propose(new Uint8Array(12 * 1024)));
+    await pass(1);
+    lags.push(lagOf(deferred));
+  }
+  expect(lags).toEqual([10, 11, 0, 1, 2, 0]);
+});
+
 it.each(['read', 'transfer'])('a %s does not wait for the interval', async (kind) => {
   const { clock, leader, deferred, run } = await start();
   const startMs = clock.monotonic();
