@@ -12,6 +12,12 @@ const threads = (): typeof import('node:worker_threads') =>
 const BUNDLE_ADVICE =
   "The thread's program is a file of @ds/cluster, so a bundle must keep that package external";
 
+/**
+ * The default of Node 20. With Node 24's, four times as much, the buffers of socket reads pile up
+ * between two minor collections until they start a full one (docs/event-loop.md).
+ */
+const YOUNG_GENERATION_MB = 48;
+
 export class MemberThread {
   /** This side's ends. */
   readonly ports: Ports;
@@ -32,6 +38,7 @@ export class MemberThread {
       eval: typeof program === 'string',
       workerData: named(transferList),
       transferList,
+      resourceLimits: { maxYoungGenerationSizeMb: YOUNG_GENERATION_MB },
     });
     this.ports = named(channels.map(({ port1 }) => port1));
     this.calls = new Calls(this.ports.calls);
