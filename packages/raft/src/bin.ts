@@ -6,6 +6,7 @@ import { inspect } from './log/inspect.ts';
 const USAGE = `usage: raft inspect DIRECTORY [--entries]
 
 Prints the contents of a Raft log directory and reports corruption. Read-only.
+Exits with 1 if the log is corrupt, or if there is none.
 --entries  print every record instead of record counts`;
 
 runInspect(USAGE, inspect);

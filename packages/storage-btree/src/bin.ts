@@ -8,6 +8,7 @@ import { inspect } from './inspect.ts';
 const USAGE = `usage: storage-btree inspect FILE [--entries]
 
 Prints the files of a store page by page and reports corruption. Modifies nothing.
+Exits with 1 if a file is damaged, or if there is no store.
 FILE is the store's directory, or the ${DATA_NAME} in it.
 --entries  list every entry instead of only counts`;
 

@@ -9,6 +9,8 @@ import { isError } from '@ds/internal';
 import type { FileSystem } from './file-system.ts';
 import { nodeFileSystem } from './node-file-system.ts';
 
+const DAMAGE = /^ +! /;
+
 /** The parsed arguments of `inspect`. */
 export interface InspectTarget {
   /** The host's file system. */
@@ -21,8 +23,9 @@ export interface InspectTarget {
 
 /**
  * Implements the command line `inspect DIRECTORY [--entries]` for an engine: parses the process
- * arguments and prints the lines of `inspect`. Invalid arguments print `usage` and exit with code
- * 2; an error with a `code` prints its message and exits with code 1.
+ * arguments and prints the lines of `inspect`. An indented line that starts with `! ` reports damage,
+ * and makes the exit code 1. So does an error with a `code`, whose message is printed. Invalid
+ * arguments print `usage` and exit with code 2.
  */
 export function runInspect(
   usage: string,
@@ -37,7 +40,10 @@ export function runInspect(
   // The reader of the output may stop early, as `head` does.
   process.stdout.on('error', () => process.exit());
   try {
-    for (const line of inspect(target)) process.stdout.write(`${line}\n`);
+    for (const line of inspect(target)) {
+      if (DAMAGE.test(line)) process.exitCode = 1;
+      process.stdout.write(`${line}\n`);
+    }
   } catch (error) {
     if (!(isError(error) && 'code' in error)) throw error;
     console.error(error.message);

@@ -1,14 +1,21 @@
 /**
  * Renders a log directory as text: each file's contents, and where it ends or is corrupt.
  *
+ * A line that starts with `!` gives a reason why a node could not use the directory. A torn write is
+ * none, because recovery truncates it.
+ *
  * Read-only, takes no lock, and validates all input. Next to a running node it may see a partially
  * written record.
  */
 import type { FileSystem } from '@ds/storage';
-import { readWholeFile } from '@ds/storage/engine';
+import { readFirstBytes, readWholeFile } from '@ds/storage/engine';
+import { RaftError } from '../errors.ts';
 import type { Configuration } from '../members/configuration.ts';
 import type { LogEntry } from './entry.ts';
 import { isLogName, isSnapshotName } from './log-names.ts';
+import { corrupt, scanSegments } from './log-recovery.ts';
+import { findLogId, rejectVersion1 } from './open-log.ts';
+import { logRules } from './safety-rules.ts';
 import {
   decodeRecord,
   decodeSegmentHeader,
@@ -18,6 +25,7 @@ import {
   recordEnd,
   type SegmentRecord,
 } from './segment-format.ts';
+import { readChunks } from './staged-snapshot.ts';
 
 export interface InspectOptions {
   readonly fileSystem: FileSystem;
@@ -40,18 +48,48 @@ export function* inspect({
     const path = `${directory}/${name}`;
     yield* inspectSegment(path, readWholeFile(fileSystem, path), entries);
   }
+  yield* failureOf(() => checkLog(fileSystem, directory, segments[0]));
   for (const name of files.filter(isSnapshotName)) {
-    yield inspectSnapshot(`${directory}/${name}`, fileSystem);
+    yield* inspectSnapshot(`${directory}/${name}`, fileSystem);
   }
 }
 
-function inspectSnapshot(path: string, fileSystem: FileSystem): string {
-  const bytes = readWholeFile(fileSystem, path);
+function* failureOf(check: () => void): Generator<string> {
+  try {
+    check();
+  } catch (error) {
+    if (!(error instanceof RaftError)) throw error;
+    yield `  ! ${error.code}: ${error.message}`;
+  }
+}
+
+/** Runs the checks of recovery, which can tell corruption from a torn write. */
+function checkLog(fileSystem: FileSystem, directory: string, firstName: string | undefined): void {
+  if (firstName === undefined) {
+    rejectVersion1(fileSystem, directory);
+    const text = `${directory} holds no Raft log; that of a member is in its subdirectory log`;
+    throw new RaftError('RAFT_FORMAT', text, { path: directory });
+  }
+  const logId = findLogId(fileSystem, directory)!;
+  const path = `${directory}/${firstName}`;
+  const identity = identityIn(readFirstBytes(fileSystem, path, HEADER_BYTES));
+  if (identity === undefined) throw corrupt(path, 0, 'its header is invalid');
+  scanSegments({ fileSystem, directory, identity: { ...identity, logId }, rules: logRules });
+}
+
+function* inspectSnapshot(path: string, fileSystem: FileSystem): Generator<string> {
+  const bytes = readFirstBytes(fileSystem, path, HEADER_BYTES);
   const identity = identityIn(bytes);
   const position = identity && decodeSnapshotHeader(bytes, identity, path);
-  if (position === undefined) return `${path}: its header is damaged`;
-  const { index, term } = position;
-  return `${path}: a snapshot up to entry ${index} of term ${term} that waits to be restored`;
+  if (position !== undefined) {
+    const { index, term } = position;
+    yield `${path}: a snapshot up to entry ${index} of term ${term} that waits to be restored`;
+  }
+  yield* failureOf(() => {
+    if (position === undefined) throw corrupt(path, 0, 'its header is invalid');
+    // Reading a chunk verifies its checksum.
+    for (const _ of readChunks(fileSystem, path));
+  });
 }
 
 function* inspectSegment(path: string, bytes: Uint8Array, every: boolean): Generator<string> {

@@ -68,6 +68,10 @@ export interface ReadLog {
   readonly leftovers: readonly string[];
 }
 
+interface ScannedLog extends Omit<ReadLog, 'segments'> {
+  readonly locations: readonly SegmentLocation[];
+}
+
 interface FoundSegment {
   readonly path: string;
   readonly sequence: number;
@@ -82,6 +86,14 @@ interface FoundSegment {
  * @throws {RaftError} `RAFT_CORRUPT`, `RAFT_FORMAT` or `RAFT_WRONG_IDENTITY`.
  */
 export function readLog(options: ReadLogOptions): ReadLog | undefined {
+  const scanned = scanSegments(options);
+  if (scanned === undefined) return undefined;
+  const { locations, ...log } = scanned;
+  return { ...log, segments: openSegments(options.fileSystem, locations) };
+}
+
+/** Like {@link readLog}, but opens no file for writing. */
+export function scanSegments(options: ReadLogOptions): ScannedLog | undefined {
   const { fileSystem, directory, identity, rules } = options;
   const found = findSegments(fileSystem, directory, identity);
   const [first] = found;
@@ -114,7 +126,7 @@ export function readLog(options: ReadLogOptions): ReadLog | undefined {
   }
   if (!index.isComplete) throw corrupt(directory, undefined, 'segments are missing');
   const leftovers = found.slice(locations.length).map(({ path }) => path);
-  return { segments: openSegments(fileSystem, locations), index, synced, torn, leftovers };
+  return { locations, index, synced, torn, leftovers };
 }
 
 /** Start position of the segment after `found[i]`, if it exists and has a valid header. */

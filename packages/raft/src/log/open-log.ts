@@ -102,7 +102,7 @@ export async function openLogWithRules(
  * @throws if the directory holds foreign data: {@link StorageError} `STORAGE_FORMAT`,
  *   {@link RaftError} `RAFT_WRONG_IDENTITY`
  */
-function findLogId(fileSystem: FileSystem, directory: string): number | undefined {
+export function findLogId(fileSystem: FileSystem, directory: string): number | undefined {
   const [logId, other] = logIdsIn(fileSystem, directory);
   if (other !== undefined) {
     const text = `${directory} holds the files of two logs: move one log's files to another directory`;
@@ -117,7 +117,7 @@ function findLogId(fileSystem: FileSystem, directory: string): number | undefine
 }
 
 /** Version 1 named its segments differently, so it is recognized by their first bytes. */
-function rejectVersion1(fileSystem: FileSystem, directory: string): void {
+export function rejectVersion1(fileSystem: FileSystem, directory: string): void {
   for (const name of fileSystem.list(directory)) {
     if (!/^\d{16}\.log$/.test(name)) continue;
     const path = `${directory}/${name}`;

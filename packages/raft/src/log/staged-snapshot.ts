@@ -160,7 +160,7 @@ class FileStage implements SnapshotStage {
 }
 
 /** Yields the state machine's chunks, skipping the first chunk, which is the configuration. */
-function* readChunks(fileSystem: FileSystem, path: string): Generator<Uint8Array> {
+export function* readChunks(fileSystem: FileSystem, path: string): Generator<Uint8Array> {
   const file = fileSystem.open(path, { mode: 'read' });
   try {
     const chunks = readAllChunks(file, path);

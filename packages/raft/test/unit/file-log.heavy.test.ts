@@ -495,3 +495,53 @@ it("inspect prints a log's contents and locates corruption", async () => {
   corruptByte(fileSystem, `log/${name}`, 100);
   expect([...inspect(where)].join('\n')).toContain('its header is damaged');
 });
+
+describe('inspect marks what would stop a node', () => {
+  const marks = (fileSystem: FileSystem, directory = 'log'): string[] =>
+    [...inspect({ fileSystem, directory })].filter((line) => line.startsWith('  ! '));
+
+  async function filled(): Promise<MemoryFileSystem> {
+    const fileSystem = new MemoryFileSystem();
+    const log = await open(fileSystem, { segmentBytes: 4096 });
+    log.write({ entries: [], reset: { index: 0, term: 0, configuration } });
+    for (let index = 1; index <= 20; index += 1)
+      await append(log, entry(index, 1, 'x'.repeat(300)));
+    const stage = log.stageSnapshot({ index: 30, term: 1, configuration });
+    stage.append(bytes('x'.repeat(500)));
+    await stage.finish();
+    await log.close();
+    return fileSystem;
+  }
+
+  it('a changed byte or a missing segment, exactly if recovery rejects it', async () => {
+    const fileSystem = await filled();
+    expect(marks(fileSystem)).toEqual([]);
+    const outcomes = new Set<boolean>();
+    for (const target of segments(fileSystem)) {
+      for (let at = -97; at < 4096; at += 97) {
+        const copy = afterPowerCut(fileSystem, (name, content) => {
+          if (name !== target) return content;
+          return at < 0 ? undefined : content.map((byte, i) => (i === at ? byte ^ 1 : byte));
+        });
+        const isMarked = marks(copy).length > 0;
+        const [opened] = await Promise.allSettled([open(copy)]);
+        expect(isMarked, `${target} at ${at}`).toBe(opened.status === 'rejected');
+        outcomes.add(isMarked);
+      }
+    }
+    expect(outcomes.size).toBe(2);
+  });
+
+  it.each([100, HEADER_BYTES + 400])('a staged snapshot that is corrupt at byte %i', async (at) => {
+    const fileSystem = await filled();
+    const name = fileSystem.list('log').find((each) => each.startsWith('raft-snapshot-'));
+    corruptByte(fileSystem, `log/${name}`, at);
+    expect(marks(fileSystem)).toEqual([expect.stringContaining(`${name} is corrupt`)]);
+  });
+
+  it('a directory without a log', () => {
+    const fileSystem = new MemoryFileSystem();
+    fileSystem.mkdir('member');
+    expect(marks(fileSystem, 'member')).toEqual([expect.stringContaining('holds no Raft log')]);
+  });
+});

@@ -13,7 +13,8 @@ const PROGRAM = (node: string): string => `
   import { runInspect } from '${node}';
   runInspect('usage: example', function* ({ fileSystem, directory, entries }) {
     yield directory + ' ' + entries;
-    yield* fileSystem.list(directory);
+    if (directory === 'damaged') yield* ['  ! corrupt at byte 7', 'the next file'];
+    else yield* fileSystem.list(directory);
   });`;
 
 beforeAll(() => {
@@ -39,6 +40,11 @@ describe('runInspect', () => {
   it('prints its lines', () => {
     const expected = { status: 0, output: `${directory} true\nprogram.mjs\n`, complaint: '' };
     expect(run('inspect', directory, '--entries')).toEqual(expected);
+  });
+
+  it('exits with 1 after a report of damage, and still prints the rest', () => {
+    const output = 'damaged false\n  ! corrupt at byte 7\nthe next file\n';
+    expect(run('inspect', 'damaged')).toEqual({ status: 1, output, complaint: '' });
   });
 
   it.each([[], ['look', 'x'], ['inspect'], ['inspect', 'a', 'b']])(
