@@ -21,7 +21,7 @@ it.skipIf(executablePath === undefined)(
     let sawDeadMember = false;
     await page.exposeFunction('report', () => (sawDeadMember = true));
     await page.addInitScript(
-      `addEventListener('DOMContentLoaded', () => document.querySelector('.card.down') && report())`,
+      `setInterval(() => document.querySelector('.card.down') && report(), 500)`,
     );
     await page.goto(await demo.url());
 

@@ -2,7 +2,9 @@
  * A member's pages in Chromium, with a dead member, a lost object, and hostile keys and values.
  * `DS_SCREENSHOTS` names a directory for a picture of each.
  */
+import { once } from 'node:events';
 import { existsSync } from 'node:fs';
+import { reservePorts } from '@ds/internal/reserve-ports';
 import { chromium, type Page } from 'playwright-core';
 import { expect, it, onTestFinished } from 'vitest';
 import { addWork, loseObject, MARKUP, openSite, PATIENT, TOKEN } from './site.ts';
@@ -58,7 +60,7 @@ it.skipIf(hasNoBrowser)('the pages show faults, and data as text, at any width',
   };
   await expect.poll(load, PATIENT).toMatch(/card down.*<polyline.*<h2>Queues/s);
   // A reload would interrupt the checks.
-  await page.setContent(html.replace(/<meta http-equiv.*>/, ''));
+  await page.setContent(html.replace(/<script.*<\/script>/s, ''));
   expect(await page.locator('.down h3').allInnerTexts()).toEqual(['c']);
   expect(await page.locator('.stores .badge').textContent()).toBe('degraded');
   expect(await page.locator('.problems').textContent()).toContain("'photos' has no intact copy");
@@ -90,4 +92,31 @@ it.skipIf(hasNoBrowser)('the pages show faults, and data as text, at any width',
   await page.getByText('order-1').first().waitFor();
   await expectIntact(page, 'sagas');
   expect(errors).toEqual([]);
+});
+
+it.skipIf(hasNoBrowser)('the status page is marked stale until its member returns', async () => {
+  const [port] = await reservePorts(1);
+  const site = await openSite(['a'], port);
+  onTestFinished(site.close);
+  const browser = await chromium.launch({ executablePath: executablePath! });
+  onTestFinished(() => browser.close());
+  const page = await browser.newPage();
+  page.setDefaultTimeout(PATIENT.timeout);
+  await page.clock.install();
+  await page.goto(site.url);
+  const textAfterReload = async (): Promise<string | null> => {
+    await page.clock.runFor(1_000);
+    return page.locator('body').textContent();
+  };
+
+  site.server.close().closeAllConnections();
+  await expect.poll(textAfterReload, PATIENT).toMatch(/Not updated since.*There are no stores/s);
+  await expectIntact(page, 'stale');
+
+  await site.member.store('orders', { topology: 'single' });
+  await once(site.server.listen(port, '127.0.0.1'), 'listening');
+  await expect.poll(textAfterReload, PATIENT).toContain('orders');
+  expect(await page.locator('#problem').textContent()).toBe('');
+  expect(await page.locator('.stale').count()).toBe(0);
+  await expectIntact(page, 'returned');
 });

@@ -1,7 +1,7 @@
 /** A cluster in memory that holds one of everything, with a member's HTTP interface on loopback. */
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
-import { createServer } from 'node:http';
+import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { fileURLToPath } from 'node:url';
 import { stallFreeClock } from '@ds/internal/stall-free-clock';
@@ -23,6 +23,7 @@ export interface Site {
   /** The one that serves at `url`. */
   readonly member: MemberHandle;
   readonly url: string;
+  readonly server: Server;
   close(): Promise<void>;
 }
 
@@ -31,19 +32,19 @@ interface Output {
   readonly stderr: string;
 }
 
-export async function openSite(names: readonly string[]): Promise<Site> {
+export async function openSite(names: readonly string[], port = 0): Promise<Site> {
   const group = await openMemoryCluster({ members: names, clock: stallFreeClock });
   const member = group.members[names[0]!]!;
   const handler = createAdminHandler(member, { token: ['x'.repeat(32), TOKEN] });
   const server = createServer(handler);
-  await once(server.listen(0, '127.0.0.1'), 'listening');
+  await once(server.listen(port, '127.0.0.1'), 'listening');
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
   const close = async (): Promise<void> => {
     handler.close();
     server.close().closeAllConnections();
     await group.close();
   };
-  return { group, member, url, close };
+  return { group, member, url, server, close };
 }
 
 /** A queue with a dead letter, a topic, and a parked saga, whose worker stays open on `member`. */

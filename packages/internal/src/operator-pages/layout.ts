@@ -23,6 +23,8 @@ button:hover { border-color: var(--accent) }
 button:disabled { opacity: .4; cursor: default }
 button[aria-pressed=true] { background: var(--accent); border-color: var(--accent); color: Canvas }
 #problem { position: sticky; top: 0; margin: 0; background: Canvas }
+.stale > :not(#problem) { opacity: .45 }
+.stale > #problem { z-index: 1; margin-bottom: .5rem; background: inherit; font-weight: 600 }
 #login { margin: 1rem 0 }`;
 
 /** On a phone, shows each row of a table as a block. Its cells take their headings from `data-label`. */
@@ -35,8 +37,9 @@ export const STACKED_ROWS_STYLE = `
   td + td::before { content: attr(data-label); display: block; color: var(--muted); font-size: .8rem }
 }`;
 
-const SIGN_IN = `<p id="problem" class="bad" role="alert"></p>
-<form id="login" hidden>
+const PROBLEM = '<p id="problem" class="bad" role="alert"></p>';
+
+const SIGN_IN = `<form id="login" hidden>
   <label>Token <input id="token" type="password" pattern="[ -~]*" autocomplete="off" required></label>
   <button>Sign in</button>
 </form>`;
@@ -76,6 +79,33 @@ for (;;) {
   await new Promise((resolve) => setTimeout(resolve, 2000));
 }`;
 
+/**
+ * Fetches the page again and replaces its content. A browser's own reload would end on an error page
+ * while the server is down, and never try again.
+ */
+const RELOADING = `<noscript><meta http-equiv="refresh" content="5"></noscript>
+<script type="module">
+let shownAt = new Date();
+for (;;) {
+  await new Promise((resolve) => setTimeout(resolve, 5000));
+  try {
+    const url = location.origin + location.pathname + location.search;
+    const response = await fetch(url, { signal: AbortSignal.timeout(30000) });
+    if (!response.ok) throw new Error('HTTP status ' + response.status);
+    const next = new DOMParser().parseFromString(await response.text(), 'text/html');
+    if (!next.getElementById('problem')) throw new Error('another page answered');
+    document.title = next.title;
+    document.querySelector('style').replaceWith(next.querySelector('style'));
+    document.body.replaceWith(next.body);
+    shownAt = new Date();
+  } catch (error) {
+    document.body.className = 'stale';
+    document.getElementById('problem').textContent =
+      'Not updated since ' + shownAt.toLocaleString() + ' (' + error.message + '). Retrying.';
+  }
+}
+</script>`;
+
 /** All parts are HTML, CSS or code, and are not escaped. */
 interface PageParts {
   readonly title: string;
@@ -85,7 +115,7 @@ interface PageParts {
   readonly body: string;
   /**
    * Must define `refresh`, which is called every two seconds, and can use `byId`, `el`, `time` and
-   * `post`. A page without a script has no sign-in form, and reloads itself.
+   * `post`. A page without a script has no sign-in form, and reloads every five seconds.
    */
   readonly script?: string;
 }
@@ -95,11 +125,12 @@ export function pageOf({ title, heading = title, style, body, script }: PagePart
 <html lang="en">
 <meta charset="utf-8">
 <meta name="viewport" content="width=device-width, initial-scale=1">
-${script ? '' : '<meta http-equiv="refresh" content="5">'}
+${script ? '' : RELOADING}
 <link rel="icon" href="data:,">
 <title>${title}</title>
 <style>${STYLE}${style}</style>
 <h1>${heading}</h1>
+${PROBLEM}
 ${script ? SIGN_IN : ''}
 ${body}
 ${script ? `<script type="module">${FUNCTIONS}${script}${POLLING}</script>` : ''}

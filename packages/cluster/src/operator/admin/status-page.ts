@@ -1,4 +1,4 @@
-/** The status page: names, roles, sizes and counts, but no data. It has no script, and reloads itself. */
+/** The status page: names, roles, sizes and counts, but no data. It reloads itself. */
 import { pageOf, STACKED_ROWS_STYLE } from '@ds/internal/operator-pages';
 import type { MemberOverview, Overview, StoreOverview } from './overview.ts';
 import type { Rates } from './rates.ts';
