@@ -1,6 +1,6 @@
 import { ClusterCache } from '@ds/cache/cluster';
 import { HashRing } from '@ds/hashring';
-import { openRing, type RingView } from '@ds/raft/ring';
+import { openRing, type Ring, type RingView } from '@ds/raft/ring';
 import { DistributedLimiter } from '@ds/ratelimit/distributed';
 import { type NodeEnvironment, World } from '@ds/sim';
 import { describe, expect, it, onTestFinished } from 'vitest';
@@ -181,6 +181,64 @@ describe('openRing', () => {
     await restartFounders({ members: [], directory: 'third' });
     await world.runFor(5_000);
     expect(on('a').ring.view()?.nodes).toHaveLength(founders.length + 2);
+  });
+
+  it.each([
+    ['a', 'and is restarted'],
+    ['c', 'and is restarted'],
+    ['c', 'while it is down'],
+    ['a', 'and keeps running'],
+    ['c', 'and keeps running'],
+  ])('ready() names the cause if %s is removed %s', async (id, how) => {
+    const { world, onProblem } = createWorld();
+    let given = { members, directory: 'first' };
+    const open = ({ self, transport, fileSystem, clock, random }: NodeEnvironment) => {
+      const electionPriority = self === 'a' ? 1 : 0;
+      const ports = { transport, fileSystem, clock, random, onProblem };
+      return openRing({ ...ports, ...given, electionPriority });
+    };
+    const on = (id: string) => world.node<Ring>(id).handle;
+    const readiness = async (): Promise<unknown> => {
+      await world.runFor(100);
+      let outcome: unknown = 'pending';
+      void Promise.allSettled([on(id).ready()]).then(([settled]) => (outcome = settled));
+      await world.runFor(6_000);
+      return outcome;
+    };
+    for (const member of members) world.addNode(member, open);
+    await world.runFor(4_000);
+    if (how === 'while it is down') world.crash(id);
+    void on('b').remove(id);
+    await world.runFor(3_000);
+    if (how === 'and is restarted') world.crash(id);
+    if (how !== 'and keeps running') world.restart(id);
+    const message = expect.stringContaining(`'${id}' was removed from the ring`);
+    expect(await readiness()).toMatchObject({ reason: { code: 'RAFT_WRONG_IDENTITY', message } });
+
+    // The remedy that the error gives.
+    given = { members: [], directory: 'second' };
+    world.crash(id);
+    world.restart(id);
+    expect(await readiness()).toMatchObject({ status: 'fulfilled' });
+  });
+
+  it('ready() keeps waiting on a node that has no majority, or has not been admitted', async () => {
+    const { world, onProblem } = createWorld();
+    const open = ({ transport, fileSystem, clock, random }: NodeEnvironment) =>
+      openRing({ transport, fileSystem, clock, random, onProblem, members, directory: 'ring' });
+    for (const member of members) world.addNode(member, open);
+    await world.runFor(4_000);
+    for (const member of members) world.crash(member);
+    world.restart('a');
+    world.addNode('d', open);
+    await world.runFor(100);
+    let outcomes: unknown;
+    const waits = ['a', 'd'].map((id) => world.node<Ring>(id).handle.ready());
+    void Promise.allSettled(waits).then((settled) => (outcomes = settled));
+    await world.runFor(12_000);
+    world.restart('b');
+    await world.runFor(6_000);
+    expect(outcomes).toMatchObject([{ status: 'fulfilled' }, { status: 'fulfilled' }]);
   });
 
   it('leases that are too short for its view are rejected', async () => {

@@ -64,7 +64,8 @@ export interface Ring extends AsyncDisposable {
   readonly view: RingView;
   /**
    * Resolves with the first confirmed ring in which this node owns keys.
-   * @throws {RaftError} `RAFT_WRONG_IDENTITY` once it has stopped because of a second ring
+   * @throws {RaftError} `RAFT_WRONG_IDENTITY` if this node was removed, or has stopped because of a
+   *   second ring
    */
   ready(options?: WaitOptions): Promise<HashRing>;
   /**
@@ -113,6 +114,8 @@ type RosterMember = RaftMember<RosterCommand, readonly NodeId[], void, RosterSta
 const READY_POLL_MS = 50;
 /** How long a node that is being added waits for a ring before it asks again. */
 const JOIN_TIMEOUT_MS = 5_000;
+/** How long a node must seem removed before `ready` says so. It outlasts an election. */
+const REMOVED_AFTER_MS = 3_000;
 
 class RingNode implements Ring {
   readonly view: RingView;
@@ -126,6 +129,8 @@ class RingNode implements Ring {
   readonly #changing = new Set<string>();
   /** The last refusal that was reported for each such change. */
   readonly #refusals = new Map<string, string>();
+  /** Whether this node still asks to be admitted. */
+  #isJoining = true;
 
   constructor(member: RosterMember, clock: Clock, name: string, options: RingOptions) {
     this.#member = member;
@@ -147,17 +152,21 @@ class RingNode implements Ring {
     });
     void this.#maintain();
     // It ends with an error only when the ring closes.
-    void Promise.allSettled([this.#finishJoining()]);
+    void Promise.allSettled([this.#finishJoining()]).then(() => (this.#isJoining = false));
   }
 
   async ready(options?: WaitOptions): Promise<HashRing> {
     const signal = this.#signalOf('ready', options);
+    let removedMs = 0;
     for (;;) {
       signal.throwIfAborted();
       const ring = this.view();
       if (ring?.nodes.some(({ id }) => id === this.#member.self)) return ring;
+      const status = this.#member.status();
       // A node that has failed will never confirm a ring, and a read says why.
-      if (this.#member.status().state === 'failed') await this.#member.readIndex();
+      if (status.state === 'failed') await this.#member.readIndex();
+      removedMs = !this.#isJoining && seemsRemoved(status) ? removedMs + READY_POLL_MS : 0;
+      if (removedMs >= REMOVED_AFTER_MS) throw removedError(status.self);
       await sleep(this.#clock, READY_POLL_MS, signal);
     }
   }
@@ -309,4 +318,19 @@ class RingNode implements Ring {
     const warn = (text: string): void => console.warn(`@ds/raft: ${this.#member.self}: ${text}`);
     invokeSafely('@ds/raft: onProblem', this.#options.onProblem ?? warn, problem);
   }
+}
+
+/**
+ * The leader stops replicating to a removed node, so either its own log or only a peer shows the
+ * removal. A log that lags behind the node's admission looks the same, but then a leader makes contact.
+ */
+function seemsRemoved({ self, members, leader, removedBy }: RaftStatus): boolean {
+  return leader === undefined && (!members.includes(self) || removedBy !== undefined);
+}
+
+function removedError(self: NodeId): RaftError {
+  const text =
+    `'${self}' was removed from the ring, or was stopped before it had joined. To join again, close ` +
+    'it, empty its directory, and pass members: []';
+  return new RaftError('RAFT_WRONG_IDENTITY', text);
 }
