@@ -99,6 +99,8 @@ it('a member on an empty volume is replaced by its name, and only by the operato
   world.crash('c', { disk: 'lost' });
   world.restart('c');
   await world.runFor(1_000);
+  const advice = await new Operator(cluster, 'c').problems();
+  expect(advice.join()).toContain('and then `ds-cluster members add c`');
   await operator.run('remove-member', { member: 'c', wait: false });
   for (const id of ['a', 'b']) {
     world.crash(id);
@@ -110,6 +112,36 @@ it('a member on an empty volume is replaced by its name, and only by the operato
   await world.runFor(5_000);
   expect(await operator.problems()).toEqual([]);
   for (const name of names) await expectServing(cluster, 'c', name);
+});
+
+it('status names only commands that work while most members are on empty volumes', async () => {
+  await using cluster = new SimulatedCluster();
+  const { world } = cluster;
+  const adviceAt = async (id: string) => (await new Operator(cluster, id).problems()).join('\n');
+  const LIBRARY_CALLS = /forceNewCluster|setReplicas|promote\(\)/;
+  await fill(cluster, await cluster.member('a'), 'raft', 'semi');
+  for (const id of ['b', 'c']) world.crash(id, { disk: 'lost' });
+  for (const id of ['b', 'c']) world.restart(id);
+  await world.runFor(12_000);
+  const [atSurvivor, atEmpty] = [await adviceAt('a'), await adviceAt('b')];
+  expect(atSurvivor).toContain('at this member, stop it and run `ds-cluster force-new-cluster`');
+  expect(atSurvivor).not.toContain('members add');
+  expect(atEmpty).toContain('at a member that still has its data');
+  expect(atEmpty).not.toContain('at this member');
+  expect(atSurvivor + atEmpty).not.toMatch(LIBRARY_CALLS);
+
+  world.crash('a', { disk: 'process' });
+  world.restart('a', async (environment) => {
+    const survivor = { name: 'simulated', directory: 'data', self: 'a' };
+    await forceNewClusterOn(environment.fileSystem, survivor, environment.random);
+    return cluster.opener({})(environment);
+  });
+  await world.runFor(12_000);
+  const afterwards = await adviceAt('a');
+  expect(afterwards).toContain('`ds-cluster promote raft a --force`');
+  expect(afterwards).toContain("raft: shard 0 on 'b' may lack data");
+  expect(afterwards).not.toMatch(LIBRARY_CALLS);
+  expect(afterwards).not.toContain('force-new-cluster');
 });
 
 describe.each([

@@ -1,5 +1,6 @@
 /** What probes, the status page and `ds-cluster status` say about a member and its cluster. */
 import { type Clock, deadline } from '@ds/clock';
+import type { RaftStatus } from '@ds/raft';
 import type { Cluster, ClusterProblem } from '../../interfaces/cluster.ts';
 import type { StoresStatus } from '../../interfaces/store.ts';
 import { storeHostOf } from '../../stores/lazy-stores.ts';
@@ -44,24 +45,45 @@ export async function whyNotReady(cluster: Cluster, clock: Clock): Promise<strin
   }
 }
 
-/** Completes an alert about a member on a new or restored disk with the commands that replace it. */
-export function withCommands(alert: string, cluster: Cluster): string {
-  const { self, problems = [] } = cluster.status().raft;
-  const problem = problems.find(({ kind, message }) => kind === 'stale-data' && message === alert);
-  if (problem === undefined) return alert;
-  const member = problem.node ?? self;
-  const remove = `\`ds-cluster members remove ${member} --no-wait\``;
-  const add = `\`ds-cluster members add ${member}\``;
-  return `${alert}. To replace '${member}', keep it running on an empty directory, and at another member's endpoint run ${remove} and then ${add}`;
+const FORCE = '`ds-cluster force-new-cluster`';
+
+/** The disaster recovery of docs/operations.md. A member without data cannot be the survivor. */
+function lastResortAt({ self, lastIndex, problems = [] }: RaftStatus): string {
+  const isStale = problems.some(({ kind, node = self }) => kind === 'stale-data' && node === self);
+  const survivor = isStale || lastIndex === 0 ? 'a member that still has its data' : 'this member';
+  return `run \`ds-cluster backup FILE --allow-stale\` at ${survivor}, stop it and run ${FORCE}`;
 }
 
-function describeMissingQuorum({ members }: StoresStatus): string {
+/**
+ * Restates an alert of `@ds/raft` for an operator. That package advises calls of its own API, and
+ * to remove a member even if no majority is left to commit the removal.
+ */
+export function withCommands(alert: string, cluster: Cluster): string {
+  const { raft } = cluster.status();
+  const stale = (raft.problems ?? []).filter(({ kind }) => kind === 'stale-data');
+  const problem = stale.find(({ message }) => message === alert);
+  if (problem === undefined) return alert.replace('run forceNewCluster', `run ${FORCE}`);
+  const member = problem.node ?? raft.self;
+  const cause = `'${member}' has another disk than the cluster has recorded: a new one, or an older copy`;
+  const remove = `\`ds-cluster members remove ${member} --no-wait\``;
+  const add = `\`ds-cluster members add ${member}\``;
+  const replace = `To replace '${member}', keep it running on an empty directory, and at another member's endpoint run ${remove} and then ${add}`;
+  // A member on the wrong disk cannot tell which disks the others have.
+  if (member === raft.self) {
+    return `${cause}. ${replace}. If most voters have lost their data, instead ${lastResortAt(raft)}`;
+  }
+  const { voters } = raft.configuration;
+  const intact = voters.filter((id) => !stale.some(({ node }) => node === id));
+  if (intact.length > voters.length / 2) return `${cause}. ${replace}`;
+  return `${cause}. Reattach its disk, or keep it running on an empty directory: it then joins automatically after ${FORCE}`;
+}
+
+function describeMissingQuorum({ members }: StoresStatus, raft: RaftStatus): string {
   const voters = members.filter(({ isVoter }) => isVoter);
   const reachable = voters.filter(({ isReachable }) => isReachable);
-  const lastResort =
-    'run `ds-cluster backup FILE --allow-stale`, stop this member and run `ds-cluster force-new-cluster`';
+  const lastResort = lastResortAt(raft);
   if (reachable.length <= voters.length / 2) {
-    return `cannot reach a majority of the voters; start them or, if they are lost, ${lastResort}`;
+    return `cannot reach a majority of the voters, which every change of members or stores needs first; start them or, if they are lost, ${lastResort}`;
   }
   return `a majority of the voters is up, but did not confirm a read within ${QUORUM_MS} ms; check their disk space, load and connections. Only if most voters have lost their data, ${lastResort}`;
 }
@@ -110,7 +132,7 @@ export async function reportOf(
   } catch (error) {
     signal.throwIfAborted();
     if (!limit.signal.aborted) throw error;
-    problems.push(`${cluster.self}: ${describeMissingQuorum(status)}`);
+    problems.push(`${cluster.self}: ${describeMissingQuorum(status, cluster.status().raft)}`);
   }
   const { self, leader = null } = cluster.status();
   problems.push(...problemsOfMember(cluster));

@@ -71,7 +71,7 @@ export async function surveyOf(host: StoreHost, signal: AbortSignal): Promise<Su
     const problems = [
       ...(store.isReady ? describeDiagnoses(own) : [creationProblem(host, store)]),
       ...(host.moves.unplanned().includes(store.name) ? [plannerProblem(host)] : []),
-      ...problemsOf(store, replicas, layout, (member) => reports.has(member)),
+      ...problemsOf(store, replicas, layout, own, (member) => reports.has(member)),
       ...grantProblemsOf(host.parts.access.tokens.all(), store),
     ];
     return { ...infoOf(store), replicas, problems };
@@ -129,6 +129,7 @@ function problemsOf(
   { name, definition, shards, alteration }: StoreRecord,
   replicas: readonly ReplicaStatus[],
   layout: Layout,
+  diagnoses: readonly Diagnosis[],
   hasAnswered: (member: string) => boolean,
 ): string[] {
   const problems: string[] = [];
@@ -162,7 +163,15 @@ function problemsOf(
       );
     }
     const engine = role === 'failed' ? own.find(({ kind }) => kind === 'engine-failed') : undefined;
-    for (const { kind, message, remedy } of own.filter((problem) => problem !== engine)) {
+    for (const { kind, node, message, remedy } of own.filter((problem) => problem !== engine)) {
+      if (kind === 'stale-data') {
+        // Raft's message contains advice too.
+        const cause = ['raft', 'single'].includes(definition.topology)
+          ? `shard ${shard} on '${node ?? member}' may lack data, as on a new or restored disk`
+          : `${where}: ${message}`;
+        problems.push(`${cause}; ${staleDataRemedy(shard, node ?? member, diagnoses)}`);
+        continue;
+      }
       const command =
         kind === 'lost-writes' ? ` (\`ds-cluster lost-writes ${name}\`, then --clear)` : '';
       problems.push(`${where}: ${message}; ${remedy}${command}`);
@@ -171,5 +180,17 @@ function problemsOf(
     const cause = error ?? engine?.message ?? 'see its alerts';
     problems.push(`${where} has failed (${cause}); fix the cause, or rebuild it`);
   }
-  return problems;
+  // A stale replica is reported by each of its peers too.
+  return [...new Set(problems)];
+}
+
+/**
+ * The replica's own report advises calls of its topology's API. Those do not apply in a cluster, where
+ * `forceNewCluster` would even reset the control plane instead of the shard.
+ */
+function staleDataRemedy(shard: number, member: string, all: readonly Diagnosis[]): string {
+  const isUnavailable = all.some((each) => each.shard === shard && each.isUnavailable);
+  return isUnavailable
+    ? 'first make the shard serve again'
+    : `unless it catches up, replace the member '${member}'`;
 }
