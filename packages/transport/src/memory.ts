@@ -209,12 +209,15 @@ class Inbox {
   }
 
   #deliverUpTo(last: Burst): void {
-    for (const burst of this.#bursts.splice(0, this.#bursts.indexOf(last) + 1)) {
-      burst.timer.cancel();
+    // A handler may deliver or discard `last`, by advancing a manual clock or closing the last node.
+    while (this.#bursts.includes(last)) {
+      const burst = this.#bursts.shift()!;
+      if (burst !== last) burst.timer.cancel();
       if (this.#gathering === burst) this.#gathering = undefined;
       for (const { link, channel, message, bytes } of burst.envelopes) {
         link.deliver(channel, message, bytes);
       }
+      if (burst === last) return;
     }
   }
 }

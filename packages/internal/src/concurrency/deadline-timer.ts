@@ -35,10 +35,13 @@ export class DeadlineTimer {
 
   /** Schedules `expire` for the monotonic time `deadlineMs`, unless it is scheduled earlier. */
   set(deadlineMs: number): void {
-    if (deadlineMs >= this.#deadlineMs) {
-      this.#timer?.check();
-      return;
-    }
+    if (deadlineMs >= this.#deadlineMs) this.#timer?.check();
+    else this.setUnchecked(deadlineMs);
+  }
+
+  /** Like {@link set}, for a hot path that reads the clock elsewhere and calls {@link check} there. */
+  setUnchecked(deadlineMs: number): void {
+    if (deadlineMs >= this.#deadlineMs) return;
     this.#timer?.cancel();
     this.#deadlineMs = deadlineMs;
     const leftMs = deadlineMs - this.#clock.monotonic();
@@ -47,6 +50,11 @@ export class DeadlineTimer {
       this.#deadlineMs = Number.POSITIVE_INFINITY;
       this.set(this.#expire(this.#clock.monotonic()));
     });
+  }
+
+  /** Replaces the armed timer if it is overdue at `nowMs`, which the caller has just read. */
+  check(nowMs: number): void {
+    this.#timer?.check(nowMs);
   }
 
   /** Disarms the timer until the next {@link set}, so that it cannot keep the process alive. */

@@ -47,10 +47,13 @@ export class SharedTimer {
     this.#original = clock.setTimer(delayMs, this.#fire);
   }
 
-  /** Sets a backup if the timer may be lost. */
-  check(): this {
+  /**
+   * Sets a backup if the timer may be lost.
+   * @param readMs the clock's monotonic time, if the caller has just read it
+   */
+  check(readMs?: number): this {
     if (!this.#isPending) return this;
-    const nowMs = this.#clock.monotonic?.() ?? 0;
+    const nowMs = readMs ?? this.#clock.monotonic?.() ?? 0;
     // Time runs backwards when a test replaces the clock, which also drops the timers.
     const isReplaced = nowMs < this.#setAtMs;
     if (!isReplaced && nowMs < this.#dueMs + OVERDUE_MS) return this;

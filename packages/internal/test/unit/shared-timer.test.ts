@@ -62,6 +62,23 @@ describe('a shared timer', () => {
     expect(fired).toEqual([100]);
   });
 
+  it("recovers a deadline's lost timer from the caller's reading of the clock", () => {
+    const host = new Host();
+    const expired: number[] = [];
+    const deadlines = new DeadlineTimer(host, (nowMs) => {
+      expired.push(nowMs);
+      return Number.POSITIVE_INFINITY;
+    });
+    deadlines.setUnchecked(100);
+    host.timers.clear();
+    host.runUntil(400);
+    deadlines.setUnchecked(600);
+    host.runUntil(500);
+    deadlines.check(500);
+    host.runUntil(500);
+    expect(expired).toEqual([500]);
+  });
+
   it('lets a later deadline recover the lost timer of an earlier one', () => {
     const host = new Host();
     const expired: number[] = [];

@@ -385,7 +385,17 @@ export class RaftDriver {
     if (message.kind === 'heartbeat') this.#pacer.hurry();
     const loss = detectRollback(message, this.#localLog);
     if (loss !== undefined) this.#fail(loss, { kind: 'stale-data' });
-    else this.step({ kind: 'message', from, message, nowMs: this.#clock.monotonic() });
+    else this.step({ kind: 'message', from, message, nowMs: this.#readClock() });
+  }
+
+  /**
+   * The time of a message, a proposal or a read. The same reading detects a timer that the host has
+   * dropped, which spares each of a commit's flushes a reading of its own.
+   */
+  #readClock(): number {
+    const nowMs = this.#clock.monotonic();
+    this.#timer.check(nowMs);
+    return nowMs;
   }
 
   /** Feeds an event to the core and schedules a flush. Returns false if the node has stopped. */
@@ -428,7 +438,7 @@ export class RaftDriver {
       this.#isHoldOver = false;
       if (!isHolding) this.#proposeGathered();
       if (this.#reads.hasGathered) {
-        const nowMs = this.#clock.monotonic();
+        const nowMs = this.#readClock();
         this.core.step({ kind: 'read', id: this.#reads.takeGathered(nowMs), nowMs });
       }
       const mayApply = this.#pacer.mayApply(this.#isApplyAwaited);
@@ -440,7 +450,7 @@ export class RaftDriver {
       this.#handleStateChange();
       if (this.#conditions.size > 0) this.#conditions.check();
       if (this.#state === 'open') {
-        this.#timer.set(Math.min(this.core.deadline, this.#pacer.deadline));
+        this.#timer.setUnchecked(Math.min(this.core.deadline, this.#pacer.deadline));
       }
     } catch (error) {
       this.#fail(error);
@@ -465,7 +475,7 @@ export class RaftDriver {
   #proposeGathered(): void {
     const proposals = this.#proposals.takeGathered();
     if (proposals.length === 0) return;
-    this.core.step({ kind: 'propose', proposals, nowMs: this.#clock.monotonic() });
+    this.core.step({ kind: 'propose', proposals, nowMs: this.#readClock() });
   }
 
   /** After a host suspend, voids the read lease and the freshness of earlier reads. */

@@ -53,8 +53,9 @@ export function quorumIndex(
 
 function majorityIndex(voters: readonly NodeId[], acknowledged: (voter: NodeId) => number): number {
   if (voters.length === 0) return Number.POSITIVE_INFINITY;
-  scratch.length = 0;
-  for (const voter of voters) scratch.push(acknowledged(voter));
+  // Emptying the array would free its storage.
+  if (scratch.length > voters.length) scratch.length = voters.length;
+  for (let i = 0; i < voters.length; i += 1) scratch[i] = acknowledged(voters[i]!);
   return reachedByMajority(scratch);
 }
 

@@ -71,8 +71,9 @@ export class WriteSet implements Transaction, SessionRecords {
   /** Deletes of the sessions and results that the store holds. */
   readonly #sessionDeletes: KeyChange[] = [];
   /** The results that this batch has cached and not discarded, by session and sequence. */
-  readonly #newAnswers = new Map<number, Map<number, Answer>>();
-  readonly #changedSessions = new Map<number, Session>();
+  #newAnswers: Map<number, Map<number, Answer>> | undefined;
+  /** Both maps are created on first use, because many batches use no session. */
+  #changedSessions: Map<number, Session> | undefined;
   #open = true;
 
   constructor(store: Reader, limits: RecordLimits, values: ValueArena = new ValueArena()) {
@@ -132,22 +133,24 @@ export class WriteSet implements Transaction, SessionRecords {
 
   /** Stores the state that `session` has at the end of the batch. */
   putSession(id: number, session: Session): void {
+    this.#changedSessions ??= new Map();
     this.#changedSessions.set(id, session);
   }
 
   deleteSession(id: number): void {
-    this.#changedSessions.delete(id);
+    this.#changedSessions?.delete(id);
     this.#sessionDeletes.push({ type: 'delete', key: u64Key(SPACE.session, id) });
   }
 
   putAnswer(id: number, sequence: number, answer: Answer): void {
+    this.#newAnswers ??= new Map();
     const answers = this.#newAnswers.get(id);
     if (answers === undefined) this.#newAnswers.set(id, new Map().set(sequence, answer));
     else answers.set(sequence, answer);
   }
 
   deleteAnswer(id: number, sequence: number, answer: Answer): void {
-    if (this.#newAnswers.get(id)?.delete(sequence)) return;
+    if (this.#newAnswers?.get(id)?.delete(sequence)) return;
     this.#sessionDeletes.push({ type: 'delete', key: answerKey(id, sequence, answer) });
   }
 
@@ -162,11 +165,11 @@ export class WriteSet implements Transaction, SessionRecords {
 
   operations(): KeyChange[] {
     const operations = this.#sessionDeletes.concat(this.#pending.operations());
-    this.#changedSessions.forEach(({ lastUsed, acknowledged }, id) => {
+    this.#changedSessions?.forEach(({ lastUsed, acknowledged }, id) => {
       const value = u64Pair(lastUsed, acknowledged);
       operations.push({ type: 'put', key: u64Key(SPACE.session, id), value });
     });
-    this.#newAnswers.forEach((answers, id) => {
+    this.#newAnswers?.forEach((answers, id) => {
       answers.forEach((answer, sequence) => {
         const value = answer === 'refused' ? NOTHING : answer;
         operations.push({ type: 'put', key: answerKey(id, sequence, answer), value });
