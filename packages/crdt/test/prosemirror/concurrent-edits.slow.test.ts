@@ -231,6 +231,17 @@ describe('content that an editor wrote', () => {
     expect(ann.shown).toBe('p("a") p("b") p("c")');
   });
 
+  it('stores block delimiters in the text of a draft as U+FFFD', () => {
+    const { document } = new User(1);
+    document.change(({ body }) => {
+      body.push({ type: 'p', text: 'a\uFDD0b' }, { type: 'p' });
+      body.at(0).text.insert(3, '\uFDD1c');
+      body.at(1).text.set('\uFDD2');
+    });
+    const texts = document.value.body.map(({ text }) => text[0]?.text);
+    expect(texts).toEqual(['a\uFFFDb\uFFFDc', '\uFFFD']);
+  });
+
   it('has anchors that follow a split, and reports changes at its field', async () => {
     const [ann] = await start([p('a'), p('bcd')]);
     const anchor = anchorAt(ann.document, ['body', 1, 'text'], 2);

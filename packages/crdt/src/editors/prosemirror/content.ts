@@ -25,6 +25,7 @@ import { blockAnchors } from './anchors.ts';
 import type { Entry } from './block-tree.ts';
 import { Blocks } from './blocks-draft.ts';
 import { type ContentFields, Layout } from './layout.ts';
+import { withoutDelimiters } from './leaf-text.ts';
 import { appendSpan, NODE_MARK } from './sequence.ts';
 import { SequenceWriter } from './sequence-writer.ts';
 
@@ -75,7 +76,7 @@ export function content(
     marks[name] = spec.inclusive === false ? 'none' : 'expand';
   }
   const attrs = map(lww<Plain>(null));
-  const blocks = tree({ type: '', attrs, text: unread(richText(marks)) });
+  const blocks = tree({ type: '', attrs, text: unread(withoutDelimiters(richText(marks))) });
   const expansions = new Map(Object.entries(marks));
   const textType = Object.values(schema.nodes).find((each) => each.isTextblock)?.name ?? '';
   return {
