@@ -508,7 +508,7 @@ function pacer(attempt: Attempt): (bytes: number) => Promise<void> {
 
 export function checkMovable(map: ShardMap): void {
   if (!map.fixed) return;
-  const message = `the map of '${map.name}' is fixed, because its shards are too weak for moves; use shards with linearizable reads, conditions, atomic batches and writes that survive failover`;
+  const message = `the map of '${map.name}' is fixed, because its shards are too weak for moves; use shards with linearizable reads, conditions and atomic batches`;
   throw new KvError('KV_UNSUPPORTED', message);
 }
 
