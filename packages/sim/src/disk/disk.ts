@@ -9,7 +9,7 @@
  * crash invalidates all earlier file systems, files and locks. Syncing a directory also makes the
  * existence of that directory and its ancestors durable.
  */
-import { checkFunctions } from '@ds/internal';
+import { argument, checkFunctions, oneOf } from '@ds/internal';
 import type { FileSystem } from '@ds/storage';
 import { drawChance, drawInteger, drawOne, type Random } from '../kernel/random.ts';
 import { drawLatency } from '../network/latency.ts';
@@ -153,6 +153,7 @@ export class SimDisk implements Device {
    * with an empty one.
    */
   crash(loss: Loss = 'random'): void {
+    argument('crash: the loss', loss, oneOf('random', 'none', 'process', 'lost'));
     this.#crashes += 1;
     this.#onCrash?.(loss);
     if (loss === 'lost') this.#root = new DirectoryImage();

@@ -423,6 +423,13 @@ describe('an error names the seed, the node, the time and the cause', () => {
 });
 
 describe('stopping', () => {
+  it('rejects a misspelt kind of crash instead of cutting the power', () => {
+    const world = new World({ seed: 1 });
+    const node = world.addNode('a', () => {});
+    expect(() => world.crash('a', { disk: 'proces' as never })).toThrow(RangeError);
+    expect(node.state).toBe('running');
+  });
+
   it('awaits stop() in virtual time, and peers detect it promptly', async () => {
     const world = new World({ seed: 1 });
     let stopped = 0;
