@@ -20,7 +20,7 @@ interface Flags {
 }
 
 const program = createProgram('ds-migrate', DESCRIPTION)
-  .argument('<directory>', 'for a cluster, it must contain the directories of all members')
+  .argument('<directory>', 'for a Raft member, it must contain both the log and the store')
   .option('--dry-run', 'list what would be converted, and change nothing')
   .addOption(
     new Option(
