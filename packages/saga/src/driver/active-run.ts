@@ -298,7 +298,9 @@ export class ActiveRun<Tx> implements AttemptListener {
     const limit = maxAttempts(action, core.isPastPivot, this.#deps.index.isAsynchronous);
     // A step that allows a single attempt is never repeated, whichever saga caused the crash.
     const isAtMostOnce = limit === 1 && node.kind === 'step';
-    if (attempts > 0 && attempts - (isAtMostOnce ? 0 : core.excused(action)) >= limit) {
+    if (this.#wouldOvertakeStuckStep(core, action)) {
+      this.#enqueueIfOwner(() => this.#stuck(step, node.timeoutMs));
+    } else if (attempts > 0 && attempts - (isAtMostOnce ? 0 : core.excused(action)) >= limit) {
       const error = new Error(`the program ended while it ran, after ${attempts} attempts`);
       this.#enqueueIfOwner(() => this.#failure(step, error));
     } else if (node.kind === 'transaction') {
@@ -308,6 +310,16 @@ export class ActiveRun<Tx> implements AttemptListener {
       this.#attempts.set(key, attempt);
       void attempt.call(core);
     }
+  }
+
+  /**
+   * Whether this compensation is due because another branch has failed, while its own step is stuck
+   * and may yet take effect. A caller who skips that step or cancels the saga accepts this risk.
+   */
+  #wouldOvertakeStuckStep(core: RunCore, { do: what, step }: Effect): boolean {
+    if (what !== 'compensate' || core.cause?.name === 'Cancelled') return false;
+    const isRunning = this.#attempts.has(keyOf(core.round, { do: 'run', step }));
+    return isRunning && core.steps.get(step)?.status === 'failed';
   }
 
   /**

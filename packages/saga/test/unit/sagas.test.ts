@@ -333,6 +333,39 @@ describe('a saga', () => {
     expect(error.message).toMatch(/slow.*still runs/);
   });
 
+  it('does not compensate a stuck step when a parallel branch fails', async () => {
+    const calls: string[] = [];
+    let finish = (): void => {};
+    let refuse = (_: Error): void => {};
+    const definition = saga('a').parallel({
+      left: (branch) =>
+        branch.step('slow', {
+          timeoutMs: 1_000,
+          run: () => new Promise<void>((done) => (finish = done)).then(() => calls.push('ran')),
+          compensate: () => calls.push('compensated'),
+        }),
+      right: (branch) =>
+        branch.step('refused', {
+          run: () => new Promise<void>((_, reject) => (refuse = reject)),
+          compensate: null,
+        }),
+    });
+    const place = new Fixture({ sagas: [definition] });
+    const sagas = await place.open();
+    const run = await place.until(sagas.start(definition, 'a1'));
+    await place.clock.run(3_000);
+    refuse(new NonRetryableError('no'));
+    await place.clock.run(1_000);
+    expect(calls).toEqual([]);
+    expect((await errorOf(place.until(run.result()))).message).toMatch(/slow.*still runs/);
+
+    finish();
+    await place.clock.run(0);
+    await place.until(sagas.retry('a1'));
+    expect((await errorOf(place.until(run.result()))).code).toBe('SAGA_COMPENSATED');
+    expect(calls).toEqual(['ran', 'compensated']);
+  });
+
   it('is removed with all its data after the retention period', async () => {
     const definition = saga('a').transaction('one', { run: () => 'kept', compensate: null });
     const place = new Fixture({ sagas: [definition], retentionMs: 60_000 });
