@@ -25,6 +25,17 @@ describe('records of a file', () => {
     }
   });
 
+  it.each(['People\n', 'People,\n\n'])(
+    'CSV: the spaces of a header below the title %j belong to the delimiter',
+    async (title) => {
+      const text = `${title}id, name\n1, "Zoë, B."\n`;
+      for (const length of [1, text.length]) {
+        const records = await read(text, { format: 'csv', key: 'id' }, length);
+        expect(records).toEqual([{ id: '1', name: 'Zoë, B.' }]);
+      }
+    },
+  );
+
   it('TSV: quotes are characters like any other, columns may be given', async () => {
     const text = 'x"y\t2\na\tb\r\n';
     const expected = [

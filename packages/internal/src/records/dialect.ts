@@ -46,7 +46,8 @@ export function detectDialect(
   let likeliest = { dialect: candidates[0]!, width: 0 };
   let earliest: Dialect | undefined;
   for (const candidate of candidates) {
-    const dialect = options.columns === undefined ? withSpaces(head, candidate) : candidate;
+    const dialect =
+      options.columns === undefined ? withSpaces(head, candidate, options) : candidate;
     const rows = probe(head, dialect);
     const start = startOf(rows, options);
     const leadingRows = dialect.leadingRows + (start ?? Number.POSITIVE_INFINITY);
@@ -87,13 +88,14 @@ function endsRowsWithCarriageReturn(head: string): boolean {
   return /^[^\r\n]*\r(?!\n)/.test(withoutQuotedFields);
 }
 
-/** Treats a space after the delimiter as part of it if the first row always has one: `id, name`. */
-function withSpaces(head: string, dialect: Dialect): Dialect {
+/** Treats a space after the delimiter as part of it if the header always has one: `id, name`. */
+function withSpaces(head: string, dialect: Dialect, options: RecordsOptions): Dialect {
   const [delimiter] = dialect.delimiters as [string];
-  const widthWith = (delimiters: string[]): number =>
-    probe(head, { ...dialect, delimiters }).find((row) => countFilled(row) > 0)?.length ?? 0;
-  const width = widthWith([`${delimiter} `]);
-  const isSpaced = delimiter !== '\t' && width > 1 && width === widthWith([delimiter]);
+  const rows = probe(head, dialect);
+  const spaced = probe(head, { ...dialect, delimiters: [`${delimiter} `] });
+  const header = startOf(spaced, options) ?? rows.findIndex((row) => countFilled(row) > 0);
+  const width = spaced[header]?.length ?? 0;
+  const isSpaced = delimiter !== '\t' && width > 1 && width === rows[header]?.length;
   return isSpaced ? { ...dialect, delimiters: [`${delimiter} `, delimiter] } : dialect;
 }
 
