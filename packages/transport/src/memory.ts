@@ -161,6 +161,8 @@ interface Envelope {
 interface Burst {
   readonly envelopes: Envelope[];
   readonly timer: SharedTimer;
+  readonly sequence: number;
+  next: Burst | undefined;
 }
 
 /**
@@ -172,7 +174,10 @@ interface Burst {
 class Inbox {
   readonly #clock: Clock;
   readonly #latencyMs: number;
-  readonly #bursts: Burst[] = [];
+  /** The ends of the list of undelivered bursts. */
+  #oldest: Burst | undefined;
+  #newest: Burst | undefined;
+  #sequence = 0;
   #gathering: Burst | undefined;
 
   constructor(clock: Clock, latencyMs: number) {
@@ -187,8 +192,9 @@ class Inbox {
   }
 
   cancel(): void {
-    for (const { timer } of this.#bursts) timer.cancel();
-    this.#bursts.length = 0;
+    for (; this.#oldest !== undefined; this.#oldest = this.#oldest.next)
+      this.#oldest.timer.cancel();
+    this.#newest = undefined;
     this.#gathering = undefined;
   }
 
@@ -198,8 +204,10 @@ class Inbox {
     // trace, because the other messages have nothing to do with it.
     const fire = (): void => runUntraced(() => this.#deliverUpTo(burst));
     const timer = new SharedTimer(this.#clock, this.#latencyMs, fire);
-    const burst: Burst = { envelopes: [], timer };
-    this.#bursts.push(burst);
+    const burst: Burst = { envelopes: [], timer, sequence: this.#sequence++, next: undefined };
+    if (this.#newest === undefined) this.#oldest = burst;
+    else this.#newest.next = burst;
+    this.#newest = burst;
     if (this.#latencyMs > 0) {
       this.#clock.setTimer(0, () => {
         if (this.#gathering === burst) this.#gathering = undefined;
@@ -210,14 +218,15 @@ class Inbox {
 
   #deliverUpTo(last: Burst): void {
     // A handler may deliver or discard `last`, by advancing a manual clock or closing the last node.
-    while (this.#bursts.includes(last)) {
-      const burst = this.#bursts.shift()!;
+    while (this.#oldest !== undefined && this.#oldest.sequence <= last.sequence) {
+      const burst = this.#oldest;
+      this.#oldest = burst.next;
+      if (burst === this.#newest) this.#newest = undefined;
       if (burst !== last) burst.timer.cancel();
       if (this.#gathering === burst) this.#gathering = undefined;
       for (const { link, channel, message, bytes } of burst.envelopes) {
         link.deliver(channel, message, bytes);
       }
-      if (burst === last) return;
     }
   }
 }

@@ -48,7 +48,8 @@ export function receivePersisted(
   const { pendingWrites } = raft;
   let done: WriteRecord | undefined;
   while (pendingWrites.length > 0 && pendingWrites[0]!.sequence <= sequence) {
-    done = pendingWrites.shift();
+    // A `shift` that empties the array frees its storage, which the next write would allocate again.
+    done = pendingWrites.length === 1 ? pendingWrites.pop() : pendingWrites.shift();
   }
   if (done === undefined) return;
   invariant(

@@ -69,10 +69,10 @@ export class WriteSet implements Transaction, SessionRecords {
   readonly #limits: RecordLimits;
   readonly #values: ValueArena;
   /** Deletes of the sessions and results that the store holds. */
-  readonly #sessionDeletes: KeyChange[] = [];
+  #sessionDeletes: KeyChange[] | undefined;
   /** The results that this batch has cached and not discarded, by session and sequence. */
   #newAnswers: Map<number, Map<number, Answer>> | undefined;
-  /** Both maps are created on first use, because many batches use no session. */
+  /** These three are created on first use, because many batches use no session. */
   #changedSessions: Map<number, Session> | undefined;
   #open = true;
 
@@ -139,6 +139,7 @@ export class WriteSet implements Transaction, SessionRecords {
 
   deleteSession(id: number): void {
     this.#changedSessions?.delete(id);
+    this.#sessionDeletes ??= [];
     this.#sessionDeletes.push({ type: 'delete', key: u64Key(SPACE.session, id) });
   }
 
@@ -151,6 +152,7 @@ export class WriteSet implements Transaction, SessionRecords {
 
   deleteAnswer(id: number, sequence: number, answer: Answer): void {
     if (this.#newAnswers?.get(id)?.delete(sequence)) return;
+    this.#sessionDeletes ??= [];
     this.#sessionDeletes.push({ type: 'delete', key: answerKey(id, sequence, answer) });
   }
 
@@ -164,7 +166,8 @@ export class WriteSet implements Transaction, SessionRecords {
   }
 
   operations(): KeyChange[] {
-    const operations = this.#sessionDeletes.concat(this.#pending.operations());
+    const changes = this.#pending.operations();
+    const operations = this.#sessionDeletes?.concat(changes) ?? changes;
     this.#changedSessions?.forEach(({ lastUsed, acknowledged }, id) => {
       const value = u64Pair(lastUsed, acknowledged);
       operations.push({ type: 'put', key: u64Key(SPACE.session, id), value });

@@ -44,6 +44,32 @@ describe('the in-memory network', () => {
     expect(received).toEqual([1, 3]);
   });
 
+  it('delivers the messages of a lost timer in order, before later ones', () => {
+    const clock = new ManualClock();
+    const lossy = {
+      now: () => clock.now(),
+      monotonic: () => clock.monotonic(),
+      setTimer: (delayMs: number, fire: () => void) =>
+        clock.setTimer(delayMs, delayMs > 0 && clock.monotonic() < startMs + 2 ? () => {} : fire),
+    };
+    const startMs = clock.monotonic();
+    const network = new MemoryNetwork({ clock: lossy, latencyMs: 10 });
+    const [a, b] = [network.join('a'), network.join('b')];
+    const received: unknown[] = [];
+    b.channel('c', (plain) => plain).onMessage((_, message) => received.push(message));
+    const channel = a.channel('c', (plain) => plain);
+    for (const message of [1, 2, 3, 4]) {
+      channel.send('b', message);
+      clock.advance(1);
+    }
+    clock.advance(7);
+    expect(received).toEqual([]);
+    clock.advance(1);
+    expect(received).toEqual([1, 2, 3]);
+    clock.advance(1);
+    expect(received).toEqual([1, 2, 3, 4]);
+  });
+
   it('stops delivering immediately when a handler cuts the link', () => {
     const clock = new ManualClock();
     const network = new MemoryNetwork({ clock });
