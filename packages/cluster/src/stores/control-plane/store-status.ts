@@ -164,7 +164,7 @@ function problemsOf(
     }
     const engine = role === 'failed' ? own.find(({ kind }) => kind === 'engine-failed') : undefined;
     for (const { kind, node, message, remedy } of own.filter((problem) => problem !== engine)) {
-      if (kind === 'stale-data') {
+      if (kind === 'stale-data' && NAMES_A_FUNCTION.test(remedy)) {
         // Raft's message contains advice too.
         const cause = ['raft', 'single'].includes(definition.topology)
           ? `shard ${shard} on '${node ?? member}' may lack data, as on a new or restored disk`
@@ -184,9 +184,12 @@ function problemsOf(
   return [...new Set(problems)];
 }
 
+/** Matches a call, or a name in camel case. The remedies that this package writes have neither. */
+const NAMES_A_FUNCTION = /\w\(|[a-z][A-Z]/;
+
 /**
- * The replica's own report advises calls of its topology's API. Those do not apply in a cluster, where
- * `forceNewCluster` would even reset the control plane instead of the shard.
+ * Replaces a remedy that advises calls of the topology's own API. Those do not apply in a cluster,
+ * where `forceNewCluster` would even reset the control plane instead of the shard.
  */
 function staleDataRemedy(shard: number, member: string, all: readonly Diagnosis[]): string {
   const isUnavailable = all.some((each) => each.shard === shard && each.isUnavailable);
