@@ -5,7 +5,7 @@
  * leader.
  */
 import type { Timer } from '@ds/clock';
-import { eitherSignal, orAborted } from '@ds/internal';
+import { eitherSignal, offAbort, onAbort, orAborted } from '@ds/internal';
 import { createKv, type Entry, type Guarantees, type Kv, KvError } from '@ds/kv';
 import type { IndexQuery } from '@ds/shard';
 import { CommittedReader } from '../coordinator/committed-reader.ts';
@@ -189,7 +189,7 @@ export class Snapshot {
       watch: readOnly,
       close: async () => this.#close('the snapshot is closed'),
     });
-    parts.router.closed.addEventListener('abort', this.#onStoreClosed);
+    onAbort(parts.router.closed, this.#onStoreClosed);
     this.#renewLater();
   }
 
@@ -244,7 +244,7 @@ export class Snapshot {
     const router = this.#router;
     if (router.closed.aborted) return;
     this.#timer?.cancel();
-    this.#live.closed.removeEventListener('abort', this.#onStoreClosed);
+    offAbort(this.#live.closed, this.#onStoreClosed);
     router.close(new KvError('KV_CLOSED', why));
     for (const [shard, pin] of router.snapshot.pins.entries()) void unpin(router, shard, pin);
   }
