@@ -157,7 +157,8 @@ async function retrying(
       const code =
         error instanceof TransportError ? (error.remoteCode ?? error.code) : Object(error).code;
       if (code === 'CLUSTER_PERMISSION_DENIED') {
-        throw new ClusterError(code, (error as Error).message, { cause: error });
+        // Callers find a denial at the end of the chain of causes, so it has none of its own.
+        throw new ClusterError(code, (error as Error).message);
       }
       if (code !== 'RAFT_NOT_LEADER' && code !== 'REQUEST_UNREACHABLE') throw error;
     }

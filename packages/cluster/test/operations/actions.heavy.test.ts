@@ -6,7 +6,7 @@ import { collection, openCollections } from '../../src/index.ts';
 import { accessControls } from '../../src/member/access/access-control.ts';
 import { browse } from '../../src/operator/admin/store-browser.ts';
 import { explain } from '../../src/operator/cli/exit-codes.ts';
-import { openQueue, openSagas } from '../../src/services.ts';
+import { openCache, openQueue, openSagas } from '../../src/services.ts';
 import { SimulatedCluster } from '../stores/simulated-cluster.ts';
 import { codesOf, connectLimited, LEASE_MS } from './limited-client.ts';
 
@@ -43,6 +43,7 @@ it('a refused call keeps the code of its layer, and has the denial as its last c
     ['RAFT_REFUSED', () => client.lockHolder('cron')],
     ['RAFT_REFUSED', () => client.lock('cron', () => {})],
     ['JOURNAL_FAILED', () => client.journal.head('stream')],
+    ['CLUSTER_PERMISSION_DENIED', () => openCache(client, 'prices')],
     ['KV_REJECTED', () => client.kv.get('k')],
     ['KV_REJECTED', () => raft.put('k', 'v')],
     ['KV_REJECTED', () => chain.put('k', 'v')],
