@@ -1,10 +1,14 @@
 /** Argument validators for the state-based CRDTs, with fast paths for mutators. */
-import { argument, integer, isPlainObject, type Validator, validator } from '@ds/internal';
+import { argument, isPlainObject, type Validator, validator } from '@ds/internal';
 import type { Key } from './encoding/keys.ts';
 import type { Plain } from './encoding/plain.ts';
 import type { Lattice, ReplicaId } from './state-based/crdt.ts';
 
-export const replicaId: Validator<ReplicaId> = /* @__PURE__ */ integer(0, 2 ** 32 - 1);
+export const replicaId: Validator<ReplicaId> = /* @__PURE__ */ validator(
+  'an integer from 0 to 4294967295',
+  (value) => typeof value === 'number' && value >>> 0 === value,
+  'number',
+);
 
 const key: Validator<Key> = /* @__PURE__ */ validator(
   'a string, a finite number, true, false or null',
@@ -21,40 +25,64 @@ const METHODS = ['initial', 'value', 'join', 'absorb', 'write', 'read'] as const
 export const lattice: Validator<Lattice<never>> = /* @__PURE__ */ validator(
   'a replicated type, such as gCounter or orSet()',
   (value) => {
-    const type = (value ?? {}) as Partial<Lattice<never>>;
-    return Number.isInteger(type.tag) && METHODS.every((name) => typeof type[name] === 'function');
+    const type = value as Partial<Lattice<never>> | undefined;
+    return (
+      Number.isInteger(type?.tag) && METHODS.every((name) => typeof type?.[name] === 'function')
+    );
   },
 );
 
 export function checkReplica(replica: ReplicaId): void {
-  if (typeof replica !== 'number' || replica >>> 0 !== replica) {
-    argument('a replica', replica, replicaId);
-  }
+  if (!replicaId.accepts(replica)) argument('a replica', replica, replicaId);
 }
 
 /**
- * Rejects a key that cannot be encoded. Otherwise the error would surface only when the state is
- * saved.
+ * Returns a key as other replicas will decode it: with U+FFFD for each lone surrogate. Rejects a
+ * key that cannot be encoded. Otherwise the error would surface only when the state is saved.
  */
-export function checkKey(value: Key): void {
+export function storedKey<Name extends Key>(value: Name): Name {
+  if (typeof value === 'string') return value.toWellFormed() as Name;
   if (!isKey(value)) argument('a key or element', value, key);
+  return value;
 }
 
-export function checkPlain(value: Plain): void {
-  if (!isKey(value)) argument('a value', value, plain);
+/** Like {@link storedKey}, for a value. Copies the value only if it contains a lone surrogate. */
+export function storedValue<Value extends Plain>(value: Value): Value {
+  return isPlain(value, 0, true)
+    ? value
+    : (toWellFormed(argument('a value', value, plain)) as Value);
+}
+
+function toWellFormed(value: Plain): Plain {
+  if (typeof value === 'string') return value.toWellFormed();
+  if (Array.isArray(value)) return value.map(toWellFormed);
+  // An entry is an array, so this covers the property names too.
+  return isPlainObject(value)
+    ? Object.fromEntries(toWellFormed(Object.entries(value)) as [])
+    : value;
 }
 
 function isKey(value: unknown): boolean {
-  const type = typeof value;
-  return type === 'string' || type === 'boolean' || value === null || Number.isFinite(value);
+  return (
+    typeof value === 'string' ||
+    typeof value === 'boolean' ||
+    value === null ||
+    Number.isFinite(value)
+  );
 }
 
-function isPlain(value: unknown, depth: number): boolean {
+/** With `wellFormed`, no string or property name may contain a lone surrogate. */
+function isPlain(value: unknown, depth: number, wellFormed?: boolean): boolean {
+  if (wellFormed && typeof value === 'string') return value.isWellFormed();
   if (isKey(value) || value instanceof Uint8Array) return true;
-  if (typeof value !== 'object' || value === null || depth > 64) return false;
-  if (Array.isArray(value)) return value.every((item) => isPlain(item, depth + 1));
-  const isRecord = isPlainObject(value);
-  // The decoder rejects the key `__proto__`.
-  if (!isRecord || Object.hasOwn(value, '__proto__')) return false;
-  return Object.values(value).every((item) => isPlain(item, depth + 1));
+  if (depth > 64) return false;
+  const accepts = (item: unknown): boolean => isPlain(item, depth + 1, wellFormed);
+  if (Array.isArray(value)) return value.every(accepts);
+  return (
+    isPlainObject(value) &&
+    // The decoder rejects the key `__proto__`.
+    Object.keys(value).every(
+      (name) => name !== '__proto__' && accepts(name) && accepts(value[name]),
+    )
+  );
 }

@@ -82,7 +82,7 @@ export function richText(
   argument('richText: the marks', marks, MARKS);
   const expansion = new Map<string, MarkExpansion>();
   for (const [name, given] of Object.entries(marks)) {
-    expansion.set(name, given === 'expand' || given === 'grows' ? 'expand' : 'none');
+    expansion.set(name.toWellFormed(), given === 'expand' || given === 'grows' ? 'expand' : 'none');
   }
   return { bind: (name) => new RichTextField(`t${name}`, expansion) };
 }
@@ -189,7 +189,7 @@ class Draft extends PlainTextDraft implements RichTextDraft<string> {
     const { expansion, key } = this.#field;
     argument('mark: the position', position, integer(0, this.length));
     argument('mark: the count', count, integer(0, this.length - position));
-    const kind = typeof name === 'string' ? expansionOf(expansion, name) : undefined;
+    const kind = typeof name === 'string' ? expansionOf(expansion, name.toWellFormed()) : undefined;
     if (kind === undefined) argument('mark: the name', name, oneOf(...expansion.keys()));
     // An explicit undefined, such as a missing URL, is rejected instead of defaulting to true.
     const value = values.length > 0 ? values[0] : true;

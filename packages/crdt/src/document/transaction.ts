@@ -144,7 +144,7 @@ export class Transaction {
   mark(item: Item, key: string, mark: Pick<Mark, 'name' | 'value' | 'from' | 'to'>): void {
     const { name, value, from, to } = mark;
     const details = { parent: from.element, isBefore: from.isBefore, target: to.element };
-    this.#do(MARK, item.name, key, [name, value, to.isBefore], details);
+    this.#do(MARK, item.name, key, [name.toWellFormed(), value, to.isBefore], details);
   }
 
   /** Reverts some of this author's earlier events, or restores them if they are reverted. */

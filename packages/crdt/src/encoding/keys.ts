@@ -50,6 +50,15 @@ export function readScalar(reader: ByteReader, head: number): Key {
   return head === NULL ? null : head === TRUE;
 }
 
+/**
+ * Throws for a key that an encoded map lists twice, unless it contains U+FFFD. Releases up to 0.6.0
+ * kept keys apart that differed only in lone surrogates, and encoded each of those as U+FFFD. The
+ * caller must merge the entries of such a key.
+ */
+export function checkDuplicate(key: Key): void {
+  if (!`${key}`.includes('\ufffd')) throw malformed('duplicate key');
+}
+
 /** A total order on keys of mixed types, which makes encodings canonical. */
 export function compareKeys(a: Key, b: Key): number {
   if (typeof a === typeof b && a !== null && b !== null) return a < b ? -1 : a > b ? 1 : 0;
@@ -83,11 +92,10 @@ export function writeString(writer: ByteWriter, value: string): void {
 
 export function readString(reader: ByteReader, head: number): string {
   if (head < STRING) throw malformed('invalid value');
-  const length = head === LONG_STRING ? reader.integer() : head - STRING;
+  const bytes = reader.bytes(head === LONG_STRING ? reader.integer() : head - STRING);
   try {
-    return UTF_8.decode(reader.bytes(length));
-  } catch (error) {
-    if ((error as Error).name === 'TypeError') throw malformed('invalid UTF-8');
-    throw error;
+    return UTF_8.decode(bytes);
+  } catch {
+    throw malformed('invalid UTF-8');
   }
 }

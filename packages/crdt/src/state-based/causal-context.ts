@@ -73,8 +73,11 @@ export class CausalContext {
       return;
     }
     for (let at = 0; at < theirs.length; at += FIELDS) {
-      const [first, last] = [theirs[at + FIRST] as number, theirs[at + LAST] as number];
-      this.#addRange(theirs[at] as number, first, last);
+      this.#addRange(
+        theirs[at] as number,
+        theirs[at + FIRST] as number,
+        theirs[at + LAST] as number,
+      );
     }
   }
 
@@ -137,8 +140,11 @@ export class CausalContext {
   /** Adds a flat array of dots (`fields` is 2) or ranges (`fields` is 3). */
   #addAll(list: readonly number[], fields: number): void {
     for (const at of inOrder(list, fields)) {
-      const [first, last] = [list[at + FIRST] as number, list[at + fields - 1] as number];
-      this.#addRange(list[at] as number, first, last);
+      this.#addRange(
+        list[at] as number,
+        list[at + FIRST] as number,
+        list[at + fields - 1] as number,
+      );
     }
   }
 

@@ -64,11 +64,30 @@ export function deltaOf<Store>(
   return { store, context: contextOf(type, store, ...old), partial: true };
 }
 
+/**
+ * Returns a store with the dots and keys of all `stores`, which it consumes. It joins them in pairs
+ * and queues each result, so that a dot takes part in O(log stores) joins.
+ */
+export function unionOf<Store>(type: StoreType<Store>, stores: Store[]): Store {
+  for (let at = 0; at + 1 < stores.length; at += 2) {
+    const store = stores[at] as Store;
+    stores.push(
+      type.absorb(store, stores[at + 1] as Store, {
+        mine: contextOf(type, store),
+        theirs: NOTHING_SEEN,
+        partial: true,
+        keep: true,
+      }),
+    );
+  }
+  return stores.at(-1) as Store;
+}
+
 /** Returns a context with every dot in the given stores. */
 function contextOf<Store>(type: StoreType<Store>, ...stores: readonly Store[]): CausalContext {
   const dots: number[] = [];
   for (const store of stores) {
-    type.each(store, (replica, counter) => void dots.push(replica, counter));
+    type.each(store, (replica, counter) => dots.push(replica, counter));
   }
   return CausalContext.of(dots);
 }
@@ -80,10 +99,12 @@ export function causal<Store, Value, Mutate>(
   value: (store: Store) => Value,
   mutators: Mutate,
 ): Crdt<Causal<Store>, Value, Mutate> & { readonly storeType: StoreType<Store> } {
-  const absorb = (state: Causal<Store>, delta: Causal<Store>): void => {
-    const { context: theirs, partial } = delta;
+  const absorb = (
+    state: Causal<Store>,
+    { store, context: theirs, partial }: Causal<Store>,
+  ): void => {
     const keep = state.partial && partial;
-    state.store = type.absorb(state.store, delta.store, {
+    state.store = type.absorb(state.store, store, {
       mine: state.context,
       theirs,
       partial,
@@ -98,8 +119,7 @@ export function causal<Store, Value, Mutate>(
     mutators,
     initial: () => ({ store: type.empty(), context: new CausalContext(), partial: false }),
     value: ({ store }) => value(store),
-    join(left, right) {
-      const { store, context, partial } = left;
+    join({ store, context, partial }, right) {
       const joined = { store: type.copy(store), context: context.copy(), partial };
       absorb(joined, right);
       return joined;

@@ -1,15 +1,15 @@
 /** DotMap: a dot store that maps keys to nested dot stores. A key exists while it has a dot. */
 
-import { compareKeys, type Key, readKey, writeKey } from '../encoding/keys.ts';
+import { checkDuplicate, compareKeys, type Key, readKey, writeKey } from '../encoding/keys.ts';
 import { malformed } from '../errors.ts';
-import type { StoreType } from './causal.ts';
+import { type StoreType, unionOf } from './causal.ts';
 
 const MAX_DEPTH = 32;
 
 export function dotMap<Name extends Key, Store>(
   inner: StoreType<Store>,
 ): StoreType<Map<Name, Store>> {
-  return {
+  const type: StoreType<Map<Name, Store>> = {
     empty: () => new Map(),
     copy(map) {
       const copied = new Map<Name, Store>();
@@ -56,12 +56,17 @@ export function dotMap<Name extends Key, Store>(
     read(reader, depth) {
       if (depth > MAX_DEPTH) throw malformed('maps nested too deep');
       const map = new Map<Name, Store>();
+      // Each further entry of a duplicate key gets a map of its own.
+      const maps = [map];
       for (let rest = reader.atMost(reader.remaining, 'a length'); rest > 0; rest -= 1) {
         const key = readKey(reader) as Name;
-        if (map.has(key)) throw malformed('duplicate key');
-        map.set(key, inner.read(reader, depth + 1));
+        if (map.has(key)) {
+          checkDuplicate(key);
+          maps.push(new Map<Name, Store>().set(key, inner.read(reader, depth + 1)));
+        } else map.set(key, inner.read(reader, depth + 1));
       }
-      return map;
+      return unionOf(type, maps);
     },
   };
+  return type;
 }

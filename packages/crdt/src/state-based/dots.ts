@@ -19,11 +19,11 @@ export interface ValuedDots<Value> {
   readonly values: Value[];
 }
 
-function indexOf(dots: Dots, replica: number, counter: number): number {
+function hasDot(dots: Dots, replica: number, counter: number): boolean {
   for (let at = 0; at < dots.length; at += 2) {
-    if (dots[at] === replica && dots[at + 1] === counter) return at;
+    if (dots[at] === replica && dots[at + 1] === counter) return true;
   }
-  return -1;
+  return false;
 }
 
 function eachDot(dots: Dots, visit: (replica: number, counter: number) => void): void {
@@ -36,9 +36,9 @@ function eachDot(dots: Dots, visit: (replica: number, counter: number) => void):
  */
 function writeDots(writer: ByteWriter, dots: Dots, write?: (index: number) => void): void {
   if (dots.length === 0) writer.byte(0);
-  let rest = dots.length / 2;
+  let rest = dots.length;
   for (const at of inOrder(dots)) {
-    rest -= 1;
+    rest -= 2;
     writer.integer(2 * (dots[at + 1] as number) + (rest > 0 ? 1 : 0));
     writer.integer(dots[at] as number);
     write?.(at / 2);
@@ -53,17 +53,13 @@ function readDots(reader: ByteReader, read?: () => void): Dots {
     more = head % 2 === 1;
     const counter = Math.floor(head / 2);
     const replica = readReplica(reader);
-    if (counter === 0 || !isBehind(dots, replica, counter)) throw malformed('invalid dot');
+    const before = dots.at(-2) ?? -1;
+    const isOlder = replica === before && counter <= (dots.at(-1) as number);
+    if (counter === 0 || replica < before || isOlder) throw malformed('invalid dot');
     dots.push(replica, counter);
     read?.();
   }
   return dots;
-}
-
-/** Whether a dot sorts after all of the ascending `dots`. */
-function isBehind(dots: Dots, replica: number, counter: number): boolean {
-  const last = dots.at(-2) ?? -1;
-  return replica > last || (replica === last && counter > (dots.at(-1) as number));
 }
 
 /** Returns the values sorted by dot, in the same order on all replicas. */
@@ -88,7 +84,7 @@ export const dotSet: StoreType<Dots> = {
     for (let at = 0; at < mine.length; at += 2) {
       const replica = mine[at] as number;
       const counter = mine[at + 1] as number;
-      if (indexOf(theirs, replica, counter) < 0 && joining.theirs.has(replica, counter)) continue;
+      if (!hasDot(theirs, replica, counter) && joining.theirs.has(replica, counter)) continue;
       mine[size] = replica;
       mine[size + 1] = counter;
       size += 2;
@@ -125,7 +121,7 @@ export function dotFunction<Value>(
           kept.dots.push(replica, counter);
           kept.values.push(value);
         });
-      keep(mine, (id, nth) => indexOf(theirs.dots, id, nth) >= 0 || !joining.theirs.has(id, nth));
+      keep(mine, (id, nth) => hasDot(theirs.dots, id, nth) || !joining.theirs.has(id, nth));
       keep(theirs, (id, nth) => !joining.mine.has(id, nth));
       return kept;
     },

@@ -2,7 +2,7 @@
 
 import type { ByteReader, ByteWriter } from '../encoding/bytes.ts';
 import { compareKeys, type Key, readKey, writeKey } from '../encoding/keys.ts';
-import { checkKey } from '../validators.ts';
+import { storedKey } from '../validators.ts';
 import type { Crdt, ReplicaId } from './crdt.ts';
 
 /** The state of a {@link twoPhaseSet}: its value is `added` without `removed`. */
@@ -19,8 +19,7 @@ function addAll<Element>(into: Set<Element>, from: ReadonlySet<Element>): void {
 
 /** Validates `element` and returns a set with only that element. */
 function only<Element extends Key>(element: Element): Set<Element> {
-  checkKey(element);
-  return new Set([element]);
+  return new Set([storedKey(element)]);
 }
 
 function write(writer: ByteWriter, set: ReadonlySet<Key>): void {

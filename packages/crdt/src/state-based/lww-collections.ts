@@ -6,10 +6,9 @@
  */
 
 import type { ByteReader, ByteWriter } from '../encoding/bytes.ts';
-import { compareKeys, type Key, readKey, writeKey } from '../encoding/keys.ts';
+import { checkDuplicate, compareKeys, type Key, readKey, writeKey } from '../encoding/keys.ts';
 import { type Plain, readPlain, writePlain } from '../encoding/plain.ts';
-import { malformed } from '../errors.ts';
-import { checkKey, checkPlain } from '../validators.ts';
+import { storedKey, storedValue } from '../validators.ts';
 import type { Crdt, ReplicaId } from './crdt.ts';
 import { isLater, NEVER, readStamp, type Stamp, stampAfter, writeStamp } from './lww-timestamp.ts';
 
@@ -57,15 +56,15 @@ function join<Name, Value extends Plain>(
   return joined;
 }
 
-function written<Name, Value extends Plain>(
+function written<Name extends Key, Value extends Plain>(
   state: Map<Name, Entry<Value>>,
   replica: ReplicaId,
-  key: Name,
-  value: Value | undefined,
+  givenKey: Name,
+  givenValue: Value | undefined,
   nowMs: number,
 ): Map<Name, Entry<Value>> {
-  checkKey(key as Key);
-  if (value !== undefined) checkPlain(value);
+  const key = storedKey(givenKey);
+  const value = givenValue === undefined ? undefined : storedValue(givenValue);
   const stamp = stampAfter(state.get(key)?.stamp ?? NEVER, replica, nowMs);
   return new Map([[key, { stamp, value }]]);
 }
@@ -85,10 +84,12 @@ function read<Name extends Key, Value extends Plain>(reader: ByteReader): MapSta
   const state: MapState<Name, Value> = new Map();
   for (let rest = reader.atMost(reader.remaining, 'a length'); rest > 0; rest -= 1) {
     const key = readKey(reader) as Name;
-    if (state.has(key)) throw malformed('duplicate key');
+    const earlier = state.get(key);
+    if (earlier !== undefined) checkDuplicate(key);
     const stamp = readStamp(reader);
     const there = reader.atMost(1, 'a flag') === 1;
-    state.set(key, { stamp, value: there ? (readPlain(reader) as Value) : undefined });
+    const value = there ? (readPlain(reader) as Value) : undefined;
+    if (earlier === undefined || isLater(stamp, earlier.stamp)) state.set(key, { stamp, value });
   }
   return state;
 }

@@ -9,7 +9,7 @@
  */
 import { argument, object } from '@ds/internal';
 import type { Key } from '../encoding/keys.ts';
-import { checkKey } from '../validators.ts';
+import { storedKey } from '../validators.ts';
 import { type Causal, causal, deltaOf, type StoreType } from './causal.ts';
 import { CausalContext } from './causal-context.ts';
 import type { Crdt, ReplicaId } from './crdt.ts';
@@ -77,14 +77,14 @@ export function orMap<Name extends Key, Store, Value>(
     type,
     (map) => new Map([...map].map(([key, store]) => [key, shown(store)] as const)),
     {
-      update({ store, context }: State<Name, Store>, _replica: ReplicaId, key: Name, change) {
-        checkKey(key);
+      update({ store, context }: State<Name, Store>, _replica: ReplicaId, given: Name, change) {
+        const key = storedKey(given);
         const before = { store: store.get(key) ?? inner.empty(), context, partial: false };
         const delta = change(before);
         return { ...delta, store: new Map([[key, delta.store]]) };
       },
-      remove({ store }: State<Name, Store>, _replica: ReplicaId, key: Name) {
-        checkKey(key);
+      remove({ store }: State<Name, Store>, _replica: ReplicaId, given: Name) {
+        const key = storedKey(given);
         const old = store.get(key) ?? inner.empty();
         return deltaOf(type, new Map([[key, inner.hollow(old)]]), new Map([[key, old]]));
       },

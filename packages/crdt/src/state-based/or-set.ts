@@ -7,7 +7,7 @@
  */
 
 import type { Key } from '../encoding/keys.ts';
-import { checkKey } from '../validators.ts';
+import { storedKey } from '../validators.ts';
 import { type Causal, causal, deltaOf, type StoreType } from './causal.ts';
 import { CausalContext } from './causal-context.ts';
 import type { Crdt, ReplicaId } from './crdt.ts';
@@ -49,10 +49,10 @@ export type OrSet<Element extends Key> = Crdt<
  */
 export function orSet<Element extends Key>(): OrSet<Element> {
   const type = dotMap<Element, Dots>(dotSet);
-  const touch = ({ store }: State<Element>, element: Element, dots: Dots): State<Element> => {
-    checkKey(element);
+  const touch = ({ store }: State<Element>, given: Element, dots: Dots): State<Element> => {
+    const element = storedKey(given);
     const old = store.get(element);
-    const context = CausalContext.of(old === undefined ? dots : old.concat(dots));
+    const context = CausalContext.of(old?.concat(dots) ?? dots);
     const touched: OrSetStore<Element> = new Map();
     return { store: touched.set(element, dots), context, partial: true };
   };

@@ -12,7 +12,7 @@
 
 import { type Plain, readPlain, writePlain } from '../encoding/plain.ts';
 import { malformed } from '../errors.ts';
-import { checkPlain, checkReplica } from '../validators.ts';
+import { checkReplica, storedValue } from '../validators.ts';
 import { type Crdt, type ReplicaId, readReplica } from './crdt.ts';
 
 /** A node in the Fugue tree of an {@link orderedList}. */
@@ -83,10 +83,10 @@ function inserted<Value extends Plain>(
   state: State<Value>,
   replica: ReplicaId,
   position: number,
-  value: Value,
+  given: Value,
 ): State<Value> {
   checkReplica(replica);
-  checkPlain(value);
+  const value = storedValue(given);
   if (!(Number.isInteger(position) && position >= 0)) {
     throw new RangeError(`the list has no position ${String(position)}`);
   }

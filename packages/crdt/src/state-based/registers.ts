@@ -1,7 +1,8 @@
 /** The last-writer-wins (LWW) register and the multi-value (MV) register. */
 
+import type { ByteReader } from '../encoding/bytes.ts';
 import { type Plain, readPlain, writePlain } from '../encoding/plain.ts';
-import { checkPlain } from '../validators.ts';
+import { storedValue } from '../validators.ts';
 import { type Causal, causal, deltaOf, type StoreType } from './causal.ts';
 import type { Crdt, ReplicaId } from './crdt.ts';
 import { dotFunction, type ValuedDots, valuesInOrder } from './dots.ts';
@@ -44,8 +45,8 @@ export function lwwRegister<Value extends Plain>(): Crdt<
     },
     absorb,
     mutators: {
-      set({ stamp }, replica, current, nowMs) {
-        checkPlain(current);
+      set({ stamp }, replica, value, nowMs) {
+        const current = storedValue(value);
         return { stamp: stampAfter(stamp, replica, nowMs), current };
       },
     },
@@ -74,11 +75,11 @@ export function mvRegister<Value extends Plain>(): Crdt<
   readonly Value[],
   SiblingMutators<Value>
 > & { readonly storeType: StoreType<ValuedDots<Value>> } {
-  const type = dotFunction<Value>(writePlain, (reader) => readPlain(reader) as Value);
+  const type = dotFunction<Value>(writePlain, readPlain as (reader: ByteReader) => Value);
   return causal(8, type, valuesInOrder, {
     set({ store, context }: Siblings<Value>, replica: ReplicaId, value: Value) {
-      checkPlain(value);
-      return deltaOf(type, { dots: [replica, context.next(replica)], values: [value] }, store);
+      const values = [storedValue(value)];
+      return deltaOf(type, { dots: [replica, context.next(replica)], values }, store);
     },
     clear: ({ store }: Siblings<Value>) => deltaOf(type, type.empty(), store),
   });
