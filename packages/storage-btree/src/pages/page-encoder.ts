@@ -27,12 +27,8 @@ export function encodePage(
   prefix: Uint8Array,
   prefixLength: number,
 ): EncodedPage {
-  bytes[8] = TREE_PAGE;
-  bytes[9] = level;
-  setU16(bytes, 12, prefixLength);
-  for (let i = 0; i < prefixLength; i += 1) bytes[PAGE_HEADER_BYTES + i] = prefix[i]!;
   const copier = new RangeCopier();
-  let at = PAGE_HEADER_BYTES + prefixLength;
+  let at = putPrefix(bytes, prefix, 0, prefixLength);
   let count = 0;
   let entries = 0;
   let hasOverflow = false;
@@ -57,11 +53,37 @@ export function encodePage(
     }
     count += cells;
   }
+  const encoded = { entries, hasOverflow };
+  putHeader(bytes, level, count, at, encoded);
+  return encoded;
+}
+
+/** Stores the keys' common prefix, and returns the offset of the first cell. */
+export function putPrefix(
+  bytes: Uint8Array,
+  source: Uint8Array,
+  start: number,
+  length: number,
+): number {
+  setU16(bytes, 12, length);
+  for (let i = 0; i < length; i += 1) bytes[PAGE_HEADER_BYTES + i] = source[start + i]!;
+  return PAGE_HEADER_BYTES + length;
+}
+
+/** Completes the header of a page whose `count` cells end at `cellsEnd`. */
+export function putHeader(
+  bytes: Uint8Array,
+  level: number,
+  count: number,
+  cellsEnd: number,
+  { entries, hasOverflow }: EncodedPage,
+): void {
+  bytes[8] = TREE_PAGE;
+  bytes[9] = level;
   setU16(bytes, 10, count);
-  setU16(bytes, 14, at);
+  setU16(bytes, 14, cellsEnd);
   setU48(bytes, 16, entries);
   bytes[22] = hasOverflow ? 1 : 0;
-  return { entries, hasOverflow };
 }
 
 /** Returns twice the entry count under child `i`, plus 1 if it contains overflow values. */
@@ -77,7 +99,7 @@ function slotOf(bytes: Uint8Array, index: number): number {
   return bytes[at]! | (bytes[at + 1]! << 8);
 }
 
-function setSlot(bytes: Uint8Array, index: number, start: number): void {
+export function setSlot(bytes: Uint8Array, index: number, start: number): void {
   setU16(bytes, bytes.length - SLOT_BYTES * (index + 1), start);
 }
 
@@ -139,7 +161,7 @@ function putSingle(
   return at + valueEnd - valueStart;
 }
 
-function putTag(bytes: Uint8Array, at: number, tag: number): number {
+export function putTag(bytes: Uint8Array, at: number, tag: number): number {
   if (tagBytes(tag) === 1) {
     bytes[at] = tag;
     return at + 1;

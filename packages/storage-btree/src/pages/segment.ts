@@ -81,14 +81,14 @@ export function sharedWith(
   const { page } = segment;
   if (page === undefined) {
     const { keyBytes, keyStart, keyEnd } = segment;
-    return shared(key, 0, length, keyBytes, keyStart, keyEnd);
+    return sharedBytes(key, 0, length, keyBytes, keyStart, keyEnd);
   }
   const { bytes, prefixLength } = page;
   const prefixEnd = PAGE_HEADER_BYTES + prefixLength;
-  const inPrefix = shared(key, 0, length, bytes, PAGE_HEADER_BYTES, prefixEnd);
+  const inPrefix = sharedBytes(key, 0, length, bytes, PAGE_HEADER_BYTES, prefixEnd);
   if (inPrefix < prefixLength || inPrefix === length) return inPrefix;
   page.readCell(index);
-  return inPrefix + shared(key, inPrefix, length, bytes, page.keyStart, page.valueStart);
+  return inPrefix + sharedBytes(key, inPrefix, length, bytes, page.keyStart, page.valueStart);
 }
 
 /** Copies the full key of cell `index` to the start of `target` and returns its length. */
@@ -118,7 +118,8 @@ export function containsOverflow({ page, from, to, tag }: Segment): boolean {
   return false;
 }
 
-function shared(
+/** Returns the length of the common prefix of two byte ranges. */
+export function sharedBytes(
   a: Uint8Array,
   aStart: number,
   aEnd: number,

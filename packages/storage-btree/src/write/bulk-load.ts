@@ -138,14 +138,12 @@ class Slice {
 
 class SliceCursor implements ChangeCursor {
   readonly isTombstone = false;
-  readonly keyBytes: Uint8Array;
-  readonly valueBytes: Uint8Array;
+  readonly bytes: Uint8Array;
   readonly #starts: readonly number[];
   #index = 0;
 
   constructor(bytes: Uint8Array, starts: readonly number[]) {
-    this.keyBytes = bytes;
-    this.valueBytes = bytes;
+    this.bytes = bytes;
     this.#starts = starts;
   }
 
@@ -158,10 +156,6 @@ class SliceCursor implements ChangeCursor {
   }
 
   get keyEnd(): number {
-    return this.#starts[this.#index + 1]!;
-  }
-
-  get valueStart(): number {
     return this.#starts[this.#index + 1]!;
   }
 

@@ -10,13 +10,12 @@ import { compareBytes } from '@ds/storage';
 /** Point changes in key order, one per key. */
 export interface ChangeCursor {
   readonly valid: boolean;
-  /** The key and value bytes must stay unchanged until all changes are applied. */
-  readonly keyBytes: Uint8Array;
+  /** Holds all keys and values, and must stay unchanged until all changes are applied. */
+  readonly bytes: Uint8Array;
   readonly keyStart: number;
+  /** The value starts here, directly after its key. */
   readonly keyEnd: number;
   readonly isTombstone: boolean;
-  readonly valueBytes: Uint8Array;
-  readonly valueStart: number;
   readonly valueEnd: number;
   next(): void;
 }
@@ -60,8 +59,8 @@ export class Changes {
 
   /** Returns the key of the next point change, which must exist. */
   nextPoint(): Uint8Array {
-    const { keyBytes, keyStart, keyEnd } = this.cursor;
-    return keyBytes.subarray(keyStart, keyEnd);
+    const { bytes, keyStart, keyEnd } = this.cursor;
+    return bytes.subarray(keyStart, keyEnd);
   }
 
   /** Whether a point change remains below `bound`. An undefined bound is unlimited. */
@@ -92,11 +91,11 @@ export class Changes {
   }
 
   #pointIsBefore(bound: Uint8Array): boolean {
-    const { valid, keyBytes, keyStart, keyEnd } = this.cursor;
+    const { valid, bytes, keyStart, keyEnd } = this.cursor;
     if (!valid) return false;
     const shared = Math.min(keyEnd - keyStart, bound.length);
     for (let i = 0; i < shared; i += 1) {
-      const difference = keyBytes[keyStart + i]! - bound[i]!;
+      const difference = bytes[keyStart + i]! - bound[i]!;
       if (difference !== 0) return difference < 0;
     }
     return keyEnd - keyStart < bound.length;

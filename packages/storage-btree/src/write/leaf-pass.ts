@@ -3,9 +3,10 @@ import { compareBytes } from '@ds/storage';
 import { freeOverflow, writeOverflow } from '../pages/overflow.ts';
 import { OVERFLOW, OVERFLOW_BYTES, type Page, pageLimits, tagBytes } from '../pages/page.ts';
 import type { PageWriter } from '../pages/page-writer.ts';
-import { single } from '../pages/segment.ts';
+import { type Segment, single } from '../pages/segment.ts';
 import type { TreeReference } from '../pages/tree-reference.ts';
 import type { Changes } from './changes.ts';
+import { LeafPacker } from './leaf-packer.ts';
 import { LevelPass } from './level-pass.ts';
 
 /** Maximum inserts at one leaf before the slice ends, which bounds the time between yields. */
@@ -46,9 +47,7 @@ export class LeafPass extends LevelPass {
   #appendOnly(): void {
     const changes = this.#changes;
     const { cursor } = changes;
-    for (let added = 0; cursor.valid && added < MAX_INSERTS_PER_PAGE; cursor.next()) {
-      added += this.#put(true);
-    }
+    this.#append(MAX_INSERTS_PER_PAGE);
     this.isInterrupted = cursor.valid;
     // The remaining puts are newer than the ranges, so retire the ranges before the next put. A
     // later slice would otherwise delete the entries just added.
@@ -81,9 +80,12 @@ export class LeafPass extends LevelPass {
         continue;
       }
       if (!changes.hasPointBefore(upper)) break;
-      // Past the last cell, as in a sequential load, no search is needed.
+      if (isLast && at === page.count && changes.range === undefined) {
+        added += this.#append(MAX_INSERTS_PER_PAGE - added);
+        break;
+      }
       const found =
-        at === page.count ? ~at : page.search(cursor.keyBytes, cursor.keyStart, cursor.keyEnd, at);
+        at === page.count ? ~at : page.search(cursor.bytes, cursor.keyStart, cursor.keyEnd, at);
       const index = found < 0 ? ~found : found;
       this.rebalancer.addRun(page, at, index);
       at = index;
@@ -96,6 +98,30 @@ export class LeafPass extends LevelPass {
     }
     this.isInterrupted = added >= MAX_INSERTS_PER_PAGE;
     this.rebalancer.addRun(page, at, page.count);
+  }
+
+  /**
+   * Adds puts after the last key of the tree, until none remain or at least `limit` were added, and
+   * returns their number. Once the rebalancer has completed its page, the packer fills the next ones.
+   */
+  #append(limit: number): number {
+    const { rebalancer } = this;
+    const { cursor } = this.#changes;
+    let packer: LeafPacker | undefined;
+    let added = 0;
+    while (cursor.valid && added < limit) {
+      const cell = cursor.isTombstone ? undefined : this.#inlineCell();
+      if (cell === undefined || rebalancer.makeRoomFor(cell)) {
+        added += this.#put(true);
+        cursor.next();
+        continue;
+      }
+      packer ??= new LeafPacker(cursor, this.writer.pageBytes);
+      if (packer.gather()) rebalancer.writePacked(packer);
+      else for (let i = 0; i < packer.count; i += 1) rebalancer.addCell(packer.cell(i));
+      added += packer.count;
+    }
+    return added;
   }
 
   /**
@@ -130,19 +156,24 @@ export class LeafPass extends LevelPass {
   #put(isAtEnd: boolean): number {
     const { cursor } = this.#changes;
     if (cursor.isTombstone) return 0;
-    const { keyBytes, keyStart, keyEnd, valueBytes, valueStart, valueEnd } = cursor;
-    const length = valueEnd - valueStart;
-    if (keyEnd - keyStart + length + tagBytes(length) <= this.#maxCellBytes) {
-      const cell = single(keyBytes, keyStart, keyEnd, length, valueBytes, valueStart, valueEnd);
-      this.rebalancer.addCell(cell);
-    } else {
-      const reference = writeOverflow(valueBytes.subarray(valueStart, valueEnd), this.writer);
-      this.rebalancer.addCell(
-        single(keyBytes, keyStart, keyEnd, OVERFLOW, reference, 0, OVERFLOW_BYTES),
-      );
-    }
+    this.rebalancer.addCell(this.#inlineCell() ?? this.#overflowCell());
     this.rebalancer.spill(isAtEnd);
     return 1;
+  }
+
+  /** The cursor's entry as a cell, or `undefined` if its value needs overflow pages. */
+  #inlineCell(): Segment | undefined {
+    const { bytes, keyStart, keyEnd, valueEnd } = this.#changes.cursor;
+    const length = valueEnd - keyEnd;
+    if (tagBytes(length) + valueEnd - keyStart > this.#maxCellBytes) return undefined;
+    return single(bytes, keyStart, keyEnd, length, bytes, keyEnd, valueEnd);
+  }
+
+  /** Writes the cursor's value to overflow pages, and returns the cell that references them. */
+  #overflowCell(): Segment {
+    const { bytes, keyStart, keyEnd, valueEnd } = this.#changes.cursor;
+    const reference = writeOverflow(bytes.subarray(keyEnd, valueEnd), this.writer);
+    return single(bytes, keyStart, keyEnd, OVERFLOW, reference, 0, OVERFLOW_BYTES);
   }
 }
 

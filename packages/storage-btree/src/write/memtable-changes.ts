@@ -15,13 +15,11 @@ export function changesOf(memtable: Memtable): Changes {
 class NewestCursor implements ChangeCursor {
   readonly #entries: Cursor;
   readonly #probe: FragmentProbe | undefined;
+  readonly bytes: Uint8Array;
   valid = false;
-  keyBytes: Uint8Array;
   keyStart = 0;
   keyEnd = 0;
   isTombstone = false;
-  valueBytes: Uint8Array;
-  valueStart = 0;
   valueEnd = 0;
 
   constructor(memtable: Memtable) {
@@ -29,8 +27,7 @@ class NewestCursor implements ChangeCursor {
     this.#entries = memtable.cursor();
     this.#probe = tombstones.isEmpty ? undefined : new FragmentProbe(tombstones.view());
     this.#entries.first();
-    this.keyBytes = memtable.data;
-    this.valueBytes = memtable.data;
+    this.bytes = memtable.data;
     this.next();
   }
 
@@ -51,7 +48,6 @@ class NewestCursor implements ChangeCursor {
       this.keyStart = keyStart;
       this.keyEnd = keyEnd;
       this.isTombstone = entries.isTombstone;
-      this.valueStart = entries.valueStart;
       this.valueEnd = entries.valueEnd;
     }
     do entries.next();

@@ -15,7 +15,7 @@
 import { setU32 } from '@ds/storage/engine';
 import { setU48 } from '../pages/numbers.ts';
 import { CHILD_BYTES, PAGE_HEADER_BYTES, type Page, SLOT_BYTES } from '../pages/page.ts';
-import { encodePage } from '../pages/page-encoder.ts';
+import { type EncodedPage, encodePage } from '../pages/page-encoder.ts';
 import type { PageWriter } from '../pages/page-writer.ts';
 import {
   copyKey,
@@ -26,6 +26,7 @@ import {
   uncompressedBytes,
 } from '../pages/segment.ts';
 import type { TreeReference } from '../pages/tree-reference.ts';
+import type { LeafPacker } from './leaf-packer.ts';
 
 /** A new page and the lower bound of its keys. */
 export interface NewChild {
@@ -119,6 +120,29 @@ export class PageRebalancer {
     while (this.pages > MAX_PAGES_HELD / 2) this.#writePage(this.#capacity * fill);
   }
 
+  /**
+   * At the right edge, writes the pages that are too full to take `cell` as well. Returns whether
+   * buffered cells remain, whose page `cell` should then join.
+   */
+  makeRoomFor(cell: Segment): boolean {
+    const cellBytes = uncompressedBytes(cell, 0, 1) + SLOT_BYTES;
+    while (this.#count > 0) {
+      const prefix = sharedWith(this.#firstKey, this.#firstLength, cell, 0);
+      if (this.#bytesWith(prefix) + cellBytes <= this.#capacity) return true;
+      this.#writePage(this.#capacity);
+    }
+    return false;
+  }
+
+  /** Writes the leaf that `packer` has filled. No cells may be buffered. */
+  writePacked(packer: LeafPacker): void {
+    this.#setFirst(packer.cell(0));
+    const { id, bytes } = this.#writer.begin();
+    packer.encode(bytes);
+    const encoded = { entries: packer.count, hasOverflow: false };
+    this.#finishPage(id, bytes, encoded, packer.cell(packer.count - 1));
+  }
+
   /** Writes all buffered cells and returns the pages created since `begin`. */
   finish(isAtEnd: boolean): NewChild[] {
     while (this.#count > 0) {
@@ -152,16 +176,21 @@ export class PageRebalancer {
   /** Writes one page from the first buffered cells, filling it to about `target` bytes. */
   #writePage(target: number): void {
     const { taken, prefix } = this.#takeFirst(target);
-    const last = taken[taken.length - 1]!;
-    const key = this.#separator();
     const { id, bytes } = this.#writer.begin();
-    const { entries, hasOverflow } = encodePage(bytes, this.#level, taken, this.#firstKey, prefix);
+    const encoded = encodePage(bytes, this.#level, taken, this.#firstKey, prefix);
+    this.#finishPage(id, bytes, encoded, taken[taken.length - 1]!);
+    if (this.#count > 0) this.#setFirst(this.#segments[0]!);
+  }
+
+  /** Records an encoded page, whose last cell is in `last`, as a child for the level above. */
+  #finishPage(id: number, bytes: Uint8Array, encoded: EncodedPage, last: Segment): void {
+    const { entries, hasOverflow } = encoded;
+    const key = this.#separator();
     const checksum = this.#writer.finish(id, bytes, this.keep);
     const level = this.#level;
     this.#children.push({ key, tree: { page: id, checksum, level, entries, hasOverflow } });
     this.#lastKey = roomFor(this.#lastKey, last);
     this.#lastLength = copyKey(last, last.to - 1, this.#lastKey);
-    if (this.#count > 0) this.#setFirst(this.#segments[0]!);
   }
 
   /** Returns the next page's lower bound. For leaves it is the shortest distinguishing prefix. */
