@@ -58,6 +58,7 @@ export class BtreeStore extends ForwardingReader implements KeyValueStore {
   protected readonly reader: ViewReader;
   readonly #writeLock: WriteLock;
   readonly #deleteReserve: DeleteReserve;
+  readonly #keepPace = (): void => this.#deleteReserve.reserve.keepPace();
   /** The cached current view, invalidated when the tree or the memtable list changes. */
   #view: View | undefined;
   #snapshots = 0;
@@ -243,7 +244,8 @@ export class BtreeStore extends ForwardingReader implements KeyValueStore {
    * Writes entries with ascending keys directly into the tree, bypassing the log, at close to disk
    * speed. Existing keys are overwritten. Entries become visible in slices, and a crash keeps a
    * prefix of them. Resolves with their count once all are durable. Other writers wait until then.
-   * @throws {StorageError} `STORAGE_INVALID_KEY` if the keys are not strictly ascending
+   * @throws {StorageError} `STORAGE_INVALID_KEY` if the keys are not strictly ascending;
+   *   `STORAGE_FULL`, which keeps a prefix too
    */
   async bulkLoad(entries: Entries, { signal }: BulkLoadOptions = {}): Promise<number> {
     this.#lifecycle.checkWritable();
@@ -411,6 +413,11 @@ export class BtreeStore extends ForwardingReader implements KeyValueStore {
 
   /** Every logged write passes here when its turn comes, so that no put uses up the reserve. */
   #admit(batch: Batch, durable: boolean, mayBlock?: boolean): Promise<void> {
+    try {
+      this.#lifecycle.guard(this.#keepPace);
+    } catch (error) {
+      return Promise.reject(error);
+    }
     return this.#deleteReserve.isNeededFor(batch)
       ? this.#applyAfterReclaiming(batch, durable)
       : this.#apply(batch, durable, mayBlock, false);
@@ -452,17 +459,21 @@ export class BtreeStore extends ForwardingReader implements KeyValueStore {
   }
 
   async #load(entries: Entries, signal: AbortSignal): Promise<number> {
+    const { data, working } = this.#recovered;
+    const { slicePages } = this.#checkpointer;
     this.#checkpointer.applyAll();
     const count = await bulkLoad(entries, {
       limits: this.#limits,
       signal,
-      apply: (changes) => {
+      bufferBytes: this.#options.bufferBytes,
+      apply: async (changes, bytes) => {
         this.#lifecycle.checkNotFailed();
-        this.#recovered.working.apply(changes);
+        // The new pages may be half empty. This slice and a later deletion also copy old pages.
+        const copiedBytes = Math.min(slicePages, data.writer.space.usedPages) * data.meta.pageBytes;
+        await this.#deleteReserve.admitLoad(2 * bytes + copiedBytes);
+        this.#lifecycle.checkNotFailed();
+        working.apply(changes, slicePages);
         this.#buffer.resetDeletedRanges();
-      },
-      pause: async () => {
-        this.#lifecycle.checkNotFailed();
         await this.#checkpointer.keepUpWithLoad();
       },
     });

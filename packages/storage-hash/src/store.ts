@@ -102,6 +102,7 @@ export class HashStore implements KeyValueStore {
   readonly #yielder: Yielder;
   readonly #views: ViewSource;
   readonly #endOfKeys = (): Uint8Array => this.#keys.endOfKeys();
+  readonly #keepPace = (): void => this.#reserve.keepPace();
   /** Batches that wait for `#makingRoom`. */
   readonly #held: HeldBatch[] = [];
   #makingRoom: Promise<void> | undefined;
@@ -161,6 +162,7 @@ export class HashStore implements KeyValueStore {
       this.#state.checkWritable();
       checkBatch(given, this.#options);
       durable = isDurable(options);
+      this.#state.guard(this.#keepPace);
     } catch (error) {
       return Promise.reject(error);
     }
@@ -401,7 +403,14 @@ export class HashStore implements KeyValueStore {
 
   async #applyHeld({ batch, durable }: HeldBatch): Promise<void> {
     this.#state.checkNotFailed();
-    if (!this.#lacksRoomFor(batch)) return this.#apply(batch, durable);
+    this.#state.guard(this.#keepPace);
+    try {
+      if (!this.#lacksRoomFor(batch)) return this.#apply(batch, durable);
+    } catch (error) {
+      // The reserve was reallocated for the puts among the held batches, and they took the rest.
+      if (!isFull(error) || !isDeletion(batch) || !this.#reserve.give()) throw error;
+      return this.#apply(batch, durable);
+    }
     const { directory: path } = this.#options;
     const message =
       `the disk of ${path} is full, or a quota or file size limit is reached, so nothing was ` +

@@ -89,6 +89,7 @@ export class LsmStore implements KeyValueStore {
   readonly #deletedRanges: DeletedRangeCache;
   readonly #yielder: Yielder;
   readonly #reserve: SpaceReserve;
+  readonly #keepPace = (): void => this.#reserve.keepPace();
   readonly #deletions: DeletionTrigger;
   #memtable: Memtable;
   #segment: LogSegment;
@@ -179,6 +180,7 @@ export class LsmStore implements KeyValueStore {
       this.#state.checkWritable();
       checkBatch(given, this.#limits);
       durable = isDurable(options);
+      this.#state.guard(this.#keepPace);
     } catch (error) {
       return Promise.reject(error);
     }
@@ -438,6 +440,8 @@ export class LsmStore implements KeyValueStore {
     let grownBytes = 0;
     try {
       this.#state.checkNotFailed();
+      // The store has grown while this batch was held.
+      if (!mayWait) this.#state.guard(this.#keepPace);
       if (batch.length > 0) {
         if (this.#memtable.bytes >= this.#options.memtableBytes) this.#rotate(isDeletion(batch));
         const sequence = this.#lastSequence + 1;
@@ -455,9 +459,11 @@ export class LsmStore implements KeyValueStore {
         if (this.#reserve.isShort) this.#background.wake();
       }
     } catch (error) {
-      if (!mayWait || !isFull(error)) return Promise.reject(error);
+      // A held deletion gets the reserve, if the puts before it have taken the rest of the disk.
+      const mayRetry = mayWait || (isDeletion(batch) && !this.#reserve.isMissing);
+      if (!mayRetry || !isFull(error)) return Promise.reject(error);
       this.#background.onDiskFull(error);
-      return this.#hold(batch, durable);
+      return mayWait ? this.#hold(batch, durable) : this.#apply(batch, durable);
     }
     const paid = this.#pressure.isSlowing ? this.#pressure.throttle(grownBytes) : undefined;
     if (durable) {

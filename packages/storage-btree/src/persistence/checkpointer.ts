@@ -78,7 +78,8 @@ export interface CheckpointerOptions {
 
 export class Checkpointer {
   readonly #options: CheckpointerOptions;
-  readonly #slicePages: number;
+  /** The most leaves that one slice touches. */
+  readonly slicePages: number;
   #waiters: Waiter[] = [];
   #paced: (() => void)[] = [];
   #isDue = false;
@@ -93,7 +94,7 @@ export class Checkpointer {
     this.#options = options;
     const { bufferBytes, data } = options;
     const share = Math.ceil((bufferBytes * SLICE_SHARE_OF_BUFFER) / data.writer.pageBytes);
-    this.#slicePages = Math.min(share, MAX_SLICE_PAGES);
+    this.slicePages = Math.min(share, MAX_SLICE_PAGES);
   }
 
   get isRunning(): boolean {
@@ -262,7 +263,7 @@ export class Checkpointer {
     // Capped at the buffer size, so the space reserve (twice that) suffices if the disk fills up.
     const most = bufferBytes / writer.pageBytes;
     const ofFile = Math.min(most, writer.space.usedPages * COMMIT_SHARE_OF_FILE);
-    const slices = this.#slicePages * SLICES_PER_COMMIT;
+    const slices = this.slicePages * SLICES_PER_COMMIT;
     return freed >= Math.max(slices, ofFile, MIN_PAGES_PER_COMMIT);
   }
 
@@ -280,7 +281,7 @@ export class Checkpointer {
     const { data, log, buffer, working } = this.#options;
     if (this.#failure !== undefined) throw this.#failure;
     const { changes, segment, sequence } = current;
-    if (!changes.isDone) working.apply(changes, this.#slicePages);
+    if (!changes.isDone) working.apply(changes, this.slicePages);
     if (!changes.isDone) return;
     buffer.dropFrozen();
     const version = working.nextVersion();

@@ -21,36 +21,42 @@ export interface BulkLoadOptions {
 export interface BulkLoadContext {
   readonly signal: AbortSignal;
   readonly limits: Limits;
-  apply(changes: Changes): void;
-  /** Called between slices to yield and apply backpressure. */
-  pause(): Promise<void>;
+  /** No slice is larger, because the space reserve is sized for it. */
+  readonly bufferBytes: number;
+  /**
+   * Applies some of `changes`, whose keys and values take `bytes`. It also yields, and applies
+   * backpressure.
+   */
+  apply(changes: Changes, bytes: number): Promise<void>;
 }
 
-const SLICE_BYTES = 512 * 1024;
+const MAX_SLICE_BYTES = 512 * 1024;
 
 /**
  * Resolves with the number of entries loaded.
- * @throws {StorageError} `STORAGE_INVALID_KEY`, `STORAGE_INVALID_VALUE`
+ * @throws {StorageError} `STORAGE_INVALID_KEY`, `STORAGE_INVALID_VALUE`, `STORAGE_FULL`
  */
 export async function bulkLoad(
   entries: Iterable<Entry> | AsyncIterable<Entry>,
-  { limits, signal, apply, pause }: BulkLoadContext,
+  { limits, signal, bufferBytes, apply }: BulkLoadContext,
 ): Promise<number> {
-  let slice = new Slice(undefined);
+  const sliceBytes = Math.min(MAX_SLICE_BYTES, bufferBytes);
+  let slice = new Slice(sliceBytes, undefined);
   let count = 0;
   const take = ({ key, value }: Entry): boolean => {
     checkKey(key, limits);
     checkValue(value, limits);
     slice.add(key, value);
     count += 1;
-    return slice.bytes >= SLICE_BYTES;
+    return slice.bytes >= sliceBytes;
   };
   const finish = async (): Promise<void> => {
     if (slice.isEmpty) return;
-    apply(slice.changes());
-    slice = new Slice(slice.lastKey());
-    await pause();
-    signal.throwIfAborted();
+    for (const changes = slice.changes(); !changes.isDone; ) {
+      await apply(changes, slice.bytes);
+      signal.throwIfAborted();
+    }
+    slice = new Slice(sliceBytes, slice.lastKey());
   };
   // A separate loop for synchronous iterables avoids one promise per entry.
   if (Symbol.iterator in entries) {
@@ -90,12 +96,13 @@ async function* untilAborted(
 
 /** A buffer of copied entries, applied to the tree together. */
 class Slice {
-  readonly #out = new ByteWriter(SLICE_BYTES + SLICE_BYTES / 8);
+  readonly #out: ByteWriter;
   /** The key offset and value offset of each entry, flattened. */
   readonly #starts: number[] = [];
   readonly #before: Uint8Array | undefined;
 
-  constructor(before: Uint8Array | undefined) {
+  constructor(bytes: number, before: Uint8Array | undefined) {
+    this.#out = new ByteWriter(bytes + (bytes >> 3));
     this.#before = before;
   }
 

@@ -1,6 +1,6 @@
 /** On a disk that the store has filled, deletions reclaim space and no call hangs. */
 import { drawInteger, seededRandom } from '@ds/sim';
-import { type Batch, StorageError } from '@ds/storage';
+import { type Batch, type Entry, StorageError } from '@ds/storage';
 import { MemoryFileSystem } from '@ds/storage/memory';
 import { describe, expect, it } from 'vitest';
 import { type BtreeStore, openBtreeStore } from '../../src/index.ts';
@@ -144,6 +144,39 @@ describe.each(Object.entries(WRITES))('with concurrent %s', (_, write) => {
     expect(await deleted).toBe('ok');
     await using again = await open();
     expect(again.get(key(1))).toBeUndefined();
+  });
+});
+
+describe('a bulk load that does not fit', () => {
+  function* entries(step: number, first = 0): Generator<Entry> {
+    for (let i = first; i < 99_999; i += step) yield { key: key(i), value: new Uint8Array(200) };
+  }
+
+  it.each([
+    ['into an empty store', 0],
+    ['between existing keys', 1_000],
+  ])('%s keeps a prefix, and leaves room to delete it', async (_, existing) => {
+    const fileSystem = new MemoryFileSystem({ maxBytes: 600_000 });
+    await using store = await openBtreeStore({ ...OPTIONS, directory: 'd', fileSystem });
+    for (let i = 0; i < existing; i += 1) await store.write(put(80 * i));
+    expect(await endOf(store.bulkLoad(entries(20, 1)))).toBe('STORAGE_FULL');
+    expect(await endOf(store.bulkLoad(entries(20, 2)))).toBe('STORAGE_FULL');
+    const keys = [...store.range()].map((entry) => entry.key);
+    expect(keys.length * 200).toBeGreaterThan(350_000);
+    for (let i = 0; i < keys.length; i += 1) {
+      const deletion = { type: 'delete', key: keys[(i * 7_919) % keys.length]! } as const;
+      expect(await endOf(store.write([deletion])), `deletion ${i} of ${keys.length}`).toBe('ok');
+    }
+    expect([...store.range()]).toEqual([]);
+    await store.verify();
+    expect(await endOf(store.write(put(0)))).toBe('ok');
+  });
+
+  it('succeeds after a deletion has made room', async () => {
+    const { store, count } = await filled();
+    await store.write([{ type: 'deleteRange', lt: key(count) }]);
+    expect(await store.bulkLoad(entries(60))).toBe(1_667);
+    await store.close();
   });
 });
 

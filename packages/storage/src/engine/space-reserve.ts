@@ -59,6 +59,9 @@ export class SpaceReserve {
   #file: File | undefined;
   /** The size that the file has, or is growing to. */
   #bytes = 0;
+  #allocatedBytes = 0;
+  /** The smallest size of the store that `keepPace` has seen. */
+  #baseBytes = Number.POSITIVE_INFINITY;
   /** Whether the disk filled up and the reserve has not been reallocated since. */
   isMissing: boolean;
 
@@ -76,6 +79,43 @@ export class SpaceReserve {
     return this.#bytes < this.#neededBytes(1);
   }
 
+  /** Whether the disk has room for this reserve, given that `other` can be released for it. */
+  async fitsInsteadOf(other: SpaceReserve): Promise<boolean> {
+    if (other.#allocatedBytes >= this.#neededBytes(HEADROOM)) return true;
+    try {
+      await this.take();
+      return true;
+    } catch (error) {
+      if (!isFull(error)) throw error;
+      return false;
+    } finally {
+      this.close();
+    }
+  }
+
+  /**
+   * Extends the reserve synchronously, in proportion to the store's growth. Call it before a put:
+   * `take` yields between its slices, so concurrent writers could fill the disk before it ends.
+   * On a full disk it sets `isMissing`.
+   */
+  keepPace(): void {
+    const { bytes, growth } = this.#options;
+    if (this.isMissing || this.#allocatedBytes >= bytes || growth === undefined) return;
+    const storeBytes = growth.storeBytes();
+    this.#baseBytes = Math.min(this.#baseBytes, storeBytes);
+    // The share of the data from before the open is left to `take`, so that no put blocks for long.
+    const forGrowth = growth.fixedBytes + 2 * HEADROOM * (storeBytes - this.#baseBytes);
+    const dueBytes = Math.min(this.#neededBytes(1, storeBytes), forGrowth);
+    if (this.#allocatedBytes >= dueBytes) return;
+    const size = Math.max(dueBytes, this.#allocatedBytes + SLICE_BYTES);
+    try {
+      this.#extend(this.#open(), Math.min(size, this.#neededBytes(HEADROOM)));
+    } catch (error) {
+      this.#abandon(error);
+      if (!isResourceExhausted(error)) throw error;
+    }
+  }
+
   /**
    * Allocates or extends the reserve, unless it is large enough.
    * @throws {StorageError} `STORAGE_FULL`, which also sets `isMissing`
@@ -87,26 +127,19 @@ export class SpaceReserve {
       this.isMissing = false;
       return;
     }
-    const { fileSystem, directory, newName } = this.#options;
+    const { fileSystem, directory } = this.#options;
     try {
-      if (this.#file === undefined) {
-        if (this.isMissing) this.#checkRoom(bytes);
-        const path = `${directory}/${newName()}`;
-        this.#file = fileSystem.open(path, { mode: 'write' });
-        fileSystem.remove(path);
-      }
-      const file = this.#file;
+      if (this.#file === undefined && this.isMissing) this.#checkRoom(bytes);
+      const file = this.#open();
       this.#bytes = bytes;
       // A concurrent `give` may close the file while this loop yields.
-      for (let size = file.size(); size < bytes && this.#file === file; ) {
-        size = Math.min(bytes, size + SLICE_BYTES);
-        file.preallocate(size);
+      while (this.#allocatedBytes < bytes && this.#file === file) {
+        this.#extend(file, Math.min(bytes, this.#allocatedBytes + SLICE_BYTES));
         await fileSystem.syncDirectory(directory);
       }
       if (this.#file === file) this.isMissing = false;
     } catch (error) {
-      if (isFull(error)) this.give();
-      else this.close();
+      this.#abandon(error);
       throw error;
     }
   }
@@ -123,6 +156,27 @@ export class SpaceReserve {
     this.#file?.close();
     this.#file = undefined;
     this.#bytes = 0;
+    this.#allocatedBytes = 0;
+  }
+
+  #open(): File {
+    if (this.#file !== undefined) return this.#file;
+    const { fileSystem, directory, newName } = this.#options;
+    const path = `${directory}/${newName()}`;
+    this.#file = fileSystem.open(path, { mode: 'write' });
+    fileSystem.remove(path);
+    return this.#file;
+  }
+
+  #extend(file: File, size: number): void {
+    file.preallocate(size);
+    this.#allocatedBytes = size;
+    this.#bytes = Math.max(this.#bytes, size);
+  }
+
+  #abandon(error: unknown): void {
+    if (isFull(error)) this.give();
+    else this.close();
   }
 
   /**
@@ -140,10 +194,9 @@ export class SpaceReserve {
     throw new StorageError('STORAGE_FULL', message, { path: directory });
   }
 
-  #neededBytes(headroom: number): number {
+  #neededBytes(headroom: number, storeBytes = this.#options.growth?.storeBytes() ?? 0): number {
     const { bytes, growth } = this.#options;
     if (growth === undefined) return bytes;
-    const storeBytes = growth.storeBytes();
     const logSuffices = storeBytes * DELETION_AMPLIFICATION + CONTROL_BYTES <= growth.logBytes;
     if (storeBytes === 0 || logSuffices) return 0;
     return Math.min(bytes, growth.fixedBytes + Math.ceil(2 * headroom * storeBytes));

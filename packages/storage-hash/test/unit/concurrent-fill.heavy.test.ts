@@ -1,0 +1,5 @@
+// @boundaries-ignore one suite for all engines of the repository
+import { describeConcurrentFill } from '../../../sim/test/engine-suites/concurrent-fill.ts';
+import { openHashStore } from '../../src/index.ts';
+
+describeConcurrentFill(openHashStore);
