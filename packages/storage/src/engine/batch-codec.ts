@@ -21,8 +21,6 @@ export const KIND_DELETE = 1;
 export const KIND_DELETE_RANGE = 2;
 
 const MAX_VARINT_BYTES = 8;
-/** Up to this length, a loop is faster than a native copy. */
-const MAX_LOOP_BYTES = 16;
 
 /** @private */
 export function encodeBatch(out: ByteWriter, batch: BoundedBatch): void {
@@ -43,15 +41,15 @@ export function encodeBatch(out: ByteWriter, batch: BoundedBatch): void {
 /** Nearly every operation is a put, so it is written in place after one check for room. */
 function encodePut(out: ByteWriter, key: Uint8Array, value: Uint8Array): void {
   const keyLength = key.length;
-  out.reserve(1 + 2 * MAX_VARINT_BYTES + keyLength + value.length);
+  const valueLength = value.length;
+  out.reserve(1 + 2 * MAX_VARINT_BYTES + keyLength + valueLength);
   const { bytes } = out;
   bytes[out.length] = KIND_PUT;
   let at = setVarint(bytes, out.length + 1, keyLength);
-  if (keyLength > MAX_LOOP_BYTES) bytes.set(key, at);
-  else for (let i = 0; i < keyLength; i += 1) bytes[at + i] = key[i]!;
-  at = setVarint(bytes, at + keyLength, value.length);
+  bytes.set(key, at);
+  at = setVarint(bytes, at + keyLength, valueLength);
   bytes.set(value, at);
-  out.length = at + value.length;
+  out.length = at + valueLength;
 }
 
 /**

@@ -385,8 +385,7 @@ export class Memtable implements MemtableMemory {
       this.data = grown;
     }
     const { data } = this;
-    if (key.length <= 16) for (let i = 0; i < key.length; i += 1) data[start + i] = key[i]!;
-    else data.set(key, start);
+    data.set(key, start);
     if (value !== undefined) data.set(value, start + key.length);
     this.#dataEnd = end;
     if (end - start > this.maxEntryBytes) this.maxEntryBytes = end - start;
@@ -398,15 +397,13 @@ export class Memtable implements MemtableMemory {
    * If the new key does not have that whole prefix, the prefix is shortened first.
    */
   #wordForInsert(key: Uint8Array, keyStart: number): number {
-    if (this.entries === 0) this.#prefixLength = key.length;
-    else {
-      const shared = this.#sharedWithPrefix(key);
-      if (shared < this.#prefixLength) this.#shortenPrefix(shared);
-    }
-    return wordAt(this.data, keyStart, key.length, this.#prefixLength);
+    const { length } = key;
+    const shared = this.entries === 0 ? length : this.#sharedWithPrefix(key);
+    if (shared !== this.#prefixLength) this.#setPrefix(shared);
+    return wordAt(this.data, keyStart, length, shared);
   }
 
-  #shortenPrefix(length: number): void {
+  #setPrefix(length: number): void {
     if (this.#pending > 0) this.#linkPending();
     this.#prefixLength = length;
     const { nodes, data } = this;
