@@ -59,6 +59,8 @@ const MAX_CALL_BYTES = 2 ** 30;
  * them, and a larger unit slows every later small write and sync within it.
  */
 const ZEROS: Uint8Array = new Uint8Array(16 * 1024);
+/** An unlinked file only holds space and is never synced. Large units halve the cost of filling it. */
+const UNLINKED_ZEROS: Uint8Array = new Uint8Array(256 * 1024);
 
 /**
  * Returns the host's file system. Relative paths are resolved against the working directory. The
@@ -278,10 +280,11 @@ class NodeFile implements File {
   preallocate(size: number): void {
     this.#check(size, true);
     mapped('preallocate', this.path, () => {
-      const before = fs.fstatSync(this.#descriptor).size;
+      const { size: before, nlink } = fs.fstatSync(this.#descriptor);
+      const zeros = nlink === 0 ? UNLINKED_ZEROS : ZEROS;
       try {
-        for (let end = before; end < size; end += ZEROS.length) {
-          this.#writeAll(end, ZEROS.subarray(0, size - end));
+        for (let end = before; end < size; end += zeros.length) {
+          this.#writeAll(end, zeros.subarray(0, size - end));
         }
       } catch (error) {
         fs.ftruncateSync(this.#descriptor, before);

@@ -117,11 +117,21 @@ export class LeafPass extends LevelPass {
         continue;
       }
       packer ??= new LeafPacker(cursor, this.writer.pageBytes);
-      if (packer.gather()) rebalancer.writePacked(packer);
-      else for (let i = 0; i < packer.count; i += 1) rebalancer.addCell(packer.cell(i));
-      added += packer.count;
+      added += this.#pack(packer, limit - added);
     }
     return added;
+  }
+
+  /** Writes full leaves, and leaves the entries of a partial one to the rebalancer. */
+  #pack(packer: LeafPacker, limit: number): number {
+    let added = 0;
+    while (packer.gather()) {
+      this.rebalancer.writePacked(packer);
+      added += packer.count;
+      if (added >= limit) return added;
+    }
+    for (let i = 0; i < packer.count; i += 1) this.rebalancer.addCell(packer.cell(i));
+    return added + packer.count;
   }
 
   /**
