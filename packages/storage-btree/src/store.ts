@@ -9,6 +9,7 @@ import { eitherSignal } from '@ds/internal';
 import {
   type Batch,
   checkBatch,
+  compareBytes,
   type Entry,
   isDurable,
   isResourceExhausted,
@@ -38,6 +39,8 @@ import { type BulkLoadOptions, bulkLoad } from './write/bulk-load.ts';
 import { compactFile } from './write/compaction.ts';
 
 const DONE: Promise<void> = Promise.resolve();
+/** The leaves that a bulk load reads and writes between two checks for disk space. */
+const LOAD_STEP_PAGES = 128;
 
 type Entries = Iterable<Entry> | AsyncIterable<Entry>;
 
@@ -468,11 +471,14 @@ export class BtreeStore extends ForwardingReader implements KeyValueStore {
       bufferBytes: this.#options.bufferBytes,
       apply: async (changes, bytes) => {
         this.#lifecycle.checkNotFailed();
-        // The new pages may be half empty. This slice and a later deletion also copy old pages.
-        const copiedBytes = Math.min(slicePages, data.writer.space.usedPages) * data.meta.pageBytes;
-        await this.#deleteReserve.admitLoad(2 * bytes + copiedBytes);
+        // Half of the touched pages are copies: those of this step, and of a later deletion's.
+        const isAppend = compareBytes(changes.nextKey(), this.#buffer.endOfKeys()) >= 0;
+        const touched = slicePages + (isAppend ? 0 : LOAD_STEP_PAGES);
+        const copies = Math.min(Math.ceil(touched / 2), data.writer.space.usedPages);
+        // The pages of the new entries may be half empty.
+        await this.#deleteReserve.admitLoad(2 * bytes + copies * data.meta.pageBytes);
         this.#lifecycle.checkNotFailed();
-        working.apply(changes, slicePages);
+        working.apply(changes, LOAD_STEP_PAGES);
         this.#buffer.resetDeletedRanges();
         await this.#checkpointer.keepUpWithLoad();
       },

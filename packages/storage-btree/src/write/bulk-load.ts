@@ -21,7 +21,7 @@ export interface BulkLoadOptions {
 export interface BulkLoadContext {
   readonly signal: AbortSignal;
   readonly limits: Limits;
-  /** No slice is larger, because the space reserve is sized for it. */
+  /** A small buffer suggests a small disk, so it makes the slices smaller too. */
   readonly bufferBytes: number;
   /**
    * Applies some of `changes`, whose keys and values take `bytes`. It also yields, and applies
@@ -30,6 +30,7 @@ export interface BulkLoadContext {
   apply(changes: Changes, bytes: number): Promise<void>;
 }
 
+const MIN_SLICE_BYTES = 8 * 1024;
 const MAX_SLICE_BYTES = 512 * 1024;
 
 /**
@@ -40,7 +41,7 @@ export async function bulkLoad(
   entries: Iterable<Entry> | AsyncIterable<Entry>,
   { limits, signal, bufferBytes, apply }: BulkLoadContext,
 ): Promise<number> {
-  const sliceBytes = Math.min(MAX_SLICE_BYTES, bufferBytes);
+  const sliceBytes = Math.min(MAX_SLICE_BYTES, Math.max(MIN_SLICE_BYTES, bufferBytes));
   let slice = new Slice(sliceBytes, undefined);
   let count = 0;
   const take = ({ key, value }: Entry): boolean => {

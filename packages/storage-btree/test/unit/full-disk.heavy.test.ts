@@ -162,7 +162,7 @@ describe('a bulk load that does not fit', () => {
     expect(await endOf(store.bulkLoad(entries(20, 1)))).toBe('STORAGE_FULL');
     expect(await endOf(store.bulkLoad(entries(20, 2)))).toBe('STORAGE_FULL');
     const keys = [...store.range()].map((entry) => entry.key);
-    expect(keys.length * 200).toBeGreaterThan(350_000);
+    expect(keys.length * 200).toBeGreaterThan(300_000);
     for (let i = 0; i < keys.length; i += 1) {
       const deletion = { type: 'delete', key: keys[(i * 7_919) % keys.length]! } as const;
       expect(await endOf(store.write([deletion])), `deletion ${i} of ${keys.length}`).toBe('ok');
