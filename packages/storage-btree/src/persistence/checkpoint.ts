@@ -96,9 +96,16 @@ export class Checkpoints {
     logIsReady: () => Promise<void>,
   ): Promise<void> {
     const { space, pageBytes } = this.#writer;
-    this.#storeSpaceMap();
-    space.endVersion(version);
-    this.#writer.flush();
+    try {
+      this.#storeSpaceMap();
+      space.endVersion(version);
+      this.#writer.flush();
+    } catch (error) {
+      // The space map is now inconsistent. The store fails only when the rejection reaches the
+      // caller, so the queue must refuse any commit that is requested before then.
+      this.#serialize(() => Promise.reject(error)).catch(() => {});
+      throw error;
+    }
     const chunks = [...this.#chunks];
     const { storeId, isForest } = this.#last;
     const meta = { storeId, isForest, pageBytes, version, end: space.end, root, chunks, log };

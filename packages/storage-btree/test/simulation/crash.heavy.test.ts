@@ -1,3 +1,6 @@
+import type { DiskCall } from '@ds/sim';
+import { injectFaultEverywhere } from '@ds/sim/engines';
+import { expect, it } from 'vitest';
 // @boundaries-ignore one suite for all engines of the repository
 import { describeFaults } from '../../../sim/test/engine-suites/faults.ts';
 import { seedsFrom } from '../seeds.ts';
@@ -17,4 +20,10 @@ describeFaults({
     ...['open', 'write', 'datasync', 'rename'].map((name) => `${name} new-data`),
     ...['remove log', 'lock lock', 'syncDirectory', 'list', 'mkdir'],
   ],
+});
+
+it('no commit follows one that failed to write its space map', async () => {
+  const takes = ({ operation }: DiskCall): boolean => operation === 'write';
+  const met = await injectFaultEverywhere(engine, { seed: 42, fault: 'I/O error', takes });
+  expect(met).toBeGreaterThan(0);
 });
