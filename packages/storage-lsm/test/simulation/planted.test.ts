@@ -9,7 +9,7 @@ describePlanted(Object.fromEntries(bugs), {
   'checksums are not compared': 9,
   'lsm-current names a manifest that is not synced': 1,
   'a log is removed when its table is begun': 1,
-  'a write is acknowledged before its sync': 14,
+  'a write is acknowledged before its sync': 16,
   'a sync that failed is tried again': 8,
   'sequences are used again after recovery': 1,
   'a tombstone is dropped above older data': 1,
