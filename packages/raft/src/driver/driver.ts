@@ -577,6 +577,7 @@ export class RaftDriver {
     this.#bootstrap.stop();
     this.#sender.stop();
     this.#receiver.stop();
+    this.#applier.stop(reason);
     for (const unsubscribe of this.#subscriptions) unsubscribe();
     this.#channel.close();
     this.space.close();

@@ -99,7 +99,8 @@ export interface StateMachine {
   snapshot(): MachineSnapshot;
   /**
    * Replaces the state with a snapshot. After a crash during the restore, the next start must find
-   * the old state or an empty one with applied index 0, never a mixture.
+   * the old state or an empty one with applied index 0, never a mixture. The same holds if
+   * `chunks` throws, as it does once the node stops: `close` must not save a partial state.
    */
   restore(
     meta: { readonly index: number; readonly term: number },

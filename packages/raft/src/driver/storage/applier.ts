@@ -33,6 +33,7 @@ const DONE = Promise.resolve();
 
 export class Applier {
   readonly #context: ApplierOptions;
+  readonly #stopped = new AbortController();
   #busy: Promise<void> = Promise.resolve();
 
   constructor(context: ApplierOptions) {
@@ -74,7 +75,7 @@ export class Applier {
     const restore = async (): Promise<void> => {
       // Yield, so that callers of just-resolved reads can read before the restore begins.
       await sleep(clock, 0);
-      const recover = (): Promise<void> => recoverMachine(log, machine);
+      const recover = (): Promise<void> => recoverMachine(log, machine, this.#stopped.signal);
       await recover().catch((error) => diskFull.retry(error, recover));
       restored(position);
       if (diagnostics.restore.hasSubscribers) {
@@ -83,6 +84,11 @@ export class Applier {
     };
     // Queue behind any apply in progress.
     this.#busy = this.#busy.then(restore).catch(fail);
+  }
+
+  /** Interrupts a restore, whose duration grows with the state. The next start repeats it. */
+  stop(reason: Error): void {
+    this.#stopped.abort(reason);
   }
 }
 

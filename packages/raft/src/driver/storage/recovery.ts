@@ -58,8 +58,15 @@ export async function initializeLog({
   await log.sync();
 }
 
-/** Ensures that the state machine's applied index lies within the log. */
-export async function recoverMachine(log: RaftLog, machine: StateMachine): Promise<void> {
+/**
+ * Ensures that the state machine's applied index lies within the log. `signal` interrupts a restore
+ * at its next chunk. The snapshot then stays staged, as after a crash.
+ */
+export async function recoverMachine(
+  log: RaftLog,
+  machine: StateMachine,
+  signal?: AbortSignal,
+): Promise<void> {
   const staged = log.stagedSnapshot();
   if (staged !== undefined) {
     const { index, term, configuration } = staged;
@@ -70,12 +77,19 @@ export async function recoverMachine(log: RaftLog, machine: StateMachine): Promi
         log.write({ reset: { index, term, configuration }, entries: [] });
         await log.sync();
       }
-      await machine.restore({ index, term }, staged.chunks());
+      await machine.restore({ index, term }, untilAborted(staged.chunks(), signal));
     }
     // An in-memory state machine needs the snapshot again at the next start.
     if ((await machine.sync()) >= log.recovered().base.index) log.discardSnapshot();
   }
   checkConsistent(log, machine);
+}
+
+function* untilAborted(chunks: Iterable<Uint8Array>, signal?: AbortSignal): Generator<Uint8Array> {
+  for (const chunk of chunks) {
+    signal?.throwIfAborted();
+    yield chunk;
+  }
 }
 
 function checkConsistent(log: RaftLog, machine: StateMachine): void {
