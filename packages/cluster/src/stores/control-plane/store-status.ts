@@ -151,7 +151,7 @@ function problemsOf(
   const fewest = Math.min(...shards.map(({ members }) => members.length));
   const wanted = wantedReplicas(definition, layout.members.length);
   if (definition.replicas !== 'all' && fewest < wanted) {
-    const remedy = 'they are added once enough members are up and not draining';
+    const remedy = 'wait while more are added, which needs enough members up and not draining';
     problems.push(`a shard has ${fewest} of ${wanted} replicas; ${remedy}`);
   }
   for (const { shard, member, role, error, outbox, problems: own } of replicas) {
