@@ -42,6 +42,7 @@ const MAX_RESTORE_REST_MS = 20;
 export class ShardMachine implements StateMachine {
   /** Every value is copied on its way to a user (`entryOf` in items.ts). */
   readonly acceptsViews = true;
+  readonly isRestoreInterruptible = true;
   readonly state: ShardState;
   /** A sequence number that the engine has reached. */
   visibleSequence = 0;

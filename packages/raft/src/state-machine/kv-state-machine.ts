@@ -185,6 +185,7 @@ interface Unwritten {
 }
 
 export class KeyValueMachine implements KvStateMachine {
+  readonly isRestoreInterruptible = true;
   appliedIndex = 0;
   appliedTerm = 0;
   protected readonly table: SessionTable;

@@ -74,6 +74,12 @@ export interface StateMachine {
    * @private
    */
   readonly acceptsViews?: boolean;
+  /**
+   * Whether the `chunks` of `restore` throw once the node stops. `close` must then save no partial
+   * state. Otherwise closing waits for the restore.
+   * @private
+   */
+  readonly isRestoreInterruptible?: boolean;
   /** Whether `command` only deletes. While disks are full, the leader admits only such commands. */
   isDeletion?(command: Uint8Array): boolean;
   /**
@@ -99,8 +105,7 @@ export interface StateMachine {
   snapshot(): MachineSnapshot;
   /**
    * Replaces the state with a snapshot. After a crash during the restore, the next start must find
-   * the old state or an empty one with applied index 0, never a mixture. The same holds if
-   * `chunks` throws, as it does once the node stops: `close` must not save a partial state.
+   * the old state or an empty one with applied index 0, never a mixture.
    */
   restore(
     meta: { readonly index: number; readonly term: number },

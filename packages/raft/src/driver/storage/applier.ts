@@ -75,7 +75,8 @@ export class Applier {
     const restore = async (): Promise<void> => {
       // Yield, so that callers of just-resolved reads can read before the restore begins.
       await sleep(clock, 0);
-      const recover = (): Promise<void> => recoverMachine(log, machine, this.#stopped.signal);
+      const signal = machine.isRestoreInterruptible ? this.#stopped.signal : undefined;
+      const recover = (): Promise<void> => recoverMachine(log, machine, signal);
       await recover().catch((error) => diskFull.retry(error, recover));
       restored(position);
       if (diagnostics.restore.hasSubscribers) {
