@@ -72,7 +72,7 @@ class Life {
       this.#go(this.#watch(client));
       return this.#takePart(client, environment);
     });
-    // More drift than real clocks have; the documented bound is 20%.
+    // More drift than real clocks have; the documented bound is 10%.
     skewClocks(this.#world, { ...clocks, maxDriftPpm: 50 * clocks.maxDriftPpm });
   }
 

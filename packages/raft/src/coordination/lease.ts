@@ -2,8 +2,8 @@
  * Client side of a lease, renewed in the background. Its keys are deleted when the holder dies.
  *
  * `lost` aborts when the TTL has passed on the holder's clock without a confirmed renewal, which is
- * before the lease can expire. The state machine adds one second to each lease, so clocks may drift
- * by up to one second per TTL.
+ * before the lease can expire. The state machine adds one second to each lease. Its time advances in
+ * steps of half a second, which leaves the other half per TTL for the drift of clocks.
  *
  * Invariants: renewal continues until the lease is released or lost; `lost` aborts once. Cost: one
  * command for the grant, and one every third of the TTL.

@@ -52,7 +52,7 @@ export interface ConnectClusterOptions {
   readonly signal?: AbortSignal | undefined;
   /**
    * Lease TTL: how long this process keeps its locks if it dies or is partitioned. An integer from
-   * 1,000 to 300,000. Clocks may drift by one second per `leaseMs`, which is 20% at the default.
+   * 1,000 to 300,000. Clocks may drift by half a second per `leaseMs`, which is 10% at the default.
    *
    * @default 5000
    */
