@@ -39,11 +39,18 @@ export class Election {
     this.#follower = follower;
   }
 
-  /** The reports of the reachable voters. A slow one gets one tick, unless `waitsForAll`. */
+  /**
+   * The reports of the reachable voters. Once there is a quorum, a slow voter gets one more tick.
+   * It gets the request's whole timeout if `waitsForAll`, or if a voter in the quorum may have been
+   * restored from a backup, because the slow voter may then have the only copy of committed entries.
+   * A disconnected voter is never awaited.
+   */
   async probe(limit: Limit, waitsForAll = false): Promise<Reports> {
     const node = this.#node;
     const { reports, isComplete, isQuorum } = this.#canvass(node.report(), () => ['probe']);
-    await node.waiters.until(() => isComplete() || (!waitsForAll && isQuorum()), limit);
+    const isReliable = () => ![...reports.values()].some(({ mayBeRestored }) => mayBeRestored);
+    const isEnough = () => !waitsForAll && isQuorum() && isReliable();
+    await node.waiters.until(() => isComplete() || isEnough(), limit);
     await node.pause(node.settings.tickMs, limit, isComplete);
     return new Map(reports);
   }

@@ -64,6 +64,8 @@ export class LocalNode {
   /** The synced prefix, and since when entries have waited for it to grow. */
   #progress = { durable: 0, at: 0 };
   #isHung = false;
+  /** A node cannot tell its own disk from a backup of it, until it has caught up with a leader. */
+  #mayBeRestored: boolean;
   #meta: Uint8Array | undefined;
   #configuration: Configuration;
 
@@ -81,6 +83,7 @@ export class LocalNode {
     this.promised = Math.max(vote?.promised ?? 0, log.last.epoch);
     this.voting = vote?.voting ?? false;
     this.isCatchingUp = vote?.catchingUp ?? log.history === undefined;
+    this.#mayBeRestored = log.history !== undefined;
     this.#discarded = vote?.discarded;
     this.#progress.at = clock.monotonic();
     this.installation = new Installation(this);
@@ -126,6 +129,7 @@ export class LocalNode {
   }
 
   caughtUp(): void {
+    this.#mayBeRestored = false;
     if (!this.isCatchingUp) return;
     this.isCatchingUp = false;
     this.#save().catch((error) => this.fail(error));
@@ -223,6 +227,7 @@ export class LocalNode {
       role: leadership?.promotion ?? (this.isCampaigning ? 'candidate' : 'follower'),
       token: leadership?.token ?? 0,
       disk: this.disk,
+      ...(this.#mayBeRestored && { mayBeRestored: true }),
     };
   }
 

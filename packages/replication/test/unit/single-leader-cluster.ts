@@ -2,7 +2,7 @@
 import { ManualClock } from '@ds/clock/memory';
 import { type Kv, textKv } from '@ds/kv';
 import { MemoryStore } from '@ds/storage/memory';
-import type { Transport } from '@ds/transport';
+import { copyPlain, type Transport } from '@ds/transport';
 import { MemoryNetwork } from '@ds/transport/memory';
 import { openSingleLeader, type SingleLeader, type SingleLeaderOptions } from '../../src/index.ts';
 
@@ -13,6 +13,8 @@ export class LeaderCluster {
   readonly clock: ManualClock = new ManualClock();
   readonly network: MemoryNetwork = new MemoryNetwork({ clock: this.clock });
   readonly stores: Map<string, MemoryStore> = new Map();
+  /** Delays the messages that these nodes send. */
+  readonly delaysMs: Map<string, number> = new Map();
   readonly #running = new Map<string, { kv: SingleLeader; transport: Transport }>();
   readonly #options: Overrides;
   #isOpen = true;
@@ -38,7 +40,7 @@ export class LeaderCluster {
     for (const id of ids) {
       const store = this.stores.get(id) ?? new MemoryStore();
       this.stores.set(id, store);
-      const transport = this.network.join(id);
+      const transport = this.#join(id);
       const { clock, random } = this;
       const base = {
         cluster: 'test',
@@ -52,6 +54,24 @@ export class LeaderCluster {
       const kv = await openSingleLeader({ ...base, ...this.#options, ...overrides });
       this.#running.set(id, { kv, transport });
     }
+  }
+
+  #join(id: string): Transport {
+    const transport = this.network.join(id);
+    const open = transport.channel.bind(transport);
+    transport.channel = (name, decode) => {
+      const channel = open(name, decode);
+      const send = channel.send.bind(channel);
+      channel.send = (to, message) => {
+        const delayMs = this.delaysMs.get(id);
+        if (delayMs === undefined) return send(to, message);
+        const copy = copyPlain(message);
+        this.clock.setTimer(delayMs, () => void (channel.isClosed() || send(to, copy)));
+        return 'queued';
+      };
+      return channel;
+    };
+    return transport;
   }
 
   async stop(ids: string): Promise<void> {

@@ -148,6 +148,31 @@ describe('a wiped or restored disk', () => {
     expect(await c.read('b', 'k')).toBe('second');
   });
 
+  it('waits for a distant voter if the quorum includes a restored one', async () => {
+    await start('abc', { timeoutMs: 5_000 });
+    const backup = await backUp('b');
+    await c.stop('c');
+    await c.node('a').put('k', 'second');
+    await c.stop('b');
+    c.stores.set('b', backup);
+    c.delaysMs.set('a', 400);
+    await c.start('bc');
+    await c.node('c').promote();
+    expect(await c.read('c', 'k')).toBe('second');
+  });
+
+  it('does not wait for a silent leader once the restarted voters have caught up', async () => {
+    await start('abc', { timeoutMs: 5_000 });
+    await c.stop('bc');
+    await c.start('bc');
+    await c.node('a').put('k', 'second');
+    await c.settle();
+    c.delaysMs.set('a', 60_000);
+    const startMs = c.clock.monotonic();
+    await c.node('c').promote();
+    expect(c.clock.monotonic() - startMs).toBeLessThan(500);
+  });
+
   it('lets a late voter list the writes that a restored quorum forgot, deletes included', async () => {
     await start('abc', { maxLogBytes: 512 });
     const backups = [await backUp('a'), await backUp('b')];
