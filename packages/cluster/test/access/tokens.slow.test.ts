@@ -166,6 +166,23 @@ describe('on one member', () => {
     await expect(drain({ [Symbol.asyncIterator]: () => watch })).rejects.toThrow(DENIED);
   });
 
+  it('a feed fails once the token may read nothing under its prefix', async () => {
+    const { member, client, tokens } = await start('read:store:s:a/1');
+    await tokens.grant('app', ['read:store:s:b/']);
+    const own = await member.store('s', { ...RAFT, changes: true }, TEXT);
+    const store = await client.store('s', undefined, TEXT);
+    const follow = (prefix: string) =>
+      store.changes({ prefix, from: 'now' })[Symbol.asyncIterator]();
+    const [wider, ungranted] = [follow('a/'), follow('b/x')];
+    await Promise.all([wider.next(), ungranted.next()]);
+    await tokens.ungrant('app', ['read:store:s:b/']);
+    for (const key of ['b/x', 'a/2', 'a/1']) await own.put(key, 'v');
+    await expect(ungranted.next()).rejects.toThrow(DENIED);
+    await expect(follow('b/x').next()).rejects.toThrow(DENIED);
+    expect((await wider.next()).value).toMatchObject({ key: 'a/1' });
+    await wider.return?.();
+  });
+
   it('a reader does not see an expired record, although it may not delete its entries', async () => {
     const { member, client } = await start('read:store:s');
     const indexes = { email: { fields: 'email', unique: true } };

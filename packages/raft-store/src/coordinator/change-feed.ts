@@ -17,7 +17,7 @@ import { sleep } from '@ds/clock';
 import { byteString, eitherSignal, fromBase64, orAborted, toBase64Url } from '@ds/internal';
 import { KvError, MAX_PAGE_BYTES } from '@ds/kv';
 import { RaftStoreError } from '../errors.ts';
-import { decode, encode, textOf } from '../format/codec.ts';
+import { decode, encode, NOTHING, textOf } from '../format/codec.ts';
 import { checkLayout, type Layout } from '../format/config.ts';
 import { decodeItem, entryOf, type Item, type LoggedChange } from '../format/items.ts';
 import {
@@ -80,19 +80,25 @@ const MAX_LISTING_ROWS = 1_000;
 /** An offset for which no log has changes. */
 const PAST_THE_END = Number.MAX_SAFE_INTEGER;
 
-/** @param awaitsResolutions whether the log's end must follow every acknowledged transaction */
+/**
+ * @param awaitsResolutions whether the log's end must follow every acknowledged transaction
+ * @param prefix the keys that the caller follows. It filters nothing: a member only checks that the
+ *   caller's token may read some of them. Members before 0.7.0 ignore it.
+ */
 export async function fetchChanges(
   router: Router,
   shard: number,
   offset: number,
   waitMs: number,
   awaitsResolutions = false,
+  prefix: Uint8Array = NOTHING,
 ): Promise<ChangePage> {
   const body = encode((out) => {
     out.integer(offset);
     out.integer(waitMs);
     out.integer(router.network.maxBytes);
     out.byte(Number(awaitsResolutions));
+    out.bytes(prefix);
   }, undefined);
   const { link } = router.route(shard);
   return decode(readChangePage, await link.request('changes', body, router.begin().deadlineMs));
@@ -152,7 +158,7 @@ export class ChangeFeed {
       if (feed === undefined) throw this.#isOff();
       const shards = Array.from({ length: layout.shards }, async (_, shard) => {
         // A transaction that is acknowledged but unresolved would appear as a later change.
-        await fetchChanges(router, shard, PAST_THE_END, 0, true);
+        await fetchChanges(router, shard, PAST_THE_END, 0, true, this.#request.prefix);
         return router.describe(shard);
       });
       const described = await orAborted(Promise.all(shards), this.#signal);
@@ -226,6 +232,7 @@ export class ChangeFeed {
     let offset = this.#position.offsets[shard]!;
     let firstEnd: number | undefined;
     const { clock } = this.#router;
+    const { prefix } = this.#request;
     const intervalMs = Math.min(
       MAX_INTERVAL_MS,
       INTERVAL_MS_PER_SHARD * this.#position.offsets.length,
@@ -236,7 +243,7 @@ export class ChangeFeed {
       const pollMs = this.#request.reportsCurrent ? Math.ceil(this.#renewalMs()) : POLL_MS;
       const waitMs = needsEnd ? 0 : Math.min(POLL_MS, pollMs);
       const fetch = () =>
-        orAborted(fetchChanges(this.#router, shard, offset, waitMs, needsEnd), stop);
+        orAborted(fetchChanges(this.#router, shard, offset, waitMs, needsEnd, prefix), stop);
       const { logStart, logEnd, feedEpoch, creationEpoch, changes } = await this.#patiently(fetch);
       // The offset is in the log of a removed shard that had the same number.
       if (creationEpoch >= this.#position.layoutEpoch) throw this.#expired();

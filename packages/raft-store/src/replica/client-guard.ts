@@ -6,7 +6,8 @@
  * - A key or range must lie within a granted prefix.
  * - Index entries reveal and name records. So they need a grant of the index's whole prefix, and so
  *   does a write of a record that has entries in a global index.
- * - A page of the change log keeps its length, but the changes of other keys are blanked.
+ * - A page of the change log keeps its length, but the changes of other keys are blanked. A feed
+ *   whose prefix has no readable key is denied, because it would stay silent.
  * - A transaction's id contains the id of the token. Nobody else can resolve or forget its parts.
  * - The id of a Raft session derives from a log index, and is easy to guess. Whoever used another client's session
  *   could read its outcomes or suppress its next batch. So the client sees only sealed ids.
@@ -137,6 +138,7 @@ export class ClientGuard {
           return encode((out) => out.integer(sealed), undefined);
         });
       case 'changes':
+        checkFeedPrefix(rights, body);
         return mapped(await send(body), (page) => this.visibleChanges(rights, page));
       case 'snapshot':
         this.checkTarget(rights, 'read', spanOf(SPACE.data));
@@ -354,6 +356,18 @@ export class ClientGuard {
   #scopeOf(shard: number): string {
     return `${this.#router.storeId}/${shard}`;
   }
+}
+
+/** @param body a request for changes, which ends with the feed's prefix (change-feed.ts) */
+function checkFeedPrefix({ read }: StoreRights, body: Uint8Array): void {
+  const input = new Decoder(body);
+  // Skips the offset, the two limits and the flag.
+  for (let field = 0; field < 3; field += 1) input.integer();
+  input.byte();
+  const bytes = input.bytes(input.remaining);
+  const prefix = byteString(bytes);
+  if (read.some((granted) => granted.startsWith(prefix) || prefix.startsWith(granted))) return;
+  throw new Excess(`read the changes under ${showKey(bytes)}`);
 }
 
 function isOnce(rights: StoreRights, key: Key): boolean {
