@@ -6,6 +6,9 @@
  * ReadIndex before responding. The node was removed if it is not listed. It can be re-added only
  * with an empty directory.
  *
+ * Only the node's own cluster can have removed it, so the request names that cluster's id. The
+ * successor after `forceNewCluster` does not list the node either, but Raft decides whether it stops.
+ *
  * Cost: one timer. Without a leader, one request and one ReadIndex per connected peer per second.
  */
 import type { Timer } from '@ds/clock';
@@ -14,12 +17,14 @@ import type { CoreParts } from './open-core.ts';
 
 const EVERY_MS = 1_000;
 
+/** The requester's `installationId`. Null if it has none, or is too old to send it. */
+type Installation = string | null;
 /** The latest committed membership. */
 type Members = readonly [configurationIndex: number, ...members: NodeId[]];
 
 export class RemovalDetector {
   readonly #parts: CoreParts;
-  readonly #requests: Requests<null, Members | null>;
+  readonly #requests: Requests<Installation, Members | null>;
   #timer: Timer | undefined;
   /** Whether this process has seen itself as a member; false for a node that is waiting to join. */
   #wasMember = false;
@@ -28,15 +33,15 @@ export class RemovalDetector {
   constructor(parts: CoreParts, channel: string) {
     const { transport, clock, random } = parts;
     this.#parts = parts;
-    this.#requests = new Requests<null, Members | null>({
+    this.#requests = new Requests<Installation, Members | null>({
       transport,
       clock,
       random,
       name: channel,
-      decodeRequest: () => null,
+      decodeRequest: (plain) => (typeof plain === 'string' ? plain : null),
       decodeResponse: decodeMembers,
     });
-    this.#requests.serve((_from, _request, { signal }) => this.#committedMembers(signal));
+    this.#requests.serve((_from, theirs, { signal }) => this.#committedMembers(theirs, signal));
     this.#wait();
   }
 
@@ -60,8 +65,9 @@ export class RemovalDetector {
   }
 
   #ask(): void {
+    const { installationId = null } = this.#parts.node.status();
     for (const peer of this.#parts.transport.peers()) {
-      this.#requests.request(peer, null, { timeoutMs: EVERY_MS }).then(
+      this.#requests.request(peer, installationId, { timeoutMs: EVERY_MS }).then(
         (members) => this.#onMembers(members),
         // Retried after a second.
         () => {},
@@ -77,10 +83,11 @@ export class RemovalDetector {
   }
 
   /** Uses ReadIndex: a lagging node might not know that the requester was re-added. */
-  async #committedMembers(signal: AbortSignal): Promise<Members | null> {
+  async #committedMembers(theirs: Installation, signal: AbortSignal): Promise<Members | null> {
     const { node } = this.#parts;
     await node.readIndex({ signal });
-    const { configurationIndex, commitIndex, members } = node.status();
+    const { configurationIndex, commitIndex, members, installationId } = node.status();
+    if (theirs !== null && theirs !== installationId) return null;
     return configurationIndex <= commitIndex ? [configurationIndex, ...members] : null;
   }
 }
