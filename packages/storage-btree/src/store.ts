@@ -9,7 +9,6 @@ import { eitherSignal } from '@ds/internal';
 import {
   type Batch,
   checkBatch,
-  compareBytes,
   type Entry,
   isDurable,
   isResourceExhausted,
@@ -39,8 +38,6 @@ import { type BulkLoadOptions, bulkLoad } from './write/bulk-load.ts';
 import { compactFile } from './write/compaction.ts';
 
 const DONE: Promise<void> = Promise.resolve();
-/** The leaves that a bulk load reads and writes between two checks for disk space. */
-const LOAD_STEP_PAGES = 128;
 
 type Entries = Iterable<Entry> | AsyncIterable<Entry>;
 
@@ -248,7 +245,7 @@ export class BtreeStore extends ForwardingReader implements KeyValueStore {
    * speed. Existing keys are overwritten. Entries become visible in slices, and a crash keeps a
    * prefix of them. Resolves with their count once all are durable. Other writers wait until then.
    * @throws {StorageError} `STORAGE_INVALID_KEY` if the keys are not strictly ascending;
-   *   `STORAGE_FULL`, which keeps a prefix too
+   *   `STORAGE_FULL`, after which even deletions may fail until other disk space is freed
    */
   async bulkLoad(entries: Entries, { signal }: BulkLoadOptions = {}): Promise<number> {
     this.#lifecycle.checkWritable();
@@ -462,24 +459,19 @@ export class BtreeStore extends ForwardingReader implements KeyValueStore {
   }
 
   async #load(entries: Entries, signal: AbortSignal): Promise<number> {
-    const { data, working } = this.#recovered;
-    const { slicePages } = this.#checkpointer;
     this.#checkpointer.applyAll();
     const count = await bulkLoad(entries, {
       limits: this.#limits,
       signal,
-      bufferBytes: this.#options.bufferBytes,
-      apply: async (changes, bytes) => {
+      apply: (changes) => {
         this.#lifecycle.checkNotFailed();
-        // Half of the touched pages are copies: those of this step, and of a later deletion's.
-        const isAppend = compareBytes(changes.nextKey(), this.#buffer.endOfKeys()) >= 0;
-        const touched = slicePages + (isAppend ? 0 : LOAD_STEP_PAGES);
-        const copies = Math.min(Math.ceil(touched / 2), data.writer.space.usedPages);
-        // The pages of the new entries may be half empty.
-        await this.#deleteReserve.admitLoad(2 * bytes + copies * data.meta.pageBytes);
-        this.#lifecycle.checkNotFailed();
-        working.apply(changes, LOAD_STEP_PAGES);
+        this.#recovered.working.apply(changes);
         this.#buffer.resetDeletedRanges();
+      },
+      pause: async () => {
+        this.#lifecycle.checkNotFailed();
+        const freeBytes = this.#options.fileSystem.freeBytes?.(this.#options.directory);
+        if (freeBytes !== undefined) this.#recovered.data.pager.file.noteFreeBytes(freeBytes);
         await this.#checkpointer.keepUpWithLoad();
       },
     });

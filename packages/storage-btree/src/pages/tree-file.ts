@@ -116,6 +116,14 @@ export class TreeFile {
     this.#appendedSize = 0;
   }
 
+  /**
+   * Treats the disk as full once `freeBytes` cannot hold another extent. Long runs allocate no
+   * extents, so a load would otherwise find out too late to reuse the pages that it has freed.
+   */
+  noteFreeBytes(freeBytes: number): void {
+    if (freeBytes < Math.min(this.#extentBytes, this.#size / 8)) this.reserve?.give();
+  }
+
   /** Extends the file with a long run of whole pages. Returns false if it must be preallocated. */
   #tryAppend(id: number, bytes: Uint8Array): boolean {
     const start = this.offsetOf(id);

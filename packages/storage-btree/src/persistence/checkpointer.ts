@@ -78,8 +78,7 @@ export interface CheckpointerOptions {
 
 export class Checkpointer {
   readonly #options: CheckpointerOptions;
-  /** The most leaves that one slice touches. */
-  readonly slicePages: number;
+  readonly #slicePages: number;
   #waiters: Waiter[] = [];
   #paced: (() => void)[] = [];
   #isDue = false;
@@ -94,7 +93,7 @@ export class Checkpointer {
     this.#options = options;
     const { bufferBytes, data } = options;
     const share = Math.ceil((bufferBytes * SLICE_SHARE_OF_BUFFER) / data.writer.pageBytes);
-    this.slicePages = Math.min(share, MAX_SLICE_PAGES);
+    this.#slicePages = Math.min(share, MAX_SLICE_PAGES);
   }
 
   get isRunning(): boolean {
@@ -263,7 +262,7 @@ export class Checkpointer {
     // Capped at the buffer size, so the space reserve (twice that) suffices if the disk fills up.
     const most = bufferBytes / writer.pageBytes;
     const ofFile = Math.min(most, writer.space.usedPages * COMMIT_SHARE_OF_FILE);
-    const slices = this.slicePages * SLICES_PER_COMMIT;
+    const slices = this.#slicePages * SLICES_PER_COMMIT;
     return freed >= Math.max(slices, ofFile, MIN_PAGES_PER_COMMIT);
   }
 
@@ -281,7 +280,7 @@ export class Checkpointer {
     const { data, log, buffer, working } = this.#options;
     if (this.#failure !== undefined) throw this.#failure;
     const { changes, segment, sequence } = current;
-    if (!changes.isDone) working.apply(changes, this.slicePages);
+    if (!changes.isDone) working.apply(changes, this.#slicePages);
     if (!changes.isDone) return;
     buffer.dropFrozen();
     const version = working.nextVersion();

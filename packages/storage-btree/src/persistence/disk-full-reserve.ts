@@ -8,13 +8,10 @@
  * Invariant: puts never exhaust the reserve. Each put may split a page, so after a full disk only
  * as many puts are accepted as the reserve has pages. Then the reserve must be restored again.
  *
- * A bulk load buffers nothing, so it needs no space for a checkpoint of the buffer. It may use that
- * part of the reserve, and stops before a slice that could take the part for deletions.
- *
  * Cost: two checkpoints and a compaction. If nothing was written since the last attempt, it only
  * checks whether space has been freed externally.
  */
-import { type Batch, StorageError } from '@ds/storage';
+import type { Batch } from '@ds/storage';
 import {
   fileName,
   ignoreResourceExhaustion,
@@ -33,17 +30,13 @@ const TEMPORARY_PAGES = 48;
 /** Puts are no longer rationed once the reserve has been restored this many times in a row. */
 const ROUNDS_AFTER_DISK_FULL = 16;
 
-/** Sizes a reserve for a checkpoint that writes `writtenBytes`, and the following log segment. */
-function reserveFor(
-  options: ResolvedOptions,
-  context: DeleteReserveContext,
-  writtenBytes: number,
-): SpaceReserve {
-  const { fileSystem, directory, logPreallocateBytes } = options;
+/** Sizes the reserve for one checkpoint of the buffered writes and the following log segment. */
+function reserveFor(options: ResolvedOptions, context: DeleteReserveContext): SpaceReserve {
+  const { fileSystem, directory, bufferBytes, logPreallocateBytes } = options;
   const { meta, storeBytes, logBytes } = context;
   const forLog = Math.min(2 * logPreallocateBytes, MAX_LOG_RESERVE_BYTES);
   const fixedBytes = forLog + TEMPORARY_PAGES * meta.pageBytes;
-  const bytes = writtenBytes + fixedBytes;
+  const bytes = 2 * bufferBytes + fixedBytes;
   const growth = { storeBytes, logBytes, fixedBytes };
   const newName = (): string => fileName(DATA_FORMAT, 0);
   return new SpaceReserve({ fileSystem, directory, bytes, growth, newName }, false);
@@ -64,7 +57,6 @@ export interface DeleteReserveContext {
 
 export class DeleteReserve {
   readonly reserve: SpaceReserve;
-  readonly #options: ResolvedOptions;
   readonly #writeLock: WriteLock;
   readonly #context: DeleteReserveContext;
   readonly #maxPuts: number;
@@ -77,8 +69,7 @@ export class DeleteReserve {
 
   constructor(options: ResolvedOptions, writeLock: WriteLock, context: DeleteReserveContext) {
     const { pageBytes } = context.meta;
-    this.reserve = reserveFor(options, context, 2 * options.bufferBytes);
-    this.#options = options;
+    this.reserve = reserveFor(options, context);
     this.#writeLock = writeLock;
     this.#context = context;
     this.#maxPuts = Math.ceil(options.bufferBytes / pageBytes);
@@ -114,33 +105,6 @@ export class DeleteReserve {
     const written = this.#restoreAndApply(batch, apply);
     this.#writing = written.then(end, end);
     return written;
-  }
-
-  /**
-   * Resolves once a bulk load may write `bytes` to the tree and still leave room for deletions.
-   * @throws {StorageError} `STORAGE_FULL` if reclaiming space does not make that room
-   */
-  async admitLoad(bytes: number): Promise<void> {
-    const { reserve } = this;
-    const { storeBytes, checkpoint, compact } = this.#context;
-    // The load changes the tree without advancing the sequence.
-    this.#triedSequence = -1;
-    if (reserve.isShort) await reserve.take().catch(ignoreResourceExhaustion);
-    const context = { ...this.#context, storeBytes: () => storeBytes() + bytes };
-    const probe = reserveFor(this.#options, context, bytes);
-    const hasRoom = (): Promise<boolean> => probe.fitsInsteadOf(reserve);
-    if (await hasRoom()) return;
-    reserve.give();
-    await checkpoint();
-    await checkpoint();
-    if (await hasRoom()) return;
-    await compact();
-    if (await hasRoom()) return;
-    const { directory: path } = this.#options;
-    const message =
-      `bulkLoad: the disk of ${path} is full, except for the space that deletions need, so only ` +
-      'the first entries were loaded; delete keys or free space';
-    throw new StorageError('STORAGE_FULL', message, { path });
   }
 
   /** Resolves when no write is waiting for space. Never rejects. */

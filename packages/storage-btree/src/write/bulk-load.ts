@@ -21,43 +21,36 @@ export interface BulkLoadOptions {
 export interface BulkLoadContext {
   readonly signal: AbortSignal;
   readonly limits: Limits;
-  /** A small buffer suggests a small disk, so it makes the slices smaller too. */
-  readonly bufferBytes: number;
-  /**
-   * Applies some of `changes`, whose keys and values take `bytes`. It also yields, and applies
-   * backpressure.
-   */
-  apply(changes: Changes, bytes: number): Promise<void>;
+  apply(changes: Changes): void;
+  /** Called between slices to yield and apply backpressure. */
+  pause(): Promise<void>;
 }
 
-const MIN_SLICE_BYTES = 8 * 1024;
-const MAX_SLICE_BYTES = 512 * 1024;
+const SLICE_BYTES = 512 * 1024;
 
 /**
  * Resolves with the number of entries loaded.
- * @throws {StorageError} `STORAGE_INVALID_KEY`, `STORAGE_INVALID_VALUE`, `STORAGE_FULL`
+ * @throws {StorageError} `STORAGE_INVALID_KEY`, `STORAGE_INVALID_VALUE`
  */
 export async function bulkLoad(
   entries: Iterable<Entry> | AsyncIterable<Entry>,
-  { limits, signal, bufferBytes, apply }: BulkLoadContext,
+  { limits, signal, apply, pause }: BulkLoadContext,
 ): Promise<number> {
-  const sliceBytes = Math.min(MAX_SLICE_BYTES, Math.max(MIN_SLICE_BYTES, bufferBytes));
-  let slice = new Slice(sliceBytes, undefined);
+  let slice = new Slice(undefined);
   let count = 0;
   const take = ({ key, value }: Entry): boolean => {
     checkKey(key, limits);
     checkValue(value, limits);
     slice.add(key, value);
     count += 1;
-    return slice.bytes >= sliceBytes;
+    return slice.bytes >= SLICE_BYTES;
   };
   const finish = async (): Promise<void> => {
     if (slice.isEmpty) return;
-    for (const changes = slice.changes(); !changes.isDone; ) {
-      await apply(changes, slice.bytes);
-      signal.throwIfAborted();
-    }
-    slice = new Slice(sliceBytes, slice.lastKey());
+    apply(slice.changes());
+    slice = new Slice(slice.lastKey());
+    await pause();
+    signal.throwIfAborted();
   };
   // A separate loop for synchronous iterables avoids one promise per entry.
   if (Symbol.iterator in entries) {
@@ -97,13 +90,12 @@ async function* untilAborted(
 
 /** A buffer of copied entries, applied to the tree together. */
 class Slice {
-  readonly #out: ByteWriter;
+  readonly #out = new ByteWriter(SLICE_BYTES + SLICE_BYTES / 8);
   /** The key offset and value offset of each entry, flattened. */
   readonly #starts: number[] = [];
   readonly #before: Uint8Array | undefined;
 
-  constructor(bytes: number, before: Uint8Array | undefined) {
-    this.#out = new ByteWriter(bytes + (bytes >> 3));
+  constructor(before: Uint8Array | undefined) {
     this.#before = before;
   }
 

@@ -5,7 +5,7 @@ import { PLANTS, plantedEngine } from '../planted.ts';
 const bugs = Object.entries(PLANTS).map(([name, plant]) => [name, plantedEngine(plant)] as const);
 
 describePlanted(Object.fromEntries(bugs), {
-  'the meta page is written before the pages are durable': 5,
+  'the meta page is written before the pages are durable': 6,
   'the meta page is written before its log is durable': 1,
   'a page is overwritten while a reader needs it': 1,
   'a page is overwritten while the last checkpoint needs it': 10,
@@ -13,7 +13,7 @@ describePlanted(Object.fromEntries(bugs), {
   'a split is not propagated to the parent': 1,
   'the free list is lost when opening': 1,
   'a write is acknowledged before its sync': 30,
-  'a failed sync is retried': 55,
+  'a failed sync is retried': 63,
   'the log is released before the tree is durable': 27,
   'the directory is never synced': 3,
   'stale records of a recycled log are replayed': 11,

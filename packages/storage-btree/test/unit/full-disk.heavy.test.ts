@@ -147,36 +147,38 @@ describe.each(Object.entries(WRITES))('with concurrent %s', (_, write) => {
   });
 });
 
-describe('a bulk load that does not fit', () => {
-  function* entries(step: number, first = 0): Generator<Entry> {
-    for (let i = first; i < 99_999; i += step) yield { key: key(i), value: new Uint8Array(200) };
+describe('a bulk load', () => {
+  const MIB = 2 ** 20;
+
+  function* entries(count: number): Generator<Entry> {
+    const value = new Uint8Array(499);
+    for (let i = 0; i < count; i += 1) yield { key: key(i), value };
   }
 
+  // Release 0.6.0 accepted these loads.
   it.each([
-    ['into an empty store', 0],
-    ['between existing keys', 1_000],
-  ])('%s keeps a prefix, and leaves room to delete it', async (_, existing) => {
-    const fileSystem = new MemoryFileSystem({ maxBytes: 600_000 });
-    await using store = await openBtreeStore({ ...OPTIONS, directory: 'd', fileSystem });
-    for (let i = 0; i < existing; i += 1) await store.write(put(80 * i));
-    expect(await endOf(store.bulkLoad(entries(20, 1)))).toBe('STORAGE_FULL');
-    expect(await endOf(store.bulkLoad(entries(20, 2)))).toBe('STORAGE_FULL');
-    const keys = [...store.range()].map((entry) => entry.key);
-    expect(keys.length * 200).toBeGreaterThan(300_000);
-    for (let i = 0; i < keys.length; i += 1) {
-      const deletion = { type: 'delete', key: keys[(i * 7_919) % keys.length]! } as const;
-      expect(await endOf(store.write([deletion])), `deletion ${i} of ${keys.length}`).toBe('ok');
-    }
-    expect([...store.range()]).toEqual([]);
-    await store.verify();
-    expect(await endOf(store.write(put(0)))).toBe('ok');
+    [2, 1_700],
+    [20, 38_000],
+  ])('fits a disk of %d MiB with %d entries', async (size, count) => {
+    const fileSystem = new MemoryFileSystem({ maxBytes: size * MIB });
+    await using store = await openBtreeStore({ directory: 'd', fileSystem });
+    expect(await store.bulkLoad(entries(count))).toBe(count);
   });
 
-  it('succeeds after a deletion has made room', async () => {
-    const { store, count } = await filled();
-    await store.write([{ type: 'deleteRange', lt: key(count) }]);
-    expect(await store.bulkLoad(entries(60))).toBe(1_667);
-    await store.close();
+  it('that does not fit keeps a prefix, and succeeds once space is freed', async () => {
+    const fileSystem = new MemoryFileSystem({ maxBytes: 24 * MIB });
+    await using store = await openBtreeStore({ directory: 'd', fileSystem });
+    const other = fileSystem.open('other', { mode: 'write' });
+    other.preallocate(20 * MIB);
+    expect(await endOf(store.bulkLoad(entries(8_000)))).toBe('STORAGE_FULL');
+    const keys = [...store.range()].map((entry) => entry.key);
+    expect(keys.length).toBeGreaterThan(5_000);
+    expect(keys.at(-1)).toEqual(key(keys.length - 1));
+    other.truncate(0);
+    other.close();
+    expect(await store.bulkLoad(entries(8_000))).toBe(8_000);
+    expect(await endOf(store.write(put(0)))).toBe('ok');
+    await store.verify();
   });
 });
 

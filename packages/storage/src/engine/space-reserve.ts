@@ -79,20 +79,6 @@ export class SpaceReserve {
     return this.#bytes < this.#neededBytes(1);
   }
 
-  /** Whether the disk has room for this reserve, given that `other` can be released for it. */
-  async fitsInsteadOf(other: SpaceReserve): Promise<boolean> {
-    if (other.#allocatedBytes >= this.#neededBytes(HEADROOM)) return true;
-    try {
-      await this.take();
-      return true;
-    } catch (error) {
-      if (!isFull(error)) throw error;
-      return false;
-    } finally {
-      this.close();
-    }
-  }
-
   /**
    * Extends the reserve synchronously, in proportion to the store's growth. Call it before a put:
    * `take` yields between its slices, so concurrent writers could fill the disk before it ends.
