@@ -47,6 +47,7 @@ export class Attempt {
   #operation: RunningOperation | undefined;
   #controller: AbortController | undefined;
   #stopped: { readonly reason: unknown } | undefined;
+  #isStuck = false;
 
   constructor(
     key: string,
@@ -70,15 +71,28 @@ export class Attempt {
 
   /** Aborts the function's signal. */
   stop(reason: unknown): void {
-    if (this.#stopped) return;
+    if (this.#stopped) {
+      this.resumeWatching();
+      return;
+    }
+    this.#expectEnd(reason);
+    this.#abort(reason);
+  }
+
+  /** Gives a stuck function another `timeoutMs`, because an operator has retried its saga. */
+  resumeWatching(): void {
+    if (this.#isStuck) this.#expectEnd(this.#stopped!.reason);
+  }
+
+  #expectEnd(reason: unknown): void {
+    this.#isStuck = false;
     this.#deadline.cancel();
-    const { timeoutMs } = this.action.node;
-    this.#deadline = this.#deadlines.set(timeoutMs, () => {
+    this.#deadline = this.#deadlines.set(this.action.node.timeoutMs, () => {
+      this.#isStuck = true;
       // The function may never settle.
       this.#operation?.fail(reason);
       this.#listener.stuck(this);
     });
-    this.#abort(reason);
   }
 
   /** Aborts the attempt and stops monitoring it. */

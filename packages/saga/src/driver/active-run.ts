@@ -294,7 +294,11 @@ export class ActiveRun<Tx> implements AttemptListener {
     const core = this.#core!;
     const { step, attempts, node } = action;
     const key = keyOf(core.round, action);
-    if (this.#attempts.has(key)) return;
+    const running = this.#attempts.get(key);
+    if (running) {
+      running.resumeWatching();
+      return;
+    }
     const limit = maxAttempts(action, core.isPastPivot, this.#deps.index.isAsynchronous);
     // A step that allows a single attempt is never repeated, whichever saga caused the crash.
     const isAtMostOnce = limit === 1 && node.kind === 'step';

@@ -99,6 +99,8 @@ export class StoreIndex implements RunIndex<Transaction> {
   }
 
   list({ state, untilMs, after, limit }: ListOptions): readonly Entry[] {
+    // Keys hold unsigned times, so a negative bound would wrap around and include every entry.
+    if (untilMs !== undefined && untilMs < 0) return [];
     const prefix = Uint8Array.of(...PREFIX, STATES.indexOf(state));
     const bounds = {
       ...(after && { gt: entryKey(after, after.id) }),

@@ -366,6 +366,42 @@ describe('a saga', () => {
     expect(calls).toEqual(['ran', 'compensated']);
   });
 
+  it.each(['retry', 'cancel'])('parks again if a stuck step outlasts a %s', async (command) => {
+    let calls = 0;
+    const definition = saga('a').step('slow', {
+      timeoutMs: 1_000,
+      run: () => new Promise<void>(() => (calls += 1)),
+      compensate: null,
+    });
+    const place = new Fixture({ sagas: [definition] });
+    const sagas = await place.open();
+    await place.until(sagas.start(definition, 'a1'));
+    if (command === 'cancel') await place.until(sagas.cancel('a1'));
+    for (let round = 0; round < 3; round += 1) {
+      await place.clock.run(3_000);
+      expect(await sagas.list({ state: 'parked' })).toHaveLength(1);
+      await place.until(sagas.retry('a1'));
+    }
+    expect(calls).toBe(1);
+  });
+
+  it.each([100 * 365 * 86_400_000, Number.MAX_SAFE_INTEGER])(
+    'is kept if its retention of %d ms reaches back before 1970',
+    async (retentionMs) => {
+      let calls = 0;
+      const definition = saga('a').step('one', { run: () => (calls += 1), compensate: null });
+      const place = new Fixture({ sagas: [definition], retentionMs });
+      for (let i = 0; i < 2; i += 1) {
+        const sagas = await place.open();
+        await place.clock.run(1_000);
+        const run = await place.until(sagas.start(definition, 'a1'));
+        await place.until(run.result());
+        await place.until(sagas.close());
+      }
+      expect(calls).toBe(1);
+    },
+  );
+
   it('is removed with all its data after the retention period', async () => {
     const definition = saga('a').transaction('one', { run: () => 'kept', compensate: null });
     const place = new Fixture({ sagas: [definition], retentionMs: 60_000 });
