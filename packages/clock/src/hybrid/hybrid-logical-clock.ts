@@ -97,6 +97,8 @@ export class HybridLogicalClock {
   #physicalMs = 0;
   // Wall time minus monotonic time when both were last read together.
   #leadMs = 0;
+  // The wall time at which to measure the lead again, so that drift does not add up to a jump.
+  #measureAtMs = 0;
   #upperBoundMs: number;
   #extending = false;
   #backwardJumps = 0;
@@ -160,7 +162,7 @@ export class HybridLogicalClock {
   /** Accepts the current wall-clock time as correct, which clears a detected forward jump. */
   refresh(): void {
     this.#physicalMs = Math.floor(this.#clock.now());
-    this.#leadMs = this.#physicalMs - this.#clock.monotonic();
+    this.#setLead(this.#physicalMs, this.#physicalMs - this.#clock.monotonic());
   }
 
   /**
@@ -215,7 +217,7 @@ export class HybridLogicalClock {
   #readPhysical(): number {
     const physicalMs = Math.floor(this.#clock.now());
     const step = physicalMs - this.#physicalMs;
-    if (step < 0 || step >= this.#forwardJumpMs) this.#detectJump(physicalMs, step);
+    if (step < 0 || physicalMs >= this.#measureAtMs) this.#detectJump(physicalMs, step);
     this.#physicalMs = physicalMs;
     return physicalMs;
   }
@@ -223,14 +225,19 @@ export class HybridLogicalClock {
   #detectJump(physicalMs: number, step: number): void {
     const leadMs = physicalMs - this.#clock.monotonic();
     if (-step > this.#maxOffsetMs / 10) this.#backwardJumps += 1;
-    if (step > 0 && leadMs - this.#leadMs >= this.#forwardJumpMs) {
+    if (step >= this.#forwardJumpMs && leadMs - this.#leadMs >= this.#forwardJumpMs) {
       this.#forwardJumps += 1;
       if (this.#refuseForwardJumps) {
         const jumped = `the wall clock has jumped ahead by ${Math.floor(leadMs - this.#leadMs)} ms`;
         throw new ClockError('CLOCK_FORWARD_JUMP', jumped);
       }
     }
+    this.#setLead(physicalMs, leadMs);
+  }
+
+  #setLead(physicalMs: number, leadMs: number): void {
     this.#leadMs = leadMs;
+    this.#measureAtMs = physicalMs + this.#maxOffsetMs / 10;
   }
 
   #isAhead({ wallMs, logical }: HybridTimestamp): boolean {

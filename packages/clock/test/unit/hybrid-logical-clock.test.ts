@@ -63,6 +63,42 @@ describe('a hybrid logical clock', () => {
     expect(clock.status().forwardJumps).toBe(0);
   });
 
+  it.each([
+    { gainMs: 0.02, calls: 20_000 },
+    { gainMs: 100, calls: 3 },
+    { gainMs: -0.02, calls: 20_000 },
+  ])('tells a jump from $calls gains of $gainMs ms under traffic', ({ gainMs, calls }) => {
+    for (const jumpMs of [0, 300]) {
+      const wall = new ManualClock({ wallMs: 10_000 });
+      const clock = new HybridLogicalClock({ clock: wall, refuseForwardJumps: true });
+      for (let i = 0; i < calls; i += 1) {
+        wall.advance(100);
+        wall.setWall(wall.now() + gainMs);
+        clock.now();
+      }
+      wall.advance(1_000);
+      wall.setWall(wall.now() + jumpMs);
+      if (jumpMs === 0) expect(clock.now().wallMs).toBe(Math.floor(wall.now()));
+      else expect(() => clock.now()).toThrow(code('CLOCK_FORWARD_JUMP'));
+    }
+  });
+
+  it('reads the monotonic clock once per tenth of the largest offset', () => {
+    const wall = new ManualClock({ wallMs: 10_000 });
+    let reads = 0;
+    const monotonic = (): number => {
+      reads += 1;
+      return wall.monotonic();
+    };
+    const clock = new HybridLogicalClock({ clock: { now: () => wall.now(), monotonic } });
+    reads = 0;
+    for (let i = 0; i < 1_000; i += 1) {
+      wall.advance(1);
+      clock.now();
+    }
+    expect(reads).toBe(20);
+  });
+
   it('issues no timestamp above its bound, and resumes when it is extended', async () => {
     const wall = new ManualClock({ wallMs: 10_000 });
     const clock = new HybridLogicalClock({ clock: wall, upperBoundMs: 10_100 });
