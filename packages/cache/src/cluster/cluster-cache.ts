@@ -49,7 +49,12 @@ import { type ClusterView, nodesOf } from './view.ts';
 
 /** The options of the invalidating methods of {@link ClusterCache}. */
 export interface DeleteOptions {
-  /** Timeout in ms. @default 4 * leaseMs + 2 * viewLagMs */
+  /**
+   * How long to keep trying, in ms. An attempt in progress is awaited, so the call may resolve or
+   * reject up to `leaseMs` later. For a strict deadline, pass `signal`.
+   *
+   * @default 4 * leaseMs + 2 * viewLagMs
+   */
   readonly timeoutMs?: number | undefined;
   /** Cancels the wait for confirmation. Stale copies may then still be served. */
   readonly signal?: AbortSignal | undefined;
@@ -489,6 +494,11 @@ export class ClusterCache<V> implements AsyncDisposable {
     const confirmed = new Set<NodeId>();
     let epoch = -1;
     let cause: unknown;
+    // No attempt starts after the deadline, so a pause beyond it would only delay the rejection.
+    const pause = async (): Promise<void> => {
+      const pauseMs = Math.min(this.#leaseMs / RENEWALS, endMs - this.#clock.monotonic());
+      if (pauseMs > 0) await sleep(this.#clock, Math.ceil(pauseMs), signal);
+    };
     const ask = async (owner: NodeId): Promise<void> => {
       const how = { timeoutMs: this.#leaseMs, ...(signal && { signal }) };
       try {
@@ -500,7 +510,7 @@ export class ClusterCache<V> implements AsyncDisposable {
         signal?.throwIfAborted();
         cause = error;
       }
-      await sleep(this.#clock, this.#leaseMs / RENEWALS, signal);
+      await pause();
     };
     for (;;) {
       this.#checkOpen();
@@ -513,7 +523,7 @@ export class ClusterCache<V> implements AsyncDisposable {
       if (left?.length === 0) return;
       if (this.#exchange.isClosed()) throw notInvalidated(scope, 'the transport is closed', cause);
       if (this.#clock.monotonic() >= endMs) throw notInvalidated(scope, silence(left), cause);
-      if (left === undefined) await sleep(this.#clock, this.#leaseMs / RENEWALS, signal);
+      if (left === undefined) await pause();
       else await Promise.all(left.map(ask));
     }
   }

@@ -303,6 +303,32 @@ describe('a cluster cache', () => {
     await expect(deletion).rejects.toMatchObject({ code: 'CACHE_NOT_INVALIDATED' });
   });
 
+  it.each(['owner', 'view'])('rejects a deletion at its timeout without the %s', async (lost) => {
+    const cluster = await settled();
+    if (lost === 'view') cluster.views.set('b', undefined);
+    else cluster.views.set('a', { ...cluster.view, epoch: 2, ownerOf: () => ({ node: 'c' }) });
+    let error: unknown;
+    const deletion = cluster.cache('b').delete('key', { timeoutMs: 100 });
+    deletion.catch((reason) => {
+      error = reason;
+    });
+    await cluster.world.runFor(90);
+    expect(error).toBeUndefined();
+    await cluster.world.runFor(20);
+    expect(error).toMatchObject({ code: 'CACHE_NOT_INVALIDATED' });
+  });
+
+  it("lets a deletion's attempt wait out a sharer's lease beyond the timeout", async () => {
+    const cluster = await settled();
+    await cluster.done(cluster.cache('b').fetch('key', () => 'old'));
+    cluster.world.crash('b');
+    await cluster.world.runFor(0.75 * LEASE_MS);
+    const deletion = cluster.cache('c').delete('key', { timeoutMs: 10 });
+    await cluster.world.runFor(100);
+    expect(cluster.cache('a').status().pendingDeletions).toBe(1);
+    await expect(cluster.done(deletion)).resolves.toBeUndefined();
+  });
+
   it("passes a loader's error to its own callers, and grants the load to the next node", async () => {
     const cluster = await settled();
     const failure = new Error('no connection');
