@@ -460,7 +460,9 @@ class TokenBucket {
     this.#bytes = Math.min(BURST_SECONDS * this.#perSecond, grown);
     this.#atMs = nowMs;
     const cost = MESSAGE_BYTES + bytes;
-    if (cost > this.#bytes) return false;
+    // A message may exceed the burst, and the `join` before each retry keeps the bucket from being
+    // full. So half a bucket admits any message, and later ones wait until the debt is repaid.
+    if (this.#bytes < Math.min(cost, (BURST_SECONDS * this.#perSecond) / 2)) return false;
     this.#bytes -= cost;
     return true;
   }

@@ -277,6 +277,20 @@ describe('a server', () => {
     await testServer.pass(60_000);
     expect(ben.room.status).toMatchObject({ isSaved: true, problem: undefined });
   });
+
+  it('saves a change that exceeds the burst, and charges all of it', async () => {
+    const testServer = new TestServer({ maxBytesPerSecond: 1000 });
+    const alice = testServer.page('a');
+    await testServer.pass(100);
+    alice.add('x'.repeat(230_000));
+    await testServer.pass(1_000);
+    expect(alice.room.status).toMatchObject({ isSaved: true, problem: undefined });
+    alice.add('milk');
+    await testServer.pass(90_000);
+    expect(alice.room.status).toMatchObject({ isSaved: false, problem: { reason: 'too-much' } });
+    await testServer.pass(60_000);
+    expect(alice.room.status).toMatchObject({ isSaved: true, problem: undefined });
+  });
 });
 
 describe('a malicious client', () => {
