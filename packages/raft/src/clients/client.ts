@@ -65,7 +65,7 @@ import {
   type ServeClientsOptions,
   serveOn,
 } from './serve-clients.ts';
-import { SilentServers } from './silent-servers.ts';
+import { isTimeout, SilentServers } from './silent-servers.ts';
 
 /** Options of {@link RaftClient}. */
 export interface RaftClientOptions {
@@ -93,7 +93,11 @@ export interface RaftClientOptions {
   readonly clock?: Clock;
   /** Returns a number in [0, 1). @default Math.random */
   readonly random?: () => number;
-  /** Timeout of one attempt against one member. @default 2_000 */
+  /**
+   * Timeout of one attempt against one member. With `member`, the default grows to at most a minute
+   * while commits take longer.
+   * @default 2_000
+   */
   readonly timeoutMs?: number;
   /** Delays between attempts. @default 20 ms to 1 s, full jitter */
   readonly backoff?: BackoffOptions;
@@ -155,6 +159,9 @@ export const CLIENT_FIELDS: Fields<Omit<RaftClientOptions, 'door' | 'channelName
 
 const QUERY: Fields<QueryOptions> = { ...WAIT, maxStalenessMs: number(0), preferLeader: flag };
 
+const DEFAULT_TIMEOUT_MS = 2_000;
+const MAX_EXTENDED_TIMEOUT_MS = 60_000;
+
 /** Longer than an election or another transient outage. */
 const ALERT_AFTER_MS = 10_000;
 
@@ -211,6 +218,8 @@ export class RaftClient implements Disposable {
   #alertedCause: string | undefined;
   /** The transport error of the latest attempt, or the overload that it met. */
   #failure: unknown;
+  /** Replaces the default timeout until a proposal is fast again. */
+  #extendedTimeoutMs: number | undefined;
 
   constructor(given: RaftClientOptions) {
     const options = renameOptions('RaftClient', given, { door: 'proxy', channelName: 'name' });
@@ -397,16 +406,33 @@ export class RaftClient implements Disposable {
         this.#silent.skipSilent(failover);
         // A member's own transport reports a silent peer as soon as a probe would.
         if (!this.#options.member) this.#silent.attemptFailed(this.#failure, failover.servers);
-        if (this.#clock.monotonic() - startedMs >= ALERT_AFTER_MS) this.#alertUnavailable();
+        const waitedMs = this.#clock.monotonic() - startedMs;
+        if (waitedMs < ALERT_AFTER_MS) return;
+        this.#alertUnavailable();
+        this.#extendTimeout(waitedMs);
       },
       signal: ended,
     });
+    if (this.#extendedTimeoutMs !== undefined && request().kind === 'propose') {
+      const isFast = this.#clock.monotonic() - startedMs < DEFAULT_TIMEOUT_MS;
+      if (isFast) this.#extendedTimeoutMs = undefined;
+    }
     this.#alerts.clear('servers');
     this.#alertedCause = undefined;
     if (this.#leader !== undefined && this.#leader !== this.#failover.server) {
       this.#probeLeader(this.#leader);
     }
     return { response: final as ClientResponse, maybeApplied };
+  }
+
+  /**
+   * Every attempt waits for a commit of its own, so none succeeds if commits outlast the timeout.
+   * Only a member can tell a slow leader from a silent one: its node still hears from it.
+   */
+  #extendTimeout(waitedMs: number): void {
+    if (!isTimeout(this.#failure) || this.#options.member?.status().leader === undefined) return;
+    const timeoutMs = Math.max(this.#extendedTimeoutMs ?? 0, Math.ceil(waitedMs / 2));
+    this.#extendedTimeoutMs = Math.min(timeoutMs, MAX_EXTENDED_TIMEOUT_MS);
   }
 
   /** A proxy gives no leader hints, so one lost response would otherwise add a permanent hop. */
@@ -500,7 +526,7 @@ export class RaftClient implements Disposable {
     request: ClientRequest | BatchRequest,
     signal: AbortSignal | undefined,
   ): Promise<Addressed<ClientResponse | BatchResponse>> {
-    const { timeoutMs = 2_000 } = this.#options;
+    const { timeoutMs = this.#extendedTimeoutMs ?? DEFAULT_TIMEOUT_MS } = this.#options;
     const plain = encodeRequest(this.#group, request);
     const answer = this.#requests.request(server, plain, { timeoutMs, signal });
     // `setLeader` may reject it early. A signal for that would cost as much as the request.

@@ -50,6 +50,6 @@ export class SilentServers {
   }
 }
 
-function isTimeout(failure: unknown): boolean {
+export function isTimeout(failure: unknown): boolean {
   return failure instanceof TransportError && failure.code === 'REQUEST_TIMED_OUT';
 }

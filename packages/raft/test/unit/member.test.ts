@@ -228,3 +228,44 @@ it('rejects the proposals of a sole member whose disk has failed', async () => {
   await world.runFor(100);
   expect(await Promise.all(calls)).toEqual(['RAFT_FAILED', 'RAFT_FAILED']);
 });
+
+it.each([{}, { electionTimeoutMs: 4_000, heartbeatIntervalMs: 500 }])(
+  'completes proposals when every sync outlasts the default timeout, with %o',
+  async (timing) => {
+    const { world, on } = await simulate((ports) =>
+      openCounter({ ...ports, ...timing, onProblem() {} }),
+    );
+    await world.runFor(10_000);
+    world.configureDisks({ sync: { minMs: 2_500, meanMs: 2_500, maxMs: 2_500 } });
+    const counts: number[] = [];
+    for (const id of members)
+      void on(id)
+        .propose(1)
+        .then((count) => counts.push(count));
+    await world.runUntil(() => counts.length === 3, { withinMs: 60_000 });
+    expect(counts.sort()).toEqual([1, 2, 3]);
+  },
+);
+
+it('alerts once about a wiped member with another clusterId, then about its disk', async () => {
+  const alerts: string[] = [];
+  let clusterId = 'raft';
+  const { world, on } = await simulate((ports) =>
+    openCounter({ ...ports, clusterId, onProblem: (problem) => alerts.push(problem) }),
+  );
+  const wiped = members.find((id) => on(id).status().role !== 'leader')!;
+  const leader = members.find((id) => on(id).status().role === 'leader')!;
+  const wipe = async (name: string): Promise<void> => {
+    clusterId = name;
+    world.crash(wiped, { disk: 'lost' });
+    world.restart(wiped);
+    await world.runFor(3_000);
+  };
+  await wipe('other');
+  alerts.length = 0;
+  await world.runFor(5_000);
+  expect(alerts).toEqual([]);
+  expect(on(leader).status().problem).toContain("belongs to cluster 'other'");
+  await wipe('raft');
+  expect(on(leader).status().problem).toContain('has another disk');
+});

@@ -41,6 +41,8 @@ export class PeerIdentity implements SenderIdentity {
   readonly #warned = new Set<NodeId>();
   /** Peers with an open alert that their return on the right disk resolves. */
   readonly #mismatched = new Set<NodeId>();
+  /** Peers with an open alert about their `clusterId`, which explains any other mismatch. */
+  readonly #misnamed = new Set<NodeId>();
   /** The first sender's group id, used until a configuration arrives. */
   #adoptedGroup = 0;
   #rejectedMessages = 0;
@@ -85,9 +87,11 @@ export class PeerIdentity implements SenderIdentity {
   /** Two clusters, such as production and staging, may share their key and node names. */
   checkClusterName(from: NodeId, name: string): boolean {
     const { clusterId } = this.#context.options;
-    if (name !== clusterId)
-      this.#warnOfPeer(from, clusterNameMessage(from, name, clusterId), 'foreign-peer');
-    return name === clusterId;
+    this.#misnamed.delete(from);
+    if (name === clusterId) return true;
+    this.#warnOfPeer(from, clusterNameMessage(from, name, clusterId), 'foreign-peer');
+    this.#misnamed.add(from);
+    return false;
   }
 
   /** Whether this node can take part in the sender's `configuration`. Raises an alert if not. */
@@ -147,6 +151,7 @@ export class PeerIdentity implements SenderIdentity {
     for (const about of this.#warned) this.#context.alerts.clear(about);
     this.#warned.clear();
     this.#mismatched.clear();
+    this.#misnamed.clear();
     this.replacedDisks.clear();
     this.removedBy.clear();
   }
@@ -163,11 +168,13 @@ export class PeerIdentity implements SenderIdentity {
 
   #clearMismatch(node: NodeId): void {
     if (!this.#mismatched.delete(node)) return;
+    this.#misnamed.delete(node);
     this.#context.alerts.clear(node);
     this.replacedDisks.delete(node);
   }
 
   #warnOfPeer(node: NodeId, problem: string, kind: Finding['kind']): void {
+    if (this.#misnamed.has(node)) return;
     this.#mismatched.add(node);
     this.warn(node, problem, { kind, node });
   }
