@@ -427,7 +427,7 @@ export class RaftClient implements Disposable {
 
   /**
    * Every attempt waits for a commit of its own, so none succeeds if commits outlast the timeout.
-   * Only a member can tell a slow leader from a silent one: its node still hears from it.
+   * Only a member can distinguish a slow leader from a failed one, by its heartbeats.
    */
   #extendTimeout(waitedMs: number): void {
     if (!isTimeout(this.#failure) || this.#options.member?.status().leader === undefined) return;
