@@ -37,7 +37,7 @@ export async function openShard(parts: ShardParts): Promise<ShardReplica> {
   const group = await groups.openMachine(parts.group, {
     members,
     incarnation,
-    openMachine: (store) => ShardMachine.open(store, shard),
+    openMachine: (store) => ShardMachine.open(store, shard, clock),
   });
   const { node, machine } = group;
   const messageBytes = Math.min(Math.floor(parts.maxMessageBytes), 2 ** 20);

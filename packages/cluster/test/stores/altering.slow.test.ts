@@ -94,4 +94,24 @@ describe('a Raft replica that catches up', () => {
     expect(restore).toHaveBeenCalledTimes(2);
     expect((await cluster.run(store.get('k')))?.value).toBe('210');
   });
+
+  it('does not wait for a heartbeat tick after each chunk of a snapshot', async () => {
+    await using cluster = new SimulatedCluster();
+    const a = await cluster.member('a');
+    const store = await cluster.run(a.store('s', { topology: 'raft', replicas: 1 }, TEXT));
+    for (let count = 1; count <= 210; count += 1) await cluster.run(store.put('k', `${count}`));
+    for (let at = 0; at < 40; at += 1) await cluster.run(store.put(`${at}`, 'x'.repeat(66_000)));
+    const { restore } = ShardMachine.prototype;
+    const durationsMs: number[] = [];
+    using spy = vi.spyOn(ShardMachine.prototype, 'restore');
+    spy.mockImplementation(async function (this: ShardMachine, ...snapshot) {
+      const startMs = cluster.world.now;
+      await restore.apply(this, snapshot);
+      durationsMs.push(cluster.world.now - startMs);
+    });
+    await cluster.run(a.stores.alter('s', { replicas: 3 }));
+    expect(durationsMs).toHaveLength(2);
+    // Forty ticks would take 2 s.
+    expect(Math.max(...durationsMs)).toBeLessThan(500);
+  });
 });

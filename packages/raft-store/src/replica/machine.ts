@@ -52,18 +52,21 @@ export class ShardMachine implements StateMachine {
   onApplied: (events: readonly ShardEvent[]) => void = () => {};
   readonly #protocol: CommitProtocol;
   #inner!: KvStateMachine;
-  /** Undefined while the node recovers, which serves nothing yet. */
-  #clock: Clock | undefined;
+  /** Paces restores. The node's clock would round each rest up to a heartbeat tick. */
+  readonly #clock: Clock;
+  /** False while the node recovers, which serves nothing yet. */
+  #isServing = false;
   #lastRunIndex = 0;
   #isCacheValid = true;
 
-  private constructor(shard: number) {
+  private constructor(shard: number, clock: Clock) {
+    this.#clock = clock;
     this.state = new ShardState(shard);
     this.#protocol = new CommitProtocol(this.state);
   }
 
-  static async open(store: KeyValueStore, shard: number): Promise<ShardMachine> {
-    const machine = new ShardMachine(shard);
+  static async open(store: KeyValueStore, shard: number, clock: Clock): Promise<ShardMachine> {
+    const machine = new ShardMachine(shard, clock);
     machine.#inner = await openKvStateMachine({
       store,
       maxKeyBytes: MAX_KEY_BYTES,
@@ -96,7 +99,7 @@ export class ShardMachine implements StateMachine {
 
   opened(node: RaftNode, clock: Clock): void {
     this.#inner.opened?.(node, clock);
-    this.#clock = clock;
+    this.#isServing = true;
   }
 
   snapshotBytes(): number {
@@ -151,7 +154,7 @@ export class ShardMachine implements StateMachine {
     this.isSettled = false;
     await this.#inner.restore(
       position,
-      this.#clock ? paced(chunks, this.#clock, MAX_RESTORE_REST_MS) : chunks,
+      this.#isServing ? paced(chunks, this.#clock, MAX_RESTORE_REST_MS) : chunks,
     );
     this.#load(this.#inner);
     this.state.events?.splice(0);

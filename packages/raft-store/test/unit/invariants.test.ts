@@ -1,3 +1,4 @@
+import { ManualClock } from '@ds/clock/memory';
 import { MemoryStore } from '@ds/storage/memory';
 import { expect, it, onTestFinished } from 'vitest';
 import { initialConfig } from '../../src/alter/configuration.ts';
@@ -39,7 +40,7 @@ function commitOf(key: string, id?: string): Commit {
 
 it('a violated invariant stops the replica with its cause, and its batch is not written', async () => {
   const store = new MemoryStore();
-  const machine = await ShardMachine.open(store, 0);
+  const machine = await ShardMachine.open(store, 0, new ManualClock());
   const config = initialConfig({ shards: 1 });
   await machine.apply([entryOf(1, { type: 'configure', config }), entryOf(2, commitOf('da', 'x'))]);
   await machine.sync();
@@ -70,7 +71,7 @@ function abortOf(id: string, part = 0): Operation {
 
 /** Returns a function that applies operations to a new shard, and lists the prepared transactions. */
 async function openConfigured() {
-  const machine = await ShardMachine.open(new MemoryStore(), 0);
+  const machine = await ShardMachine.open(new MemoryStore(), 0, new ManualClock());
   let index = 0;
   const apply = async (...operations: Operation[]): Promise<string[]> => {
     await machine.apply(operations.map((operation) => entryOf(++index, operation)));
