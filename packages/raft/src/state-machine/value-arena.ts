@@ -7,7 +7,10 @@
  */
 
 const MIN_BUFFER_BYTES = 2 ** 12;
-const MAX_BUFFER_BYTES = 2 ** 18;
+/** The size of the largest batch of entries that a follower applies at once. */
+const MAX_BUFFER_BYTES = 2 ** 20;
+/** A larger value gets a buffer of its own. */
+const MAX_VALUE_BYTES = 2 ** 16;
 
 export class ValueArena {
   #buffer = new ArrayBuffer(0);
@@ -19,7 +22,7 @@ export class ValueArena {
   /** The result must not reach a user, because it will be overwritten. */
   copy(value: Uint8Array): Uint8Array {
     const { length } = value;
-    if (length > MAX_BUFFER_BYTES / 4) return new Uint8Array(value);
+    if (length > MAX_VALUE_BYTES) return new Uint8Array(value);
     this.#demand += length;
     if (this.#used + length > this.#buffer.byteLength) {
       const bytes = Math.min(Math.max(2 * this.#demand, MIN_BUFFER_BYTES), MAX_BUFFER_BYTES);

@@ -29,6 +29,8 @@ const BATCH_BYTES = 16 * 1024;
 /** The header of one more entry, and the end of a block. */
 const BATCH_OVERHEAD_BYTES = 64;
 const READ_BYTES = 256 * 1024;
+/** Enough for the inputs of a usual compaction. */
+const MAX_SPARE_BUFFERS = 8;
 /** Opening a table takes about a millisecond. */
 const TABLES_PER_SLICE = 8;
 
@@ -122,11 +124,17 @@ class MemtableBlocks implements BlockSource {
   }
 }
 
+/**
+ * The read buffers of finished runs. New ones for each compaction would add enough to a small heap's
+ * external memory for V8 to start a full collection.
+ */
+const spareBuffers: RunMemory['memory'][] = [];
+
 /** Reads and verifies the blocks of a sorted run, and leaves them compressed. */
 class TableBlocks implements BlockSource {
   readonly #files: readonly TableFile[];
   readonly #tables: TableSet;
-  readonly #memory: RunMemory = { memory: undefined };
+  readonly #memory: RunMemory = { memory: spareBuffers.pop() };
   /** The position of the next read. */
   #file = 0;
   #block = 0;
@@ -142,7 +150,10 @@ class TableBlocks implements BlockSource {
 
   next(target: Uint8Array, at: number): number {
     while (this.#unread.length === 0) {
-      if (this.#file === this.#files.length) return -1;
+      if (this.#file === this.#files.length) {
+        this.#releaseBuffer();
+        return -1;
+      }
       this.#read();
     }
     const { bytes, start, length, codec, offset } = this.#unread.pop()!;
@@ -155,6 +166,13 @@ class TableBlocks implements BlockSource {
 
   corruption(): Error {
     return corrupt(this.#path, this.#offset, 'a block cannot be decoded');
+  }
+
+  #releaseBuffer(): void {
+    const { memory } = this.#memory;
+    this.#memory.memory = undefined;
+    const isUsual = memory !== undefined && memory.bytes.length <= READ_BYTES;
+    if (isUsual && spareBuffers.length < MAX_SPARE_BUFFERS) spareBuffers.push(memory);
   }
 
   #read(): void {
