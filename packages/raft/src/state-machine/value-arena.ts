@@ -7,7 +7,7 @@
  */
 
 const MIN_BUFFER_BYTES = 2 ** 12;
-/** The size of the largest batch of entries that a follower applies at once. */
+/** Equals `MAX_APPLY_BYTES` of core/apply.ts, so that the values of one batch usually fit. */
 const MAX_BUFFER_BYTES = 2 ** 20;
 /** A larger value gets a buffer of its own. */
 const MAX_VALUE_BYTES = 2 ** 16;
