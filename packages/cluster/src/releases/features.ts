@@ -27,8 +27,8 @@
  *            the request `relayed`             refuses it
  */
 
-/** Releases are numbered by their minor version, so 7 is 0.7.0. */
-export const RELEASE = 7;
+/** Releases are numbered by their minor version, so 8 is 0.8.0. */
+export const RELEASE = 8;
 
 /** The first release with each feature that a check or a message depends on. */
 export const FIRST_RELEASE = {
