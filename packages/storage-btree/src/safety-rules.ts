@@ -14,8 +14,6 @@ export interface SafetyDecisions extends LogDecisions {
   reusableUpTo(facts: ReuseFacts): number;
   /** Whether opening loads the stored space map. If not, every page is considered free. */
   readonly readsSpaceMap: boolean;
-  /** Whether a page split is propagated to the parent. */
-  readonly announcesSplits: boolean;
 }
 
 export interface ReuseFacts {
@@ -31,5 +29,4 @@ export const SAFE_DECISIONS: SafetyDecisions = {
   syncsLogFirst: true,
   reusableUpTo: ({ settledVersion, oldestReader }) => Math.min(settledVersion, oldestReader),
   readsSpaceMap: true,
-  announcesSplits: true,
 };

@@ -11,6 +11,7 @@ import {
 } from '@ds/sim/engines';
 import type { File, FileSystem } from '@ds/storage';
 import { SAFE_DECISIONS } from '../src/safety-rules.ts';
+import { LevelPass } from '../src/write/level-pass.ts';
 import { btreeEngine, fileKind, type Plant } from './simulation/btree-engine.ts';
 
 export const PLANTS: Readonly<Record<string, Plant>> = {
@@ -29,9 +30,7 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
   'checksums are not compared': {
     decisions: { ...SAFE_DECISIONS, checksumMatches: () => true },
   },
-  'a split is not propagated to the parent': {
-    decisions: { ...SAFE_DECISIONS, announcesSplits: false },
-  },
+  'a split is not propagated to the parent': { patch: dropSplits },
   'the free list is lost when opening': {
     decisions: { ...SAFE_DECISIONS, readsSpaceMap: false },
   },
@@ -82,6 +81,19 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
     },
   },
 };
+
+/** Makes each pass report only the first of the pages that replace an old one. */
+function dropSplits(): () => void {
+  const { run } = LevelPass.prototype;
+  LevelPass.prototype.run = function (maxPages) {
+    return run
+      .call(this, maxPages)
+      .map((each) => ({ ...each, children: each.children.slice(0, 1) }));
+  };
+  return () => {
+    LevelPass.prototype.run = run;
+  };
+}
 
 /** Wraps a file system, overriding some calls on files of the given kinds. */
 function withFiles(

@@ -53,8 +53,8 @@ export async function recover(options: ResolvedOptions, newStoreId: number): Pro
 }
 
 async function recoverFrom(data: OpenedData, options: ResolvedOptions): Promise<Recovered> {
-  const { fileSystem, directory, decisions } = options;
-  const working = new WorkingTree(data, decisions);
+  const { fileSystem, directory } = options;
+  const working = new WorkingTree(data);
   const take = (memtable: Memtable): void => working.apply(changesOf(memtable));
   const { memtables, lastSequence, ends } = replay(data.meta, options, take);
   memtables.forEach(take);

@@ -13,7 +13,6 @@
 import { loadNode, release } from '../pages/node-cursor.ts';
 import type { PageWriter } from '../pages/page-writer.ts';
 import { EMPTY_TREE, type TreeReference } from '../pages/tree-reference.ts';
-import type { SafetyDecisions } from '../safety-rules.ts';
 import { BranchPass } from './branch-pass.ts';
 import type { Changes } from './changes.ts';
 import { LeafPass } from './leaf-pass.ts';
@@ -28,19 +27,12 @@ export function applyChanges(
   tree: TreeReference,
   changes: Changes,
   writer: PageWriter,
-  decisions: SafetyDecisions,
   maxPages: number = Number.POSITIVE_INFINITY,
 ): TreeReference {
-  const { announcesSplits } = decisions;
-  let replacements: readonly Replacement[] = new LeafPass(
-    writer,
-    tree,
-    changes,
-    announcesSplits,
-  ).run(maxPages);
+  let replacements: readonly Replacement[] = new LeafPass(writer, tree, changes).run(maxPages);
   writer.flush();
   for (let level = 1; level <= tree.level && replacements.length > 0; level += 1) {
-    const pass = new BranchPass(writer, tree, level, replacements, announcesSplits);
+    const pass = new BranchPass(writer, tree, level, replacements);
     replacements = pass.run(Number.POSITIVE_INFINITY);
     writer.flush();
   }

@@ -15,9 +15,8 @@ export class BranchPass extends LevelPass {
     tree: TreeReference,
     level: number,
     replacements: readonly Replacement[],
-    isAnnounced: boolean,
   ) {
-    super(writer, tree, level, isAnnounced);
+    super(writer, tree, level);
     this.#replacements = replacements;
   }
 

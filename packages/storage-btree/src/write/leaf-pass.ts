@@ -16,8 +16,8 @@ export class LeafPass extends LevelPass {
   readonly #changes: Changes;
   readonly #maxCellBytes: number;
 
-  constructor(writer: PageWriter, tree: TreeReference, changes: Changes, isAnnounced: boolean) {
-    super(writer, tree, 0, isAnnounced);
+  constructor(writer: PageWriter, tree: TreeReference, changes: Changes) {
+    super(writer, tree, 0);
     this.#changes = changes;
     this.#maxCellBytes = pageLimits(writer.pageBytes).maxCellBytes;
   }

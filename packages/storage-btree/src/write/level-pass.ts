@@ -31,15 +31,13 @@ export abstract class LevelPass {
   protected readonly writer: PageWriter;
   /** Set when the current page's remaining changes are left for the next pass. */
   protected isInterrupted = false;
-  readonly #isAnnounced: boolean;
   /** Old pages whose cells the rebalancer still references. */
   readonly #taken: Page[] = [];
 
-  constructor(writer: PageWriter, tree: TreeReference, level: number, isAnnounced: boolean) {
+  constructor(writer: PageWriter, tree: TreeReference, level: number) {
     this.writer = writer;
     this.cursor = new NodeCursor(writer.pager, tree, level);
     this.rebalancer = new PageRebalancer(writer, level);
-    this.#isAnnounced = isAnnounced;
   }
 
   /** Runs until no changes remain, `maxPages` have been touched, or the pass is interrupted. */
@@ -51,7 +49,7 @@ export abstract class LevelPass {
       const replacement = this.#replaceSome(maxPages - touched);
       for (const page of this.#taken.splice(0)) this.writer.pager.recycle(page);
       touched += replacement.replaced + replacement.children.length;
-      result.push(this.#isAnnounced ? replacement : withoutSplit(replacement));
+      result.push(replacement);
     }
     this.cursor.release();
     return result;
@@ -113,9 +111,4 @@ export abstract class LevelPass {
     if (pages <= 1 && fill >= MIN_FILL) return true;
     return fill >= TARGET_FILL - FILL_DECAY_PER_PAGE * replaced;
   }
-}
-
-/** A mutant for tests: the split is not propagated to the parent. */
-function withoutSplit({ lower, replaced, children }: Replacement): Replacement {
-  return { lower, replaced, children: children.slice(0, 1) };
 }

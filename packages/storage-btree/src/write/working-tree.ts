@@ -7,7 +7,6 @@
 
 import type { TreeReference } from '../pages/tree-reference.ts';
 import type { OpenedData } from '../persistence/data-file.ts';
-import type { SafetyDecisions } from '../safety-rules.ts';
 import { applyChanges } from './apply.ts';
 import type { Changes } from './changes.ts';
 
@@ -22,14 +21,12 @@ export interface TreeListener {
 
 export class WorkingTree {
   readonly #data: OpenedData;
-  readonly #decisions: SafetyDecisions;
   #listener: TreeListener | undefined;
   #tree: TreeReference;
   #version: number;
 
-  constructor(data: OpenedData, decisions: SafetyDecisions) {
+  constructor(data: OpenedData) {
     this.#data = data;
-    this.#decisions = decisions;
     this.#tree = data.meta.root;
     this.#version = data.meta.version;
   }
@@ -54,9 +51,7 @@ export class WorkingTree {
   /** Applies changes until about `maxPages` leaves have been touched, by default all of them. */
   apply(changes: Changes, maxPages: number = Number.POSITIVE_INFINITY): void {
     do {
-      this.replace((old) =>
-        applyChanges(old, changes, this.#data.writer, this.#decisions, maxPages),
-      );
+      this.replace((old) => applyChanges(old, changes, this.#data.writer, maxPages));
     } while (maxPages === Number.POSITIVE_INFINITY && !changes.isDone);
   }
 

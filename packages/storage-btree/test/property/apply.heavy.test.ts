@@ -57,7 +57,7 @@ class Subject {
     const changes = changesOf(memtableOf(batch));
     let slices = 0;
     for (; !changes.isDone; slices += 1) {
-      this.#tree = applyChanges(this.#tree, changes, writer, SAFE_DECISIONS, maxPages);
+      this.#tree = applyChanges(this.#tree, changes, writer, maxPages);
       this.#version += 1;
       const log = { logNumber: 1, appliedSequence: 0, syncedSequence: 0 };
       await checkpoints.write(this.#tree, this.#version, log, async () => {});

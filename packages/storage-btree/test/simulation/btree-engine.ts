@@ -17,9 +17,11 @@ import { SAFE_DECISIONS, type SafetyDecisions } from '../../src/safety-rules.ts'
 import { text, toText } from '../text.ts';
 import { TINY } from '../tiny.ts';
 
-/** A mutation: a replaced safety rule, a faulty file system wrapper, or none. */
+/** A mutation: a replaced safety rule or method, a faulty file system wrapper, or none. */
 export interface Plant {
   readonly decisions?: SafetyDecisions;
+  /** Replaces a method until the next engine opens, and returns the function that restores it. */
+  patch?(): () => void;
   wrap?(fileSystem: FileSystem): FileSystem;
   /** Replaces the engine's normal ways of writing. */
   readonly writers?: Engine<BtreeStore>['writers'];
@@ -53,14 +55,19 @@ const WRITERS: NonNullable<Plant['writers']> = {
   },
 };
 
+let undoPatch: (() => void) | undefined;
+
 export function btreeEngine(plant: Plant = {}): Engine<BtreeStore> {
-  const { wrap, decisions = SAFE_DECISIONS, writers = WRITERS } = plant;
+  const { patch, wrap, decisions = SAFE_DECISIONS, writers = WRITERS } = plant;
   return {
-    open: ({ fileSystem, directory, seed }) =>
-      openWithDecisions(
+    open: ({ fileSystem, directory, seed }) => {
+      undoPatch?.();
+      undoPatch = patch?.();
+      return openWithDecisions(
         { ...limitsOf(seed), directory, fileSystem: wrap?.(fileSystem) ?? fileSystem },
         decisions,
-      ),
+      );
+    },
     fileKind,
     // Some values need overflow pages.
     valueBytes: (random) =>
