@@ -57,7 +57,6 @@ import {
   ownersFrom,
 } from './owners.ts';
 import { RoundTrips } from './round-trips.ts';
-import { type LeaseRules, leaseRules } from './safety-rules.ts';
 
 /** The options of `new DistributedLimiter`, with a function that names each key's owner. */
 export interface DistributedLimiterOptions extends BucketOptions {
@@ -205,11 +204,10 @@ export class DistributedLimiter implements AsyncLimiter, AsyncDisposable {
   #refused = 0;
   #isClosed = false;
 
-  /** @param rules replaced only by mutation tests */
-  constructor(
-    options: DistributedLimiterOptions | DistributedLimiterViewOptions,
-    rules: LeaseRules = leaseRules,
-  ) {
+  constructor(options: DistributedLimiterOptions | DistributedLimiterViewOptions);
+  /** @deprecated The second argument is ignored; leave it out. */
+  constructor(options: DistributedLimiterOptions | DistributedLimiterViewOptions, rules?: unknown);
+  constructor(options: DistributedLimiterOptions | DistributedLimiterViewOptions) {
     const renamed = renameOptions<AnyOptions>('DistributedLimiter', options, {
       whenAway: 'whenUnavailable',
     });
@@ -242,7 +240,6 @@ export class DistributedLimiter implements AsyncLimiter, AsyncDisposable {
       leaseMs,
       startsEmpty: checked.newOwner === 'empty',
       firstLease: session,
-      rules,
     });
     const roundTrips = this.#roundTrips;
     this.#client = new LeaseClient({
@@ -251,7 +248,6 @@ export class DistributedLimiter implements AsyncLimiter, AsyncDisposable {
       leaseMs,
       session,
       roundTrips,
-      rules,
     });
     this.#fallback = new FallbackLimiter(checked.whenUnavailable ?? 'local', bucket, {
       source: 'distributed',

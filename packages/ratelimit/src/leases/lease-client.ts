@@ -27,7 +27,7 @@ import {
 } from './messages.ts';
 import type { Owner } from './owners.ts';
 import type { RoundTrips } from './round-trips.ts';
-import type { LeaseRules } from './safety-rules.ts';
+import { leaseRules } from './safety-rules.ts';
 import { SeenKeys } from './seen-keys.ts';
 
 interface Lease {
@@ -93,7 +93,6 @@ export interface LeaseClientOptions {
   /** Random, so that an owner does not take a request for a retry of an earlier process. */
   readonly session: number;
   readonly roundTrips: RoundTrips;
-  readonly rules: LeaseRules;
 }
 
 /** Each request asks for this multiple of the demand since the previous one. */
@@ -275,9 +274,9 @@ export class LeaseClient {
    * them. If the owner allows it, it lasts two round trips, so that the next lease arrives in time.
    */
   #endOfLease({ atMs, owner }: Sent, { mayExtend }: LeaseResponse, nowMs: number): number {
-    const { rules, leaseMs, roundTrips } = this.#options;
+    const { leaseMs, roundTrips } = this.#options;
     const usefulMs = mayExtend ? Math.min(2 * roundTrips.to(owner), MAX_LIFETIME * leaseMs) : 0;
-    return Math.max(rules.endsAtMs(atMs, leaseMs), nowMs + Math.max(usefulMs, leaseMs / 100));
+    return Math.max(leaseRules.endsAtMs(atMs, leaseMs), nowMs + Math.max(usefulMs, leaseMs / 100));
   }
 
   /**
@@ -298,8 +297,8 @@ export class LeaseClient {
     if (!lease) return false;
     // Other processes may be waiting for a refund, however small the lease was.
     lease.endsAtMs = lease.returnableUntilMs;
-    const { rules, burst } = this.#options;
-    lease.tokens = Math.min(burst, rules.refunded(lease.tokens, cost));
+    const { burst } = this.#options;
+    lease.tokens = Math.min(burst, leaseRules.refunded(lease.tokens, cost));
     return true;
   }
 

@@ -18,7 +18,7 @@ import {
   MAX_REMEMBERED,
   REMEMBERED_LEASES,
 } from './messages.ts';
-import type { LeaseRules } from './safety-rules.ts';
+import { leaseRules } from './safety-rules.ts';
 
 /** The operations that the owner needs on its token buckets. */
 export type Buckets = Limiter & { penalize(key: string, cost: number): void };
@@ -32,7 +32,6 @@ export interface LeaseServerOptions {
   readonly startsEmpty: boolean;
   /** First lease id. Random, so that incarnations do not share ids. */
   readonly firstLease: number;
-  readonly rules: LeaseRules;
 }
 
 /** The remembered leases of one start of one holder, by the serial number of their request. */
@@ -102,13 +101,13 @@ export class LeaseServer {
     sinceEpoch: number = ownEpoch ?? wish.epoch,
   ): LeaseResponse {
     this.#forget(nowMs);
-    const { rules, leaseMs, buckets, firstLease } = this.#options;
+    const { leaseMs, buckets, firstLease } = this.#options;
     const { key, need, waiting, want, session, serial } = wish;
     const known = this.#requests.get(holder)?.find((each) => each.session === session);
     const earlier = known?.bySerial.get(serial)?.response;
     if (earlier?.key === key) return earlier;
-    if (!rules.mayLend(wish.epoch, ownEpoch)) return closed(wish, DISAGREEMENT_MS);
-    const opensAtMs = rules.opensAtMs(this.#since(sinceEpoch, nowMs), leaseMs);
+    if (!leaseRules.mayLend(wish.epoch, ownEpoch)) return closed(wish, DISAGREEMENT_MS);
+    const opensAtMs = leaseRules.opensAtMs(this.#since(sinceEpoch, nowMs), leaseMs);
     if (nowMs < opensAtMs) return closed(wish, Math.ceil(opensAtMs - nowMs));
     if (this.#options.startsEmpty) this.#capLevel(key, nowMs - opensAtMs);
     // The level matters only if the request could use more than it needs.
@@ -138,22 +137,22 @@ export class LeaseServer {
 
   takeBack({ key, lease, tokens }: LeaseReturn, holder: string, nowMs: number): void {
     this.#forget(nowMs);
-    const { buckets, rules, firstLease } = this.#options;
+    const { buckets, firstLease } = this.#options;
     const lent = this.#leases.get(lease - firstLease);
     const isKnown = lent?.response.key === key && lent.holder === holder && !lent.isReturned;
     if (isKnown) lent.isReturned = true;
-    const change = rules.givenBack(tokens, isKnown);
+    const change = leaseRules.givenBack(tokens, isKnown);
     if (change < 0) buckets.penalize(key, -change);
     else buckets.refund(key, change);
   }
 
   /** Ages the leases. Unless returned, their tokens count as spent, and the bucket refills over time. */
   #forget(nowMs: number): void {
-    const { buckets, rules, leaseMs } = this.#options;
+    const { buckets, leaseMs } = this.#options;
     for (; this.#expired < this.#granted; this.#expired += 1) {
       const { overAtMs, response, isReturned } = this.#leases.get(this.#expired + 1)!;
       if (overAtMs > nowMs) break;
-      const rest = isReturned ? 0 : rules.unheardRest(response.tokens);
+      const rest = isReturned ? 0 : leaseRules.unheardRest(response.tokens);
       if (rest > 0) buckets.refund(response.key, rest);
     }
     for (; this.#forgotten < this.#expired; this.#forgotten += 1) {
@@ -198,8 +197,8 @@ export class LeaseServer {
    * the cap.
    */
   #capLevel(key: string, openMs: number): void {
-    const { buckets, burst, refillPerMs, rules } = this.#options;
-    const lacksMs = (burst - rules.sureLevel(openMs * refillPerMs)) / refillPerMs;
+    const { buckets, burst, refillPerMs } = this.#options;
+    const lacksMs = (burst - leaseRules.sureLevel(openMs * refillPerMs)) / refillPerMs;
     const knownMs = buckets.peek(key).resetAfterMs - 1;
     if (lacksMs <= 0 || knownMs >= lacksMs) return;
     buckets.penalize(key, Math.ceil((lacksMs + 1 - knownMs) * refillPerMs));

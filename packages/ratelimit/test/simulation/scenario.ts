@@ -58,6 +58,8 @@ export async function runLeases(seed: number, planted: Planted = {}): Promise<Le
   const world = new World({ seed, network: story.network });
   const views = new Views(world, random);
   const group = new Group(world, views, story, planted);
+  const soundRules = { ...leaseRules };
+  Object.assign(leaseRules, planted.rules);
   try {
     for (const id of NODES) world.addNode(id, (environment) => void group.beClient(environment));
     skewClocks(world, faults.clocks);
@@ -77,6 +79,7 @@ export async function runLeases(seed: number, planted: Planted = {}): Promise<Le
     return { ...group.checker.counts(), owners: views.epoch, crashes, messages: group.wire.sent };
   } finally {
     await world.close().catch(() => {});
+    Object.assign(leaseRules, soundRules);
   }
 }
 
@@ -149,23 +152,20 @@ class Group {
 
   #open({ clock, transport, random, self }: NodeEnvironment): DistributedLimiter {
     const { limit, windowMs, burst, newOwner } = this.#story.rule;
-    const limiter = new DistributedLimiter(
-      {
-        limit,
-        windowMs,
-        burst,
-        newOwner,
-        random,
-        leaseMs: LEASE_MS,
-        timeoutMs: 400,
-        transport: tap(transport, this.wire),
-        clock: this.#planted.usesWallClock ? byTheWall(clock) : clock,
-        whenUnavailable: 'deny',
-        onProblem: () => {},
-        ownerOf: () => this.#views.ownerFor(self),
-      },
-      { ...leaseRules, ...this.#planted.rules },
-    );
+    const limiter = new DistributedLimiter({
+      limit,
+      windowMs,
+      burst,
+      newOwner,
+      random,
+      leaseMs: LEASE_MS,
+      timeoutMs: 400,
+      transport: tap(transport, this.wire),
+      clock: this.#planted.usesWallClock ? byTheWall(clock) : clock,
+      whenUnavailable: 'deny',
+      onProblem: () => {},
+      ownerOf: () => this.#views.ownerFor(self),
+    });
     this.#limiters.set(self, limiter);
     this.checker.opened();
     return limiter;

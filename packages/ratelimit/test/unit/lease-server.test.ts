@@ -4,7 +4,6 @@ import { expect, it } from 'vitest';
 import { RateLimiter } from '../../src/index.ts';
 import { LeaseServer } from '../../src/leases/lease-server.ts';
 import { decodeMessage } from '../../src/leases/messages.ts';
-import { leaseRules } from '../../src/leases/safety-rules.ts';
 
 const KEY = 'user';
 
@@ -18,7 +17,6 @@ function owner() {
     leaseMs: 500,
     startsEmpty: false,
     firstLease: 100,
-    rules: leaseRules,
   });
   const wish = (need: number, epoch = 1) => {
     const asked = { key: KEY, epoch, serial: 1, need, waiting: need, want: need };
