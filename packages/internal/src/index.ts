@@ -131,6 +131,7 @@ export {
   jsonEqual,
   jsonText,
   lenientJsonText,
+  PLAIN_PROTOTYPE,
   plainObject,
 } from './json/json.ts';
 export { explainSyntaxError, syntaxProblem } from './json/json-syntax.ts';

@@ -89,4 +89,5 @@ export {
   type KvStateMachineSnapshot,
   openKvStateMachine,
 } from './state-machine/kv-state-machine.ts';
+export { plainCopy } from './state-machine/object-state.ts';
 export type { ApplyResult, MachineSnapshot, StateMachine } from './state-machine/state-machine.ts';

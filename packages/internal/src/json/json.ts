@@ -13,11 +13,15 @@ import { validator } from '../arguments/validators.ts';
 /** Stops the recursion before the stack overflows, and so also detects cycles. */
 const MAX_DEPTH = 100;
 
+/** Marks a prototype that stands in for `Object.prototype`, as in the drafts of `@ds/raft`. */
+export const PLAIN_PROTOTYPE: symbol = /* @__PURE__ */ Symbol.for('ds.plainPrototype');
+
 /** True for object literals, including those of another realm, and `Object.create(null)`. */
 export function isPlainObject(value: unknown): value is Readonly<Record<string, unknown>> {
   if (value === null || typeof value !== 'object') return false;
-  const prototype: unknown = Object.getPrototypeOf(value);
-  return prototype === null || Object.getPrototypeOf(prototype) === null;
+  const prototype: object | null = Object.getPrototypeOf(value);
+  if (prototype === null || Object.getPrototypeOf(prototype) === null) return true;
+  return PLAIN_PROTOTYPE in prototype;
 }
 
 /** A plain object whose fields the caller validates. */

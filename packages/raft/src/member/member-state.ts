@@ -14,6 +14,7 @@ import type { StoreLocation } from '../server/replica.ts';
 import { type KvStateMachine, openKvStateMachine } from '../state-machine/kv-state-machine.ts';
 import { type ObjectMachine, openObjectMachine } from '../state-machine/object-machine.ts';
 import { readOnlyState } from '../state-machine/object-state.ts';
+import { encodeState } from '../state-machine/state-json.ts';
 import { CODECS, type RaftEncoding } from './codec.ts';
 
 /** The options of all kinds of state, without their types. */
@@ -61,10 +62,10 @@ export function memberState(who: string, options: StateOptions): MemberState {
       openStore: async () => new MemoryStore(),
       openMachine: (_, location) =>
         openObjectMachine({ ...location, initial: copy, apply: execute }),
-      answer: answerWith((machine, asked) => {
-        const { state } = machine as ObjectMachine<object>;
-        return query ? query(readOnlyState(state), asked) : state;
-      }),
+      answer: query
+        ? answerWith((machine, asked) => query(readOnlyState(objectOf(machine)), asked))
+        : // The state may be deeper than a result of `query` may be.
+          (machine) => encodeState(objectOf(machine)),
     };
   }
   if (encoding === 'raw') {
@@ -88,6 +89,10 @@ export function memberState(who: string, options: StateOptions): MemberState {
       query ? query(typedReader(machine), asked) : typedReader(machine).get(asked as Key),
     ),
   };
+}
+
+function objectOf(machine: KvStateMachine): object {
+  return (machine as ObjectMachine<object>).state;
 }
 
 /**

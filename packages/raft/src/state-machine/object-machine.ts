@@ -9,7 +9,7 @@
  * Invariant: the object and the store have applied the same entries, whenever other code runs.
  * Cost: `snapshot` and `sync` serialize the whole state, and block the process meanwhile.
  */
-import { concat, pooledText } from '@ds/internal';
+import { concat } from '@ds/internal';
 import { type FileSystem, isResourceExhausted, openDirectory } from '@ds/storage';
 import { readWholeFile, removeBestEffort } from '@ds/storage/engine';
 import { MemoryStore } from '@ds/storage/memory';
@@ -18,7 +18,8 @@ import { RaftError } from '../errors.ts';
 import type { CommittedEntry } from '../log/entry.ts';
 import { KeyValueMachine, type KvStateMachineSnapshot } from './kv-state-machine.ts';
 import { readSnapshot, type SnapshotRecord, writeSnapshot } from './machine-snapshot.ts';
-import { updateState } from './object-state.ts';
+import { applyPatches, recordChanges } from './object-state.ts';
+import { decodeState, encodeState } from './state-json.ts';
 import type { ApplyResult } from './state-machine.ts';
 import { encodePosition, POSITION_KEY, SPACE, u64Key } from './store-keys.ts';
 import type { WriteSet } from './write-set.ts';
@@ -90,10 +91,7 @@ export class ObjectMachine<State extends object> extends KeyValueMachine {
     this.#savedIndex ??= this.appliedIndex;
     const records = [...this.#store.range(STATE_RECORDS)];
     if (records.length === 0) return;
-    const text = new TextDecoder('utf-8', { ignoreBOM: true }).decode(
-      concat(...records.map(({ value }) => value)),
-    );
-    this.state = JSON.parse(text) as State;
+    this.state = decodeState(concat(...records.map(({ value }) => value))) as State;
     await this.#store.write(records.map(({ key }) => ({ type: 'delete', key })));
   }
 
@@ -121,10 +119,12 @@ export class ObjectMachine<State extends object> extends KeyValueMachine {
   }
 
   protected override perform(entry: CommittedEntry, changes: WriteSet): Uint8Array {
-    return updateState(this.state, (draft) => {
+    const { result, patches } = recordChanges(this.state, (draft) => {
       this.#draft = draft;
       return super.perform(entry, changes);
     });
+    applyPatches(this.state, patches);
+    return result;
   }
 
   /** @param hasPosition for the file; a peer gets the position beside the snapshot */
@@ -133,7 +133,7 @@ export class ObjectMachine<State extends object> extends KeyValueMachine {
     const { index, term } = snapshot;
     // The store in memory applies a batch in the same turn in which its commands ran.
     invariant(index === this.#stateIndex || this.isRestoring, 5, 'the state is ahead of its index');
-    const json = pooledText(JSON.stringify(this.state));
+    const json = encodeState(this.state);
     const sessions = [...this.#store.range({ gte: STATE_RECORDS.lt })];
     function* records(): Generator<SnapshotRecord> {
       if (hasPosition) yield { key: POSITION_KEY, value: encodePosition({ index, term }) };

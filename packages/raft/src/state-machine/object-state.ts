@@ -1,53 +1,95 @@
 /**
- * A replicated state that is one JSON object, which commands change in place.
+ * A replicated state that is one JSON object, which commands appear to change in place.
  *
- * Two things could make members diverge or break a promise, and a draft prevents both. A draft is a
- * proxy of the state that records the first old value of each field that a command writes.
+ * A command gets a draft: a proxy that keeps its writes beside the state (draft/draft.ts). When the
+ * command returns, the writes become patches, and only `applyPatches` changes a state. So:
  *
- * 1. A command that throws halfway must have no effect. The recorded values are put back.
- * 2. A member that was restored from a snapshot must behave like one that ran every command. So after
- *    each command, the written fields are replaced by what JSON would return for them: no `Map`, no
- *    `undefined`, and no object that is shared between two fields.
+ * 1. A command that throws halfway has no effect, and needs no rollback.
+ * 2. A member that applies the patches gets the same state as the one that ran the command.
+ * 3. A member that was restored from a snapshot behaves like one that ran every command, because a
+ *    patch holds what JSON would return for a value: no `Map`, no `undefined`, and no object that is
+ *    shared between two fields.
  *
- * Invariant: between commands, the state equals the result of parsing its JSON text.
+ * Invariant: between commands, the state reads like the result of parsing its JSON text. A long
+ * array in it may be a proxy (draft/offset-array.ts), so copy a state with `plainCopy`, never with
+ * `structuredClone`, and serialize it with state-json.ts.
  * Cost: proportional to what a command reads and writes, not to the size of the state.
  */
-import { jsonText } from '@ds/internal';
+import { isPlainObject } from '@ds/internal';
+import { ArrayDraft } from './draft/array-draft.ts';
+import { AssignedObjects } from './draft/assigned-objects.ts';
+import { type Draft, type DraftScope, draftOf } from './draft/draft.ts';
+import { ObjectDraft } from './draft/object-draft.ts';
+import { type Patch, setField } from './draft/patches.ts';
 
-type Container = Record<string, unknown>;
-
-/** The old value of a field that did not exist. */
-const ABSENT = Symbol('absent');
+export { applyPatches, type Patch } from './draft/patches.ts';
 
 /**
- * Calls `change` with a draft of `state`. If it throws, or writes what JSON cannot hold, the state is
- * left as it was. The draft must not be used afterwards.
+ * Calls `change` with a draft of `state`, and returns its result and the patches that have the same
+ * effect. `state` is not changed. The patches share no object with it, or with the assigned values.
+ * The result is returned as it is, so `change` must encode or copy the parts of the draft in it.
+ *
+ * @throws what `change` throws, or a `TypeError` if it stores what JSON cannot hold
  */
-export function updateState<State extends object, Result>(
+export function recordChanges<State extends object, Result>(
   state: State,
   change: (draft: State) => Result,
-): Result {
-  const draft = new Draft(undefined);
+): { readonly result: Result; readonly patches: Patch[] } {
+  const scope = new Scope(undefined);
   try {
-    const result = change(draft.of(state));
-    draft.commit();
-    return result;
-  } catch (error) {
-    draft.rollBack();
-    throw error;
+    let result: Result;
+    try {
+      result = change(scope.view(state, undefined, '') as State);
+    } finally {
+      scope.close();
+    }
+    const patches: Patch[] = [];
+    // Deeper patches come first, so that no patch invalidates the path of a later one.
+    for (const draft of scope.changed.sort((a, b) => b.depth - a.depth)) draft.addPatches(patches);
+    return { result, patches };
+  } finally {
+    // A draft that the command has kept shows the state from now on, and not its writes on top.
+    for (const draft of scope.changed) draft.discardWrites();
   }
 }
 
 /** Returns a view of `state` that rejects writes, which would reach only this member. */
 export function readOnlyState<State extends object>(state: State): State {
-  return new Draft('query must not change the state; propose a command instead').of(state);
+  const scope = new Scope('query must not change the state; propose a command instead');
+  return scope.view(state, undefined, '') as State;
 }
 
-class Draft implements ProxyHandler<Container> {
+/**
+ * Returns a deep copy of a member's state, or of a part of it, made of ordinary objects and arrays.
+ * The state that a command or a query gets is a proxy, which `structuredClone` rejects. Changes to
+ * the copy do not reach the state. Instances of classes are not copied.
+ *
+ * @example
+ * ```ts
+ * const query = (state: State, name: string) => redact(plainCopy(state.users[name]));
+ * ```
+ */
+export function plainCopy<Value>(value: Value): Value {
+  const copies = new Map<object, object>();
+  const copyOf = (part: unknown): unknown => {
+    if (!Array.isArray(part) && !isPlainObject(part)) return part;
+    if (!copies.has(part)) copies.set(part, Array.isArray(part) ? [] : {});
+    return copies.get(part);
+  };
+  const root = copyOf(value);
+  // The loop also visits the entries that it adds, so no depth overflows the stack.
+  for (const [part, copy] of copies) {
+    if (Array.isArray(part)) for (const item of part) (copy as unknown[]).push(copyOf(item));
+    else for (const [key, field] of Object.entries(part)) setField(copy, key, copyOf(field));
+  }
+  return root as Value;
+}
+
+/** The drafts of one command or query. */
+class Scope implements DraftScope {
+  readonly changed: Draft[] = [];
   readonly #proxies = new Map<object, object>();
-  /** The objects that the command has assigned. They are drafts already, or have no past to undo. */
-  readonly #assigned = new Set<unknown>();
-  readonly #oldValues = new Map<Container, Map<string, unknown>>();
+  #assigned: AssignedObjects | undefined;
   /** Why writes are rejected, if they are. */
   #refusal: string | undefined;
 
@@ -55,112 +97,28 @@ class Draft implements ProxyHandler<Container> {
     this.#refusal = refusal;
   }
 
-  of<Part extends object>(part: Part): Part {
+  view(part: unknown, parent: Draft | undefined, key: string | number): unknown {
+    if (typeof part !== 'object' || part === null) return part;
     let proxy = this.#proxies.get(part);
-    if (proxy === undefined) this.#proxies.set(part, (proxy = new Proxy(part as Container, this)));
-    return proxy as Part;
-  }
-
-  get(target: Container, key: string): unknown {
-    if (!Object.hasOwn(target, key)) return this.has(target, key) ? target[key] : undefined;
-    const value = target[key];
-    const isOldPart = typeof value === 'object' && value !== null && !this.#assigned.has(value);
-    return isOldPart ? this.of(value) : value;
-  }
-
-  /**
-   * An object inherits nothing. A key such as `constructor` may come from a client, and would lead to
-   * a function that the whole process shares, and that no snapshot includes. An array has its methods.
-   */
-  has(target: Container, key: string): boolean {
-    if (Object.hasOwn(target, key)) return true;
-    return Array.isArray(target) && key !== '__proto__' && key in target;
-  }
-
-  set(target: Container, key: string, value: unknown): boolean {
-    this.#record(target, key);
-    if (Array.isArray(target) && key === 'length') {
-      for (let i = Number(value); i < target.length; i += 1) this.#record(target, String(i));
+    if (proxy === undefined) {
+      const Kind = Array.isArray(part) ? ArrayDraft : ObjectDraft;
+      proxy = new Proxy(part, new Kind(this, part, parent, key));
+      this.#proxies.set(part, proxy);
     }
-    if (typeof value === 'object') this.#assigned.add(value);
-    assign(target, key, value);
-    return true;
+    return proxy;
   }
 
-  deleteProperty(target: Container, key: string): boolean {
-    this.#record(target, key);
-    return delete target[key];
-  }
-
-  defineProperty(): never {
-    throw notPlain();
-  }
-
-  preventExtensions(): never {
-    throw notPlain();
-  }
-
-  setPrototypeOf(): never {
-    throw notPlain();
-  }
-
-  /** Checks every written field before it replaces any, so that a failure can still be rolled back. */
-  commit(): void {
-    this.#refusal = 'the state must not be changed after apply has returned';
-    const copies: [target: Container, key: string, value: unknown][] = [];
-    for (const [target, oldValues] of this.#oldValues) {
-      const isArray = Array.isArray(target);
-      if (isArray) checkNoHoles(target, oldValues.get('length') as number);
-      for (const key of oldValues.keys()) {
-        if (isArray && !(Number(key) < target.length)) continue;
-        const value = Object.hasOwn(target, key) ? target[key] : undefined;
-        // JSON omits an undefined field of an object, and cannot hold one in an array.
-        if (value === undefined && !isArray) copies.push([target, key, ABSENT]);
-        else copies.push([target, key, JSON.parse(jsonText(`the state's field ${key}`, value))]);
-      }
-    }
-    for (const [target, key, value] of copies) assign(target, key, value);
-  }
-
-  rollBack(): void {
-    this.#refusal = 'the state must not be changed after apply has thrown';
-    for (const [target, oldValues] of this.#oldValues) {
-      for (const [key, value] of oldValues) assign(target, key, value);
-    }
-  }
-
-  #record(target: Container, key: string): void {
+  checkWritable(): void {
     if (this.#refusal !== undefined) throw new TypeError(this.#refusal);
-    const isArray = Array.isArray(target);
-    if (typeof key !== 'string' || (isArray && key !== 'length' && !/^(0|[1-9]\d*)$/.test(key))) {
-      throw new TypeError(`the state must be what JSON can hold, got the key ${String(key)}`);
-    }
-    let oldValues = this.#oldValues.get(target);
-    if (oldValues === undefined) {
-      // A write beyond the end of an array changes its length too.
-      oldValues = new Map(isArray ? [['length', target.length]] : []);
-      this.#oldValues.set(target, oldValues);
-    }
-    if (!oldValues.has(key)) oldValues.set(key, Object.hasOwn(target, key) ? target[key] : ABSENT);
   }
-}
 
-function assign(target: Container, key: string, value: unknown): void {
-  if (value === ABSENT) delete target[key];
-  else if (key !== '__proto__') target[key] = value;
-  // As in `JSON.parse`, it is an ordinary field.
-  else Object.defineProperty(target, key, { value, ...ORDINARY });
-}
-
-const ORDINARY = { configurable: true, enumerable: true, writable: true } as const;
-
-function checkNoHoles(array: readonly unknown[], oldLength: number): void {
-  for (let i = oldLength; i < array.length; i += 1) {
-    if (!(i in array))
-      throw new TypeError(`an array of the state must have no holes, got one at ${i}`);
+  adopt(value: unknown): void {
+    if (typeof value !== 'object' || value === null || draftOf(value) !== undefined) return;
+    (this.#assigned ??= new AssignedObjects()).add(value);
   }
-}
 
-function notPlain(): TypeError {
-  return new TypeError('the state must stay plain data: change it only by assignment and delete');
+  close(): void {
+    this.#refusal = 'the state must not be changed after its command has ended';
+    this.#assigned?.release();
+  }
 }

@@ -43,6 +43,7 @@ const transport = () => {
 
 sweepValidation(raft, {
   RaftError: 'constructed only by this package',
+  plainCopy: 'takes any value',
   continueAlone: 'deprecated alias of forceNewCluster',
   openStoreMachine: 'deprecated alias of openKvStateMachine',
   openRaftNode: {

@@ -1,0 +1,111 @@
+/**
+ * Makes every name a safe key of the objects that a command puts into the state.
+ *
+ * `(state.teams[team] ??= {})[user]` reads the literal itself, which no proxy can wrap. With the user
+ * `__proto__`, it would return `Object.prototype` for the command to write to. So until the command
+ * ends, an assigned object is changed in two ways, and so is every object in it:
+ *
+ * 1. It gets a prototype that has no names, and that sees each field that is added.
+ * 2. Its fields become accessors, which see each value that replaces another.
+ *
+ * Both treat the values that they see in the same way. The objects keep their identity, so
+ * `list.indexOf(literal)` works. They belong to the caller, and are restored when the command ends.
+ * An object that is frozen, sealed or not extensible cannot be changed, and keeps its prototype.
+ */
+import { isPlainObject, PLAIN_PROTOTYPE } from '@ds/internal';
+import { draftOf, objectToPrimitive } from './draft.ts';
+
+export class AssignedObjects {
+  /** The original prototype of each object. */
+  readonly #prototypes = new Map<object, object | null>();
+  readonly #accessors: [object: object, key: string, get: () => unknown][] = [];
+  #isReleased = false;
+
+  add(value: unknown): void {
+    if (this.#isReleased) return;
+    // A list instead of recursion, because the depth is checked only when the command ends.
+    const pending = [value];
+    while (pending.length > 0) {
+      const object = pending.pop();
+      if (!this.#isNew(object)) continue;
+      this.#prototypes.set(object, Object.getPrototypeOf(object));
+      const isGuarded = Reflect.setPrototypeOf(object, Array.isArray(object) ? ARRAY : OBJECT);
+      if (isGuarded) owners.set(object, this);
+      for (const key of Object.keys(object)) {
+        const {
+          value: field,
+          writable,
+          configurable,
+        } = Reflect.getOwnPropertyDescriptor(object, key)!;
+        if (isGuarded && writable && configurable) this.watch(object, key, field);
+        if (typeof field === 'object') pending.push(field);
+      }
+    }
+  }
+
+  /** Defines a field as an accessor. Returns false if the object takes no more fields. */
+  watch(object: object, key: string, initial: unknown): boolean {
+    let value = initial;
+    const get = (): unknown => value;
+    const set = (next: unknown): void => {
+      value = next;
+      if (typeof next === 'object') this.add(next);
+    };
+    this.#accessors.push([object, key, get]);
+    return Reflect.defineProperty(object, key, { get, set, configurable: true, enumerable: true });
+  }
+
+  /** Restores the objects, with the values that they have now. */
+  release(): void {
+    this.#isReleased = true;
+    for (const [object, prototype] of this.#prototypes) {
+      owners.delete(object);
+      Reflect.setPrototypeOf(object, prototype);
+    }
+    for (const [object, key, get] of this.#accessors) {
+      // The command may have deleted or redefined the field.
+      if (Reflect.getOwnPropertyDescriptor(object, key)?.get !== get) continue;
+      Reflect.defineProperty(object, key, { value: get(), writable: true });
+    }
+  }
+
+  /** An instance of a class is left alone. The command is refused if one stays in the state. */
+  #isNew(value: unknown): value is object {
+    if (typeof value !== 'object' || value === null || this.#prototypes.has(value)) return false;
+    if (owners.has(value) || draftOf(value) !== undefined) return false;
+    // Of all prototypes, only `Array.prototype` is an array itself, in every realm.
+    return Array.isArray(value)
+      ? Array.isArray(Object.getPrototypeOf(value))
+      : isPlainObject(value);
+  }
+}
+
+/** The objects that have one of the prototypes below. Empty between commands. */
+const owners = /* @__PURE__ */ new Map<object, AssignedObjects>();
+
+/** The `set` trap of a prototype, which is called for a field that `heir` does not have yet. */
+function addField(_: object, key: string | symbol, value: unknown, heir: object): boolean {
+  const owner = owners.get(heir);
+  if (owner === undefined || typeof key !== 'string') {
+    const field = { value, configurable: true, enumerable: true, writable: true };
+    return Reflect.defineProperty(heir, key, field);
+  }
+  if (typeof value === 'object') owner.add(value);
+  return owner.watch(heir, key, value);
+}
+
+/** It hides the names of `Object.prototype`, but stays its heir, so that `instanceof Object` holds. */
+const OBJECT: object = /* @__PURE__ */ new Proxy(
+  {},
+  {
+    get: (_, key) => (key === Symbol.toPrimitive ? objectToPrimitive : undefined),
+    has: (_, key) => key === PLAIN_PROTOTYPE,
+    set: addField,
+  },
+);
+
+const ARRAY: object = /* @__PURE__ */ new Proxy([], {
+  get: (methods, key) => (key === '__proto__' ? undefined : Reflect.get(methods, key)),
+  has: (methods, key) => key !== '__proto__' && key in methods,
+  set: addField,
+});

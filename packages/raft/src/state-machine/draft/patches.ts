@@ -1,0 +1,110 @@
+/**
+ * The changes of one command as JSON data, and the only code that changes a state.
+ *
+ *     [path, key, value]             sets a field of an object
+ *     [path, key]                    deletes a field of an object
+ *     [path, start, count, items]    replaces `count` items of an array
+ *
+ * A path lists the keys and indexes that lead to the object or array. Paths and indexes refer to the
+ * state before the command. They stay valid because longer paths come first, and because the splices
+ * of one array go from its end to its start. So all patches can be checked before any is applied.
+ */
+import { checkJson } from '@ds/internal';
+import { spliceInPlace, spliceWithOffset } from './offset-array.ts';
+
+export type Path = readonly (string | number)[];
+
+export type Patch =
+  | readonly [path: Path, key: string, value: unknown]
+  | readonly [path: Path, key: string]
+  | readonly [path: Path, start: number, count: number, items: readonly unknown[]];
+
+type Container = Record<string | number, unknown>;
+
+/**
+ * Applies the patches of one command. Their values become part of `state`, so the caller must not
+ * use them again, also not for another state.
+ *
+ * @throws {TypeError} if a patch is malformed or does not fit, and leaves `state` as it was
+ */
+export function applyPatches(state: object, patches: readonly Patch[]): void {
+  checkPatches(state, patches);
+  for (const patch of patches) {
+    const path = patch[0];
+    let parent: Container | undefined;
+    let target = state as Container;
+    for (const key of path) {
+      parent = target;
+      target = target[key] as Container;
+    }
+    if (patch.length === 2) delete target[patch[1]];
+    else if (patch.length === 3) setField(target, patch[1], patch[2]);
+    else {
+      const [, start, count, items] = patch;
+      const array = target as unknown as unknown[];
+      // The state itself cannot be replaced.
+      if (parent === undefined) spliceInPlace(array, start, count, items);
+      else setField(parent, path.at(-1)!, spliceWithOffset(array, start, count, items));
+    }
+  }
+}
+
+/** As in `JSON.parse`, `__proto__` is an ordinary field. */
+export function setField(target: object, key: string | number, value: unknown): void {
+  if (key !== '__proto__') (target as Container)[key] = value;
+  else Object.defineProperty(target, key, { value, ...ORDINARY });
+}
+
+const ORDINARY = { configurable: true, enumerable: true, writable: true } as const;
+
+function checkPatches(state: object, patches: unknown): void {
+  if (!Array.isArray(patches)) throw new TypeError('the patches must be an array');
+  let maxDepth = Number.POSITIVE_INFINITY;
+  /** The start of each array's latest splice. */
+  let starts: Map<unknown, number> | undefined;
+  for (let at = 0; at < patches.length; at += 1) {
+    const patch: unknown = patches[at];
+    if (!Array.isArray(patch) || !Array.isArray(patch[0])) throw misfit(at, 'it has no path');
+    const [path, key, value, items] = patch;
+    if (path.length > maxDepth) throw misfit(at, 'it follows a patch with a shorter path');
+    maxDepth = path.length;
+    const target = partAt(state, path);
+    if (target === undefined) throw misfit(at, 'its path leads to no object or array');
+    if (Array.isArray(target)) {
+      const isSplice = patch.length === 4 && isIndex(key) && isIndex(value) && Array.isArray(items);
+      if (!isSplice) throw misfit(at, 'an array takes only splices');
+      if (key + value > (starts?.get(target) ?? target.length)) {
+        throw misfit(at, 'it ends beyond the array, or beyond the start of the previous splice');
+      }
+      (starts ??= new Map()).set(target, key);
+      for (const item of items) checkJson('an item of a patch', item);
+    } else if (typeof key !== 'string' || patch.length > 3) {
+      throw misfit(at, 'an object takes only fields');
+    } else if (patch.length === 3) {
+      checkJson('the value of a patch', value);
+    } else if (!Object.hasOwn(target, key)) {
+      throw misfit(at, 'it deletes a field that does not exist');
+    }
+  }
+}
+
+/** Follows only own fields, so that no path leads to a prototype. */
+function partAt(state: object, path: readonly unknown[]): object | undefined {
+  let part = state;
+  for (const key of path) {
+    const isKey = Array.isArray(part) ? isIndex(key) : typeof key === 'string';
+    if (!isKey || !Object.hasOwn(part, key as string)) return undefined;
+    const next = (part as Container)[key as string];
+    if (typeof next !== 'object' || next === null) return undefined;
+    part = next;
+  }
+  return part;
+}
+
+function isIndex(value: unknown): value is number {
+  return Number.isInteger(value) && (value as number) >= 0;
+}
+
+function misfit(at: number, reason: string): TypeError {
+  return new TypeError(`patch ${at} does not fit the state: ${reason}`);
+}
