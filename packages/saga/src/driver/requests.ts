@@ -17,6 +17,8 @@
  * 1. A start that may have been committed before the held requests is applied first, and they follow.
  * 2. Otherwise the worker waits until all stores have relayed what they had committed, and until it
  *    has handled those requests. No earlier start can arrive after that, so the signal is refused.
+ * 3. While a store is unavailable, that wait lasts up to an hour. But a start must not depend on a
+ *    store that it does not use, so the signals that it waits behind are refused after the first try.
  */
 import { type Clock, sleep } from '@ds/clock';
 import { backoffMs, isError, untilRelayed } from '@ds/internal';
@@ -215,7 +217,7 @@ export class RequestReader<Tx> {
     if (this.#held.all.length > 0) this.#releasing ??= this.#releaseAll();
   }
 
-  /** Step 2, for as long as any request is held. */
+  /** Steps 2 and 3, for as long as any request is held. */
   async #releaseAll(): Promise<void> {
     do {
       try {
@@ -238,7 +240,13 @@ export class RequestReader<Tx> {
       await sleep(clock, backoffMs(round, 5, 250), signal);
     const isOverdue = ({ recordedAt }: HeldRequest): boolean =>
       clock.now() >= recordedAt + MAX_HOLD_MS;
-    const due = relaying.status === 'fulfilled' ? held : held.filter(isOverdue);
+    const lastStarts = new Map<string, number>();
+    for (const { request, position } of this.#held.all)
+      if (request.start) lastStarts.set(request.id, position);
+    const holdsUpStart = ({ request, position }: HeldRequest): boolean =>
+      position < (lastStarts.get(request.id) ?? 0);
+    const isRelayed = relaying.status === 'fulfilled';
+    const due = held.filter((each) => isRelayed || isOverdue(each) || holdsUpStart(each));
     const positions = new Set(due.map(({ position }) => position));
     // A direct call may have started a saga, so those that are not due are tried too.
     const drains = [...new Set(held.map(({ request }) => request.id))].map((id) =>
