@@ -64,6 +64,7 @@ export class SagaExecutor<Tx> {
   readonly histories: HistoryStore<Tx>;
   readonly clock: Clock;
   readonly random: () => number;
+  readonly retentionMs: number;
   readonly #deps: RunDependencies<Tx>;
   readonly #maxRunning: number;
   /** Every saga in memory. */
@@ -89,6 +90,7 @@ export class SagaExecutor<Tx> {
     this.histories = histories;
     this.clock = clock;
     this.random = random;
+    this.retentionMs = options.retentionMs;
     this.#definitions = options.definitions;
     this.#maxRunning = maxRunning;
     this.#waiters = new ResultWaiters(histories, (id) => this.#observe(id));

@@ -33,7 +33,6 @@ import { GroupCommit, type Together } from './group-commit.ts';
 import { JournalIndex } from './journal-index.ts';
 import { ReplacedRuns } from './replaced-runs.ts';
 import type { RunIndex } from './run-index.ts';
-import type { Creation } from './schedule.ts';
 import { Seals } from './seals.ts';
 
 export interface HistoryStoreOptions<Tx> {
@@ -225,23 +224,6 @@ export class HistoryStore<Tx> {
   pause(error: unknown): Promise<void> {
     this.lastError = error;
     return new Promise((resolve) => this.#options.clock.setTimer(RETRY_MS, resolve));
-  }
-
-  /**
-   * Returns when the schedule `name` was first registered, by the journal's clock and by the worker's.
-   */
-  async scheduledSince(name: string): Promise<Creation> {
-    const { journal, clock } = this.#options;
-    const stream = `saga-schedule/${name}`;
-    const records = [{ type: 'begun', id: 'begun', data: { atMs: Math.floor(clock.now()) } }];
-    // The fixed record id makes the first of two concurrent workers win.
-    await journal.append([{ stream, records }]);
-    for await (const [record] of journal.read({ stream, limit: 1 })) {
-      const { recordedAt, data } = record!;
-      const { atMs = recordedAt } = Object(data);
-      return { journalMs: recordedAt, workerMs: atMs };
-    }
-    throw new Error(`the stream '${stream}' was deleted concurrently`);
   }
 
   /**

@@ -48,6 +48,7 @@ import { type RunReference, replacedWithoutOutcome } from './result-waiters.ts';
 import type { Entry, RunIndex } from './run-index.ts';
 import { type RunStatus, statusOf } from './run-status.ts';
 import { type NextTime, Schedule } from './schedule.ts';
+import { ScheduleMemory } from './schedule-memory.ts';
 import { type Accepted, type Receipt, Refusal, type StartOrSignal } from './starts-and-signals.ts';
 import { type StepSpan, timelineOf } from './timeline.ts';
 
@@ -121,6 +122,7 @@ export interface SignalWithStartOptions<Input = unknown> extends StartOptions, S
 /** What a start does besides creating the saga. */
 interface Starting extends StartOptions, SendSignalOptions {
   readonly signal?: Signal;
+  readonly receipt?: Receipt;
 }
 
 /** The definition to start, and the worker that will run it if this one cannot. */
@@ -386,7 +388,7 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
     starting: Starting = {},
     causes?: readonly TraceContext[],
   ): Promise<Run<never>> {
-    const { signal, reuseId = false, idempotencyKey, transaction } = starting;
+    const { signal, reuseId = false, idempotencyKey, transaction, receipt } = starting;
     const prepared = reuseId && !transaction ? this.#prepareReuse(id, given) : given;
     const target = prepared instanceof Promise ? await prepared : prepared;
     const { definition } = target;
@@ -404,7 +406,7 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
     try {
       // Not in the operation's scope, because the append is shared with other sagas.
       const request = { start, signal, idempotencyKey, trace: operation?.context };
-      accepted = await this.#executor.startOrSignal(id, request).catch((error: unknown) => {
+      accepted = await this.#executor.startOrSignal(id, request, receipt).catch((error) => {
         const isUnreplayable = error instanceof SagaError && error.code !== 'SAGA_CLOSED';
         if (isUnreplayable && !signal && !reuseId) return this.#joinUnreplayed(id, start);
         throw directError(id, error);
@@ -570,7 +572,7 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
   /**
    * Starts a saga on a schedule. Call it on every startup. Ids consist of `name` and the time, as
    * in `'report/2030-01-31T03:00:00.000Z'`. Of the times missed while no worker ran, only the last
-   * is started.
+   * is started. A time starts once, also after retention has removed its saga.
    * @param next returns the first scheduled time after the given one, in ms, as cron libraries do
    * @returns a function that stops the schedule in this worker
    */
@@ -587,19 +589,21 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
     const copy = recordable('schedule: the input', input[0]);
     this.#checkOpen();
     this.#definitions.get(saga.name, saga.version);
-    const start = async (atMs: number): Promise<void> => {
+    const start = async (id: string, receipt: Receipt): Promise<void> => {
       try {
-        const id = `${name}/${new Date(atMs).toISOString()}`;
-        await Sagas.startCausedBy(this, undefined, saga, id, copy);
+        await this.#checkedStart(saga, id, copy, [], { receipt });
       } catch (error) {
         // Another worker has already started it with a different input.
         if ((error as SagaError).code !== 'SAGA_ID_TAKEN') throw error;
       }
     };
-    const { clock, histories } = this.#executor;
-    const created = await histories.scheduledSince(name);
-    const onError = histories.recordError;
-    const schedule = new Schedule({ clock, next, created, start, onError });
+    const { clock, histories, retentionMs } = this.#executor;
+    const { journal, recordError: onError } = histories;
+    const exists = async (id: string): Promise<boolean> => (await histories.version(id)) > 0;
+    const ports = { clock, onError };
+    const memory = new ScheduleMemory({ ...ports, journal, name, retentionMs, start, exists });
+    const created = await memory.created();
+    const schedule = new Schedule({ ...ports, next, created, start: (ms) => memory.startOnce(ms) });
     this.#checkOpen();
     schedule.begin();
     this.#schedules.add(schedule);

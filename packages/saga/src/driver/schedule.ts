@@ -1,6 +1,6 @@
 /**
- * Starts a saga on a recurring schedule. Each id contains the scheduled time, so each start happens
- * once despite crashes, and only the schedule's creation time is stored.
+ * The timer of a recurring schedule in one worker. It calls `start` for each time that is due, and
+ * schedule-memory.ts ensures that the time starts once among all workers and restarts.
  */
 
 import type { Clock, Timer } from '@ds/clock';
@@ -75,7 +75,7 @@ export class Schedule {
   #tick(): void {
     const { clock, next } = this.#options;
     // A clock that was ahead has started a time in the future. The times before it are still due,
-    // and the ids keep any of them from starting twice.
+    // and the schedule's memory keeps any of them from starting twice.
     if (this.#afterMs > clock.now() + MAX_ADJUSTMENT_MS) this.#afterMs = Math.floor(clock.now());
     this.#afterMs = Math.max(this.#afterMs, this.#sinceMs());
     const { missedMs, nextMs } = around(next, this.#afterMs, clock.now());

@@ -1,0 +1,179 @@
+import { readFileSync } from 'node:fs';
+import { openJournal } from '@ds/journal';
+import { afterEach, describe, expect, it, vi } from 'vitest';
+import { type Sagas, type SagasOptions, saga } from '../../src/index.ts';
+import { errorOf, Fixture } from './fixture.ts';
+
+const stream = 'saga-schedule/bill';
+const golden = JSON.parse(
+  readFileSync(new URL('../golden/schedules-1.json', import.meta.url), 'utf8'),
+);
+const quarterly = (afterMs: number): number => {
+  const date = new Date(afterMs);
+  return Date.UTC(date.getUTCFullYear(), 3 * (Math.floor(date.getUTCMonth() / 3) + 1), 1);
+};
+
+/** It begins on 1 January 2030. */
+async function shop(options: Partial<SagasOptions> = {}) {
+  const billed: string[] = [];
+  const bill = saga('bill').pivot('charge', {
+    run: ({ sagaId }) => void billed.push(sagaId.slice(10, 15)),
+  });
+  const place = new Fixture({ sagas: [bill], ...options });
+  const journal = await openJournal({ store: place.store, clock: place.clock });
+  const warn = vi.spyOn(console, 'warn').mockImplementation(() => {});
+  let worker: Sagas | undefined;
+  const open = async (): Promise<Sagas> => {
+    if (worker) await place.until(worker.close());
+    worker = await place.open({ journal });
+    await place.clock.run(0);
+    return worker;
+  };
+  const records = async () => {
+    const all = [];
+    for await (const page of journal.read({ stream })) all.push(...page);
+    return all;
+  };
+  const goTo = async (day: string): Promise<void> => {
+    if (worker) await place.until(worker.close());
+    worker = undefined;
+    place.clock.advance(Date.parse(`2030-${day}`) - place.clock.now());
+  };
+  return {
+    ...{ place, journal, bill, billed, warn, open, records, goTo },
+    /** Runs a worker on each day. It opens twice, so that retention comes before the schedule. */
+    async runOn(...days: string[]): Promise<void> {
+      for (const day of days) {
+        await goTo(day);
+        await open();
+        await place.until((await open()).schedule(bill, 'bill', quarterly));
+        await place.clock.run(0);
+      }
+    },
+    /** Registers the schedule as 0.7.0 does, and returns the time up to which that starts nothing. */
+    async registerAsEarlierRelease(): Promise<number> {
+      const begun = { type: 'begun', id: 'begun', data: { atMs: place.clock.now() } };
+      await journal.append([{ stream, records: [begun] }]);
+      return (await records())[0]!.recordedAt;
+    },
+  };
+}
+
+afterEach(() => vi.restoreAllMocks());
+
+describe('a schedule', () => {
+  it.each([undefined, 0])('repeats no time after a retention of %s', async (retentionMs) => {
+    const { runOn, billed, warn, open, place, records } = await shop({ retentionMs });
+    await runOn('01-01', '04-01', '05-10', '06-20');
+    const gone = await errorOf(
+      place.until((await open()).describe('bill/2030-04-01T00:00:00.000Z')),
+    );
+    expect(gone.code).toBe('SAGA_NOT_FOUND');
+    expect(billed).toEqual(['04-01']);
+    expect(warn).not.toHaveBeenCalled();
+    expect(await records()).toHaveLength(1);
+  });
+
+  it('starts a missed time that is older than the retention', async () => {
+    const { runOn, billed } = await shop();
+    await runOn('01-01', '05-20', '08-20', '09-30');
+    expect(billed).toEqual(['04-01', '07-01']);
+  });
+
+  it('starts a time once if it is registered three times, and its saga is removed immediately', async () => {
+    const { place, journal, bill, billed, goTo } = await shop({ retentionMs: 0 });
+    const sagas = await place.open({ journal });
+    for (let each = 0; each < 3; each += 1)
+      await place.until(sagas.schedule(bill, 'bill', quarterly));
+    await goTo('04-01');
+    await place.clock.run(60_000);
+    expect(billed).toEqual(['04-01']);
+  });
+
+  it('records a time in the same append as its start', async () => {
+    const { runOn, journal } = await shop();
+    const append = vi.spyOn(journal, 'append');
+    await runOn('01-01', '04-01');
+    const streams = append.mock.calls.map(([writes]) => writes.map((write) => write.stream));
+    expect(streams).toContainEqual(['saga:bill/2030-04-01T00:00:00.000Z', stream]);
+  });
+
+  it('remembers a time that a clock has started early, and still starts those before it', async () => {
+    const { runOn, billed, place, goTo } = await shop();
+    await runOn('01-01', '07-02');
+    await goTo('07-02');
+    place.clock.setWall(Date.parse('2030-03-01'));
+    await runOn('04-01', '09-01');
+    expect(billed).toEqual(['07-01', '04-01']);
+  });
+});
+
+describe('a schedule that a worker of 0.7.0 has registered', () => {
+  it('skips and reports, once, a missed time that is older than the retention', async () => {
+    const { runOn, billed, warn, registerAsEarlierRelease, records } = await shop();
+    await registerAsEarlierRelease();
+    await runOn('05-11', '05-12');
+    expect(await records()).toMatchObject([golden.skipped]);
+    expect(warn.mock.calls).toEqual([[expect.stringContaining('bill/2030-04-01T00:00:00.000Z')]]);
+    await runOn('07-01', '11-20');
+    expect(billed).toEqual(['07-01', '10-01']);
+  });
+
+  it('starts a missed time within the retention', async () => {
+    const { runOn, billed, registerAsEarlierRelease } = await shop();
+    await registerAsEarlierRelease();
+    await runOn('04-20');
+    expect(billed).toEqual(['04-01']);
+  });
+
+  it('starts the times that it waits for, even without retention', async () => {
+    const { runOn, billed, place, registerAsEarlierRelease } = await shop({ retentionMs: 0 });
+    await registerAsEarlierRelease();
+    await runOn('03-31');
+    await place.clock.run(2 * 86_400_000);
+    expect(billed).toEqual(['04-01']);
+  });
+
+  it('records a time that such a worker has started', async () => {
+    const { runOn, billed, warn, goTo, open, place, bill, registerAsEarlierRelease } = await shop();
+    await registerAsEarlierRelease();
+    await goTo('04-01');
+    await place.until((await open()).start(bill, 'bill/2030-04-01T00:00:00.000Z', undefined));
+    await runOn('04-02', '06-01');
+    expect(billed).toEqual(['04-01']);
+    expect(warn).not.toHaveBeenCalled();
+  });
+
+  it('repeats no time during a rollback, or after it', async () => {
+    const { runOn, billed, warn, goTo, registerAsEarlierRelease } = await shop();
+    await runOn('01-01', '04-01');
+    await goTo('05-20');
+    expect(await registerAsEarlierRelease()).toBeGreaterThanOrEqual(Date.parse('2030-04-01'));
+    await runOn('08-20');
+    expect(billed).toEqual(['04-01']);
+    expect(warn).toHaveBeenCalledOnce();
+  });
+});
+
+describe('format 1 of a schedule', () => {
+  it('is what a worker writes', async () => {
+    const { runOn, records } = await shop();
+    await runOn('01-01');
+    expect(await records()).toMatchObject([golden.begun]);
+    await runOn('04-01');
+    expect(await records()).toMatchObject([golden.started]);
+  });
+
+  it.each(Object.keys(golden))('is read from a record %s', async (type) => {
+    const { runOn, billed, journal } = await shop();
+    await journal.append([{ stream, records: [golden[type]] }]);
+    await runOn('06-01');
+    expect(billed).toEqual(type === 'begun' ? ['04-01'] : []);
+  });
+
+  it('is the only one that is accepted', async () => {
+    const { runOn, journal } = await shop();
+    await journal.append([{ stream, records: [{ type: 'started', data: { format: 2 } }] }]);
+    await expect(runOn('06-01')).rejects.toThrow(/unknown format 2/);
+  });
+});
