@@ -194,7 +194,8 @@ export class RaftClient implements Disposable {
   readonly #options: RaftClientOptions;
   readonly #clock: Clock;
   readonly #requests: Requests<unknown, unknown>;
-  readonly #served: Requests<unknown, unknown> | undefined;
+  /** The functions that stop serving other clients. */
+  readonly #served: (() => void)[] = [];
   readonly #closed = new AbortController();
   /** Its servers are the given ones, and the reachable leaders that hints have named. */
   readonly #failover: Failover;
@@ -252,11 +253,12 @@ export class RaftClient implements Disposable {
       this.#batcher.forget(peer);
       this.#silent.forget(peer);
     });
-    if (member) serveOn(this.#requests, { node: member, transport, query });
+    if (member)
+      this.#served.push(serveOn(this.#requests, { node: member, transport, clock, query }));
     if (member === undefined || proxy === undefined) return;
-    this.#served = openClientChannel('RaftClient', { transport: proxy.transport, ...common });
+    const proxied = openClientChannel('RaftClient', { transport: proxy.transport, ...common });
     const askLeader = this.#requestFromLeader.bind(this);
-    serveOn(this.#served, { node: member, ...proxy, askLeader });
+    this.#served.push(serveOn(proxied, { node: member, ...proxy, clock, askLeader }));
   }
 
   /**
@@ -360,7 +362,7 @@ export class RaftClient implements Disposable {
     this.#closed.abort(new RaftError('RAFT_CLOSED', 'the client was closed'));
     this.#unsubscribe();
     this.#requests.close();
-    this.#served?.close();
+    for (const close of this.#served) close();
   }
 
   [Symbol.dispose](): void {

@@ -8,6 +8,7 @@ import {
   checkOptions,
   type Fields,
   integer,
+  isThenable,
   name,
   object,
   renameOptions,
@@ -29,8 +30,10 @@ import {
   decodeResponse,
   encodeBatchResponse,
   encodeResponse,
+  type ProposeRequest,
 } from './client-protocol.ts';
 import { openClientChannel } from './open-channel.ts';
+import { UndeliveredResponses } from './undelivered-responses.ts';
 
 /** Default transport channel of the client protocol. */
 export const CLIENT_CHANNEL = 'raft-client';
@@ -59,8 +62,9 @@ export interface ServeClientsOptions {
    */
   readonly query: (query: Uint8Array) => Uint8Array | Promise<Uint8Array>;
   /**
-   * Called synchronously with each client's command, before it is proposed or forwarded. If it
-   * throws, the client's call rejects with `RAFT_REFUSED`.
+   * Called with each client's command, before it is proposed or forwarded. If it throws, the
+   * client's call rejects with `RAFT_REFUSED`. A promise is awaited, and later commands may overtake
+   * this one meanwhile.
    * @default every command is accepted
    */
   readonly authorize?: ((command: Uint8Array) => void) | undefined;
@@ -116,8 +120,7 @@ export function serveClients(given: ServeClientsOptions): ClientServer {
     maxServing,
     ...(random && { random }),
   });
-  serveOn(requests, { node, transport, query, authorize: options.authorize });
-  const close = (): void => requests.close();
+  const close = serveOn(requests, { node, transport, clock, query, authorize: options.authorize });
   const status = () => ({ state: requests.isClosed() ? 'closed' : 'open' }) as const;
   return Object.assign(() => close(), { status, close, [Symbol.dispose]: close });
 }
@@ -136,6 +139,7 @@ export type Interceptor = (
 
 export interface ServeOnOptions
   extends Pick<ServeClientsOptions, 'node' | 'transport' | 'query' | 'authorize'> {
+  readonly clock: Clock;
   readonly intercept?: Interceptor | undefined;
   /** Forwards a request to the leader. @default the client gets a leader hint */
   readonly askLeader?: (
@@ -145,22 +149,45 @@ export interface ServeOnOptions
   ) => Promise<ClientResponse>;
 }
 
-/** Serves requests on a channel that may also carry this node's outgoing requests. */
+/**
+ * Serves requests on a channel that may also carry this node's outgoing requests.
+ * @returns a function that closes the channel
+ */
 export function serveOn(
   requests: Requests<unknown, unknown>,
-  { node, transport, query, authorize, askLeader, intercept }: ServeOnOptions,
-): void {
+  { node, transport, clock, query, authorize, askLeader, intercept }: ServeOnOptions,
+): () => void {
   const maxMessageBytes = messageLimit(transport);
+
+  const undelivered = new UndeliveredResponses(clock);
+
+  /** Needs no signal, which is costly to create: an abort would not withdraw a proposal. */
+  function propose({ command, tag }: ProposeRequest): ClientResponse | Promise<ClientResponse> {
+    const applied = (result: Uint8Array): ClientResponse => {
+      const response = limitSize({ kind: 'result', result }, maxMessageBytes);
+      undelivered.keep(tag, response);
+      return response;
+    };
+    const failed = (error: unknown): ClientResponse => {
+      const response = refusal(error);
+      // An earlier attempt may have been applied while this one waited in the log.
+      if (response.kind === 'expired') return undelivered.find(tag) ?? response;
+      // Any other refusal came before the log, and is no outcome of the command.
+      if (error instanceof RaftError && response.kind === 'refused')
+        undelivered.keep(tag, response);
+      return response;
+    };
+    return undelivered.find(tag) ?? node.propose(command, { tag }).then(applied, failed);
+  }
 
   async function respond(request: ClientRequest, context: RequestContext): Promise<ClientResponse> {
     let response: ClientResponse;
     try {
-      if (request.kind === 'propose') authorize?.(request.command);
-      // A proposal needs no signal, which is costly to create: an abort would not withdraw it.
-      response =
-        request.kind === 'propose'
-          ? { kind: 'result', result: await node.propose(request.command, { tag: request.tag }) }
-          : await answer(node, query, request, context.signal);
+      const verdict: unknown = request.kind === 'propose' && authorize?.(request.command);
+      if (isThenable(verdict)) await verdict;
+      response = await (request.kind === 'propose'
+        ? propose(request)
+        : answer(node, query, request, context.signal));
     } catch (error) {
       response = refusal(error);
     }
@@ -187,6 +214,10 @@ export function serveOn(
     const maxBytes = Math.min(maxMessageBytes, body.maxMessageBytes) - MESSAGE_OVERHEAD_BYTES;
     return encodeBatchResponse(group, { kind: 'batch', maxMessageBytes, responses }, maxBytes);
   });
+  return () => {
+    requests.close();
+    undelivered.close();
+  };
 }
 
 /** The transport's message limit as a number that the protocol can carry. */

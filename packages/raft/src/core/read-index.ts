@@ -73,7 +73,8 @@ export function retryReads(raft: RaftState): void {
   const { leader, reads, nowMs } = raft;
   if (leader === undefined || raft.role === 'leader') return;
   for (const [context, asked] of reads.asked) {
-    const isFresh = nowMs - asked.askedMs < 2 * raft.options.heartbeatIntervalMs;
+    // The same sum as in `readDeadline`. A difference can round down, and the timer would then spin.
+    const isFresh = nowMs < asked.askedMs + 2 * raft.options.heartbeatIntervalMs;
     if (asked.askedOf === leader && isFresh) continue;
     asked.askedOf = leader;
     asked.askedMs = nowMs;
