@@ -12,8 +12,10 @@
  * Invariant: only a packet that echoes the current challenge starts or replaces a session, so a
  * replayed packet does neither.
  */
+
 import { Buffer } from 'node:buffer';
 import type { Timer } from '@ds/clock';
+import { isThenable } from '@ds/internal';
 import type { ChannelTable, NodeId } from '@ds/transport';
 import type { ResolvedOptions } from './options.ts';
 import {
@@ -133,6 +135,12 @@ export class Peering {
     }
   }
 
+  /** A function that is not `async` passes validation, and may still return a promise. */
+  #accepts(id: NodeId): boolean {
+    const verdict = this.#options.accept(id);
+    return !isThenable(verdict) && verdict;
+  }
+
   /**
    * Handles an authentic handshake packet from node `id`. If `id` is this node's own id, the same
    * challenge and response prove that another running process uses it, which is then reported.
@@ -142,7 +150,7 @@ export class Peering {
     const isSelf = id === this.#options.self;
     if (peer !== undefined && !peer.instance.equals(instance)) {
       this.#problems.dropped(id, 'duplicate-id');
-    } else if (!isSelf && peer === undefined && !this.#options.accept(id)) {
+    } else if (!isSelf && peer === undefined && !this.#accepts(id)) {
       this.#problems.dropped(id, 'not-accepted');
     } else if (kind === ANNOUNCE) {
       if (peer === undefined) this.#hello(id);

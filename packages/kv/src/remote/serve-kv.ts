@@ -16,6 +16,7 @@ import {
   checkOptions,
   eitherSignal,
   type Fields,
+  isThenable,
   isTracing,
   object,
   positive,
@@ -77,7 +78,8 @@ import { type Oversize, ServedWatches } from './served-watches.ts';
 export interface ServeKvOptions extends EndpointOptions {
   /**
    * Called before each read, write and poll of a watch. If it throws, the client's call rejects with
-   * `KV_REJECTED` and the error's message. @default every call is allowed
+   * `KV_REJECTED` and the error's message. A promise is awaited.
+   * @default every call is allowed
    */
   readonly authorize?: ((client: NodeId, access: KvAccess) => void) | undefined;
 }
@@ -272,7 +274,8 @@ class Server implements KvServer {
       if (this.#calls > MAX_CALLS) {
         throw new KvError('KV_UNAVAILABLE', `the server has ${MAX_CALLS} calls in progress`);
       }
-      if (this.#authorize) authorize(this.#authorize, from, request);
+      const verdict = this.#authorize && authorize(this.#authorize, from, request);
+      if (verdict) await verdict;
       switch (request[0]) {
         case HELLO:
           return [true, this.#hello(from, request), null];
@@ -300,7 +303,7 @@ class Server implements KvServer {
           const room = this.#room(request[4]);
           const page = await this.#watches.poll(from, request, room, this.#oversize(from), isPlain);
           // The client may have lost its access while the poll waited.
-          if (this.#authorize) authorize(this.#authorize, from, request);
+          if (this.#authorize) await authorize(this.#authorize, from, request);
           return [true, page, null];
         }
         case PIECE: {
@@ -373,18 +376,23 @@ class Server implements KvServer {
   }
 }
 
+/** Returns a promise only if `check` does, so that calls otherwise keep their order. */
 function authorize(
   check: NonNullable<ServeKvOptions['authorize']>,
   from: NodeId,
   request: UnwrappedRequest,
-): void {
+): Promise<unknown> | undefined {
   const access = accessOf(request);
-  try {
-    if (access) check(from, access);
-  } catch (cause) {
+  const reject = (cause: unknown): never => {
     throw new KvError('KV_REJECTED', cause instanceof Error ? cause.message : `${cause}`, {
       cause,
     });
+  };
+  try {
+    const verdict: unknown = access && check(from, access);
+    return isThenable(verdict) ? Promise.resolve(verdict).catch(reject) : undefined;
+  } catch (cause) {
+    return reject(cause);
   }
 }
 

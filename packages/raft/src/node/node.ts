@@ -157,10 +157,10 @@ export interface RaftNodeOptions {
   readonly onProblem?: (problem: string) => void;
   /**
    * Asked on the leader before it adds an empty node of `members` automatically. Return false for
-   * one that was removed on purpose; `changeMembers` can still add it.
+   * one that was removed on purpose; `changeMembers` can still add it. A promise is awaited.
    * @default every such node joins
    */
-  readonly mayJoin?: (node: NodeId) => boolean;
+  readonly mayJoin?: (node: NodeId) => boolean | Promise<boolean>;
 }
 
 /** A transport that may accept peer addresses (`setPeer`) and report them (`status().links`). */

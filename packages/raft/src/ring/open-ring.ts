@@ -30,8 +30,11 @@ export interface RingOptions extends RaftMemberOptions {
   readonly members: readonly NodeId[];
   /** The ring uses the transport channels `name`, `<name>-client` and `<name>.id`. @default 'ring' */
   readonly name?: string;
-  /** Asked on the leader before it admits a new node. @default every peer of the transport joins */
-  readonly mayJoin?: (node: NodeId) => boolean;
+  /**
+   * Asked on the leader before it admits a new node. A promise is awaited.
+   * @default every peer of the transport joins
+   */
+  readonly mayJoin?: (node: NodeId) => boolean | Promise<boolean>;
 }
 
 /** The `view` of a `ClusterCache` or a `DistributedLimiter`. */
@@ -275,7 +278,9 @@ class RingNode implements Ring {
     for (const id of [...joinRequests, ...joining]) {
       if (leaving.includes(id) || configuration.voters.includes(id)) continue;
       this.#start(`add '${id}'`, async () => {
-        if (mayJoin(id)) await node.changeMembers([{ type: 'voter', id }]);
+        // The node may have been removed while `mayJoin` ran.
+        if (!(await mayJoin(id)) || this.#roster.leaving.includes(id)) return;
+        await node.changeMembers([{ type: 'voter', id }]);
       });
     }
     const ids = configuration.voters.filter((id) => !nodes.includes(id) && !leaving.includes(id));

@@ -32,6 +32,7 @@ import {
   number,
   prefixedKey,
   required,
+  syncFunction,
 } from '@ds/internal';
 import { DiskSpace, type KvHealth } from '@ds/kv';
 import {
@@ -170,7 +171,7 @@ const FIELDS: Fields<KvStateMachineOptions> = {
   store: required(storeKind),
   apply: required(callable),
   isDeletion: callable,
-  isFatal: callable,
+  isFatal: syncFunction,
   maxSessions: integer(1),
   maxAnswerBytes: integer(1),
   maxKeyBytes: integer(1),

@@ -9,6 +9,7 @@ import {
   renameOptions,
   required,
   signal,
+  syncFunction,
   text,
   type Validator,
   validator,
@@ -56,7 +57,7 @@ export interface WebSocketTransportOptions {
   readonly acceptedKeys?: readonly Uint8Array[] | undefined;
   /**
    * Decides which authenticated nodes may connect. They need not be in `peers`, because a joining
-   * node is not listed anywhere yet. @default all
+   * node is not listed anywhere yet. It must be synchronous. @default all
    */
   readonly accept?: (id: NodeId) => boolean;
   /**
@@ -142,7 +143,7 @@ const FIELDS: Fields<Omit<WebSocketTransportOptions, 'heartbeatMs'>> = {
     (value) => Array.isArray(value) && value.every(key.accepts),
     'object',
   ),
-  accept: callable,
+  accept: syncFunction,
   ca: pem,
   tls: callable,
   random: callable,

@@ -21,7 +21,9 @@
  * Invariants: at most one connection per peer is up; incarnations increase with every `up`; `up`
  * and `down` events alternate for each peer.
  */
+
 import type { Timer } from '@ds/clock';
+import { requireSync } from '@ds/internal';
 import type { Backoff } from '@ds/resilience';
 import type { NodeId, PeerEvent } from '@ds/transport';
 import {
@@ -265,7 +267,7 @@ export class Peering implements ConnectionHost {
   #accepts(id: NodeId): boolean {
     const { accept, onHandlerError } = this.options;
     try {
-      return accept(id);
+      return requireSync('accept', accept(id), 'look the nodes up in advance');
     } catch (error) {
       // An error in the user's `accept` is reported like a handler error.
       if (onHandlerError) onHandlerError(error);

@@ -74,6 +74,18 @@ describe('a node rejects', () => {
     expect([...a.peers()]).toEqual([]);
   });
 
+  it('all peers while accept returns promises', async () => {
+    await expect(open('c', { accept: (async () => false) as never })).rejects.toThrow(
+      'synchronous',
+    );
+    const errors: unknown[] = [];
+    const accept = (() => Promise.resolve(false)) as never;
+    const a = await open('a', { accept, onHandlerError: (error) => errors.push(error) });
+    await open('b', { peers: { a: url(a) } });
+    await until(() => (refused(a)['not-accepted'] ?? 0) > 0);
+    expect(String(errors[0])).toContain('accept must be synchronous');
+  });
+
   it('all peers while accept throws, and reports the error', async () => {
     const errors: unknown[] = [];
     const a = await open('a', {

@@ -11,11 +11,13 @@
  * Cost: hellos are sent only while the configuration does not describe this node correctly, while a
  * member is on a wrong disk, and in reply to other nodes.
  */
+
 import type { Timer } from '@ds/clock';
+import { isThenable } from '@ds/internal';
 import type { NodeId } from '@ds/transport';
 import type { RaftCore } from '../../core/core.ts';
 import type { RaftEvent } from '../../core/events.ts';
-import type { RaftError } from '../../errors.ts';
+import { messageOf, type RaftError } from '../../errors.ts';
 import {
   type Configuration,
   initialConfiguration,
@@ -224,14 +226,39 @@ export class Bootstrap {
     if (!isMember) {
       if (!isEmpty) return;
       this.#joinRequests.set(from, reported);
-      const isExpected = options.members.includes(from) && options.mayJoin(from);
-      if (isExpected) this.#change({ type: 'voter', id: from, ...reported });
+      if (options.members.includes(from)) this.#admit(from);
       return;
     }
     if (!this.#identity.checkPeerDisk(from, reported.disk)) return;
     const address = reported.address || info.address;
     if (isSameInfo(info, { ...reported, address })) return;
     this.#change({ type: 'moved', id: from, ...reported, address });
+  }
+
+  /** Adds a node that has asked to join, if `mayJoin` agrees. The node repeats its request. */
+  #admit(id: NodeId): void {
+    const { options, alerts } = this.#context;
+    const about = `mayJoin ${id}`;
+    if (this.#changing.has(about)) return;
+    const decide = (isAllowed: boolean): void => {
+      alerts.clear(about);
+      // The node may have been added meanwhile.
+      const reported = this.#joinRequests.get(id);
+      if (isAllowed && reported && !this.#isStopped)
+        this.#change({ type: 'voter', id, ...reported });
+    };
+    const verdict = options.mayJoin(id);
+    if (!isThenable(verdict)) {
+      decide(verdict);
+      return;
+    }
+    this.#changing.add(about);
+    void Promise.resolve(verdict)
+      .then(decide)
+      .catch((error: unknown) =>
+        alerts.raise(about, `'${id}' is not added, because mayJoin failed: ${messageOf(error)}`),
+      )
+      .finally(() => this.#changing.delete(about));
   }
 
   /** Resumes learner promotions that were interrupted, for example by a leader crash. */
