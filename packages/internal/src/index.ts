@@ -91,6 +91,7 @@ export {
   isSet,
   sharedByCopies,
 } from './copies.ts';
+export { hasCopyingWrite, markCopyingWrite } from './copying-writes.ts';
 export { byteString, fromBase64, toBase64, toBase64Url } from './encoding/base64.ts';
 export {
   canSharePools,

@@ -5,7 +5,7 @@
  * Invariants: a batch is in the log before it is reported as durable; a snapshot or range never
  * changes; the current view includes every accepted batch.
  */
-import { eitherSignal } from '@ds/internal';
+import { eitherSignal, markCopyingWrite } from '@ds/internal';
 import {
   type Batch,
   checkBatch,
@@ -72,6 +72,7 @@ export class BtreeStore extends ForwardingReader implements KeyValueStore {
   constructor(options: ResolvedOptions, recovered: Recovered, lock: Lock) {
     super();
     const { data, working, log } = recovered;
+    markCopyingWrite(BtreeStore.prototype.write);
     this.maxKeyBytes = longestKey(data.meta.pageBytes);
     this.maxValueBytes = options.maxValueBytes;
     this.#limits = { maxKeyBytes: this.maxKeyBytes, maxValueBytes: this.maxValueBytes };

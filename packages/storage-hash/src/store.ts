@@ -5,7 +5,7 @@
  * Invariants: batches are applied in call order, also while they wait for disk space. A batch is
  * synced before it is reported as durable.
  */
-import { checkOptions, signal } from '@ds/internal';
+import { checkOptions, markCopyingWrite, signal } from '@ds/internal';
 import {
   type Batch,
   type Bounds,
@@ -119,6 +119,7 @@ export class HashStore implements KeyValueStore {
   constructor(options: ResolvedOptions, recovered: Recovered, lock: Lock) {
     const { keys, log, manifest } = recovered;
     const { clock } = options.fileSystem;
+    markCopyingWrite(HashStore.prototype.write);
     this.maxKeyBytes = options.maxKeyBytes;
     this.maxValueBytes = options.maxValueBytes;
     this.#options = options;

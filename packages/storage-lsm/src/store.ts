@@ -6,7 +6,7 @@
  * deeper level hold successively older versions of a key; each operation increments the sequence
  * number by one.
  */
-import { assertArgument } from '@ds/internal';
+import { assertArgument, markCopyingWrite } from '@ds/internal';
 import {
   type Batch,
   type Bounds,
@@ -101,6 +101,7 @@ export class LsmStore implements KeyValueStore {
   /** @internal Use `openLsmStore`. */
   constructor(options: ResolvedOptions, recovered: Recovered, lock: Lock) {
     const { versions, tables, log, lastSequence } = recovered;
+    markCopyingWrite(LsmStore.prototype.write);
     this.maxKeyBytes = options.maxKeyBytes;
     this.maxValueBytes = options.maxValueBytes;
     this.#limits = { maxKeyBytes: options.maxKeyBytes, maxValueBytes: options.maxValueBytes };

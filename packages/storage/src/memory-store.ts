@@ -11,7 +11,7 @@
  */
 
 import { type Clock, systemClock } from '@ds/clock';
-import { checkOptions, integer, MONOTONIC_CLOCK } from '@ds/internal';
+import { checkOptions, integer, MONOTONIC_CLOCK, markCopyingWrite } from '@ds/internal';
 import { Yielder, YieldingIterator } from './engine/yielder.ts';
 import { StorageError } from './errors.ts';
 import type {
@@ -88,6 +88,7 @@ export class MemoryStore implements KeyValueStore {
       maxBytes: integer(0),
       clock: MONOTONIC_CLOCK,
     });
+    markCopyingWrite(MemoryStore.prototype.write);
     this.maxKeyBytes = maxKeyBytes;
     this.maxValueBytes = maxValueBytes;
     this.#maxBytes = maxBytes;

@@ -18,11 +18,17 @@ export class ValueArena {
   /** The bytes since the last `rewind`, including those in earlier buffers. */
   #demand = 0;
   #isPinned = false;
+  readonly #isReused: boolean;
+
+  /** @param isReused false if the store might keep a buffer; each value then gets its own */
+  constructor(isReused = true) {
+    this.#isReused = isReused;
+  }
 
   /** The result must not reach a user, because it will be overwritten. */
   copy(value: Uint8Array): Uint8Array {
     const { length } = value;
-    if (length > MAX_VALUE_BYTES) return new Uint8Array(value);
+    if (!this.#isReused || length > MAX_VALUE_BYTES) return new Uint8Array(value);
     this.#demand += length;
     if (this.#used + length > this.#buffer.byteLength) {
       const bytes = Math.min(Math.max(2 * this.#demand, MIN_BUFFER_BYTES), MAX_BUFFER_BYTES);

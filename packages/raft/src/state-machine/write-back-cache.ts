@@ -10,6 +10,7 @@
  * disk, so the store's errors and backpressure reach the next apply.
  */
 import type { Clock, Timer } from '@ds/clock';
+import { hasCopyingWrite } from '@ds/internal';
 import type { DiskSpace } from '@ds/kv';
 import {
   type Bounds,
@@ -31,7 +32,7 @@ const LARGE_BATCH = 48;
 
 export class WriteBackCache implements Reader {
   /** Holds the values of the cached changes, and those of the batch that is being applied. */
-  readonly values: ValueArena = new ValueArena();
+  readonly values: ValueArena;
   readonly #store: KeyValueStore;
   readonly #space: DiskSpace;
   readonly #intervalMs: number;
@@ -46,6 +47,7 @@ export class WriteBackCache implements Reader {
   #writing: Promise<void> | undefined;
 
   constructor(store: KeyValueStore, space: DiskSpace, intervalMs: number) {
+    this.values = new ValueArena(hasCopyingWrite(store));
     this.#store = store;
     this.#space = space;
     this.#intervalMs = intervalMs;

@@ -1,6 +1,6 @@
 /** The values of a batch share a reused buffer, which no reader may notice. */
 import { ManualClock } from '@ds/clock/memory';
-import type { Entry } from '@ds/storage';
+import type { Batch, Entry } from '@ds/storage';
 import { MemoryStore } from '@ds/storage/memory';
 import { expect, it, vi } from 'vitest';
 import { openKvStateMachine, type RaftNode } from '../../src/index.ts';
@@ -9,8 +9,7 @@ const filled = (byte: number): Uint8Array => new Uint8Array(100).fill(byte);
 const valuesOf = (entries: Iterable<Entry>) => Array.from(entries, ({ value }) => value);
 
 /** A command is one byte: the key to put, and each byte of its value. */
-async function open(writeBackMs: number) {
-  const store = new MemoryStore();
+async function open(writeBackMs: number, store = new MemoryStore()) {
   const machine = await openKvStateMachine({
     store,
     writeBackMs,
@@ -38,6 +37,26 @@ it('steady batches pass their values to the store in one buffer', async () => {
   expect(new Set(buffers).size).toBe(1);
   expect(valuesOf(machine.range())).toEqual(keys.map(filled));
 });
+
+it.each([0, 100])(
+  'a store that keeps the buffers of its writes finds them unchanged',
+  async (ms) => {
+    const kept: Uint8Array[] = [];
+    class KeepingStore extends MemoryStore {
+      override write(batch: Batch): Promise<void> {
+        for (const each of batch)
+          if (each.type === 'put' && each.value.length === 100) kept.push(each.value);
+        return super.write(batch);
+      }
+    }
+    const { machine, put } = await open(ms, new KeepingStore());
+    for (const key of [1, 2, 3]) {
+      await put(key);
+      await machine.sync();
+    }
+    expect(kept).toEqual([1, 2, 3].map(filled));
+  },
+);
 
 it('cached values keep their bytes while later batches are applied', async () => {
   const { machine, put } = await open(100);

@@ -1,5 +1,5 @@
 /** Presents one tree of a forest as a `KeyValueStore`. */
-import { show } from '@ds/internal';
+import { markCopyingWrite, show } from '@ds/internal';
 import {
   type Batch,
   checkBatch,
@@ -44,6 +44,7 @@ export class NamedTree extends ForwardingReader implements KeyValueStore {
   /** @internal Use `tree` of the forest. */
   constructor(name: string, store: BtreeStore, prefix: Prefix, limits: Limits) {
     super();
+    markCopyingWrite(NamedTree.prototype.write);
     this.name = name;
     this.maxKeyBytes = limits.maxKeyBytes;
     this.maxValueBytes = limits.maxValueBytes;
