@@ -112,13 +112,28 @@ describe.each(Object.entries(READABLE))('a collection %s', (_, within) => {
       ).toEqual(['113']);
     }));
 
-  it.each([{ eq: 'ada' }, { eq: ['ada', 1, 2] }, { prefix: ['ada', 1, 2] }, { lt: ['ada', 1, 2] }])(
+  it.each([{ eq: 'ada' }, { eq: ['ada', 1, 2] }, { prefix: ['ada', 1, 2] }])(
     'rejects the query %j, which has the wrong number of fields',
     (query) =>
       expect(within(({ notes }) => notes.query('byUser', query as never))).rejects.toThrow(
         /has the fields user, at/,
       ),
   );
+
+  it('sorts the end of a range that has further parts after the keys that it starts with', () =>
+    within(async ({ notes }) => {
+      const found = async (query: object) => idsOf((await notes.query('byAt', query)).records);
+      expect(await found({ gte: [1], lte: [3, '\uffff'] })).toEqual(IDS.slice(1, 4));
+      expect(await found({ gt: [1, '\uffff'], lt: [3, null] })).toEqual(IDS.slice(2, 4));
+    }));
+
+  it('counts by a query that is an instance of a class', () =>
+    within(async ({ notes }) => {
+      const query = new (class {
+        gte = 22;
+      })();
+      expect(await notes.count('byAt', query)).toBe(3);
+    }));
 
   it('honours a signal, and ignores the position that map passes', async () => {
     const signal = AbortSignal.abort(new Error('stop'));
@@ -152,6 +167,31 @@ describe.each(Object.entries(WRITABLE))('a collection %s', (form, within) => {
       );
     });
     for (const n of [1, 2, 3]) expect(await stored(name, String(n))).toEqual({ n });
+  });
+
+  it('takes an instance of a class as the options of a put', async () => {
+    const options = new (class {
+      ttlMs = null;
+    })();
+    await within(({ plain }) => plain.put(`${form}class`, 1, options));
+    const entry = await cluster.run(db.store.get(`plain/${form}class`));
+    expect([entry?.value, entry?.expiresAtMs]).toEqual([1, undefined]);
+  });
+
+  it.each(NAMES)('goes on after an invalid call on %s records has been caught', async (name) => {
+    const refused = await within(async (each) => {
+      const errors = [await each[name].put('', { n: 1 }).catch((error) => error)];
+      try {
+        await each[name].put('a', { n: 1 }, { ttlMs: -1 });
+      } catch (error) {
+        errors.push(error);
+      }
+      const [deleted] = await Promise.allSettled([each[name].delete('')]);
+      await each[name].put(`${form}valid`, { n: 2 });
+      return [...errors.map((error) => error instanceof Error), deleted.status];
+    });
+    expect(refused).toEqual([true, true, 'rejected']);
+    expect(await stored(name, 'valid')).toEqual({ n: 2 });
   });
 
   it('keeps a TTL, and otherwise applies the default one', async () => {

@@ -189,9 +189,13 @@ function checkBounds(query: IndexQuery = {}): void {
   }
 }
 
-/** The error for a bound with a number of parts that no key of the index could match. */
+/**
+ * The error for an `eq` or `prefix` with a number of parts that no key of the index could match. The
+ * end of a range may have further parts, as in `lte: [30, '\uffff']`: it sorts after the keys that
+ * it starts with.
+ */
 function misfitOf({ name, fields }: IndexConfig, query: IndexQuery = {}): RangeError | undefined {
-  for (const bound of BOUNDS) {
+  for (const bound of ['eq', 'prefix'] as const) {
     if (query[bound] === undefined) continue;
     const { length } = [query[bound]].flat();
     if (bound === 'eq' ? length === fields.length : length <= fields.length) continue;

@@ -1,13 +1,16 @@
 /**
  * Keeps the rules of a transaction for a wrapper of `tx` that must wait before some calls, as for an
  * asynchronous schema: calls reach `tx` in call order, with the values that they had then, and a
- * failure aborts the attempt even if the function catches it or does not await the call.
+ * failure aborts the attempt even if the function catches it or does not await the call. Only a call
+ * that is refused for its arguments may be caught, since it has neither read nor written.
  */
 import { isPlainObject } from '@ds/internal';
 
 export class OrderedCalls {
   /** Resolves when every call so far has reached `tx`. Undefined if they have. */
   #queue: Promise<unknown> | undefined;
+  /** The refused calls whose results the function has neither awaited nor caught. */
+  readonly #ignored = new Set<{ readonly error: unknown }>();
 
   /** Makes `call` after the earlier calls, and synchronously if none is waiting. */
   call<Given extends unknown[], R>(
@@ -44,9 +47,39 @@ export class OrderedCalls {
     return result;
   }
 
+  /** Returns the rejection of an invalid call. If the function ignores it, `finish` fails too. */
+  refuse(error: unknown): Promise<never> {
+    const refusal = { error };
+    this.#ignored.add(refusal);
+    return new ObservedRejection(error, () => this.#ignored.delete(refusal));
+  }
+
   /** Await it before the transaction's function returns. */
   async finish(): Promise<void> {
     while (this.#queue) await this.#queue;
+    for (const { error } of this.#ignored) throw error;
+  }
+}
+
+/** Notices that a handler is attached. On a subclass of `Promise`, `await` calls `then` too. */
+class ObservedRejection extends Promise<never> {
+  static override readonly [Symbol.species]: PromiseConstructor = Promise;
+  readonly #onObserved: () => void;
+
+  constructor(error: unknown, onObserved: () => void) {
+    super((_, reject) => reject(error));
+    this.#onObserved = onObserved;
+    // `finish` reports it, so it is no unhandled rejection.
+    super.then(undefined, () => {});
+  }
+
+  // biome-ignore lint/suspicious/noThenProperty: it is a promise
+  override then<Fulfilled = never, Rejected = never>(
+    onFulfilled?: ((value: never) => Fulfilled | PromiseLike<Fulfilled>) | null,
+    onRejected?: ((reason: unknown) => Rejected | PromiseLike<Rejected>) | null,
+  ): Promise<Fulfilled | Rejected> {
+    if (onRejected) this.#onObserved();
+    return super.then(onFulfilled, onRejected);
   }
 }
 

@@ -12,7 +12,7 @@ import {
 } from '@ds/internal';
 import type { StandardSchema } from '../../interfaces/standard-schema.ts';
 import type { StoreIndex } from '../../interfaces/store.ts';
-import type { FieldPath, IndexKeyOf, IndexShape } from './index-types.ts';
+import type { FieldPath, IfAny, IndexKeyOf, IndexShape } from './index-types.ts';
 
 /** Options of {@link collection}. */
 export interface CollectionOptions<V, Input = unknown> {
@@ -35,9 +35,10 @@ export interface CollectionIndexOptions<Unique extends boolean = boolean>
 export interface CollectionDefinition<
   V = unknown,
   Indexes extends Record<string, IndexShape> = Record<never, never>,
-  Input = V,
+  // biome-ignore lint/suspicious/noExplicitAny: only `any` lets a type that omits `Input` fit every schema
+  Input = any,
 > {
-  /** Only for the compiler: the type that `put` takes. */
+  /** Only for the compiler: the type that `put` takes besides `V`. With `any`, it takes only `V`. */
   readonly input?: Input;
   /** The options that it was created with. */
   readonly options: CollectionOptions<V>;
@@ -87,7 +88,7 @@ const INDEX: Fields<CollectionIndexOptions> = { unique: flag, scope: oneOf('loca
  */
 export function collection<Input, V>(
   options: CollectionOptions<V, Input> & { readonly schema: StandardSchema<Input, V> },
-): CollectionDefinition<V, Record<never, never>, Input>;
+): CollectionDefinition<V, Record<never, never>, IfAny<Input, unknown>>;
 /** Defines a kind of record without a schema, or with the type `V` named explicitly. */
 export function collection<V = unknown>(options?: CollectionOptions<V>): CollectionDefinition<V>;
 export function collection(options?: CollectionOptions<unknown>): object {

@@ -10,7 +10,7 @@ import type {
   TtlOptions,
 } from '../../interfaces/store.ts';
 import type { CollectionDefinition } from './collection-definition.ts';
-import type { CollectionQuery, IndexShape, WholeKey } from './index-types.ts';
+import type { CollectionQuery, IfAny, IndexShape, WholeKey } from './index-types.ts';
 
 /** One record of a collection. */
 export interface CollectionRecord<V> {
@@ -118,7 +118,7 @@ export interface CollectionReader<V, Indexes extends Record<string, IndexShape>>
 }
 
 /** A collection on the store, or in a transaction. */
-export interface Collection<V, Indexes extends Record<string, IndexShape>, Input = V>
+export interface Collection<V, Indexes extends Record<string, IndexShape>, Input = never>
   extends CollectionReader<V, Indexes> {
   /** Creates or replaces a record. With a schema, `value` is its input, and its output is stored. */
   put(id: string, value: Input | V, options?: CollectionPutOptions): Promise<void>;
@@ -139,7 +139,7 @@ export type CollectionsOf<Definitions, Writes extends boolean = true> = {
     infer Input
   >
     ? Writes extends true
-      ? Collection<V, Indexes, Input>
+      ? Collection<V, Indexes, IfAny<Input, never>>
       : CollectionReader<V, Indexes>
     : never;
 };

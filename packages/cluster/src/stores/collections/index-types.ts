@@ -2,6 +2,9 @@
 
 type Scalar = string | number | boolean;
 
+/** `T`, or `Instead` if `T` is `any`. */
+export type IfAny<T, Instead> = 0 extends 1 & T ? Instead : T;
+
 /** An array is indexed by each of its elements. */
 type Element<T> = T extends readonly (infer Item)[] ? NonNullable<Item> : NonNullable<T>;
 

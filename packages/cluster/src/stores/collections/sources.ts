@@ -36,7 +36,7 @@ export interface Change {
   readonly options: Options;
 }
 
-/** @param check throws for invalid arguments, which in a transaction aborts the attempt */
+/** @param check throws for invalid arguments, before anything is written */
 export type Writer = (check: () => Change) => Promise<void>;
 
 const CONDITION = validator<'absent' | 'exists'>(
@@ -100,10 +100,7 @@ export function transactionWriter(tx: StoreTransaction<unknown>, calls: OrderedC
       };
       return calls.after(condition ? prepare : () => parsed, ([value]) => write(change, value));
     } catch (error) {
-      return calls.after(
-        () => Promise.reject(error),
-        async () => {},
-      );
+      return calls.refuse(error);
     }
   };
 }

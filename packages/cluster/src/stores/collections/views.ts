@@ -51,7 +51,16 @@ const PUT: Fields<{ readonly ttlMs?: number | null }> = {
     (value) => value === null || integer(1).accepts(value),
   ),
 };
-const OPTIONS = validator<Record<string, unknown>>('an object of options', isPlainObject);
+const PUT_OPTIONS = ['ttlMs', 'keepTtl', 'if', 'signal'];
+const OPTIONS = validator<Record<string, unknown>>(
+  'an object of options',
+  // An instance of a class that has no option, such as a promise, is a caller's mistake.
+  (value) => isPlainObject(value) || (isRecord(value) && PUT_OPTIONS.some((name) => name in value)),
+);
+
+function isRecord(value: unknown): value is object {
+  return typeof value === 'object' && value !== null && !Array.isArray(value);
+}
 
 function keyOf({ name, prefix }: Resolved, id: unknown): string {
   return prefix + argument(`${name}: the id`, id as string, ID);
@@ -173,10 +182,7 @@ export class CollectionView {
     query: unknown,
     options: unknown,
   ): AsyncGenerator<CollectionRecord<unknown>> {
-    if (
-      query !== undefined &&
-      (!isPlainObject(query) || 'limit' in Object(query) || 'cursor' in Object(query))
-    ) {
+    if (query !== undefined && (!isRecord(query) || 'limit' in query || 'cursor' in query)) {
       throw new TypeError(
         `${who}: the query must be an object without limit and cursor, got ${show(query)}`,
       );
