@@ -13,7 +13,8 @@ import { join } from 'node:path';
  */
 export function portable(code, format, directory) {
   // tsup converts a chunk to CommonJS only after this, so it may still have imports.
-  const common = withPlainWs(withForeignBytes(code), directory, format === 'esm' ? 'js' : 'cjs');
+  const forJsdom = withTextCodecs(withForeignBytes(code));
+  const common = withPlainWs(forJsdom, directory, format === 'esm' ? 'js' : 'cjs');
   return format === 'esm'
     ? withRequireProvided(common, directory)
     : withPlainWsRequired(withoutDynamicImports(common));
@@ -35,9 +36,50 @@ const ANY_UINT8_ARRAY = [
  */
 function withForeignBytes(code) {
   const rewritten = code.replace(BYTES_CHECK, 'instanceof anyUint8Array');
-  if (rewritten === code) return code;
+  return rewritten === code ? code : prepend(ANY_UINT8_ARRAY, rewritten);
+}
+
+/**
+ * What stands in for each class on a host that has neither the global nor Node's modules. Modules
+ * create their codecs and encode constants while they load, so these two things must not throw.
+ * Everything else uses the global, which the application may have defined by then.
+ */
+const LAST_RESORTS = {
+  TextEncoder: [
+    'class { encode(text) { return Uint8Array.from(',
+    'unescape(encodeURIComponent(text.toWellFormed())), (byte) => byte.charCodeAt(0)); }',
+    'encodeInto(...given) { return new globalThis.TextEncoder().encodeInto(...given); } }',
+  ].join(' '),
+  TextDecoder: [
+    'class { constructor(...options) { let host; this.decode = (...given) =>',
+    '(host ??= new globalThis.TextDecoder(...options)).decode(...given); } }',
+  ].join(' '),
+};
+
+/**
+ * Lets a chunk load and encode text under Jest with jsdom, whose window has no `TextEncoder` and no
+ * `TextDecoder`. The chunk gets constants of these names, and no global is defined.
+ * @param {string} code
+ * @returns {string}
+ */
+function withTextCodecs(code) {
+  const constants = Object.entries(LAST_RESORTS)
+    .filter(([name]) => code.includes(`new ${name}(`))
+    .map(([name, lastResort]) => {
+      const ofNode = `globalThis.process?.getBuiltinModule?.("node:util").${name}`;
+      return `const ${name} = /* @__PURE__ */ (() => globalThis.${name} ?? ${ofNode} ?? ${lastResort})();`;
+    });
+  return prepend(constants.join(' '), code);
+}
+
+/**
+ * @param {string} statements
+ * @param {string} code
+ * @returns {string}
+ */
+function prepend(statements, code) {
   // A hashbang and a directive must stay first.
-  return rewritten.replace(/^(#!.*\n)?(["']use strict["'];)?/, (head) => head + ANY_UINT8_ARRAY);
+  return code.replace(/^(#!.*\n)?(["']use strict["'];)?/, (head) => head + statements);
 }
 
 // ws uses its optional addon bufferutil if `require` finds it. The webpack build of Next.js supplies

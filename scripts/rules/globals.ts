@@ -45,7 +45,9 @@ const ALLOWED = [
   /^packages\/sim\/src\/(workers|worker|vitest|kill-loop)\.ts$/,
   // Diagnostics channels, loaded at run time so that browser bundles exclude them.
   /^packages\/[\w-]+\/src\/([\w-]+\/)*diagnostics\.ts$/,
-  // The asynchronous context of saga steps, loaded in the same way.
+  // The lookup of Node's modules at run time.
+  /^packages\/internal\/src\/builtin-module\.ts$/,
+  // The asynchronous context of saga steps, which uses that lookup.
   /^packages\/saga\/src\/driver\/async-context\.ts$/,
   // The same for the scope of a trace.
   /^packages\/internal\/src\/observability\/trace-scope\.ts$/,
@@ -133,7 +135,10 @@ export function globalsUsed(source: Source): Fault[] {
     .filter(({ specifier, typeOnly }) => !typeOnly && isBuiltin(specifier))
     .filter(({ specifier, names }) => !names?.every((name) => PURE[specifier]?.includes(name)))
     .map(({ specifier, position }) => fault(source, position, `imports ${specifier}`));
-  return [...builtins, ...globalReferences(source)];
+  const lookups = importsOf(source)
+    .filter(({ names }) => names?.includes('builtinModule'))
+    .map(({ position }) => fault(source, position, 'imports builtinModule'));
+  return [...builtins, ...lookups, ...globalReferences(source)];
 }
 
 function isBuiltin(specifier: string): boolean {

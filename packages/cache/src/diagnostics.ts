@@ -2,20 +2,21 @@
  * Optional Node.js features: diagnostics channels and `AsyncLocalStorage`. They are looked up at
  * run time, so that browser bundles do not import them.
  */
-import { type DiagnosticsChannel, diagnosticsChannel, type Operation } from '@ds/internal';
+import {
+  builtinModule,
+  type DiagnosticsChannel,
+  diagnosticsChannel,
+  type Operation,
+} from '@ds/internal';
 
 interface Storage<T> {
   run<R>(value: T, work: () => R): R;
   getStore(): T | undefined;
 }
 
-interface Host {
-  readonly process?: {
-    getBuiltinModule?(name: 'node:async_hooks'): { AsyncLocalStorage: new () => Storage<never> };
-  };
+interface AsyncHooks {
+  AsyncLocalStorage: new <T>() => Storage<T>;
 }
-
-const host = (globalThis as Host).process;
 
 /** One load, which all concurrent callers share. */
 export const loads: DiagnosticsChannel<
@@ -39,8 +40,8 @@ export const writeFailed: DiagnosticsChannel =
  * part of `run`.
  */
 export function asyncStorage<T>(): Storage<T> {
-  const hooks = host?.getBuiltinModule?.('node:async_hooks');
-  if (hooks) return new (hooks.AsyncLocalStorage as unknown as new () => Storage<T>)();
+  const hooks = builtinModule<AsyncHooks>('node:async_hooks');
+  if (hooks) return new hooks.AsyncLocalStorage<T>();
   let current: T | undefined;
   return {
     getStore: () => current,

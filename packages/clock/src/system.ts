@@ -59,18 +59,24 @@ function setDelayedTimer(delayMs: number, fire: () => void): Timer {
 }
 
 function setImmediateTimer(fire: () => void): Timer {
-  if (typeof setImmediate === 'function') {
-    // Given the handle of a fake, Node's own function miscounts, and later immediates do not run.
-    const { clearImmediate } = globalThis;
-    const host = setImmediate(fire);
-    return { cancel: () => clearImmediate(host) };
+  try {
+    if (typeof setImmediate === 'function') {
+      // Given the handle of a fake, Node's own function miscounts, and later immediates do not run.
+      const { clearImmediate } = globalThis;
+      const host = setImmediate(fire);
+      return { cancel: () => clearImmediate(host) };
+    }
+    // workerd may lack both, depending on its compatibility date. Its timers have no minimum delay.
+    if (typeof MessageChannel === 'function' && !isWorkerd()) return setMessageTimer(fire);
+  } catch {
+    // In Next.js middleware, both are stubs that throw.
   }
-  // workerd may lack both, depending on its compatibility date. Its timers have no minimum delay.
-  if (typeof MessageChannel !== 'function' || isWorkerd()) {
-    const host = setTimeout(fire, 0);
-    return { cancel: () => clearTimeout(host) };
-  }
-  // Browsers lack `setImmediate`; a MessageChannel is the closest equivalent.
+  const host = setTimeout(fire, 0);
+  return { cancel: () => clearTimeout(host) };
+}
+
+/** Browsers lack `setImmediate`; a MessageChannel is the closest equivalent. */
+function setMessageTimer(fire: () => void): Timer {
   let pending = true;
   const { port1, port2 } = new MessageChannel();
   port1.onmessage = () => {

@@ -54,6 +54,7 @@ export {
   wellFormedTextOrBytes,
   word,
 } from './arguments/validators.ts';
+export { builtinModule } from './builtin-module.ts';
 export { isWriteDenied } from './calls/denied-writes.ts';
 export {
   CLUSTER_TRANSACTION,

@@ -4,16 +4,16 @@
  * With `AsyncLocalStorage`, looked up at run time, the tracking follows every `await`. Without it,
  * as in browsers, it ends at the function's first `await`.
  */
+import { builtinModule } from '@ds/internal';
+
 interface Storage<T> {
   run<A, R>(store: T, callback: (argument: A) => R, argument: A): R;
   getStore(): T | undefined;
   disable(): void;
 }
 
-interface Host {
-  readonly process?: {
-    getBuiltinModule?(name: 'node:async_hooks'): { AsyncLocalStorage: new <T>() => Storage<T> };
-  };
+interface AsyncHooks {
+  AsyncLocalStorage: new <T>() => Storage<T>;
 }
 
 export class Nesting<T> {
@@ -21,7 +21,7 @@ export class Nesting<T> {
   #running: T | undefined;
 
   constructor(followsAwait: boolean) {
-    const hooks = (globalThis as Host).process?.getBuiltinModule?.('node:async_hooks');
+    const hooks = builtinModule<AsyncHooks>('node:async_hooks');
     this.#storage = hooks && followsAwait ? new hooks.AsyncLocalStorage() : undefined;
   }
 

@@ -3,7 +3,7 @@
  * drops datagrams from other addresses. Node's modules are looked up at run time, which keeps them
  * out of browser bundles.
  */
-import { orAborted, show } from '@ds/internal';
+import { builtinModule, orAborted, show } from '@ds/internal';
 import type { Connect } from './connection.ts';
 import { answers } from './packet.ts';
 
@@ -13,8 +13,8 @@ const ADDRESS = /^(?:\[(?<ipv6>[\w:.%-]+)\]|(?<name>[\w.-]+))(?::(?<port>\d+))?$
 /** @throws {RangeError} for an invalid address, {TypeError} on a host without UDP */
 export function connectOverUdp(server: string): Connect {
   const { host, port } = parseAddress(server);
-  const dgram = globalThis.process?.getBuiltinModule?.('node:dgram');
-  const dns = globalThis.process?.getBuiltinModule?.('node:dns/promises');
+  const dgram = builtinModule<typeof import('node:dgram')>('node:dgram');
+  const dns = builtinModule<typeof import('node:dns/promises')>('node:dns/promises');
   if (!dgram || !dns) throw new TypeError('ntpSource: this host has no UDP; pass request');
 
   return async (signal, onStray) => {

@@ -10,15 +10,10 @@
  * Invariants: no byte is handed out twice. No user receives a view of a pool that can be detached.
  * Cost: a value that is kept for long keeps its whole pool alive.
  */
+import { builtinModule } from '../builtin-module.ts';
 
 interface Threads {
   markAsUntransferable(value: object): void;
-}
-
-interface Host {
-  readonly process?: {
-    getBuiltinModule?(name: 'node:worker_threads'): Threads;
-  };
 }
 
 /** The part of ES2024's `ArrayBuffer` that Node 20 lacks. */
@@ -86,7 +81,7 @@ export function newPool(bytes: number): ArrayBuffer {
 function probeProtection(): NonNullable<typeof protection> {
   const probe = new (ArrayBuffer as ResizableBuffers)(0, { maxByteLength: 0 });
   try {
-    threads = (globalThis as Host).process?.getBuiltinModule?.('node:worker_threads');
+    threads = builtinModule<Threads>('node:worker_threads');
     if (threads === undefined) return 'nothing';
     threads.markAsUntransferable(probe);
   } catch {

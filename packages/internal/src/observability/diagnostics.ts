@@ -4,24 +4,21 @@
  *
  * A publisher on a hot path checks `hasSubscribers` before it builds a message.
  */
+import { builtinModule } from '../builtin-module.ts';
 
 export interface DiagnosticsChannel<Message = unknown> {
   readonly hasSubscribers: boolean;
   publish(message: Message): void;
 }
 
-interface Host {
-  readonly process?: {
-    getBuiltinModule?(name: 'node:diagnostics_channel'): {
-      channel(name: string): DiagnosticsChannel;
-    };
-  };
+interface Channels {
+  channel(name: string): DiagnosticsChannel;
 }
 
 /** Returns the channel `name`. Keep it in a module-level constant. */
 export function diagnosticsChannel<Message = unknown>(
   name: `ds:${string}:${string}`,
 ): DiagnosticsChannel<Message> {
-  const module = (globalThis as Host).process?.getBuiltinModule?.('node:diagnostics_channel');
+  const module = builtinModule<Channels>('node:diagnostics_channel');
   return module?.channel(name) ?? { hasSubscribers: false, publish() {} };
 }

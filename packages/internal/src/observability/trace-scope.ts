@@ -5,6 +5,7 @@
  * inherits from the call that happened to start it. These functions choose that context explicitly.
  * They do nothing without a subscriber.
  */
+import { builtinModule } from '../builtin-module.ts';
 import { diagnosticsChannel } from './diagnostics.ts';
 import { type Operation, startOperation } from './operation.ts';
 
@@ -13,16 +14,12 @@ export interface TraceScope {
   runInAsyncScope<T>(work: () => T): T;
 }
 
-interface Host {
-  readonly process?: {
-    getBuiltinModule?(name: 'node:async_hooks'): {
-      AsyncResource: new (type: string) => TraceScope;
-    };
-  };
+interface AsyncHooks {
+  AsyncResource: new (type: string) => TraceScope;
 }
 
 function currentScope(): TraceScope | undefined {
-  const module = (globalThis as Host).process?.getBuiltinModule?.('node:async_hooks');
+  const module = builtinModule<AsyncHooks>('node:async_hooks');
   return module && new module.AsyncResource('ds:trace-scope');
 }
 

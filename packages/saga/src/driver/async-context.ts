@@ -5,18 +5,18 @@
  * held locks) of an unrelated request. Node's module is looked up at run time, so that browser
  * bundles do not import it.
  */
+import { builtinModule } from '@ds/internal';
+
 interface Resource {
   runInAsyncScope<Result>(work: () => Result): Result;
   emitDestroy(): void;
 }
 
-interface Host {
-  readonly process?: {
-    getBuiltinModule?(name: 'node:async_hooks'): { AsyncResource: new (type: string) => Resource };
-  };
+interface AsyncHooks {
+  AsyncResource: new (type: string) => Resource;
 }
 
-const hooks = (globalThis as Host).process?.getBuiltinModule?.('node:async_hooks');
+const hooks = builtinModule<AsyncHooks>('node:async_hooks');
 const root = hooks && new hooks.AsyncResource('ds:saga');
 // Its context stays usable. Without this, Jest would report the resource as an open handle.
 root?.emitDestroy();

@@ -10,6 +10,7 @@
  * iteration costs ten times as much. The batch size doubles from 1, so short runs waste few turns.
  * Other host work waits for at most {@link MAX_BATCH} turns.
  */
+import { builtinModule } from '@ds/internal';
 
 /** Receives an unhandled rejection. Returns false if it does not belong to the world. */
 export type RejectionListener = (reason: unknown) => boolean;
@@ -17,7 +18,12 @@ export type RejectionListener = (reason: unknown) => boolean;
 const MAX_BATCH = 256;
 
 // Captured now, because determinism-guard.ts replaces the global while a world runs.
-const immediate = typeof setImmediate === 'function' ? setImmediate : undefined;
+const immediate = typeof setImmediate === 'function' && !hasStubs() ? setImmediate : undefined;
+
+/** In Next.js middleware, Node's functions and `MessageChannel` exist, but only throw. */
+function hasStubs(): boolean {
+  return 'process' in globalThis && builtinModule('node:timers') === undefined;
+}
 
 /** Whether only microtasks can run between the macrotasks of one batch. */
 export const turnsAreAdjacent: boolean = immediate !== undefined;
@@ -69,7 +75,7 @@ export function everyTurn({ step, rest, onRejection }: Turns): void {
 /** Schedules macrotasks through a MessageChannel, because browsers lack `setImmediate`. */
 function nextTurnByMessage(): (next: () => void) => void {
   // workerd may lack that too, but its timers have no minimum delay.
-  if (typeof MessageChannel !== 'function' || 'WebSocketPair' in globalThis) {
+  if (typeof MessageChannel !== 'function' || 'WebSocketPair' in globalThis || hasStubs()) {
     const timeout = setTimeout;
     return (next) => void timeout(next, 0);
   }
@@ -104,7 +110,7 @@ let displaced: readonly HostListener[] = [];
  */
 export function interceptRejections(): () => void {
   const host = (globalThis as { process?: Partial<Host> }).process as Host | undefined;
-  if (host?.listeners === undefined) return () => {};
+  if (host?.listeners === undefined || hasStubs()) return () => {};
   running += 1;
   if (running === 1) {
     displaced = host.listeners('unhandledRejection');

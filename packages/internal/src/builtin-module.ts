@@ -1,0 +1,18 @@
+interface Host {
+  readonly process?: { getBuiltinModule?(name: string): unknown };
+}
+
+/**
+ * Looks up one of Node's modules at run time, so that browser bundles do not import it. Returns
+ * `undefined` on a host without it.
+ *
+ * A stub that throws counts as missing: the sandbox of Next.js middleware has one for every
+ * function of `process`.
+ */
+export function builtinModule<Module>(name: `node:${string}`): Module | undefined {
+  try {
+    return (globalThis as Host).process?.getBuiltinModule?.(name) as Module | undefined;
+  } catch {
+    return undefined;
+  }
+}
