@@ -1858,6 +1858,9 @@ importers:
       '@ds/clock':
         specifier: workspace:*
         version: link:../clock
+      msgpackr:
+        specifier: 2.1.3
+        version: 2.1.3
     devDependencies:
       '@ds/internal':
         specifier: workspace:*

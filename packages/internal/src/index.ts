@@ -20,11 +20,15 @@ export {
 } from './arguments/check.ts';
 export { checkConditions } from './arguments/conditions.ts';
 export {
+  byteStore,
   CLOCK,
+  isTypedView,
   keyValueStore,
   MONOTONIC_CLOCK,
   TRANSPORT,
   TRANSPORT_WITH_PEERS,
+  type WithByteStore,
+  withByteStore,
 } from './arguments/ports.ts';
 export { checkOperation, isThenable, rejectPromise, requireSync } from './arguments/promises.ts';
 export {

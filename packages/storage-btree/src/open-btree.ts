@@ -4,15 +4,32 @@ import { openTyped } from '@ds/storage/engine';
 import { openPlatformFileSystem } from '@ds/storage/platform';
 import { openBtreeStore } from './open.ts';
 import { type BtreeStoreOptions, FIELDS } from './options.ts';
+import type { ReadOnlyBtreeStore } from './read-only-store.ts';
+import type { BtreeStore } from './store.ts';
 import { TypedBtree } from './typed.ts';
 
 /** The options of {@link openBtree}. */
 export interface BtreeOptions<E extends Encoding = Encoding>
   extends OpenerOptions<E>,
-    Omit<BtreeStoreOptions, 'directory' | 'fileSystem' | 'readOnly'> {}
+    Omit<BtreeStoreOptions, 'directory' | 'fileSystem' | 'readOnly'> {
+  /**
+   * Opens an existing store without locking or changing it, also beside a writer. Reads see the state
+   * at the time of opening, and writes reject with `STORAGE_READ_ONLY`.
+   * @default false
+   */
+  readonly readOnly?: boolean | undefined;
+}
 
 /**
- * Opens or creates the store in `directory`, with keys of type `K` and JSON values of type `V`.
+ * Opens the existing store in `directory` for reading.
+ * @throws {StorageError} `STORAGE_NOT_FOUND`, or as for a writable store
+ */
+export function openBtree<V = unknown, K extends Key = Key, E extends Encoding = 'json'>(
+  directory: string,
+  options: BtreeOptions<E> & { readonly readOnly: true },
+): Promise<TypedBtree<ValueOf<E, V>, K, ReadOnlyBtreeStore>>;
+/**
+ * Opens or creates the store in `directory`, with keys of type `K` and values of type `V`.
  * A write that has resolved survives a crash of the process. With `durable: true`, it also survives
  * a power loss.
  * @throws {StorageError} `STORAGE_WRONG_ENCODING`, or as {@link openBtreeStore} does
@@ -28,12 +45,16 @@ export interface BtreeOptions<E extends Encoding = Encoding>
 export function openBtree<V = unknown, K extends Key = Key, E extends Encoding = 'json'>(
   directory: string,
   options?: BtreeOptions<E>,
-): Promise<TypedBtree<ValueOf<E, V>, K>> {
+): Promise<TypedBtree<ValueOf<E, V>, K>>;
+export function openBtree(
+  directory: string,
+  options?: BtreeOptions,
+): Promise<TypedBtree<unknown, Key, BtreeStore | ReadOnlyBtreeStore>> {
   return openTyped(directory, options, {
     who: 'openBtree',
     fields: FIELDS,
     openPlatformFileSystem,
     open: (given: BtreeStoreOptions) => openBtreeStore(given),
-    View: TypedBtree<ValueOf<E, V>, K>,
+    View: TypedBtree<unknown, Key>,
   });
 }

@@ -1,9 +1,24 @@
-/** The typed view of `@ds/storage`, with what only the B+tree has: transactions and counts. */
-import { argument, callable } from '@ds/internal';
-import type { Encoding, Key, TypedBounds, TypedDeleteRange, WriteOptions } from '@ds/storage';
-import { encodeBounds, encodeDeleteRange, TypedStore, TypedTransaction } from '@ds/storage/engine';
+/**
+ * The typed view of `@ds/storage`, with what only the B+tree has: transactions, counts, positions
+ * and bulk loads.
+ */
+import { argument, callable, validator } from '@ds/internal';
+import {
+  type Encoding,
+  type Key,
+  StorageError,
+  type TypedBounds,
+  type TypedDeleteRange,
+  type TypedEntry,
+  type WriteOptions,
+} from '@ds/storage';
+import { type Codec, TypedStore, TypedTransaction } from '@ds/storage/engine';
+import type { Counting } from './read/view-reader.ts';
+import type { ReadOnlyBtreeStore } from './read-only-store.ts';
 import type { BtreeStore } from './store.ts';
 import type { Savepoint, Transaction } from './transactions/transaction.ts';
+import { loadTyped } from './typed-bulk-load.ts';
+import type { BulkLoadOptions } from './write/bulk-load.ts';
 
 /** A serializable transaction on ordinary keys and values. It reads its own writes. */
 export class TypedBtreeTransaction<V = unknown, K extends Key = Key> extends TypedTransaction<
@@ -11,21 +26,38 @@ export class TypedBtreeTransaction<V = unknown, K extends Key = Key> extends Typ
   K
 > {
   readonly #transaction: Transaction;
+  readonly #onPut: () => void;
 
   /** @internal Use `transact` of the store. */
-  constructor(transaction: Transaction, encoding: Encoding) {
-    super(transaction, encoding);
+  constructor(transaction: Transaction, encoding: Encoding, codec: Codec, onPut: () => void) {
+    super(transaction, encoding, codec);
     this.#transaction = transaction;
+    this.#onPut = onPut;
+  }
+
+  override put(key: K, value: V): void {
+    super.put(key, value);
+    this.#onPut();
   }
 
   /** Deletes the keys within `range`. */
   deleteRange(range: TypedDeleteRange): void {
-    this.#transaction.deleteRange(encodeDeleteRange(range));
+    this.#transaction.deleteRange(this.codec.deleteRange(range));
   }
 
   /** Counts the entries within `bounds`, including the transaction's own writes. */
   countRange(bounds?: TypedBounds): number {
-    return this.#transaction.countRange(encodeBounds(bounds));
+    return this.#transaction.countRange(this.codec.bounds(bounds));
+  }
+
+  /** Counts the keys before `key`, including the transaction's own writes. */
+  rank(key: K): number {
+    return rankIn(this.#transaction, this.codec, key);
+  }
+
+  /** Returns the entry at a zero-based position in key order, or `undefined` if there is none. */
+  at(position: number): TypedEntry<V, K> | undefined {
+    return entryIn(this.#transaction, this.codec, position) as TypedEntry<V, K> | undefined;
   }
 
   /** Marks the current point, to which `rollbackTo` can return. */
@@ -40,10 +72,40 @@ export class TypedBtreeTransaction<V = unknown, K extends Key = Key> extends Typ
 }
 
 /** A B+tree of ordinary keys and values, as `openBtree` returns it. */
-export class TypedBtree<V = unknown, K extends Key = Key> extends TypedStore<V, K, BtreeStore> {
+export class TypedBtree<
+  V = unknown,
+  K extends Key = Key,
+  Store extends BtreeStore | ReadOnlyBtreeStore = BtreeStore,
+> extends TypedStore<V, K, Store> {
   /** Counts the entries within `bounds` in logarithmic time. */
   countRange(bounds?: TypedBounds): number {
-    return this.store.countRange(encodeBounds(bounds));
+    return this.store.countRange(this.codec.bounds(bounds));
+  }
+
+  /** Counts the keys before `key` in logarithmic time. That is its position, if it exists. */
+  rank(key: K): number {
+    return rankIn(this.store, this.codec, key);
+  }
+
+  /**
+   * Returns the entry at a zero-based position in key order, in logarithmic time, or `undefined` if
+   * there is none.
+   */
+  at(position: number): TypedEntry<V, K> | undefined {
+    return entryIn(this.store, this.codec, position) as TypedEntry<V, K> | undefined;
+  }
+
+  /**
+   * Writes entries with ascending keys directly into the tree, and resolves with their count once
+   * all are durable. It is not atomic: a crash or an error keeps a prefix of the entries.
+   * @throws {StorageError} `STORAGE_INVALID_KEY` if the keys are not strictly ascending, or as a
+   *   write does
+   */
+  async bulkLoad(
+    entries: Iterable<TypedEntry<V, K>> | AsyncIterable<TypedEntry<V, K>>,
+    options?: BulkLoadOptions,
+  ): Promise<number> {
+    return await loadTyped(writable(this.store), this.codec, entries, options);
   }
 
   /**
@@ -60,9 +122,50 @@ export class TypedBtree<V = unknown, K extends Key = Key> extends TypedStore<V, 
     options?: WriteOptions,
   ): Promise<T> {
     argument('transact: the work', work, callable);
-    return await this.store.transact(
-      (bytes) => work(new TypedBtreeTransaction(bytes, this.encoding)),
-      options,
-    );
+    const { codec, encoding } = this;
+    const store = writable(this.store);
+    if (encoding !== 'msgpack') {
+      const run = (bytes: Transaction) =>
+        work(new TypedBtreeTransaction(bytes, encoding, codec, () => {}));
+      return await store.transact(run, options);
+    }
+    let unsaved: ReturnType<Codec['unsavedStructures']>;
+    const result = await store.transact(async (bytes) => {
+      let hasPut = false;
+      const onPut = (): void => {
+        hasPut = true;
+      };
+      const returned = await work(new TypedBtreeTransaction(bytes, encoding, codec, onPut));
+      // Added last, so that no rollback to a savepoint removes them.
+      unsaved = hasPut ? codec.unsavedStructures() : undefined;
+      for (const { key, value } of unsaved?.puts ?? []) bytes.put(key, value);
+      return returned;
+    }, options);
+    unsaved?.onSaved();
+    return result;
   }
+}
+
+const POSITION = /* @__PURE__ */ validator<number>('an integer', Number.isSafeInteger);
+
+function rankIn(tree: Counting, codec: Codec, key: Key): number {
+  return tree.rank(codec.key(key)) - hiddenEntries(tree, codec);
+}
+
+function entryIn(tree: Counting, codec: Codec, position: number): TypedEntry | undefined {
+  argument('at: the position', position, POSITION);
+  return position < 0
+    ? undefined
+    : codec.decodeEntry(tree.at(position + hiddenEntries(tree, codec)));
+}
+
+/** The number of reserved keys before the first typed key. */
+function hiddenEntries(tree: Counting, codec: Codec): number {
+  const { gte: first } = codec.bounds({});
+  return first === undefined ? 0 : tree.rank(first);
+}
+
+function writable(store: BtreeStore | ReadOnlyBtreeStore): BtreeStore {
+  if ('transact' in store) return store;
+  throw new StorageError('STORAGE_READ_ONLY', 'a store opened with readOnly cannot be written');
 }

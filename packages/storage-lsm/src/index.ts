@@ -25,4 +25,5 @@ export type { CompactionStatus, LsmStatus } from './status.ts';
 export type { LsmStore } from './store.ts';
 export type { ReadStatistics } from './table/read-statistics.ts';
 export type { TableFacts } from './table/table-file.ts';
+export type { TypedLsm } from './typed.ts';
 export type { Pressure, PressureDegree } from './write/back-pressure.ts';

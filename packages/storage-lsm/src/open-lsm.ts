@@ -1,7 +1,7 @@
 /** Opens a store of ordinary keys and values in one call. */
 import type { Validator } from '@ds/internal';
 import type { Encoding, Key, OpenerOptions, ValueOf } from '@ds/storage';
-import { openTyped, TypedStore } from '@ds/storage/engine';
+import { openTyped } from '@ds/storage/engine';
 import { openPlatformFileSystem } from '@ds/storage/platform';
 // @boundaries-ignore this package's own entry, of which the export conditions choose the version
 import { defaultCompactor, defaultFlusher } from '@ds/storage-lsm/platform';
@@ -9,7 +9,9 @@ import { type BlockCodec, SNAPPY } from './block/block-codec.ts';
 import type { Compactor } from './compaction/compactor.ts';
 import { openWithSettings } from './open.ts';
 import { FIELDS, type LsmStoreOptions, resolveOptions } from './options.ts';
+import { openReadOnly, type ReadOnlyLsmStore } from './read-only-store.ts';
 import type { LsmStore } from './store.ts';
+import { TypedLsm } from './typed.ts';
 
 /** Twice that of `openLsmStore`, which halves the number of compactions of level 0. */
 const MEMTABLE_BYTES = 16 * 1024 * 1024;
@@ -30,14 +32,28 @@ export interface LsmOptions<E extends Encoding = Encoding>
   readonly sharedCache?: boolean;
   /** See {@link LsmStoreOptions.memtableBytes}. @default 16777216 (16 MiB) */
   readonly memtableBytes?: number;
+  /**
+   * Opens an existing store without locking or changing it, also beside a writer. Reads see the state
+   * at the time of opening, and writes reject with `STORAGE_READ_ONLY`.
+   * @default false
+   */
+  readonly readOnly?: boolean | undefined;
 }
 
 /** The options whose defaults differ from those of `openLsmStore`. */
 type Fast = 'compression' | 'compactor' | 'sharedCache' | 'memtableBytes';
-type Given = Omit<LsmStoreOptions, Fast> & Pick<LsmOptions, Fast>;
+type Given = Omit<LsmStoreOptions, Fast | 'readOnly'> & Pick<LsmOptions, Fast | 'readOnly'>;
 
 /**
- * Opens or creates the store in `directory`, with keys of type `K` and JSON values of type `V`.
+ * Opens the existing store in `directory` for reading.
+ * @throws {StorageError} `STORAGE_NOT_FOUND`, or as for a writable store
+ */
+export function openLsm<V = unknown, K extends Key = Key, E extends Encoding = 'json'>(
+  directory: string,
+  options: LsmOptions<E> & { readonly readOnly: true },
+): Promise<TypedLsm<ValueOf<E, V>, K, ReadOnlyLsmStore>>;
+/**
+ * Opens or creates the store in `directory`, with keys of type `K` and values of type `V`.
  * A write that has resolved survives a crash of the process. With `durable: true`, it also survives
  * a power loss. Unlike `openLsmStore`, it compresses, compacts in a worker thread, and uses the
  * shared cache and larger memtables by default.
@@ -54,7 +70,11 @@ type Given = Omit<LsmStoreOptions, Fast> & Pick<LsmOptions, Fast>;
 export function openLsm<V = unknown, K extends Key = Key, E extends Encoding = 'json'>(
   directory: string,
   options?: LsmOptions<E>,
-): Promise<TypedStore<ValueOf<E, V>, K, LsmStore>> {
+): Promise<TypedLsm<ValueOf<E, V>, K>>;
+export function openLsm(
+  directory: string,
+  options?: LsmOptions,
+): Promise<TypedLsm<unknown, Key, LsmStore | ReadOnlyLsmStore>> {
   return openTyped(directory, options, {
     who: 'openLsm',
     fields: {
@@ -64,19 +84,23 @@ export function openLsm<V = unknown, K extends Key = Key, E extends Encoding = '
     },
     openPlatformFileSystem,
     open: openWithFastDefaults,
-    View: TypedStore<ValueOf<E, V>, K, LsmStore>,
+    View: TypedLsm<unknown, Key, LsmStore | ReadOnlyLsmStore>,
   });
 }
 
-async function openWithFastDefaults(given: Given): Promise<LsmStore> {
+async function openWithFastDefaults({
+  readOnly,
+  ...given
+}: Given): Promise<LsmStore | ReadOnlyLsmStore> {
   const { compression = SNAPPY, sharedCache = true, memtableBytes = MEMTABLE_BYTES } = given;
-  const { compactor = defaultCompactor(given.fileSystem) } = given;
+  const { compactor = !readOnly && defaultCompactor(given.fileSystem) } = given;
   const options = {
     ...given,
     sharedCache,
     compression: compression || undefined,
     compactor: compactor || undefined,
   };
+  if (readOnly) return openReadOnly(resolveOptions({ ...options, readOnly }));
   const flusher = given.compactor === undefined ? defaultFlusher(given.fileSystem) : undefined;
   // The default size is no option, so that a small volume still lowers it.
   return openWithSettings(options, { ...resolveOptions(options), memtableBytes, flusher });

@@ -49,6 +49,7 @@ export {
   readBesideWriter,
   WaitingLine,
 } from './engine/deprecated.ts';
+export type { EntryScan, EntrySpans, ScannableRange } from './engine/entry-scan.ts';
 export { FifoQueue } from './engine/fifo-queue.ts';
 export {
   checkMagic,
@@ -133,6 +134,7 @@ export {
   type SortedEntries,
   walk,
 } from './persistent-tree.ts';
+export type { Codec } from './typed/codec.ts';
 export { encodeBounds, encodeDeleteRange } from './typed/keys.ts';
 export { openTyped } from './typed/open.ts';
 export { TypedTransaction } from './typed/reader.ts';

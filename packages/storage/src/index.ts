@@ -30,6 +30,7 @@ export type { Key, KeyPart, TypedBounds, TypedDeleteRange, TypedKeyRange } from 
 export type { OpenerOptions } from './typed/open.ts';
 export {
   type TypedEntry,
+  type TypedKeys,
   type TypedRange,
   type TypedReader,
   type TypedTransaction,
@@ -40,6 +41,7 @@ export {
   type TypedOperation,
   type TypedSnapshot,
   type TypedStore,
+  type TypedView,
   typedStore,
 } from './typed/store.ts';
 export type { Encoding, TypedOptions, ValueOf } from './typed/values.ts';

@@ -3,7 +3,7 @@
  * implementation is accepted wherever it works. This package cannot import the ports' types.
  */
 import type { Validator } from './check.ts';
-import { object, validator } from './validators.ts';
+import { object } from './validators.ts';
 
 type Port = Record<string, unknown>;
 
@@ -35,14 +35,40 @@ export const TRANSPORT_WITH_PEERS: Validator = /* @__PURE__ */ object<Port>(
   'onPeer',
 );
 
-/** A `KeyValueStore` that can read and write, and has these further methods. */
+/**
+ * A `KeyValueStore` that can read and write, and has these further methods. A typed view has them
+ * too, so pass the value through {@link byteStore} or {@link withByteStore} before using it.
+ */
 export function keyValueStore(...methods: readonly ('snapshot' | 'sync')[]): Validator {
-  const kind = "a KeyValueStore (openLsmStore's bytes, not openLsm's typed view)";
-  const { words, accepts } = object<Port>(kind, 'get', 'range', 'write', ...methods);
-  return validator(words, (value) => accepts(value) && !isTypedView(value as Port));
+  return object<Port>('a KeyValueStore', 'get', 'range', 'write', ...methods);
 }
 
-/** A typed view has the same methods, and would encode the caller's bytes a second time. */
-function isTypedView({ encoding, store, maxKeyBytes }: Port): boolean {
+/** A `TypedStore` of `@ds/storage`, such as the result of `openLsm`. */
+interface View<Store> {
+  handOver(): Store;
+}
+
+type Bytes<Given> = Given extends View<infer Store> ? Store : Given;
+
+/** `Options`, once a typed view among them has been replaced with its store of bytes. */
+export type WithByteStore<Options> = {
+  [Name in keyof Options]: Name extends 'store' ? Bytes<Options[Name]> : Options[Name];
+};
+
+export function isTypedView(value: unknown): boolean {
+  const { encoding, store, maxKeyBytes } = Object(value) as Port;
   return typeof encoding === 'string' && store !== undefined && maxKeyBytes === undefined;
+}
+
+/** Returns the store of bytes below a typed view, which would encode them again, or else `given`. */
+export function byteStore<Given>(given: Given): Bytes<Given> {
+  return (isTypedView(given) ? (given as View<unknown>).handOver() : given) as Bytes<Given>;
+}
+
+/** Applies {@link byteStore} to the option `store`. */
+export function withByteStore<Options extends { readonly store?: unknown }>(
+  options: Options,
+): WithByteStore<Options> {
+  const store: unknown = byteStore(options.store);
+  return (store === options.store ? options : { ...options, store }) as WithByteStore<Options>;
 }

@@ -4,7 +4,14 @@
  *
  * Cost per step: one step in the tree or a memtable, and one comparison per memtable.
  */
-import { type Cursor, copyOf, TombstoneSkipper, VisibleCursor, viewOf } from '@ds/storage/engine';
+import {
+  type Cursor,
+  copyOf,
+  type EntrySpans,
+  TombstoneSkipper,
+  VisibleCursor,
+  viewOf,
+} from '@ds/storage/engine';
 import { TreeCursor } from './tree-cursor.ts';
 import type { PageSource } from './tree-reader.ts';
 import type { EntryCursor } from './view.ts';
@@ -31,6 +38,10 @@ export class BufferedCursor implements EntryCursor {
 
   get keyEnd(): number {
     return this.#entries!.keyEnd;
+  }
+
+  get spans(): EntrySpans {
+    return this.#entries!;
   }
 
   first(): void {

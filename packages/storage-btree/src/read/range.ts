@@ -14,7 +14,14 @@ import {
   type EntryRange,
   halfOpen,
 } from '@ds/storage';
-import { compareRanges, type Yielder, YieldingIterator } from '@ds/storage/engine';
+import {
+  compareRanges,
+  type EntryScan,
+  type EntrySpans,
+  type ScannableRange,
+  type Yielder,
+  YieldingIterator,
+} from '@ds/storage/engine';
 import { BufferedCursor } from './buffered-cursor.ts';
 import { TreeCursor } from './tree-cursor.ts';
 import type { PageSource } from './tree-reader.ts';
@@ -29,7 +36,7 @@ export interface RangeSource {
   open(): { readonly view: View; release(): void };
 }
 
-export class Range implements EntryRange {
+export class Range implements EntryRange, ScannableRange {
   readonly #source: RangeSource;
   readonly #bounds: Bounds;
 
@@ -39,6 +46,14 @@ export class Range implements EntryRange {
     checkBounds(bounds);
     this.#source = source;
     this.#bounds = { ...bounds };
+  }
+
+  get yielder(): Yielder {
+    return this.#source.yielder;
+  }
+
+  scan(): EntryScan {
+    return new RangeIterator(this.#source, this.#bounds);
   }
 
   [Symbol.iterator](): Iterator<Entry> {
@@ -52,7 +67,7 @@ export class Range implements EntryRange {
 
 const DONE: IteratorResult<Entry> = { done: true, value: undefined };
 
-class RangeIterator implements IterableIterator<Entry> {
+class RangeIterator implements IterableIterator<Entry>, EntryScan {
   readonly #source: RangeSource;
   readonly #lower: Uint8Array | undefined;
   readonly #upper: Uint8Array | undefined;
@@ -87,19 +102,29 @@ class RangeIterator implements IterableIterator<Entry> {
   }
 
   next(): IteratorResult<Entry> {
-    this.#source.check();
-    if (this.#hasEnded) return DONE;
+    if (this.step() === undefined) return DONE;
     try {
-      if (this.#left > 0 && this.#step()) {
+      return { done: false, value: this.#entry() };
+    } catch (error) {
+      this.#end();
+      throw error;
+    }
+  }
+
+  step(): EntrySpans | undefined {
+    this.#source.check();
+    if (this.#hasEnded) return undefined;
+    try {
+      if (this.#left > 0 && this.#move()) {
         this.#left -= 1;
-        return { done: false, value: this.#entry() };
+        return this.#cursor.spans;
       }
     } catch (error) {
       this.#end();
       throw error;
     }
     this.#end();
-    return DONE;
+    return undefined;
   }
 
   return(): IteratorResult<Entry> {
@@ -114,7 +139,7 @@ class RangeIterator implements IterableIterator<Entry> {
     this.#release();
   }
 
-  #step(): boolean {
+  #move(): boolean {
     const cursor = this.#cursor;
     if (this.#hasBegun) this.#isReverse ? cursor.previous() : cursor.next();
     else this.#begin();

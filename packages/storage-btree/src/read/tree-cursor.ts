@@ -6,7 +6,7 @@
  * before its caller has read the previous entry. Overflow values are read on demand. Cost per step:
  * one copy of the key suffix.
  */
-import { type Cursor, copyOf, viewOf } from '@ds/storage/engine';
+import { type Cursor, copyOf, type EntrySpans, viewOf } from '@ds/storage/engine';
 import { loadNode, NodeCursor, release } from '../pages/node-cursor.ts';
 import { readOverflow } from '../pages/overflow.ts';
 import { OVERFLOW, PAGE_HEADER_BYTES, type Page } from '../pages/page.ts';
@@ -43,6 +43,10 @@ export class TreeCursor implements Cursor, EntryCursor {
     this.#pager = pager;
     this.#decisions = decisions;
     this.#nodes = new NodeCursor(pager, tree, 0);
+  }
+
+  get spans(): EntrySpans {
+    return this;
   }
 
   first(): void {
@@ -168,19 +172,26 @@ export class TreeCursor implements Cursor, EntryCursor {
 
   #enter(index: number): void {
     const { bytes, prefixLength } = this.#load();
-    // A page-sized buffer fits any key.
-    if (this.keyBytes.length < bytes.length) this.keyBytes = new Uint8Array(bytes.length);
+    if (this.keyBytes.length < prefixLength) this.keyBytes = new Uint8Array(2 * prefixLength);
     const { keyBytes } = this;
     for (let i = 0; i < prefixLength; i += 1) keyBytes[i] = bytes[PAGE_HEADER_BYTES + i]!;
     this.#show(index);
   }
 
+  /** The buffer starts small, because allocating one for the longest key would slow a short scan. */
+  #growKey(length: number): void {
+    const grown = new Uint8Array(2 * length);
+    grown.set(this.keyBytes);
+    this.keyBytes = grown;
+  }
+
   #show(index: number): void {
     const leaf = this.#leaf!;
     leaf.readCell(index);
-    const { keyBytes } = this;
     const { bytes, keyStart, valueStart, prefixLength } = leaf;
     const moved = prefixLength - keyStart;
+    if (this.keyBytes.length < valueStart + moved) this.#growKey(valueStart + moved);
+    const { keyBytes } = this;
     for (let i = keyStart; i < valueStart; i += 1) keyBytes[i + moved] = bytes[i]!;
     this.keyEnd = valueStart + moved;
     this.#tag = leaf.tag;

@@ -7,6 +7,7 @@
 import {
   ABSENT,
   type DeletedRangeCache,
+  type EntrySpans,
   FragmentProbe,
   type Memtable,
   type TombstoneProbe,
@@ -56,6 +57,8 @@ export interface EntryCursor {
   /** The key is `keyBytes[0, keyEnd)`, valid until the cursor moves. */
   readonly keyBytes: Uint8Array;
   readonly keyEnd: number;
+  /** Where the current entry lies. */
+  readonly spans: EntrySpans;
   first(): void;
   last(): void;
   /** Moves to the first entry with a key >= `key`. */

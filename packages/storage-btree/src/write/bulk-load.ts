@@ -129,11 +129,15 @@ class Slice {
     if (last === undefined) return;
     const [from = 0, to = last.length] = this.isEmpty ? [] : this.#starts.slice(-2);
     if (compareRanges(last, from, to, key, 0, key.length) < 0) return;
-    throw new StorageError(
-      'STORAGE_INVALID_KEY',
-      'bulkLoad: keys must be strictly ascending; sort the entries and remove duplicates',
-    );
+    throw notAscending();
   }
+}
+
+export function notAscending(): StorageError {
+  return new StorageError(
+    'STORAGE_INVALID_KEY',
+    'bulkLoad: keys must be strictly ascending; sort the entries and remove duplicates',
+  );
 }
 
 class SliceCursor implements ChangeCursor {

@@ -51,3 +51,64 @@ it('typed transactions are serializable, and roll back when they throw', async (
   expect([db.get('visits'), db.countRange({ prefix: ['visit'] })]).toEqual([3, 3]);
   await db.close();
 });
+
+it.each(['json', 'msgpack'] as const)(
+  'with %s, loads in bulk and finds entries by position',
+  async (encoding) => {
+    const options = { fileSystem: new MemoryFileSystem(), encoding };
+    const entries = Array.from({ length: 90 }, (_, key) => ({
+      key,
+      value: { [`f${key >> 5}`]: key },
+    }));
+    async function* rest() {
+      yield* entries.slice(40);
+    }
+    await using db = await openBtree('d', options);
+    expect([await db.bulkLoad(entries.slice(0, 40)), await db.bulkLoad(rest())]).toEqual([40, 50]);
+    await db.store.backup('copy');
+    await using copy = await openBtree('copy', { ...options, readOnly: true });
+    expect([...copy.range()]).toEqual(entries);
+    expect([copy.countRange(), copy.rank(7), copy.rank(1000)]).toEqual([90, 7, 90]);
+    expect([-1, 0, 89, 90].map((position) => copy.at(position))).toEqual([
+      undefined,
+      entries[0],
+      entries[89],
+      undefined,
+    ]);
+    expect(() => copy.at(0.5)).toThrow('must be an integer');
+    await expect(copy.transact(() => {})).rejects.toMatchObject({ code: 'STORAGE_READ_ONLY' });
+    const unsorted = [
+      { key: 200, value: 0 },
+      { key: 100, value: { unseen: 0 } },
+    ];
+    await expect(db.bulkLoad(unsorted)).rejects.toThrow('strictly ascending');
+  },
+);
+
+it('a transaction commits the shared structures that a rollback had discarded', async () => {
+  const options = { fileSystem: new MemoryFileSystem(), encoding: 'msgpack' } as const;
+  const db = await openBtree('d', options);
+  const failing = db.transact((tx) => {
+    tx.put('a', { first: 1 });
+    throw new Error('rolled back');
+  });
+  await expect(failing).rejects.toThrow('rolled back');
+  await db.transact((tx) => {
+    const savepoint = tx.savepoint();
+    tx.put('b', { second: 1 });
+    tx.rollbackTo(savepoint);
+    tx.put('c', [{ first: 2 }, { second: 2 }]);
+    expect([tx.rank('d'), tx.at(0)?.key, tx.at(1)]).toEqual([1, 'c', undefined]);
+  });
+  await db.close();
+  await using reopened = await openBtree('d', options);
+  expect([...reopened.range()]).toEqual([{ key: 'c', value: [{ first: 2 }, { second: 2 }] }]);
+});
+
+it('a scan that cannot decode a value releases its version of the tree', async () => {
+  await using db = await openBtree('d', { fileSystem: new MemoryFileSystem() });
+  await db.put('a', 1);
+  await db.store.write([{ type: 'put', key: Uint8Array.of(0xff), value: Uint8Array.of(1) }]);
+  expect(() => [...db.range()]).toThrow('raw bytes');
+  expect(db.store.status().snapshots).toBe(0);
+});

@@ -22,8 +22,12 @@ import {
   copyOf,
   coverOf,
   type DeletedRangeCache,
+  type EntryScan,
+  type EntrySpans,
   LastKey,
   MergeCursor,
+  NO_BYTES,
+  type ScannableRange,
   type TombstoneProbe,
   TombstoneSkipper,
   viewOf,
@@ -72,7 +76,7 @@ export function heldSource(
   };
 }
 
-export class Range implements EntryRange {
+export class Range implements EntryRange, ScannableRange {
   readonly #source: RangeSource;
   readonly #bounds: Bounds;
 
@@ -82,6 +86,14 @@ export class Range implements EntryRange {
     source.check();
     this.#source = source;
     this.#bounds = { ...bounds };
+  }
+
+  get yielder(): Yielder {
+    return this.#source.pace;
+  }
+
+  scan(): EntryScan {
+    return new RangeIterator(this.#source, this.#bounds);
   }
 
   [Symbol.iterator](): Iterator<Entry> {
@@ -95,7 +107,13 @@ export class Range implements EntryRange {
 
 const DONE: IteratorResult<Entry> = { done: true, value: undefined };
 
-class RangeIterator implements IterableIterator<Entry> {
+class RangeIterator implements IterableIterator<Entry>, EntryScan, EntrySpans {
+  keyBytes: Uint8Array = NO_BYTES;
+  readonly keyStart = 0;
+  keyEnd = 0;
+  valueBytes: Uint8Array = NO_BYTES;
+  valueStart = 0;
+  valueEnd = 0;
   readonly #source: RangeSource;
   readonly #lower: Uint8Array | undefined;
   readonly #upper: Uint8Array | undefined;
@@ -138,23 +156,31 @@ class RangeIterator implements IterableIterator<Entry> {
   }
 
   next(): IteratorResult<Entry> {
+    if (this.step() === undefined) return DONE;
+    const { keyBytes, keyEnd, valueBytes, valueStart, valueEnd } = this;
+    const entry = this.#views
+      ? { key: this.#last.view(), value: viewOf(valueBytes, valueStart, valueEnd) }
+      : { key: copyOf(keyBytes, 0, keyEnd), value: copyOf(valueBytes, valueStart, valueEnd) };
+    return { done: false, value: entry };
+  }
+
+  step(): EntrySpans | undefined {
     if (this.#ended) {
       this.#source.check();
-      return DONE;
+      return undefined;
     }
     try {
       this.#source.check();
-      const entry = this.#left > 0 && !this.#isEmpty() ? this.#step() : undefined;
-      if (entry !== undefined) {
+      if (this.#left > 0 && this.#move()) {
         this.#left -= 1;
-        return { done: false, value: entry };
+        return this;
       }
     } catch (error) {
       this.#end();
       throw error;
     }
     this.#end();
-    return DONE;
+    return undefined;
   }
 
   return(): IteratorResult<Entry> {
@@ -175,7 +201,8 @@ class RangeIterator implements IterableIterator<Entry> {
     return lower !== undefined && upper !== undefined && compareBytes(lower, upper) >= 0;
   }
 
-  #step(): Entry | undefined {
+  #move(): boolean {
+    if (this.#merge === undefined && this.#isEmpty()) return false;
     const merge = this.#merge ?? this.#begin();
     return this.#reverse ? this.#stepBack(merge) : this.#stepForward(merge);
   }
@@ -194,7 +221,7 @@ class RangeIterator implements IterableIterator<Entry> {
     return this.#merge;
   }
 
-  #stepForward(merge: MergeCursor): Entry | undefined {
+  #stepForward(merge: MergeCursor): boolean {
     if (this.#started) merge.advance();
     this.#started = true;
     const sequence = this.#sequence;
@@ -204,18 +231,18 @@ class RangeIterator implements IterableIterator<Entry> {
         this.#last.set(top);
         if (!this.#isDeleted(top.sequence) && !top.isTombstone) {
           this.#dead?.end(this.#last, true);
-          return this.#entry(top);
+          return this.#show(top.valueBytes, top.valueStart, top.valueEnd);
         }
         if (this.#pass(merge)) continue;
       }
       merge.advance();
     }
     this.#dead?.end(this.#last, false);
-    return undefined;
+    return false;
   }
 
   /** In reverse, a key's versions arrive oldest first, so the last visible one wins. */
-  #stepBack(merge: MergeCursor): Entry | undefined {
+  #stepBack(merge: MergeCursor): boolean {
     for (let top = merge.top; top !== undefined; top = merge.top) {
       if (this.#isBeforeLower(top)) break;
       this.#last.set(top);
@@ -236,24 +263,22 @@ class RangeIterator implements IterableIterator<Entry> {
       }
       if (!this.#isDeleted(found) && isVisible) {
         this.#dead?.end(this.#last, true);
-        return this.#entry({ valueBytes, valueStart, valueEnd });
+        return this.#show(valueBytes, valueStart, valueEnd);
       }
       this.#pass(merge);
     }
     this.#dead?.end(this.#last, false);
-    return undefined;
+    return false;
   }
 
-  /** Builds the result from the most recently processed key and the given value. */
-  #entry({
-    valueBytes,
-    valueStart,
-    valueEnd,
-  }: Pick<Cursor, 'valueBytes' | 'valueStart' | 'valueEnd'>): Entry {
-    const { bytes, length } = this.#last;
-    return this.#views
-      ? { key: this.#last.view(), value: viewOf(valueBytes, valueStart, valueEnd) }
-      : { key: copyOf(bytes, 0, length), value: copyOf(valueBytes, valueStart, valueEnd) };
+  /** Shows the most recently processed key with the given value. */
+  #show(valueBytes: Uint8Array, valueStart: number, valueEnd: number): true {
+    this.keyBytes = this.#last.bytes;
+    this.keyEnd = this.#last.length;
+    this.valueBytes = valueBytes;
+    this.valueStart = valueStart;
+    this.valueEnd = valueEnd;
+    return true;
   }
 
   #isAtUpper({ keyBytes, keyStart, keyEnd }: Cursor): boolean {

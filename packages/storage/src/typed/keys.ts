@@ -11,6 +11,7 @@ import {
 } from '@ds/internal';
 import { StorageError, type StorageErrorCode } from '../errors.ts';
 import type { Bounds, DeleteRange } from '../key-value-store.ts';
+import { textOf } from './text.ts';
 
 /**
  * One part of a key. Numbers, bigints and dates sort by value, and strings by code point. Parts of
@@ -50,11 +51,21 @@ export interface TypedBounds extends TypedKeyRange {
   readonly limit?: number | undefined;
 }
 
-/** The keys to delete: at least one bound, none of them `undefined`, or `all: true` alone. */
+/**
+ * The keys to delete: at least one bound, or `all: true` alone. A bound must not be `undefined` or
+ * `[]`, and an empty string or empty bytes must not be the only one.
+ */
 export interface TypedDeleteRange extends TypedKeyRange {
   /** Deletes every key. */
   readonly all?: true | undefined;
 }
+
+/** Tags of the encoding that `encodeOrderedKey` defines. */
+const END_TAG = 0x00;
+const NUMBER_TAG = 0x30;
+const STRING_TAG = 0x60;
+
+const float = /* @__PURE__ */ new DataView(/* @__PURE__ */ new ArrayBuffer(8));
 
 const SIDES = { gt: true, gte: true, lt: true, lte: true, prefix: true } as const;
 const BOUNDS = {
@@ -75,8 +86,51 @@ export function encodeKey(key: Key): Uint8Array {
   return encodeOrThrow(encodeOrderedKey, key, 'STORAGE_INVALID_KEY');
 }
 
-/** @throws {StorageError} `STORAGE_WRONG_ENCODING` unless {@link encodeKey} produced the bytes */
-export function decodeKey(bytes: Uint8Array): Key {
+/**
+ * Decodes the key in `bytes[start, end)`.
+ * @throws {StorageError} `STORAGE_WRONG_ENCODING` unless {@link encodeKey} produced the bytes
+ */
+export function decodeKey(bytes: Uint8Array, start = 0, end: number = bytes.length): Key {
+  return decodeCommonKey(bytes, start, end) ?? decodeAnyKey(bytes.subarray(start, end));
+}
+
+/**
+ * Decodes a key of strings and numbers in place, which takes a fifth of the time of the general
+ * decoder. Returns `undefined` for other parts, for escaped zeros and for invalid bytes.
+ */
+function decodeCommonKey(bytes: Uint8Array, start: number, end: number): Key | undefined {
+  const last = end - 1;
+  if (bytes[last] !== END_TAG) return undefined;
+  let parts: KeyPart[] | undefined;
+  for (let at = start; at < last; ) {
+    let part: string | number | undefined;
+    if (bytes[at] === STRING_TAG) {
+      let stop = at + 1;
+      while (bytes[stop] !== 0) stop += 1;
+      if (stop + 2 > last || bytes[stop + 1] !== 1) return undefined;
+      part = textOf(bytes, at + 1, stop);
+      at = stop + 2;
+    } else if (bytes[at] === NUMBER_TAG && at + 9 <= last) {
+      part = numberAt(bytes, at + 1);
+      at += 9;
+    }
+    if (part === undefined) return undefined;
+    if (parts !== undefined) parts.push(part);
+    else if (at === last) return part;
+    else parts = [part];
+  }
+  return parts;
+}
+
+/** A negative number is stored with all bits inverted, and any other with its sign bit set. */
+function numberAt(bytes: Uint8Array, start: number): number {
+  const mask = bytes[start]! < 0x80 ? 0xff : 0;
+  for (let i = 0; i < 8; i += 1) float.setUint8(i, bytes[start + i]! ^ mask);
+  const magnitude = Math.abs(float.getFloat64(0));
+  return mask ? -magnitude : magnitude;
+}
+
+function decodeAnyKey(bytes: Uint8Array): Key {
   let decoded: ReturnType<typeof decodeOrderedKey>;
   try {
     decoded = decodeOrderedKey(bytes);
@@ -89,7 +143,8 @@ export function decodeKey(bytes: Uint8Array): Key {
 }
 
 export function writtenAsRawBytes(what: string, cause?: unknown): StorageError {
-  const remedy = 'read it through the byte API, such as openLsmStore or openBtreeStore';
+  const remedy =
+    'give the store to the package that wrote it, or read the bytes through its `store`';
   const message = `wrong encoding: ${what} was written as raw bytes, not by a typed store; ${remedy}`;
   return new StorageError('STORAGE_WRONG_ENCODING', message, cause ? { cause } : {});
 }
@@ -113,13 +168,19 @@ export function encodeBounds(bounds: TypedBounds = {}): Bounds {
  * @private
  */
 export function encodeDeleteRange(range: TypedDeleteRange): DeleteRange {
-  for (const [side, bound] of Object.entries(checkRange(range))) {
-    if (bound === undefined && side in SIDES) {
+  const sides = Object.entries(checkRange(range)).filter(([side]) => side in SIDES);
+  for (const [side, bound] of sides) {
+    if (bound === undefined) {
       throw invalidRange(`${side} of a deleteRange must be a key, got undefined; leave it out`);
     }
-  }
-  if ((range.prefix as { length?: number } | null | undefined)?.length === 0) {
-    throw invalidRange('the prefix of a deleteRange is empty; to delete every key use all: true');
+    if (bound?.length !== 0) continue;
+    // An empty string or empty bytes are keys, so they may be one end of a range that has two.
+    const isOpenEnded = sides.length === 1 && (side === 'gt' || side === 'gte');
+    if (side === 'prefix' || Array.isArray(bound) || isOpenEnded) {
+      throw invalidRange(
+        `the ${side} of a deleteRange is empty; to delete every key use all: true`,
+      );
+    }
   }
   return { ...encodeSides(range), type: 'deleteRange' };
 }
@@ -132,17 +193,21 @@ function checkRange<Range extends object>(range: Range): Range {
 }
 
 function encodeSides(range: TypedKeyRange): Bounds {
+  const { gt, gte, lt, lte } = range;
   const encoded: Record<string, unknown> = { ...range };
-  for (const side of ['gt', 'gte', 'lt', 'lte'] as const) {
-    const bound = range[side];
-    if (bound === undefined) continue;
-    encoded[side] = encodeOrThrow(encodeOrderedKey, bound, 'STORAGE_INVALID_RANGE');
-  }
+  if (gt !== undefined) encoded.gt = encodeBound(gt);
+  if (gte !== undefined) encoded.gte = encodeBound(gte);
+  if (lt !== undefined) encoded.lt = encodeBound(lt);
+  if (lte !== undefined) encoded.lte = encodeBound(lte);
   // A prefix that is present but undefined is rejected, because it would select every key.
   if ('prefix' in range) {
     encoded.prefix = encodeOrThrow(encodePrefix, range.prefix!, 'STORAGE_INVALID_RANGE');
   }
   return encoded;
+}
+
+function encodeBound(bound: Key): Uint8Array {
+  return encodeOrThrow(encodeOrderedKey, bound, 'STORAGE_INVALID_RANGE');
 }
 
 function encodePrefix(prefix: Key): Uint8Array {

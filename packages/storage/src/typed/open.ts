@@ -39,7 +39,6 @@ export async function openTyped<Options, Store extends KeyValueStore, View>(
   argument(`${engine.who}: the directory`, directory, name);
   const {
     directory: _,
-    readOnly: __,
     fileSystem: { words, accepts },
     ...own
   } = engine.fields;

@@ -1,16 +1,12 @@
-/** Typed views of a reader and of a transaction. They hold no state, and so are cheap to create. */
-import { argument, object } from '@ds/internal';
-import type { Bounds, Entry, EntryRange, Reader } from '../key-value-store.ts';
+/** Typed views of a reader and of a transaction. They are cheap to create. */
+import { argument, object, show } from '@ds/internal';
+import { StorageError } from '../errors.ts';
+import type { Reader } from '../key-value-store.ts';
 import type { Transaction } from '../transaction.ts';
-import { decodeKey, encodeBounds, encodeKey, type Key, type TypedBounds } from './keys.ts';
-import {
-  decodeValue,
-  type Encoding,
-  encodeValue,
-  encodingOf,
-  type TypedOptions,
-  type ValueOf,
-} from './values.ts';
+import { Codec } from './codec.ts';
+import type { Key, TypedBounds } from './keys.ts';
+import { DecodedRange } from './scan.ts';
+import { type Encoding, encodingOf, type TypedOptions, type ValueOf } from './values.ts';
 
 /** A decoded key and its value. */
 export interface TypedEntry<V = unknown, K extends Key = Key> {
@@ -28,16 +24,26 @@ export interface TypedRange<V = unknown, K extends Key = Key>
   extends Iterable<TypedEntry<V, K>>,
     AsyncIterable<TypedEntry<V, K>> {}
 
+/** Keys in order. It is iterated like a {@link TypedRange}. */
+export interface TypedKeys<K extends Key = Key> extends Iterable<K>, AsyncIterable<K> {}
+
 /** Reads ordinary keys and values. The types `V` and `K` are not checked at run time. */
 export class TypedReader<V = unknown, K extends Key = Key> {
   /** How the values are stored. */
   readonly encoding: Encoding;
-  readonly #reader: Reader;
+  /** @private */
+  protected readonly codec: Codec;
+  readonly #reader: Reader & { has?(key: Uint8Array): boolean };
 
   /** @internal Use `typedReader`. */
-  constructor(reader: Reader, encoding: Encoding) {
+  constructor(
+    reader: Reader,
+    encoding: Encoding,
+    codec: Codec = Codec.forReader(reader, encoding),
+  ) {
     this.#reader = reader;
     this.encoding = encoding;
+    this.codec = codec;
   }
 
   /**
@@ -45,8 +51,27 @@ export class TypedReader<V = unknown, K extends Key = Key> {
    * @throws {StorageError} `STORAGE_INVALID_KEY`, `STORAGE_WRONG_ENCODING`
    */
   get(key: K): V | undefined {
-    const stored = this.#reader.get(encodeKey(key));
-    return stored === undefined ? undefined : (decodeValue(this.encoding, stored) as V);
+    const stored = this.#reader.get(this.codec.key(key));
+    return stored === undefined ? undefined : (this.codec.decode(stored) as V);
+  }
+
+  /**
+   * Whether the key has a value, which is not decoded.
+   * @throws {StorageError} `STORAGE_INVALID_KEY`
+   */
+  has(key: K): boolean {
+    const encoded = this.codec.key(key);
+    return this.#reader.has?.(encoded) ?? this.#reader.get(encoded) !== undefined;
+  }
+
+  /**
+   * Returns the value of each key, or `undefined`, all from the same state of the store.
+   * @throws {StorageError} `STORAGE_INVALID_ARGUMENT`, or as `get` does
+   */
+  getMany(keys: readonly K[]): (V | undefined)[] {
+    if (Array.isArray(keys)) return Array.from(keys, (key) => this.get(key));
+    const message = `getMany takes an array of keys, got ${show(keys)}`;
+    throw new StorageError('STORAGE_INVALID_ARGUMENT', message);
   }
 
   /**
@@ -54,22 +79,15 @@ export class TypedReader<V = unknown, K extends Key = Key> {
    * @throws {StorageError} `STORAGE_INVALID_RANGE`, and during the loop `STORAGE_WRONG_ENCODING`
    */
   range(bounds?: TypedBounds): TypedRange<V, K> {
-    const { encoding } = this;
-    // Decoding copies everything except a value that stays bytes.
-    const encoded: Bounds = { ...encodeBounds(bounds), views: encoding !== 'bytes' };
-    const entries = this.#reader.range(encoded);
-    const decode = ({ key, value }: Entry): TypedEntry<V, K> => ({
-      key: decodeKey(key) as K,
-      value: decodeValue(encoding, value) as V,
-    });
-    return {
-      *[Symbol.iterator]() {
-        for (const entry of entries) yield decode(entry);
-      },
-      async *[Symbol.asyncIterator]() {
-        for await (const entry of entries as EntryRange) yield decode(entry);
-      },
-    };
+    return new DecodedRange(this.#reader.range(this.codec.scan(bounds)), this.codec, true);
+  }
+
+  /**
+   * Returns the keys within `bounds` in order, without decoding their values.
+   * @throws {StorageError} as `range` does
+   */
+  keys(bounds?: TypedBounds): TypedKeys<K> {
+    return new DecodedRange(this.#reader.range(this.codec.scan(bounds)), this.codec, false);
   }
 }
 
@@ -78,8 +96,8 @@ export class TypedTransaction<V = unknown, K extends Key = Key> extends TypedRea
   readonly #transaction: Transaction;
 
   /** @internal Use `typedTransaction`. */
-  constructor(transaction: Transaction, encoding: Encoding) {
-    super(transaction, encoding);
+  constructor(transaction: Transaction, encoding: Encoding, codec?: Codec) {
+    super(transaction, encoding, codec);
     this.#transaction = transaction;
   }
 
@@ -88,12 +106,13 @@ export class TypedTransaction<V = unknown, K extends Key = Key> extends TypedRea
    * @throws {StorageError} `STORAGE_INVALID_KEY`, `STORAGE_INVALID_VALUE`
    */
   put(key: K, value: V): void {
-    this.#transaction.put(encodeKey(key), encodeValue(this.encoding, value));
+    const { codec } = this;
+    this.#transaction.put(codec.key(key), codec.value(value));
   }
 
   /** Deletes a key, if it is present. */
   delete(key: K): void {
-    this.#transaction.delete(encodeKey(key));
+    this.#transaction.delete(this.codec.key(key));
   }
 }
 

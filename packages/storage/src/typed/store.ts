@@ -1,28 +1,23 @@
 /** The typed view of a whole store. It only translates: every guarantee is the store's own. */
-import { argument, keyValueStore } from '@ds/internal';
-import type {
-  Entry,
-  KeyValueStore,
-  Operation,
-  Snapshot,
-  WriteOptions,
-} from '../key-value-store.ts';
-import {
-  decodeKey,
-  encodeDeleteRange,
-  encodeKey,
-  type Key,
-  type TypedDeleteRange,
-} from './keys.ts';
+import { argument, isTypedView, keyValueStore } from '@ds/internal';
+import { StorageError } from '../errors.ts';
+import type { KeyValueStore, Operation, Snapshot, WriteOptions } from '../key-value-store.ts';
+import { Codec } from './codec.ts';
+import { checkContents, holdsOnlyTypedEntries } from './contents.ts';
+import type { Key, TypedDeleteRange } from './keys.ts';
 import { TypedReader } from './reader.ts';
-import {
-  decodeValue,
-  type Encoding,
-  encodeValue,
-  encodingOf,
-  type TypedOptions,
-  type ValueOf,
-} from './values.ts';
+import { type Encoding, encodingOf, type TypedOptions, type ValueOf } from './values.ts';
+
+/**
+ * The result of `openLsm`, `openBtree` or `openHash`, as the `store` of a package such as
+ * `@ds/saga`. The directory then belongs to packages, and takes no typed values.
+ */
+export interface TypedView {
+  /** See {@link TypedStore.handOver}. */
+  handOver(): KeyValueStore;
+  /** Closes the store. */
+  close(): Promise<void>;
+}
 
 /** One change in a batch: a put, a delete, or the deletion of a range. */
 export type TypedOperation<V = unknown, K extends Key = Key> =
@@ -48,8 +43,8 @@ export class TypedSnapshot<V = unknown, K extends Key = Key>
   readonly #snapshot: Snapshot;
 
   /** @internal Use `snapshot` of the store. */
-  constructor(snapshot: Snapshot, encoding: Encoding) {
-    super(snapshot, encoding);
+  constructor(snapshot: Snapshot, encoding: Encoding, codec?: Codec) {
+    super(snapshot, encoding, codec);
     this.#snapshot = snapshot;
   }
 
@@ -82,21 +77,21 @@ export class TypedStore<
 
   /** @internal Use `typedStore`, or an engine's opener. */
   constructor(store: Store, encoding: Encoding, afterClose?: () => Promise<void>) {
-    super(store, encoding);
+    super(store, encoding, Codec.forStore(store, encoding));
     this.store = store;
     this.#afterClose = afterClose;
-    checkEncoding(store, encoding);
+    this.codec.refusal = checkContents(store, encoding);
   }
 
   /** Sets a key. Resolves when that is visible or, with `durable`, would survive a power loss. */
   put(key: K, value: V, options?: WriteOptions): Promise<void> {
     let operation: Operation;
     try {
-      operation = { type: 'put', key: encodeKey(key), value: encodeValue(this.encoding, value) };
+      operation = { type: 'put', key: this.codec.key(key), value: this.codec.value(value) };
     } catch (error) {
       return Promise.reject(error);
     }
-    return this.store.write([operation], options);
+    return this.#writeEncoded([operation], options);
   }
 
   /** Deletes a key, if it is present. */
@@ -106,15 +101,18 @@ export class TypedStore<
 
   /** Deletes the keys within `range`. */
   async deleteRange(range: TypedDeleteRange, options?: WriteOptions): Promise<void> {
-    await this.store.write([encodeDeleteRange(range)], options);
+    await this.store.write([this.codec.deleteRange(range)], options);
   }
 
   /** Applies a batch atomically. An invalid batch changes nothing. */
   write(batch: readonly TypedOperation<V, K>[], options?: WriteOptions): Promise<void> {
     try {
       // What is not a batch or an operation is left for the store to reject.
-      const encoded = Array.isArray(batch) ? batch.map((each) => this.#encode(each)) : batch;
-      return this.store.write(encoded as Operation[], options);
+      if (!Array.isArray(batch)) return this.store.write(batch as never, options);
+      return this.#writeEncoded(
+        batch.map((each) => this.#encode(each)),
+        options,
+      );
     } catch (error) {
       return Promise.reject(error);
     }
@@ -122,7 +120,7 @@ export class TypedStore<
 
   /** Returns a point-in-time reader, which the caller must release. Supports `using`. */
   snapshot(): TypedSnapshot<V, K> {
-    return new TypedSnapshot(this.store.snapshot(), this.encoding);
+    return new TypedSnapshot(this.store.snapshot(), this.encoding, this.codec);
   }
 
   /** Resolves once all earlier writes are durable. */
@@ -140,35 +138,47 @@ export class TypedStore<
     return this.close();
   }
 
+  /**
+   * Gives the store to a package that writes bytes, such as `@ds/saga`, which calls this method
+   * itself. Typed reads and writes throw from then on, because they cannot share keys with it.
+   * @throws {StorageError} `STORAGE_WRONG_ENCODING` if the store holds typed values
+   */
+  handOver(): Store {
+    if (this.codec.refusal !== undefined) return this.store;
+    const remedy = 'open one directory for your values, and another for the package';
+    if (holdsOnlyTypedEntries(this.store)) {
+      const message = `wrong encoding: the store holds typed values, and a package would add raw bytes; ${remedy}`;
+      throw new StorageError('STORAGE_WRONG_ENCODING', message);
+    }
+    this.codec.refusal = `wrong encoding: the store was given to a package that writes raw bytes; ${remedy}`;
+    return this.store;
+  }
+
+  /** Writes a batch together with the shared structures that its values may be the first to use. */
+  #writeEncoded(batch: Operation[], options: WriteOptions | undefined): Promise<void> {
+    const unsaved = this.codec.unsavedStructures();
+    // A batch of deletions must stay one, because only those may use the reserve of a full disk.
+    if (unsaved === undefined || !batch.some((each) => each?.type === 'put')) {
+      return this.store.write(batch, options);
+    }
+    return this.store.write([...unsaved.puts, ...batch], options).then(unsaved.onSaved);
+  }
+
   /** Keeps unknown fields, so that the store rejects them. */
   #encode(operation: TypedOperation<V, K>): Operation {
     switch (operation?.type) {
       case 'put': {
-        const key = encodeKey(operation.key);
-        return { ...operation, key, value: encodeValue(this.encoding, operation.value) };
+        const key = this.codec.key(operation.key);
+        return { ...operation, key, value: this.codec.value(operation.value) };
       }
       case 'delete':
-        return { ...operation, key: encodeKey(operation.key) };
+        return { ...operation, key: this.codec.key(operation.key) };
       case 'deleteRange':
-        return encodeDeleteRange(operation);
+        return this.codec.deleteRange(operation);
       default:
         return operation;
     }
   }
-}
-
-/**
- * Decodes one entry. Under a wrong encoding, `get` would otherwise miss every key of raw bytes, and
- * writes would mix two encodings. A store for which a range is expensive offers `anyEntry`.
- */
-function checkEncoding(
-  store: KeyValueStore & { anyEntry?(): Entry | undefined },
-  encoding: Encoding,
-): void {
-  const [entry] = store.anyEntry ? [store.anyEntry()] : store.range({ limit: 1 });
-  if (entry === undefined) return;
-  decodeKey(entry.key);
-  decodeValue(encoding, entry.value);
 }
 
 /**
@@ -187,5 +197,11 @@ export function typedStore<V = unknown, K extends Key = Key, E extends Encoding 
   options?: TypedOptions<E>,
 ): TypedStore<ValueOf<E, V>, K> {
   argument('typedStore: the store', store, keyValueStore('snapshot', 'sync'));
-  return new TypedStore(store, encodingOf('typedStore', options));
+  if (isTypedView(store)) {
+    throw new TypeError('typedStore: the store must be a KeyValueStore of bytes, got a typed view');
+  }
+  const encoding = encodingOf('typedStore', options);
+  const refusal = checkContents(store, encoding);
+  if (refusal !== undefined) throw new StorageError('STORAGE_WRONG_ENCODING', refusal);
+  return new TypedStore(store, encoding);
 }

@@ -1,7 +1,6 @@
 /**
  * The values of a typed view. A stored value is its content followed by one byte that names its
- * encoding. So every read detects a wrong encoding, also in a snapshot or a transaction, and the
- * store needs no reserved key that scans and counts would have to skip.
+ * encoding. So every read detects a wrong encoding, also in a snapshot or a transaction.
  */
 import {
   checkOptions,
@@ -13,13 +12,16 @@ import {
   show,
   type Validator,
 } from '@ds/internal';
+import { copyOf } from '../engine/slab-copy.ts';
 import { StorageError } from '../errors.ts';
 import { writtenAsRawBytes } from './keys.ts';
+import { MSGPACK_TAG, MsgpackValues } from './msgpack-values.ts';
+import { textOf } from './text.ts';
 
-/** How values are stored: as JSON data, as strings or as `Uint8Array`s. */
-export type Encoding = 'json' | 'text' | 'bytes';
+/** How values are stored: as JSON, as MessagePack, as strings or as `Uint8Array`s. */
+export type Encoding = 'json' | 'msgpack' | 'text' | 'bytes';
 
-/** The type of the values under an encoding. JSON values have the type `V`. */
+/** The type of the values under an encoding. JSON and MessagePack values have the type `V`. */
 export type ValueOf<E extends Encoding, V> = E extends 'text'
   ? string
   : E extends 'bytes'
@@ -30,25 +32,36 @@ export type ValueOf<E extends Encoding, V> = E extends 'text'
 export interface TypedOptions<E extends Encoding = Encoding> {
   /**
    * The type of the values. Data must be read with the encoding that wrote it. `'json'` rejects
-   * what JSON would change, such as a `Date`, a `Map` or `NaN`.
+   * what JSON would change, such as a `Date`, a `Map` or `NaN`. `'msgpack'` keeps those, and
+   * reads objects faster.
    * @default 'json'
    */
   readonly encoding?: E | undefined;
 }
 
-export const ENCODING: Validator<Encoding> = /* @__PURE__ */ oneOf('json', 'text', 'bytes');
+export const ENCODING: Validator<Encoding> = /* @__PURE__ */ oneOf(
+  'json',
+  'msgpack',
+  'text',
+  'bytes',
+);
 
 /** The last byte of a value. That of JSON is a line feed, so the whole value is still JSON text. */
-const TAGS = { json: 0x0a, text: 0x01, bytes: 0x02 } as const;
-
-const decoder = /* @__PURE__ */ new TextDecoder('utf-8', { ignoreBOM: true, fatal: true });
+const TAGS = { json: 0x0a, text: 0x01, bytes: 0x02, msgpack: MSGPACK_TAG } as const;
 
 export function encodingOf(who: string, options: TypedOptions | undefined): Encoding {
   return checkOptions(who, options, { encoding: ENCODING }).encoding ?? 'json';
 }
 
-/** @throws {StorageError} `STORAGE_INVALID_VALUE` */
-export function encodeValue(encoding: Encoding, value: unknown): Uint8Array {
+/**
+ * Without `msgpack`, a MessagePack value is self-contained.
+ * @throws {StorageError} `STORAGE_INVALID_VALUE`
+ */
+export function encodeValue(
+  encoding: Encoding,
+  value: unknown,
+  msgpack?: MsgpackValues,
+): Uint8Array {
   if (value === undefined) throw invalidValue('a value must not be undefined; use delete');
   if (encoding === 'json') {
     try {
@@ -57,6 +70,7 @@ export function encodeValue(encoding: Encoding, value: unknown): Uint8Array {
       throw invalidValue(messageOf(cause), { cause });
     }
   }
+  if (encoding === 'msgpack') return (msgpack ?? new MsgpackValues()).encode(value);
   if (encoding === 'text' && typeof value === 'string') {
     if (value.isWellFormed()) return pooledText(`${value}\x01`);
     throw invalidValue('a value must be well-formed Unicode, got a lone surrogate');
@@ -73,27 +87,58 @@ export function encodeValue(encoding: Encoding, value: unknown): Uint8Array {
 }
 
 /**
- * With `'bytes'`, the result is a view of `stored`.
+ * Decodes a value that the caller owns. With `'bytes'`, the result is a view of `stored`.
  * @throws {StorageError} `STORAGE_WRONG_ENCODING`
  */
-export function decodeValue(encoding: Encoding, stored: Uint8Array): unknown {
-  const tag = stored[stored.length - 1];
-  if (tag !== TAGS[encoding]) throw wrongEncoding(encoding, tag);
-  if (encoding === 'bytes') return stored.subarray(0, -1);
+export function decodeValue(
+  encoding: Encoding,
+  stored: Uint8Array,
+  msgpack?: MsgpackValues,
+): unknown {
+  if (encoding === 'bytes' && stored[stored.length - 1] === TAGS.bytes)
+    return stored.subarray(0, -1);
+  return decodeBorrowedValue(encoding, stored, 0, stored.length, msgpack);
+}
+
+/**
+ * Decodes the value in `bytes[start, end)`, with which the result shares nothing.
+ * @throws {StorageError} `STORAGE_WRONG_ENCODING`
+ */
+export function decodeBorrowedValue(
+  encoding: Encoding,
+  bytes: Uint8Array,
+  start: number,
+  end: number,
+  msgpack?: MsgpackValues,
+): unknown {
+  const tag = end > start ? bytes[end - 1] : undefined;
+  if (tag === TAGS.msgpack && encoding === 'msgpack') {
+    return (msgpack ?? new MsgpackValues()).decode(bytes, start, end);
+  }
+  if (tag === TAGS.bytes && encoding === 'bytes') return copyOf(bytes, start, end - 1);
+  const isJson = tag === TAGS.json && encoding === 'json';
+  if (!isJson && !(tag === TAGS.text && encoding === 'text')) {
+    throw wrongEncoding(encodingOfTag(tag), encoding);
+  }
+  const text = textOf(bytes, start, end - 1);
+  if (text === undefined) throw writtenAsRawBytes('a value');
   try {
-    const text = decoder.decode(stored);
-    return encoding === 'json' ? JSON.parse(text) : text.slice(0, -1);
+    return isJson ? JSON.parse(text) : text;
   } catch (cause) {
     throw writtenAsRawBytes('a value', cause);
   }
 }
 
-function wrongEncoding(encoding: Encoding, tag: number | undefined): StorageError {
-  const written = Object.entries(TAGS).find(([, each]) => each === tag)?.[0];
+/** The encoding of a value that ends with `tag`, or `undefined` if no typed view wrote it. */
+export function encodingOfTag(tag: number | undefined): Encoding | undefined {
+  return (Object.keys(TAGS) as Encoding[]).find((encoding) => TAGS[encoding] === tag);
+}
+
+export function wrongEncoding(written: Encoding | undefined, read: Encoding): StorageError {
   if (written === undefined) return writtenAsRawBytes('a value');
   return new StorageError(
     'STORAGE_WRONG_ENCODING',
-    `wrong encoding: the data was written as '${written}', but is read as '${encoding}'; pass { encoding: '${written}' }`,
+    `wrong encoding: the data was written as '${written}', but is read as '${read}'; pass { encoding: '${written}' }`,
   );
 }
 

@@ -112,8 +112,13 @@ describe('typed keys', () => {
 });
 
 describe('a typed store', () => {
-  const VALUES = { json: { a: [1, 'é', null] }, text: '\ufeffé\n', bytes: new Uint8Array([0, 10]) };
-  const ENCODINGS = ['json', 'text', 'bytes'] as const;
+  const VALUES = {
+    json: { a: [1, 'é', null] },
+    text: '\ufeffé\n',
+    bytes: new Uint8Array([0, 10]),
+    msgpack: { at: new Date(5), ids: new Set([1n]) },
+  };
+  const ENCODINGS = ['json', 'text', 'bytes', 'msgpack'] as const;
 
   it.each(ENCODINGS)(
     'reads %s back, and names it when opened with another encoding',
@@ -168,6 +173,10 @@ describe('a typed store', () => {
         {},
         { prefix: '' },
         { prefix: [] },
+        { gt: [] },
+        { gte: [], lt: 'b' },
+        { gte: '' },
+        { gt: new Uint8Array(0) },
         { gte: 'a', lt: undefined },
         { prefx: 'a' },
       ].map((range) => ({ type: 'deleteRange', ...range })),
@@ -183,6 +192,53 @@ describe('a typed store', () => {
       );
     }
     expect([...db.range()]).toEqual([{ key: 'a', value: 1 }]);
+  });
+
+  it('answers has, getMany and keys without decoding a value', async () => {
+    const db = typedStore<number>(new MemoryStore());
+    await db.write([1, 2].map((id) => ({ type: 'put', key: ['n', id], value: id })));
+    expect(db.getMany([['n', 2], 'none', ['n', 1]])).toEqual([2, undefined, 1]);
+    expect(() => db.getMany('n' as never)).toThrow('takes an array of keys');
+    const writes = new WriteSet(db.store);
+    typedTransaction(writes, { encoding: 'text' }).put(['n', 3], 'text');
+    await db.store.write(writes.operations());
+    expect([db.has(['n', 3]), db.has(['n', 4])]).toEqual([true, false]);
+    expect([...db.keys({ reverse: true, limit: 2 })]).toEqual([
+      ['n', 3],
+      ['n', 2],
+    ]);
+    expect(() => [...db.range()]).toThrow("pass { encoding: 'text' }");
+  });
+
+  it('deletes from an empty string only up to another bound', async () => {
+    const db = typedStore(new MemoryStore());
+    await db.write([1, '', 'a', 'z'].map((key) => ({ type: 'put', key, value: 0 })));
+    await db.deleteRange({ gte: '', lt: 'm' });
+    expect([...db.keys()]).toEqual([1, 'z']);
+  });
+
+  it('hides and keeps its reserved keys', async () => {
+    const store = new MemoryStore();
+    const reserved = { key: Uint8Array.of(0x0f, 0x74), value: Uint8Array.of(9) };
+    await store.write([{ type: 'put', ...reserved }]);
+    const db = typedStore(store);
+    await db.put('a', 1);
+    expect(() => typedStore(store, { encoding: 'text' })).toThrow("written as 'json'");
+    expect([...db.keys({ gt: [] }), ...db.keys({ reverse: true })]).toEqual(['a', 'a']);
+    await db.deleteRange({ lt: 'a' });
+    await db.deleteRange({ all: true });
+    expect([...store.range()]).toEqual([reserved]);
+  });
+
+  it('is handed over to a package only while it has no typed values', async () => {
+    const used = typedStore(new MemoryStore());
+    await used.put('a', 1);
+    expect(() => used.handOver()).toThrow('holds typed values');
+    const db = typedStore(new MemoryStore());
+    expect([db.handOver(), db.handOver()]).toEqual([db.store, db.store]);
+    expect(() => db.get('a')).toThrow('given to a package');
+    await expect(db.put('a', 1)).rejects.toMatchObject({ code: 'STORAGE_WRONG_ENCODING' });
+    await expect(db.deleteRange({ all: true })).rejects.toThrow('given to a package');
   });
 
   it('shares its data with snapshots and transactions', async () => {

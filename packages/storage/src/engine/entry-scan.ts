@@ -1,0 +1,32 @@
+/**
+ * A scan that creates no object per entry, which an engine may offer beside its iterator. A typed
+ * view decodes keys and values where they lie, because creating a view of each costs more than
+ * finding the entry.
+ */
+import type { Cursor } from './cursor.ts';
+import type { Yielder } from './yielder.ts';
+
+/**
+ * Where an entry's bytes lie. They are valid until the next step, and must not be modified.
+ * @private
+ */
+export type EntrySpans = Pick<
+  Cursor,
+  'keyBytes' | 'keyStart' | 'keyEnd' | 'valueBytes' | 'valueStart' | 'valueEnd'
+>;
+
+/** @private */
+export interface EntryScan {
+  /** Moves to the next entry. At the end, and when it throws, it releases its resources. */
+  step(): EntrySpans | undefined;
+  /** Ends the scan early. */
+  return(): unknown;
+}
+
+/** @private */
+export interface ScannableRange {
+  /** Paces an asynchronous loop over the range. */
+  readonly yielder: Yielder;
+  /** Starts a scan, under the rules of the range's iterator. */
+  scan(): EntryScan;
+}

@@ -1,0 +1,119 @@
+/** Translates between a typed view and its store: keys, values and ranges. */
+import { sharedByCopies } from '@ds/internal';
+import { StorageError } from '../errors.ts';
+import type { Bounds, DeleteRange, Entry, KeyValueStore, Reader } from '../key-value-store.ts';
+import { DEFAULT_LIMITS } from '../limits.ts';
+import { checkBatch } from '../validate.ts';
+import {
+  decodeKey,
+  encodeBounds,
+  encodeDeleteRange,
+  encodeKey,
+  type Key,
+  type TypedBounds,
+  type TypedDeleteRange,
+} from './keys.ts';
+import { MsgpackValues } from './msgpack-values.ts';
+import { excludeReserved } from './reserved-keys.ts';
+import { isStructureKey, SharedStructures, type UnsavedStructures } from './shared-structures.ts';
+import { decodeBorrowedValue, decodeValue, type Encoding, encodeValue } from './values.ts';
+
+/**
+ * A store's view shares it with its snapshots and transactions.
+ * @private
+ */
+export class Codec {
+  /** Why the store takes no typed reads or writes, if it belongs to a package that writes bytes. */
+  refusal: string | undefined = undefined;
+  readonly #encoding: Encoding;
+  readonly #msgpack: MsgpackValues | undefined;
+  readonly #hasReservedKeys: boolean;
+
+  private constructor(encoding: Encoding, msgpack: MsgpackValues | undefined, isStore: boolean) {
+    this.#hasReservedKeys = isStore || msgpack !== undefined;
+    this.#encoding = encoding;
+    this.#msgpack = msgpack;
+  }
+
+  /** Its MessagePack values may use new shared structures, which the view must write with them. */
+  static forStore(store: KeyValueStore, encoding: Encoding): Codec {
+    if (encoding !== 'msgpack') return new Codec(encoding, undefined, true);
+    // Two views of one store must not give the same number to different structures.
+    const byStore = sharedByCopies('storage/msgpack', () => new WeakMap<object, MsgpackValues>());
+    const msgpack =
+      byStore.get(store) ?? new MsgpackValues(new SharedStructures(store, store.maxValueBytes));
+    byStore.set(store, msgpack);
+    return new Codec(encoding, msgpack, true);
+  }
+
+  /** It adds no shared structure, because it cannot know whether its writes will commit. */
+  static forReader(reader: Reader, encoding: Encoding): Codec {
+    const isMsgpack = encoding === 'msgpack';
+    return new Codec(
+      encoding,
+      isMsgpack ? new MsgpackValues(new SharedStructures(reader)) : undefined,
+      false,
+    );
+  }
+
+  key(key: Key): Uint8Array {
+    this.#checkUsable();
+    return encodeKey(key);
+  }
+
+  value(value: unknown): Uint8Array {
+    return encodeValue(this.#encoding, value, this.#msgpack);
+  }
+
+  /** The bounds of a count or a scan, which leave out the reserved keys. */
+  bounds(bounds: TypedBounds | undefined): Bounds {
+    this.#checkUsable();
+    const encoded = encodeBounds(bounds);
+    if (this.#hasReservedKeys) excludeReserved(encoded, this.#msgpack !== undefined);
+    return encoded;
+  }
+
+  /** The bounds of a scan whose entries are decoded before the next step. */
+  scan(bounds: TypedBounds | undefined): Bounds {
+    const encoded: Bounds & { views?: boolean | undefined } = this.bounds(bounds);
+    encoded.views = true;
+    return encoded;
+  }
+
+  /** Reserved keys are never deleted: a pending write may still use a shared structure. */
+  deleteRange(range: TypedDeleteRange): DeleteRange {
+    this.#checkUsable();
+    const encoded = encodeDeleteRange(range);
+    if (!this.#hasReservedKeys) return encoded;
+    // Before it has bounds of our own, which would hide that it has none.
+    checkBatch([encoded], DEFAULT_LIMITS);
+    const { all: _, ...bounded } = encoded;
+    excludeReserved(bounded, this.#msgpack !== undefined);
+    return bounded;
+  }
+
+  /** Decodes a value that the caller owns. */
+  decode(stored: Uint8Array): unknown {
+    return decodeValue(this.#encoding, stored, this.#msgpack);
+  }
+
+  /** Decodes the value in `bytes[start, end)`, with which the result shares nothing. */
+  decodeBorrowed(bytes: Uint8Array, start: number, end: number): unknown {
+    return decodeBorrowedValue(this.#encoding, bytes, start, end, this.#msgpack);
+  }
+
+  /** Decodes an entry that the caller owns. A shared structure counts as no entry. */
+  decodeEntry(entry: Entry | undefined): { key: Key; value: unknown } | undefined {
+    if (entry === undefined || (this.#msgpack && isStructureKey(entry.key))) return undefined;
+    return { key: decodeKey(entry.key), value: this.decode(entry.value) };
+  }
+
+  /** The shared structures that must be written before or with the values encoded so far. */
+  unsavedStructures(): UnsavedStructures | undefined {
+    return this.#msgpack?.structures?.unsaved();
+  }
+
+  #checkUsable(): void {
+    if (this.refusal !== undefined) throw new StorageError('STORAGE_WRONG_ENCODING', this.refusal);
+  }
+}

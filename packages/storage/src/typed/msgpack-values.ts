@@ -1,0 +1,120 @@
+/**
+ * Values in MessagePack, with msgpackr's records. The content is followed by four bytes: the number
+ * of shared structures at the time of writing, their checksum, and the tag of the encoding.
+ */
+import { messageOf, privateBytes } from '@ds/internal';
+// @boundaries-ignore this package's own entry, which bundlers leave out if nothing here is used
+import { createPacker, type Packer } from '@ds/storage/msgpack';
+import { StorageError } from '../errors.ts';
+import { writtenAsRawBytes } from './keys.ts';
+import { packable } from './packable.ts';
+import { MAX_STRUCTURES, type SharedStructures } from './shared-structures.ts';
+
+export const MSGPACK_TAG = 0x03;
+const TRAILER_BYTES = 4;
+
+/** msgpackr creates a `DataView` for each new source, which costs more than copying a short one. */
+const SCRATCH_BYTES = 2048;
+let scratch: Uint8Array | undefined;
+
+export class MsgpackValues {
+  /** Without them, values are self-contained. */
+  readonly structures: SharedStructures | undefined;
+  #packer: Packer | undefined;
+  /** For a view that adds no structures, and so also uses none. */
+  #inlinePacker: Packer | undefined;
+
+  constructor(structures?: SharedStructures) {
+    this.structures = structures;
+  }
+
+  /** @throws {StorageError} `STORAGE_INVALID_VALUE`, or `STORAGE_CORRUPT` from the structures */
+  encode(value: unknown): Uint8Array {
+    const structures = this.structures?.isWritable ? this.structures : undefined;
+    const packer = structures ? (this.#packer ?? this.#load(structures)) : this.#inline();
+    let packed: ReturnType<Packer['pack']>;
+    try {
+      packed = packer.pack(packable(value));
+    } catch (cause) {
+      throw new StorageError('STORAGE_INVALID_VALUE', messageOf(cause), { cause });
+    }
+    return sealed(packed, structures);
+  }
+
+  /** @throws {StorageError} `STORAGE_WRONG_ENCODING`, or `STORAGE_CORRUPT` if it lost a structure */
+  decode(bytes: Uint8Array, start: number, end: number): unknown {
+    const length = end - start - TRAILER_BYTES;
+    if (length <= 0) throw writtenAsRawBytes('a value');
+    const count = bytes[end - 4]!;
+    const checksum = bytes[end - 3]! | (bytes[end - 2]! << 8);
+    let source: Uint8Array;
+    if (length > SCRATCH_BYTES)
+      source = new Uint8Array(bytes.buffer, bytes.byteOffset + start, length);
+    else {
+      source = scratch ??= new Uint8Array(SCRATCH_BYTES);
+      for (let i = 0; i < length; i += 1) source[i] = bytes[start + i]!;
+    }
+    const isKnown = this.#packer !== undefined && this.structures!.checksums[count] === checksum;
+    // Loading reads the store, which may reuse the memory of a borrowed value.
+    if (!isKnown) source = source.slice(0, length);
+    const packer = isKnown ? this.#packer! : this.#packerFor(count, checksum);
+    try {
+      return packer.unpack(source, length);
+    } catch (cause) {
+      throw writtenAsRawBytes('a value', cause);
+    }
+  }
+
+  #packerFor(count: number, checksum: number): Packer {
+    if (count === 0 && checksum === 0) return this.#inline();
+    const packer = this.structures && this.#load(this.structures);
+    if (packer && this.structures!.checksums[count] === checksum) return packer;
+    throw new StorageError(
+      'STORAGE_CORRUPT',
+      'a value needs shared structures that the store no longer has; restore a backup, or put the key again',
+    );
+  }
+
+  #load(structures: SharedStructures): Packer {
+    structures.load();
+    this.#packer = createPacker({
+      structures: [...structures.fields],
+      maxStructures: MAX_STRUCTURES,
+      mayShare: (fields) => structures.mayShare(fields),
+      onShared: (all) => {
+        for (const fields of all.slice(structures.fields.length)) structures.add(fields);
+      },
+    });
+    return this.#packer;
+  }
+
+  #inline(): Packer {
+    this.#inlinePacker ??= createPacker({
+      structures: [],
+      maxStructures: MAX_STRUCTURES,
+      mayShare: () => false,
+      onShared: () => {},
+    });
+    return this.#inlinePacker;
+  }
+}
+
+/** Copies the content, and appends the trailer. */
+function sealed(
+  packed: ReturnType<Packer['pack']>,
+  structures: SharedStructures | undefined,
+): Uint8Array {
+  // With a new structure, msgpackr returns a view of exactly the content.
+  const { start = 0, end = packed.length } = packed;
+  const length = end - start;
+  const stored = privateBytes(length + TRAILER_BYTES);
+  if (length > 128) stored.set(new Uint8Array(packed.buffer, packed.byteOffset + start, length));
+  else for (let i = 0; i < length; i += 1) stored[i] = packed[start + i]!;
+  const count = structures?.fields.length ?? 0;
+  const checksum = structures?.checksums[count] ?? 0;
+  stored[length] = count;
+  stored[length + 1] = checksum & 0xff;
+  stored[length + 2] = checksum >> 8;
+  stored[length + 3] = MSGPACK_TAG;
+  return stored;
+}

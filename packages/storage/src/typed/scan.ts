@@ -1,0 +1,105 @@
+/** The iterators of a typed view, which decode each entry where the engine keeps it. */
+import type { EntryScan, EntrySpans, ScannableRange } from '../engine/entry-scan.ts';
+import { YieldingIterator } from '../engine/yielder.ts';
+import type { Entry } from '../key-value-store.ts';
+import type { Codec } from './codec.ts';
+import { decodeKey } from './keys.ts';
+
+type Entries = Iterable<Entry> & Partial<ScannableRange>;
+
+/** Decoded entries or, without `hasValues`, keys. Each loop starts a new scan. */
+export class DecodedRange<T> implements Iterable<T>, AsyncIterable<T> {
+  readonly #entries: Entries;
+  readonly #codec: Codec;
+  readonly #hasValues: boolean;
+
+  constructor(entries: Entries, codec: Codec, hasValues: boolean) {
+    this.#entries = entries;
+    this.#codec = codec;
+    this.#hasValues = hasValues;
+  }
+
+  [Symbol.iterator](): Iterator<T> {
+    return new DecodingIterator(this.#entries, this.#codec, this.#hasValues);
+  }
+
+  [Symbol.asyncIterator](): AsyncIterator<T> {
+    const { yielder } = this.#entries;
+    return yielder ? new YieldingIterator(this[Symbol.iterator](), yielder) : this.#atOwnPace();
+  }
+
+  async *#atOwnPace(): AsyncGenerator<T> {
+    for await (const entry of this.#entries) {
+      yield decode(spansOf(entry), this.#codec, this.#hasValues) as T;
+    }
+  }
+}
+
+/** A class, because a generator would take as long as the engine takes to find the entry. */
+class DecodingIterator<T> implements IterableIterator<T> {
+  readonly #entries: Entries;
+  readonly #codec: Codec;
+  readonly #hasValues: boolean;
+  /** Started by the first step, so that an unused iterator holds nothing. */
+  #scan: EntryScan | undefined;
+  #hasEnded = false;
+
+  constructor(entries: Entries, codec: Codec, hasValues: boolean) {
+    this.#entries = entries;
+    this.#codec = codec;
+    this.#hasValues = hasValues;
+  }
+
+  [Symbol.iterator](): this {
+    return this;
+  }
+
+  next(): IteratorResult<T> {
+    if (this.#hasEnded) return { done: true, value: undefined };
+    try {
+      this.#scan ??= this.#entries.scan?.() ?? scanOf(this.#entries[Symbol.iterator]());
+      const spans = this.#scan.step();
+      if (spans === undefined) return this.return();
+      return { done: false, value: decode(spans, this.#codec, this.#hasValues) as T };
+    } catch (error) {
+      // A loop does not end an iterator whose `next` has thrown.
+      this.return();
+      throw error;
+    }
+  }
+
+  return(): IteratorResult<T> {
+    if (!this.#hasEnded) {
+      this.#hasEnded = true;
+      this.#scan?.return();
+    }
+    return { done: true, value: undefined };
+  }
+}
+
+function decode(spans: EntrySpans, codec: Codec, hasValues: boolean): unknown {
+  const key = decodeKey(spans.keyBytes, spans.keyStart, spans.keyEnd);
+  if (!hasValues) return key;
+  return { key, value: codec.decodeBorrowed(spans.valueBytes, spans.valueStart, spans.valueEnd) };
+}
+
+function scanOf(entries: Iterator<Entry>): EntryScan {
+  return {
+    step: () => {
+      const next = entries.next();
+      return next.done ? undefined : spansOf(next.value);
+    },
+    return: () => entries.return?.(),
+  };
+}
+
+function spansOf({ key, value }: Entry): EntrySpans {
+  return {
+    keyBytes: key,
+    keyStart: 0,
+    keyEnd: key.length,
+    valueBytes: value,
+    valueStart: 0,
+    valueEnd: value.length,
+  };
+}
