@@ -12,10 +12,11 @@ import {
   runUntraced,
   signal,
   validator,
+  withByteStore,
   word,
 } from '@ds/internal';
 import type { Journal, JournalRecord } from '@ds/journal';
-import type { KeyValueStore, Transaction } from '@ds/storage';
+import type { KeyValueStore, Transaction, TypedView } from '@ds/storage';
 import { BrokerError } from './errors.ts';
 import { GroupMember, type PartitionHandler, partitionCount } from './group/member.ts';
 import { deleteQueue, isDeleted } from './queue/deletion.ts';
@@ -50,7 +51,7 @@ export interface BrokerOptions<Tx = Transaction> {
   /** Holds all state. Any number of brokers may share it. The broker does not close it. */
   readonly journal: Journal<Tx>;
   /** Holds the rebuildable index of the queues' backlogs. @default up to 1 GiB per queue in memory */
-  readonly store?: KeyValueStore | undefined;
+  readonly store?: KeyValueStore | TypedView | undefined;
   /**
    * The timeout of a journal call for topics and groups.
    * @default 30000
@@ -139,13 +140,15 @@ export async function openOwning<Tx>(
     timeoutMs = 30_000,
     clock = recoveringClock(),
     random = Math.random,
-  } = checkOptions('openBroker', options, {
-    journal: required(object<Journal>('a Journal', 'append', 'read', 'head', 'retain')),
-    store: object<KeyValueStore>('a KeyValueStore', 'write', 'snapshot'),
-    timeoutMs: positive,
-    clock: CLOCK,
-    random: callable,
-  });
+  } = withByteStore(
+    checkOptions('openBroker', options, {
+      journal: required(object<Journal>('a Journal', 'append', 'read', 'head', 'retain')),
+      store: object<KeyValueStore>('a KeyValueStore', 'write', 'snapshot'),
+      timeoutMs: positive,
+      clock: CLOCK,
+      random: callable,
+    }),
+  );
   const session = new Session(journal, clock, random, timeoutMs);
   const newest = await session.last(CATALOG);
   if (newest) dataOf(newest, 'topic', 'queue');

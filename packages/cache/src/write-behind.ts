@@ -39,6 +39,8 @@ import {
   signal,
   type Validator,
   validator,
+  type WithByteStore,
+  withByteStore,
 } from '@ds/internal';
 import type { Cache, EntryOptions, FetchOptions, Loader } from './cache.ts';
 import { writeFailed } from './diagnostics.ts';
@@ -75,7 +77,7 @@ export interface WriteBehindOptions<K, V> {
    * is durable. Keys must be strings or finite numbers, and values must be JSON.
    * @default memory only
    */
-  readonly store?: ChangeStore;
+  readonly store?: ChangeStore | { handOver(): ChangeStore };
   /** Distinguishes queues that share a store. @default 'write-behind' */
   readonly name?: string;
   /** How long changes are collected before a write, in ms. @default 100 */
@@ -150,12 +152,14 @@ export type WriteBehind<K, V> = WriteBehindQueue<K, V>;
 export async function openWriteBehind<K, V>(
   options: WriteBehindOptions<K, V>,
 ): Promise<WriteBehind<K, V>> {
-  const given = checkOptions('openWriteBehind', options, FIELDS as Fields<typeof options>);
+  const given = withByteStore(
+    checkOptions('openWriteBehind', options, FIELDS as Fields<typeof options>),
+  );
   return new WriteBehindQueue(given);
 }
 
 class WriteBehindQueue<K, V> {
-  readonly #options: WriteBehindOptions<K, V>;
+  readonly #options: WithByteStore<WriteBehindOptions<K, V>>;
   readonly #clock: Clock;
   readonly #queue = new WriteQueue<K, V>();
   readonly #log: ChangeLog<K, V> | undefined;
@@ -180,7 +184,7 @@ class WriteBehindQueue<K, V> {
   #failures = 0;
   #lastError: unknown;
 
-  constructor(options: WriteBehindOptions<K, V>) {
+  constructor(options: WithByteStore<WriteBehindOptions<K, V>>) {
     const { store, name = 'write-behind', clock = recoveringClock() } = options;
     this.#options = options;
     this.#clock = clock;

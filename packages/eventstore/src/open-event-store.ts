@@ -13,9 +13,10 @@ import {
   object,
   required,
   sharedByCopies,
+  withByteStore,
 } from '@ds/internal';
 import { type Journal, openJournal } from '@ds/journal';
-import type { KeyValueStore } from '@ds/storage';
+import type { KeyValueStore, TypedView } from '@ds/storage';
 import { AggregateLoader } from './aggregate-loader.ts';
 import { warn } from './errors.ts';
 import { EventStore } from './event-store.ts';
@@ -31,7 +32,7 @@ export interface EventStoreOptions {
    * Holds the events, snapshots and read models, and optionally your own data. Keys that start with
    * the byte `ff` or with `00 6a` are reserved. The store stays open when the event store closes.
    */
-  readonly store: KeyValueStore;
+  readonly store: KeyValueStore | TypedView;
   /** The projections to keep up to date. @default none */
   readonly projections?: readonly Projection<unknown>[] | undefined;
   /**
@@ -98,7 +99,7 @@ export function openEventStore(options: EventStoreOptions): Promise<EventStore> 
 
 /** Like `openEventStore`, with safety rules that mutation tests can replace. */
 export async function openWith(options: EventStoreOptions, rules: EventRules): Promise<EventStore> {
-  const given = checkOptions('openEventStore', options, FIELDS);
+  const given = withByteStore(checkOptions('openEventStore', options, FIELDS));
   const { store, projections = [], cachedStates = 1_000, clock = recoveringClock() } = given;
   const onProblem = guarded(given.onProblem ?? warn);
   checkNames(projections);

@@ -6,6 +6,7 @@
  */
 import {
   argument,
+  byteStore,
   callable,
   checkOptions,
   flag,
@@ -13,7 +14,7 @@ import {
   requireSync,
   type Validator,
 } from '@ds/internal';
-import { type KeyValueStore, type Transaction, WriteSet } from '@ds/storage';
+import { type KeyValueStore, type Transaction, type TypedView, WriteSet } from '@ds/storage';
 import { writeLockOf } from '@ds/storage/engine';
 
 /** The options of {@link commit} and of an index's own writes. */
@@ -65,14 +66,14 @@ export async function inTurn<T>(store: KeyValueStore, task: () => Promise<T>): P
  * ```
  */
 export async function commit(
-  store: KeyValueStore,
+  store: KeyValueStore | TypedView,
   change: (tx: Transaction) => void,
   options?: CommitOptions,
 ): Promise<void> {
   argument('commit: the store', store, STORE);
   argument('commit: the change', change, callable);
   const { durable = true } = checkOptions('commit', options, { durable: flag });
-  await commitWrites(store, durable, (writes) => {
+  await commitWrites(byteStore(store), durable, (writes) => {
     requireSync('commit: the change', change(writes), 'await its inputs before the commit');
   });
 }

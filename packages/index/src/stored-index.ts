@@ -6,6 +6,7 @@
  */
 import {
   argument,
+  byteStore,
   checkOptions,
   flag,
   object,
@@ -14,9 +15,11 @@ import {
   sharedByCopies,
   show,
   unknownKey,
+  type WithByteStore,
+  withByteStore,
   word,
 } from '@ds/internal';
-import type { KeyValueStore, Transaction } from '@ds/storage';
+import type { KeyValueStore, Transaction, TypedView } from '@ds/storage';
 import { asRemoval, borrow, type CommitOptions, commitWrites, inTurn, STORE } from './commit.ts';
 import { decodeJson, encodeJson, Keys, SPACE } from './encoding.ts';
 import { IndexError, invalidValue } from './errors.ts';
@@ -31,7 +34,7 @@ const DELETE_FIELDS = { type: true, id: true } as const;
 /** The options that every kind of index takes. */
 export interface IndexOptions {
   /** Holds the index, under keys that start with the bytes `00 69`. It may hold other data too. */
-  readonly store: KeyValueStore;
+  readonly store: KeyValueStore | TypedView;
   /** 1 to 64 bytes, unique in the store. */
   readonly name: string;
 }
@@ -89,7 +92,7 @@ const lifetimes = /* @__PURE__ */ sharedByCopies(
   () => new WeakMap<KeyValueStore, Map<string, Lifetime>>(),
 );
 
-function lifetimeOf({ store, name }: IndexOptions): Lifetime {
+function lifetimeOf({ store, name }: WithByteStore<IndexOptions>): Lifetime {
   const byName = lifetimes.get(store) ?? new Map<string, Lifetime>();
   const lifetime = byName.get(name) ?? { isDropped: false, isFollowing: false };
   lifetimes.set(store, byName.set(name, lifetime));
@@ -103,7 +106,7 @@ export abstract class StoredIndex<Value, Id, Entry> implements Index<Value, Id> 
   #lifetime: Lifetime | undefined;
 
   constructor({ store, name }: IndexOptions) {
-    this.store = store;
+    this.store = byteStore(store);
     this.name = name;
     this.keys = new Keys(name);
   }
@@ -252,7 +255,7 @@ function busy(name: string): IndexError {
 
 /** Durably deletes an index of any kind, with its checkpoints. Does nothing if there is none. */
 export async function dropIndex(options: IndexOptions): Promise<void> {
-  const { store, name } = checkOptions('dropIndex', options, INDEX_FIELDS);
+  const { store, name } = withByteStore(checkOptions('dropIndex', options, INDEX_FIELDS));
   await inTurn(store, async () => {
     const lifetime = lifetimeOf({ store, name });
     if (lifetime.isFollowing) throw busy(name);

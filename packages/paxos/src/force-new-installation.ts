@@ -1,6 +1,6 @@
 /** Disaster recovery: starts a new installation from the data of one member. */
-import { callable, checkOptions } from '@ds/internal';
-import type { KeyValueStore } from '@ds/storage';
+import { callable, checkOptions, withByteStore } from '@ds/internal';
+import type { KeyValueStore, TypedView } from '@ds/storage';
 import {
   encodeIdentity,
   IDENTITY_KEY,
@@ -15,7 +15,7 @@ import { voteForLearnedValues } from './registers/acceptors.ts';
 /** The options of {@link forceNewInstallation}. */
 export interface ForceNewInstallationOptions {
   /** The engine of the member whose data is to survive. That member must be closed. */
-  readonly store: KeyValueStore;
+  readonly store: KeyValueStore | TypedView;
   /** Returns a number in [0, 1), for the new id. @default Math.random */
   readonly random?: (() => number) | undefined;
 }
@@ -33,7 +33,9 @@ export interface ForceNewInstallationOptions {
  */
 export async function forceNewInstallation(options: ForceNewInstallationOptions): Promise<string> {
   const fields = { ...STORE, random: callable };
-  const { store, random = Math.random } = checkOptions('forceNewInstallation', options, fields);
+  const { store, random = Math.random } = withByteStore(
+    checkOptions('forceNewInstallation', options, fields),
+  );
   const stored = readIdentity(store);
   if (!stored?.installation) {
     throw wrongStore('has never been part of an installation', 'choose a member that has data');

@@ -9,9 +9,11 @@ import {
   positive,
   required,
   TRANSPORT,
+  type WithByteStore,
+  withByteStore,
   word,
 } from '@ds/internal';
-import type { KeyValueStore } from '@ds/storage';
+import type { KeyValueStore, TypedView } from '@ds/storage';
 import type { NodeId, Transport } from '@ds/transport';
 
 export interface ReplicaOptions {
@@ -20,7 +22,7 @@ export interface ReplicaOptions {
   /** This node's transport, whose `self` is its id. It is not closed with the store. */
   readonly transport: Transport;
   /** An engine for this replica alone. It is not closed with the store. */
-  readonly store: KeyValueStore;
+  readonly store: KeyValueStore | TypedView;
   /** Returns a number in [0, 1), for ids. Must not repeat after a restart. @default Math.random */
   readonly random?: () => number;
 }
@@ -42,8 +44,8 @@ export function checkReplicaOptions<Options extends Common>(
   who: string,
   options: Options,
   fields: Fields<Options>,
-): Options & { self: NodeId; clock: Clock; random: () => number } {
+): WithByteStore<Options> & { self: NodeId; clock: Clock; random: () => number } {
   const given = checkOptions(who, options, fields);
   const { transport, clock = recoveringClock(), random = Math.random } = given;
-  return { ...given, self: transport.self, clock, random };
+  return { ...withByteStore(given), self: transport.self, clock, random };
 }

@@ -37,8 +37,9 @@ import {
   text,
   type Validator,
   validator,
+  withByteStore,
 } from '@ds/internal';
-import type { KeyValueStore, Operation } from '@ds/storage';
+import type { KeyValueStore, Operation, TypedView } from '@ds/storage';
 import { classifyError } from './classify-error.ts';
 import { ResilienceError } from './errors.ts';
 import { isUncertainError } from './uncertain-error.ts';
@@ -49,7 +50,7 @@ export interface IdempotentCallsOptions {
    * Stores keys and results. It may hold other data outside `prefix`. Only one process may use it.
    * A persistent store keeps results across restarts.
    */
-  readonly store: KeyValueStore;
+  readonly store: KeyValueStore | TypedView;
   /** Prefix of all store keys. @default 'idempotency/' */
   readonly prefix?: string | undefined;
   /** How long a result is retained, in ms. @default 24 hours */
@@ -151,7 +152,7 @@ export class IdempotentCalls {
 
   constructor(options: IdempotentCallsOptions) {
     const renamed = renameOptions('IdempotentCalls', options, { keepMs: 'retentionMs' });
-    const given = checkOptions('IdempotentCalls', renamed, FIELDS);
+    const given = withByteStore(checkOptions('IdempotentCalls', renamed, FIELDS));
     this.#store = given.store;
     this.#prefix = given.prefix ?? 'idempotency/';
     this.#retentionMs = given.retentionMs ?? 24 * 3_600_000;

@@ -13,8 +13,15 @@
  */
 
 import { systemClock } from '@ds/clock';
-import { anything, checkOptions } from '@ds/internal';
-import type { Bounds, KeyValueStore, Operation, Reader, WriteOptions } from '@ds/storage';
+import { anything, byteStore, checkOptions } from '@ds/internal';
+import type {
+  Bounds,
+  KeyValueStore,
+  Operation,
+  Reader,
+  TypedView,
+  WriteOptions,
+} from '@ds/storage';
 import { Yielder } from '@ds/storage/engine';
 import {
   type AbstractBatchOperation,
@@ -69,7 +76,10 @@ class StoreSnapshot extends AbstractSnapshot {
  * An open store, which the caller closes, or a function that opens a store, which the database
  * closes.
  */
-export type StoreSource = KeyValueStore | (() => KeyValueStore | Promise<KeyValueStore>);
+export type StoreSource =
+  | KeyValueStore
+  | TypedView
+  | (() => KeyValueStore | TypedView | Promise<KeyValueStore | TypedView>);
 
 /** A `Reader` with the optional fast paths that some engines provide. */
 export interface LevelReader extends Reader {
@@ -100,7 +110,7 @@ const KEYS_PER_CLEAR = 1_000;
  *
  * @example
  * ```ts
- * const db = new StoreLevel(() => openLsmStore({ directory: 'data', fileSystem }));
+ * const db = new StoreLevel(() => openLsm('data'));
  * await db.put('ada', '1815', { sync: true });
  * await db.get('ada'); // '1815'
  * ```
@@ -111,6 +121,8 @@ export class StoreLevel<K = string, V = string> extends AbstractLevel<Uint8Array
   readonly #sync: boolean;
   readonly #yielder: Yielder;
   #store: KeyValueStore | undefined;
+  /** What the source function returned, which closes with the database. */
+  #owned: KeyValueStore | TypedView | undefined;
 
   constructor(source: StoreSource, options: StoreLevelOptions<K, V> = {}) {
     // Unknown options may belong to abstract-level hooks, so they are forwarded unchecked.
@@ -118,7 +130,7 @@ export class StoreLevel<K = string, V = string> extends AbstractLevel<Uint8Array
     checkOptions<object>('StoreLevel', options, { ...others, ...DATABASE_OPTIONS });
     const { sync = false, exists, permanence = true, clock = systemClock, ...forward } = options;
     super(manifest(permanence, exists !== undefined), forward);
-    if (typeof source !== 'function') checkStore(source);
+    if (typeof source !== 'function') checkStore(byteStore(source));
     this.#source = source;
     this.#exists = exists;
     this.#sync = sync;
@@ -180,12 +192,14 @@ export class StoreLevel<K = string, V = string> extends AbstractLevel<Uint8Array
     try {
       await this.#checkExistence(options);
       const source = this.#source;
-      const store = typeof source === 'function' ? await source() : source;
+      const opened = typeof source === 'function' ? await source() : source;
+      const store = await bytesOf(opened, opened !== source);
       checkStore(store);
       if (store.status().state === 'closed') {
         throw new StoreLevelError('LEVEL_DATABASE_NOT_OPEN', 'the store has been closed');
       }
       this.#store = store;
+      this.#owned = opened === source ? undefined : opened;
     } catch (error) {
       throw levelError(error);
     }
@@ -193,11 +207,11 @@ export class StoreLevel<K = string, V = string> extends AbstractLevel<Uint8Array
 
   /** If closing fails, the error is thrown once and the store is still treated as closed. */
   protected async _close(): Promise<void> {
-    const store = this.#store;
+    const owned = this.#owned;
     this.#store = undefined;
-    if (store === undefined || store === this.#source) return;
+    this.#owned = undefined;
     try {
-      await store.close();
+      await owned?.close();
     } catch (error) {
       throw levelError(error);
     }
@@ -376,6 +390,19 @@ function manifest(
     errorIfExists: canTellExistence,
     signals: { iterators: true },
   };
+}
+
+/** Closes a typed view of our own that refuses to hand its store over, so that it keeps no lock. */
+async function bytesOf(
+  opened: KeyValueStore | TypedView,
+  isOwned: boolean,
+): Promise<KeyValueStore> {
+  try {
+    return byteStore(opened);
+  } catch (error) {
+    if (isOwned) await opened.close();
+    throw error;
+  }
 }
 
 function checkStore(store: KeyValueStore): void {

@@ -23,6 +23,8 @@ import {
   renameOptions,
   required,
   TRANSPORT_WITH_PEERS,
+  type WithByteStore,
+  withByteStore,
 } from '@ds/internal';
 import type { DocumentSchema } from '../document/options.ts';
 import { type DraftOf, record, type ValueOf } from '../document/schema.ts';
@@ -47,7 +49,7 @@ export interface RoomsOptions {
   /** The client listener, such as `openClientListener` of `@ds/transport-ws`. */
   readonly transport: RoomTransport;
   /** Stores the documents under the key prefix `rooms/`. Any store of `@ds/storage` works. */
-  readonly store: RoomStore;
+  readonly store: RoomStore | { handOver(): RoomStore };
   /**
    * Returns the access level of `peer` in `room`: `'write'`, `'read'` or `'none'`. Called on every
    * join. With `openClientListener`, `listener.identityOf(peer)` returns the authenticated
@@ -139,7 +141,7 @@ const FIELDS: Fields<Omit<RoomsOptions, 'forgetAfterMs'>> = {
  * ```
  */
 export class Rooms {
-  readonly #options: Required<Omit<RoomsOptions, 'pruneAfterMs' | 'forgetAfterMs'>>;
+  readonly #options: Required<Omit<WithByteStore<RoomsOptions>, 'pruneAfterMs' | 'forgetAfterMs'>>;
   readonly #pruning: PruneSettings;
   readonly #channel: RoomChannel;
   readonly #rooms: Map<string, HostedRoom> = new Map();
@@ -151,7 +153,9 @@ export class Rooms {
 
   constructor(options: RoomsOptions) {
     const renamed = renameOptions('Rooms', options, { forgetAfterMs: 'pruneAfterMs' });
-    const { random = Math.random, ...given } = checkOptions('Rooms', renamed, FIELDS);
+    const { random = Math.random, ...given } = withByteStore(
+      checkOptions('Rooms', renamed, FIELDS),
+    );
     this.#options = {
       onChange: () => {},
       onFailure: (error, room) => console.warn(`@ds/crdt: room '${room}' failed:`, error),

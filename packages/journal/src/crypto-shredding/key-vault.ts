@@ -15,8 +15,10 @@ import {
   keyValueStore,
   required,
   sharedByCopies,
+  type WithByteStore,
+  withByteStore,
 } from '@ds/internal';
-import type { KeyValueStore } from '@ds/storage';
+import type { KeyValueStore, TypedView } from '@ds/storage';
 import { nameKey, SPACE } from '../embedded/keys.ts';
 import { JournalError } from '../errors.ts';
 import { shortWord } from '../validate.ts';
@@ -24,7 +26,7 @@ import { shortWord } from '../validate.ts';
 /** Options of {@link openKeyVault}. */
 export interface KeyVaultOptions {
   /** Holds the keys; may be the journal's store. Back the keys up separately from the journal. */
-  readonly store: KeyValueStore;
+  readonly store: KeyValueStore | TypedView;
   /** `randomBytes` of `node:crypto`. */
   readonly randomBytes: (length: number) => Uint8Array;
 }
@@ -77,10 +79,12 @@ const TAG_BYTES = 16;
  * ```
  */
 export function openKeyVault(options: KeyVaultOptions): KeyVault {
-  const given = checkOptions('openKeyVault', options, {
-    store: required(keyValueStore('sync')),
-    randomBytes: required(callable),
-  });
+  const given = withByteStore(
+    checkOptions('openKeyVault', options, {
+      store: required(keyValueStore('sync')),
+      randomBytes: required(callable),
+    }),
+  );
   return new StoreKeyVault(given);
 }
 
@@ -88,7 +92,7 @@ class StoreKeyVault implements KeyVault {
   readonly #store: KeyValueStore;
   readonly #randomBytes: (length: number) => Uint8Array;
 
-  constructor({ store, randomBytes }: KeyVaultOptions) {
+  constructor({ store, randomBytes }: WithByteStore<KeyVaultOptions>) {
     this.#store = store;
     this.#randomBytes = randomBytes;
   }

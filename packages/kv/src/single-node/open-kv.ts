@@ -13,8 +13,9 @@ import {
   object,
   required,
   sharedByCopies,
+  withByteStore,
 } from '@ds/internal';
-import type { KeyValueStore, Snapshot } from '@ds/storage';
+import type { KeyValueStore, Snapshot, TypedView } from '@ds/storage';
 import type { ReadCall } from '../backend.ts';
 import type { Bookmark } from '../bookmark.ts';
 import { createKv } from '../create-kv.ts';
@@ -42,7 +43,7 @@ export interface OpenKvOptions {
    * An engine that is empty or was written by `openKv`. Closing the `Kv` leaves it open. Nothing
    * else may write to it.
    */
-  readonly store: KeyValueStore;
+  readonly store: KeyValueStore | TypedView;
   /** How long one sync may take before the waiting writes are rejected. @default 30000 */
   readonly timeoutMs?: number | undefined;
   /** Times `timeoutMs`. @default systemClock */
@@ -114,12 +115,14 @@ export async function openKv(options: OpenKvOptions): Promise<SingleNodeKv> {
     timeoutMs = 30_000,
     clock = recoveringClock(),
     random = Math.random,
-  } = checkOptions('openKv', options, {
-    store: required(keyValueStore('snapshot')),
-    timeoutMs: integer(1, 2 ** 31 - 1),
-    clock: object<Clock>('a Clock', 'setTimer'),
-    random: callable,
-  });
+  } = withByteStore(
+    checkOptions('openKv', options, {
+      store: required(keyValueStore('snapshot')),
+      timeoutMs: integer(1, 2 ** 31 - 1),
+      clock: object<Clock>('a Clock', 'setTimer'),
+      random: callable,
+    }),
+  );
   const guarantees = guaranteesOn(store);
   const draw = (): number =>
     Math.floor(random() * 2 ** 24) * 2 ** 24 + Math.floor(random() * 2 ** 24);

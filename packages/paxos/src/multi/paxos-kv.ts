@@ -4,7 +4,7 @@
  * behind their bookmark, which holds the installation id and a slot.
  */
 
-import { checkOptions, type Fields, integer } from '@ds/internal';
+import { checkOptions, type Fields, integer, withByteStore } from '@ds/internal';
 import {
   type Bookmark,
   type Change,
@@ -86,7 +86,7 @@ const WRITE_BYTES = 48;
  * await kv.put('owner', 'a', { if: 'absent' });
  */
 export async function openPaxosKv(options: PaxosKvOptions): Promise<PaxosKv> {
-  const checked = checkOptions('openPaxosKv', options, FIELDS);
+  const checked = withByteStore(checkOptions('openPaxosKv', options, FIELDS));
   const { retainedLogBytes = 16 * 2 ** 20 } = checked;
   const timing = timingOf('openPaxosKv', checked);
   const member = new Member<Message>(PROTOCOL, checked);

@@ -1,5 +1,11 @@
 /** Write-once registers: one instance of single-decree Paxos for each name, without a leader. */
-import { argument, checkOptions, signal as signalKind, wellFormedTextOrBytes } from '@ds/internal';
+import {
+  argument,
+  checkOptions,
+  signal as signalKind,
+  wellFormedTextOrBytes,
+  withByteStore,
+} from '@ds/internal';
 import type { NodeId } from '@ds/transport';
 import { PaxosError } from '../errors.ts';
 import { Member, type PaxosStatus } from '../member/member.ts';
@@ -50,7 +56,10 @@ export interface Paxos extends AsyncDisposable {
  * const outcome = await paxos.propose('order-17', 'shipped');
  */
 export async function openPaxos(options: PaxosOptions): Promise<Paxos> {
-  const member = new Member<Message>(PROTOCOL, checkOptions('openPaxos', options, PAXOS_FIELDS));
+  const member = new Member<Message>(
+    PROTOCOL,
+    withByteStore(checkOptions('openPaxos', options, PAXOS_FIELDS)),
+  );
   const acceptors = new Acceptors(member);
   const proposer = new Proposer(member, acceptors);
   await member.start(() => ({ receive }));

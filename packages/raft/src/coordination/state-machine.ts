@@ -20,6 +20,7 @@
 import type { Clock } from '@ds/clock';
 import {
   argument,
+  byteStore,
   callable,
   checkOptions,
   type Fields,
@@ -29,7 +30,7 @@ import {
   object,
   required,
 } from '@ds/internal';
-import type { KeyValueStore, Transaction } from '@ds/storage';
+import type { KeyValueStore, Transaction, TypedView } from '@ds/storage';
 import { Listeners, type Unsubscribe } from '@ds/transport';
 import type { CommittedEntry } from '../log/entry.ts';
 import type { Configuration } from '../members/configuration.ts';
@@ -70,7 +71,7 @@ import { WatchIndex } from './watch-index.ts';
 /** Options of {@link openCoordinationMachine}. */
 export interface CoordinationMachineOptions {
   /** Must be used by this state machine only. */
-  readonly store: KeyValueStore;
+  readonly store: KeyValueStore | TypedView;
   /** Maximum client sessions. Must be equal on all members. @default 10000 */
   readonly maxSessions?: number;
   /** Maximum live leases. Must be equal on all members. @default 10000 */
@@ -173,7 +174,7 @@ class Coordinator extends KeyValueMachine implements CoordinationMachine {
     const { store, maxSessions = 10_000, maxKeyBytes = MAX_KEY_BYTES, apply } = options;
     const { maxLeases = 10_000, maxLeasedKeys = 10_000, countsBytes = false } = options;
     super({
-      store,
+      store: byteStore(store),
       maxSessions,
       maxKeyBytes: Math.max(maxKeyBytes + KEY_OVERHEAD_BYTES, EXPIRY_KEY_BYTES),
       writeBackMs: options.writeBackMs ?? 0,

@@ -4,6 +4,7 @@ import {
   type FileSystem,
   type Key,
   type KeyValueStore,
+  type TypedView,
   typedReader,
   typedTransaction,
 } from '@ds/storage';
@@ -20,14 +21,16 @@ import { CODECS, type RaftEncoding } from './codec.ts';
 /** The options of all kinds of state, without their types. */
 export interface StateOptions {
   readonly initial?: object | undefined;
-  readonly openStore?: ((location: StoreLocation) => Promise<KeyValueStore>) | undefined;
+  readonly openStore?:
+    | ((location: StoreLocation) => Promise<KeyValueStore | TypedView>)
+    | undefined;
   readonly apply: (state: unknown, command: unknown, entry: CommittedEntry) => unknown;
   readonly query?: ((state: unknown, query: unknown) => unknown) | undefined;
   readonly encoding?: RaftEncoding | undefined;
 }
 
 export interface MemberState {
-  readonly openStore: (location: StoreLocation) => Promise<KeyValueStore>;
+  readonly openStore: (location: StoreLocation) => Promise<KeyValueStore | TypedView>;
   readonly openMachine: (store: KeyValueStore, location: StoreLocation) => Promise<KvStateMachine>;
   /** Answers an encoded query from the local state. */
   readonly answer: (machine: KvStateMachine, query: Uint8Array) => Uint8Array;

@@ -7,6 +7,7 @@ import type {
   Transaction,
   TypedReader,
   TypedTransaction,
+  TypedView,
 } from '@ds/storage';
 import type { NodeId } from '@ds/transport';
 import type { CallOptions } from '../clients/client.ts';
@@ -57,7 +58,7 @@ export interface ObjectStateOptions<State, Command, Result, Query, Answer> {
 /** A state of keys and JSON values in a storage engine, which may be larger than memory. */
 export interface StoreStateOptions<Value, Command, Result, Query, Answer> {
   /** Opens the engine in the subdirectory `store`, such as `openLsmStore`. */
-  readonly openStore: (location: StoreLocation) => Promise<KeyValueStore>;
+  readonly openStore: (location: StoreLocation) => Promise<KeyValueStore | TypedView>;
   /** As for an object, with a transaction of the store. */
   readonly apply: (
     store: TypedTransaction<Value>,
@@ -73,7 +74,7 @@ export interface StoreStateOptions<Value, Command, Result, Query, Answer> {
 /** A store for an `apply` that works on bytes, such as `applyJournal` of `@ds/journal/machine`. */
 export interface RawStateOptions {
   /** Opens the engine in the subdirectory `store`, such as `openLsmStore`. */
-  readonly openStore: (location: StoreLocation) => Promise<KeyValueStore>;
+  readonly openStore: (location: StoreLocation) => Promise<KeyValueStore | TypedView>;
   /** As in `openKvStateMachine`. */
   readonly apply: (store: Transaction, command: Uint8Array, entry: CommittedEntry) => Uint8Array;
   /** Answers a query synchronously. @default the value of the key `query`, or no bytes */

@@ -9,6 +9,7 @@
  */
 import {
   argument,
+  byteStore,
   callable,
   checkOptions,
   type Fields,
@@ -17,7 +18,7 @@ import {
   object,
   required,
 } from '@ds/internal';
-import type { FileSystem, KeyValueStore } from '@ds/storage';
+import type { FileSystem, KeyValueStore, TypedView } from '@ds/storage';
 import type { NodeId } from '@ds/transport';
 import {
   type ForceNewClusterResult,
@@ -47,7 +48,7 @@ export interface ReplicaOptions extends StoreLocation {
   /** The cluster's name. */
   readonly clusterId: string;
   /** Opens the storage engine in `<directory>/store`, for example `openLsmStore`. */
-  readonly openStore: (location: StoreLocation) => Promise<KeyValueStore>;
+  readonly openStore: (location: StoreLocation) => Promise<KeyValueStore | TypedView>;
   /** The log's subdirectory. @default 'log' */
   readonly logDirectoryName?: string | undefined;
   /** Size of a log segment. @default 8 MiB */
@@ -182,9 +183,10 @@ interface Storage {
 
 async function openStorage(options: ReplicaOptions): Promise<Storage> {
   const { fileSystem, directory, self, clusterId, segmentBytes } = options;
-  const store = await options.openStore({ fileSystem, directory: `${directory}/store` });
-  argument('openStore: the result', store, storeKind);
+  const opened = await options.openStore({ fileSystem, directory: `${directory}/store` });
+  argument('openStore: the result', opened, storeKind);
   try {
+    const store = byteStore(opened);
     const log = await openRaftLog({
       fileSystem,
       directory: logDirectoryOf(options),
@@ -196,12 +198,12 @@ async function openStorage(options: ReplicaOptions): Promise<Storage> {
       try {
         await log.close();
       } finally {
-        await store.close();
+        await opened.close();
       }
     };
     return { log, store, close };
   } catch (error) {
-    await store.close();
+    await opened.close();
     throw error;
   }
 }

@@ -33,6 +33,8 @@ import {
   prefixedKey,
   required,
   syncFunction,
+  type WithByteStore,
+  withByteStore,
 } from '@ds/internal';
 import { DiskSpace, type KvHealth } from '@ds/kv';
 import {
@@ -44,6 +46,7 @@ import {
   type Operation,
   type Reader,
   type Transaction,
+  type TypedView,
 } from '@ds/storage';
 import { Listeners, type Unsubscribe } from '@ds/transport';
 import { readU64 } from '../big-endian.ts';
@@ -61,7 +64,7 @@ import { type KeyChange, ownCopy, type RecordLimits, userBounds, WriteSet } from
 /** Options of {@link openKvStateMachine}. */
 export interface KvStateMachineOptions {
   /** Holds the user's keys, the sessions and the applied index. Must have no other writer. */
-  readonly store: KeyValueStore;
+  readonly store: KeyValueStore | TypedView;
   /**
    * Executes one command synchronously, and returns its result; for none, `new Uint8Array()`. If it
    * throws or returns anything but bytes, the command is rolled back and the proposer gets
@@ -162,7 +165,7 @@ const NO_TIMERS = { setTimer: () => ({ cancel() {} }) };
  */
 export async function openKvStateMachine(options: KvStateMachineOptions): Promise<KvStateMachine> {
   checkOptions('openKvStateMachine', options, FIELDS);
-  const machine = new KeyValueMachine(options);
+  const machine = new KeyValueMachine(withByteStore(options));
   await machine.recover();
   return machine;
 }
@@ -206,7 +209,7 @@ export class KeyValueMachine implements KvStateMachine {
   #restoring = false;
   #closed = false;
 
-  constructor(options: KvStateMachineOptions) {
+  constructor(options: WithByteStore<KvStateMachineOptions>) {
     const { store, apply, maxSessions = 10_000, maxAnswerBytes = 64 * MIB } = options;
     const { maxKeyBytes = 1_024, maxValueBytes = 16 * MIB } = options;
     this.#limits = { maxKeyBytes, maxValueBytes };

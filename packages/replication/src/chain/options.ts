@@ -9,6 +9,7 @@ import {
   object,
   positive,
   required,
+  type WithByteStore,
   withDefaults,
   word,
 } from '@ds/internal';
@@ -71,7 +72,7 @@ export interface ChainOptions extends ReplicaOptions {
   readonly clock?: Clock;
 }
 
-export interface Settings extends Required<ChainOptions> {
+export interface Settings extends Required<WithByteStore<ChainOptions>> {
   readonly self: NodeId;
   /** The interval of heartbeats and lease renewals. */
   readonly tickMs: number;

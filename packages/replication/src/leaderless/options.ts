@@ -9,6 +9,7 @@ import {
   positive,
   required,
   syncFunction,
+  type WithByteStore,
   withDefaults,
   word,
 } from '@ds/internal';
@@ -93,7 +94,7 @@ export interface LeaderlessOptions extends ReplicaOptions {
   readonly maxClockOffsetMs?: number;
 }
 
-export interface Settings extends Required<LeaderlessOptions> {
+export interface Settings extends Required<WithByteStore<LeaderlessOptions>> {
   readonly self: string;
   /** The largest state that a write may produce, and the payload of one batch. */
   readonly maxStateBytes: number;

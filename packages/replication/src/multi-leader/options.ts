@@ -9,6 +9,7 @@ import {
   required,
   syncFunction,
   type Validator,
+  type WithByteStore,
   withDefaults,
   word,
 } from '@ds/internal';
@@ -63,7 +64,7 @@ export interface MultiLeaderOptions extends ReplicaOptions {
   readonly clock?: Clock;
 }
 
-export interface Settings extends Required<MultiLeaderOptions> {
+export interface Settings extends Required<WithByteStore<MultiLeaderOptions>> {
   readonly self: NodeId;
   /** The settings that all leaders must share, as JSON. */
   readonly configuration: string;

@@ -7,6 +7,7 @@ import {
   integer,
   oneOf,
   required,
+  type WithByteStore,
   withDefaults,
   word,
 } from '@ds/internal';
@@ -16,7 +17,7 @@ import type { SingleLeaderOptions } from './api.ts';
 import { Quorums } from './quorums.ts';
 
 export interface Settings
-  extends Required<Omit<SingleLeaderOptions, 'leader' | 'mode' | 'writeQuorum'>> {
+  extends Required<Omit<WithByteStore<SingleLeaderOptions>, 'leader' | 'mode' | 'writeQuorum'>> {
   readonly self: NodeId;
   readonly leader: NodeId | undefined;
   readonly quorums: Quorums;

@@ -14,9 +14,10 @@ import {
   required,
   sharedByCopies,
   validator,
+  withByteStore,
 } from '@ds/internal';
 import { type Journal, openJournal } from '@ds/journal';
-import type { KeyValueStore, Transaction } from '@ds/storage';
+import type { KeyValueStore, Transaction, TypedView } from '@ds/storage';
 import { MemoryStore } from '@ds/storage/memory';
 import { isChoreography } from '../choreography/choreography.ts';
 import { Events } from '../choreography/events.ts';
@@ -44,7 +45,7 @@ export interface SagasOptions<Tx = Transaction> {
    * Holds the sagas and, optionally, your own data, which transactions change atomically with them.
    * Keys that start with the byte `ff` or with `00 6a` are reserved. The store stays open on close.
    */
-  readonly store?: KeyValueStore | undefined;
+  readonly store?: KeyValueStore | TypedView | undefined;
   /**
    * All definitions that this worker runs, including old versions with unfinished sagas. Empty for
    * a client.
@@ -153,7 +154,7 @@ export async function openWith<Tx>(
   release?: () => Promise<void>,
 ): Promise<Sagas<Tx>> {
   const renamed = renameOptions('openSagas', options, { keepEndedMs: 'retentionMs' });
-  const given = checkOptions('openSagas', renamed as SagasOptions, SAGAS_FIELDS);
+  const given = withByteStore(checkOptions('openSagas', renamed as SagasOptions, SAGAS_FIELDS));
   let { sagas } = given;
   const { store, clock = recoveringClock(), random = Math.random } = given;
   const { maxRunning = 1_000, retentionMs = 30 * 86_400_000, leaseMs = 15_000 } = given;

@@ -3,6 +3,7 @@ import { systemClock } from '@ds/clock';
 import {
   anyOf,
   arrayOf,
+  byteStore,
   callable,
   checkOptions,
   type Fields,
@@ -224,6 +225,6 @@ function poolOf(job: LoadedJob, options: CollectOptions): Pool {
   if (transport && workers) {
     return new RemotePool({ transport, name, clock, random }, workers, timeoutMs);
   }
-  const scratch = options.scratch && new StoreScratch(options.scratch, 'batch/local/');
+  const scratch = options.scratch && new StoreScratch(byteStore(options.scratch), 'batch/local/');
   return localPool(hostOf(job, options, scratch), newSessionId(random));
 }

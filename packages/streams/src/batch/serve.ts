@@ -5,7 +5,14 @@
  * coordinator closes it or stops renewing it, so a crashed coordinator leaves nothing behind.
  */
 import { type Clock, systemClock, type Timer } from '@ds/clock';
-import { checkOptions, type Fields, invokeSafely, required, TRANSPORT } from '@ds/internal';
+import {
+  byteStore,
+  checkOptions,
+  type Fields,
+  invokeSafely,
+  required,
+  TRANSPORT,
+} from '@ds/internal';
 import type { Transport } from '@ds/transport';
 import { type Host, newSessionId } from './host.ts';
 import { loadJob } from './node/job-file.ts';
@@ -51,7 +58,7 @@ export async function serveBatch(given: ServeBatchOptions): Promise<BatchServer>
   const { transport, name = 'batch', clock = systemClock, random = Math.random } = options;
   const job = await loadJob(options.job);
   const prefix = `batch/${JSON.stringify([transport.self, name])}/`;
-  const scratch = options.scratch && new StoreScratch(options.scratch, prefix);
+  const scratch = options.scratch && new StoreScratch(byteStore(options.scratch), prefix);
   const host = hostOf(job, options, scratch);
   const endpoint = Endpoint.acquire({ transport, name, clock, random });
   let server: Server | undefined;

@@ -10,7 +10,7 @@ import {
   validator,
   word,
 } from '@ds/internal';
-import type { KeyValueStore } from '@ds/storage';
+import type { KeyValueStore, TypedView } from '@ds/storage';
 import { DATASET, type Dataset } from './dataset.ts';
 import { type BatchObjects, OBJECTS } from './formats/objects.ts';
 import { Host, inlineExecutor } from './host.ts';
@@ -34,7 +34,7 @@ export interface WorkerOptions<Row = unknown> {
    * a file in `TMPDIR`, which disappears even if the process is killed.
    * @default a temporary file
    */
-  readonly scratch?: KeyValueStore | undefined;
+  readonly scratch?: KeyValueStore | TypedView | undefined;
   /**
    * The number of worker threads. With 0, or a dataset as `job`, tasks run in the calling thread
    * and block it for up to a row group or a spill at a time.

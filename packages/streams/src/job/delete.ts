@@ -10,10 +10,11 @@ import {
   signal,
   type Validator,
   validator,
+  withByteStore,
   word,
 } from '@ds/internal';
 import type { Journal } from '@ds/journal';
-import type { KeyValueStore } from '@ds/storage';
+import type { KeyValueStore, TypedView } from '@ds/storage';
 import type { Untyped } from '../pipeline.ts';
 import { lastRecord } from './context.ts';
 import {
@@ -63,11 +64,11 @@ const fields = () => ({
 export async function deleteJob(
   options: DeleteOptions & {
     /** A worker's store, from which the job's cached state is deleted too. */
-    readonly store?: KeyValueStore | undefined;
+    readonly store?: KeyValueStore | TypedView | undefined;
   },
 ): Promise<boolean> {
   const store = object<KeyValueStore>('a KeyValueStore', 'write');
-  const given = checkOptions('deleteJob', options, { ...fields(), store });
+  const given = withByteStore(checkOptions('deleteJob', options, { ...fields(), store }));
   const { journal, name, signal = new AbortController().signal } = given;
   const prefix = toBytes(`\0s${changelogStream(name, '')}`);
   const record = await lastRecord(journal, manifestStream(name), signal);

@@ -13,10 +13,11 @@ import {
   required,
   show,
   validator,
+  withByteStore,
   word,
 } from '@ds/internal';
 import type { Journal } from '@ds/journal';
-import type { KeyValueStore } from '@ds/storage';
+import type { KeyValueStore, TypedView } from '@ds/storage';
 import { MemoryStore } from '@ds/storage/memory';
 import { StreamsError } from '../errors.ts';
 import { sinksOf } from '../graph.ts';
@@ -69,7 +70,7 @@ export interface JobOptions {
    * and each worker of a job needs its own.
    * @default a store in memory
    */
-  readonly store?: KeyValueStore | undefined;
+  readonly store?: KeyValueStore | TypedView | undefined;
   /**
    * The estimated size of the state in memory, divided among all stateful tasks. The rest is read
    * from `store`.
@@ -146,28 +147,30 @@ const SOURCE = validator<Source | readonly Input[]>(
  * ```
  */
 export async function openJob(options: JobOptions): Promise<Job> {
-  const given = checkOptions('openJob', options, {
-    name: required(word(100)),
-    pipeline: required(object<Pipeline>('a Pipeline', 'fingerprint')),
-    journal: required(object<Journal<unknown>>('a Journal', 'append', 'read', 'head', 'retain')),
-    sources: required(ANY_OBJECT),
-    sinks: ANY_OBJECT,
-    deadLetters: SINK,
-    savepoint: NAME,
-    allowDroppedState: flag,
-    memoryBytes: integer(1),
-    groups: object<Groups>('an object with assign, such as a broker', 'assign'),
-    store: keyValueStore(),
-    partitions: integer(1, 256),
-    batchSize: integer(1, 1_000_000),
-    maxAppendBytes: integer(256),
-    compactAfterBytes: integer(1),
-    timeoutMs: integer(1, 2 ** 31 - 1),
-    clock: CLOCK,
-    onError: callable,
-    onDropped: callable,
-    random: callable,
-  });
+  const given = withByteStore(
+    checkOptions('openJob', options, {
+      name: required(word(100)),
+      pipeline: required(object<Pipeline>('a Pipeline', 'fingerprint')),
+      journal: required(object<Journal<unknown>>('a Journal', 'append', 'read', 'head', 'retain')),
+      sources: required(ANY_OBJECT),
+      sinks: ANY_OBJECT,
+      deadLetters: SINK,
+      savepoint: NAME,
+      allowDroppedState: flag,
+      memoryBytes: integer(1),
+      groups: object<Groups>('an object with assign, such as a broker', 'assign'),
+      store: keyValueStore(),
+      partitions: integer(1, 256),
+      batchSize: integer(1, 1_000_000),
+      maxAppendBytes: integer(256),
+      compactAfterBytes: integer(1),
+      timeoutMs: integer(1, 2 ** 31 - 1),
+      clock: CLOCK,
+      onError: callable,
+      onDropped: callable,
+      random: callable,
+    }),
+  );
   const { name, pipeline, journal, clock = recoveringClock(), random = Math.random } = given;
   const { batchSize = 4_096, compactAfterBytes = 2 ** 20, timeoutMs = 30_000 } = given;
   const { maxAppendBytes = 2 ** 19, store = new MemoryStore() } = given;

@@ -1,5 +1,5 @@
 /** Transactions on one `KeyValueStore`. */
-import { checkOptions, keyValueStore, required } from '@ds/internal';
+import { checkOptions, keyValueStore, required, withByteStore } from '@ds/internal';
 import type { KeyValueStore } from '@ds/storage';
 import type { Backend } from '../attempt.ts';
 import { TxnError } from '../errors.ts';
@@ -30,10 +30,12 @@ function newEngine(store: KeyValueStore, queue: StartQueue): Engine {
 export async function openLocal<E extends Encoding>(
   given: LocalOptions<E>,
 ): Promise<LocalTransactions<E>> {
-  const options = checkOptions<LocalOptions<Encoding>>('openTransactions', given, {
-    store: required(keyValueStore('sync')),
-    ...COMMON_FIELDS,
-  });
+  const options = withByteStore(
+    checkOptions<LocalOptions<Encoding>>('openTransactions', given, {
+      store: required(keyValueStore('sync')),
+      ...COMMON_FIELDS,
+    }),
+  );
   const { store } = options;
   const claimed = claimedStores();
   if (claimed.has(store)) {
