@@ -20,7 +20,9 @@ const ALLOWED = [
   // The file system of Node.
   /^packages\/storage\/src\/node([-/][\w/-]+)?\.ts$/,
   // The origin private file system of a browser.
-  /^packages\/storage\/src\/opfs\/opfs-file-system\.ts$/,
+  /^packages\/storage\/src\/opfs\/opfs-(device|file-system)\.ts$/,
+  // Web Locks, and the IndexedDB connection that follows the life of a page and of its data.
+  /^packages\/internal\/src\/browser\/[\w-]+\.ts$/,
   // Node's directory lock, apart from the protocol.
   /^packages\/storage\/src\/directory-lock\/(?!protocol)[\w-]+\.ts$/,
   // The pauses between attempts at a file that another program has open.

@@ -58,6 +58,8 @@ export {
   wellFormedTextOrBytes,
   word,
 } from './arguments/validators.ts';
+export { openSiteSentinel } from './browser/site-sentinel.ts';
+export { holdWebLock, type ReleaseLock } from './browser/web-lock.ts';
 export { builtinModule } from './builtin-module.ts';
 export { isWriteDenied } from './calls/denied-writes.ts';
 export {

@@ -114,7 +114,7 @@ export class BrowserRun {
 
   /**
    * Bundles `entries` from source. `/NAME.js` is then an entry's module, and `/NAME` a page that
-   * runs it. `assets` are served as they are.
+   * runs it. `assets` are served as they are. A request for `/clear-site-data` clears the storage.
    */
   static async serve(
     name: BrowserName,
@@ -233,6 +233,8 @@ export class BrowserRun {
       if (body !== undefined) this.#reports.push(JSON.parse(body));
       this.#wake();
       response.end();
+    } else if (name === 'clear-site-data') {
+      response.writeHead(200, { 'clear-site-data': '"storage"' }).end();
     } else if (this.#files.has(name)) {
       const type = name.endsWith('.wasm') ? 'application/wasm' : 'text/javascript';
       response.writeHead(200, { 'content-type': type }).end(this.#files.get(name));

@@ -14,6 +14,11 @@ export interface Device {
   list(): Promise<string[]>;
   /** Creates the file if it is absent. */
   open(name: string): Promise<DeviceFile>;
+  /**
+   * Resolves if the directory still exists after the writes so far. A device whose open files can
+   * outlive it must have this.
+   */
+  confirm?(): Promise<void>;
   /** The file must be closed. */
   remove(name: string): Promise<void>;
 }

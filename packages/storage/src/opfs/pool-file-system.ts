@@ -112,7 +112,9 @@ export class PoolFileSystem implements FileSystem, AsyncDisposable {
     this.#names(directory).checkDirectory(directory);
     try {
       this.#commit();
+      await this.#options.device.confirm?.();
     } catch (cause) {
+      if (isCleared(cause)) throw cause;
       // Never `STORAGE_FULL`, which tells an engine that its last change has not happened.
       const message = `the sync of ${directory} failed: ${messageOf(cause)}`;
       throw new StorageError('STORAGE_IO', message, { path: directory, cause });
@@ -122,7 +124,12 @@ export class PoolFileSystem implements FileSystem, AsyncDisposable {
 
   close(): Promise<void> {
     this.#closing ??= Promise.resolve()
+      .then(() => this.#options.device.confirm?.())
       .then(() => this.#commit())
+      .catch((error: unknown) => {
+        // Nothing is left to commit to.
+        if (!isCleared(error)) throw error;
+      })
       .finally(() => this.#closeFiles());
     return this.#closing;
   }
@@ -242,7 +249,13 @@ export class PoolFileSystem implements FileSystem, AsyncDisposable {
       preallocate: (size) => change(size, (file) => file.preallocate(size)),
       size: () => use((file) => file.size()),
       datasync: async () => {
-        use((file) => file.datasyncBlocking());
+        // Started first, so that the browser answers while this thread waits for the flush.
+        const confirmed = use(() => this.#options.device.confirm?.());
+        try {
+          use((file) => file.datasyncBlocking());
+        } finally {
+          await confirmed;
+        }
         await this.#pool.whenStocked();
       },
       close: () => {
@@ -253,6 +266,10 @@ export class PoolFileSystem implements FileSystem, AsyncDisposable {
       },
     };
   }
+}
+
+function isCleared(error: unknown): boolean {
+  return error instanceof StorageError && error.code === 'STORAGE_CLEARED';
 }
 
 function atPath(path: string, error: unknown): unknown {

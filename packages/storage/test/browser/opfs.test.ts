@@ -6,7 +6,11 @@ const file = (name: string): string => fileURLToPath(new URL(name, import.meta.u
 
 it.for(BROWSERS)('the disk obeys the rules in %s', { timeout: 240_000 }, async (name, context) => {
   context.skip(lacksBrowser(name), `no ${name}`);
-  const entries = { page: file('suite-page.ts'), worker: file('suite-worker.ts') };
+  const entries = {
+    page: file('suite-page.ts'),
+    worker: file('suite-worker.ts'),
+    leaving: file('leaving-page.ts'),
+  };
   const run = await BrowserRun.serve(name, entries);
   context.onTestFinished(() => run.close());
   await run.launchWithQuota('/page', 32 * 2 ** 20);

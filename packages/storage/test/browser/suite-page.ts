@@ -6,4 +6,6 @@ declare function report(value: unknown): Promise<unknown>;
 await report(
   await openOpfsFileSystem({ name: 'main' }).catch(({ code, message }) => ({ code, message })),
 );
-new Worker('/worker.js', { type: 'module' });
+// The new tab has no opener, or the browser would not cache it.
+new Worker('/worker.js', { type: 'module' }).onmessage = () =>
+  open('/leaving', '_blank', 'noopener');

@@ -1,6 +1,7 @@
 import { runSuite } from '@ds/clock/conformance';
 import { type OpfsFileSystem, openOpfsFileSystem } from '../../src/browser.ts';
 import { fileSystemConformance } from '../../src/conformance.ts';
+import type { File } from '../../src/file-system.ts';
 import { openPlatformFileSystem } from '../../src/platform.ts';
 
 declare function report(value: unknown): Promise<unknown>;
@@ -69,6 +70,21 @@ const results = await runSuite((runner) => {
     await subject.close();
   });
 
+  it('a file that shrinks frees quota for other files by the next sync', async () => {
+    const subject = await create();
+    const { fileSystem, root } = subject;
+    const [shrinking, growing] = ['a', 'b'].map((name) =>
+      fileSystem.open(`${root}/${name}`, { mode: 'create' }),
+    ) as [File, File];
+    shrinking.preallocate(2 ** 23);
+    await fill(subject);
+    shrinking.truncate(1_000);
+    await shrinking.datasync();
+    growing.preallocate(2 ** 22);
+    expect([shrinking.size(), growing.size()]).toEqual([1_000, 2 ** 22]);
+    await subject.close();
+  });
+
   it('a second user is refused, or waits its turn and finds the files', async () => {
     const first = await open('turns');
     const impatient = openOpfsFileSystem({ name: 'turns', lockTimeoutMs: 0 });
@@ -94,5 +110,46 @@ const results = await runSuite((runner) => {
     expect(await codeOf((async () => fileSystem.mkdir('data/user'))())).toBe('STORAGE_UNSUPPORTED');
     await close();
   });
+
+  it('a tab that follows a link hands the file system to one that waits', async () => {
+    postMessage('open the other tab');
+    const tabs = new BroadcastChannel('tabs');
+    await new Promise((resolve) => tabs.addEventListener('message', resolve));
+    const waiting = openOpfsFileSystem({ name: 'links', lockTimeoutMs: Number.POSITIVE_INFINITY });
+    while ((await navigator.locks.query()).pending?.length === 0);
+    tabs.postMessage('leave');
+    await using fileSystem = await waiting;
+    expect(fileSystem.list('/')).toEqual(['note']);
+  });
+
+  const clearings = {
+    'the whole site': () => fetch('/clear-site-data'),
+    // Chromium sends no event for this, and Firefox refuses it while files are open.
+    'its owner file': async () => {
+      const folder = await (await navigator.storage.getDirectory()).getDirectoryHandle('ds-logout');
+      for await (const name of (folder as unknown as { keys(): AsyncIterable<string> }).keys()) {
+        if (name.startsWith('owner-')) await folder.removeEntry(name);
+      }
+    },
+  };
+  for (const [what, clear] of Object.entries(clearings).reverse()) {
+    it(`after ${what} is cleared, no sync succeeds, and close settles`, async () => {
+      const name = what === 'its owner file' ? 'logout' : 'site';
+      let onCleared!: (error: { code: string }) => void;
+      const notice = new Promise<{ code: string }>((resolve) => (onCleared = resolve));
+      const fileSystem = await openOpfsFileSystem({ name, onCleared });
+      const file = fileSystem.open('note', { mode: 'create' });
+      await file.datasync();
+      await clear();
+      expect(await codeOf(file.datasync())).toBe('STORAGE_CLEARED');
+      expect(await codeOf(fileSystem.syncDirectory('/'))).toBe('STORAGE_CLEARED');
+      expect((await notice).code).toBe('STORAGE_CLEARED');
+      file.close();
+      await fileSystem.close();
+      if (name !== 'site') return;
+      await using again = await open(name);
+      expect(again.list('/')).toEqual([]);
+    });
+  }
 });
 await report(results.map(({ title, error }) => ({ title, error: error && String(error) })));

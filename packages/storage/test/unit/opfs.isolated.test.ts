@@ -21,15 +21,25 @@ const bytesOf = (text: string): Uint8Array => new TextEncoder().encode(text);
 afterEach(() => void vi.unstubAllGlobals());
 
 /** Installs the stand-in. Its reads return at most `maxReadBytes`, as reads that fail midway do. */
-function stubBrowser(): { readonly disk: BasicFileSystem; maxReadBytes: number } {
+function stubBrowser() {
   const disk = new MemoryFileSystem();
-  const browser = { disk, maxReadBytes: Number.POSITIVE_INFINITY };
+  const browser = {
+    disk,
+    maxReadBytes: Number.POSITIVE_INFINITY,
+    /** As on a real device, only writes take space, and a larger size does not. */
+    writableBytes: Number.POSITIVE_INFINITY,
+    /** Thrown by the next attempts to open a file. */
+    refusals: [] as DOMException[],
+  };
   const accessHandle = (path: string): object => {
+    if (browser.refusals.length > 0) throw browser.refusals.pop();
     const file = disk.open(path, { mode: 'write' });
     return {
       read: (target: Uint8Array, { at }: { at: number }) =>
         file.read(at, target.subarray(0, browser.maxReadBytes)),
       write(data: Uint8Array, { at }: { at: number }) {
+        browser.writableBytes -= data.length;
+        if (browser.writableBytes < 0) throw new DOMException('no space', 'QuotaExceededError');
         file.write(at, data);
         return data.length;
       },
@@ -138,4 +148,35 @@ it('a page whose storage is blocked gets STORAGE_UNSUPPORTED with the remedy', a
       message: expect.stringContaining('allow the site'),
     });
   }
+});
+
+it("Safari's private browsing is STORAGE_UNSUPPORTED with the remedy", async () => {
+  stubBrowser();
+  const getDirectory = () => Promise.reject(new DOMException('transient reason', 'UnknownError'));
+  Object.assign(navigator, { storage: { getDirectory } });
+  await expect(openOpfsFileSystem({ name: 'private' })).rejects.toMatchObject({
+    code: 'STORAGE_UNSUPPORTED',
+    message: expect.stringContaining('private browsing'),
+  });
+});
+
+it.for(['NoModificationAllowedError', 'InvalidStateError'])(
+  'opening waits for a file that is reported as busy with %s',
+  async (name) => {
+    const browser = stubBrowser();
+    browser.refusals = [1, 2, 3].map(() => new DOMException('busy', name));
+    await using fileSystem = await openOpfsFileSystem({ name: 'busy' });
+    expect([fileSystem.list('/'), browser.refusals]).toEqual([[], []]);
+  },
+);
+
+it('a full device is found by preallocate, which then leaves the size as it was', async () => {
+  const browser = stubBrowser();
+  await using fileSystem = await openOpfsFileSystem({ name: 'device' });
+  put(fileSystem, 'log', bytesOf('0123456789'));
+  const file = fileSystem.open('log', { mode: 'write' });
+  browser.writableBytes = 2 ** 19;
+  const full = expect.objectContaining({ code: 'STORAGE_FULL' });
+  expect(() => file.preallocate(2 ** 20)).toThrow(full);
+  expect(file.size()).toBe(10);
 });

@@ -3,7 +3,8 @@
  *
  * A node holds two Web Locks, which the browser releases when its tab or worker ends: one on its
  * id, so that no two live nodes share it, and one on its address, which its peers wait for to
- * notice its death.
+ * notice its death. A page in the back/forward cache would keep its locks and answer nothing, so a
+ * node keeps its page out of that cache.
  *
  * A `BroadcastChannel` copies a message to every context that has it open, so each pair of nodes
  * has a channel of its own. Only introductions use the *lobby*, which all nodes share:
@@ -19,7 +20,13 @@
  * A node has a channel to only one address per id at a time, so a reloaded tab is reported as down
  * before it is reported as up again.
  */
-import { checkOptions, messageOf } from '@ds/internal';
+import {
+  checkOptions,
+  holdWebLock,
+  messageOf,
+  openSiteSentinel,
+  type ReleaseLock,
+} from '@ds/internal';
 import { TransportError } from '../errors.ts';
 import type { NodeId, Transport } from '../transport.ts';
 import { LOCAL_FIELDS, type LocalTransportOptions, openLocalTransport } from './local-transport.ts';
@@ -58,8 +65,6 @@ interface Peer {
   channel: BroadcastChannel | undefined;
 }
 
-type Release = () => Promise<void>;
-
 export async function tabMedium(endpoint: Endpoint): Promise<Attachment> {
   if (globalThis.navigator?.locks === undefined) {
     throw new TransportError(
@@ -68,9 +73,13 @@ export async function tabMedium(endpoint: Endpoint): Promise<Attachment> {
     );
   }
   const { self, network, timeout } = endpoint;
-  const releaseId = await hold(`@ds/transport id ${JSON.stringify([network, self])}`, {
+  // Before any lock, because the browser also grants locks to a page in its cache.
+  const sentinel = openSiteSentinel({ blocksPageCache: true });
+  const endSentinel = (): Promise<void> => sentinel.then((end) => end());
+  const releaseId = await holdWebLock(`@ds/transport id ${JSON.stringify([network, self])}`, {
     signal: timeout,
   }).catch((error: unknown) => {
+    void endSentinel();
     if (timeout.aborted) throw idInUse(endpoint);
     throw new TransportError(
       'TRANSPORT_UNAVAILABLE',
@@ -80,22 +89,23 @@ export async function tabMedium(endpoint: Endpoint): Promise<Attachment> {
   });
   const address = `@ds/transport node ${crypto.randomUUID()}`;
   // Before any peer learns the address, since a free lock means that its node is dead.
-  const releaseAddress = await hold(address, {}).catch(async (error: unknown) => {
-    await releaseId();
+  const releaseAddress = await holdWebLock(address, {}).catch(async (error: unknown) => {
+    await releaseId!().then(endSentinel);
     throw error;
   });
-  return new TabNode(endpoint, address, () => releaseAddress().then(releaseId));
+  await sentinel;
+  return new TabNode(endpoint, address, () => releaseAddress!().then(releaseId).then(endSentinel));
 }
 
 class TabNode implements Attachment {
   readonly #endpoint: Endpoint;
   readonly #address: Address;
-  readonly #releaseLocks: Release;
+  readonly #releaseLocks: ReleaseLock;
   readonly #lobby: BroadcastChannel;
   readonly #peers = new Map<Address, Peer>();
   readonly #left = new AbortController();
 
-  constructor(endpoint: Endpoint, address: Address, releaseLocks: Release) {
+  constructor(endpoint: Endpoint, address: Address, releaseLocks: ReleaseLock) {
     this.#endpoint = endpoint;
     this.#address = address;
     this.#releaseLocks = releaseLocks;
@@ -162,19 +172,4 @@ class TabNode implements Attachment {
     };
     channel.postMessage(GREETING);
   }
-}
-
-/** Acquires an exclusive Web Lock, and keeps it until the returned function is called. */
-function hold(name: string, options: LockOptions): Promise<Release> {
-  return new Promise((resolve, reject) => {
-    const released: Promise<unknown> = navigator.locks.request(name, options, () => {
-      return new Promise<void>((release) => {
-        resolve(async () => {
-          release();
-          await released;
-        });
-      });
-    });
-    released.catch(reject);
-  });
 }

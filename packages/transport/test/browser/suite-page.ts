@@ -54,6 +54,17 @@ const results = await runSuite((runner) => {
     await Promise.all(nodes.map((node) => node.close()));
   });
 
+  it('a tab that follows a link goes down, with its node in the page or in a worker', async () => {
+    await using node = await openTabTransport({ self: 'staying', network: 'links' });
+    for (const place of ['page', 'worker']) {
+      // Without an opener, or the browser would not cache the page.
+      window.open(`/leaving?${place}`, '_blank', 'noopener');
+      while ([...node.peers()].length === 0) await pause();
+      localStorage.setItem('leave', place);
+      while ([...node.peers()].length > 0) await pause();
+    }
+  });
+
   it("the relay of Node's threads names the transport for web workers", async () => {
     const refusal = await (async () => new ThreadRelay().createPort())().catch(String);
     expect(`${refusal}`.includes('openTabTransport')).toBe(true);

@@ -9,7 +9,11 @@ it.for(BROWSERS)(
   { timeout: 240_000 },
   async (name, context) => {
     context.skip(lacksBrowser(name), `no ${name}`);
-    const entries = { suite: file('suite-page.ts'), echo: file('echo-page.ts') };
+    const entries = {
+      suite: file('suite-page.ts'),
+      echo: file('echo-page.ts'),
+      leaving: file('leaving-page.ts'),
+    };
     const run = await BrowserRun.serve(name, entries);
     context.onTestFinished(() => run.close());
     run.launch('/suite');
