@@ -80,6 +80,7 @@ export { closable } from './concurrency/closable.ts';
 export { CommitQueue } from './concurrency/commit-queue.ts';
 export { DeadlineTimer } from './concurrency/deadline-timer.ts';
 export { eitherSignal } from './concurrency/either-signal.ts';
+export { FailingPeers } from './concurrency/failing-peers.ts';
 export { InFlightMap } from './concurrency/in-flight-map.ts';
 export { KeyedQueue } from './concurrency/keyed-queue.ts';
 export { offAbort, onAbort, orAborted } from './concurrency/on-abort.ts';

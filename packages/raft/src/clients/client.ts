@@ -16,7 +16,6 @@ import { type Clock, recoveringClock } from '@ds/clock';
 import {
   argument,
   arrayOf,
-  backoffMs,
   bytes,
   callable,
   checkOptions,
@@ -56,6 +55,7 @@ import {
   encodeRequest,
 } from './client-protocol.ts';
 import { Failover, type Retry } from './failover.ts';
+import { LeaderTracker } from './leader-tracker.ts';
 import { openClientChannel } from './open-channel.ts';
 import { ProposalBatcher } from './proposal-batcher.ts';
 import {
@@ -165,11 +165,6 @@ const MAX_EXTENDED_TIMEOUT_MS = 60_000;
 /** Longer than an election or another transient outage. */
 const ALERT_AFTER_MS = 10_000;
 
-/** How often a client that has failed over from the leader checks whether it responds again. */
-const LEADER_PROBE_INTERVAL_MS = 1_000;
-/** The longest that a client avoids a leader that answers probes but fails proposals. */
-const MAX_LEADER_BACKOFF_MS = 30_000;
-
 /** Transport errors that guarantee that the request was not sent. */
 const NOT_SENT: ReadonlySet<string> = new Set(['REQUEST_UNREACHABLE', 'REQUEST_SATURATED']);
 
@@ -201,16 +196,10 @@ export class RaftClient implements Disposable {
   readonly #failover: Failover;
   /** The same until `setLeader`, after which queries stay with their server. */
   #queryFailover: Failover;
-  /** From `setLeader`, until that server denies it. */
-  #leader: NodeId | undefined;
-  /** From `setLeader`, even if that server has denied it. */
-  #lastLeader: NodeId | undefined;
-  #leaderProbeDueMs = Number.NEGATIVE_INFINITY;
-  /** Failovers from the leader since it last committed a proposal of this client. */
-  #leaderFailures = 0;
+  readonly #leader: LeaderTracker;
   readonly #pending = new InFlightMap<PendingRequest, PendingRequest>();
   readonly #batcher: ProposalBatcher;
-  readonly #silent = new SilentServers((server) => this.#probe(server));
+  readonly #silent: SilentServers;
   readonly #unsubscribe: Unsubscribe;
   /** Group id from the first response; 0 until then. */
   #group = 0;
@@ -235,6 +224,8 @@ export class RaftClient implements Disposable {
       throw new TypeError("RaftClient: query requires member; pass this process's node as member");
     this.#options = options;
     this.#clock = clock;
+    this.#leader = new LeaderTracker(clock);
+    this.#silent = new SilentServers(clock, (server) => this.#probe(server));
     this.#failover = this.#newFailover(servers);
     this.#queryFailover = this.#failover;
     // Bound, so that callers can pass `{ execute: client.propose }`.
@@ -336,11 +327,8 @@ export class RaftClient implements Disposable {
     }
     this.#failover.prefer(leader);
     if (!servers.includes(leader)) return;
-    const previous = this.#lastLeader;
-    this.#leader = this.#lastLeader = leader;
+    const previous = this.#leader.name(leader);
     if (leader === previous) return;
-    this.#leaderFailures = 0;
-    this.#leaderProbeDueMs = Number.NEGATIVE_INFINITY;
     if (previous !== undefined) this.#queryFailover.skip(previous);
     for (const { server: asked, reject } of this.#pending.values()) {
       // A follower may forward the request of an external client, but never that of a member.
@@ -421,9 +409,8 @@ export class RaftClient implements Disposable {
     }
     this.#alerts.clear('servers');
     this.#alertedCause = undefined;
-    if (this.#leader !== undefined && this.#leader !== this.#failover.server) {
-      this.#probeLeader(this.#leader);
-    }
+    const leader = this.#leader.dueProbe(this.#failover.server);
+    if (leader !== undefined) this.#probeLeader(leader);
     return { response: final as ClientResponse, maybeApplied };
   }
 
@@ -437,14 +424,11 @@ export class RaftClient implements Disposable {
     this.#extendedTimeoutMs = Math.min(timeoutMs, MAX_EXTENDED_TIMEOUT_MS);
   }
 
-  /** A proxy gives no leader hints, so one lost response would otherwise add a permanent hop. */
   #probeLeader(leader: NodeId): void {
-    const nowMs = this.#clock.monotonic();
-    if (nowMs < this.#leaderProbeDueMs) return;
-    this.#leaderProbeDueMs = nowMs + LEADER_PROBE_INTERVAL_MS;
     this.#probe(leader).then(
       ({ group }) => {
-        if (this.#leader === leader && group === this.#group) this.#failover.prefer(leader);
+        if (group === this.#group && this.#leader.probeAnswered(leader))
+          this.#failover.prefer(leader);
       },
       // Proposals stay with the current server, and a later call probes again.
       () => {},
@@ -454,16 +438,6 @@ export class RaftClient implements Disposable {
   #probe(server: NodeId): Promise<Addressed<unknown>> {
     const maxMessageBytes = messageLimit(this.#options.transport);
     return this.#send(server, { kind: 'batch', maxMessageBytes, proposals: [] }, undefined);
-  }
-
-  /** A probe does not show that the leader can commit, so each failed return delays the next. */
-  #backOffFromLeader(): void {
-    const delayMs = backoffMs(
-      this.#leaderFailures++,
-      LEADER_PROBE_INTERVAL_MS,
-      MAX_LEADER_BACKOFF_MS,
-    );
-    this.#leaderProbeDueMs = this.#clock.monotonic() + delayMs;
   }
 
   #classify(response: Outcome, asked: NodeId, failover: Failover): Retry | undefined {
@@ -480,7 +454,7 @@ export class RaftClient implements Disposable {
         failover.skip(asked);
         throw otherGroup(asked);
       case 'not-leader':
-        if (asked === this.#leader) this.#leader = undefined;
+        this.#leader.deny(asked);
         this.#remember(response.leader, asked, failover);
         return { at: 'leader', leader: response.leader };
       case 'omitted':
@@ -490,9 +464,7 @@ export class RaftClient implements Disposable {
         return { at: 'next' };
       case 'uncertain':
         // Concurrent calls fail together, and only the first still finds the leader selected.
-        if (asked === this.#leader && failover === this.#failover && asked === failover.server) {
-          this.#backOffFromLeader();
-        }
+        if (failover === this.#failover && asked === failover.server) this.#leader.failed(asked);
         return { at: 'next' };
     }
   }
@@ -564,7 +536,7 @@ export class RaftClient implements Disposable {
       }
       this.#failure = body.kind === 'overloaded' ? new Overload(server) : undefined;
       const isCommitted = request.kind === 'propose' && body.kind === 'result';
-      if (isCommitted && server === this.#leader) this.#leaderFailures = 0;
+      if (isCommitted) this.#leader.committed(server);
       this.#group ||= group;
       return group > 0 && group !== this.#group ? { kind: 'other-group' } : body;
     } catch (error) {

@@ -8,17 +8,21 @@
  * cannot commit does not starve the others. Cost: nothing until a request times out.
  */
 
+import type { Clock } from '@ds/clock';
+import { FailingPeers } from '@ds/internal';
 import { type NodeId, TransportError } from '@ds/transport';
 import type { Failover } from './failover.ts';
 
 export class SilentServers {
   readonly #probe: (server: NodeId) => Promise<unknown>;
-  /** The servers whose latest probe timed out. */
-  readonly #silent = new Set<NodeId>();
+  /** The servers whose latest probe timed out. Each is skipped until it answers. */
+  readonly #silent: FailingPeers;
   #pendingProbes = 0;
 
   /** @param probe sends a request that a server answers without asking another */
-  constructor(probe: (server: NodeId) => Promise<unknown>) {
+  constructor(clock: Clock, probe: (server: NodeId) => Promise<unknown>) {
+    // A probe is cheap, and follows only a failed attempt, so none has to wait.
+    this.#silent = new FailingPeers(clock, { minAvoidedMs: 0, maxAvoidedMs: 0 });
     this.#probe = probe;
   }
 
@@ -26,12 +30,12 @@ export class SilentServers {
   attemptFailed(failure: unknown, servers: readonly NodeId[]): void {
     if (this.#pendingProbes > 0 || servers.length < 3) return;
     for (const server of servers) {
-      if (!isTimeout(failure) && !this.#silent.has(server)) continue;
+      if (!isTimeout(failure) && !this.#silent.isFailing(server)) continue;
       this.#pendingProbes += 1;
       const settle = (outcome: unknown): void => {
         this.#pendingProbes -= 1;
-        if (isTimeout(outcome)) this.#silent.add(server);
-        else this.#silent.delete(server);
+        if (isTimeout(outcome)) this.#silent.failed(server);
+        else this.#silent.recovered(server);
       };
       this.#probe(server).then(settle, settle);
     }
@@ -39,14 +43,14 @@ export class SilentServers {
 
   /** Call it when `server` has answered, connected or disconnected. */
   forget(server: NodeId): void {
-    if (this.#silent.size > 0) this.#silent.delete(server);
+    this.#silent.recovered(server);
   }
 
   /** Moves `failover` to its next server that is not silent, if there is one. */
   skipSilent(failover: Failover): void {
-    if (this.#silent.size === 0) return;
-    if (failover.servers.every((server) => this.#silent.has(server))) return;
-    while (this.#silent.has(failover.server)) failover.skip(failover.server);
+    if (!this.#silent.isFailing(failover.server)) return;
+    if (failover.servers.every((server) => this.#silent.isFailing(server))) return;
+    while (this.#silent.isFailing(failover.server)) failover.skip(failover.server);
   }
 }
 
