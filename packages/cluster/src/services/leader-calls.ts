@@ -5,7 +5,7 @@
  * This is the only code for them that every member loads. The rest is imported at the first call.
  */
 import { type Clock, deadline, sleep } from '@ds/clock';
-import { backoffMs } from '@ds/internal';
+import { FailingPeers } from '@ds/internal';
 import { RaftError, type RaftNode } from '@ds/raft';
 import { Requests, type Transport, TransportError } from '@ds/transport';
 import { ClusterError } from '../errors.ts';
@@ -110,15 +110,10 @@ export function connectToLeader(
   const requests = openRequests(ports);
   const { clock } = ports;
   /** The members whose last request timed out. Their links may be silent, so they are asked last. */
-  const avoided = new Map<string, { readonly timeouts: number; readonly untilMs: number }>();
-  const avoidedForMs = (member: string): number =>
-    avoided.has(member) ? Math.max(0, avoided.get(member)!.untilMs - clock.monotonic()) : 0;
-  const avoid = (member: string): void => {
-    // Requests that were in flight together count once.
-    const timeouts = (avoided.get(member)?.timeouts ?? 0) + Number(avoidedForMs(member) === 0);
-    const untilMs = clock.monotonic() + backoffMs(timeouts - 1, MIN_AVOIDED_MS, MAX_AVOIDED_MS);
-    avoided.set(member, { timeouts, untilMs });
-  };
+  const failing = new FailingPeers(clock, {
+    minAvoidedMs: MIN_AVOIDED_MS,
+    maxAvoidedMs: MAX_AVOIDED_MS,
+  });
   return {
     ask(call, timeoutMs, signal) {
       let attempts = 0;
@@ -126,15 +121,15 @@ export function connectToLeader(
         if (refusal?.()) throw refusal();
         const peers = [...ports.transport.peers()];
         const connected = servers().filter((member) => peers.includes(member));
-        if (avoided.size > 0) connected.sort((a, b) => avoidedForMs(a) - avoidedForMs(b));
+        connected.sort((a, b) => failing.avoidedForMs(a) - failing.avoidedForMs(b));
         const member = connected[attempts++ % connected.length];
         if (member === undefined) throw new RaftError('RAFT_NOT_LEADER', 'no member is connected');
         try {
           const answer = await requests.request(member, call, { timeoutMs, signal: limit });
-          avoided.delete(member);
+          failing.recovered(member);
           return answer;
         } catch (error) {
-          if (limit.aborted && !signal?.aborted) avoid(member);
+          if (limit.aborted && !signal?.aborted) failing.failed(member);
           throw error;
         }
       });

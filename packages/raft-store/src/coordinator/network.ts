@@ -1,6 +1,6 @@
 /** Carries requests to the replicas of one store: by a function call if one is local, else in frames. */
 import type { Clock } from '@ds/clock';
-import { backoffMs, pooledCopy } from '@ds/internal';
+import { FailingPeers, pooledCopy } from '@ds/internal';
 import { CallChannel, type CallChannelOptions, type CallFailure } from '@ds/internal/calls';
 import { type Transport, zeroCopy } from '@ds/transport';
 import { utf8 } from '../format/codec.ts';
@@ -99,7 +99,7 @@ export class Network {
    * reports such a link as up, for a while if it is silent, and again and again if it drops only
    * large packets.
    */
-  readonly #avoided = new Map<string, { readonly timeouts: number; readonly untilMs: number }>();
+  readonly #failing: FailingPeers;
   /** The members that have yet to answer the probes of `#probedMs`. */
   readonly #unanswered = new Set<string>();
   #probedMs = Number.NEGATIVE_INFINITY;
@@ -110,6 +110,10 @@ export class Network {
     this.self = transport.self;
     this.directory = directory;
     this.#clock = clock;
+    this.#failing = new FailingPeers(clock, {
+      minAvoidedMs: MIN_AVOIDED_MS,
+      maxAvoidedMs: MAX_AVOIDED_MS,
+    });
     this.#refusal = endpoint.refusal;
     this.causeOfDenial = endpoint.causeOfDenial;
     this.#isMember = serve !== undefined;
@@ -154,7 +158,8 @@ export class Network {
       const reply = this.#isMember ? pooledCopy(result[3]) : result[3];
       return { status: result[1], leader: result[2], body: reply };
     } catch (error) {
-      if (!this.#isMember && this.#clock.monotonic() >= deadline) this.#avoid(relay ?? member);
+      if (!this.#isMember && this.#clock.monotonic() >= deadline)
+        this.#failing.failed(relay ?? member);
       this.#leave(shard, relay);
       const { code, message, wasSent = true } = error as CallFailure;
       const isFinal = code === 'TRANSPORT_MESSAGE_TOO_LARGE';
@@ -186,21 +191,8 @@ export class Network {
   }
 
   #isUsable(member: string): boolean {
-    if (!this.#connected.has(member)) return false;
-    if (this.#avoided.size + this.#unanswered.size === 0) return true;
-    const nowMs = this.#clock.monotonic();
-    if (this.#unanswered.has(member) && nowMs - this.#probedMs >= PROBE_MS) return false;
-    return (this.#avoided.get(member)?.untilMs ?? nowMs) <= nowMs;
-  }
-
-  #avoid(member: string): void {
-    const nowMs = this.#clock.monotonic();
-    const last = this.#avoided.get(member);
-    // Requests that were in flight together count once.
-    if (last && nowMs < last.untilMs) return;
-    const timeouts = last && nowMs - last.untilMs < MAX_AVOIDED_MS ? last.timeouts + 1 : 1;
-    const untilMs = nowMs + backoffMs(timeouts - 1, MIN_AVOIDED_MS, MAX_AVOIDED_MS);
-    this.#avoided.set(member, { timeouts, untilMs });
+    if (!this.#connected.has(member) || this.#failing.isAvoided(member)) return false;
+    return !this.#unanswered.has(member) || this.#clock.monotonic() - this.#probedMs < PROBE_MS;
   }
 
   #relayOf(shard: number): string | undefined {

@@ -135,7 +135,14 @@ export class ReadBatcher implements Sender {
       const isWeak = level === 'stale' || level === 'session';
       const nearby = isWeak ? await this.#link.requestNearby('read', body) : undefined;
       const input = new Decoder(
-        nearby ?? (await this.#link.request('read', body, deadlineMs, level !== 'leader')),
+        nearby ??
+          (await this.#link.request(
+            'read',
+            body,
+            deadlineMs,
+            level !== 'leader',
+            level === 'stale',
+          )),
       );
       const progress = readProgress(input);
       const nowMs = input.integer();

@@ -1,9 +1,9 @@
 /** Finds the replica that can answer for one shard, and repeats requests that are safe to repeat. */
 import { type Clock, sleep } from '@ds/clock';
-import { backoffMs, jitterMs } from '@ds/internal';
+import { backoffMs, FailingPeers, jitterMs } from '@ds/internal';
 import { KvError } from '@ds/kv';
 import { textOf, utf8 } from '../format/codec.ts';
-import { type Reply, type RequestKind, readDenial } from '../format/messages.ts';
+import { FRESHNESS, type Reply, type RequestKind, readDenial } from '../format/messages.ts';
 import type { Network } from './network.ts';
 import { PendingAttempts } from './pending-attempts.ts';
 
@@ -27,17 +27,27 @@ export class PermissionDenied extends KvError {}
 /** How long a call waits for its shard, through failovers. */
 export const TIMEOUT_MS = 15_000;
 const MAX_BACKOFF_MS = 200;
+/** The waits before the probes of a follower that has failed a read. */
+const FOLLOWER_PROBES = { minAvoidedMs: 1_000, maxAvoidedMs: 8_000 };
+/** The body of a `'describe'` request that waits until the replica has caught up, as a read does. */
+const CONFIRMED = Uint8Array.of(FRESHNESS.indexOf('confirmed'));
 
 export class ShardLink {
   readonly shard: number;
   readonly #parts: LinkParts;
   readonly #attempts: PendingAttempts;
+  /**
+   * The followers, local or nearby, that have failed a read. One with a hung disk stays connected,
+   * and would make every read wait for its timeout. So reads go to the leader until it passes a probe.
+   */
+  readonly #followers: FailingPeers;
   /** The member that gets the next request, unless the local replica knows the leader. */
   #target: string | undefined;
 
   constructor(parts: LinkParts, shard: number) {
     this.shard = shard;
     this.#parts = parts;
+    this.#followers = new FailingPeers(parts.clock, FOLLOWER_PROBES);
     this.#attempts = new PendingAttempts(parts.network, parts.clock, shard, (leader) => {
       if (leader !== parts.network.self) this.#target = leader;
     });
@@ -69,8 +79,7 @@ export class ShardLink {
     }
     const reply = await this.#attempts.send(member, kind, body, isRelayed);
     const hint = reply.leader === network.self ? null : reply.leader;
-    const hasFailed = reply.status === 'redirect' || reply.status === 'uncertain';
-    if (!hasFailed) this.#target = hint ?? member;
+    if (!hasFailed(reply)) this.#target = hint ?? member;
     else if (hint !== null && hint !== member) this.#target = hint;
     else if (this.#target === member) this.#target = this.#serverAfter(member);
     return reply;
@@ -79,17 +88,21 @@ export class ShardLink {
   /**
    * Repeats a request until it succeeds, is refused for good, or `deadlineMs` passes. Use it only
    * for requests that append nothing to the log, because those are safe to repeat.
+   * @param mayBeStale whether a local follower can answer even if it is stuck
    */
   async request(
     kind: RequestKind,
     body: Uint8Array,
     deadlineMs: number,
     mayStayLocal = false,
+    mayBeStale = false,
   ): Promise<Uint8Array> {
     for (let round = 0; ; round += 1) {
       this.#parts.closed.throwIfAborted();
       // After a failure of the local replica, every other attempt goes to another one.
-      const reply = await this.attempt(kind, body, mayStayLocal && round % 2 === 0);
+      const staysLocal = mayStayLocal && round % 2 === 0 && (mayBeStale || !this.#avoidsLocal());
+      const reply = await this.attempt(kind, body, staysLocal);
+      if (staysLocal && hasFailed(reply)) this.#noteLocalFailure();
       if (reply.status === 'ok') return reply.body;
       if (reply.status === 'denied') throw this.errorOf(reply);
       const isFinal = reply.status === 'rejected' || reply.status === 'invalid-bookmark';
@@ -107,7 +120,12 @@ export class ShardLink {
     const { directory } = network;
     const member = directory.local(this.shard) ? undefined : directory.nearby?.(this.shard);
     if (member === undefined || closed.aborted) return undefined;
+    if (this.#followers.isFailing(member)) {
+      this.#probe(member, () => network.send(member, this.shard, 'describe', CONFIRMED, false));
+      return undefined;
+    }
     const reply = await this.#attempts.send(member, kind, body, false);
+    if (hasFailed(reply)) this.#followers.failed(member);
     return reply.status === 'ok' ? reply.body : undefined;
   }
 
@@ -151,9 +169,33 @@ export class ShardLink {
     return `shard ${this.shard} of store '${this.#parts.name}'`;
   }
 
+  #noteLocalFailure(): void {
+    const { directory, self } = this.#parts.network;
+    if (directory.local(this.shard)) this.#followers.failed(self);
+  }
+
+  #avoidsLocal(): boolean {
+    const { directory, self } = this.#parts.network;
+    if (!this.#followers.isFailing(self)) return false;
+    const local = directory.local(this.shard);
+    // Without a leader this member may be cut off, and then only its own replica can answer.
+    if (local?.leader === undefined) return false;
+    this.#probe(self, () => local.handle('describe', CONFIRMED, true));
+    return true;
+  }
+
+  #probe(follower: string, ask: () => Promise<Reply>): void {
+    this.#followers.probe(follower, async () => !hasFailed(await ask()));
+  }
+
   #serverAfter(member: string | undefined): string | undefined {
     const { directory, self } = this.#parts.network;
     const servers = directory.servers(this.shard).filter((server) => server !== self);
     return servers[(servers.indexOf(member ?? '') + 1) % servers.length];
   }
+}
+
+/** Whether the replica could not serve the request, so that another one might. */
+function hasFailed({ status }: Reply): boolean {
+  return status === 'redirect' || status === 'uncertain';
 }

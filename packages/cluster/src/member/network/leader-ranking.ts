@@ -9,12 +9,14 @@ export interface Fitness {
   readonly hasWrongClock: boolean;
   /** Whether its event loop keeps being blocked, or its disk has recently made it give up leadership. */
   readonly isStalling: boolean;
+  /** Whether its links lose messages. Set only for this member; another one counts as stalling. */
+  readonly isLossy: boolean;
   readonly isInLeaderZone: boolean;
 }
 
-/** Lower is better. A wrong clock outweighs stalls, and those outweigh the zone. */
-function rankOf({ hasWrongClock, isStalling, isInLeaderZone }: Fitness): number {
-  return 4 * Number(hasWrongClock) + 2 * Number(isStalling) + Number(!isInLeaderZone);
+/** Lower is better. A wrong clock outweighs stalls and losses, and those outweigh the zone. */
+function rankOf({ hasWrongClock, isStalling, isLossy, isInLeaderZone }: Fitness): number {
+  return 4 * Number(hasWrongClock) + 2 * Number(isStalling || isLossy) + Number(!isInLeaderZone);
 }
 
 /** The first of the best `candidates`. */
@@ -31,6 +33,7 @@ export function fittest(
  * equal ones, so it settles.
  *
  * Its own stalls do not make a leader hand over: a stall that matters causes an election anyway.
+ * Its lossy links do, because they cause none.
  */
 export function betterLeader(
   leader: string,

@@ -34,7 +34,10 @@ export interface Report {
   readonly wallMs: number;
   readonly hasWrongClock: boolean;
   readonly isStalling: boolean;
-  /** See slow-disk.ts. An older member omits it. */
+  /**
+   * Whether it should not be handed leadership; see slow-disk.ts. Lossy links set it too, so that
+   * members of 0.7.0 respect them. An older member omits it.
+   */
   readonly hasSlowDisk?: boolean;
   readonly isInLeaderZone: boolean;
   /** The election timeout on which its lease reads rely, or null without them. */

@@ -13,6 +13,7 @@ import { isCompatible, RELEASE } from '../../releases/features.ts';
 import { AgreedClock } from './agreed-clock.ts';
 import { betterLeader, type Fitness, transferIntervalMs } from './leader-ranking.ts';
 import type { Report } from './link-messages.ts';
+import { LossyLinks } from './lossy-links.ts';
 import { brokenLink, cutOff, mixedLeaseReads, stalling, wrongClock } from './problem-messages.ts';
 import { Relay } from './relaying-transport.ts';
 import { SlowDisk } from './slow-disk.ts';
@@ -33,6 +34,8 @@ const INTERVAL_MS = 500;
 const SILENT_MS = 750;
 /** Within this many intervals, every other member has had a pong with this one's news. */
 const TICKS_TO_SPREAD = 2;
+/** The same, over links that lose half of the pings or their pongs. */
+const LOSSY_TICKS_TO_SPREAD = 5;
 /** How long the problems in a report are listed. */
 const REPORT_LIFETIME_MS = 3_000;
 /** A member keeps stalling if it has stalled twice within this time. */
@@ -60,6 +63,7 @@ export class PeerMonitor {
   watches = 0;
   readonly #options: PeerMonitorOptions;
   readonly #relay: Relay;
+  readonly #lossyLinks: LossyLinks;
   readonly #reports = new Map<string, Report & { readonly receivedMs: number }>();
   /** By subject: since when a problem has lasted, or Infinity once it has raised its alert. */
   #problemsSinceMs = new Map<string, number>();
@@ -79,13 +83,15 @@ export class PeerMonitor {
     const { transport, clock } = options;
     this.#options = options;
     this.direct = transport;
-    this.slowDisk = new SlowDisk(clock);
+    this.slowDisk = new SlowDisk(transport.self, clock);
+    this.#lossyLinks = new LossyLinks(transport.self, clock);
     this.agreedClock = new AgreedClock(clock, transport.self);
     this.#relay = new Relay({
       transport,
       clock,
       report: () => this.#ownReport(),
       onReport: (member, report, sentMs) => this.#onReport(member, report, sentMs),
+      onAnswer: (member, sentMs) => this.#lossyLinks.answered(member, sentMs),
     });
     this.transport = this.#relay.transport;
   }
@@ -114,6 +120,7 @@ export class PeerMonitor {
         report?.isStalling === true ||
         report?.hasSlowDisk === true ||
         this.#silentMs(member) >= SILENT_MS,
+      isLossy: member === this.direct.self && this.#lossyLinks.rounds > LOSSY_TICKS_TO_SPREAD,
       isInLeaderZone: report?.isInLeaderZone === true,
     };
   };
@@ -157,7 +164,7 @@ export class PeerMonitor {
       wallMs: clock.now(),
       hasWrongClock: this.agreedClock.outliers().has(this.direct.self),
       isStalling: laterMs !== undefined && clock.monotonic() - earlierMs! < STALL_WINDOW_MS,
-      hasSlowDisk: this.slowDisk.isAvoided,
+      hasSlowDisk: this.slowDisk.isAvoided || this.#lossyLinks.rounds > 0,
       isInLeaderZone,
       readLeaseMs: leaseReads ? electionTimeoutMs : null,
       relayed: this.#relay.relayed,
@@ -188,6 +195,8 @@ export class PeerMonitor {
   #tick(node: RaftNode): void {
     const { clock, members } = this.#options;
     const nowMs = clock.monotonic();
+    // A stall that has been noted already has reset the due time.
+    const isLate = Math.abs(nowMs - this.#tickDueMs) >= INTERVAL_MS / 5;
     this.#noteStall();
     this.#tickDueMs = nowMs + INTERVAL_MS;
     this.#timer = clock.setTimer(INTERVAL_MS, () => this.#tick(node));
@@ -200,6 +209,7 @@ export class PeerMonitor {
     this.agreedClock.compare(this.#members);
     const isWrong = this.agreedClock.outliers().has(status.self);
     this.#wrongTicks = isWrong ? this.#wrongTicks + 1 : 0;
+    this.#lossyLinks.nextRound(status.configuration.voters, isLate);
     this.#relay.probe(this.#members);
     this.#alert(nowMs);
     // A new leader skips one tick, whose pings tell it why its predecessor has handed over.

@@ -44,6 +44,8 @@ export interface RelayOptions {
   readonly report: () => Report;
   /** Returns whether this member may talk to the sender. */
   readonly onReport: (member: string, report: Report, sentMs: number) => boolean;
+  /** Called for each pong that arrives over the path in use. */
+  readonly onAnswer?: (member: string, sentMs: number) => void;
 }
 
 /** Keeps the pings for a member that is down few, also in a large cluster. */
@@ -243,6 +245,7 @@ export class Relay {
     // A late pong may answer the previous process of this member, or outlive its connection.
     const isCurrent = sentMs <= clock.monotonic() && this.#connected.has(path[0] ?? member);
     if (paths === undefined || !isCurrent || !onReport(member, probe[2], sentMs)) return;
+    if (paths.current && isSame(path, paths.current)) this.#options.onAnswer?.(member, sentMs);
     paths.answered(path, sentMs);
     this.#choose(member);
   }

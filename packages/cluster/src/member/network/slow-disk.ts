@@ -5,7 +5,7 @@
  * as they share the disk.
  */
 import type { Clock } from '@ds/clock';
-import { backoffMs } from '@ds/internal';
+import { FailingPeers } from '@ds/internal';
 import type { RaftNode } from '@ds/raft';
 
 const MIN_AVOIDED_MS = 30_000;
@@ -14,32 +14,28 @@ const MAX_AVOIDED_MS = 600_000;
 const RECOVERED_MS = 60_000;
 
 export class SlowDisk {
-  readonly #clock: Clock;
-  #failures = 0;
-  #avoidedUntilMs = Number.NEGATIVE_INFINITY;
+  readonly #self: string;
+  readonly #failing: FailingPeers;
 
-  constructor(clock: Clock) {
-    this.#clock = clock;
+  constructor(self: string, clock: Clock) {
+    this.#self = self;
+    this.#failing = new FailingPeers(clock, {
+      minAvoidedMs: MIN_AVOIDED_MS,
+      maxAvoidedMs: MAX_AVOIDED_MS,
+      forgetAfterMs: RECOVERED_MS,
+    });
   }
 
   get isAvoided(): boolean {
-    return this.#clock.monotonic() < this.#avoidedUntilMs;
+    return this.#failing.isAvoided(this.#self);
   }
 
   /** The subscription lasts as long as the node. */
   watch(node: RaftNode): void {
     let known = 0;
     node.onChange(({ slowDiskTransfers = 0 }) => {
-      if (slowDiskTransfers > known) this.#noteFailure();
+      if (slowDiskTransfers > known) this.#failing.failed(this.#self);
       known = slowDiskTransfers;
     });
-  }
-
-  #noteFailure(): void {
-    const nowMs = this.#clock.monotonic();
-    // The groups that hand over together count once.
-    if (this.isAvoided) return;
-    this.#failures = nowMs - this.#avoidedUntilMs < RECOVERED_MS ? this.#failures + 1 : 1;
-    this.#avoidedUntilMs = nowMs + backoffMs(this.#failures - 1, MIN_AVOIDED_MS, MAX_AVOIDED_MS);
   }
 }

@@ -127,7 +127,11 @@ export class PreferredLeader {
       if (!shard.isPinned) return fitness;
       // An operator's choice outweighs the zone, and for a moment also the member's stalls.
       const isUrged = member === preferred && parts.agreedClock.now() < (shard.urgedUntilMs ?? 0);
-      return { ...fitness, isInLeaderZone: true, isStalling: fitness.isStalling && !isUrged };
+      return {
+        ...fitness,
+        isInLeaderZone: true,
+        ...(isUrged && { isStalling: false, isLossy: false }),
+      };
     };
     const others = shard.members.filter((member) => member !== self);
     // Most ticks end here, without asking for the progress of the followers.
