@@ -18,8 +18,10 @@ permissions:
   contents: read
 
 env:
-  # With CI=true, a test fails without its data set, and those are not in the repository.
-  CI: "false"
+  # A test fails without its browser or server, instead of being skipped.
+  CI: "true"
+  # The data sets are not in the repository, so only the tests that read one are skipped.
+  DS_DATA: none
 
 jobs:
   quick:
@@ -45,7 +47,8 @@ jobs:
         with:
           node-version: latest
       - run: npm test -- gateway
-      - run: npx vitest run packages/gateway
+      # The full suite has the tests that need nginx and Chromium.
+      - run: npx vitest run packages/gateway --exclude '**/nginx.slow.test.ts'
 
   # A newcomer's first commands, and the tests of the code that differs between systems.
   systems:
@@ -80,7 +83,8 @@ jobs:
     # .ci/run installs Debian's servers and browser, as root.
     container:
       image: node:20-bookworm
-      options: --init
+      # The tests of locks and of network faults create namespaces.
+      options: --init --privileged
     steps:
       - uses: actions/checkout@v6
         with:

@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { parse as parseDocs } from '../commands/docs.mjs';
 import { passed as plantedPassed } from '../commands/planted.mjs';
 import { passed as soakPassed } from '../commands/soak.mjs';
@@ -52,6 +52,16 @@ describe('the final count', () => {
 
   it('counts a skipped test as a failure with CI=true', () => {
     expect(count(true, [file('passed', ['skipped'])], true)).toBe('0 passed, 1 failed');
+  });
+
+  it('lets only the tests of outside data skip with CI=true, and only with DS_DATA=none', () => {
+    onTestFinished(() => void vi.unstubAllEnvs());
+    const skipped = file('passed', ['skipped']);
+    const files = [skipped, { ...skipped, name: 'packages/raft/test/known/quorum.test.ts' }];
+    vi.stubEnv('DS_DATA', 'none');
+    expect(count(true, files, true)).toBe('0 passed, 1 failed, 1 skipped');
+    vi.stubEnv('DS_DATA', 'data');
+    expect(count(true, files, true)).toBe('0 passed, 2 failed');
   });
 
   it('counts a file that did not load, and an error outside every test', () => {

@@ -2,6 +2,7 @@
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
+import { lacksData } from './data-tests.mjs';
 
 const MAX_CAUSE_LINES = 3;
 const MAX_CAUSE_COLUMNS = 300;
@@ -51,7 +52,7 @@ export function writeReport(dir, tier, report) {
  * A task without a report (lint, build) counts as one check. A vitest task counts each test, plus
  * one failure for a file that did not load or an error outside every test.
  * @param {TaskResult[]} tasks
- * @param {boolean} isCi whether skipped tests count as failures
+ * @param {boolean} isCi whether skipped tests count as failures, unless they lack their data set
  * @returns {Totals}
  */
 export function countResults(tasks, isCi) {
@@ -66,7 +67,8 @@ export function countResults(tasks, isCi) {
         if (test.status === 'passed') totals.passed += 1;
         else if (test.status === 'failed')
           totals.failed.push(withCause(title, test.failureMessages?.[0]));
-        else if (isCi) totals.failed.push(`${title} (skipped, which CI=true does not allow)`);
+        else if (isCi && !lacksData(name))
+          totals.failed.push(`${title} (skipped, which CI=true does not allow)`);
         else totals.skipped.push(title);
       }
       const hasFailedTest = assertionResults.some((test) => test.status === 'failed');

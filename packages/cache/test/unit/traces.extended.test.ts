@@ -4,13 +4,14 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { gunzipSync } from 'node:zlib';
+import { isDataRequired } from '@ds/internal/outside-data';
 import { describe, expect, it } from 'vitest';
 import { countHits } from '../../src/simulate.ts';
 import { naiveHits } from './naive.ts';
 
 const ROOT = fileURLToPath(new URL('../../../..', import.meta.url));
 const FOLDER = join(resolve(ROOT, process.env.DS_DATA ?? '../shared/data'), 'cache-traces');
-const present = existsSync(FOLDER) || process.env.CI === 'true';
+const present = existsSync(FOLDER) || isDataRequired;
 
 /** Hit rates in per cent that other simulators found: OPT, LRU, ARC, S3-FIFO, W-TinyLFU of 1%. */
 const KNOWN = [

@@ -1,6 +1,7 @@
 /** Reads the reference vectors for clocks from a Markdown file with embedded JSON blocks. */
 import { existsSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
+import { isDataRequired } from '@ds/internal/outside-data';
 
 const root = fileURLToPath(new URL('../../../../', import.meta.url));
 const file = `${process.env.DS_DATA ?? `${root}../shared/data`}/clocks/README.md`;
@@ -9,7 +10,7 @@ const file = `${process.env.DS_DATA ?? `${root}../shared/data`}/clocks/README.md
 export const present: boolean = existsSync(file);
 
 /** Whether the tests that need the file are skipped. */
-export const leftOut: boolean = !present && process.env.CI !== 'true';
+export const leftOut: boolean = !present && !isDataRequired;
 
 /** The text from a heading up to the next one of any level. */
 export function section(heading: string): string {

@@ -1,5 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
+import { isDataRequired } from '@ds/internal/outside-data';
 import fc from 'fast-check';
 import { type as reference } from 'ot-text-unicode';
 import { describe, expect, it } from 'vitest';
@@ -9,7 +10,7 @@ const { apply, compose, normalize, transform, transformPosition } = textType;
 const root = fileURLToPath(new URL('../../../../', import.meta.url));
 const vectors = `${process.env.DS_DATA ?? `${root}../shared/data`}/ot-text/transforms.json`;
 
-it.skipIf(!existsSync(vectors) && process.env.CI !== 'true')(
+it.skipIf(!existsSync(vectors) && !isDataRequired)(
   'the transformation vectors of ot-text-unicode hold',
   () => {
     type Vector = Record<'op' | 'other' | 'result', TextOperation> & { side: 'left' | 'right' };

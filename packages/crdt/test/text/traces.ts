@@ -2,12 +2,13 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { gunzipSync } from 'node:zlib';
+import { isDataRequired } from '@ds/internal/outside-data';
 
 const root = fileURLToPath(new URL('../../../../', import.meta.url));
 const folder = `${process.env.DS_DATA ?? `${root}../shared/data`}/editing-traces`;
 
 /** Without the traces these tests are skipped, and fail in CI. */
-export const present: boolean = existsSync(folder) || process.env.CI === 'true';
+export const present: boolean = existsSync(folder) || isDataRequired;
 
 export type Patch = readonly [position: number, deleted: number, inserted: string];
 

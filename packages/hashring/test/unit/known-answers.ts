@@ -4,6 +4,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { gunzipSync } from 'node:zlib';
+import { isDataRequired } from '@ds/internal/outside-data';
 import { it } from 'vitest';
 
 const FOLDER =
@@ -11,7 +12,7 @@ const FOLDER =
 
 export function knownAnswers(file: string, check: (text: string) => void): void {
   const path = `${FOLDER}/hashing/${file}`;
-  it.runIf(existsSync(path) || process.env.CI === 'true')(`each row of ${file}`, () => {
+  it.runIf(existsSync(path) || isDataRequired)(`each row of ${file}`, () => {
     const bytes = readFileSync(path);
     check((file.endsWith('.gz') ? gunzipSync(bytes) : bytes).toString());
   });

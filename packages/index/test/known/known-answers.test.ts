@@ -1,6 +1,7 @@
 /** Known answers from public sources, under `DS_DATA`. Each folder there names its source. */
 import { existsSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
+import { isDataRequired } from '@ds/internal/outside-data';
 import { MemoryStore } from '@ds/storage/memory';
 import { describe, expect, it } from 'vitest';
 import { BitmapScope, encodeBitmap, loadRoaring } from '../../src/bitmap/bitmaps.ts';
@@ -17,8 +18,7 @@ import { geohash, geohashBox, geohashNeighbors } from '../../src/places.ts';
 const DATA =
   process.env.DS_DATA ?? fileURLToPath(new URL('../../../../../shared/data', import.meta.url));
 const isAbsent = !existsSync(`${DATA}/parquet`);
-if (isAbsent && process.env.CI === 'true')
-  throw new Error(`${DATA}/parquet does not exist: set DS_DATA`);
+if (isAbsent && isDataRequired) throw new Error(`${DATA}/parquet does not exist: set DS_DATA`);
 const read = (path: string): Buffer => readFileSync(`${DATA}/${path}`);
 
 describe.skipIf(isAbsent)('known answers', () => {

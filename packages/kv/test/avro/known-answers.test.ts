@@ -1,6 +1,7 @@
 /** The test data of Apache Avro, from the directory that `DS_DATA` names. */
 import { existsSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
+import { isDataRequired } from '@ds/internal/outside-data';
 import { MemoryStore } from '@ds/storage/memory';
 import { describe, expect, it } from 'vitest';
 import {
@@ -14,7 +15,7 @@ import { openKv } from '../../src/index.ts';
 
 const DATA =
   process.env.DS_DATA ?? fileURLToPath(new URL('../../../../../shared/data', import.meta.url));
-const isSkipped = !existsSync(`${DATA}/streams/avro`) && process.env.CI !== 'true';
+const isSkipped = !existsSync(`${DATA}/streams/avro`) && !isDataRequired;
 
 const cases = <Case>(name: string): Case[] =>
   JSON.parse(readFileSync(`${DATA}/streams/avro/${name}.json`, 'utf8'));

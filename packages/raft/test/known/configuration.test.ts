@@ -1,4 +1,6 @@
 /** Runs etcd/raft's joint consensus scripts and expects the same configurations and rejections. */
+
+import { isDataRequired } from '@ds/internal/outside-data';
 import { describe, expect, it } from 'vitest';
 import { type ChangeRefusal, RaftError } from '../../src/errors.ts';
 import {
@@ -76,13 +78,10 @@ function run(file: string): void {
   }
 }
 
-describe.skipIf(!present && process.env.CI !== 'true')(
-  'membership changes agree with etcd-raft',
-  () => {
-    it('has its 58 commands', () => {
-      expect(scriptsIn('confchange').flatMap(readScript)).toHaveLength(58);
-    });
+describe.skipIf(!present && !isDataRequired)('membership changes agree with etcd-raft', () => {
+  it('has its 58 commands', () => {
+    expect(scriptsIn('confchange').flatMap(readScript)).toHaveLength(58);
+  });
 
-    it.each(scriptsIn('confchange'))('%s', run);
-  },
-);
+  it.each(scriptsIn('confchange'))('%s', run);
+});

@@ -1,4 +1,6 @@
 /** Runs etcd/raft's quorum scripts and expects the same commit indexes and vote results. */
+
+import { isDataRequired } from '@ds/internal/outside-data';
 import { describe, expect, it } from 'vitest';
 import { quorumIndex, quorumVote, type VoterSets } from '../../src/members/quorum.ts';
 import { type Command, present, readScript, scriptsIn, trimmed } from './scripts.ts';
@@ -45,7 +47,7 @@ function drawing(ids: readonly string[], known: ReadonlyMap<string, number>): st
   return [`${' '.repeat(ids.length)}    idx`, ...lines];
 }
 
-describe.skipIf(!present && process.env.CI !== 'true')('majorities agree with etcd-raft', () => {
+describe.skipIf(!present && !isDataRequired)('majorities agree with etcd-raft', () => {
   it('has its 127 commands', () => {
     expect(scriptsIn('quorum').flatMap(readScript)).toHaveLength(127);
   });

@@ -1,5 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
+import { isDataRequired } from '@ds/internal/outside-data';
 import { checkTransactions, type RecordedTransaction, type TransactionLevel } from '@ds/sim';
 import { describe, expect, it } from 'vitest';
 import { parse } from './transaction-notation.ts';
@@ -24,7 +25,7 @@ const holding = (history: RecordedTransaction[], levels: Record<string, Transact
 const expected = (holds: string[], levels: object) =>
   Object.fromEntries(Object.keys(levels).map((name) => [name, holds.includes(name)]));
 
-describe.skipIf(!existsSync(file) && process.env.CI !== 'true')('the recorded verdicts', () => {
+describe.skipIf(!existsSync(file) && !isDataRequired)('the recorded verdicts', () => {
   const known = (): Known => JSON.parse(readFileSync(file, 'utf8'));
 
   it('hold for list-append histories', () => {

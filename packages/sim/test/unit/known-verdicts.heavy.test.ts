@@ -1,3 +1,4 @@
+import { isDataRequired } from '@ds/internal/outside-data';
 import { checkLinearizability, keyValueModel, registerModel } from '@ds/sim';
 import { describe, expect, it } from 'vitest';
 import {
@@ -8,11 +9,10 @@ import {
   verdicts,
 } from './known-histories.ts';
 
-const required = process.env.CI === 'true';
 const model = keyValueModel({ absent: '' });
 const word = (linearizable: boolean | undefined) => (linearizable ? 'linearizable' : 'violated');
 
-describe.skipIf(!present && !required)('on histories with known verdicts the checker', () => {
+describe.skipIf(!present && !isDataRequired)('on histories with known verdicts the checker', () => {
   it('finds all of them', () => {
     expect(Object.keys(verdicts).sort()).toEqual([...filesIn('jepsen'), ...filesIn('kv')].sort());
     expect(Object.keys(verdicts)).toHaveLength(54);

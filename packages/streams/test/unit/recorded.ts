@@ -2,12 +2,13 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { gunzipSync } from 'node:zlib';
+import { isDataRequired } from '@ds/internal/outside-data';
 
 const root = fileURLToPath(new URL('../../../../', import.meta.url));
 const folder = `${process.env.DS_DATA ?? `${root}../shared/data`}/streams`;
 
 /** Whether the tests that need the files are skipped. */
-export const leftOut: boolean = !existsSync(folder) && process.env.CI !== 'true';
+export const leftOut: boolean = !existsSync(folder) && !isDataRequired;
 
 export function readText(path: string): string {
   const bytes = readFileSync(`${folder}/${path}`);

@@ -2,6 +2,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { gunzipSync } from 'node:zlib';
+import { isDataRequired } from '@ds/internal/outside-data';
 import { describe, expect, it } from 'vitest';
 import { execute, type Level, parse, SERIALIZABLE, type State, serialOrder } from './schedule.ts';
 
@@ -16,7 +17,7 @@ type Row = { schedule: string } & Record<'rc' | 'rr' | 'ser', Recorded>;
 
 const root = fileURLToPath(new URL('../../../../', import.meta.url));
 const folder = `${process.env.DS_DATA ?? `${root}../shared/data`}/transactions`;
-const leftOut = !existsSync(folder) && process.env.CI !== 'true';
+const leftOut = !existsSync(folder) && !isDataRequired;
 
 const allCommit = (row: Row, { committed }: { committed: number[] }) =>
   committed.length === row.schedule.match(/c/g)?.length;
