@@ -423,6 +423,9 @@ importers:
       '@ds/storage-btree':
         specifier: workspace:*
         version: link:../../packages/storage-btree
+      '@ds/storage-hash':
+        specifier: workspace:*
+        version: link:../../packages/storage-hash
       '@ds/storage-level':
         specifier: workspace:*
         version: link:../../packages/storage-level

@@ -1,0 +1,3 @@
+declare const REQUESTS = "saga-request";
+declare function isSagaStream(name: string): boolean;
+export { REQUESTS, isSagaStream };

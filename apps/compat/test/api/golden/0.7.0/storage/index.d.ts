@@ -1,0 +1,31 @@
+import { A as StorageErrorOptions, D as withinBounds, E as prefixBounds, F as compareBytes, M as inPreallocatedSpace, N as isResourceExhausted, O as StorageError, P as removeBestEffort, T as halfOpen, _ as Key, a as TypedEntry, b as TypedDeleteRange, c as TypedTransaction, d as Transaction, f as OpenerOptions, g as ValueOf, h as TypedOptions, i as typedStore, j as ignoreResourceExhaustion, k as StorageErrorCode, l as typedReader, m as Encoding, n as TypedSnapshot, o as TypedRange, r as TypedStore, s as TypedReader, t as TypedOperation, u as typedTransaction, v as KeyPart, w as HalfOpen, x as TypedKeyRange, y as TypedBounds } from "./store-D3SIA_rL.js";
+import { a as OpenOptions, i as Lock, n as File, r as FileSystem, t as BasicFileSystem } from "./file-system-Dkmq-vU3.js";
+import { a as EntryRange, c as Operation, d as StoreStatus, f as WriteOptions, i as Entry, l as Reader, n as Bounds, o as KeyRange, r as DeleteRange, s as KeyValueStore, t as Batch, u as Snapshot } from "./key-value-store-BSK7_9PG.js";
+import { n as Limits, r as checkLimits, t as DEFAULT_LIMITS } from "./limits-BghZ5u-S.js";
+declare function crc32(bytes: Uint8Array, start?: number, end?: number, seed?: number): number;
+declare const isShortage: typeof isResourceExhausted;
+declare const unlessShortage: typeof ignoreResourceExhaustion;
+declare const inTakenRoom: typeof inPreallocatedSpace;
+declare const clearAway: typeof removeBestEffort;
+declare function openDirectory(fileSystem: BasicFileSystem, directory: string): Promise<string>;
+declare function checkKey(key: Uint8Array, { maxKeyBytes }: Limits): void;
+declare function checkKeys(keys: readonly Uint8Array[], limits: Limits): void;
+declare function checkValue(value: Uint8Array, { maxValueBytes }: Limits): void;
+declare function checkBatch(batch: Batch, limits: Limits): void;
+declare function isDurable(options: WriteOptions | undefined): boolean;
+declare function checkBounds(bounds: Bounds): void;
+declare class WriteSet implements Transaction {
+    #private;
+    constructor(reader: Reader, copy?: (source: Uint8Array) => Uint8Array);
+    get size(): number;
+    has(key: Uint8Array): boolean;
+    get(key: Uint8Array): Uint8Array | undefined;
+    range(bounds?: Bounds): Iterable<Entry>;
+    put(key: Uint8Array, value: Uint8Array): void;
+    delete(key: Uint8Array): void;
+    set(key: Uint8Array, value: Uint8Array | undefined): void;
+    savepoint(): void;
+    rollBack(): void;
+    operations(): Exclude<Operation, DeleteRange>[];
+}
+export { type BasicFileSystem, type Batch, type Bounds, DEFAULT_LIMITS, type DeleteRange, type Encoding, type Entry, type EntryRange, type File, type FileSystem, type HalfOpen, type Key, type KeyPart, type KeyRange, type KeyValueStore, type Limits, type Lock, type OpenOptions, type OpenerOptions, type Operation, type Reader, type Snapshot, StorageError, type StorageErrorCode, type StorageErrorOptions, type StoreStatus, type Transaction, type TypedBounds, type TypedDeleteRange, type TypedEntry, type TypedKeyRange, type TypedOperation, type TypedOptions, type TypedRange, type TypedReader, type TypedSnapshot, type TypedStore, type TypedTransaction, type ValueOf, type WriteOptions, WriteSet, checkBatch, checkBounds, checkKey, checkKeys, checkLimits, checkValue, clearAway, compareBytes, crc32, halfOpen, inTakenRoom, isDurable, isResourceExhausted, isShortage, openDirectory, prefixBounds, typedReader, typedStore, typedTransaction, unlessShortage, withinBounds };
