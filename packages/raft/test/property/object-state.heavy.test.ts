@@ -188,6 +188,14 @@ it.each<[string, (state: Any) => Any]>([
   ],
   ['replaces an item of an assigned array', (state) => ((state.team = [0] as Any)[0] = {})],
   ['is pushed to an assigned array', (state) => (state.team = [] as Any).push({}) && state.team[0]],
+  [
+    'is far into a large value',
+    (state) => (state.team = Array.from({ length: 5_000 }, () => [{}]))[4_999]![0],
+  ],
+  [
+    'replaces a null in a large value',
+    (state) => ((state.team = Array(5_000).fill(null))[4_999] ??= {}),
+  ],
 ])('a literal that %s inherits no name', (_, reach) => {
   const state = {};
   updateState(state, (draft) => {

@@ -11,9 +11,18 @@
  * Both treat the values that they see in the same way. The objects keep their identity, so
  * `list.indexOf(literal)` works. They belong to the caller, and are restored when the command ends.
  * An object that is frozen, sealed or not extensible cannot be changed, and keeps its prototype.
+ *
+ * Cost: an accessor takes microseconds, so one large value could block the process for a second.
+ * Its further objects are therefore changed only when they are read through their parents, and the
+ * numbers, strings and booleans of a very wide object or array get no accessors.
  */
 import { isPlainObject, PLAIN_PROTOTYPE } from '@ds/internal';
 import { draftOf, objectToPrimitive } from './draft.ts';
+
+/** The objects of one value that are changed immediately, because the caller may hold them. */
+const MAX_EAGER_OBJECTS = 256;
+/** An object or array with more fields is very wide. */
+const MAX_WATCHED_SCALARS = 4_096;
 
 export class AssignedObjects {
   /** The original prototype of each object. */
@@ -22,34 +31,36 @@ export class AssignedObjects {
   #isReleased = false;
 
   add(value: unknown): void {
-    if (this.#isReleased) return;
+    if (this.#isReleased || !this.#isNew(value)) return;
     // A list instead of recursion, because the depth is checked only when the command ends.
-    const pending = [value];
-    while (pending.length > 0) {
-      const object = pending.pop();
-      if (!this.#isNew(object)) continue;
-      this.#prototypes.set(object, Object.getPrototypeOf(object));
-      const isGuarded = Reflect.setPrototypeOf(object, Array.isArray(object) ? ARRAY : OBJECT);
-      if (isGuarded) owners.set(object, this);
-      for (const key of Object.keys(object)) {
-        const {
-          value: field,
-          writable,
-          configurable,
-        } = Reflect.getOwnPropertyDescriptor(object, key)!;
-        if (isGuarded && writable && configurable) this.watch(object, key, field);
-        if (typeof field === 'object') pending.push(field);
-      }
+    const pending: unknown[] = [value];
+    for (const object of pending) if (this.#isNew(object)) this.#guard(object, pending);
+  }
+
+  /** Adds the objects in its fields to `pending`, unless an accessor will see them. */
+  #guard(object: object, pending: unknown[]): void {
+    this.#prototypes.set(object, Object.getPrototypeOf(object));
+    const keys = keysToWatch(object);
+    const isGuarded = Reflect.setPrototypeOf(object, Array.isArray(object) ? ARRAY : OBJECT);
+    if (isGuarded) owners.set(object, this);
+    for (const key of keys) {
+      const { value, writable, configurable } = Reflect.getOwnPropertyDescriptor(object, key)!;
+      const isWatched = isGuarded && writable && configurable && this.watch(object, key, value);
+      if (typeof value !== 'object') continue;
+      if (!isWatched || pending.length < MAX_EAGER_OBJECTS) pending.push(value);
     }
   }
 
   /** Defines a field as an accessor. Returns false if the object takes no more fields. */
   watch(object: object, key: string, initial: unknown): boolean {
     let value = initial;
-    const get = (): unknown => value;
+    const get = (): unknown => {
+      this.add(value);
+      return value;
+    };
     const set = (next: unknown): void => {
       value = next;
-      if (typeof next === 'object') this.add(next);
+      this.add(next);
     };
     this.#accessors.push([object, key, get]);
     return Reflect.defineProperty(object, key, { get, set, configurable: true, enumerable: true });
@@ -80,6 +91,18 @@ export class AssignedObjects {
   }
 }
 
+function keysToWatch(object: object): string[] {
+  const isWatched = (value: unknown): boolean => typeof value === 'object' || value === undefined;
+  if (Array.isArray(object) && object.length > MAX_WATCHED_SCALARS) {
+    const keys: string[] = [];
+    object.forEach((item, index) => void (isWatched(item) && keys.push(String(index))));
+    return keys;
+  }
+  const keys = Object.keys(object);
+  if (keys.length <= MAX_WATCHED_SCALARS) return keys;
+  return keys.filter((key) => isWatched(Reflect.get(object, key)));
+}
+
 /** The objects that have one of the prototypes below. Empty between commands. */
 const owners = /* @__PURE__ */ new Map<object, AssignedObjects>();
 
@@ -90,7 +113,7 @@ function addField(_: object, key: string | symbol, value: unknown, heir: object)
     const field = { value, configurable: true, enumerable: true, writable: true };
     return Reflect.defineProperty(heir, key, field);
   }
-  if (typeof value === 'object') owner.add(value);
+  owner.add(value);
   return owner.watch(heir, key, value);
 }
 
