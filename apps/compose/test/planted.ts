@@ -3,6 +3,8 @@ import { RateLimiter } from '@ds/ratelimit';
 import { type CaughtBug, findPlantedBug, type SoakOptions } from '@ds/sim';
 import { LIMIT } from '../src/rules.ts';
 import { type Mutant, runShop, Violation } from './simulation/scenario.ts';
+import type { Effects } from './simulation/year/application.ts';
+import { formsOf, liveYear } from './simulation/year/scenario.ts';
 
 /** Each name begins with the package whose check must fail. */
 export const plantedBugs: Readonly<Record<string, Mutant>> = {
@@ -26,6 +28,32 @@ export const plantedBugs: Readonly<Record<string, Mutant>> = {
   }),
 };
 
+/** Mistakes in the steps of `year`. Each name begins with the ledger's check that must fail. */
+export const plantedSteps: Readonly<Record<string, (effects: Effects) => Partial<Effects>>> = {
+  'charge: a call is repeated under a new key': ({ charge }) => ({
+    charge(order, card, key) {
+      for (const attempt of [1, 2]) charge(order, card, `${key}/${attempt}`);
+    },
+  }),
+  'signal: an entry is booked twice': ({ book }) => ({
+    book: (entry, key) => book(entry, key).then(() => book(entry, `${key}/again`)),
+  }),
+};
+
+export function huntInYear(name: string, options: SoakOptions): Promise<CaughtBug> {
+  const plant = (effects: Effects): Effects => ({ ...effects, ...plantedSteps[name]!(effects) });
+  const isExpected = ({ check }: { check: string }): boolean => name.startsWith(`${check}:`);
+  return findPlantedBug(name, options, async (seed) => {
+    const { stock, sagas } = formsOf(seed);
+    const order: typeof sagas.order = (effects, version) => sagas.order(plant(effects), version);
+    const account: typeof sagas.account = (effects) => sagas.account(plant(effects));
+    const forms = { stock, sagas: { order, account } };
+    const { counts, violations } = await liveYear(seed, forms, isExpected);
+    const found = violations.find(isExpected);
+    return found && { events: counts.events!, message: found.message };
+  });
+}
+
 export function hunt(name: string, options: SoakOptions): Promise<CaughtBug> {
   return findPlantedBug(name, options, async (seed) => {
     try {
@@ -42,5 +70,6 @@ export function hunt(name: string, options: SoakOptions): Promise<CaughtBug> {
 export async function run(options: SoakOptions): Promise<{ bugs: CaughtBug[] }> {
   const bugs: CaughtBug[] = [];
   for (const name of Object.keys(plantedBugs)) bugs.push(await hunt(name, options));
+  for (const name of Object.keys(plantedSteps)) bugs.push(await huntInYear(name, options));
   return { bugs };
 }

@@ -1,13 +1,18 @@
-/** The long simulations: `npm run soak -- compose [--scenario shop|ring]`. */
+/** The long simulations: `npm run soak -- compose [--scenario shop|ring|year]`. */
 import { type SoakOptions, type SoakResult, soak } from '@ds/sim';
 import { runRing } from './simulation/ring-scenario.ts';
 import { runShop } from './simulation/scenario.ts';
+import { runYear } from './simulation/year/scenario.ts';
 
-export const scenarios: readonly string[] = ['shop', 'ring'];
+const SCENARIOS = { shop: runShop, ring: runRing, year: runYear };
+
+export const scenarios: readonly string[] = Object.keys(SCENARIOS);
 
 export function run(options: SoakOptions, only?: string): Promise<SoakResult> {
-  return soak(options, async (seed) => ({
-    ...(only !== 'ring' && (await runShop(seed))),
-    ...(only !== 'shop' && (await runRing(seed))),
-  }));
+  return soak(options, async (seed) => {
+    const counts = {};
+    for (const [name, scenario] of Object.entries(SCENARIOS))
+      if (only === undefined || only === name) Object.assign(counts, await scenario(seed));
+    return counts;
+  });
 }

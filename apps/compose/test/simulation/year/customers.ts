@@ -1,0 +1,124 @@
+/** The people who use the shop. They return after weeks or months, under the same saga ids. */
+import { drawOne, type World } from '@ds/sim';
+import { DAY_MS, MALFORMED, PAY_WITHIN_MS } from './application.ts';
+import type { Fleet } from './fleet.ts';
+import type { Ledger } from './ledger.ts';
+
+const CUSTOMERS = ['ada', 'bob', 'cy', 'di'];
+const RETENTION_MS = 30 * DAY_MS;
+const COMPENSATED = 'SAGA_COMPENSATED';
+
+interface Order {
+  readonly name: string;
+  readonly placedMs: number;
+}
+
+export class Customers {
+  readonly counts = { paid: 0, expired: 0, returns: 0, entries: 0, unreadEntries: 0 };
+  readonly #world: World;
+  readonly #fleet: Fleet;
+  readonly #ledger: Ledger;
+  readonly #random: () => number;
+  /** By saga id. */
+  readonly #openOrders = new Map<string, Order>();
+  readonly #endedMs = new Map<string, number>();
+  /** The entries that were acknowledged behind a malformed one, by saga id. */
+  readonly #unread = new Map<string, string[]>();
+  #serial = 0;
+
+  constructor(world: World, fleet: Fleet, ledger: Ledger) {
+    this.#world = world;
+    this.#fleet = fleet;
+    this.#ledger = ledger;
+    this.#random = world.fork('customers');
+  }
+
+  /** One day's calls. Resolves when each saga has ended or waits for its customer. */
+  visit(orderVersion: number): Promise<unknown> {
+    const cart = `cart-${drawOne(this.#random, CUSTOMERS)}`;
+    const account = `account-${drawOne(this.#random, CUSTOMERS)}`;
+    return Promise.all([
+      ...[...this.#openOrders.keys()].map((id) => this.#resume(id)),
+      this.#openOrders.has(cart) || this.#place(cart, orderVersion),
+      this.#random() < 0.25 ? this.#breakAccount(account) : this.#book(account),
+    ]);
+  }
+
+  /** Ends the open orders, and makes each account read what it has left. */
+  leave(): Promise<unknown> {
+    return Promise.all([
+      ...[...this.#openOrders.keys()].map((id) => this.#resume(id)),
+      ...[...this.#unread.keys()].map((id) => this.#book(id)),
+    ]);
+  }
+
+  async #place(id: string, version: number): Promise<void> {
+    const name = `order ${++this.#serial}`;
+    const placedMs = this.#world.now;
+    this.#openOrders.set(id, { name, placedMs });
+    if (placedMs > (this.#endedMs.get(id) ?? placedMs) + RETENTION_MS) this.counts.returns += 1;
+    await this.#fleet.call(({ sagas }) =>
+      sagas.startByName({ name: 'order', version }, id, name, { reuseId: true }),
+    );
+    if (this.#random() < 0.5) return this.#resume(id);
+    // The time to pay begins once the saga waits.
+    const stateOf = () => this.#fleet.call(async ({ sagas }) => (await sagas.describe(id)).state);
+    while (!this.#ledger.holds(name) || (await stateOf()) === 'ready') await this.#fleet.sleep(100);
+  }
+
+  /** Pays for an order if there is still time, and checks how it ends. */
+  async #resume(id: string): Promise<void> {
+    const { name, placedMs } = this.#openOrders.get(id)!;
+    const pays = this.#world.now < placedMs + PAY_WITHIN_MS;
+    if (pays) {
+      await this.#fleet.call(({ sagas }) =>
+        sagas.signal(id, 'card', `card of ${name}`, { idempotencyKey: name }),
+      );
+    }
+    const result = await this.#fleet.call(({ sagas }) => sagas.result(id), {
+      final: [COMPENSATED],
+    });
+    const ledger = this.#ledger;
+    const facts = [result !== COMPENSATED, ledger.hasPerformed(name), ledger.holds(name)];
+    const message = `${name} was ${pays ? '' : 'not '}paid; completed, charged, reserved: ${facts}`;
+    ledger.expect('charge', !facts.includes(!pays), message);
+    this.#openOrders.delete(id);
+    this.#endedMs.set(id, this.#world.now);
+    this.counts[pays ? 'paid' : 'expired'] += 1;
+  }
+
+  #send(id: string, entry: string): Promise<unknown> {
+    const options = { input: null, name: 'entry', payload: entry, idempotencyKey: entry };
+    return this.#fleet.call(({ sagas }) =>
+      sagas.signalWithStart('account', id, { ...options, reuseId: true }),
+    );
+  }
+
+  async #book(id: string): Promise<void> {
+    const entry = `entry ${++this.#serial}`;
+    const ledger = this.#ledger;
+    await this.#send(id, entry);
+    const endMs = this.#world.now + 90_000;
+    while (!ledger.hasPerformed(entry) && this.#world.now < endMs) await this.#fleet.sleep(50);
+    ledger.expect('signal', ledger.hasPerformed(entry), `${entry} of ${id} was not booked`);
+    this.counts.entries += 1;
+    // Entries are booked in order, so the earlier ones have had their turn.
+    for (const earlier of this.#unread.get(id) ?? [])
+      ledger.expect('unread signal', ledger.hasPerformed(earlier), `${earlier} of ${id} was lost`);
+    this.#unread.delete(id);
+  }
+
+  /** Ends the account's run with a malformed entry, and sends a good one behind it. */
+  async #breakAccount(id: string): Promise<void> {
+    const entry = `entry ${++this.#serial}`;
+    await this.#send(id, `${MALFORMED} ${entry}`);
+    const refusal = await this.#fleet.call(
+      ({ sagas }) => sagas.signal(id, 'entry', entry, { idempotencyKey: entry }),
+      { final: ['SAGA_NOT_POSSIBLE'] },
+    );
+    await this.#fleet.call(({ sagas }) => sagas.result(id), { final: [COMPENSATED] });
+    if (refusal !== undefined) return;
+    this.#unread.set(id, [...(this.#unread.get(id) ?? []), entry]);
+    this.counts.unreadEntries += 1;
+  }
+}

@@ -1,0 +1,128 @@
+/**
+ * One shop lives for 400 days. Only the days on which something happens are simulated: customers
+ * call, a quarter is billed, a disk may fill up, and the servers get another release of the
+ * application in the middle of it. A ledger outside the shop checks what was acknowledged.
+ */
+import { drawInteger, World } from '@ds/sim';
+import {
+  DAY_MS,
+  nextQuarter,
+  orderVersion,
+  type Release,
+  SAGA_FORMS,
+  STOCK_FORMS,
+} from './application.ts';
+import { Customers } from './customers.ts';
+import { Fleet, type Forms, PROCESSES } from './fleet.ts';
+import { type Check, Ledger, type Reservations, type Violation } from './ledger.ts';
+
+/** The checks that the packages do not pass yet. */
+const PENDING: readonly Check[] = ['key', 'unread signal', 'replay'];
+
+const DAYS = 400;
+const FOUNDED_MS = Date.UTC(2030, 0, 10, 12);
+/**
+ * The deploys repeat in this order, from a random place. An `accident` replaces killed servers with a
+ * release whose stock has another rule, and is rolled back. Kills are few and adjacent, because the
+ * new workers' wait for the leases takes most of a run's events.
+ */
+const DEPLOYS = [
+  ...(['rolling', 'rolling', 'rolledBack', 'rolling', 'rolling', 'rolling'] as const),
+  ...(['rolledBack', 'rolling', 'rolling', 'accident', 'killed'] as const),
+];
+
+export interface Year {
+  readonly counts: Readonly<Record<string, number>>;
+  readonly violations: readonly Violation[];
+}
+
+/** Consecutive seeds take turns with the forms of the stock and of the sagas. */
+export function formsOf(seed: number): Forms {
+  const stock = STOCK_FORMS[seed % STOCK_FORMS.length]!;
+  return { stock, sagas: SAGA_FORMS[Math.floor(seed / STOCK_FORMS.length) % SAGA_FORMS.length]! };
+}
+
+/** @throws the first violation */
+export async function runYear(seed: number): Promise<Year['counts']> {
+  const isFatal = ({ check }: Violation): boolean => !PENDING.includes(check);
+  const { counts, violations } = await liveYear(seed, formsOf(seed), isFatal);
+  const first = violations.find(isFatal);
+  if (first) throw new Error(`${first.check}: ${first.message}`);
+  return counts;
+}
+
+/** @param isFatal whether a violation ends the year early */
+export async function liveYear(
+  seed: number,
+  forms: Forms,
+  isFatal: (violation: Violation) => boolean,
+): Promise<Year> {
+  const world = new World({ seed, wallMs: FOUNDED_MS });
+  const random = world.fork('year');
+  const today = (): number => Math.floor(world.now / DAY_MS);
+  const ledger = new Ledger(today);
+  const fleet = new Fleet(world, ledger, forms);
+  const customers = new Customers(world, fleet, ledger);
+  const counts = { rolling: 0, killed: 0, rolledBack: 0, accident: 0, fullDisks: 0, bills: 0 };
+  const releaseOf = (number: number): Release => ({
+    number,
+    unitsPerOrder: forms.stock.mayChange ? 1 + (number % 3) : 1,
+  });
+
+  let billedMs = FOUNDED_MS;
+  const awaitBill = async (): Promise<void> => {
+    if (nextQuarter(billedMs) > FOUNDED_MS + world.now) return;
+    billedMs = nextQuarter(billedMs);
+    const id = `bill/${new Date(billedMs).toISOString()}`;
+    await fleet.call(({ sagas }) => sagas.result(id));
+    ledger.completeBill(id);
+    counts.bills += 1;
+  };
+  const auditStock = async (id: string): Promise<void> => {
+    const answer = await fleet.call(({ stock }) => stock.query(), { from: [id] });
+    ledger.compareStock('stock', id, answer as Reservations);
+  };
+
+  let number = 1;
+  let turn = drawInteger(random, 0, DEPLOYS.length - 1);
+  const liveDay = async (): Promise<void> => {
+    const kind = DEPLOYS[turn++ % DEPLOYS.length]!;
+    const before = number;
+    if (kind !== 'accident') number += kind === 'rolledBack' ? -1 : 1;
+    const release = releaseOf(number);
+    const deploy = async (): Promise<void> => {
+      if (random() < 0.15) {
+        fleet.fillDisk();
+        counts.fullDisks += 1;
+        await world.runFor(2_000);
+      }
+      await world.runFor(random() * 1_000);
+      if (kind === 'killed') await fleet.replaceAll(release);
+      else if (kind !== 'accident') await fleet.roll(release);
+    };
+    const calls = Promise.all([customers.visit(orderVersion(before)), awaitBill()]);
+    await fleet.finish(`day ${today()} (${kind})`, calls, deploy);
+    if (kind === 'accident') {
+      await fleet.tryOut({ ...release, unitsPerOrder: 10 });
+      await fleet.replaceAll(release);
+    }
+    await fleet.finish(`the audit of day ${today()}`, Promise.all(PROCESSES.map(auditStock)));
+    counts[kind] += 1;
+  };
+
+  try {
+    await fleet.found(releaseOf(number));
+    while (today() < DAYS && !ledger.violations.some(isFatal)) {
+      await liveDay();
+      const idleDays = random() < 0.15 ? drawInteger(random, 31, 45) : drawInteger(random, 1, 20);
+      await fleet.skip(Math.min(idleDays, DAYS - today()) * DAY_MS);
+    }
+    if (today() >= DAYS)
+      await fleet.finish('the last day', Promise.all([customers.leave(), awaitBill()]));
+    const { events } = world.counts();
+    return { counts: { ...counts, ...customers.counts, events }, violations: ledger.violations };
+  } finally {
+    for (const { id } of world.nodes) world.crash(id);
+    await world.close();
+  }
+}
