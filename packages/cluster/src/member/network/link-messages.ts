@@ -36,7 +36,7 @@ export interface Report {
   readonly isStalling: boolean;
   /**
    * Whether it should not be handed leadership; see slow-disk.ts. Lossy links set it too, so that
-   * members of 0.7.0 respect them. An older member omits it.
+   * a member that knows only this field respects them. An older member omits it.
    */
   readonly hasSlowDisk?: boolean;
   readonly isInLeaderZone: boolean;
