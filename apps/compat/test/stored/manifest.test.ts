@@ -39,8 +39,8 @@ const SEALED: Record<string, { readonly lines: number; readonly sha256: string }
     sha256: 'c2a79ec7c97e8d472b824f1f5c029dcaaafab28f0091df2407807a252a66f6b3',
   },
   '0.7.0': {
-    lines: 447,
-    sha256: '15c09ba2fbc236d6ecf4f804e1e4912bc050d60447ac616c2c7b7d8ebdabef8b',
+    lines: 546,
+    sha256: '2d7be3ff7a3fa8ab0e423f24e5076b356033f98c7174985bfd641744b13de510',
   },
 };
 
