@@ -39,4 +39,8 @@ export const ACCEPTED_BREAKS: Readonly<Record<string, Readonly<Record<string, st
     '@ds/storage/engine TombstoneProbe.found': '`TombstoneProbe`',
     '@ds/transport Channel.isClosed': 'isClosed',
   },
+  '0.6.0': {
+    '@ds/cluster Collection.scan': '`Collection` or `CollectionReader` in TypeScript, add `scan`',
+    '@ds/cluster CollectionReader.scan': '`CollectionReader` in TypeScript, add `scan`',
+  },
 };

@@ -2,18 +2,18 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { ACCEPTED_BREAKS } from './accepted-breaks.ts';
-import type { Break } from './comparison.ts';
-import { findBreaks } from './program.ts';
+import { compile, type Findings, releasesWithPrograms } from './program.ts';
 import { RECORDED_CHECKOUT, RECORDED_RELEASE, ROOT } from './releases.ts';
 import { readReports, recordReport } from './report.ts';
 
 if (RECORDED_RELEASE !== undefined) await recordReport(RECORDED_RELEASE, RECORDED_CHECKOUT);
 
 const reports = readReports();
-let breaks: Map<string, Break[]>;
+let breaks: Findings['breaks'];
+let errorsOf: Findings['errorsOf'];
 
 beforeAll(() => {
-  breaks = findBreaks(reports);
+  ({ breaks, errorsOf } = compile(reports));
 });
 
 describe.each(reports)('the API of $release', ({ release }) => {
@@ -23,6 +23,23 @@ describe.each(reports)('the API of $release', ({ release }) => {
     const unexpected = breaks.get(release)!.filter(({ at }) => !Object.hasOwn(accepted, at));
     expect(unexpected.map(({ at, why }) => `${at}: ${why}`)).toEqual([]);
   });
+});
+
+const reportOf = (release: string) => reports.find((report) => report.release === release)!;
+
+describe.each(releasesWithPrograms())('the programs of %s', (release) => {
+  test('compile against that release', () => {
+    expect(errorsOf(release, reportOf(release))).toEqual([]);
+  });
+
+  test('compile against the current sources', () => {
+    expect(errorsOf(release)).toEqual([]);
+  });
+});
+
+test('the programs of 0.6.0 notice that 0.7.0 changed the types of collections', () => {
+  const files = errorsOf('0.6.0', reportOf('0.7.0')).map((error) => error.split(':')[0]);
+  expect(new Set(files)).toEqual(new Set(['collection-types.ts']));
 });
 
 describe.each(Object.entries(ACCEPTED_BREAKS))('the accepted breaks of %s', (release, accepted) => {

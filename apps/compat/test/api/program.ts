@@ -1,8 +1,10 @@
 /** Loads the reports and the current sources into one TypeScript program, without a build. */
-import { join, relative, sep } from 'node:path';
+import { readdirSync } from 'node:fs';
+import { basename, join, relative, sep } from 'node:path';
 import ts from 'typescript';
 import { type Break, Comparison } from './comparison.ts';
-import { publicPackages, ROOT } from './releases.ts';
+import { IMPLEMENTED, IMPLEMENTED_SINCE } from './implemented.ts';
+import { minorOf, publicPackages, ROOT } from './releases.ts';
 import type { Report } from './report.ts';
 
 const COMPILER_OPTIONS: ts.CompilerOptions = {
@@ -21,12 +23,36 @@ const COMPILER_OPTIONS: ts.CompilerOptions = {
 /** Entry points that only `@ds/cluster` uses, and that say they may change in any release. */
 const UNSTABLE: readonly string[] = ['@ds/raft-store/host', '@ds/raft-store/legacy'];
 
-/** The breaks of the current sources against each report, by release. */
-export function findBreaks(reports: readonly Report[]): Map<string, Break[]> {
+/** Users' programs, in a folder for the release that they were written against. */
+const PROGRAMS = join(import.meta.dirname, 'programs');
+/** A copy of a program, which exists only in the compiler, has this folder in a report. */
+const COPIES = 'programs';
+
+export interface Findings {
+  /** The breaks of the current sources against each report, by release. */
+  readonly breaks: Map<string, Break[]>;
+  /** Compiles the programs of one release against a report, or else against the current sources. */
+  errorsOf(release: string, against?: Report): string[];
+}
+
+export function releasesWithPrograms(): string[] {
+  return readdirSync(PROGRAMS);
+}
+
+function programsOf(release: string, against?: Report): string[] {
+  const folder = join(against ? join(against.directory, COPIES) : PROGRAMS, release);
+  return readdirSync(join(PROGRAMS, release)).map((name) => join(folder, name));
+}
+
+export function compile(reports: readonly Report[]): Findings {
   const packages = publicPackages(ROOT);
   const sources = new Map(packages.flatMap(({ entries }) => [...entries]));
+  const programs = releasesWithPrograms().flatMap((release) => {
+    const later = reports.filter((report) => minorOf(report.release) >= minorOf(release));
+    return [undefined, ...later].flatMap((against) => programsOf(release, against));
+  });
   const program = ts.createProgram({
-    rootNames: [...sources.values(), ...reports.flatMap(filesOf)],
+    rootNames: [...sources.values(), ...reports.flatMap(filesOf), ...programs],
     options: COMPILER_OPTIONS,
     host: createHost(reports),
   });
@@ -44,9 +70,48 @@ export function findBreaks(reports: readonly Report[]): Map<string, Break[]> {
         if (!kept.includes(command)) breaks.push({ at: `${name} bin ${command}`, why: 'removed' });
       }
     }
-    return breaks;
+    if (minorOf(report.release) < minorOf(IMPLEMENTED_SINCE)) return breaks;
+    return [...breaks, ...pairs.flatMap((pair) => newRequiredMembers(program, pair))];
   };
-  return new Map(reports.map((report) => [report.release, breaksOf(report)]));
+  const errorsIn = (path: string): string[] => {
+    const file = program.getSourceFile(path)!;
+    return program.getSemanticDiagnostics(file).map(({ start = 0, messageText }) => {
+      const line = file.getLineAndCharacterOfPosition(start).line + 1;
+      return `${basename(path)}:${line}: ${ts.flattenDiagnosticMessageText(messageText, ' ')}`;
+    });
+  };
+  return {
+    breaks: new Map(reports.map((report) => [report.release, breaksOf(report)])),
+    errorsOf: (release, against) => programsOf(release, against).flatMap(errorsIn),
+  };
+}
+
+/** What an implementation of a released interface in `IMPLEMENTED` now lacks. */
+function newRequiredMembers(
+  program: ts.Program,
+  { entry, released, current }: { entry: string; released: string; current: string | undefined },
+): Break[] {
+  const checker = program.getTypeChecker();
+  const requiredMembers = (file: string, name: string): string[] => {
+    const module = checker.getSymbolAtLocation(program.getSourceFile(file)!)!;
+    const symbol = checker.tryGetMemberInModuleExports(name, module);
+    if (symbol === undefined) throw new Error(`${file} does not export ${name}`);
+    const isAlias = symbol.flags & ts.SymbolFlags.Alias;
+    const type = checker.getDeclaredTypeOfSymbol(
+      isAlias ? checker.getAliasedSymbol(symbol) : symbol,
+    );
+    return checker
+      .getPropertiesOfType(type)
+      .filter(({ flags }) => !(flags & ts.SymbolFlags.Optional))
+      .map((member) => member.name);
+  };
+  if (current === undefined) return [];
+  return (IMPLEMENTED[entry] ?? []).flatMap((name) => {
+    const before = requiredMembers(released, name);
+    return requiredMembers(current, name)
+      .filter((member) => !before.includes(member))
+      .map((member) => ({ at: `${entry} ${name}.${member}`, why: 'implementations lack it' }));
+  });
 }
 
 function filesOf({ directory, entries }: Report): string[] {
@@ -57,6 +122,12 @@ function filesOf({ directory, entries }: Report): string[] {
 function createHost(reports: readonly Report[]): ts.CompilerHost {
   const host = ts.createCompilerHost(COMPILER_OPTIONS);
   host.jsDocParsingMode = ts.JSDocParsingMode.ParseNone;
+  const { readFile } = host;
+  host.readFile = (path) => {
+    const folders = reports.map(({ directory }) => join(directory, COPIES));
+    const copies = folders.find((folder) => !relative(folder, path).startsWith('..'));
+    return readFile(copies === undefined ? path : join(PROGRAMS, relative(copies, path)));
+  };
   const cache = ts.createModuleResolutionCache(ROOT, (name) => name, COMPILER_OPTIONS);
   const resolve = (name: string, from: string): ts.ResolvedModuleWithFailedLookupLocations =>
     ts.resolveModuleName(name, from, COMPILER_OPTIONS, host, cache);

@@ -68,5 +68,32 @@ export const ACCEPTED_DIFFERENCES: Readonly<Record<string, readonly Difference[]
       outcome: /^200$/,
       listedAs: '`Host` differs from the TLS server name',
     },
+    {
+      probes: /^cluster: \S+ with (an eq that lacks a|a prefix with a further) part$/,
+      outcome: /^rejects with RangeError$/,
+      listedAs: 'rejects an `eq` that does not have one part for each field',
+    },
+  ],
+  '0.8.0': [
+    {
+      probes: /^raft: the values that a store of the user keeps from its writes$/,
+      outcome: /^\[\[1\],\[2\],\[3\]\]$/,
+      listedAs: 'a new buffer for each value',
+    },
+    {
+      probes: /^cluster: a transaction that catches a (put|delete) with an invalid (id|TTL)$/,
+      outcome: /^"committed"$/,
+      listedAs: 'after you have caught the error for an invalid id or TTL',
+    },
+    {
+      probes: /^cluster: \S+ with a range whose (start|end) has a further part$/,
+      outcome: /^(3|\["10","20","30"\]|\["20","30","40"\])$/,
+      listedAs: 'more parts than the index has fields',
+    },
+    {
+      probes: /^cluster: \S+\.(count with an instance of a class|put with a TTL in an instance)$/,
+      outcome: /^(2|"accepted")$/,
+      listedAs: 'accept an instance of a class',
+    },
   ],
 };

@@ -8,15 +8,13 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { PREVIOUS_RELEASE, ROOT } from '../api/releases.ts';
+import { minorOf, PREVIOUS_RELEASE, ROOT } from '../api/releases.ts';
 import { bundle, extractRelease, hasRelease } from '../upgrade/bundle.ts';
 import { ACCEPTED_DIFFERENCES, type Difference } from './accepted-differences.ts';
 import type { Outcomes } from './observe.ts';
 
 const FROM = process.env.DS_FROM || PREVIOUS_RELEASE;
 const TO = process.env.DS_TO || undefined;
-
-const minorOf = (version: string): number => Number(version.split('.')[1]);
 
 /** @param release undefined for this checkout */
 async function outcomesOf(release: string | undefined): Promise<Outcomes> {

@@ -1,10 +1,10 @@
-/** Probes of a single member: its keys, a Raft store with its transactions, and its files. */
+/** Probes of a single member: its keys, a Raft store with its transactions, its services and its files. */
 import { mkdirSync } from 'node:fs';
 import { type MemberHandle, openCluster } from '@ds/cluster';
-import { openQueue } from '@ds/cluster/services';
-import type { Probes } from './observe.ts';
+import { probeCollections } from './collections.ts';
+import { PATIENT, type Probes } from './observe.ts';
+import { probeQueues, probeSagas } from './services.ts';
 
-const PATIENT = { timeoutMs: 120_000 };
 const DEFINITION = {
   topology: 'raft',
   indexes: { email: { fields: 'email', unique: true } },
@@ -36,7 +36,9 @@ export async function probeCluster(probes: Probes): Promise<void> {
   const member = await open('cluster/member');
   await probeKeys(probes, member);
   await probeStore(probes, member);
-  await (await openQueue(member, 'mail')).add('welcome');
+  await probeCollections(probes, member);
+  await probeQueues(probes, member);
+  await probeSagas(probes, member);
   await member.close();
   await probes.call('get after close', () => member.get('key'));
   await probes.modes('a new directory', 'cluster/member');

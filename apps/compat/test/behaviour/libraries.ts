@@ -6,11 +6,11 @@ import { ManualClock } from '@ds/clock/memory';
 import { Text } from '@ds/crdt';
 import { Document, list } from '@ds/crdt/document';
 import { HashRing, nextView, preferenceList } from '@ds/hashring';
-import { openRaftLog } from '@ds/raft';
+import { openKvStateMachine, openRaftLog } from '@ds/raft';
 import { openMemoryCluster } from '@ds/raft/memory';
 import { ConcurrencyLimiter, RateLimiter } from '@ds/ratelimit';
 import { NonRetryableError, openSagas, saga } from '@ds/saga';
-import type { FileSystem, KeyValueStore } from '@ds/storage';
+import type { Batch, FileSystem, KeyValueStore } from '@ds/storage';
 import { MemoryFileSystem, MemoryStore } from '@ds/storage/memory';
 import { nodeFileSystem } from '@ds/storage/node';
 import { openBtreeStore } from '@ds/storage-btree';
@@ -19,6 +19,29 @@ import { bytes, type Probes } from './observe.ts';
 
 const ABORTED = AbortSignal.abort();
 const GARBAGE = Uint8Array.of(255, 255, 255);
+
+/** Keeping them breaks a rule of the port, as a read cache in front of an engine easily does. */
+async function keptValues(): Promise<number[][]> {
+  const kept: Uint8Array[] = [];
+  class KeepingStore extends MemoryStore {
+    override write(batch: Batch): Promise<void> {
+      for (const each of batch)
+        if (each.type === 'put' && each.value.length === 1) kept.push(each.value);
+      return super.write(batch);
+    }
+  }
+  const machine = await openKvStateMachine({
+    store: new KeepingStore(),
+    apply(transaction, command) {
+      transaction.put(command, command);
+      return command;
+    },
+  });
+  for (const index of [1, 2, 3]) {
+    await machine.apply([{ index, term: 1, kind: 'command', command: Uint8Array.of(index) }]);
+  }
+  return kept.map((value) => [...value]);
+}
 
 async function raft(probes: Probes): Promise<void> {
   // A stall of the machine does not advance this clock, so it causes no election.
@@ -38,6 +61,7 @@ async function raft(probes: Probes): Promise<void> {
   await cluster.close();
   clearInterval(ticking);
   await probes.call('propose after close', () => leader.propose(command));
+  await probes.result('the values that a store of the user keeps from its writes', keptValues);
 
   const log = { fileSystem: nodeFileSystem(), directory: 'raft/log', self: 'a', clusterId: 'shop' };
   const first = await openRaftLog(log);

@@ -5,6 +5,9 @@ import { join } from 'node:path';
 /** The outcome of each probe, by its name. */
 export type Outcomes = Record<string, string>;
 
+/** Options of a transaction that must not time out on a busy machine. */
+export const PATIENT = { timeoutMs: 120_000 } as const;
+
 /** What plain JavaScript passes for one option, by intent or by accident. */
 const VALUES: readonly unknown[] = [undefined, null, false, true, 0, -1, 1.5, '1', Infinity];
 
