@@ -18,6 +18,7 @@ const COMMANDS = [
   'compare',
   'soak',
   'planted',
+  'mutate',
   'faults',
 ];
 
