@@ -18,11 +18,19 @@ import {
   type StorageError,
   type WriteOptions,
 } from '@ds/storage';
-import { asDeletion, GroupCommit, isFull, StoreState, Yielder } from '@ds/storage/engine';
+import {
+  asDeletion,
+  GroupCommit,
+  ignoreResourceExhaustion,
+  isFull,
+  StoreState,
+  Yielder,
+} from '@ds/storage/engine';
 import { longestKey, type ResolvedOptions } from './options.ts';
 import { type BackupOptions, openTarget, writeBackup } from './persistence/backup.ts';
 import { Checkpointer } from './persistence/checkpointer.ts';
 import { DeleteReserve } from './persistence/disk-full-reserve.ts';
+import { LoadReserve } from './persistence/load-reserve.ts';
 import type { Recovered } from './persistence/recovery.ts';
 import { WriteBuffer } from './persistence/write-buffer.ts';
 import { ForwardingReader } from './read/forwarding-reader.ts';
@@ -35,6 +43,7 @@ import { type BtreeStatus, statusOf } from './status.ts';
 import { Transaction, transact } from './transactions/transaction.ts';
 import { WriteLock } from './transactions/write-lock.ts';
 import { type BulkLoadOptions, bulkLoad } from './write/bulk-load.ts';
+import type { Changes } from './write/changes.ts';
 import { compactFile } from './write/compaction.ts';
 
 const DONE: Promise<void> = Promise.resolve();
@@ -246,7 +255,7 @@ export class BtreeStore extends ForwardingReader implements KeyValueStore {
    * speed. Existing keys are overwritten. Entries become visible in slices, and a crash keeps a
    * prefix of them. Resolves with their count once all are durable. Other writers wait until then.
    * @throws {StorageError} `STORAGE_INVALID_KEY` if the keys are not strictly ascending;
-   *   `STORAGE_FULL`, after which even deletions may fail until other disk space is freed
+   *   `STORAGE_FULL`, which keeps a prefix of the entries, and leaves room for deletions
    */
   async bulkLoad(entries: Entries, { signal }: BulkLoadOptions = {}): Promise<number> {
     this.#lifecycle.checkWritable();
@@ -461,23 +470,37 @@ export class BtreeStore extends ForwardingReader implements KeyValueStore {
 
   async #load(entries: Entries, signal: AbortSignal): Promise<number> {
     this.#checkpointer.applyAll();
-    const count = await bulkLoad(entries, {
-      limits: this.#limits,
-      signal,
-      apply: (changes) => {
-        this.#lifecycle.checkNotFailed();
-        this.#recovered.working.apply(changes);
-        this.#buffer.resetDeletedRanges();
-      },
-      pause: async () => {
-        this.#lifecycle.checkNotFailed();
-        const freeBytes = this.#options.fileSystem.freeBytes?.(this.#options.directory);
-        if (freeBytes !== undefined) this.#recovered.data.pager.file.noteFreeBytes(freeBytes);
-        await this.#checkpointer.keepUpWithLoad();
-      },
-    });
+    const reserve = new LoadReserve(
+      this.#options,
+      this.#recovered.data,
+      this.#deleteReserve.reserve,
+    );
+    let count: number;
+    try {
+      const apply = (changes: Changes, bytes: number) => this.#applySlice(changes, bytes, reserve);
+      count = await bulkLoad(entries, { limits: this.#limits, signal, apply });
+    } catch (error) {
+      reserve.release();
+      // Stores the prefix. If another program has taken the space, a later checkpoint does.
+      if (isFull(error)) await this.#checkpointer.request().catch(ignoreResourceExhaustion);
+      throw error;
+    }
+    reserve.release();
     await this.#checkpointer.request();
     return count;
+  }
+
+  async #applySlice(changes: Changes, bytes: number, reserve: LoadReserve): Promise<void> {
+    const { data, working } = this.#recovered;
+    await reserve.prepare(bytes);
+    while (!changes.isDone) {
+      this.#lifecycle.checkNotFailed();
+      working.apply(changes, reserve.stepPages);
+      this.#buffer.resetDeletedRanges();
+      const freeBytes = this.#options.fileSystem.freeBytes?.(this.#options.directory);
+      if (freeBytes !== undefined) data.pager.file.noteFreeBytes(freeBytes);
+      await this.#checkpointer.keepUpWithLoad();
+    }
   }
 
   #currentView(): View {

@@ -134,7 +134,8 @@ export class Checkpointer {
   async keepUpWithLoad(): Promise<void> {
     const { writer, checkpoints } = this.#options.data;
     // A load that overwrites existing keys frees pages, which only a commit makes reusable.
-    if (this.needsIntermediateCommit) await this.request();
+    // On a nearly full disk, the commit also shows whether the pages have fitted.
+    if (this.needsIntermediateCommit || this.#options.reserve.isMissing) await this.request();
     const pages = writer.written - this.#loadedPages;
     if (pages * writer.pageBytes < LOADED_BYTES_PER_SYNC) return;
     this.#loadedPages = writer.written;

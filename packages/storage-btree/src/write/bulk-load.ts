@@ -21,9 +21,8 @@ export interface BulkLoadOptions {
 export interface BulkLoadContext {
   readonly signal: AbortSignal;
   readonly limits: Limits;
-  apply(changes: Changes): void;
-  /** Called between slices to yield and apply backpressure. */
-  pause(): Promise<void>;
+  /** Applies a slice of `bytes`, and then yields and applies backpressure. */
+  apply(changes: Changes, bytes: number): Promise<void>;
 }
 
 const SLICE_BYTES = 512 * 1024;
@@ -34,7 +33,7 @@ const SLICE_BYTES = 512 * 1024;
  */
 export async function bulkLoad(
   entries: Iterable<Entry> | AsyncIterable<Entry>,
-  { limits, signal, apply, pause }: BulkLoadContext,
+  { limits, signal, apply }: BulkLoadContext,
 ): Promise<number> {
   let slice = new Slice(undefined);
   let count = 0;
@@ -47,9 +46,8 @@ export async function bulkLoad(
   };
   const finish = async (): Promise<void> => {
     if (slice.isEmpty) return;
-    apply(slice.changes());
+    await apply(slice.changes(), slice.bytes);
     slice = new Slice(slice.lastKey());
-    await pause();
     signal.throwIfAborted();
   };
   // A separate loop for synchronous iterables avoids one promise per entry.

@@ -165,6 +165,48 @@ describe('a bulk load', () => {
     expect(await store.bulkLoad(entries(count))).toBe(count);
   });
 
+  it.each([
+    { kib: 3_000, step: 0, knowsFreeSpace: true },
+    { kib: 3_300, step: 0, knowsFreeSpace: false },
+    { kib: 3_100, step: 7, knowsFreeSpace: true },
+    { kib: 3_400, step: 7, knowsFreeSpace: false },
+  ])(
+    'that fills the disk leaves a durable prefix and room to delete: %o',
+    async ({ kib, step, knowsFreeSpace }) => {
+      const fileSystem = new MemoryFileSystem({ maxBytes: kib * 1024 });
+      if (!knowsFreeSpace) Object.assign(fileSystem, { freeBytes: undefined });
+      const open = () => openBtreeStore({ directory: 'd', fileSystem });
+      const store = await open();
+      const older = Array.from({ length: step && 1_000 }, (_, i) => key(i * step));
+      await store.bulkLoad(older.map((each) => ({ key: each, value: new Uint8Array(1) })));
+      expect(await endOf(store.bulkLoad(entries(8_000)))).toBe('STORAGE_FULL');
+      const lengths = (from: typeof store) => Array.from(from.range(), ({ value }) => value.length);
+      const loaded = lengths(store).lastIndexOf(499) + 1;
+      const kept = step && 1_000 - Math.ceil(loaded / step);
+      expect(loaded).toBeGreaterThan(2_000);
+      expect(lengths(store).join()).toBe(
+        [...Array(loaded).fill(499), ...Array(kept).fill(1)].join(),
+      );
+      expect(await endOf(store.write([{ type: 'delete', key: key(1) }], { durable: true }))).toBe(
+        'ok',
+      );
+      await store.close();
+
+      await using reopened = await open();
+      expect(reopened.countRange()).toBe(loaded + kept - 1);
+      for (let i = 2; i < loaded; i += 1) await reopened.write([{ type: 'delete', key: key(i) }]);
+      expect(await endOf(reopened.write(put(0)))).toBe('ok');
+      await reopened.verify();
+    },
+  );
+
+  it('rejects a large value that does not fit before it takes any space', async () => {
+    const fileSystem = new MemoryFileSystem({ maxBytes: 3 * MIB });
+    await using store = await openBtreeStore({ directory: 'd', fileSystem });
+    const load = store.bulkLoad([{ key: key(0), value: new Uint8Array(4 * MIB) }]);
+    expect([await endOf(load), await endOf(store.write(put(0)))]).toEqual(['STORAGE_FULL', 'ok']);
+  });
+
   it('that does not fit keeps a prefix, and succeeds once space is freed', async () => {
     const fileSystem = new MemoryFileSystem({ maxBytes: 24 * MIB });
     await using store = await openBtreeStore({ directory: 'd', fileSystem });
