@@ -148,7 +148,28 @@ function volumeOf(
 function memoryBytes(): number {
   // Without a limit it returns 0, or more than the host's memory.
   const limit = process.constrainedMemory?.() ?? 0;
-  return limit > 0 ? Math.min(limit, totalmem()) : totalmem();
+  return Math.min(limit > 0 ? limit : totalmem(), totalmem(), spareAddressBytes());
+}
+
+/**
+ * The address space that this process may still reserve under a limit such as `ulimit -v`. It is
+ * infinite without a limit, and outside Linux.
+ * @private
+ */
+export function spareAddressBytes(): number {
+  const numberIn = (path: string, pattern: RegExp): number =>
+    Number(pattern.exec(fs.readFileSync(path, 'latin1'))?.[1]);
+  // Deno would ask the user for access to all files.
+  if (process.platform !== 'linux' || 'Deno' in globalThis) return Number.POSITIVE_INFINITY;
+  try {
+    const limit = numberIn('/proc/self/limits', /^Max address space +(\d+)/m);
+    if (Number.isNaN(limit)) return Number.POSITIVE_INFINITY;
+    const usedKib = numberIn('/proc/self/status', /^VmSize:\s+(\d+)/m) || 0;
+    return Math.max(0, limit - usedKib * 1024);
+  } catch {
+    // /proc is not mounted, or Node's permission model hides it.
+    return Number.POSITIVE_INFINITY;
+  }
 }
 
 /**

@@ -4,5 +4,6 @@ export {
   hostAccessOf,
   nodeFileSystem,
   privateFileSystem,
+  spareAddressBytes,
 } from './node-file-system.ts';
 export { type InspectTarget, runInspect } from './node-inspect.ts';

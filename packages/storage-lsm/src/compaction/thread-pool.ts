@@ -12,6 +12,7 @@ import { availableParallelism } from 'node:os';
 import { Worker } from 'node:worker_threads';
 import type { Clock, Timer } from '@ds/clock';
 import { messageOf, sharedByCopies } from '@ds/internal';
+import { spareAddressBytes } from '@ds/storage/node';
 import type { FlushJob } from '../write/flush.ts';
 import type { CompactionJob } from './compaction-job.ts';
 import type { CompactorEvent } from './compactor.ts';
@@ -24,6 +25,11 @@ const MAX_THREADS = 4;
 const IDLE_MS = 400;
 /** After a thread has failed to start, this many jobs run locally before the next attempt. */
 const JOBS_BEFORE_RETRY = 64;
+/**
+ * V8 aborts the whole process if a thread cannot reserve address space. A thread reserves hundreds
+ * of megabytes for itself, and 10 GiB for each WebAssembly memory.
+ */
+const MIN_SPARE_ADDRESS_BYTES = 32 * 1024 ** 3;
 
 /** A job for compaction-worker.ts. */
 export type ThreadJob = (CompactionJob | FlushJob) & {
@@ -84,7 +90,7 @@ export class ThreadPool {
 
   /** Whether a thread is likely to start. Each call counts as one job. */
   isWorthTrying(): boolean {
-    if (this.#jobsToDecline === 0) return true;
+    if (this.#jobsToDecline === 0) return spareAddressBytes() >= MIN_SPARE_ADDRESS_BYTES;
     this.#jobsToDecline -= 1;
     return false;
   }

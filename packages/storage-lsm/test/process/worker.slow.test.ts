@@ -1,9 +1,11 @@
 /** Compactions and flushes in a real worker thread preserve the data, even if the thread cannot start. */
+import { execFile } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readdirSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
+import { promisify } from 'node:util';
 import type { Worker } from 'node:worker_threads';
 import { ManualClock } from '@ds/clock/memory';
 import type { Reader } from '@ds/storage';
@@ -33,7 +35,8 @@ let folder: string;
 beforeAll(async () => {
   folder = mkdtempSync(join(tmpdir(), 'lsm-worker-'));
   const worker = new URL('../../src/compaction-worker.ts', import.meta.url);
-  await build(program({ 'compaction-worker': fileURLToPath(worker) }, folder));
+  const load = fileURLToPath(new URL('./limited-load.ts', import.meta.url));
+  await build(program({ 'compaction-worker': fileURLToPath(worker), load }, folder));
   writeFileSync(join(folder, 'broken.mjs'), 'throw new Error("no thread today");');
 });
 
@@ -51,6 +54,23 @@ it('compacts on its own thread if the worker dies', async () => {
   expect(failedJobs).toBe(1);
   expect(merges).toBeGreaterThan(3);
 });
+
+it.runIf(process.platform === 'linux')(
+  'starts no thread under a limit on address space',
+  async () => {
+    const threadsUnder = async (limitKib: string): Promise<number> => {
+      const script = `ulimit -c 0; ulimit -v ${limitKib}; exec "$@"`;
+      const command = [
+        process.execPath,
+        join(folder, 'load.mjs'),
+        join(folder, `limit-${limitKib}`),
+      ];
+      return Number((await promisify(execFile)('sh', ['-c', script, 'sh', ...command])).stdout);
+    };
+    expect(await threadsUnder('4000000')).toBe(0);
+    expect(await threadsUnder('unlimited')).toBeGreaterThan(0);
+  },
+);
 
 it('terminates an idle thread, and starts another for the next compaction', async () => {
   const threads: Worker[] = [];

@@ -161,6 +161,7 @@ sweepValidation(node, {
   nodeFileSystem: none,
   privateFileSystem: none,
   hostAccessOf: 'for the engines, which pass a file system that they have validated',
+  spareAddressBytes: none,
   runInspect: 'a complete program: it reads the command line, prints and sets the exit code',
 });
 
