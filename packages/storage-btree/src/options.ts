@@ -54,7 +54,7 @@ export interface BtreeStoreOptions {
    * @default 16777216 (16 MiB)
    */
   readonly bufferBytes?: number;
-  /** Space preallocated for the write-ahead log. @default 1048576 (1 MiB) */
+  /** The largest step in which the write-ahead log is preallocated. @default 1048576 (1 MiB) */
   readonly logPreallocateBytes?: number;
   /**
    * Maximum non-durable log data buffered in memory. With 0, a process crash loses no acknowledged

@@ -45,7 +45,7 @@ export interface HashStoreOptions {
   readonly mergeSliceBytes?: number;
   /** Maximum number of data files that are open for reading. @default 500 */
   readonly maxOpenFiles?: number;
-  /** Preallocation step of the data file in bytes. @default 1048576 (1 MiB), at most `fileBytes` */
+  /** The data file's largest step of preallocation. @default 1048576 (1 MiB), at most `fileBytes` */
   readonly logPreallocateBytes?: number;
   /**
    * Syncs on the calling thread when only one durable write is waiting. This lowers its latency,

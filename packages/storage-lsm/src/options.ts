@@ -90,7 +90,7 @@ export interface LsmStoreOptions {
   /** Target size of a table in bytes. @default 4194304 (4 MiB) */
   readonly tableBytes?: number;
   /**
-   * Preallocation step of the write-ahead log in bytes. 0 also disables log recycling.
+   * The largest step in which the write-ahead log is preallocated. 0 also disables log recycling.
    * @default 1048576 (1 MiB)
    */
   readonly logPreallocateBytes?: number;

@@ -126,3 +126,10 @@ it('reopens the raw bytes of a package for that package, and refuses typed calls
   await expect(second.put('k', 1)).rejects.toMatchObject({ code: 'STORAGE_WRONG_ENCODING' });
   expect([...second.handOver().range()]).toEqual([entry]);
 });
+
+it('a tiny store takes little more than the space that its log keeps for deletions', async () => {
+  const fileSystem = new MemoryFileSystem({ maxBytes: 2 ** 30 });
+  await using db = await openLsm('d', { fileSystem });
+  for (let key = 0; key < 10; key += 1) await db.put(key, { name: 'Ada' }, { durable: true });
+  expect(2 ** 30 - db.store.status().freeBytes!).toBeLessThan(72 * 1024);
+});

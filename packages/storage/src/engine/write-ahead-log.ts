@@ -28,6 +28,10 @@ const MAX_SPARE_SEGMENTS = 2;
 /** A segment that a large batch has grown beyond this size is not recycled. */
 const MAX_SPARE_BYTES = 64 * 1024 * 1024;
 
+/** The first step of preallocation, and the later ones as a multiple of the bytes written. */
+const MIN_STEP_BYTES = 2 * 1024;
+const STEP_GROWTH = 3;
+
 const BUFFER_BYTES = 64 * 1024;
 /** Space reserved for deletions, capped at `logPreallocateBytes`. */
 const DELETION_BYTES = 64 * 1024;
@@ -62,7 +66,7 @@ export interface WriteAheadLogOptions {
   readonly format: FileFormatInput;
   /** Written into the header of each segment. @default 0, for a store without an identity */
   readonly storeId?: number;
-  /** The step in which segment files are preallocated. */
+  /** The largest step in which segment files are preallocated. */
   readonly logPreallocateBytes: number;
   /** `flushIfDue` flushes a buffer that exceeds this size. @default 0 */
   readonly logBufferBytes?: number;
@@ -367,10 +371,15 @@ export class WriteAheadLog {
     return Math.min(DELETION_BYTES, this.#options.logPreallocateBytes);
   }
 
-  /** Preallocates at least `end` bytes, plus `logPreallocateBytes` if the disk has space. */
+  /**
+   * Preallocates at least `end` bytes, and a further step if the disk has space. The step grows with
+   * the writes up to `logPreallocateBytes`, so that a tiny store takes little space.
+   */
   #preallocate(segment: LogSegment, end: number): void {
     if (end <= segment.allocated) return;
-    const ahead = this.reserve?.isMissing ? end : end + this.#options.logPreallocateBytes;
+    const grown = Math.max(MIN_STEP_BYTES, STEP_GROWTH * this.bytesWritten);
+    const step = Math.min(grown, this.#options.logPreallocateBytes);
+    const ahead = this.reserve?.isMissing ? end : end + step;
     try {
       segment.file.preallocate(ahead);
       segment.allocated = ahead;
