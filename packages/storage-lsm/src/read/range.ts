@@ -34,6 +34,7 @@ import {
   type Yielder,
   YieldingIterator,
 } from '@ds/storage/engine';
+import { RunCursor } from '../table/run-cursor.ts';
 import { cursorsOf, type Layers, tombstoneProbesOf } from './read-view.ts';
 
 export interface RangeSource {
@@ -93,11 +94,11 @@ export class Range implements EntryRange, ScannableRange {
   }
 
   scan(): EntryScan {
-    return new RangeIterator(this.#source, this.#bounds);
+    return new RangeIterator(this.#source, this.#bounds, false);
   }
 
   [Symbol.iterator](): Iterator<Entry> {
-    return new RangeIterator(this.#source, this.#bounds);
+    return new RangeIterator(this.#source, this.#bounds, this.#bounds.views ?? false);
   }
 
   [Symbol.asyncIterator](): AsyncIterator<Entry> {
@@ -122,6 +123,7 @@ class RangeIterator implements IterableIterator<Entry>, EntryScan, EntrySpans {
   #left: number;
   readonly #sequence: number;
   #merge: MergeCursor | undefined;
+  #cursors: readonly Cursor[] | undefined;
   readonly #release: () => void;
   #started = false;
   #ended = false;
@@ -134,9 +136,9 @@ class RangeIterator implements IterableIterator<Entry>, EntryScan, EntrySpans {
   /** Created at the first deleted key. */
   #dead: TombstoneSkipper | undefined;
 
-  constructor(source: RangeSource, bounds: Bounds) {
+  constructor(source: RangeSource, bounds: Bounds, views: boolean) {
     source.check();
-    const { reverse = false, views = false, limit } = bounds;
+    const { reverse = false, limit } = bounds;
     const { lower, upper } = halfOpen(bounds);
     this.#lower = lower;
     this.#upper = upper;
@@ -192,6 +194,11 @@ class RangeIterator implements IterableIterator<Entry>, EntryScan, EntrySpans {
     if (this.#ended) return;
     this.#ended = true;
     this.#merge = undefined;
+    // A caller may still read its last view, as in `const [first] = range`.
+    if (!this.#views) {
+      for (const cursor of this.#cursors ?? []) if (cursor instanceof RunCursor) cursor.recycle();
+    }
+    this.#cursors = undefined;
     this.#release();
   }
 
@@ -213,6 +220,7 @@ class RangeIterator implements IterableIterator<Entry>, EntryScan, EntrySpans {
     // In reverse, a value must stay valid until all versions of its key have been read.
     const how = { sequence: this.#sequence, keepsValues: this.#reverse };
     const cursors = cursorsOf(this.#layers, lower, upper, how);
+    this.#cursors = cursors;
     for (const cursor of cursors) {
       if (!this.#reverse) lower === undefined ? cursor.first() : cursor.seek(lower);
       else upper === undefined ? cursor.last() : cursor.seekBefore(upper);

@@ -2,8 +2,8 @@
  * Cursor over a sorted run of tables: one level, or a single table of level 0.
  *
  * Forward scans use readahead, which doubles up to 256 KiB per read and bypasses the block cache.
- * This saves system calls and avoids evicting the blocks that lookups use. The first block does go
- * through the cache, because short ranges are often reread.
+ * This saves system calls and avoids evicting the blocks that lookups use. The first blocks after a
+ * seek do go through the cache, because short ranges are often reread.
  */
 
 import type { Cursor } from '@ds/storage/engine';
@@ -15,6 +15,8 @@ import type { TableSet } from './table-cache.ts';
 import type { TableFile } from './table-file.ts';
 
 const MAX_READ_AHEAD_BYTES = 256 * 1024;
+/** A page of results ends within these blocks. A longer scan bypasses the cache, to keep it useful. */
+const CACHED_BLOCKS_AFTER_SEEK = 3;
 
 export class RunCursor extends BlockCursor implements Cursor {
   readonly #tables: readonly TableFile[];
@@ -25,6 +27,8 @@ export class RunCursor extends BlockCursor implements Cursor {
   #run: StoredBlock[] = [];
   #runStart = 0;
   #readAheadBytes: number;
+  /** The further blocks to read through the cache, before readahead begins. */
+  #cachedBlocksLeft = 0;
   readonly #reused: RunMemory | undefined;
   readonly #space: BlockSpace;
 
@@ -49,6 +53,11 @@ export class RunCursor extends BlockCursor implements Cursor {
     return this.#tables.reduce((newest, { facts }) => Math.max(newest, facts.maxSequence), 0);
   }
 
+  /** Gives the cursor's memory to later scans. None of its values may be read afterwards. */
+  recycle(): void {
+    this.#space.recycle();
+  }
+
   first(): void {
     this.#enterFrom(0);
   }
@@ -70,6 +79,7 @@ export class RunCursor extends BlockCursor implements Cursor {
     this.#enterTable(low);
     // After a seek, usually only a few entries are read.
     this.#readAheadBytes = 0;
+    this.#cachedBlocksLeft = CACHED_BLOCKS_AFTER_SEEK;
     const reader = this.#reader();
     const block = reader.blockFor(key);
     if (block === reader.blockCount) this.#nextBlock(block - 1);
@@ -134,7 +144,8 @@ export class RunCursor extends BlockCursor implements Cursor {
 
   #nextBlock(after: number): void {
     this.valid = false;
-    if (this.#readAheadBytes === 0) this.#readAheadBytes = 4096;
+    if (this.#cachedBlocksLeft > 0) this.#cachedBlocksLeft -= 1;
+    else if (this.#readAheadBytes === 0) this.#readAheadBytes = 4096;
     else this.#readAheadBytes = Math.min(this.#readAheadBytes * 2, MAX_READ_AHEAD_BYTES);
     if (after + 1 < this.#reader().blockCount) {
       this.#enterBlock(after + 1);
@@ -150,7 +161,7 @@ export class RunCursor extends BlockCursor implements Cursor {
     const ahead = index - this.#runStart;
     const isAhead = ahead >= 0 && ahead < this.#run.length;
     if (!isAhead && this.#readAheadBytes === 0) {
-      this.enter(reader.sharedBlock(index), path, origin);
+      this.enter(reader.copyOfBlock(index, this.#space), path, origin);
       return;
     }
     if (!isAhead) {

@@ -6,6 +6,9 @@
  * numbers, and compares bytes only on a tie. Every 16th number is repeated in a second array,
  * which is small enough to stay in the CPU's cache and narrows the search to two cache lines.
  *
+ * The last key is left out of all that, and compared on its own. It is often unlike the others, as a
+ * reserved key at the end of a store is, and would then leave no common prefix.
+ *
  * Cost: 8.5 bytes per key; O(log n) without allocation.
  */
 import { compareRanges } from '@ds/storage/engine';
@@ -20,7 +23,7 @@ export class SortedKeys {
   readonly #words: Float64Array;
   /** The word of the last key of each complete group of {@link SAMPLE_INTERVAL} keys. */
   readonly #samples: Float64Array;
-  /** Length of the prefix common to all keys. */
+  /** Length of the prefix common to all keys but the last. */
   readonly #prefixLength: number;
 
   /** Key `i` is `bytes[starts[i], ends[i])`. Keys must be ascending. */
@@ -28,7 +31,7 @@ export class SortedKeys {
     this.#bytes = bytes;
     this.#starts = starts;
     this.#ends = ends;
-    const count = starts.length;
+    const count = Math.max(0, starts.length - 1);
     let shared = 0;
     if (count > 0) {
       const [first, last] = [starts[0]!, starts[count - 1]!];
@@ -62,6 +65,12 @@ export class SortedKeys {
 
   /** Index of the first key at or after `key`, or the number of keys if there is none. */
   indexFor(key: Uint8Array): number {
+    const index = this.#indexBeforeLast(key);
+    const isLast = index === this.#starts.length - 1;
+    return isLast && this.#isBefore(index, key) ? index + 1 : index;
+  }
+
+  #indexBeforeLast(key: Uint8Array): number {
     const words = this.#words;
     const prefixLength = this.#prefixLength;
     let high = words.length;

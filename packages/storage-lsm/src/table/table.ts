@@ -193,15 +193,17 @@ export class Table {
     return cached;
   }
 
-  /** Returns a private copy of the contents of block `index`, which stays valid. */
-  sharedBlock(index: number): BlockBytes {
+  /** Copies or decompresses block `index`, which it reads through the cache, into `space`. */
+  copyOfBlock(index: number, space: BlockSpace): BlockBytes {
     const block = this.block(index);
-    const { bytes, start, length } = block;
-    if (!block.isCompressed) {
-      return { bytes: new Uint8Array(viewOf(bytes, start, start + length)), start: 0, length };
+    if (block.isCompressed) {
+      const place = { path: this.file.path, offset: this.#offsets[index]! };
+      return decompressSnappy(block, space, place, this.kernel);
     }
-    const place = { path: this.file.path, offset: this.#offsets[index]! };
-    return decompressSnappy(block, new BlockSpace(false), place, this.kernel);
+    const { bytes, start, length } = block;
+    const copy = space.take(length);
+    copy.bytes.set(viewOf(bytes, start, start + length), copy.start);
+    return copy;
   }
 
   /**

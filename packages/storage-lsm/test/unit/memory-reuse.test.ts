@@ -95,7 +95,7 @@ describe('buffer reuse', () => {
 
   it('does not affect the current block of a scan', async () => {
     expect(await rangesStay()).toBe(true);
-    vi.spyOn(Table.prototype, 'sharedBlock').mockImplementation(function (this: Table, index) {
+    vi.spyOn(Table.prototype, 'copyOfBlock').mockImplementation(function (this: Table, index) {
       return this.block(index);
     });
     expect(await rangesStay()).toBe(false);

@@ -12,6 +12,9 @@
  * nodes stay *pending*: stored, but not linked. The next read sorts them and links them in one pass
  * over the list, which misses the CPU's cache less often than one search for each.
  *
+ * After many lookups, it also builds a hash index of its keys, a few nodes with each lookup. Inserts
+ * maintain that index until it is full, and then drop it. So a load without reads pays nothing.
+ *
  * Invariants: nodes are never removed and their entries never change, so inserts do not invalidate
  * cursors; sequences increase with each insert; a key's versions are ordered newest first.
  *
@@ -21,6 +24,7 @@
 import { compareBytes, successor } from '../bytes.ts';
 import { type Cursor, compareRanges, NO_BYTES } from './cursor.ts';
 import { type Keys, sortKeys, wordAt } from './key-sort.ts';
+import { type IndexedKeys, MemtableIndex } from './memtable-index.ts';
 import { RangeTombstones } from './range-tombstones.ts';
 import { copyOf, viewOf } from './slab-copy.ts';
 
@@ -41,6 +45,13 @@ const PENDING_HEIGHT = LINKS;
 const EAGER_INSERTS = 256;
 /** Bounds the pause in which pending nodes are linked to a few milliseconds. */
 const MAX_PENDING = 16_384;
+
+/** A smaller list stays in the CPU's cache, and needs no index. */
+const MIN_INDEXED_ENTRIES = 256;
+/** Indexing this many entries takes about as long as one search of the list. */
+const ENTRIES_PER_SEARCH = 16;
+/** The nodes that each lookup adds to an incomplete index. */
+const INDEXED_PER_LOOKUP = 64;
 
 const MAX_HEIGHT = 12;
 /** Size of the first allocation. Many stores hold only a few entries before they are closed. */
@@ -108,6 +119,10 @@ export class Memtable implements MemtableMemory {
   #pending = 0;
   #firstPending = 0;
   #searchesSinceRead = 0;
+  #index: MemtableIndex | undefined = undefined;
+  /** The next node in key order that the index may lack, or 0 once it is complete. */
+  #unindexed = 0;
+  #lookupsWithoutIndex = 0;
   #prefixLength = 0;
   #height = 1;
   #randomState = 0x2545f491;
@@ -183,6 +198,7 @@ export class Memtable implements MemtableMemory {
     nodes[node + SECOND_WORD] = second;
     this.entries += 1;
     this.lastSequence = sequence;
+    if (this.#index !== undefined) this.#addToIndex(node);
     if (this.#pending > 0) this.#defer(node, height);
     else if (last === HEAD || this.#precedes(last, node)) this.#link(node, height, this.#tails);
     else if (this.#searchesSinceRead === EAGER_INSERTS) this.#defer(node, height);
@@ -291,12 +307,39 @@ export class Memtable implements MemtableMemory {
   }
 
   #findEntry(key: Uint8Array, sequence: number): number {
-    const { nodes, data } = this;
-    const node = this.seekNode(key, sequence - this.firstSequence);
-    if (node === 0) return ABSENT;
-    const start = nodes[node + KEY_START]!;
-    const end = start + nodes[node + KEY_LENGTH]!;
-    return compareRanges(data, start, end, key, 0, key.length) === 0 ? node : ABSENT;
+    if (this.entries === 0) return ABSENT;
+    const highest = sequence - this.firstSequence;
+    if (this.#index !== undefined && this.#unindexed === 0) {
+      const newest = this.#index.find(key);
+      if (newest === 0) return ABSENT;
+      if (this.nodes[newest + SEQUENCE]! <= highest) return newest;
+    } else if (this.entries >= MIN_INDEXED_ENTRIES) this.#extendIndex();
+    const node = this.seekNode(key, highest);
+    return node !== 0 && hasKey(this, node, key, 0, key.length) ? node : ABSENT;
+  }
+
+  /** Starts the index once the lookups have paid for it, or adds some of the older nodes. */
+  #extendIndex(): void {
+    if (this.#index === undefined) {
+      this.#lookupsWithoutIndex += 1;
+      if (this.#lookupsWithoutIndex * ENTRIES_PER_SEARCH < this.entries) return;
+      this.#lookupsWithoutIndex = 0;
+      this.#index = new MemtableIndex(this.entries, new NodeMatcher(this));
+      // This links the pending nodes. Later ones add themselves.
+      this.#unindexed = this.firstNode;
+    }
+    for (let i = 0; i < INDEXED_PER_LOOKUP && this.#unindexed !== 0; i += 1) {
+      const node = this.#unindexed;
+      this.#unindexed = this.nodes[node + LINKS]!;
+      this.#addToIndex(node);
+    }
+  }
+
+  #addToIndex(node: number): void {
+    const start = this.nodes[node + KEY_START]!;
+    if (this.#index!.add(node, this.data, start, start + this.nodes[node + KEY_LENGTH]!)) return;
+    this.#index = undefined;
+    this.#unindexed = 0;
   }
 
   /** Whether a result of {@link find} is a deletion. */
@@ -553,6 +596,31 @@ export class Memtable implements MemtableMemory {
     let height = 1;
     for (let bits = x >>> 0; height < MAX_HEIGHT && (bits & 3) === 0; bits >>>= 2) height += 1;
     return height;
+  }
+}
+
+function hasKey(
+  { nodes, data }: MemtableMemory,
+  node: number,
+  bytes: Uint8Array,
+  start: number,
+  end: number,
+): boolean {
+  if (nodes[node + KEY_LENGTH] !== end - start) return false;
+  const keyStart = nodes[node + KEY_START]!;
+  return compareRanges(data, keyStart, keyStart + end - start, bytes, start, end) === 0;
+}
+
+class NodeMatcher implements IndexedKeys {
+  /** The memtable itself, because it replaces its buffers as it grows. */
+  readonly #memory: MemtableMemory;
+
+  constructor(memory: MemtableMemory) {
+    this.#memory = memory;
+  }
+
+  hasKey(node: number, bytes: Uint8Array, start: number, end: number): boolean {
+    return hasKey(this.#memory, node, bytes, start, end);
   }
 }
 

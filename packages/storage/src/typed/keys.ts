@@ -95,7 +95,7 @@ export function decodeKey(bytes: Uint8Array, start = 0, end: number = bytes.leng
 }
 
 /**
- * Decodes a key of strings and numbers in place, which takes a fifth of the time of the general
+ * Decodes a key of strings and numbers in place, without the copies of the general
  * decoder. Returns `undefined` for other parts, for escaped zeros and for invalid bytes.
  */
 function decodeCommonKey(bytes: Uint8Array, start: number, end: number): Key | undefined {

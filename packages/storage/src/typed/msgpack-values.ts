@@ -5,6 +5,7 @@
 import { messageOf, privateBytes } from '@ds/internal';
 // @boundaries-ignore this package's own entry, which bundlers leave out if nothing here is used
 import { createPacker, type Packer } from '@ds/storage/msgpack';
+import { viewOf } from '../engine/slab-copy.ts';
 import { StorageError } from '../errors.ts';
 import { writtenAsRawBytes } from './keys.ts';
 import { packable } from './packable.ts';
@@ -15,6 +16,8 @@ const TRAILER_BYTES = 4;
 
 /** msgpackr creates a `DataView` for each new source, which costs more than copying a short one. */
 const SCRATCH_BYTES = 2048;
+/** Up to this length, a loop is faster than creating a view for the native copy. */
+const LOOP_BYTES = 48;
 let scratch: Uint8Array | undefined;
 
 export class MsgpackValues {
@@ -48,11 +51,10 @@ export class MsgpackValues {
     const count = bytes[end - 4]!;
     const checksum = bytes[end - 3]! | (bytes[end - 2]! << 8);
     let source: Uint8Array;
-    if (length > SCRATCH_BYTES)
-      source = new Uint8Array(bytes.buffer, bytes.byteOffset + start, length);
+    if (end - start > SCRATCH_BYTES) source = viewOf(bytes, start, end);
     else {
       source = scratch ??= new Uint8Array(SCRATCH_BYTES);
-      for (let i = 0; i < length; i += 1) source[i] = bytes[start + i]!;
+      copyInto(source, bytes, start, end);
     }
     const isKnown = this.#packer !== undefined && this.structures!.checksums[count] === checksum;
     // Loading reads the store, which may reuse the memory of a borrowed value.
@@ -99,6 +101,12 @@ export class MsgpackValues {
   }
 }
 
+function copyInto(target: Uint8Array, source: Uint8Array, start: number, end: number): void {
+  if (end - start === source.length) target.set(source);
+  else if (end - start > LOOP_BYTES) target.set(viewOf(source, start, end));
+  else for (let from = start, to = 0; from < end; from += 1, to += 1) target[to] = source[from]!;
+}
+
 /** Copies the content, and appends the trailer. */
 function sealed(
   packed: ReturnType<Packer['pack']>,
@@ -108,8 +116,7 @@ function sealed(
   const { start = 0, end = packed.length } = packed;
   const length = end - start;
   const stored = privateBytes(length + TRAILER_BYTES);
-  if (length > 128) stored.set(new Uint8Array(packed.buffer, packed.byteOffset + start, length));
-  else for (let i = 0; i < length; i += 1) stored[i] = packed[start + i]!;
+  copyInto(stored, packed, start, end);
   const count = structures?.fields.length ?? 0;
   const checksum = structures?.checksums[count] ?? 0;
   stored[length] = count;

@@ -35,7 +35,7 @@ export class DecodedRange<T> implements Iterable<T>, AsyncIterable<T> {
   }
 }
 
-/** A class, because a generator would take as long as the engine takes to find the entry. */
+/** A class, because a generator is slower for each entry. */
 class DecodingIterator<T> implements IterableIterator<T> {
   readonly #entries: Entries;
   readonly #codec: Codec;

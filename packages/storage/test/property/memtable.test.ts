@@ -102,3 +102,22 @@ describe('a range copier', () => {
     }
   });
 });
+
+it('lookups agree with a map while the hash index is built, kept, outgrown and rebuilt', () => {
+  const memtable = new Memtable(1, 1024);
+  const versions = new Map<number, number[]>();
+  const keyOf = (id: number): Uint8Array => Uint8Array.of(7, id & 0xff, id >> 8);
+  const below = seeded(1);
+  const draws = Array.from({ length: 12_000 }, () => below(5_000));
+  for (const [i, id] of draws.entries()) {
+    const sequence = i + 1;
+    memtable.insert(sequence, keyOf(id), Uint8Array.of(1));
+    versions.set(id, [...(versions.get(id) ?? []), sequence]);
+    // Runs of inserts without a read leave nodes pending, and fill the index.
+    if (i % 1_500 >= 700) continue;
+    const [sought, at] = [draws[(i * 31) % draws.length]!, i % 3 ? sequence : sequence >> 1];
+    const node = memtable.find(keyOf(sought), at);
+    const found = node === ABSENT ? undefined : memtable.sequenceOf(node);
+    expect(found).toBe(versions.get(sought)?.findLast((each) => each <= at));
+  }
+});
