@@ -29,6 +29,9 @@ importers:
       '@fastify/http-proxy':
         specifier: 11.6.5
         version: 11.6.5
+      '@harperfast/rocksdb-js':
+        specifier: 2.15.0
+        version: 2.15.0
       '@sqlite.org/sqlite-wasm':
         specifier: 3.55.0-build1
         version: 3.55.0-build1
@@ -381,6 +384,66 @@ packages:
 
   '@harperfast/extended-iterable@1.0.3':
     resolution: {integrity: sha512-sSAYhQca3rDWtQUHSAPeO7axFIUJOI6hn1gjRC5APVE1a90tuyT8f5WIgRsFhhWA7htNkju2veB9eWL6YHi/Lw==}
+
+  '@harperfast/extended-iterable@1.0.7':
+    resolution: {integrity: sha512-e2q9txmNwrRWx1Ftatl5HJrayT/EmMISTHVN2kYnNjvc3Yg8ckl+bW5Y5gKTUGTmL6lzVQ2z/jKwXB0E2ZYNnw==}
+
+  '@harperfast/rocksdb-js-darwin-arm64@2.15.0':
+    resolution: {integrity: sha512-h7QX0ru5//VZdl0bhEOfB/IJuAFXuxTRB1g0b08mKGZ939ywafaIATDJKZXPkzmr4l5DVNeqVopd4MMwLmTrLQ==}
+    engines: {node: ^22.18.0 || >=24.0.0}
+    cpu: [arm64]
+    os: [darwin]
+
+  '@harperfast/rocksdb-js-darwin-x64@2.15.0':
+    resolution: {integrity: sha512-YP4Yuw9M1omMbHOhfK0CbIO7hwaSiCzX2DkkgMxoi6+IEBmrmQSkVt5u5caNLxv79/Yr8nTz2T5VxoTvIpVhhQ==}
+    engines: {node: ^22.18.0 || >=24.0.0}
+    cpu: [x64]
+    os: [darwin]
+
+  '@harperfast/rocksdb-js-linux-arm64-glibc@2.15.0':
+    resolution: {integrity: sha512-U0OKcnQSuHwum9XTTHu/SRoASwYzbpJPoQe9C9u9j+AagZfah2X8oNE2IW8psbmVfVQ4rM4ccNbrMdC0PHXlMQ==}
+    engines: {node: ^22.18.0 || >=24.0.0}
+    cpu: [arm64]
+    os: [linux]
+    libc: [glibc]
+
+  '@harperfast/rocksdb-js-linux-arm64-musl@2.15.0':
+    resolution: {integrity: sha512-YLMUdMeWADq3LcHhupLWAbE9wjt5hZQMh2SGMDZ/vc4BsYqkMxlL2iSCbVvplOllSHe8jqwg0T8uT3pVSGnJwg==}
+    engines: {node: ^22.18.0 || >=24.0.0}
+    cpu: [arm64]
+    os: [linux]
+    libc: [musl]
+
+  '@harperfast/rocksdb-js-linux-x64-glibc@2.15.0':
+    resolution: {integrity: sha512-7Y3W06tHj9hMiRUryoSh5OhYYlJiWT+F4zP9Y+5aaOndhQHj+rtxDaGnqBue7t1OPTW2DVhxjK/xeVIl5JRSNw==}
+    engines: {node: ^22.18.0 || >=24.0.0}
+    cpu: [x64]
+    os: [linux]
+    libc: [glibc]
+
+  '@harperfast/rocksdb-js-linux-x64-musl@2.15.0':
+    resolution: {integrity: sha512-wUePC3tF5Gr6MzF4FGcJ5qlTZU5WojLluK02JwlaRXOTIJca+eVdWEpHAme7XPWRcAOLxe1APOWJkNdzuP7+mg==}
+    engines: {node: ^22.18.0 || >=24.0.0}
+    cpu: [x64]
+    os: [linux]
+    libc: [musl]
+
+  '@harperfast/rocksdb-js-win32-arm64@2.15.0':
+    resolution: {integrity: sha512-qJ6dCMYQCtrt16PbeR34ZcMrcDzc3Ngm2QYTPG1S1rcHdD7D03r/WeVDj6hDwzfKcgUBgiNoq/duLU0K21iu7A==}
+    engines: {node: ^22.18.0 || >=24.0.0}
+    cpu: [arm64]
+    os: [win32]
+
+  '@harperfast/rocksdb-js-win32-x64@2.15.0':
+    resolution: {integrity: sha512-FJ6qIjuvP+rGuzgLWUcriE5b3LcZqNFqP7JXgebOBSo8sEqvRwaf+FycyYBvBK3iYZ3GV9beYS6tixQNJxrvRw==}
+    engines: {node: ^22.18.0 || >=24.0.0}
+    cpu: [x64]
+    os: [win32]
+
+  '@harperfast/rocksdb-js@2.15.0':
+    resolution: {integrity: sha512-rWf9dGKTPzg1HNxZW/U5TcI1pWaJCmpRQZsL59Kcmg7TIKql6POz+ISUNCb/7lFXkBpz+zEmDUc9mxAfHxez2g==}
+    engines: {node: ^22.18.0 || >=24.0.0}
+    hasBin: true
 
   '@ioredis/commands@2.4.0':
     resolution: {integrity: sha512-fyu7ZM5RvtsYZ3pz4DFlPqSGB3aoVD9ir0vL6/TLtRo8EMuC7f0Z+qGBskDkUL/gJs5fzelxityZAfNNUCrVrQ==}
@@ -2341,6 +2404,47 @@ snapshots:
       yargs: 17.7.3
 
   '@harperfast/extended-iterable@1.0.3': {}
+
+  '@harperfast/extended-iterable@1.0.7': {}
+
+  '@harperfast/rocksdb-js-darwin-arm64@2.15.0':
+    optional: true
+
+  '@harperfast/rocksdb-js-darwin-x64@2.15.0':
+    optional: true
+
+  '@harperfast/rocksdb-js-linux-arm64-glibc@2.15.0':
+    optional: true
+
+  '@harperfast/rocksdb-js-linux-arm64-musl@2.15.0':
+    optional: true
+
+  '@harperfast/rocksdb-js-linux-x64-glibc@2.15.0':
+    optional: true
+
+  '@harperfast/rocksdb-js-linux-x64-musl@2.15.0':
+    optional: true
+
+  '@harperfast/rocksdb-js-win32-arm64@2.15.0':
+    optional: true
+
+  '@harperfast/rocksdb-js-win32-x64@2.15.0':
+    optional: true
+
+  '@harperfast/rocksdb-js@2.15.0':
+    dependencies:
+      '@harperfast/extended-iterable': 1.0.7
+      msgpackr: 2.1.4
+      ordered-binary: 1.6.3
+    optionalDependencies:
+      '@harperfast/rocksdb-js-darwin-arm64': 2.15.0
+      '@harperfast/rocksdb-js-darwin-x64': 2.15.0
+      '@harperfast/rocksdb-js-linux-arm64-glibc': 2.15.0
+      '@harperfast/rocksdb-js-linux-arm64-musl': 2.15.0
+      '@harperfast/rocksdb-js-linux-x64-glibc': 2.15.0
+      '@harperfast/rocksdb-js-linux-x64-musl': 2.15.0
+      '@harperfast/rocksdb-js-win32-arm64': 2.15.0
+      '@harperfast/rocksdb-js-win32-x64': 2.15.0
 
   '@ioredis/commands@2.4.0': {}
 

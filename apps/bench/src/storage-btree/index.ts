@@ -72,10 +72,6 @@ export const bench: Bench = {
       target: 'ratio >= 2.5',
       against: LMDB,
     },
-    rate('i. typed put', 'ratio >= 1'),
-    cost('i. typed put'),
-    rate('i. typed get', 'ratio >= 1'),
-    cost('i. typed get'),
   ],
   syncs: {
     measure: {

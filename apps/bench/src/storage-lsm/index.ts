@@ -83,10 +83,6 @@ export const bench: Bench = {
       target: 'ratio >= 1',
       against: LEVEL,
     },
-    rate('i. typed put', 'ratio >= 1'),
-    cost('i. typed put'),
-    rate('i. typed get', 'ratio >= 1'),
-    cost('i. typed get'),
   ],
   syncs: {
     measure: {

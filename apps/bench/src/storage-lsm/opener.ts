@@ -10,7 +10,5 @@ export async function openOurs(
     ...(!compressed && { compression: false }),
     ...(cacheBytes !== undefined && { blockCacheBytes: cacheBytes }),
   });
-  // `openLsm` reopens only a store whose first entry is typed. This key precedes all records.
-  if (db.get(-Number.MAX_VALUE) === undefined) await db.put(-Number.MAX_VALUE, 0);
-  return engineOf(db.store, { gte: Buffer.from('00') });
+  return engineOf(db.store);
 }

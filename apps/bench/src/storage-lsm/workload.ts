@@ -1,5 +1,5 @@
 /**
- * The workloads a to i, the same for every engine: each in the order in which a user would meet
+ * The workloads a to h, the same for every engine: each in the order in which a user would meet
  * it, in one process, so that the peak of memory is that of the whole.
  *
  * `--records N` makes it smaller. `--only=writers` runs 12,800 durable puts of 64 writers and
@@ -17,13 +17,12 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import type { Bounds, KeyValueStore } from '@ds/storage';
+import type { KeyValueStore } from '@ds/storage';
 import type { RoundReport } from '../bench.ts';
 import { isSelected, peerFile } from '../contender.ts';
 import { openRawFile, type RawFile } from './raw-file.ts';
 import { KEY_BYTES, type Put, Records, VALUE_BYTES, writeAbsentKey, writeKey } from './records.ts';
 import { namesRows, sustainedLoad } from './sustained.ts';
-import { typedFigures } from './typed.ts';
 
 const READS = 200_000;
 const WARM_UP_READS = 20_000;
@@ -118,8 +117,6 @@ export async function runEngine({
       const kept = join(values.folder ?? folder, about.name.replaceAll('/', '-'));
       const context = { open, records, folder, figures, inBulk: values['bulk-load'] === 'on' };
       await round(context, kept, { caches, loadsAgain: values['random-loads'] === 'every' });
-      if (selects('i.'))
-        Object.assign(figures, await typedFigures(about.name, join(folder, 'typed'), records));
       const name = 'f. size after a sequential load';
       if (compresses !== undefined && compressed !== false && selects('f.')) {
         figures[`${name}, compressed`] =
@@ -381,11 +378,10 @@ export function directoryBytes(directory: string): number {
 }
 
 /** Adapts one of our own engines to the workload. */
-export function engineOf(store: KeyValueStore, records: Bounds = {}): OpenEngine {
+export function engineOf(store: KeyValueStore): OpenEngine {
   const scan = async (views: boolean): Promise<number> => {
     let bytes = 0;
-    for (const { key, value } of store.range({ ...records, views }))
-      bytes += key.length + value.length;
+    for (const { key, value } of store.range({ views })) bytes += key.length + value.length;
     return bytes;
   };
   return {
