@@ -1,6 +1,6 @@
 /**
  * Updates two sublevels, one of them JSON-encoded, in one atomic batch. The store is in memory; use
- * `openLsmStore` of `@ds/storage-lsm` to persist it.
+ * `openLsm` of `@ds/storage-lsm` to persist it.
  */
 import { MemoryStore } from '@ds/storage/memory';
 import { StoreLevel } from '@ds/storage-level';
