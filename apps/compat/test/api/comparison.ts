@@ -101,7 +101,9 @@ export class Comparison {
       }
       const before = checker.getDeclaredTypeOfSymbol(was);
       const flows = EXTENSIBLE.has(at) ? undefined : this.#flows.get(before);
-      for (const flow of [...(flows ?? ['out' as const])]) {
+      // Options that are only a part of a parameter's type have no flow of their own.
+      const fallback: Flow = at.endsWith('Options') ? 'in' : 'out';
+      for (const flow of [...(flows ?? [fallback])]) {
         this.#compare(before, checker.getDeclaredTypeOfSymbol(is), flow, at);
       }
     }
@@ -158,7 +160,9 @@ export class Comparison {
     if (before === undefined || after === undefined) return false;
     const isOurs = !this.#isForeign(before.generic) && !this.#isForeign(after.generic);
     if (before.generic !== after.generic && !isOurs) return false;
-    this.#compare(before.generic, after.generic, flow, at);
+    // An output may narrow to a subclass, whose type parameters may have tighter constraints.
+    const base = flow === 'out' ? this.#baseNamedAs(before.generic, after.generic) : undefined;
+    this.#compare(before.generic, base ?? after.generic, flow, at);
     for (const [index, argument] of before.arguments.entries()) {
       const other = after.arguments[index];
       if (other === undefined) this.#report(`${at}<${index}>`, 'removed');
@@ -168,6 +172,15 @@ export class Comparison {
       }
     }
     return true;
+  }
+
+  /** The generic class that `is` extends, if it has the name of `was`. */
+  #baseNamedAs(was: ts.Type, is: ts.Type): ts.Type | undefined {
+    if (!is.isClass() || is.symbol.name === was.symbol?.name) return undefined;
+    const base = this.#checker
+      .getBaseTypes(is)
+      .find(({ symbol }) => symbol?.name === was.symbol?.name);
+    return base && isReference(base) ? base.target : undefined;
   }
 
   #instantiationOf(type: ts.Type): { generic: ts.Type; arguments: readonly ts.Type[] } | undefined {

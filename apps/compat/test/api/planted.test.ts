@@ -24,6 +24,8 @@ const RELEASED = `
   export declare class Metrics { constructor(cluster: Cluster) }
   export declare class Backoff { delayMs(): number }
   export declare function retry(backoff: Backoff): void;
+  export interface JoinOptions { admits(id: string): boolean }
+  export declare function open(options: JoinOptions & { id: string }): Queue<Status>;
 `;
 
 type Edit = readonly [from: string | RegExp, to: string];
@@ -88,6 +90,12 @@ const COMPATIBLE: readonly (readonly [change: string, ...edits: Edit[]])[] = [
     'a new member of a handle that no parameter requires',
     ['leader(', 'zone: string; leader('],
     ['cluster: Cluster', "cluster: Omit<Cluster, 'zone'>"],
+  ],
+  ['a wider callback in a part of the options', ['string): boolean }', 'string): boolean | 1 }']],
+  [
+    'a result that narrows to a subclass',
+    ['): Queue<Status>', '): Sized<Status>'],
+    [END, 'export declare class Sized<T extends Status> extends Queue<T> {}'],
   ],
   ['a new result field', ['size: number', 'size: number; bytes: number']],
   [
