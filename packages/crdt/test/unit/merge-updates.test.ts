@@ -74,6 +74,19 @@ describe.each([
     expect(merge([...updates, ...updates])).toEqual(merged);
   });
 
+  it('do not grow when each one repeats all earlier edits', () => {
+    const writer = open(2);
+    let stored = merge([]);
+    for (let save = 1; save <= 60; save += 1) {
+      for (const choice of [1, 2, save % 5 ? 5 : 4, 1]) writer.edit(choice);
+      stored = merge([stored, writer.crdt.updateSince()]);
+    }
+    expect(stored.length).toBeLessThan(1.2 * writer.crdt.updateSince().length);
+    const reader = open(3);
+    reader.crdt.apply(stored);
+    expect(reader.read()).toEqual(writer.read());
+  });
+
   it('start with the newest snapshot', () => {
     const writer = open(2);
     const updates: Uint8Array[] = [];
@@ -99,4 +112,26 @@ describe.each([
       expect.objectContaining({ code: 'CRDT_MALFORMED' }),
     );
   });
+});
+
+it('overlapping saves of a text, cut anywhere, merge to the size of one', () => {
+  const keys = fc.array(fc.tuple(fc.nat(3), fc.boolean(), fc.nat(40)), { maxLength: 60 });
+  fc.assert(
+    fc.property(keys, (keys) => {
+      const text = new Text({ replica: 1 });
+      const saves: Uint8Array[] = [];
+      for (const [key, isSaved, from] of keys) {
+        if (key === 0 && text.length > 0) text.delete(text.length - 1);
+        else text.insert(text.length, key === 1 ? '😀' : 'a');
+        if (isSaved) saves.push(text.updateSince(new Map([[1, from % 2 ? from : 0]])));
+      }
+      const merged = mergeUpdates([...saves, text.updateSince()]);
+      const reader = new Text({ replica: 2 });
+      reader.apply(merged);
+      expect(reader.toString()).toBe(text.toString());
+      // A save that starts in the middle keeps its checksum, and with it a segment's header.
+      expect(merged.length).toBeLessThanOrEqual(text.updateSince().length + 12 * saves.length);
+    }),
+    { seed: 1, numRuns: 200 },
+  );
 });
