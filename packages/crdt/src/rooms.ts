@@ -1,7 +1,13 @@
 export { CrdtError, type CrdtErrorCode } from './errors.ts';
 export { joinRoom, type Room, type RoomOptions, type SharedDocument } from './rooms/join-room.ts';
+export type { FollowRoomsOptions } from './rooms/journal/follow-rooms.ts';
+export {
+  type ImportedRooms,
+  type ImportRoomsOptions,
+  importRooms,
+} from './rooms/journal/import-rooms.ts';
+export type { RoomJournal, RoomJournalRecord } from './rooms/journal/room-journal.ts';
 export type { Other, Presence, PresenceOf } from './rooms/presence.ts';
-export type { RoomStore } from './rooms/room-log.ts';
 export type {
   Access,
   RefusalReason,
@@ -10,4 +16,6 @@ export type {
   RoomTransport,
 } from './rooms/room-message.ts';
 export type { RoomProblem, RoomStatus } from './rooms/room-status.ts';
-export { Rooms, type RoomsOptions, type RoomsStatus } from './rooms/rooms.ts';
+export { Rooms, type RoomsStatus } from './rooms/rooms.ts';
+export type { JournalRoomsOptions, RoomsOptions } from './rooms/rooms-options.ts';
+export type { RoomStore } from './rooms/store-log.ts';

@@ -15,6 +15,7 @@ import { type Subject, subjects } from './classic/subjects.ts';
 import { documentKind } from './document/document-kind.ts';
 import { documentBugs } from './document/planted-bugs.ts';
 import { otBugs } from './ot/planted-bugs.ts';
+import { journalRoomBugs } from './simulation/journal-room-bugs.ts';
 import { runRooms } from './simulation/rooms.ts';
 import {
   type Decisions,
@@ -385,7 +386,7 @@ export const plantedBugs: readonly PlantedBug[] = [
     judge: (seed) => undoAmongOthers(seed, (text) => new UndoByPosition(text)),
   },
   ...documentBugs,
-  ...otBugs.map((bug) => ({ ...bug, kind: textKind })),
+  ...[...otBugs, ...journalRoomBugs].map((bug) => ({ ...bug, kind: textKind })),
   {
     name: 'a room acknowledges a change before it is durable',
     kind: textKind,

@@ -4,6 +4,7 @@ import { subjects } from './classic/subjects.ts';
 import { documentKind } from './document/document-kind.ts';
 import { differenceIn } from './document/histories.ts';
 import { runOt } from './ot/scenario.ts';
+import { runJournalRooms } from './simulation/journal-rooms.ts';
 import { runRooms } from './simulation/rooms.ts';
 import { runConvergence, stateKind, textKind } from './simulation/scenario.ts';
 import { undoAlone, undoAmongOthers } from './text/undo-histories.ts';
@@ -29,6 +30,7 @@ export function run(options: SoakOptions): Promise<SoakResult> {
     if (difference !== undefined) throw new Error(`document history ${seed}: ${difference}`);
     const { promised, crashes: roomCrashes } = await runRooms(seed);
     Object.assign(covered, { savedInRooms: promised, crashes: roomCrashes });
+    covered.editsInSharedRooms = (await runJournalRooms(seed)).edits;
     covered.otCommits = (await runOt(seed)).commits;
     for (const kind of kinds) {
       const { changes, crashes, partitions, events, forgotten } = await runConvergence(kind, seed);

@@ -34,6 +34,8 @@ export interface RoomDependencies {
   readonly send: (to: string, message: RoomMessage) => unknown;
   /** Called after changes have become durable. Must not throw. */
   readonly changed: () => void;
+  /** Called when the presence of this server's members changes. */
+  readonly publish: (people: ReadonlyMap<string, Presence>) => void;
   /** Called when writing or pruning fails. The room must then be closed. */
   readonly failed: (error: unknown) => void;
 }
@@ -54,8 +56,8 @@ type PeerListener = (event: { readonly kind: 'up' | 'down'; readonly peer: strin
 
 export class HostedRoom {
   readonly members: Map<string, 'read' | 'write'> = new Map();
-  /** The replica id of each member. */
-  readonly #replicas: Map<string, number> = new Map();
+  /** The document identity and replica id with which each member joined. */
+  readonly #requests: Map<string, Required<JoinRequest>> = new Map();
   /**
    * The undo floor last sent to each member: the number of its edits that it may no longer undo.
    */
@@ -71,6 +73,8 @@ export class HostedRoom {
   readonly #waiting: { resolve(): void; reject(error: unknown): void }[] = [];
   /** The replica through which the application last read or changed the document. */
   #view: { readonly schema: DocumentSchema; readonly document: unknown } | undefined;
+  /** The id for the next view, if that of a discarded one can be used again. */
+  #freeReplica: number | undefined;
   /** Whether events were applied since the last write began. */
   #hasNewEvents = false;
   #isPruning = false;
@@ -84,9 +88,12 @@ export class HostedRoom {
     this.#dependencies = dependencies;
     const { log, clock, exchangeMs, name } = dependencies;
     const members = (): Iterable<string> => this.members.keys();
-    this.#presence = new PresenceServer(clock, members, (to, message) => {
-      this.#send(to, { room: name, ...message });
-    });
+    this.#presence = new PresenceServer(
+      clock,
+      members,
+      (to, message) => void this.#send(to, { room: name, ...message }),
+      dependencies.publish,
+    );
     const warn = undecodableWarning();
     this.#replicator = new Replicator({
       replicated: {
@@ -124,6 +131,28 @@ export class HostedRoom {
     this.#presence.here(from, presence, seen);
   }
 
+  /** Replaces the presence of the users on other servers. */
+  setRemotePeople(people: ReadonlyMap<string, Presence>): void {
+    if (!this.#isClosed) this.#presence.setRemote(people);
+  }
+
+  /**
+   * Forwards the commits that the log has merged from the journal. They are durable and arrive in
+   * batches, so they do not wait for the replicator's own batching.
+   * @param hasUnblocked whether they made buffered commits of this server's clients applicable
+   */
+  merged(hasUnblocked: boolean): void {
+    if (this.#isClosed) return;
+    this.#hasNewEvents ||= hasUnblocked;
+    this.#replicator.exchange([]);
+    this.#save();
+  }
+
+  /** The members, with what they sent to join. */
+  get requests(): ReadonlyMap<string, JoinRequest> {
+    return this.#requests;
+  }
+
   get log(): RoomLog {
     return this.#dependencies.log;
   }
@@ -137,7 +166,7 @@ export class HostedRoom {
   admit(
     peer: string,
     access: 'read' | 'write',
-    { origin, replica = this.#replicas.get(peer) ?? 0 }: JoinRequest,
+    { origin, replica = this.#replicaOf(peer) }: JoinRequest,
   ): RefusalReason | undefined {
     const { document } = this.#dependencies.log;
     const own = documentIdOf(document, document.version());
@@ -151,7 +180,8 @@ export class HostedRoom {
     }
     const isMember = this.members.has(peer);
     this.members.set(peer, access);
-    this.#replicas.set(peer, replica);
+    const known = origin.length > 0 ? origin : (this.#requests.get(peer)?.origin ?? origin);
+    this.#requests.set(peer, { origin: known, replica });
     this.#sendJoined(peer);
     // A repeated join from a member is a request for anti-entropy.
     if (isMember) this.#replicator.exchange([peer]);
@@ -161,7 +191,7 @@ export class HostedRoom {
 
   remove(peer: string): void {
     if (!this.members.delete(peer)) return;
-    this.#replicas.delete(peer);
+    this.#requests.delete(peer);
     this.#settled.delete(peer);
     this.#emitPeer({ kind: 'down', peer });
     this.#presence.gone(peer);
@@ -187,12 +217,22 @@ export class HostedRoom {
   view<S extends DocumentSchema>(schema: S): Document<S> {
     const { log, random } = this.#dependencies;
     if (this.#view?.schema !== schema) {
-      this.#view = { schema, document: replicaOf(log.document, schema, random) };
+      this.#view = { schema, document: replicaOf(log.document, schema, random, this.#freeReplica) };
+      this.#freeReplica = undefined;
     }
     const document = this.#view.document as Document<S>;
     const update = log.document.updateSince(document.version());
     if (update.length > 0) document.apply(update);
     return document;
+  }
+
+  /**
+   * Drops the cached replica, because it has events that the room lacks.
+   * @param freeReplica its id, if those events can never reach the room
+   */
+  discardView(freeReplica?: number): void {
+    this.#view = undefined;
+    this.#freeReplica = freeReplica;
   }
 
   /** Applies a server-side change synchronously. Resolves when it is durable. */
@@ -205,16 +245,34 @@ export class HostedRoom {
       const update = document.change(edit);
       if (update.length > 0) this.#apply(update);
     } catch (error) {
-      // The replica has events that the room lacks.
-      this.#view = undefined;
+      this.discardView();
       throw error;
     }
+    if (this.#dependencies.log.isChanged) this.#replicator.changed();
+    await this.flush();
+  }
+
+  /**
+   * Readies the room for a server-side update that will arrive through the journal.
+   * @throws {CrdtError} `CRDT_LIMIT` if the update does not fit.
+   */
+  prepareFor(update: Uint8Array): void {
+    const { log, maxDocumentBytes } = this.#dependencies;
+    if (log.isFullWith(update, maxDocumentBytes)) throw FULL;
+    if (log.isEmpty) this.#begin();
+  }
+
+  /** Resolves when the changes so far are durable. */
+  async flush(): Promise<void> {
     if (!this.#dependencies.log.isChanged) return;
-    this.#replicator.changed();
     await new Promise<void>((resolve, reject) => {
       this.#waiting.push({ resolve, reject });
       this.#save();
     });
+  }
+
+  pruneIfDue(): void {
+    if (this.#dependencies.log.isDue && !this.#isPruning) void this.#prune();
   }
 
   /** Resolves when the write in flight has completed or failed. */
@@ -225,15 +283,17 @@ export class HostedRoom {
     await this.#saving;
   }
 
+  #begin(): void {
+    const { name, log, random } = this.#dependencies;
+    begin(log.document, random);
+    // Send the identity before any acknowledgement: a client may leave as soon as it is saved.
+    const bytes = documentIdOf(log.document, log.document.version());
+    for (const peer of this.members.keys()) this.#send(peer, { room: name, kind: 'update', bytes });
+  }
+
   #apply(update: Uint8Array): VersionVector {
-    const { log, random, maxDocumentBytes } = this.#dependencies;
-    if (log.isEmpty) {
-      begin(log.document, random);
-      // Send the identity before any acknowledgement: a client may leave as soon as it is saved.
-      const bytes = documentIdOf(log.document, log.document.version());
-      const message = { room: this.#dependencies.name, kind: 'update', bytes } as const;
-      for (const peer of this.members.keys()) this.#send(peer, message);
-    }
+    const { log, maxDocumentBytes } = this.#dependencies;
+    if (log.isEmpty) this.#begin();
     // A client's snapshot could rewrite history, so accept one only while the room is empty.
     if (!log.isFresh && replacesHistory(update, log.document.version())) {
       throw prunedError('this room by a client, which must not send a snapshot');
@@ -261,12 +321,16 @@ export class HostedRoom {
     const settled = this.#settledOf(peer);
     this.#settled.set(peer, settled);
     const heads = encodeVersion(headsOf(log.document));
-    const replica = this.#replicas.get(peer) ?? 0;
+    const replica = this.#replicaOf(peer);
     this.#send(peer, { room: name, kind: 'joined', access, settled, replica, heads });
   }
 
+  #replicaOf(peer: string): number {
+    return this.#requests.get(peer)?.replica ?? 0;
+  }
+
   #settledOf(peer: string): number {
-    return this.#dependencies.log.settledOf(this.#replicas.get(peer) ?? 0);
+    return this.#dependencies.log.settledOf(this.#replicaOf(peer));
   }
 
   #send(to: string, message: RoomMessage): unknown {
@@ -304,7 +368,7 @@ export class HostedRoom {
     for (const { resolve } of this.#waiting.splice(0)) resolve();
     this.#saving = undefined;
     this.#release(this.#held.splice(0));
-    if (log.isDue && !this.#isPruning) void this.#prune();
+    this.pruneIfDue();
   }
 
   /** Prunes old history, yielding to the event loop between slices. */

@@ -13,14 +13,20 @@ export class PresenceServer {
   readonly #clock: Pick<Clock, 'setTimer'>;
   readonly #members: () => Iterable<string>;
   readonly #send: (to: string, message: PresenceMessage) => void;
+  readonly #publish: (people: ReadonlyMap<string, Presence>) => void;
+  /** The users on other servers. A local user of the same name takes precedence. */
+  #remote: ReadonlyMap<string, Presence> = new Map();
   #number = 0;
   #timer: SharedTimer | undefined;
 
+  /** @param publish receives this server's own users whenever they change */
   constructor(
     clock: Pick<Clock, 'setTimer'>,
     members: () => Iterable<string>,
     send: (to: string, message: PresenceMessage) => void,
+    publish: (people: ReadonlyMap<string, Presence>) => void,
   ) {
+    this.#publish = publish;
     this.#clock = clock;
     this.#members = members;
     this.#send = send;
@@ -29,21 +35,43 @@ export class PresenceServer {
   /** Handles a member's heartbeat. `seen` is the number of the last broadcast that it received. */
   here(member: string, presence: Presence, seen: number): void {
     const before = this.#people.get(member);
-    if (before !== undefined || this.#people.size < MAX_PEOPLE) {
+    const isAnnounced = before !== undefined || this.#remote.has(member);
+    if (isAnnounced || this.#people.size + this.#remote.size < MAX_PEOPLE) {
       this.#people.set(member, presence);
-      if (before === undefined || !isSame(before, presence)) this.#change(member);
+      if (before === undefined || !isSame(before, presence)) this.#changeOwn(member);
     }
     if (seen === this.#number) return;
-    const people = [...this.#people].map(([id, each]) => ({ id, presence: each }));
+    const all = new Map([...this.#remote, ...this.#people]);
+    const people = [...all].map(([id, each]) => ({ id, presence: each }));
     this.#send(member, { kind: 'people', people, number: this.#number, isAll: true });
   }
 
   gone(member: string): void {
-    if (this.#people.delete(member)) this.#change(member);
+    if (this.#people.delete(member)) this.#changeOwn(member);
+  }
+
+  /** Replaces the users on other servers. Those who are announced already keep their places. */
+  setRemote(people: ReadonlyMap<string, Presence>): void {
+    const before = this.#remote;
+    const known = [...people].filter(([id]) => before.has(id));
+    const added = [...people].filter(([id]) => !before.has(id));
+    const free = Math.max(0, MAX_PEOPLE - this.#people.size - known.length);
+    this.#remote = new Map([...known, ...added.slice(0, free)]);
+    for (const id of before.keys()) if (!this.#remote.has(id)) this.#change(id);
+    for (const [id, presence] of this.#remote) {
+      const old = before.get(id);
+      if (old === undefined || !isSame(old, presence)) this.#change(id);
+    }
   }
 
   close(): void {
     this.#timer?.cancel();
+    this.#publish(new Map());
+  }
+
+  #changeOwn(member: string): void {
+    this.#change(member);
+    this.#publish(this.#people);
   }
 
   #change(member: string): void {
@@ -54,7 +82,7 @@ export class PresenceServer {
         this.#timer = undefined;
         this.#number += 1;
         const people = [...this.#changed].map((id) => {
-          return { id, presence: this.#people.get(id) ?? null };
+          return { id, presence: this.#people.get(id) ?? this.#remote.get(id) ?? null };
         });
         this.#changed.clear();
         const message = { kind: 'people', people, number: this.#number, isAll: false } as const;

@@ -20,7 +20,13 @@ export class RoomMultiplexer {
   private constructor(transport: RoomTransport) {
     this.#transport = transport;
     this.#channel = transport.channel(CHANNEL, decodeRoomMessage);
-    this.#channel.onMessage((from, message) => this.#rooms.get(message.room)?.(from, message));
+    this.#channel.onMessage((from, message) => {
+      const { room, kind } = message;
+      const handler = this.#rooms.get(room);
+      if (handler !== undefined) handler(from, message);
+      // The server has missed the `leave`, and still counts the room towards this client's limit.
+      else if (kind === 'exchange') this.send(from, { room, kind: 'leave' });
+    });
   }
 
   /** Routes the messages of `room` to `handler`. */

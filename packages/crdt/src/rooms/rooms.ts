@@ -1,5 +1,6 @@
 /**
- * The room server: hosts many documents with access control, over any transport and store.
+ * The room server: hosts many documents with access control, over any transport. One server
+ * keeps them in a store, and several servers share a journal (journal/journal-link.ts).
  *
  * A document is loaded on the first join, and unloaded `lingerMs` after the last client leaves.
  * Memory therefore depends on the open documents only.
@@ -9,29 +10,20 @@
  * others.
  */
 
-import { type Clock, recoveringClock, type Timer } from '@ds/clock';
-import {
-  argument,
-  CLOCK,
-  callable,
-  checkOptions,
-  type Fields,
-  keyValueStore,
-  number,
-  oneOf,
-  positive,
-  renameOptions,
-  required,
-  TRANSPORT_WITH_PEERS,
-  type WithByteStore,
-  withByteStore,
-} from '@ds/internal';
+import type { Timer } from '@ds/clock';
+import { argument, callable, checkOptions, eitherSignal, oneOf, Semaphore } from '@ds/internal';
 import type { DocumentSchema } from '../document/options.ts';
 import { type DraftOf, record, type ValueOf } from '../document/schema.ts';
 import { CrdtError } from '../errors.ts';
 import type { SyncMessage } from '../sync/sync-message.ts';
 import { HostedRoom, type JoinRequest } from './hosted-room.ts';
-import { deletionOf, type PruneSettings, RoomLog, type RoomStore } from './room-log.ts';
+import { FOLLOW_FIELDS, type FollowRoomsOptions, followRooms } from './journal/follow-rooms.ts';
+import { JournalChange } from './journal/journal-change.ts';
+import { JournalLink } from './journal/journal-link.ts';
+import { JournalLog } from './journal/journal-log.ts';
+import { StaleRoom } from './journal/stream-cursor.ts';
+import { RateLimit } from './rate-limit.ts';
+import type { RoomLog } from './room-log.ts';
 import {
   type Access,
   CHANNEL,
@@ -40,63 +32,15 @@ import {
   ROOM_NAME,
   type RoomChannel,
   type RoomMessage,
-  type RoomTransport,
 } from './room-message.ts';
+import {
+  type JournalRoomsOptions,
+  type RoomsOptions,
+  type RoomsSettings,
+  settingsOf,
+} from './rooms-options.ts';
 import { replicaOf } from './server-document.ts';
-
-/** The options of `new Rooms`. */
-export interface RoomsOptions {
-  /** The client listener, such as `openClientListener` of `@ds/transport-ws`. */
-  readonly transport: RoomTransport;
-  /** Stores the documents under the key prefix `rooms/`. Any store of `@ds/storage` works. */
-  readonly store: RoomStore | { handOver(): RoomStore };
-  /**
-   * Returns the access level of `peer` in `room`: `'write'`, `'read'` or `'none'`. Called on every
-   * join. With `openClientListener`, `listener.identityOf(peer)` returns the authenticated
-   * identity.
-   */
-  readonly access: (room: string, peer: string) => Access | Promise<Access>;
-  /**
-   * Called after changes to a room have become durable, once per write to the store. It may call
-   * `value` and `change`. Clients do not wait for it, and it is not repeated after a crash.
-   * @default undefined
-   */
-  readonly onChange?: (room: string) => unknown;
-  /**
-   * Called when the store fails, a stored document is corrupt, or `access` or `onChange` throws.
-   * Other rooms are unaffected.
-   * @default a console warning
-   */
-  readonly onFailure?: (error: unknown, room: string) => void;
-  /** The approximate memory limit per document, including its history. @default 256 MiB */
-  readonly maxDocumentBytes?: number;
-  /**
-   * Enables pruning. Clients can stay offline with local changes, and undo, for at least this long.
-   * History is kept for two to three times as long. Clients must use `pruning`. At least 60000.
-   * @default undefined, which keeps all history
-   */
-  readonly pruneAfterMs?: number;
-  /** @deprecated Use `pruneAfterMs`. */
-  readonly forgetAfterMs?: number;
-  /** The maximum number of open rooms per connection. @default 100 */
-  readonly maxRoomsPerPeer?: number;
-  /** The sustained inbound rate per connection. Bursts may be 128 times this. @default 256 KiB */
-  readonly maxBytesPerSecond?: number;
-  /** How long a document stays loaded after its last client leaves. @default 10000 */
-  readonly lingerMs?: number;
-  /** The anti-entropy interval. A round also runs on each join. @default 10000 */
-  readonly exchangeMs?: number;
-  /**
-   * The source of time and timers.
-   * @default systemClock
-   */
-  readonly clock?: Clock;
-  /**
-   * Returns a number in [0, 1). Generates document identities and the server's replica ids.
-   * @default Math.random
-   */
-  readonly random?: () => number;
-}
+import { deletionOf, StoreLog } from './store-log.ts';
 
 /** The result of {@link Rooms.status}. */
 export interface RoomsStatus {
@@ -107,29 +51,14 @@ export interface RoomsStatus {
 }
 
 const ACCESS = oneOf<Access>('write', 'read', 'none');
-const MAX_DELAY_MS = 2 ** 31 - 1;
 /** Beyond this many loaded idle rooms, further ones are unloaded after `CROWDED_LINGER_MS`. */
 const MAX_LINGERING = 200;
 const CROWDED_LINGER_MS = 20;
-const FIELDS: Fields<Omit<RoomsOptions, 'forgetAfterMs'>> = {
-  transport: required(TRANSPORT_WITH_PEERS),
-  store: required(keyValueStore()),
-  access: required(callable),
-  onChange: callable,
-  onFailure: callable,
-  maxDocumentBytes: positive,
-  pruneAfterMs: number(60_000),
-  maxRoomsPerPeer: positive,
-  maxBytesPerSecond: positive,
-  lingerMs: number(0, MAX_DELAY_MS),
-  exchangeMs: number(1, MAX_DELAY_MS),
-  clock: CLOCK,
-  random: callable,
-};
 
 /**
  * A server for many documents, with access control, persistence and presence. It needs no schema. A
- * change is durable before any other client sees it.
+ * change is durable before any other client sees it. With a `journal` in place of the `store`, any
+ * number of servers host the same rooms.
  *
  * @example
  * ```ts
@@ -141,35 +70,31 @@ const FIELDS: Fields<Omit<RoomsOptions, 'forgetAfterMs'>> = {
  * ```
  */
 export class Rooms {
-  readonly #options: Required<Omit<WithByteStore<RoomsOptions>, 'pruneAfterMs' | 'forgetAfterMs'>>;
-  readonly #pruning: PruneSettings;
+  readonly #options: RoomsSettings;
+  /** Undefined if the rooms are in a store. */
+  readonly #link: JournalLink | undefined;
   readonly #channel: RoomChannel;
   readonly #rooms: Map<string, HostedRoom> = new Map();
   readonly #connections: Map<string, Connection> = new Map();
   readonly #refused: { [reason in RefusalReason]?: number } = {};
   readonly #lingering: Map<string, Timer> = new Map();
+  /** The rooms that are being read from the journal. */
+  readonly #loading: Map<string, Promise<void>> = new Map();
+  /** Runs the server-side changes of a room in a journal one at a time, and keeps it loaded. */
+  readonly #changing: Map<string, Semaphore> = new Map();
   readonly #stopListening: () => void;
+  readonly #closing: AbortController = new AbortController();
   #isClosed = false;
 
-  constructor(options: RoomsOptions) {
-    const renamed = renameOptions('Rooms', options, { forgetAfterMs: 'pruneAfterMs' });
-    const { random = Math.random, ...given } = withByteStore(
-      checkOptions('Rooms', renamed, FIELDS),
-    );
-    this.#options = {
-      onChange: () => {},
-      onFailure: (error, room) => console.warn(`@ds/crdt: room '${room}' failed:`, error),
-      maxDocumentBytes: 2 ** 28,
-      maxRoomsPerPeer: 100,
-      maxBytesPerSecond: 2 ** 18,
-      lingerMs: 10_000,
-      exchangeMs: 10_000,
-      clock: recoveringClock(),
-      random,
-      ...given,
-    };
-    const { transport, clock } = this.#options;
-    this.#pruning = { pruneAfterMs: given.pruneAfterMs, clock };
+  constructor(options: RoomsOptions | JournalRoomsOptions) {
+    this.#options = settingsOf(options);
+    const { transport, journal } = this.#options;
+    this.#link =
+      journal &&
+      new JournalLink(journal, this.#options, {
+        recheck: (room) => void this.#recheckHere(room),
+        presenceChanged: (room) => this.#showRemotePeople(room),
+      });
     this.#channel = transport.channel(CHANNEL, decodeRoomMessage);
     this.#channel.onMessage((from, message) => this.#receive(from, message));
     // Drop the peer's memberships on connect and disconnect: a new connection must join again.
@@ -188,10 +113,16 @@ export class Rooms {
 
   /**
    * Calls `access` again for every member of `room`, or of all rooms. Call it when permissions
-   * change.
+   * change. With a journal, every server does so: this one before the call resolves, and the others
+   * as soon as they read the request, which is durable by then.
    */
   async recheck(room?: string): Promise<void> {
     if (room !== undefined) argument('recheck: the room', room, ROOM_NAME);
+    const signal = { type: 'recheck', room: room ?? null } as const;
+    await Promise.all([this.#recheckHere(room), this.#link?.signal(signal)]);
+  }
+
+  async #recheckHere(room: string | undefined): Promise<void> {
     for (const connection of this.#connections.values()) {
       if (room === undefined || connection.rooms.has(room)) connection.rechecks += 1;
     }
@@ -207,9 +138,20 @@ export class Rooms {
   }
 
   /**
+   * Loads a room for `lingerMs`, and brings it up to date with all servers. With a journal, call it
+   * right before {@link read} or {@link value}.
+   * @throws {CrdtError} if the stored document is corrupt, `CRDT_CLOSED` after `close`.
+   */
+  async load(room: string): Promise<void> {
+    argument('load: the room', room, ROOM_NAME);
+    await this.#withRoom(room, () => {});
+  }
+
+  /**
    * Returns a room's document and history as bytes for `Document.load`, or undefined if it is
    * empty. Load them with replica 0.
-   * @throws {CrdtError} if the stored document is corrupt.
+   * @throws {CrdtError} if the stored document is corrupt. With a journal, `CRDT_UNAVAILABLE` unless
+   *   the room is loaded: see {@link load}.
    */
   read(room: string): Uint8Array | undefined {
     argument('read: the room', room, ROOM_NAME);
@@ -220,7 +162,8 @@ export class Rooms {
   /**
    * Returns a room's current content as plain data, including changes that are still being written.
    * While the room is loaded, calls with the same `schema` object share one replica.
-   * @throws {CrdtError} if the stored document is corrupt.
+   * @throws {CrdtError} if the stored document is corrupt. With a journal, `CRDT_UNAVAILABLE` unless
+   *   the room is loaded: see {@link load}.
    */
   value<S extends DocumentSchema>(room: string, schema: S): ValueOf<S> {
     argument('value: the room', room, ROOM_NAME);
@@ -233,6 +176,9 @@ export class Rooms {
    * Changes a room's document like `Document.change`, and creates the room if necessary. `edit` runs
    * synchronously on the latest content, and `access` is not consulted. Resolves when the change is
    * durable. If `edit` throws, nothing is changed.
+   *
+   * With a journal, `edit` runs again if another server's `change` comes first, so it must have no
+   * side effects. If the call rejects with an error of the journal, the change may have been applied.
    * @throws {CrdtError} `CRDT_LIMIT` beyond `maxDocumentBytes`, `CRDT_CLOSED` after `close`.
    */
   async change<S extends DocumentSchema>(
@@ -243,32 +189,68 @@ export class Rooms {
     argument('change: the room', room, ROOM_NAME);
     argument('change: the schema', schema, record);
     argument('change: the callback', edit, callable);
-    if (this.#isClosed) throw new CrdtError('CRDT_CLOSED', 'the room server was closed');
-    const hosted = this.#open(room);
-    if (hosted.members.size === 0) this.#unloadLater(room, hosted);
-    await hosted.change(schema, edit);
+    if (this.#link === undefined) return this.#openBriefly(room).change(schema, edit);
+    const change = new JournalChange(schema, edit);
+    const queue = this.#changing.get(room) ?? new Semaphore(1);
+    this.#changing.set(room, queue);
+    try {
+      await queue.run(async () => {
+        for (let isDone = false; !isDone; ) {
+          isDone = await this.#withRoom(room, (open) => change.runIn(open, open.log as JournalLog));
+        }
+      }, undefined);
+    } finally {
+      if (queue.isIdle && this.#changing.get(room) === queue) this.#changing.delete(room);
+    }
+    if (change.hasChanged) void this.#changed(room);
   }
 
   /**
-   * Evicts a room's clients and deletes its document from the store. `access` must return `'none'`
+   * Calls `handle` for each room that changes on any server, at least once after each change, also
+   * across crashes. A new `name` begins with all existing rooms. It runs until the signal aborts, the
+   * server closes or a call throws, and rejects with that reason. The next call resumes there.
+   * @throws {TypeError} without a journal.
+   * @example
+   * ```ts
+   * await rooms.follow({ name: 'search', handle: (room) => index.put(room, rooms.value(room, schema)) });
+   * ```
+   */
+  async follow(options: FollowRoomsOptions): Promise<never> {
+    const { name, handle, signal } = checkOptions('follow', options, FOLLOW_FIELDS);
+    if (this.#link === undefined) {
+      throw new TypeError('follow: the rooms must be in a journal; with a store, use onChange');
+    }
+    const ending = eitherSignal(signal, this.#closing.signal);
+    const visit = async (room: string): Promise<void> => {
+      await this.#withRoom(room, () => handle(room));
+    };
+    ending.throwIfAborted();
+    return followRooms(this.#link.journal, name, visit, ending);
+  }
+
+  /**
+   * Evicts a room's clients, on every server, and deletes its document. `access` must return `'none'`
    * for it afterwards, or a client would upload its replica again.
    */
   async delete(room: string): Promise<void> {
     argument('delete: the room', room, ROOM_NAME);
     // Loop, because a client may reopen the room while its last changes are being written.
     while (this.#rooms.has(room)) await this.#end(room, 'no-access');
-    await this.#options.store.write([deletionOf(room)], { durable: true });
+    await (this.#link?.delete(room) ??
+      this.#options.store?.write([deletionOf(room)], { durable: true }));
   }
 
   /** Stops accepting messages. Resolves when the writes in flight have finished. */
   async close(): Promise<void> {
     if (this.#isClosed) return;
     this.#isClosed = true;
+    this.#closing.abort(closedError());
     this.#stopListening();
     this.#channel.close();
     for (const timer of this.#lingering.values()) timer.cancel();
-    await Promise.all([...this.#rooms.values()].map((room) => room.close()));
+    await Promise.all([...this.#rooms.values()].map((room) => this.#close(room)));
     this.#rooms.clear();
+    await this.#link?.close();
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -279,15 +261,16 @@ export class Rooms {
     const { room, kind } = message;
     let connection = this.#connections.get(from);
     if (connection === undefined) {
-      const { maxBytesPerSecond, clock } = this.#options;
-      const bucket = new TokenBucket(maxBytesPerSecond, clock);
-      connection = { rooms: new Set(), bucket, rechecks: 0 };
+      connection = { rooms: new Set(), limit: new RateLimit(this.#options), rechecks: 0 };
       this.#connections.set(from, connection);
     }
-    if (!connection.bucket.take(sizeOf(message))) {
+    // A client does not repeat `leave`. Rejecting it would count the room as open for good.
+    if (!connection.limit.take(message) && kind !== 'leave') {
       this.#refuse(from, room, 'too-much');
     } else if (kind === 'join') {
-      void this.#join(from, connection, room, message);
+      // A client repeats `join` until it is answered, and each one would read the journal.
+      const isPending = connection.rooms.has(room) && !this.#isMember(from, room);
+      if (!isPending || this.#link === undefined) void this.#join(from, connection, room, message);
     } else if (kind === 'leave') {
       connection.rooms.delete(room);
       this.#leave(from, room);
@@ -299,11 +282,13 @@ export class Rooms {
     }
   }
 
+  /** @param isRejoin whether the server repeats the request itself, after reloading the room */
   async #join(
     from: string,
     connection: Connection,
     name: string,
     request: JoinRequest,
+    isRejoin = false,
   ): Promise<void> {
     const { maxRoomsPerPeer, onFailure } = this.#options;
     const { rooms } = connection;
@@ -312,14 +297,29 @@ export class Rooms {
       return;
     }
     rooms.add(name);
+    // The client may leave, or reconnect under the same name, while the join is pending.
+    const isGone = (): boolean =>
+      this.#isClosed || this.#connections.get(from) !== connection || !rooms.has(name);
     let refusal: RefusalReason | undefined;
     try {
-      const access = await this.#accessOf(from, connection, name);
-      // The client may have left, or reconnected under the same name, while `access` was pending.
-      if (this.#isClosed || this.#connections.get(from) !== connection || !rooms.has(name)) return;
-      const mayEnter = access === 'write' || access === 'read';
-      refusal = mayEnter ? this.#open(name).admit(from, access, request) : 'no-access';
+      // Otherwise another server's `recheck` could come after `access` and go unnoticed.
+      if (this.#link !== undefined) await this.#link.start();
+      for (;;) {
+        const { rechecks } = connection;
+        const result = await this.#options.access(name, from);
+        // A new member waits for the latest content, so that its `isLoaded` covers all saved edits.
+        const mustLoad = this.#link && result !== 'none' && !this.#isMember(from, name);
+        if (mustLoad && !isGone()) await this.#catchUp(name);
+        if (isGone()) return;
+        // A result that was requested before a `recheck` may be stale, so call `access` again.
+        if (rechecks !== connection.rechecks || (mustLoad && !this.#rooms.has(name))) continue;
+        const access = argument('the result of access', result, ACCESS);
+        const isDenied = access === 'none' || (isRejoin && this.#isDeleted(name));
+        refusal = isDenied ? 'no-access' : this.#open(name).admit(from, access, request);
+        return;
+      }
     } catch (error) {
+      if (this.#isClosed && this.#link !== undefined) return;
       refusal = 'unavailable';
       onFailure(error, name);
     } finally {
@@ -331,43 +331,118 @@ export class Rooms {
     }
   }
 
-  async #accessOf(from: string, connection: Connection, name: string): Promise<Access> {
-    for (;;) {
-      const { rechecks } = connection;
-      const access = await this.#options.access(name, from);
-      // A result that was requested before a `recheck` may be stale, so call `access` again.
-      if (rechecks === connection.rechecks) return argument('the result of access', access, ACCESS);
+  #isMember(peer: string, name: string): boolean {
+    return this.#rooms.get(name)?.members.has(peer) ?? false;
+  }
+
+  #isDeleted(name: string): boolean {
+    const log = this.#rooms.get(name)?.log;
+    return log instanceof JournalLog && log.isDeleted;
+  }
+
+  /** Calls `use` with a room that is loaded, and has every change that preceded the call. */
+  async #withRoom<Result>(
+    name: string,
+    use: (room: HostedRoom) => Result,
+  ): Promise<Awaited<Result>> {
+    if (this.#link !== undefined) {
+      do await this.#catchUp(name);
+      while (!this.#rooms.has(name));
     }
+    return await use(this.#openBriefly(name));
+  }
+
+  /** Loads a room from the journal, or reads on. It may go stale before the caller resumes. */
+  async #catchUp(name: string): Promise<void> {
+    for (;;) {
+      this.#closing.signal.throwIfAborted();
+      const log = this.#rooms.get(name)?.log;
+      const loading = this.#loading.get(name);
+      try {
+        if (log instanceof JournalLog) return await log.cursor.catchUp();
+        if (loading === undefined) return await this.#startLoading(name);
+        // That read may have begun before this call, so read on after it.
+        await loading;
+      } catch (error) {
+        if (!(error instanceof StaleRoom)) throw error;
+      }
+    }
+  }
+
+  #startLoading(name: string): Promise<void> {
+    const link = this.#link as JournalLink;
+    const load = async (): Promise<void> => {
+      try {
+        const log = await link.open(name);
+        if (this.#isClosed) return await link.release(log);
+        // From here on the listener learns if the room goes stale.
+        log.cursor.assertFresh();
+        const room = this.#host(name, log);
+        log.listener = {
+          merged: (hasUnblocked) => room.merged(hasUnblocked),
+          failed: (error) => this.#failed(name, room, error),
+        };
+        this.#showRemotePeople(name);
+        this.#unloadLater(name, room);
+      } finally {
+        this.#loading.delete(name);
+      }
+    };
+    const loading = load();
+    this.#loading.set(name, loading);
+    return loading;
+  }
+
+  /** Opens a room for the application. Without members, it is unloaded after `lingerMs`. */
+  #openBriefly(name: string): HostedRoom {
+    if (this.#isClosed) throw closedError();
+    const room = this.#open(name);
+    if (room.members.size === 0) this.#unloadLater(name, room);
+    return room;
   }
 
   #open(name: string): HostedRoom {
     this.#lingering.get(name)?.cancel();
     this.#lingering.delete(name);
-    let room = this.#rooms.get(name);
-    if (room === undefined) {
-      room = new HostedRoom({
-        ...this.#options,
-        name,
-        log: this.#logOf(name),
-        send: (to, message) => this.#channel.send(to, message),
-        changed: () => void this.#changed(name),
-        failed: (error) => this.#failed(name, error),
-      });
-      this.#rooms.set(name, room);
-    }
+    return this.#rooms.get(name) ?? this.#host(name, this.#logOf(name));
+  }
+
+  #host(name: string, log: RoomLog): HostedRoom {
+    const room: HostedRoom = new HostedRoom({
+      ...this.#options,
+      name,
+      log,
+      send: (to, message) => this.#channel.send(to, message),
+      publish: (people) => this.#link?.presence?.publish(name, [...people]),
+      changed: () => void this.#changed(name),
+      failed: (error) => this.#failed(name, room, error),
+    });
+    this.#rooms.set(name, room);
     return room;
   }
 
+  #showRemotePeople(name: string): void {
+    const relay = this.#link?.presence;
+    if (relay !== undefined) this.#rooms.get(name)?.setRemotePeople(relay.othersIn(name));
+  }
+
   async #changed(name: string): Promise<void> {
+    const { onChange } = this.#options;
+    if (onChange === undefined) return;
     try {
-      await this.#options.onChange(name);
+      // The hook may call `value`, and a room in a journal may have gone stale since the write.
+      if (this.#link === undefined || this.#rooms.has(name)) await onChange(name);
+      else if (!this.#isClosed) await this.#withRoom(name, () => onChange(name));
     } catch (error) {
       this.#options.onFailure(error, name);
     }
   }
 
   #logOf(name: string): RoomLog {
-    return new RoomLog(this.#options.store, name, this.#pruning);
+    const { store, pruneAfterMs, clock } = this.#options;
+    if (store !== undefined) return new StoreLog(store, name, { pruneAfterMs, clock });
+    const message = `room '${name}' is not loaded on this server; call await rooms.load(room) first`;
+    throw new CrdtError('CRDT_UNAVAILABLE', message);
   }
 
   #leave(from: string, name: string): void {
@@ -384,19 +459,39 @@ export class Rooms {
     const ms = isCrowded ? Math.min(lingerMs, CROWDED_LINGER_MS) : lingerMs;
     const timer = clock.setTimer(ms, () => {
       this.#lingering.delete(name);
-      if (!room.isSaved) this.#unloadLater(name, room);
+      if (!room.isSaved || this.#changing.has(name)) this.#unloadLater(name, room);
       else {
         this.#rooms.delete(name);
-        void room.close();
+        void this.#close(room);
       }
     });
     this.#lingering.set(name, timer);
   }
 
-  /** Closes a failed room. The store is consistent, and clients still hold the unsaved changes. */
-  #failed(name: string, error: unknown): void {
-    void this.#end(name, 'unavailable');
+  /** Closes a failed room. What is stored is consistent, and clients still hold the unsaved changes. */
+  #failed(name: string, room: HostedRoom, error: unknown): void {
+    const isCurrent = this.#rooms.get(name) === room;
+    if (error instanceof StaleRoom) {
+      if (isCurrent) this.#reload(name);
+      return;
+    }
+    if (isCurrent) void this.#end(name, 'unavailable');
     this.#options.onFailure(error, name);
+  }
+
+  /**
+   * Replaces a stale room. Its members are told that they are out, and are then admitted again without
+   * waiting for their retry. That starts anti-entropy, in which they resend their unsaved changes.
+   */
+  #reload(name: string): void {
+    const room = this.#rooms.get(name) as HostedRoom;
+    const identity = (room.log as JournalLog).durableIdentity;
+    void this.#end(name, 'not-joined');
+    for (const [peer, request] of room.requests) {
+      const connection = this.#connections.get(peer);
+      const again = { ...request, origin: identity ?? request.origin };
+      if (connection !== undefined) void this.#join(peer, connection, name, again, true);
+    }
   }
 
   /** Closes a room and sends `reason` to its clients. */
@@ -409,7 +504,12 @@ export class Rooms {
       this.#connections.get(peer)?.rooms.delete(name);
       this.#refuse(peer, name, reason);
     }
-    await room?.close();
+    if (room !== undefined) await this.#close(room);
+  }
+
+  async #close(room: HostedRoom): Promise<void> {
+    await room.close();
+    if (room.log instanceof JournalLog) await this.#link?.release(room.log);
   }
 
   #refuse(peer: string, room: string, reason: RefusalReason, limit?: 'rooms'): void {
@@ -419,6 +519,10 @@ export class Rooms {
   }
 }
 
+function closedError(): CrdtError {
+  return new CrdtError('CRDT_CLOSED', 'the room server was closed');
+}
+
 /** The message kinds that only a server sends. They are ignored when a client sends them. */
 const SERVER_MESSAGES: ReadonlySet<string> = new Set(['joined', 'refused', 'saved', 'people']);
 
@@ -426,48 +530,7 @@ const SERVER_MESSAGES: ReadonlySet<string> = new Set(['joined', 'refused', 'save
 interface Connection {
   /** The rooms that it has joined or is joining. */
   readonly rooms: Set<string>;
-  readonly bucket: TokenBucket;
+  readonly limit: RateLimit;
   /** Incremented by `recheck`, to detect stale results of `access`. */
   rechecks: number;
-}
-
-/** The fixed rate-limit cost of a message, in addition to its payload. */
-const MESSAGE_BYTES = 256;
-
-/** Returns the payload size that a message is charged for. */
-function sizeOf(message: RoomMessage): number {
-  // A legitimate document identity is short enough to be covered by the fixed cost.
-  if (message.kind === 'join') return Math.max(0, message.origin.length - MESSAGE_BYTES);
-  return 'bytes' in message ? message.bytes.length : 0;
-}
-
-/** The burst size in seconds of the rate. A client that was offline for long has much to send. */
-const BURST_SECONDS = 128;
-
-/** The inbound rate limit of one connection. */
-class TokenBucket {
-  readonly #perSecond: number;
-  readonly #clock: Pick<Clock, 'monotonic'>;
-  #bytes: number;
-  #atMs: number;
-
-  constructor(perSecond: number, clock: Pick<Clock, 'monotonic'>) {
-    this.#perSecond = perSecond;
-    this.#clock = clock;
-    this.#bytes = BURST_SECONDS * perSecond;
-    this.#atMs = clock.monotonic();
-  }
-
-  take(bytes: number): boolean {
-    const nowMs = this.#clock.monotonic();
-    const grown = this.#bytes + (this.#perSecond * (nowMs - this.#atMs)) / 1000;
-    this.#bytes = Math.min(BURST_SECONDS * this.#perSecond, grown);
-    this.#atMs = nowMs;
-    const cost = MESSAGE_BYTES + bytes;
-    // A message may exceed the burst, and the `join` before each retry keeps the bucket from being
-    // full. So half a bucket admits any message, and later ones wait until the debt is repaid.
-    if (this.#bytes < Math.min(cost, (BURST_SECONDS * this.#perSecond) / 2)) return false;
-    this.#bytes -= cost;
-    return true;
-  }
 }

@@ -83,16 +83,19 @@ export function headsOf(document: ServerDocument): VersionVector {
 /**
  * Returns a replica of `source` with an application's schema. Its id is new, because the server's
  * own id would be reused after a backup is restored.
+ *
+ * @param reused the id of a discarded replica, whose events outside `source` nobody has seen
  */
 export function replicaOf<S extends DocumentSchema>(
   source: ServerDocument,
   schema: S,
   random: () => number,
+  reused?: number,
 ): Document<S> {
   const taken = source.version();
   let replica = Math.floor(random() * 2 ** 32);
   while (replica === SERVER || taken.has(replica)) replica = (replica + 1) % 2 ** 32;
-  const document = new Document({ replica, schema, pruning, maxUndoSteps: 1 });
+  const document = new Document({ replica: reused ?? replica, schema, pruning, maxUndoSteps: 1 });
   document.apply(source.updateSince());
   return document;
 }

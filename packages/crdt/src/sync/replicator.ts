@@ -224,8 +224,9 @@ export class Replicator {
   }
 
   #exchange(peers: Iterable<string>): void {
-    const bytes = encodeSummary(this.#summary(0));
+    let bytes: Uint8Array | undefined;
     for (const peer of peers) {
+      bytes ??= encodeSummary(this.#summary(0));
       // Register the peer for future changes. Reconciliation finds the earlier ones that it lacks.
       this.#peerOf(peer);
       this.#options.channel.send(peer, { kind: 'exchange', bytes });

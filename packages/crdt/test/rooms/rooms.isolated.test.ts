@@ -1,6 +1,6 @@
 import { describe, expect, it, vi } from 'vitest';
 import { Document } from '../../src/document.ts';
-import { type Access, joinRoom, Rooms } from '../../src/rooms.ts';
+import { type Access, joinRoom, Rooms, type RoomTransport } from '../../src/rooms.ts';
 import { schema, TestServer } from './test-server.ts';
 
 describe('a room', () => {
@@ -277,6 +277,62 @@ describe('a server', () => {
     await testServer.pass(60_000);
     expect(ben.room.status).toMatchObject({ isSaved: true, problem: undefined });
   });
+
+  it('saves changes although its open rooms alone would use up the rate', async () => {
+    const testServer = new TestServer({ maxBytesPerSecond: 100 });
+    const { clock } = testServer;
+    const alice = testServer.page('a');
+    for (let replica = 50; replica < 60; replica += 1) {
+      joinRoom(new Document({ replica, schema }), {
+        name: `${replica}`,
+        transport: alice.transport,
+        clock,
+      });
+    }
+    for (let nth = 0; nth < 3; nth += 1) {
+      alice.add('x'.repeat(6_000));
+      await testServer.pass(100);
+    }
+    expect(alice.room.status.problem?.reason).toBe('too-much');
+    await testServer.pass(100_000);
+    expect(alice.room.status).toMatchObject({ isSaved: true, problem: undefined });
+  });
+
+  it.each(['beyond the rate', 'lost'])(
+    'frees the place of a room whose leave is %s',
+    async (how) => {
+      const testServer = new TestServer({ maxRoomsPerPeer: 2, maxBytesPerSecond: 1000 });
+      const { clock, network } = testServer;
+      const own = network.join('page');
+      const transport: RoomTransport = {
+        self: own.self,
+        peers: () => own.peers(),
+        onPeer: (listener) => own.onPeer(listener),
+        channel(name, decode) {
+          const channel = own.channel(name, decode);
+          let leaves = 0;
+          return {
+            send(to, message) {
+              if (message.kind !== 'leave' || leaves++ > 0) return channel.send(to, message);
+              if (how === 'lost') return 'queued';
+              for (let nth = 0; nth < 600; nth += 1) channel.send(to, { room: 'z', kind: 'leave' });
+              return channel.send(to, message);
+            },
+            onMessage: (handle) => channel.onMessage(handle),
+            close: () => channel.close(),
+          };
+        },
+      };
+      const join = (name: string) =>
+        joinRoom(new Document({ replica: 1, schema }), { name, transport, clock });
+      const [, second] = [join('a'), join('b')];
+      await testServer.pass(100);
+      second.leave();
+      const third = join('c');
+      await testServer.pass(how === 'lost' ? 20_000 : 2_000);
+      expect(third.status).toMatchObject({ isConnected: true, problem: undefined });
+    },
+  );
 
   it('saves a change that exceeds the burst, and charges all of it', async () => {
     const testServer = new TestServer({ maxBytesPerSecond: 1000 });

@@ -6,6 +6,7 @@ import * as browser from '../../src/browser.ts';
 import { Document, text } from '../../src/document.ts';
 import * as rooms from '../../src/rooms.ts';
 import { SharedStorage } from '../browser/shared-storage.ts';
+import { MemoryJournal } from '../rooms/memory-journal.ts';
 
 const none = { args: () => [] };
 const transport = () => new MemoryNetwork({ clock: new ManualClock() }).join('a');
@@ -33,12 +34,24 @@ sweepValidation(rooms, {
     methods: {
       status: none,
       recheck: { args: () => ['a'] },
+      load: { args: () => ['a'] },
+
       read: { args: () => ['a'] },
       value: { args: () => ['a', { note: '' }], anyKey: ['1', '1.note'] },
       change: { args: () => ['a', { note: '' }, () => {}], anyKey: ['1', '1.note'] },
       delete: { args: () => ['a'] },
       close: none,
     },
+  },
+  importRooms: {
+    args: () => [
+      {
+        store: new MemoryStore(),
+        journal: new MemoryJournal(),
+        clock: new ManualClock(),
+        random: () => 0.5,
+      },
+    ],
   },
   joinRoom: {
     args: () => [

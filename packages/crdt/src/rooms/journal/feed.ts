@@ -1,0 +1,105 @@
+/**
+ * A server's one live reader of the journal. It reads the records of all rooms, so an idle server
+ * costs the database one poll however many rooms it has open, and a busy one reads many rooms'
+ * edits per query. The price is that each server also reads the rooms that it has not loaded.
+ *
+ * Invariant: after `start` has resolved, every later record is passed on in order, or `skipped` is
+ * called after it was appended.
+ */
+import type { Clock } from '@ds/clock';
+import { backoffMs, Waiters } from '@ds/internal';
+import { CATEGORY, factsOf, type RoomJournal, type RoomJournalRecord } from './room-journal.ts';
+
+const FIRST_RETRY_MS = 100;
+const MAX_RETRY_MS = 2_000;
+
+export interface FeedListener {
+  /** Must not throw. */
+  record(record: RoomJournalRecord): void;
+  /** Records were removed before they were read. With `isHistoryLost`, earlier ones are gone too. */
+  skipped(isHistoryLost: boolean): void;
+  /** Called once per outage. */
+  failed(error: unknown): void;
+}
+
+export class Feed {
+  readonly #journal: RoomJournal;
+  readonly #clock: Clock;
+  readonly #pause: Waiters;
+  readonly #listener: FeedListener;
+  readonly #ending: AbortController = new AbortController();
+  #started: Promise<void> | undefined;
+  #position = 0;
+  #recordedAt = 0;
+
+  constructor(journal: RoomJournal, clock: Clock, listener: FeedListener) {
+    this.#journal = journal;
+    this.#clock = clock;
+    this.#pause = new Waiters(clock);
+    this.#listener = listener;
+  }
+
+  /** The journal's time as of the newest record. It is never ahead of the journal's clock. */
+  now(): number {
+    return this.#recordedAt;
+  }
+
+  /** Starts reading at the end of the journal. Idempotent. After a rejection it may be retried. */
+  start(): Promise<void> {
+    this.#started ??= this.#seekEnd().then(
+      () => void this.#follow(),
+      (error) => {
+        this.#started = undefined;
+        throw error;
+      },
+    );
+    return this.#started;
+  }
+
+  close(): void {
+    this.#ending.abort();
+    this.#pause.check();
+    this.#pause.close(this.#ending.signal.reason);
+  }
+
+  async #seekEnd(): Promise<void> {
+    let newest: RoomJournalRecord | undefined;
+    for await (const page of this.#journal.read({ category: CATEGORY, reverse: true, limit: 1 })) {
+      newest = page[0];
+    }
+    this.#position = newest?.position ?? 0;
+    this.#recordedAt = newest?.recordedAt ?? 0;
+  }
+
+  async #follow(): Promise<void> {
+    const { signal } = this.#ending;
+    let gap: { readonly isHistoryLost: boolean } | undefined;
+    for (let failures = 0; !signal.aborted; failures += 1) {
+      try {
+        if (gap !== undefined) {
+          await this.#seekEnd();
+          this.#listener.skipped(gap.isHistoryLost);
+          gap = undefined;
+        }
+        const live = { category: CATEGORY, after: this.#position, follow: true, signal };
+        for await (const page of this.#journal.read(live)) {
+          failures = 0;
+          for (const record of page) {
+            this.#position = record.position;
+            this.#recordedAt = record.recordedAt;
+            this.#listener.record(record);
+          }
+        }
+      } catch (error) {
+        if (signal.aborted) return;
+        const { code, isHistoryLost = false } = factsOf(error);
+        if (code === 'JOURNAL_REMOVED') gap ??= { isHistoryLost };
+        // A single failure is usually a lost connection, which the next read replaces.
+        else if (failures === 1 || code === 'JOURNAL_CLOSED') this.#listener.failed(error);
+        if (code === 'JOURNAL_CLOSED') return;
+      }
+      const deadline = this.#clock.monotonic() + backoffMs(failures, FIRST_RETRY_MS, MAX_RETRY_MS);
+      if (!signal.aborted) await this.#pause.until(() => signal.aborted, { deadline });
+    }
+  }
+}

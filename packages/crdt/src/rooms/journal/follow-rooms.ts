@@ -1,0 +1,65 @@
+/**
+ * A checkpointed consumer of the rooms' changes.
+ *
+ * Invariant: the checkpoint passes a record only after `handle` has completed a call for its room
+ * that began after the record was durable. The journal keeps the records after the checkpoint.
+ */
+import { callable, type Fields, required, signal, word } from '@ds/internal';
+import { CATEGORY, type RoomJournal, roomOf } from './room-journal.ts';
+
+/** The options of {@link Rooms.follow}. */
+export interface FollowRoomsOptions {
+  /** The name of the checkpoint, 1 to 128 bytes. Only one process may use a name at a time. */
+  readonly name: string;
+  /**
+   * Called with the name of a room that was changed or deleted. The room is loaded and up to date, so
+   * the function may begin with `value` or `read`. Calls are sequential, and one may cover many
+   * changes.
+   */
+  readonly handle: (room: string) => unknown;
+  /** Stops the consumer, which rejects with `signal.reason`. @default undefined */
+  readonly signal?: AbortSignal;
+}
+
+export const FOLLOW_FIELDS: Fields<FollowRoomsOptions> = {
+  name: /* @__PURE__ */ required(/* @__PURE__ */ word(128)),
+  handle: /* @__PURE__ */ required(callable),
+  signal,
+};
+
+/** Signals and unfinished entries move the checkpoint only this often, to spare the database. */
+const MAX_SKIPPED_RECORDS = 100;
+
+export async function followRooms(
+  journal: RoomJournal,
+  name: string,
+  handle: (room: string) => Promise<void>,
+  ending: AbortSignal,
+): Promise<never> {
+  let from = await journal.checkpoint(name);
+  let skipped = 0;
+  // A new consumer starts at the oldest retained record, and so visits every room.
+  const live = { category: CATEGORY, after: from || undefined, follow: true, signal: ending };
+  for await (const page of journal.read(live)) {
+    const rooms = new Set<string>();
+    for (const record of page) {
+      const room = record.type === 'part' || record.type === 'turn' ? undefined : roomOf(record);
+      if (room !== undefined) rooms.add(room);
+    }
+    skipped += page.length;
+    if (rooms.size === 0 && skipped < MAX_SKIPPED_RECORDS) continue;
+    skipped = 0;
+    for (const room of rooms) {
+      ending.throwIfAborted();
+      await handle(room);
+    }
+    const to = page.at(-1)?.position ?? from;
+    await journal.moveCheckpoint(name, { from, to, category: CATEGORY });
+    from = to;
+    // This consumer's checkpoint may have kept a deleted room's content from being removed.
+    for (const { type, stream, version } of page) {
+      if (type === 'deleted') await journal.retain(stream, { fromVersion: version });
+    }
+  }
+  throw new Error('follow: the journal ended a live read unexpectedly');
+}

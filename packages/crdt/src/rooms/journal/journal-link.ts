@@ -1,0 +1,170 @@
+/**
+ * A room server's connection to the shared journal. It opens rooms, routes the feed's records to
+ * them, and exchanges signals with the other servers. No server owns a room, and servers know each
+ * other only through the journal.
+ */
+import { Semaphore } from '@ds/internal';
+import type { RoomsSettings } from '../rooms-options.ts';
+import { Feed } from './feed.ts';
+import { JournalLog, type JournalLogPorts } from './journal-log.ts';
+import { PresenceRelay } from './presence-relay.ts';
+import { EMPTY_PIECE, encodePiece, FORMAT } from './records.ts';
+import {
+  assertOwner,
+  type RoomJournal,
+  type RoomJournalRecord,
+  SIGNALS,
+  streamOf,
+} from './room-journal.ts';
+import { decodeSignal, type Signal } from './signals.ts';
+import { StaleRoom } from './stream-cursor.ts';
+import { Trimmer } from './trimmer.ts';
+
+/** Leaves connections of a pool of ten, the default of `pg`, for appends and the feed. */
+const MAX_CONCURRENT_READS = 6;
+
+export interface JournalLinkListener {
+  /** Another server asks for `access` to be called again, in one room or in all. */
+  recheck(room: string | undefined): void;
+  presenceChanged(room: string): void;
+}
+
+export class JournalLink {
+  readonly journal: RoomJournal;
+  readonly presence: PresenceRelay | undefined;
+  readonly #listener: JournalLinkListener;
+  readonly #failed: (error: unknown) => void;
+  /** Names this server in its signals. */
+  readonly #self: string;
+  readonly #feed: Feed;
+  readonly #trimmer: Trimmer;
+  readonly #ports: JournalLogPorts;
+  /** The rooms that are loaded or loading, by stream. */
+  readonly #logs: Map<string, JournalLog> = new Map();
+
+  constructor(journal: RoomJournal, settings: RoomsSettings, listener: JournalLinkListener) {
+    const { clock, random, pruneAfterMs, exchangeMs, sharePresence, onFailure } = settings;
+    const failed = (error: unknown): void => onFailure(error, '');
+    this.journal = journal;
+    this.#listener = listener;
+    this.#failed = failed;
+    this.#self = Math.floor(random() * 2 ** 48).toString(36);
+    this.#trimmer = new Trimmer(journal, clock, failed);
+    this.#feed = new Feed(journal, clock, {
+      record: (record) => this.#route(record),
+      skipped: (isHistoryLost) => this.#recover(isHistoryLost),
+      failed,
+    });
+    this.#ports = {
+      journal,
+      clock,
+      random,
+      pruneAfterMs,
+      reads: new Semaphore(MAX_CONCURRENT_READS),
+      journalTime: this.#feed,
+      trim: (stream, fromVersion) => this.#trimmer.schedule(stream, fromVersion),
+    };
+    if (!sharePresence) return;
+    this.presence = new PresenceRelay({
+      clock,
+      heartbeatIntervalMs: exchangeMs,
+      send: (signal) => this.signal(signal),
+      changed: (room) => listener.presenceChanged(room),
+      failed,
+    });
+  }
+
+  /** Resolves once this server is sure to notice all later records and signals. */
+  start(): Promise<void> {
+    return this.#feed.start();
+  }
+
+  /** Loads a room. It then follows its stream until {@link release}. */
+  async open(room: string): Promise<JournalLog> {
+    await this.start();
+    const log = new JournalLog(room, this.#ports);
+    const { stream } = log.cursor;
+    // A room whose long name has the same digest must not displace the one that owns the stream.
+    await this.#assertOwnership(room);
+    this.#logs.get(stream)?.cursor.invalidate('it is being loaded again');
+    this.#logs.set(stream, log);
+    try {
+      await log.load();
+      return log;
+    } catch (error) {
+      await this.release(log);
+      throw error;
+    }
+  }
+
+  release(log: JournalLog): Promise<void> {
+    if (this.#logs.get(log.cursor.stream) === log) this.#logs.delete(log.cursor.stream);
+    return log.close();
+  }
+
+  /**
+   * Appends a marker and removes the records before it. Deleting the stream would restart its
+   * versions, and a delayed append of the old document could then land in a new one.
+   */
+  async delete(room: string): Promise<void> {
+    await this.#assertOwnership(room);
+    const { stream, metadata } = streamOf(room);
+    const records = [{ type: 'deleted', data: encodePiece(EMPTY_PIECE), metadata }];
+    const { versions } = await this.journal.append([{ stream, records }]);
+    await this.journal.retain(stream, { fromVersion: versions[0] ?? 1 });
+  }
+
+  async signal({ type, ...fields }: Signal): Promise<void> {
+    const records = [{ type, data: { format: FORMAT, server: this.#self, ...fields } }];
+    const { versions } = await this.journal.append([{ stream: SIGNALS, records }]);
+    this.#trimmer.schedule(SIGNALS, versions[0] ?? 1);
+  }
+
+  /** The rooms must have been released. The journal stays open. */
+  async close(): Promise<void> {
+    this.#feed.close();
+    await this.presence?.close();
+    await this.#trimmer.close();
+  }
+
+  async #assertOwnership(room: string): Promise<void> {
+    const { stream, metadata } = streamOf(room);
+    if (metadata === undefined) return;
+    for await (const page of this.journal.read({ stream, reverse: true, limit: 1 })) {
+      for (const record of page) assertOwner(room, record);
+    }
+  }
+
+  #route(record: RoomJournalRecord): void {
+    const log = this.#logs.get(record.stream);
+    if (record.stream === SIGNALS) this.#receive(record);
+    else if (record.type === '$deleted') log?.cursor.invalidate('its stream was deleted');
+    else if (log !== undefined && !log.cursor.offer(record)) this.#catchUp(log);
+  }
+
+  #receive(record: RoomJournalRecord): void {
+    try {
+      const signal = decodeSignal(record);
+      if (signal === undefined || signal.server === this.#self) return;
+      if (signal.type === 'recheck') this.#listener.recheck(signal.room ?? undefined);
+      else this.presence?.receive(signal.server, signal);
+    } catch (error) {
+      this.#failed(error);
+    }
+  }
+
+  /** Any room may have changed in the records that the feed missed, and any user's access too. */
+  #recover(isHistoryLost: boolean): void {
+    for (const log of [...this.#logs.values()]) {
+      if (isHistoryLost) log.cursor.invalidate('the journal has lost records');
+      else this.#catchUp(log);
+    }
+    this.#listener.recheck(undefined);
+  }
+
+  #catchUp(log: JournalLog): void {
+    log.cursor.catchUp().catch((error) => {
+      if (!(error instanceof StaleRoom)) log.listener?.failed(error);
+    });
+  }
+}

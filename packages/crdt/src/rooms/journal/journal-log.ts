@@ -1,0 +1,251 @@
+/**
+ * Persists a room's document in a stream that any number of servers extend (stream-cursor.ts).
+ *
+ * The document in memory is the merge of the stream and of the commits that this server's clients
+ * have sent since. `durable` is the version that the stream holds, and `save` appends the rest.
+ *
+ * When the records since the last snapshot outweigh it, a server appends a new snapshot, and the
+ * older records are removed. Pruning is such a snapshot too. A server that has not pruned the same
+ * history must load the room again, or it would accept edits that the stream can no longer take.
+ *
+ * Invariants: every entry can be applied to the entries before it. A snapshot that is not the first
+ * and prunes nothing has no new commits in its body, so a server that follows the stream skips it.
+ */
+import { crc32, Semaphore } from '@ds/internal';
+import { BASE } from '../../document/commits.ts';
+import { partsOf } from '../../document/document.ts';
+import { split } from '../../document/prune.ts';
+import { readArchive } from '../../document/serialize.ts';
+import { eachCommit } from '../../document/update.ts';
+import { malformed } from '../../errors.ts';
+import { exceeds, type VersionVector } from '../../sync/version-vector.ts';
+import { documentIdOf } from '../document-identity.ts';
+import { RoomLog, type Watermark } from '../room-log.ts';
+import { openServerDocument, prunedVersion } from '../server-document.ts';
+import { decodeSnapshot, type Entry, encodeSnapshot, PART_BYTES } from './records.ts';
+import { type Draft, StreamCursor, type StreamPorts } from './stream-cursor.ts';
+
+const MIN_COMPACT_BYTES = 2 ** 18;
+
+export interface JournalLogPorts extends StreamPorts {
+  readonly pruneAfterMs: number | undefined;
+  /** The time of the newest record that this server has seen. No server's own clock dates history. */
+  readonly journalTime: { now(): number };
+  /** Has the records below `fromVersion` removed. */
+  trim(stream: string, fromVersion: number): void;
+}
+
+export interface JournalLogListener {
+  /**
+   * Called after an entry was merged. `hasUnblocked` is set if it made buffered commits of this
+   * server's clients applicable, which must now be saved.
+   */
+  merged(hasUnblocked: boolean): void;
+  /** Called when the room must be closed: with `StaleRoom`, or with an error of the journal. */
+  failed(error: unknown): void;
+}
+
+export class JournalLog extends RoomLog {
+  readonly cursor: StreamCursor;
+  listener: JournalLogListener | undefined;
+  /** The number of `change` entries merged so far. */
+  changes = 0;
+  readonly #ports: JournalLogPorts;
+  readonly #writer: Semaphore = new Semaphore(1);
+  readonly #durable: Map<number, number> = new Map();
+  #durableEvents = 0;
+  /** This many of the document's first events are durable. Encoding an update skips them. */
+  #durablePrefix = 0;
+  /** The stream's last snapshot. Replaced by each new one. */
+  #snapshot:
+    | { readonly bytes: number; readonly pruned: number; readonly fromVersion: number }
+    | undefined;
+  #hasDeletion = false;
+
+  constructor(room: string, ports: JournalLogPorts) {
+    super(openServerDocument(), { pruneAfterMs: ports.pruneAfterMs, clock: ports.journalTime });
+    this.#ports = ports;
+    this.cursor = new StreamCursor(
+      room,
+      ports,
+      (entry) => this.#merge(entry),
+      (error) => this.listener?.failed(error),
+    );
+  }
+
+  /** @throws {CrdtError} if the stream is corrupt. */
+  async load(): Promise<void> {
+    // The server that wrote the last snapshot may have died before it could trim.
+    const obsoleteBelow = await this.cursor.load();
+    if (obsoleteBelow > 0) this.#ports.trim(this.cursor.stream, obsoleteBelow);
+  }
+
+  /** Whether the room was deleted, and has not been created again. */
+  get isDeleted(): boolean {
+    return this.#hasDeletion && this.#snapshot === undefined;
+  }
+
+  get isChanged(): boolean {
+    return this.events > this.#durableEvents || !this.isMarkWritten;
+  }
+
+  /** Returns the number of a replica's events in the stream. */
+  durableOf(replica: number): number {
+    return this.#durable.get(replica) ?? 0;
+  }
+
+  /** The document's identity, if clients may have seen it. */
+  get durableIdentity(): Uint8Array | undefined {
+    return this.#snapshot && this.#identity();
+  }
+
+  /** Continues the pruning of an imported room. The current period starts again. */
+  adoptMark(mark: Watermark): void {
+    this.mark = mark;
+    this.isMarkWritten = false;
+  }
+
+  save(): Promise<void> {
+    return this.#writer.run(() => this.#save(), undefined);
+  }
+
+  /** Appends the update of a server-side change while `isWanted`. It is then merged like any other. */
+  appendChange(update: Uint8Array, isWanted: () => boolean): Promise<void> {
+    const draft = { type: 'change', body: update, isWanted } as const;
+    return this.#writer.run(async () => {
+      await this.cursor.write(draft);
+      // A room without clients is compacted nowhere else.
+      if (this.#isLong) await this.#save();
+    }, undefined);
+  }
+
+  /** Lets the writes in flight finish. */
+  async close(): Promise<void> {
+    this.listener = undefined;
+    await this.#writer.run(async () => this.cursor.invalidate('it was unloaded'), undefined);
+  }
+
+  async #save(): Promise<void> {
+    const { events } = this;
+    const wanted = this.document.version(this.#durablePrefix);
+    do {
+      // An update could not be applied to a stream that is empty, or is pruned differently.
+      const needsSnapshot = this.#snapshot?.pruned !== this.#pruned;
+
+      // Both are encoded now, so that the update covers everything in the snapshot's body.
+      const update = needsSnapshot ? undefined : this.#draftUpdate();
+      const snapshot =
+        needsSnapshot || this.#isLong || !this.isMarkWritten ? this.#draftSnapshot() : undefined;
+      if (update !== undefined) await this.cursor.write(update);
+      if (snapshot !== undefined) await this.#writeSnapshot(snapshot);
+    } while (exceeds(wanted, this.#durable) || !this.isMarkWritten);
+    this.#durablePrefix = Math.max(this.#durablePrefix, events);
+  }
+
+  async #writeSnapshot(draft: Draft): Promise<void> {
+    const previous = this.#snapshot;
+    await this.cursor.write(draft);
+    const { fromVersion = 1 } = this.#snapshot ?? {};
+    if (this.#snapshot !== previous && fromVersion > 1)
+      this.#ports.trim(this.cursor.stream, fromVersion);
+  }
+
+  #draftUpdate(): Draft {
+    const version = this.document.version(this.#durablePrefix);
+    return {
+      type: 'update',
+      body: this.document.updateSince(this.#durable, undefined, this.#durablePrefix),
+      isWanted: () => exceeds(version, this.#durable),
+      appended: () => this.#markDurable(version),
+    };
+  }
+
+  #draftSnapshot(): Draft {
+    const { events, mark, isMarkWritten } = this;
+    const [previous, pruned, version] = [this.#snapshot, this.#pruned, this.document.version()];
+    const body = encodeSnapshot({
+      identity: crc32(this.#identity()),
+      pruned,
+      mark: isMarkWritten ? mark : mark && { ...mark, atMs: 0 },
+      saved: this.document.save(),
+    });
+    const rest = (): Uint8Array => this.document.updateSince(version, undefined, events);
+    // The caller starts over if the draft is outdated: by a snapshot, by pruning, or by more edits
+    // than the final record can carry.
+    const isWanted = (): boolean =>
+      this.#snapshot === previous && this.#pruned === pruned && rest().length <= PART_BYTES;
+    return { type: 'snapshot', body, rest, isWanted };
+  }
+
+  #merge(entry: Entry): void {
+    const { type, body, rest } = entry;
+    if (body === undefined) throw malformed(`an entry of '${this.cursor.stream}' lacks a part`);
+    const unsaved = this.events - this.#durableEvents;
+    if (type === 'deleted') {
+      if (this.cursor.isLoaded) throw new Error('the room was deleted');
+      this.#hasDeletion = true;
+    } else if (type === 'snapshot') this.#mergeSnapshot(body, entry);
+    else this.#mergeUpdate(body);
+    if (rest.length > 0) this.#mergeUpdate(rest);
+    if (type === 'change') this.changes += 1;
+    if (this.events === this.#durableEvents) this.#durablePrefix = this.events;
+    this.listener?.merged(this.events - this.#durableEvents > unsaved);
+  }
+
+  #mergeSnapshot(body: Uint8Array, { fromVersion, recordedAt }: Entry): void {
+    const { identity, pruned, mark, saved } = decodeSnapshot(body);
+    if (!this.isEmpty && (identity !== crc32(this.#identity()) || pruned !== this.#pruned)) {
+      throw new Error('another server has created or pruned the room');
+    }
+    if (this.#snapshot?.pruned !== pruned) readArchive(saved, (all) => this.#mergeUpdate(all));
+    this.#snapshot = { bytes: body.length, pruned, fromVersion };
+    // An unsaved watermark of this server outlasts a snapshot that only repeats the previous one.
+    if (mark?.atMs === 0 || this.isMarkWritten) {
+      this.mark = mark && { ...mark, atMs: mark.atMs || recordedAt };
+      this.isMarkWritten = true;
+    }
+  }
+
+  #mergeUpdate(update: Uint8Array): void {
+    // The result of `apply` includes the buffered commits that an update unblocks. Those came from a
+    // client and are not durable, so then the update itself must be read.
+    const hasBuffered = this.document.pending > 0;
+    const applied = this.apply(update);
+    const version = hasBuffered ? this.#versionIn(update) : applied;
+    for (const [replica, count] of version) {
+      if (count > this.countOf(replica)) throw malformed('a stored commit lacks its dependencies');
+    }
+    this.#markDurable(version);
+  }
+
+  #versionIn(update: Uint8Array): VersionVector {
+    const hasBase = update[0] === BASE;
+    const version = new Map(hasBase ? prunedVersion(this.document) : undefined);
+    const commits = hasBase ? split(update).rest : update;
+    eachCommit(commits, ({ replica }, _, end) => void version.set(replica, end));
+    return version;
+  }
+
+  #markDurable(version: VersionVector): void {
+    for (const [replica, count] of version) {
+      const added = count - this.durableOf(replica);
+      if (added <= 0) continue;
+      this.#durableEvents += added;
+      this.#durable.set(replica, count);
+    }
+  }
+
+  #identity(): Uint8Array {
+    return documentIdOf(this.document, this.document.version());
+  }
+
+  /** Whether the records since the last snapshot outweigh it. */
+  get #isLong(): boolean {
+    return this.cursor.tailBytes > Math.max(MIN_COMPACT_BYTES, this.#snapshot?.bytes ?? 0);
+  }
+
+  /** The number of pruned events. */
+  get #pruned(): number {
+    return partsOf(this.document).commits.base?.total ?? 0;
+  }
+}

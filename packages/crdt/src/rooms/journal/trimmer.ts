@@ -1,0 +1,65 @@
+/**
+ * Removes obsolete records from the journal, 15 to 30 seconds after they became obsolete. The delay
+ * lets the other servers read them first: a server that misses records must check all its rooms.
+ *
+ * A removal that fails or is lost in a crash costs only space. The next one in that stream covers it.
+ */
+import type { Clock, Timer } from '@ds/clock';
+import { type RoomJournal, SIGNALS } from './room-journal.ts';
+
+const DELAY_MS = 15_000;
+
+export class Trimmer {
+  readonly #journal: RoomJournal;
+  readonly #clock: Clock;
+  readonly #onFailure: (error: unknown) => void;
+  /** The first version to keep in each stream: at the next tick, and at the one after it. */
+  #due: Map<string, number> = new Map();
+  #later: Map<string, number> = new Map();
+  #timer: Timer | undefined;
+  #running: Promise<void> = Promise.resolve();
+  #isClosed = false;
+
+  constructor(journal: RoomJournal, clock: Clock, onFailure: (error: unknown) => void) {
+    this.#journal = journal;
+    this.#clock = clock;
+    this.#onFailure = onFailure;
+  }
+
+  schedule(stream: string, fromVersion: number): void {
+    this.#later.set(stream, Math.max(fromVersion, this.#later.get(stream) ?? 0));
+    this.#setTimer();
+  }
+
+  /** Trims the rooms now. Signals are left to the other servers, which are still reading them. */
+  close(): Promise<void> {
+    this.#isClosed = true;
+    this.#timer?.cancel();
+    const all = new Map([...this.#due, ...this.#later]);
+    all.delete(SIGNALS);
+    return this.#trim(all);
+  }
+
+  #setTimer(): void {
+    if (this.#isClosed) return;
+    this.#timer ??= this.#clock.setTimer(DELAY_MS, () => {
+      this.#timer = undefined;
+      void this.#trim(this.#due);
+      [this.#due, this.#later] = [this.#later, new Map()];
+      if (this.#due.size > 0) this.#setTimer();
+    });
+  }
+
+  #trim(streams: ReadonlyMap<string, number>): Promise<void> {
+    this.#running = this.#running.then(async () => {
+      try {
+        for (const [stream, fromVersion] of streams) {
+          await this.#journal.retain(stream, { fromVersion });
+        }
+      } catch (error) {
+        this.#onFailure(error);
+      }
+    });
+    return this.#running;
+  }
+}

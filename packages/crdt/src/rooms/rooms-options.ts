@@ -1,0 +1,133 @@
+/** The options of the room server, their validation and their defaults. */
+import { type Clock, recoveringClock } from '@ds/clock';
+import {
+  CLOCK,
+  callable,
+  checkOptions,
+  type Fields,
+  flag,
+  keyValueStore,
+  number,
+  positive,
+  renameOptions,
+  required,
+  TRANSPORT_WITH_PEERS, byteStore } from '@ds/internal';
+import { JOURNAL, type RoomJournal } from './journal/room-journal.ts';
+import type { Access, RoomTransport } from './room-message.ts';
+import type { RoomStore } from './store-log.ts';
+
+/** The options of `new Rooms` for a single server, which keeps its rooms in a store. */
+export interface RoomsOptions {
+  /** The client listener, such as `openClientListener` of `@ds/transport-ws`. */
+  readonly transport: RoomTransport;
+  /** Stores the documents under the key prefix `rooms/`. Any store of `@ds/storage` works. */
+  readonly store: RoomStore | { handOver(): RoomStore };
+  /**
+   * Returns the access level of `peer` in `room`: `'write'`, `'read'` or `'none'`. Called on every
+   * join. With `openClientListener`, `listener.identityOf(peer)` returns the authenticated
+   * identity.
+   */
+  readonly access: (room: string, peer: string) => Access | Promise<Access>;
+  /**
+   * Called after changes to a room have become durable, once per write, on the server that received
+   * them. It may call `value` and `change`. Clients do not wait for it, and it is not repeated after
+   * a crash.
+   * @default undefined
+   */
+  readonly onChange?: (room: string) => unknown;
+  /**
+   * Called when the store or journal fails, a stored document is corrupt, or `access` or `onChange`
+   * throws. Other rooms are unaffected. `room` is `''` for a failure of the journal that concerns no
+   * single room.
+   * @default a console warning
+   */
+  readonly onFailure?: (error: unknown, room: string) => void;
+  /** The approximate memory limit per document, including its history. @default 256 MiB */
+  readonly maxDocumentBytes?: number;
+  /**
+   * Enables pruning. Clients can stay offline with local changes, and undo, for at least this long.
+   * History is kept for two to three times as long. Clients must use `pruning`. At least 60000.
+   * @default undefined, which keeps all history
+   */
+  readonly pruneAfterMs?: number;
+  /** @deprecated Use `pruneAfterMs`. */
+  readonly forgetAfterMs?: number;
+  /** The maximum number of open rooms per connection. @default 100 */
+  readonly maxRoomsPerPeer?: number;
+  /** The sustained inbound rate per connection. Bursts may be 128 times this. @default 256 KiB */
+  readonly maxBytesPerSecond?: number;
+  /** How long a document stays loaded after its last client leaves. @default 10000 */
+  readonly lingerMs?: number;
+  /** The anti-entropy interval. A round also runs on each join. @default 10000 */
+  readonly exchangeMs?: number;
+  /**
+   * The source of time and timers.
+   * @default systemClock
+   */
+  readonly clock?: Clock;
+  /**
+   * Returns a number in [0, 1). Generates document identities and the server's replica ids.
+   * @default Math.random
+   */
+  readonly random?: () => number;
+}
+
+/** The options of `new Rooms` for one of several servers, which share a journal. */
+export interface JournalRoomsOptions extends Omit<RoomsOptions, 'store'> {
+  /** Stores the documents in the category `crdt-rooms`. Any journal of `@ds/journal` works. */
+  readonly journal: RoomJournal;
+  /**
+   * Whether users see the presence of users on other servers. Their names and cursors then pass
+   * through the journal, and so reach its backups.
+   * @default true
+   */
+  readonly sharePresence?: boolean;
+}
+
+type Given = Omit<RoomsOptions & JournalRoomsOptions, 'forgetAfterMs'>;
+type WithoutDefault = 'store' | 'journal' | 'pruneAfterMs' | 'onChange';
+
+/** The options after validation. Exactly one of `store` and `journal` is set. */
+export type RoomsSettings = Required<Omit<Given, WithoutDefault>> &
+  Partial<Pick<Given, Exclude<WithoutDefault, 'store'>>> & { readonly store: RoomStore | undefined };
+
+const MAX_DELAY_MS = 2 ** 31 - 1;
+const FIELDS: Fields<Omit<Given, 'store' | 'journal'> & Partial<Pick<Given, 'store' | 'journal'>>> =
+  {
+    transport: required(TRANSPORT_WITH_PEERS),
+    store: keyValueStore(),
+    journal: JOURNAL,
+    sharePresence: flag,
+    access: required(callable),
+    onChange: callable,
+    onFailure: callable,
+    maxDocumentBytes: positive,
+    pruneAfterMs: number(60_000),
+    maxRoomsPerPeer: positive,
+    maxBytesPerSecond: positive,
+    lingerMs: number(0, MAX_DELAY_MS),
+    exchangeMs: number(1, MAX_DELAY_MS),
+    clock: CLOCK,
+    random: callable,
+  };
+
+export function settingsOf(options: RoomsOptions | JournalRoomsOptions): RoomsSettings {
+  const renamed = renameOptions('Rooms', options, { forgetAfterMs: 'pruneAfterMs' });
+  const given = checkOptions('Rooms', renamed, FIELDS);
+  if ((given.store === undefined) === (given.journal === undefined)) {
+    throw new TypeError('Rooms: pass either store, for one server, or journal, for several');
+  }
+  return {
+    onFailure: (error, room) => console.warn(`@ds/crdt: room '${room}' failed:`, error),
+    maxDocumentBytes: 2 ** 28,
+    maxRoomsPerPeer: 100,
+    maxBytesPerSecond: 2 ** 18,
+    lingerMs: 10_000,
+    exchangeMs: 10_000,
+    clock: recoveringClock(),
+    random: Math.random,
+    sharePresence: true,
+    ...given,
+ store: given.store && byteStore(given.store),
+  };
+}

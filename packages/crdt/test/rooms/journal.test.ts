@@ -1,0 +1,392 @@
+/** Rooms on servers that share a journal. The faults are in ../simulation/journal-rooms.ts. */
+import { ManualClock } from '@ds/clock/memory';
+import { MemoryStore } from '@ds/storage/memory';
+import { MemoryNetwork } from '@ds/transport/memory';
+import fc from 'fast-check';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { Document } from '../../src/document.ts';
+import { decodeSnapshot, EntryAssembler } from '../../src/rooms/journal/records.ts';
+import { decodeSignal } from '../../src/rooms/journal/signals.ts';
+import {
+  CrdtError,
+  importRooms,
+  type JournalRoomsOptions,
+  joinRoom,
+  Rooms,
+} from '../../src/rooms.ts';
+import golden from '../golden/rooms-journal-1.json' with { type: 'json' };
+import { failure, MemoryJournal } from './memory-journal.ts';
+import { presence, schema, TestServer } from './test-server.ts';
+
+/** Servers and clients on one clock. Each client has a network of its own server. */
+class Site {
+  readonly clock = new ManualClock();
+  readonly journal = new MemoryJournal();
+  readonly failures: unknown[] = [];
+  #pages = 100;
+
+  server(options: Partial<JournalRoomsOptions> = {}) {
+    const { clock, journal } = this;
+    const network = new MemoryNetwork({ clock });
+    const onFailure = (error: unknown) => void this.failures.push(error);
+    const transport = network.join('server');
+    const rooms = new Rooms({
+      transport,
+      journal,
+      clock,
+      access: () => 'write',
+      onFailure,
+      ...options,
+    });
+    onTestFinished(() => rooms.close());
+    const page = (name: string, document = new Document({ replica: ++this.#pages, schema })) => {
+      const self = `page-${document.replica}`;
+      const transport = network.join(self);
+      for (const other of transport.peers()) if (other !== 'server') network.cut(self, other);
+      const room = joinRoom(document, { name, transport, presence, clock });
+      const add = (title: string) => document.change(({ todos }) => todos.push({ title }));
+      return { self, document, room, add, titles: () => titlesOf(document.value) };
+    };
+    const add = (room: string, title: string) =>
+      rooms.change(room, schema, ({ todos }) => todos.push({ title }));
+    const titles = async (room: string) => {
+      await rooms.load(room);
+      return titlesOf(rooms.value(room, schema));
+    };
+    return { rooms, page, add, titles };
+  }
+
+  async pass(ms: number, stepMs = 25): Promise<void> {
+    for (let passed = 0; passed < ms; passed += stepMs) {
+      this.clock.advance(stepMs);
+      await new Promise(setImmediate);
+    }
+  }
+
+  types(): string[] {
+    return this.journal.records
+      .filter(({ stream }) => !stream.endsWith('signals'))
+      .map(({ type }) => type);
+  }
+}
+
+const titlesOf = ({ todos }: { todos: readonly { title: string }[] }) =>
+  todos.map(({ title }) => title);
+const noise = (length: number): string =>
+  Array.from({ length: length / 8 }, () => Math.random().toString(36).slice(2, 10)).join('');
+
+describe('servers that share a journal', () => {
+  it("show each other's edits and users, and call onChange where an edit arrived", async () => {
+    const site = new Site();
+    const calls: string[] = [];
+    const [one, two] = ['one', 'two'].map((id) => site.server({ onChange: () => calls.push(id) }));
+    const [alice, ben] = [one!.page('a'), two!.page('a')];
+    await site.pass(100);
+    alice.add('milk');
+    alice.room.setPresence({ name: 'Alice' });
+    await site.pass(700);
+    expect(ben.titles()).toEqual(['milk']);
+    expect(ben.room.status.others).toMatchObject([{ id: alice.self, name: 'Alice' }]);
+    expect(calls).toEqual(['one']);
+    await one!.rooms.close();
+    await site.pass(100);
+    expect([ben.room.status.others, site.failures]).toEqual([[], []]);
+  });
+
+  it('drop the users of a server that has gone silent', async () => {
+    const site = new Site();
+    const { journal } = site;
+    let isDead = false;
+    const dying = Object.create(null, {
+      append: {
+        value: (writes: never) =>
+          isDead ? Promise.reject(failure('JOURNAL_FAILED')) : journal.append(writes),
+      },
+    });
+    for (const name of ['read', 'retain', 'checkpoint', 'moveCheckpoint'] as const)
+      dying[name] = journal[name].bind(journal);
+    site.server({ journal: dying }).page('a');
+    const ben = site.server().page('a');
+    await site.pass(700);
+    await site.pass(60_000, 500);
+    expect(ben.room.status.others).toHaveLength(1);
+    isDead = true;
+    await site.pass(41_000, 500);
+    expect([ben.room.status.others, site.failures.length]).toEqual([[], 1]);
+    expect(journal.records.length).toBeLessThan(10);
+  });
+
+  it('keep presence out of the journal if asked to', async () => {
+    const site = new Site();
+    const pages = [1, 2].map(() => site.server({ sharePresence: false }).page('a'));
+    await site.pass(700);
+    expect([pages[0]!.room.status.others, site.journal.records]).toEqual([[], []]);
+  });
+
+  it('make no queries for idle rooms', async () => {
+    const site = new Site();
+    const { add, rooms } = site.server({ lingerMs: 60_000 });
+    for (let room = 0; room < 50; room += 1) await add(`${room}`, 'milk');
+    await site.pass(50);
+    const { queries } = site.journal;
+    await site.pass(30_000, 1_000);
+    expect(Object.keys(rooms.status().rooms)).toHaveLength(50);
+    expect(site.journal.queries).toBe(queries);
+  });
+
+  it('withdraw access on every server', async () => {
+    const site = new Site();
+    const banned = new Set<string>();
+    const access = (_: string, peer: string) => (banned.has(peer) ? 'none' : 'write');
+    const [one, two] = [site.server({ access }), site.server({ access })];
+    const [eve, ben] = [two.page('a'), two.page('a')];
+    await site.pass(100);
+    banned.add(eve.self);
+    await one.rooms.recheck();
+    await site.pass(50);
+    await one.add('a', 'secret');
+    await site.pass(100);
+    expect([eve.room.status.problem?.reason, eve.titles(), ben.titles()]).toEqual([
+      'no-access',
+      [],
+      ['secret'],
+    ]);
+  });
+
+  it('withdraw access on a server that missed the request', async () => {
+    const site = new Site();
+    let access: 'write' | 'none' = 'write';
+    const eve = site.server({ access: () => access }).page('a');
+    await site.pass(500);
+    access = 'none';
+    // Both are appended, and the first is removed, before the server's reader runs.
+    const stream = 'crdt-rooms/signals';
+    for (const type of ['recheck', 'unknown'])
+      void site.journal.append([{ stream, records: [{ type, data: {} }] }]);
+    void site.journal.retain(stream, { fromVersion: site.journal.records.at(-1)!.version });
+    await site.pass(500);
+    expect(eve.room.status.problem?.reason).toBe('no-access');
+  });
+
+  it('delete a room everywhere, and let its name be used again', async () => {
+    const site = new Site();
+    const [one, two] = [site.server(), site.server()];
+    await one.add('a', 'secret');
+    const ben = two.page('a');
+    await site.pass(100);
+    await one.rooms.delete('a');
+    await site.pass(1_000);
+    expect([ben.room.status.problem?.reason, site.types()]).toEqual(['no-access', ['deleted']]);
+    await two.add('a', 'new');
+    expect([await one.titles('a'), site.failures]).toEqual([['new'], []]);
+  });
+
+  it('serialize changes, with one replica id per server', async () => {
+    const site = new Site();
+    const servers = [site.server(), site.server(), site.server()];
+    await servers[0]!.add('a', 'first');
+    let runs = 0;
+    const all = servers.flatMap(({ rooms }) =>
+      Array.from({ length: 10 }, () =>
+        rooms.change('a', schema, ({ todos }) => {
+          runs += 1;
+          todos.push({ title: `${todos.length}` });
+        }),
+      ),
+    );
+    await Promise.all([...all, site.pass(2_000)]);
+    expect((await servers[1]!.titles('a')).slice(1)).toEqual(all.map((_, nth) => `${nth + 1}`));
+    expect(runs).toBeGreaterThan(30);
+    expect(Document.load(servers[1]!.rooms.read('a')!, { replica: 0, schema }).version().size).toBe(
+      4,
+    );
+  });
+
+  it('store one of two writers with the same replica id, and tell the other', async () => {
+    const site = new Site();
+    const [one, two] = [site.server(), site.server()];
+    await one.add('a', 'first');
+    const twins = [one, two].map(({ page }) => page('a', new Document({ replica: 7, schema })));
+    await site.pass(100);
+    for (const [nth, twin] of twins.entries()) twin.add(`twin ${nth}`);
+    await site.pass(12_000, 100);
+    expect(await site.server().titles('a')).toEqual(['first', 'twin 0']);
+    expect(twins[1]!.room.status).toMatchObject({
+      isSaved: false,
+      problem: { reason: 'replica-taken' },
+    });
+  });
+
+  it('write a large edit in parts, compact, and remove what is obsolete', async () => {
+    const site = new Site();
+    const [one, two] = [site.server(), site.server()];
+    const ben = two.page('a');
+    const title = noise(1_200_000);
+    await one.add('a', title);
+    await site.pass(300);
+    expect(ben.titles()[0] === title).toBe(true);
+    await site.pass(31_000, 1_000);
+    expect(new Set(site.types())).toEqual(new Set(['part', 'snapshot']));
+    expect((await site.server().titles('a'))[0] === title).toBe(true);
+  });
+
+  it('enforce the size limit on what other servers have written', async () => {
+    const site = new Site();
+    const [one, two] = [1, 2].map(() => site.server({ maxDocumentBytes: 50_000 }));
+    await one!.add('a', noise(1_000));
+    await expect(two!.add('a', noise(1_000))).rejects.toMatchObject({ code: 'CRDT_LIMIT' });
+  });
+
+  it('keep rooms with the longest names apart', async () => {
+    const site = new Site();
+    const names = ['一', '二'].map((last) => '語'.repeat(127) + last);
+    for (const name of names) await site.server().add(name, name.at(-1)!);
+    expect(await Promise.all(names.map(site.server().titles))).toEqual([['一'], ['二']]);
+    site.journal.records = site.journal.records.map((record) => ({
+      ...record,
+      metadata: { room: 'other' },
+    }));
+    await expect(site.server().rooms.delete(names[0]!)).rejects.toThrow('another room');
+  });
+
+  it('report a corrupt room, and serve the others', async () => {
+    const site = new Site();
+    for (const room of ['a', 'b']) await site.server().add(room, 'milk');
+    site.journal.records.shift();
+    const { page, titles } = site.server();
+    const alice = page('a');
+    await site.pass(100);
+    expect([alice.room.status.problem?.reason, await titles('b')]).toEqual([
+      'unavailable',
+      ['milk'],
+    ]);
+    expect(site.failures).toMatchObject([{ code: 'CRDT_MALFORMED' }]);
+  });
+
+  it('reject a read before a load, and options with both or neither storage', () => {
+    const site = new Site();
+    expect(() => site.server().rooms.value('a', schema)).toThrow('await rooms.load');
+    expect(() => site.server({ store: new MemoryStore() } as never)).toThrow('either store');
+    expect(() => site.server({ journal: undefined } as never)).toThrow('either store');
+  });
+});
+
+describe('follow', () => {
+  it('resumes at the first unhandled change, and then lets a deleted room be erased', async () => {
+    const site = new Site();
+    const [one, two] = [site.server(), site.server()];
+    const index = new Map<string, string[]>();
+    const follow = (failsAt?: string) =>
+      two.rooms.follow({
+        name: 'index',
+        handle(room) {
+          if (room === failsAt) throw new Error('the index is down');
+          index.set(room, titlesOf(two.rooms.value(room, schema)));
+        },
+      });
+    await one.add('a', 'milk');
+    const first = expect(follow('b')).rejects.toThrow('the index is down');
+    await site.pass(50);
+    await one.add('b', 'tea');
+    await first;
+    await one.add('a', 'secret');
+    await one.rooms.delete('a');
+    const second = expect(follow()).rejects.toMatchObject({ code: 'CRDT_CLOSED' });
+    await site.pass(50);
+    expect(Object.fromEntries(index)).toEqual({ a: [], b: ['tea'] });
+    expect(site.types()).toEqual(['snapshot', 'change', 'deleted']);
+    await two.rooms.close();
+    await second;
+  });
+
+  it('needs a journal and valid options', async () => {
+    const handle = () => {};
+    await expect(new TestServer().rooms.follow({ name: 'a', handle })).rejects.toThrow('onChange');
+    await expect(new Site().server().rooms.follow({ name: '', handle })).rejects.toThrow('name');
+  });
+});
+
+describe('importRooms', () => {
+  it('keeps identities, adds only what is missing, and revives no deleted room', async () => {
+    const old = new TestServer();
+    const [alice, ben] = [old.page('a'), old.page('b')];
+    alice.add('milk');
+    ben.add('tea');
+    await old.pass(200);
+    await old.rooms.close();
+    alice.room.leave();
+    alice.add('offline');
+    const site = new Site();
+    const both = { store: old.store, journal: site.journal };
+    expect(await importRooms(both)).toEqual({ imported: 2, skipped: 0 });
+    const server = site.server();
+    server.page('a', alice.document);
+    await site.pass(200);
+    await server.rooms.delete('b');
+    expect(await importRooms(both)).toEqual({ imported: 0, skipped: 2 });
+    expect([await server.titles('a'), await server.titles('b')]).toEqual([['milk', 'offline'], []]);
+  });
+
+  it('names a room that the journal has with another identity, and imports the rest', async () => {
+    const old = new TestServer();
+    for (const room of ['a', 'b'])
+      await old.rooms.change(room, schema, ({ todos }) => todos.push({ title: 'old' }));
+    const site = new Site();
+    const server = site.server();
+    await server.add('a', 'new');
+    await expect(importRooms({ store: old.store, journal: site.journal })).rejects.toThrow(
+      "1 of the rooms could not be imported: 'a'",
+    );
+    expect([await server.titles('a'), await server.titles('b')]).toEqual([['new'], ['old']]);
+  });
+});
+
+describe('the records of format 1', () => {
+  const records = golden.map(({ hex, ...record }) => ({
+    ...record,
+    data: hex ? Uint8Array.from(Buffer.from(hex, 'hex')) : record.data,
+  }));
+
+  it('still load', async () => {
+    const site = new Site();
+    for (const { stream, type, data } of records)
+      await site.journal.append([{ stream, records: [{ type, data }] }]);
+    const { titles } = site.server();
+    expect([await titles('a'), await titles('b')]).toEqual([['milk', 'tea'], []]);
+    const signals = records
+      .map(({ type, data }) => decodeSignal({ type, data })?.type)
+      .filter(Boolean);
+    expect(new Set(signals)).toEqual(new Set(['presence', 'recheck']));
+  });
+
+  it('are decoded or rejected with an error code, whatever their bytes', () => {
+    const types = fc.constantFrom('snapshot', 'update', 'part', 'other', 'presence', 'recheck');
+    const bytes = fc.uint8Array({ max: 3 }).map((rest) => Uint8Array.of(1, ...rest));
+    const fields = {
+      format: fc.constant(1),
+      server: fc.string(),
+      rooms: fc.jsonValue(),
+      ttlMs: fc.jsonValue(),
+    };
+    const decoders = [
+      (type: string, data: unknown) => decodeSignal({ type, data }),
+      (type: string, data: unknown) =>
+        new EntryAssembler().add({ type, data, version: 1, recordedAt: 1 }),
+      (_: string, data: unknown) => data instanceof Uint8Array && decodeSnapshot(data),
+    ];
+    const property = fc.property(
+      types,
+      fc.oneof(bytes, fc.jsonValue(), fc.record(fields)),
+      (type, data) => {
+        for (const decode of decoders) {
+          try {
+            decode(type, data);
+          } catch (error) {
+            expect(error).toBeInstanceOf(CrdtError);
+          }
+        }
+      },
+    );
+    fc.assert(property, { seed: 1, numRuns: 300 });
+  });
+});

@@ -1,0 +1,19 @@
+import { simulation } from '@ds/sim/vitest';
+import { expect } from 'vitest';
+import { type JournalRoomsRun, runJournalRooms } from './journal-rooms.ts';
+
+simulation(
+  'servers that share a journal lose no saved edit, converge, and apply a template once',
+  {
+    seeds: 40,
+    minSeeds: 4,
+    evidence: (runs: readonly JournalRoomsRun[]) => {
+      for (const name of Object.keys(runs[0]!) as (keyof JournalRoomsRun)[]) {
+        const total = runs.reduce((sum, run) => sum + run[name], 0);
+
+        expect(total, name).toBeGreaterThan(name === 'parts' ? 0 : runs.length / 2);
+      }
+    },
+  },
+  (seed) => runJournalRooms(seed),
+);
