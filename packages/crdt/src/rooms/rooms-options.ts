@@ -1,6 +1,7 @@
 /** The options of the room server, their validation and their defaults. */
 import { type Clock, recoveringClock } from '@ds/clock';
 import {
+  byteStore,
   CLOCK,
   callable,
   checkOptions,
@@ -11,7 +12,8 @@ import {
   positive,
   renameOptions,
   required,
-  TRANSPORT_WITH_PEERS, byteStore } from '@ds/internal';
+  TRANSPORT_WITH_PEERS,
+} from '@ds/internal';
 import { JOURNAL, type RoomJournal } from './journal/room-journal.ts';
 import type { Access, RoomTransport } from './room-message.ts';
 import type { RoomStore } from './store-log.ts';
@@ -89,7 +91,9 @@ type WithoutDefault = 'store' | 'journal' | 'pruneAfterMs' | 'onChange';
 
 /** The options after validation. Exactly one of `store` and `journal` is set. */
 export type RoomsSettings = Required<Omit<Given, WithoutDefault>> &
-  Partial<Pick<Given, Exclude<WithoutDefault, 'store'>>> & { readonly store: RoomStore | undefined };
+  Partial<Pick<Given, Exclude<WithoutDefault, 'store'>>> & {
+    readonly store: RoomStore | undefined;
+  };
 
 const MAX_DELAY_MS = 2 ** 31 - 1;
 const FIELDS: Fields<Omit<Given, 'store' | 'journal'> & Partial<Pick<Given, 'store' | 'journal'>>> =
@@ -128,6 +132,6 @@ export function settingsOf(options: RoomsOptions | JournalRoomsOptions): RoomsSe
     random: Math.random,
     sharePresence: true,
     ...given,
- store: given.store && byteStore(given.store),
+    store: given.store && byteStore(given.store),
   };
 }

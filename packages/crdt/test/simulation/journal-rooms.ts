@@ -224,8 +224,9 @@ class Oracle {
       const entry = this.#assembler.add(record);
       if (entry === undefined) return;
       if (entry.type === 'snapshot') {
-        const { saved, pruned } = decodeSnapshot(entry.body!);
-        this.document = Document.load(saved, { replica: 0, schema, pruning });
+        const { update, pruned } = decodeSnapshot(entry.body!);
+        this.document = new Document({ replica: 0, schema, pruning });
+        this.document.apply(update);
         if (pruned > (base?.total ?? 0)) this.#run.prunings += 1;
       } else this.document.apply(entry.body!);
       this.document.apply(entry.rest);

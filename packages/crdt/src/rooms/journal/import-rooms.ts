@@ -1,7 +1,9 @@
 /** Copies the rooms of a store to a journal. Each room is one atomic entry, so a rerun resumes. */
 import { type Clock, recoveringClock } from '@ds/clock';
 import {
-  byteStore, CLOCK, callable,
+  byteStore,
+  CLOCK,
+  callable,
   checkOptions,
   equalBytes,
   keyValueStore,
@@ -55,7 +57,7 @@ export async function importRooms(options: ImportRoomsOptions): Promise<Imported
     random: callable,
   });
   const store = byteStore(given.store);
- const { journal, clock = recoveringClock(), random = Math.random } = given;
+  const { journal, clock = recoveringClock(), random = Math.random } = given;
   const ports: JournalLogPorts = {
     journal,
     clock,

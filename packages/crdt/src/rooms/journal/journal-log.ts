@@ -15,7 +15,7 @@ import { crc32, Semaphore } from '@ds/internal';
 import { BASE } from '../../document/commits.ts';
 import { partsOf } from '../../document/document.ts';
 import { split } from '../../document/prune.ts';
-import { readArchive } from '../../document/serialize.ts';
+
 import { eachCommit } from '../../document/update.ts';
 import { malformed } from '../../errors.ts';
 import { exceeds, type VersionVector } from '../../sync/version-vector.ts';
@@ -167,7 +167,7 @@ export class JournalLog extends RoomLog {
       identity: crc32(this.#identity()),
       pruned,
       mark: isMarkWritten ? mark : mark && { ...mark, atMs: 0 },
-      saved: this.document.save(),
+      update: this.document.updateSince(),
     });
     const rest = (): Uint8Array => this.document.updateSince(version, undefined, events);
     // The caller starts over if the draft is outdated: by a snapshot, by pruning, or by more edits
@@ -193,11 +193,11 @@ export class JournalLog extends RoomLog {
   }
 
   #mergeSnapshot(body: Uint8Array, { fromVersion, recordedAt }: Entry): void {
-    const { identity, pruned, mark, saved } = decodeSnapshot(body);
+    const { identity, pruned, mark, update } = decodeSnapshot(body);
     if (!this.isEmpty && (identity !== crc32(this.#identity()) || pruned !== this.#pruned)) {
       throw new Error('another server has created or pruned the room');
     }
-    if (this.#snapshot?.pruned !== pruned) readArchive(saved, (all) => this.#mergeUpdate(all));
+    if (this.#snapshot?.pruned !== pruned) this.#mergeUpdate(update);
     this.#snapshot = { bytes: body.length, pruned, fromVersion };
     // An unsaved watermark of this server outlasts a snapshot that only repeats the previous one.
     if (mark?.atMs === 0 || this.isMarkWritten) {

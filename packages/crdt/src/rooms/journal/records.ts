@@ -73,16 +73,19 @@ export interface Snapshot {
   readonly pruned: number;
   /** An `atMs` of 0 stands for the time at which the journal recorded this snapshot. */
   readonly mark: Watermark | undefined;
-  /** The result of `Document.save`. */
-  readonly saved: Uint8Array;
+  /**
+   * The whole history. It is not compressed like a saved document, because that would block the server
+   * for seconds on a large room.
+   */
+  readonly update: Uint8Array;
 }
 
-export function encodeSnapshot({ identity, pruned, mark, saved }: Snapshot): Uint8Array {
+export function encodeSnapshot({ identity, pruned, mark, update }: Snapshot): Uint8Array {
   const markBytes = mark === undefined ? NO_BYTES : encodeWatermark(mark);
-  const writer = new ByteWriter(saved.length + markBytes.length + 24);
+  const writer = new ByteWriter(update.length + markBytes.length + 24);
   for (const number of [identity, pruned, markBytes.length]) writer.integer(number);
   writer.bytes(markBytes);
-  writer.bytes(saved);
+  writer.bytes(update);
   return writer.take();
 }
 
@@ -91,7 +94,7 @@ export function decodeSnapshot(body: Uint8Array): Snapshot {
   const [identity, pruned] = [reader.integer(), reader.integer()];
   const markBytes = reader.bytes(reader.integer());
   const mark = markBytes.length === 0 ? undefined : decodeWatermark(markBytes);
-  return { identity, pruned, mark, saved: reader.bytes(reader.remaining) };
+  return { identity, pruned, mark, update: reader.bytes(reader.remaining) };
 }
 
 /** A final record, joined with its parts. */
