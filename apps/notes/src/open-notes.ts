@@ -1,22 +1,32 @@
 /**
- * Assembles the server in one process: static files, the WebSocket listener and the note storage.
+ * Assembles the app: three servers in processes of their own, and in this process what a deployment
+ * would have around them. That is a database, here a journal on disk, and a load balancer.
  */
+import { randomBytes } from 'node:crypto';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { type Access, Rooms, type RoomsStatus } from '@ds/crdt/rooms';
+import { type Access, importRooms, Rooms } from '@ds/crdt/rooms';
 import { PageServer } from '@ds/demo';
+import { openJournal } from '@ds/journal';
+import { serveJournal } from '@ds/journal/remote';
 import type { KeyValueStore } from '@ds/storage';
 import { nodeFileSystem } from '@ds/storage/node';
 import { openLsmStore } from '@ds/storage-lsm';
-import { openClientListener } from '@ds/transport-ws';
+import { openWebSocketTransport } from '@ds/transport-ws';
 import { DeletedNotes } from './deleted-notes.ts';
-import { SERVER, SOCKET_PATH, VISITOR } from './endpoints.ts';
+import { PAGE, SERVERS_PATH, type ServersStatus } from './endpoints.ts';
+import { LoadBalancer } from './load-balancer.ts';
+import { NOTEBOOK_ROOM } from './notebook.ts';
+import { DATABASE } from './server-messages.ts';
+import { ServerProcess } from './server-process.ts';
 
 export interface NotesOptions {
   /** Where the notes are kept. */
   readonly directory: string;
   /** The built page. */
   readonly webDirectory: string;
+  /** The built room-server.ts. */
+  readonly serverProgram: string;
   /** The port for HTTP and WebSockets; 0 picks a free one. @default 0 */
   readonly port?: number;
   /** How long a deleted note can be restored. @default 30 days */
@@ -27,10 +37,12 @@ export interface NotesOptions {
 
 export interface Notes {
   readonly url: string;
-  status(): RoomsStatus;
+
   close(): Promise<void>;
 }
 
+const SERVERS = 3;
+const utf8 = new TextEncoder();
 const MONTH_MS = 30 * 86_400_000;
 const SWEEP_MS = 600_000;
 
@@ -50,7 +62,6 @@ function every(ms: number, act: () => Promise<unknown>): { close(): Promise<void
 
 /** Release 0.1.0 kept one note under these keys; serving the store would hide that note. */
 function rejectOldNote(store: KeyValueStore, directory: string): void {
-  const utf8 = new TextEncoder();
   const updates = [...store.range({ prefix: utf8.encode('update/'), limit: 1 })];
   if (updates.length === 0 && store.get(utf8.encode('note')) === undefined) return;
   throw new Error(
@@ -58,20 +69,16 @@ function rejectOldNote(store: KeyValueStore, directory: string): void {
   );
 }
 
-/**
- * Resolves when the server is listening.
- *
- * Security: any client that can load the page may write. It is served only on 127.0.0.1, and the
- * listener requires the cookie that the page sets, which a page of another origin does not have.
- */
+/** Resolves when all servers are listening. Everything is served only on 127.0.0.1. */
 export async function openNotes(options: NotesOptions): Promise<Notes> {
-  const { directory, webDirectory, port = 0, onFailure, keepDeletedMs = MONTH_MS } = options;
+  const { directory, webDirectory, serverProgram, onFailure } = options;
+  const { port = 0, keepDeletedMs = MONTH_MS } = options;
   mkdirSync(directory, { recursive: true });
-  const opened: { close(): Promise<void> }[] = [];
+  const opened: { close(): unknown }[] = [];
   const close = async (): Promise<void> => {
     for (let last = opened.pop(); last !== undefined; last = opened.pop()) await last.close();
   };
-  const opens = <Part extends { close(): Promise<void> }>(part: Part): Part => {
+  const opens = <Part extends { close(): unknown }>(part: Part): Part => {
     opened.push(part);
     return part;
   };
@@ -79,24 +86,45 @@ export async function openNotes(options: NotesOptions): Promise<Notes> {
     const fileSystem = nodeFileSystem();
     const store = opens(await openLsmStore({ directory: join(directory, 'store'), fileSystem }));
     rejectOldNote(store, directory);
-    const page = opens(
-      await PageServer.listen({ directory: webDirectory, port, obey: () => undefined }),
-    );
-    const listener = opens(
-      await openClientListener({
-        self: SERVER,
-        listen: { server: page.server, path: SOCKET_PATH },
-        authenticate: (_token, { cookies }) => {
-          const id = cookies[VISITOR];
-          return id === undefined ? undefined : { id };
-        },
-      }),
-    );
+    const journal = opens(await openJournal({ store }));
+    // Earlier releases had one server, which kept its rooms in the store itself.
+    await importRooms({ store, journal });
+    await store.write([{ type: 'deleteRange', prefix: utf8.encode('rooms/') }], { durable: true });
+
+    const key = randomBytes(32);
+    const listen = { host: '127.0.0.1', port: 0 };
+    const transport = opens(await openWebSocketTransport({ self: DATABASE, listen, key }));
+    opens(serveJournal({ journal, transport }));
+
     const deleted = new DeletedNotes({ store, keepMs: keepDeletedMs, nowMs: Date.now });
     const access = (room: string): Access => (deleted.has(room) ? 'none' : 'write');
-    const rooms = opens(new Rooms({ transport: listener, store, access, onFailure }));
-    opens(every(SWEEP_MS, () => deleted.sweep(rooms).catch(onFailure)));
-    return { url: page.url, status: () => rooms.status(), close };
+    // This instance has no clients. It reads the notebook, and deletes notes on all servers.
+    const rooms = opens(new Rooms({ transport, journal, access: () => 'none', onFailure }));
+    const sweep = async (): Promise<void> => {
+      await rooms.load(NOTEBOOK_ROOM);
+      await deleted.sweep(rooms);
+    };
+    opens(every(SWEEP_MS, () => sweep().catch(onFailure)));
+
+    const database = { databaseUrl: `ws://127.0.0.1:${transport.port}`, key: key.toString('hex') };
+    const servers = Array.from({ length: SERVERS }, (_, index) => {
+      const settings = { self: `server-${index + 1}`, ...database };
+      return opens(new ServerProcess({ program: serverProgram, settings, access, onFailure }));
+    });
+    await Promise.all(servers.map((server) => server.start()));
+
+    const status = (query: URLSearchParams): ServersStatus => ({
+      areUp: servers.map((server) => server.port !== undefined),
+      own: balancer.serverOf(query.get(PAGE) ?? '') ?? null,
+    });
+    const obey = (path: string): Promise<void> | undefined => {
+      const server = servers.find((_, index) => path === `${SERVERS_PATH}/${index}/kill`);
+      return server && Promise.resolve(server.kill());
+    };
+    const reads = { [SERVERS_PATH]: status };
+    const page = opens(await PageServer.listen({ directory: webDirectory, port, reads, obey }));
+    const balancer = opens(new LoadBalancer(page.server, servers));
+    return { url: page.url, close };
   } catch (error) {
     await close();
     throw error;

@@ -125,6 +125,15 @@ export class BrowserUser {
     await this.page.mouse.up();
   }
 
+  /** The name of the server that the page says it is on. */
+  async server(): Promise<string> {
+    return String(await this.page.locator('.servers .own').textContent()).replace(/:.*/, '');
+  }
+
+  async killServer(): Promise<void> {
+    await this.page.getByRole('button', { name: 'Kill my server' }).click();
+  }
+
   goOffline(): Promise<void> {
     return this.page.context().setOffline(true);
   }

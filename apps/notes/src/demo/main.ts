@@ -15,6 +15,7 @@ import { HELP, OPTIONS, type Options } from './options.ts';
 import { runScenario } from './scenario.ts';
 
 const webDirectory = fileURLToPath(new URL('./web', import.meta.url));
+const serverProgram = fileURLToPath(new URL('./server.js', import.meta.url));
 
 async function run(options: Options, terminal: Terminal): Promise<number> {
   const directory = openDirectory(options.data);
@@ -36,7 +37,7 @@ async function stay({ port }: Options, path: string, terminal: Terminal): Promis
   try {
     const { say } = terminal;
     say(`Notes app: ${colors.bold(colors.cyan(notes.url))}`);
-    say('Open it in two windows, and write in both.');
+    say('Open it in two windows, and write in both. Kill your server while you type.');
     say(colors.dim('Press Ctrl-C to stop.'));
     await Promise.race([terminal.interrupted, broken]);
     return 0;
@@ -65,7 +66,7 @@ async function headless(options: Options, path: string, terminal: Terminal): Pro
 }
 
 function open(path: string, port: number, onFailure: (error: unknown) => void): Promise<Notes> {
-  return openNotes({ directory: path, webDirectory, port, onFailure });
+  return openNotes({ directory: path, webDirectory, serverProgram, port, onFailure });
 }
 
 /** A fresh temporary directory that is removed at the end, or the one the user wants to keep. */

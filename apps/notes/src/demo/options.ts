@@ -6,7 +6,7 @@ export const HELP = `Serves notes that several people write at once, each in a b
 Usage: npm run demo -- notes [options]
 
   --headless       open two pages in Chromium that write apart and together, and end with an exit
-                   code: 0 only if both agree, also after the server has restarted
+                   code: 0 only if both agree, also after a server was killed and all restarted
   --json           with --headless: print the result as one JSON document, as the last line
   --screenshot DIR with --headless: keep pictures of the pages in DIR
   --port PORT      the page's port (default: a free one)

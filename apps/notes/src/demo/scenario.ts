@@ -1,6 +1,7 @@
 /**
- * The headless scenario, in two real pages: two users edit one note, go offline, drag the same item
- * to different positions, reconnect and converge. The server then restarts and still has the note.
+ * The headless scenario, in two real pages: two users on different servers edit one note, and one
+ * kills her server while typing. They go offline, drag the same item to different positions,
+ * reconnect and converge. The whole app then restarts and still has the note.
  */
 import { join } from 'node:path';
 import { DemoError, findChromium } from '@ds/demo';
@@ -73,6 +74,14 @@ async function play(browser: Browser, options: ScenarioOptions): Promise<Scenari
     tell("Ada and Ben write a list together, and see each other's cursors");
     await picture(ada, 'together');
 
+    const killed = await ada.server();
+    if (killed === (await ben.server())) throw new DemoError('Both users are on one server.');
+    await ada.write('\n');
+    await Promise.all([ada.page.keyboard.type('lemons and mint', { delay: 40 }), ada.killServer()]);
+    await agreement([ada, ben], 'lemons and mint');
+    tell(`Ada kills ${killed} while typing, moves to ${await ada.server()}, and loses nothing`);
+    await picture(ada, 'killed');
+
     await Promise.all([ada.goOffline(), ben.goOffline()]);
     await ada.drag('bread', 'wine');
     await ben.drag('bread', 'tomatoes');
@@ -92,7 +101,7 @@ async function play(browser: Browser, options: ScenarioOptions): Promise<Scenari
     notes = await open();
     const cleo = await visit(notes.url, 'Cleo');
     const found = await agreement([cleo], 'basil');
-    tell('the server has restarted, and Cleo finds what they wrote');
+    tell('everything has restarted, and Cleo finds what they wrote');
     await cleo.leave();
     return { lines, survivedRestart: String(found) === String(lines), complaints };
   } finally {

@@ -42,7 +42,8 @@ describe.skipIf(requireChromium() === undefined || !existsSync(NGINX))('behind n
     const built = await buildDemo();
     closers.push(() => built.remove());
     const webDirectory = join(built.directory, 'web');
-    const notes = await openNotes({ directory, webDirectory, onFailure: complain });
+    const serverProgram = join(built.directory, 'server.js');
+    const notes = await openNotes({ directory, webDirectory, serverProgram, onFailure: complain });
     closers.push(() => notes.close());
 
     const ports = await freePorts(2);
@@ -70,7 +71,7 @@ describe.skipIf(requireChromium() === undefined || !existsSync(NGINX))('behind n
     for (const close of closers.reverse()) await close();
   });
 
-  it('users converge over server-sent events, and over long polling if it buffers', async () => {
+  it('users converge over server-sent events, and over long polling if it buffers, and after a kill', async () => {
     const visit = async (name: string, carrier: string): Promise<BrowserUser> => {
       const user = await BrowserUser.visit(browser, { url: urls[carrier]!, name, complain });
       user.page.context().on('request', (request) => {
@@ -89,6 +90,8 @@ describe.skipIf(requireChromium() === undefined || !existsSync(NGINX))('behind n
     await Promise.all([ada.write('\ntomatoes'), ben.write('\nolives')]);
     await ada.goOnline();
     await agreement([ada, ben], 'tomatoes', 'olives');
+    await Promise.all([ben.killServer(), ben.write('\nwine')]);
+    await agreement([ada, ben], 'wine');
     await Promise.all([ada.isSaved(), ben.isSaved()]);
     expect([...actions]).toEqual(expect.arrayContaining(['Ada send', 'Ben send', 'Ben poll']));
     expect(actions).not.toContain('Ada poll');

@@ -52,7 +52,14 @@ describe.skipIf(requireChromium() === undefined)('a page', () => {
 
   const serve = async (port: number, kept = directory): Promise<void> => {
     const webDirectory = join(built.directory, 'web');
-    notes = await openNotes({ directory: kept, webDirectory, port, onFailure: complain });
+    const serverProgram = join(built.directory, 'server.js');
+    notes = await openNotes({
+      directory: kept,
+      webDirectory,
+      serverProgram,
+      port,
+      onFailure: complain,
+    });
   };
 
   beforeAll(async () => {

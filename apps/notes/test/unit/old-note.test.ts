@@ -40,7 +40,12 @@ it('the server refuses a store with an unconverted note', async () => {
   const store = await openLsmStore({ directory: join(directory, 'store'), fileSystem });
   await store.write(OLD_UPDATES);
   await store.close();
-  const opening = openNotes({ directory, webDirectory: directory, onFailure: console.error });
+  const opening = openNotes({
+    directory,
+    webDirectory: directory,
+    serverProgram: '',
+    onFailure: console.error,
+  });
   await expect(opening).rejects.toThrow('convertNotesStore of @ds/migrate');
 });
 

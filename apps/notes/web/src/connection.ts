@@ -1,17 +1,20 @@
-/** The page's connection to the server. It reconnects, and falls back to plain HTTP if needed. */
+/** The page's connection to a server. It reconnects, and falls back to plain HTTP if needed. */
 import { type BrowserTransport, openBrowserTransport } from '@ds/transport-ws/browser';
-import { SERVER, SOCKET_PATH, VISITOR } from '../../src/endpoints.ts';
+import { PAGE, SERVER, SOCKET_PATH, VISITOR } from '../../src/endpoints.ts';
 
 /** Identifies this browser. */
 const [, visitor = crypto.randomUUID()] =
   document.cookie.match(new RegExp(`${VISITOR}=([\\w-]+)`)) ?? [];
 
+/** Identifies this page. */
+export const page: string = crypto.randomUUID();
+
 export function connect(): BrowserTransport {
   // biome-ignore lint/suspicious/noDocumentCookie: the cookie store is not in all browsers yet
   document.cookie = `${VISITOR}=${visitor}; SameSite=Strict; Max-Age=31536000; Path=/`;
   return openBrowserTransport({
-    self: `${visitor}/${crypto.randomUUID()}`,
-    nodes: { [SERVER]: location.origin.replace('http', 'ws') + SOCKET_PATH },
+    self: `${visitor}/${page}`,
+    nodes: { [SERVER]: `${location.origin.replace('http', 'ws')}${SOCKET_PATH}?${PAGE}=${page}` },
   });
 }
 

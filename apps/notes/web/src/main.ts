@@ -10,6 +10,7 @@ import { NoteList } from './note-list.ts';
 import { Notice } from './notice.ts';
 import { OpenNote } from './open-note.ts';
 import { Me, VISITOR } from './presence.ts';
+import { ServerPanel } from './server-panel.ts';
 import { StatusLine } from './status-line.ts';
 
 const me = new Me();
@@ -17,6 +18,7 @@ const notice = new Notice();
 const status = new StatusLine();
 const shelf = new NoteCache(status);
 const list = new NoteList();
+const servers = new ServerPanel();
 const all = await share(NOTEBOOK_ROOM, NOTEBOOK, VISITOR);
 const notebook = all.document;
 let open: OpenNote | undefined;
@@ -85,8 +87,11 @@ function tellName(): void {
 
 status.follow(all);
 notebook.onChange(show);
+let wasConnected = false;
 all.room.onStatus(() => {
   showPeople();
+  if (wasConnected !== all.room.status.isConnected) void servers.refresh();
+  wasConnected = all.room.status.isConnected;
   if (all.room.status.problem?.reason !== 'another-document') return;
   notice.show('The server has other notes now. Those that you see are on this device alone.', {
     label: 'Show the new ones',
