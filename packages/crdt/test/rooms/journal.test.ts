@@ -299,6 +299,22 @@ describe('follow', () => {
     await second;
   });
 
+  it('resumes a first pass over the rooms, although later records were removed before it', async () => {
+    const site = new Site();
+    const { rooms, add } = site.server();
+    for (const room of ['a', 'b', 'c']) await add(room, 'milk');
+    await rooms.delete('c');
+    await site.journal.moveCheckpoint('index', { from: 0, to: 2 });
+    const seen: string[] = [];
+    const ended = expect(
+      rooms.follow({ name: 'index', handle: (room) => seen.push(room) }),
+    ).rejects.toThrow('closed');
+    await site.pass(50);
+    await rooms.close();
+    await ended;
+    expect(seen).toEqual(['b', 'c']);
+  });
+
   it('needs a journal and valid options', async () => {
     const handle = () => {};
     await expect(new TestServer().rooms.follow({ name: 'a', handle })).rejects.toThrow('onChange');

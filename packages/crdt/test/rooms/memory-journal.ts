@@ -45,10 +45,13 @@ export class MemoryJournal implements RoomJournal {
   async *read(options: ReadOptions): AsyncIterable<RoomJournalRecord[]> {
     const { stream, reverse, limit = 50, follow, signal } = options;
     const number = stream === undefined ? 'position' : 'version';
+    // A read from the oldest retained record is not concerned by earlier removals.
+    const known = options.after === undefined ? (this.#removed.get(stream ?? '') ?? 0) : 0;
     for (let { after } = options; ; ) {
       signal?.throwIfAborted();
       this.queries += 1;
-      if (after !== undefined && after < (this.#removed.get(stream ?? '') ?? 0)) {
+      const removed = this.#removed.get(stream ?? '') ?? 0;
+      if (removed > known && (after ?? 0) < removed) {
         throw failure('JOURNAL_REMOVED');
       }
       const all = this.records.filter(

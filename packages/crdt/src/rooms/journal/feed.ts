@@ -12,6 +12,8 @@ import { CATEGORY, factsOf, type RoomJournal, type RoomJournalRecord } from './r
 
 const FIRST_RETRY_MS = 100;
 const MAX_RETRY_MS = 2_000;
+/** Longer than a journal's timeouts, so a read that lasted this long was working. */
+const STABLE_MS = 60_000;
 
 export interface FeedListener {
   /** Must not throw. */
@@ -75,6 +77,7 @@ export class Feed {
     const { signal } = this.#ending;
     let gap: { readonly isHistoryLost: boolean } | undefined;
     for (let failures = 0; !signal.aborted; failures += 1) {
+      const startMs = this.#clock.monotonic();
       try {
         if (gap !== undefined) {
           await this.#seekEnd();
@@ -92,6 +95,7 @@ export class Feed {
         }
       } catch (error) {
         if (signal.aborted) return;
+        if (this.#clock.monotonic() - startMs > STABLE_MS) failures = 0;
         const { code, isHistoryLost = false } = factsOf(error);
         if (code === 'JOURNAL_REMOVED') gap ??= { isHistoryLost };
         // A single failure is usually a lost connection, which the next read replaces.

@@ -5,7 +5,13 @@
  * that began after the record was durable. The journal keeps the records after the checkpoint.
  */
 import { callable, type Fields, required, signal, word } from '@ds/internal';
-import { CATEGORY, type RoomJournal, roomOf } from './room-journal.ts';
+import {
+  CATEGORY,
+  factsOf,
+  type RoomJournal,
+  type RoomJournalRecord,
+  roomOf,
+} from './room-journal.ts';
 
 /** The options of {@link Rooms.follow}. */
 export interface FollowRoomsOptions {
@@ -38,9 +44,7 @@ export async function followRooms(
 ): Promise<never> {
   let from = await journal.checkpoint(name);
   let skipped = 0;
-  // A new consumer starts at the oldest retained record, and so visits every room.
-  const live = { category: CATEGORY, after: from || undefined, follow: true, signal: ending };
-  for await (const page of journal.read(live)) {
+  for await (const page of pagesAfter(journal, from, ending)) {
     const rooms = new Set<string>();
     for (const record of page) {
       const room = record.type === 'part' || record.type === 'turn' ? undefined : roomOf(record);
@@ -62,4 +66,30 @@ export async function followRooms(
     }
   }
   throw new Error('follow: the journal ended a live read unexpectedly');
+}
+
+/**
+ * Yields the retained records after a position, and later ones. A consumer that has not caught up yet
+ * is behind records that were removed before it existed, which the journal reports as an error. Nothing
+ * is missed by reading on: a removed record's room has a later snapshot or deletion.
+ */
+async function* pagesAfter(
+  journal: RoomJournal,
+  position: number,
+  signal: AbortSignal,
+): AsyncGenerator<readonly RoomJournalRecord[]> {
+  let last = position;
+  for (let after = position || undefined; ; after = undefined) {
+    try {
+      for await (const page of journal.read({ category: CATEGORY, after, follow: true, signal })) {
+        const unseen = page.filter((record) => record.position > last);
+        last = unseen.at(-1)?.position ?? last;
+        if (unseen.length > 0) yield unseen;
+      }
+      return;
+    } catch (error) {
+      const { code, isHistoryLost } = factsOf(error);
+      if (code !== 'JOURNAL_REMOVED' || isHistoryLost) throw error;
+    }
+  }
 }
