@@ -286,6 +286,9 @@ importers:
       prosemirror-view:
         specifier: 1.44.4
         version: 1.44.4
+      ws:
+        specifier: 8.23.0
+        version: 8.23.0
     devDependencies:
       '@ds/demo':
         specifier: workspace:*
@@ -296,6 +299,9 @@ importers:
       '@types/jsdom':
         specifier: 21.1.7
         version: 21.1.7
+      '@types/ws':
+        specifier: 8.18.1
+        version: 8.18.1
 
   apps/checkout:
     dependencies:
@@ -450,6 +456,9 @@ importers:
       '@types/pg':
         specifier: 8.23.1
         version: 8.23.1
+      '@types/ws':
+        specifier: 8.18.1
+        version: 8.18.1
       abstract-level:
         specifier: 3.1.1
         version: 3.1.1
@@ -483,6 +492,9 @@ importers:
       rolldown-plugin-dts:
         specifier: 0.23.2
         version: 0.23.2(rolldown@1.2.19)(typescript@5.9.3)
+      ws:
+        specifier: 8.23.0
+        version: 8.23.0
 
   apps/compose:
     dependencies:
@@ -800,6 +812,9 @@ importers:
       '@ds/crdt':
         specifier: workspace:*
         version: link:../../packages/crdt
+      '@ds/journal':
+        specifier: workspace:*
+        version: link:../../packages/journal
       '@ds/storage':
         specifier: workspace:*
         version: link:../../packages/storage

@@ -1,0 +1,145 @@
+/**
+ * Three room servers in processes of their own share a journal, and are killed in turn while clients
+ * edit over WebSockets. One client is that of release 0.7.0, if the git history has it.
+ */
+import { type ChildProcess, fork } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout } from 'node:timers/promises';
+import { fileURLToPath, pathToFileURL } from 'node:url';
+import { reservePorts } from '@ds/internal/reserve-ports';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { WebSocket } from 'ws';
+// @boundaries-ignore the journal's tests know how to start a server
+import {
+  describeWithPostgres,
+  startPostgres,
+} from '../../../../packages/journal/test/postgres/server.ts';
+import { ROOT } from '../api/releases.ts';
+import { bundle, extractRelease, hasRelease } from '../upgrade/bundle.ts';
+import { openRoomClient, type RoomClient } from './room-client.ts';
+import type { RoomServerSettings } from './room-server.ts';
+
+const PATIENCE = { timeout: 240_000, interval: 100 };
+const TIMEOUT_MS = 600_000;
+const directory = mkdtempSync(join(tmpdir(), 'ds-rooms-'));
+const program = join(directory, 'server.mjs');
+const source = (name: string): string => fileURLToPath(new URL(name, import.meta.url));
+let openReleasedClient = openRoomClient;
+
+beforeAll(async () => {
+  await bundle(source('room-server.ts'), ROOT, program);
+  if (!hasRelease('0.7.0')) return;
+  const [checkout, file] = [join(directory, 'release'), join(directory, 'client.mjs')];
+  extractRelease('0.7.0', checkout);
+  await bundle(source('room-client.ts'), checkout, file);
+  openReleasedClient = (await import(pathToFileURL(file).href)).openRoomClient;
+}, TIMEOUT_MS);
+
+afterAll(() => rmSync(directory, { recursive: true, force: true }));
+
+async function survivesKills(
+  settingsOf: (nth: number) => Omit<RoomServerSettings, 'port'>,
+): Promise<void> {
+  const ports = await reservePorts(3);
+  const servers: ChildProcess[] = [];
+  const answerOf = (server: ChildProcess) =>
+    new Promise((resolve, reject) => {
+      server.once('message', resolve).once('exit', (code) => reject(new Error(`exit ${code}`)));
+    });
+  const start = (nth: number) => {
+    const settings = JSON.stringify({ port: ports[nth], ...settingsOf(nth) });
+    return answerOf((servers[nth] = fork(program, [settings], { execArgv: [] })));
+  };
+  const kill = async (nth: number) => {
+    if (servers[nth]?.kill('SIGKILL')) await once(servers[nth], 'exit');
+  };
+  const connect = (name: string, first: number, open = openRoomClient): RoomClient => {
+    let dials = first;
+    class Balanced extends WebSocket {
+      constructor(_: string, protocols?: string | string[]) {
+        super(`ws://127.0.0.1:${ports[dials++ % 3]}`, protocols);
+      }
+    }
+    const client = open(name, Balanced as never);
+    onTestFinished(() => client.close());
+    return client;
+  };
+  const namesAt = ({ document }: RoomClient) => document.value.items.map(({ name }) => name);
+  const all = [0, 1, 2];
+  onTestFinished(async () => void (await Promise.all(all.map(kill))));
+  await Promise.all(all.map(start));
+  await Promise.all(servers.map((server) => server.send('apply the template') && answerOf(server)));
+
+  const clients = [connect('old', 0, openReleasedClient), connect('ada', 1), connect('ben', 2)];
+  const written = ['template'];
+  const write = ({ document }: RoomClient, content = '') => {
+    written.push(`edit ${written.length}`);
+    document.change(({ items }) => items.push({ name: written.at(-1)!, content }));
+  };
+  const type = async () => {
+    for (let key = 0; key < 15; key += 1) {
+      write(clients[key % 3]!);
+      await setTimeout(15);
+    }
+  };
+  await expect
+    .poll(() => clients.map(({ room }) => room.status.others.length), PATIENCE)
+    .toEqual([2, 2, 2]);
+
+  // 10 MB that do not compress. Each value is larger than one append to a cluster.
+  const contents = Array.from({ length: 5 }, () => randomBytes(1_500_000).toString('base64'));
+  for (const [nth, content] of contents.entries()) write(clients[nth % 3]!, content);
+  for (const victim of all) {
+    await type();
+    await kill(victim);
+    await type();
+    await start(victim);
+  }
+  const states = () =>
+    clients.map((client) => [client.room.status.isSaved, namesAt(client).length]);
+  await expect.poll(states, PATIENCE).toEqual(clients.map(() => [true, written.length]));
+  const agreed = namesAt(clients[0]!);
+  expect(clients.map(namesAt)).toEqual([agreed, agreed, agreed]);
+  expect(agreed.toSorted()).toEqual(written.toSorted());
+
+  // From here on only the journal has the document.
+  await Promise.all(clients.map((client) => client.close()));
+  await Promise.all(all.map(kill));
+  await Promise.all(all.map(start));
+  const late = connect('late', 0, openReleasedClient);
+  await expect.poll(() => late.room.status.isLoaded, PATIENCE).toBe(true);
+  expect(namesAt(late)).toEqual(agreed);
+  const stored = new Set(late.document.value.items.map(({ content }) => content));
+  expect(contents.filter((content) => stored.has(content)).length).toBe(contents.length);
+}
+
+describeWithPostgres('rooms on PostgreSQL', () => {
+  it('keep a document of 10 MB while servers are killed', { timeout: TIMEOUT_MS }, async () => {
+    const server = await startPostgres();
+    onTestFinished(() => server.stop());
+    await survivesKills(() => ({ postgres: server.folder }));
+  });
+});
+
+it('rooms on a cluster keep a document of 10 MB while members are killed', {
+  timeout: TIMEOUT_MS,
+}, async () => {
+  const ports = await reservePorts(3);
+  const members = Object.fromEntries(
+    ports.map((port, nth) => [`m${nth}`, `ws://127.0.0.1:${port}`]),
+  );
+  const key = randomBytes(16).toString('hex');
+  await survivesKills((nth) => ({
+    cluster: {
+      name: 'rooms',
+      directory: join(directory, `m${nth}`),
+      self: `m${nth}`,
+      key,
+      members,
+    },
+  }));
+});
