@@ -1,6 +1,6 @@
 /**
  * Compares two room servers that share a journal on PostgreSQL with two Hocuspocus servers that use
- * its Redis and database extensions. It needs Linux, and Node 22 for Hocuspocus.
+ * its Redis and database extensions. It reads CPU times from Linux's /proc.
  */
 import type { Bench } from '../bench.ts';
 
