@@ -166,6 +166,19 @@ it('a founder that returns empty stops, instead of serving a second ring', async
   await until(() => on('a').status().raft.state === 'closed');
 });
 
+it('a ring without a majority does not stop a newer one', async () => {
+  const { world, problems, start, on, ownersOn, until, settle } = await simulate('a');
+  for (const id of 'bc') start(id);
+  await until(() => ownersOn('a') === 'abc');
+  await settle(on('b').remove('a'));
+  for (const id of 'ac') world.crash(id);
+  await world.runFor(1_001);
+  start('a', { directory: 'empty' });
+  await world.runFor(3_000);
+  expect([ownersOn('a'), ownersOn('b')]).toEqual(['a', undefined]);
+  expect(problems.filter((problem) => problem.includes('another ring'))).toEqual([]);
+});
+
 it('rings of different names share a transport', async () => {
   const world = new World({ seed: 1 });
   onTestFinished(() => world.close());
