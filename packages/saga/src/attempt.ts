@@ -140,7 +140,7 @@ export class Attempt {
       sagaId: core.id,
       input: scope.input,
       results: scope.results.snapshot(),
-      idempotencyKey: keyOf(core.id, this.round, this.action),
+      idempotencyKey: keyOf(core.id, core.keyRound, this.action),
       attempt: attempts + 1,
     };
     Object.defineProperty(context, ATTEMPT, { value: this });

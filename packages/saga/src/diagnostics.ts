@@ -12,8 +12,8 @@ import {
   startOperation,
 } from '@ds/internal';
 import type { Ending, SagaEvent } from './core/history.ts';
-import { withoutIndexes } from './core/internal-transitions.ts';
 import type { RunCore } from './core/run-core.ts';
+import { withoutIndexes } from './core/step-names.ts';
 import type { Effect } from './core/steps-and-compensation.ts';
 
 interface SagaFacts {
@@ -63,13 +63,18 @@ export function startAttempt(core: RunCore, effect: Effect): RunningOperation | 
   const facts = {
     saga: core.definition.name,
     sagaId: core.id,
-    step: withoutIndexes(effect.step),
+    step: labelOf(effect.step),
     path: effect.step,
     action: effect.do,
     attempt: effect.attempts + 1,
     round: core.round,
   };
   return startOperation(stepChannel, facts, core.trace ? [core.trace] : []);
+}
+
+/** The same for all items of a fan-out, and for all turns of a function's loop. */
+function labelOf(step: string): string {
+  return withoutIndexes(step).replace(/#\d+/, '');
 }
 
 export function hasEventSubscribers(): boolean {
@@ -89,7 +94,7 @@ export function publishEvents(
       const outcome = event.type === 'finished' ? event.ending : 'abandoned';
       ended.publish({ ...saga, outcome, durationMs: Math.max(0, event.atMs - startedAtMs) });
     } else if (event.type === 'failed' || event.type === 'compensation-failed') {
-      const step = withoutIndexes(event.step);
+      const step = labelOf(event.step);
       const action = event.type === 'failed' ? 'run' : 'compensate';
       if (event.verdict === 'park') parked.publish({ ...saga, reason: action, step });
       if (event.verdict !== 'retry') continue;

@@ -7,7 +7,19 @@ export {
 } from './choreography/choreography.ts';
 export type { Ending, RecordedError, SagaEvent } from './core/history.ts';
 export type { State } from './core/index-entry.ts';
-export { type SagaOptions, saga } from './definition/builder.ts';
+export { type FunctionSagaOptions, type SagaOptions, saga } from './definition/builder.ts';
+export type {
+  ChildOptions,
+  FunctionSaga,
+  PivotCallOptions,
+  Received,
+  ReceiveOptions,
+  SagaContext,
+  SagaFunction,
+  StepCall,
+  StepCallOptions,
+  TransactionCallOptions,
+} from './definition/function-saga.ts';
 export type {
   DecidedSaga,
   FallbackOptions,
@@ -36,7 +48,7 @@ export {
   type SagasOptions,
 } from './driver/open-sagas.ts';
 export type { Entry, RunIndex } from './driver/run-index.ts';
-export { type RunStatus, replay } from './driver/run-status.ts';
+export { type RunStatus, replay, replayFunction } from './driver/run-status.ts';
 export type {
   CloseOptions,
   HistoryEntry,
@@ -52,6 +64,7 @@ export type {
   WaitOptions,
 } from './driver/sagas.ts';
 export type { NextTime } from './driver/schedule.ts';
+export type { RefusedSignals, UnreadSignals } from './driver/signal-status.ts';
 export type { StepSpan } from './driver/timeline.ts';
 export { SagaError, type SagaErrorCode, type SagaErrorOptions } from './errors.ts';
 export { type SagaProgress, type StepProgress, toMermaid } from './mermaid.ts';

@@ -48,7 +48,8 @@ const progressKind = validator<SagaProgress>('the result of sagas.describe()', (
 type Ends = readonly { readonly from: string; readonly label: string }[];
 
 /**
- * Returns a Mermaid flowchart of a saga or choreography, with its progress if `status` is given.
+ * Returns a Mermaid flowchart of a saga or choreography, with its progress if `status` is given. That
+ * of a function has the steps in `status`.
  */
 export function toMermaid(saga: Definition, status?: SagaProgress): string {
   argument('toMermaid: the saga', saga, sagaKind);
@@ -56,9 +57,10 @@ export function toMermaid(saga: Definition, status?: SagaProgress): string {
     status === undefined ? { steps: {} } : argument('toMermaid: status', status, progressKind);
   const drawing = new Drawing(steps);
   drawing.line(`start(("${saga.name}"))`);
-  const ends = isChoreography(saga)
-    ? drawing.services(saga.services, direction === 'backward')
-    : drawing.sequence(saga.steps, '', [{ from: 'start', label: '' }]);
+  const start = [{ from: 'start', label: '' }];
+  let ends: Ends;
+  if (isChoreography(saga)) ends = drawing.services(saga.services, direction === 'backward');
+  else ends = saga.body ? drawing.reached(start) : drawing.sequence(saga.steps, '', start);
   if (ends.length > 0) drawing.line('done((" "))');
   drawing.arrows(ends, 'done');
   return drawing.text();
@@ -89,6 +91,16 @@ class Drawing {
 
   sequence(steps: Sequence, prefix: string, start: Ends): Ends {
     return steps.reduce((ends, node) => this.#node(node, prefix, ends), start);
+  }
+
+  /** The steps of a function are known only once it has reached them. Their names are any text. */
+  reached(start: Ends): Ends {
+    return Object.entries(this.#progress).reduce((ends, [step, state]) => {
+      const label = step.replace(/[^\w -]/gu, (each) => `#${each.codePointAt(0)};`);
+      const box = this.#boxOf(SHAPES.step, label, state);
+      this.arrows(ends, box);
+      return [{ from: box, label: '' }];
+    }, start);
   }
 
   /** Draws each service after the one whose event it consumes, coloured by its progress. */

@@ -6,20 +6,26 @@ import { type Journal, openJournal } from '@ds/journal';
 import { type CaughtBug, findPlantedBug, type SoakOptions } from '@ds/sim';
 import type { Transaction } from '@ds/storage';
 import { Events } from '../src/choreography/events.ts';
+import { InboxCursor } from '../src/core/inbox-cursor.ts';
 import type { IndexState, State } from '../src/core/index-entry.ts';
 import { RequestKeys } from '../src/core/request-keys.ts';
-import { RunCore } from '../src/core/run-core.ts';
+import { sagaRules } from '../src/core/safety-rules.ts';
 import { WorkerLiveness } from '../src/core/worker-liveness.ts';
 import { ActiveRun } from '../src/driver/active-run.ts';
 import { DueSagaScanner } from '../src/driver/due-scanner.ts';
 import { SagaExecutor } from '../src/driver/executor.ts';
+import { FunctionReplay } from '../src/driver/function-replay.ts';
 import { HeldRequests } from '../src/driver/held-requests.ts';
 import { HistoryStore } from '../src/driver/history-store.ts';
+import { Inbox } from '../src/driver/inbox.ts';
+import { InboxDecisions } from '../src/driver/inbox-decisions.ts';
 import type { RunIndex } from '../src/driver/run-index.ts';
+import { WakeUps } from '../src/driver/wake-ups.ts';
 import type { SagasOptions } from '../src/index.ts';
 import { runChoreography } from './simulation/choreography.ts';
 import { runCrashes } from './simulation/crashes.ts';
 import { runFailover, runTogether } from './simulation/failover.ts';
+import { runFunctions } from './simulation/functions.ts';
 import type { Outcome, Planted } from './simulation/harness.ts';
 import { runRequests } from './simulation/requests.ts';
 import { runRounds } from './simulation/rounds.ts';
@@ -33,6 +39,8 @@ interface Plant extends Planted {
   readonly isOfRounds?: true;
   /** Whether detection needs reused ids, or the requests of transactions. */
   readonly isOfRequests?: true;
+  /** Whether detection needs a saga that is written as a function. */
+  readonly isOfFunctions?: true;
   /** Whether detection needs a choreography. */
   readonly isOfMany?: true;
 }
@@ -108,12 +116,42 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
     isOfTwo: true,
   },
   'a saga that continues as new loses the signals that it has not read': {
-    rules: { goesOver: () => false },
-    isOfRounds: true,
+    patch: () =>
+      replaced(InboxCursor.prototype, 'stored', (stored) => {
+        return function (this: InboxCursor) {
+          return { ...stored.call(this), unread: [] };
+        };
+      }),
+    isOfFunctions: true,
   },
   'a saga that continues as new reads a signal again': {
     rules: { goesOver: () => true },
     isOfRounds: true,
+  },
+  'a signal is consumed without moving the cursor': {
+    patch: () =>
+      replaced(Inbox.prototype, 'take', () => {
+        return function (this: Inbox<Transaction>, message) {
+          this.cursor.take(message);
+        };
+      }),
+    isOfFunctions: true,
+  },
+  'a refusal of signals is not recorded': {
+    patch: () => replaced(Inbox.prototype, 'refuse', () => () => {}),
+    isOfFunctions: true,
+  },
+  'a message whose notification is lost is never read': {
+    patch: () => replaced(WakeUps.prototype, 'sweep', () => async () => {}),
+    isOfFunctions: true,
+  },
+  "a function's steps are compensated in the order of their outcomes": {
+    patch: () => replaced(sagaRules, 'undoOrder', () => (steps) => steps),
+    isOfFunctions: true,
+  },
+  'a patch is on in a replay of older code': {
+    patch: () => replaced(FunctionReplay.prototype, 'patched', () => () => true),
+    isOfFunctions: true,
   },
   'a handle waits for whichever run has its id': {
     patch: () =>
@@ -125,15 +163,19 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
     isOfRequests: true,
   },
   'a run takes its unread signals with it': {
+    patch: () => replaced(InboxDecisions.prototype, 'afterEnd', () => async () => undefined),
+    isOfRequests: true,
+  },
+  'a request whose reply was lost takes effect again': {
     patch: () =>
-      replaced(RunCore.prototype, 'unread', (unread) => {
-        return function (this: RunCore) {
-          return this.ending === undefined ? unread.call(this) : [];
+      replaced(Inbox.prototype, 'post', (post) => {
+        return function (this: Inbox<Transaction>, id, draft) {
+          return post.call(this, id?.startsWith('~') ? undefined : id, draft);
         };
       }),
     isOfRequests: true,
   },
-  'a request whose reply was lost takes effect again': {
+  'a start whose reply was lost takes effect again': {
     patch: () =>
       replaced(RequestKeys.prototype, 'find', (find) => {
         return function (this: RequestKeys, key) {
@@ -266,8 +308,9 @@ export async function huntSagaBug(name: string, options: SoakOptions): Promise<C
   const putBack = planted.patch?.();
   try {
     return await findPlantedBug(name, options, async (seed) => {
-      if (planted.isOfRequests) {
-        const message = await faultOf(runRequests(seed).then(() => ({ faults: [] })));
+      if (planted.isOfRequests || planted.isOfFunctions) {
+        const simulate = planted.isOfRequests ? runRequests : runFunctions;
+        const message = await faultOf(simulate(seed).then(() => ({ faults: [] })));
         return message === undefined ? undefined : { events: 0, message };
       }
       if (planted.isOfRounds || planted.isOfMany) {

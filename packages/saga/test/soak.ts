@@ -1,12 +1,13 @@
 /**
  * Soak test: `npm run soak -- saga`. Each seed runs three workloads (three random sagas, an endless
  * saga, a choreography) with a crash at each sampled crash point in turn, two workers that
- * share a journal, and the requests of simulation/requests.ts.
+ * share a journal, the requests of simulation/requests.ts, and the functions of simulation/functions.ts.
  */
 import { type SoakOptions, type SoakResult, soak } from '@ds/sim';
 import { runChoreography } from './simulation/choreography.ts';
 import { runCrashes } from './simulation/crashes.ts';
 import { runFailover, runTogether } from './simulation/failover.ts';
+import { runFunctions } from './simulation/functions.ts';
 import { runRequests } from './simulation/requests.ts';
 import { runRounds } from './simulation/rounds.ts';
 
@@ -17,6 +18,12 @@ export function run(options: SoakOptions): Promise<SoakResult> {
   return soak(options, async (seed) => ({
     ...(await sweep(seed, SOAK_STRIDE)),
     ...(await runRequests(seed)),
+    ...Object.fromEntries(
+      Object.entries(await runFunctions(seed)).map(([name, count]) => [
+        `functions: ${name}`,
+        count,
+      ]),
+    ),
   }));
 }
 

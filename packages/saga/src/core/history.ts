@@ -15,6 +15,8 @@ export interface RecordedError {
   readonly message: string;
   /** The stack trace of a failed attempt, truncated to 2,000 characters. */
   readonly stack?: string;
+  /** The names of the unread signals that have parked a saga, because its next version lacks them. */
+  readonly signals?: readonly string[];
 }
 
 /**
@@ -32,6 +34,41 @@ export type Consequence =
     }
   | { readonly verdict: 'compensate' }
   | { readonly verdict: 'park' };
+
+/** Something that a saga's function has asked its context for. */
+export interface Operation {
+  /** Unique in the round: the name that the function gave, and from its second use on a count. */
+  readonly step: string;
+  /** The method of the context. */
+  readonly kind: 'step' | 'transaction' | 'pivot' | 'child' | 'sleep' | 'receive';
+  /** Whether it has a compensation. */
+  readonly hasUndo?: true;
+  /** The signals that a `receive` waits for. */
+  readonly names?: readonly string[];
+  /** The wall-clock time at which a sleep ends or a `receive` times out. */
+  readonly untilMs?: number;
+  /** The id of a child saga. */
+  readonly id?: string;
+}
+
+/** How a saga's function has ended. */
+export type FunctionEnd =
+  | { readonly type: 'returned'; readonly value?: unknown }
+  | { readonly type: 'continued'; readonly input?: unknown }
+  | { readonly type: 'threw'; readonly error: RecordedError };
+
+/** The operation of another saga that has started this one, and awaits its outcome. */
+export interface Parent {
+  /** The id of that saga, and the name and version of its definition. */
+  readonly id: string;
+  readonly saga: string;
+  readonly version: number;
+  /** The round and the operation. */
+  readonly keyRound: number;
+  readonly step: string;
+  /** The worker that owned that saga then. */
+  readonly owner: string;
+}
 
 /** One event of a saga's history. docs/format.md explains each `type`. */
 export type SagaEvent =
@@ -60,6 +97,12 @@ export type SagaEvent =
       readonly key?: string;
       /** The keys of recent requests in the truncated history, by the run that accepted them. */
       readonly keys?: Readonly<Record<string, readonly string[]>>;
+      /** Those of `keys` that the inbox keeps too. */
+      readonly inboxKeys?: readonly string[];
+      /** The number in this round's idempotency keys, if it is not `round`. */
+      readonly keyRound?: number;
+      /** Set for a child saga. */
+      readonly parent?: Parent;
     }
   /**
    * A step completed. `kept`: its result was produced inside this commit, and so is stored in the
@@ -87,6 +130,8 @@ export type SagaEvent =
   /** The last attempt failed, and the step's `catch` supplied a result. */
   | {
       readonly type: 'caught';
+      /** There is no result. The error is thrown into the saga's function instead. */
+      readonly thrown?: true;
       /** The step's qualified name, such as `lines/3/reserve`. */
       readonly step: string;
       /** Why the attempt or the check failed. */
@@ -146,6 +191,8 @@ export type SagaEvent =
   /** A signal arrived for the step `name`; the step consumed it. */
   | {
       readonly type: 'signalled';
+      /** The signal comes from the inbox. */
+      readonly fromInbox?: true;
       /** The name of the signal step. */
       readonly name: string;
       /** The signal's JSON data. */
@@ -178,6 +225,42 @@ export type SagaEvent =
       /** The name of the signal step. */
       readonly name: string;
       /** Why the attempt or the check failed. */
+      readonly error?: RecordedError;
+    }
+  /** The signals that are unread are refused, up to the version `through` of the inbox. */
+  | {
+      readonly type: 'signals-refused';
+      /** The version of the last message that is concerned. */
+      readonly through: number;
+      /** Only signals with these names are concerned. @default all */
+      readonly names?: readonly string[];
+      /** The explanation, for senders and operators. */
+      readonly reason: string;
+    }
+  /** A saga's function has been given the outcomes so far, and has run until it waited or ended. */
+  | {
+      readonly type: 'turn';
+      /** What it has asked for meanwhile. */
+      readonly asked?: readonly Operation[];
+      /** The waits for signals that it has left behind, because something else failed. */
+      readonly withdrawn?: readonly string[];
+      /** The names for which `patched` has returned true for the first time. */
+      readonly patches?: readonly string[];
+      /** The last argument of `progress` in this turn. */
+      readonly progress?: unknown;
+      /** Set if the function has ended. */
+      readonly end?: FunctionEnd;
+    }
+  /** A signal for a function's `receive`, or the outcome of its child saga. */
+  | {
+      readonly type: 'delivered';
+      /** The operation that was waiting. */
+      readonly step: string;
+      /** The name of the signal. */
+      readonly name?: string;
+      /** The signal's payload, or the child's result. */
+      readonly result?: unknown;
+      /** Why the child was compensated or abandoned. */
       readonly error?: RecordedError;
     }
   /** Compensation was requested from outside. */

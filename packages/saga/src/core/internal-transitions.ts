@@ -4,11 +4,13 @@
  */
 import { argument, requireSync, show } from '@ds/internal';
 import { duration } from '../definition/builder.ts';
-import type { Context, Node, SagaIdentity, Sequence, SignalNode } from '../definition/steps.ts';
+import { titleOf } from '../definition/outline.ts';
+import type { Context, Node, SagaIdentity } from '../definition/steps.ts';
 import { decideOnFailure, recorded } from './failure-policy.ts';
 import type { SagaEvent } from './history.ts';
 import { recordable } from './history.ts';
 import { neverStarted, type RunCore } from './run-core.ts';
+import { awaitedNames, checkedPayload, signalNamed, signalOf } from './signal-rules.ts';
 import type { Action, Effect, Scope } from './steps-and-compensation.ts';
 
 type Begin = Extract<Action, { readonly do: 'begin' }>;
@@ -19,16 +21,31 @@ export interface Stepwise {
   readonly failure?: Error | undefined;
 }
 
+/** The signals that a saga has been sent, and that are not in its history. */
+export interface UnreadSignals {
+  has(name: string): boolean;
+  names(): Iterable<string>;
+}
+
 /**
  * Advances the saga as far as possible without an effect, and returns the resulting events.
  * @param stepwise makes only one transition
+ * @param inbox a step does not wait or time out while it has a signal there
  */
-export function advance(core: RunCore, nowMs: number, stepwise?: Stepwise): SagaEvent[] {
+export function advance(
+  core: RunCore,
+  nowMs: number,
+  stepwise?: Stepwise,
+  inbox?: UnreadSignals,
+): SagaEvent[] {
   const events = checkSignals(core);
   while (stepwise === undefined || events.length === 0) {
     let event: SagaEvent | undefined;
     for (const action of core.next()) {
-      event = eventOf(action, core, nowMs, stepwise?.failure);
+      if (inbox && awaitedNames(core, action)?.some((name) => inbox.has(name))) continue;
+      const isAgain = action.do === 'begin' && action.node.kind === 'again';
+      if (isAgain) event = parkingForSignals(action, core, inbox);
+      event ??= eventOf(action, core, nowMs, stepwise?.failure);
       if (event !== undefined) break;
     }
     if (event === undefined) return events;
@@ -46,12 +63,12 @@ export function advance(core: RunCore, nowMs: number, stepwise?: Stepwise): Saga
 }
 
 /** Checks the signals that were sent by processes without the definition. */
-function checkSignals(core: RunCore): SagaEvent[] {
+export function checkSignals(core: RunCore): SagaEvent[] {
   if (core.ending !== undefined || core.unchecked.length === 0) return [];
   const events = core.unchecked.flatMap((sent): SagaEvent[] => {
     const { name, payload } = sent;
     try {
-      const checked = checkedPayload(signalAt(core.definition.steps, name)!, payload);
+      const checked = checkedPayload(signalNamed(name, core)[1], payload);
       return [
         { type: 'signal-checked', name },
         { ...sent, type: 'signalled', payload: checked },
@@ -64,38 +81,28 @@ function checkSignals(core: RunCore): SagaEvent[] {
   return events;
 }
 
-/** Passes a payload through the signal's `check`, which may throw. */
-export function checkedPayload({ check }: SignalNode, payload: unknown): unknown {
-  const checked = check
-    ? requireSync('check', check(payload), 'await in a step before it')
-    : payload;
-  return recordable('signal: the payload', checked);
+/** The names of the unread signals for which the next round's version has no step. */
+function unreadableNames(core: RunCore, inbox: UnreadSignals | undefined): string[] {
+  const { successor } = core;
+  const lacks = (name: string): boolean => signalOf(successor, name) === undefined;
+  // A function reads only its inbox, and not the signals that a history carries over.
+  const inHistory = core
+    .unread()
+    .flatMap(({ name }) => (successor.body || lacks(name) ? name : []));
+  return [...new Set([...inHistory, ...[...(inbox?.names() ?? [])].filter(lacks)])];
 }
 
-const signalCache = new WeakMap<Sequence, ReadonlyMap<string, SignalNode>>();
-
-/** The signal steps by qualified name, in which `*` stands for the index of a fan-out item. */
-export function signalsIn(steps: Sequence): ReadonlyMap<string, SignalNode> {
-  const signals =
-    signalCache.get(steps) ??
-    new Map(
-      [...stepsIn(steps)].flatMap(([step, node]) =>
-        node.kind === 'signal' ? [[step, node] as const] : [],
-      ),
-    );
-  signalCache.set(steps, signals);
-  return signals;
-}
-
-/** The signal step with this qualified name. */
-export function signalAt(steps: Sequence, step: string): SignalNode | undefined {
-  if (step.includes('*')) return undefined;
-  return signalsIn(steps).get(withoutIndexes(step));
-}
-
-/** Replaces the index of each fan-out item in a qualified step name with `*`. */
-export function withoutIndexes(step: string): string {
-  return step.replace(/\/(0|[1-9]\d*)(?=\/)/g, '/*');
+/** Parks the saga between two rounds, where a retry finds a version that was deployed meanwhile. */
+function parkingForSignals(
+  { step }: Begin,
+  core: RunCore,
+  inbox: UnreadSignals | undefined,
+): SagaEvent | undefined {
+  const signals = unreadableNames(core, inbox);
+  const [name] = signals;
+  if (name === undefined) return undefined;
+  const message = `${titleOf(core.successor)} has no step for the unread signal '${name}'; deploy a version that has one and retry, or skip this step to refuse such signals`;
+  return { type: 'failed', step, error: { name: 'Error', message, signals }, verdict: 'park' };
 }
 
 function eventOf(
@@ -175,12 +182,16 @@ function begun({ step, node, scope }: Begin, core: RunCore, nowMs: number): Saga
     throw new TypeError(`the items must be an array, got ${show(input)}`);
   }
   if (node.kind === 'again') {
-    const { successor, owner, firstInput, round, run } = core;
+    const { successor, owner, firstInput, round, keyRound, run, parent } = core;
     const { name: saga, version } = successor;
     const next = recordable('its next input', ask(node.input)) ?? null;
     const again = { atMs: nowMs, by: owner!, round: round + 1, firstInput, run };
     const keys = core.keys && core.carriedKeys(core.unread());
-    return { type: 'started', saga, version, input: next, ...again, ...keys };
+    const more = {
+      ...(keyRound !== round && { keyRound: keyRound + 1 }),
+      ...(parent && { parent }),
+    };
+    return { type: 'started', saga, version, input: next, ...again, ...keys, ...more };
   }
   const durationMs = argument('the duration in ms', durationOf(node, ask), duration);
   return { type: 'waiting', step, untilMs: Math.ceil(nowMs + durationMs) };
@@ -191,16 +202,4 @@ function durationOf(node: Node, ask: (callback: (context: never) => unknown) => 
   if (node.kind !== 'sleep') throw new TypeError(`a ${node.kind} takes no time`);
   const { durationMs } = node;
   return (typeof durationMs === 'number' ? durationMs : ask(durationMs)) as number;
-}
-
-/** Every step in the order of the definition, with those of branches and inner sagas. */
-export function* stepsIn(steps: Sequence, prefix = ''): Generator<readonly [string, Node]> {
-  for (const node of steps) {
-    if (node.kind !== 'parallel') yield [prefix + node.name, node];
-    if (node.kind === 'saga') {
-      yield* stepsIn(node.steps, `${prefix}${node.name}/${node.concurrency ? '*/' : ''}`);
-    }
-    if (node.kind !== 'parallel' && node.kind !== 'choice') continue;
-    for (const branch of Object.values(node.branches)) yield* stepsIn(branch, prefix);
-  }
 }

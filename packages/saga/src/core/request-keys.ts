@@ -6,7 +6,9 @@
  * one saga are sequential, so its highest number stands for all earlier ones, as in a client session
  * of Raft.
  *
- * A new round truncates the history, so its `started` event carries the most recent keys.
+ * A new round truncates the history, so its `started` event carries the most recent keys. The key of a
+ * signal that went through the inbox is kept there. The history carries only the last few of those,
+ * for a sender of 0.7.0 that repeats such a signal.
  */
 import type { RunId } from './run-identity.ts';
 
@@ -15,7 +17,14 @@ export type CarriedKeys = Readonly<Record<RunId, readonly string[]>>;
 
 const USER = 'user:';
 const MAX_USER_KEYS = 256;
+const MAX_INBOX_KEYS = 8;
 const MAX_WORKERS = 32;
+
+/** The fields of a `started` event that carry keys. */
+export interface Carried {
+  readonly keys?: CarriedKeys;
+  readonly inboxKeys?: readonly string[];
+}
 
 export function userKey(idempotencyKey: string): string {
   return USER + idempotencyKey;
@@ -28,12 +37,15 @@ export function workerKey(worker: string, number: number): string {
 export class RequestKeys {
   /** By sender, oldest first. Each key of a user is a sender of its own. */
   readonly #latest = new Map<string, { key: string; number: number; run: RunId }>();
+  readonly #inInbox: Set<string>;
 
-  constructor(carried: CarriedKeys = {}) {
+  constructor({ keys: carried = {}, inboxKeys }: Carried = {}) {
+    this.#inInbox = new Set(inboxKeys);
     for (const [run, keys] of Object.entries(carried)) for (const key of keys) this.add(key, run);
   }
 
-  add(key: string, run: RunId): void {
+  add(key: string, run: RunId, isInInbox = false): void {
+    if (isInInbox) this.#inInbox.add(key);
     const [sender, number] = parse(key);
     // A new round or run repeats the unread signals. A worker's number keeps the run that first
     // accepted it, because it also stands for the earlier requests of that append.
@@ -41,6 +53,11 @@ export class RequestKeys {
     if (isRepeated) return;
     this.#latest.delete(sender);
     this.#latest.set(sender, { key, number, run });
+  }
+
+  /** Lets the key of a refused signal be used again. A worker's number stands for other requests too. */
+  release(key: string): void {
+    if (key.startsWith(USER)) this.#latest.delete(key);
   }
 
   /** The run that has accepted the request with this key, if one has. */
@@ -51,16 +68,20 @@ export class RequestKeys {
   }
 
   /** @param unread the keys of the signals that follow the `started` event, and so need no copy */
-  carried(unread: ReadonlySet<string | undefined>): CarriedKeys | undefined {
+  carried(unread: ReadonlySet<string | undefined>): Carried | undefined {
     const all = [...this.#latest.values()];
+    const users = all.filter(({ key }) => key.startsWith(USER) && !unread.has(key));
+    const inInbox = users.filter(({ key }) => this.#inInbox.has(key)).slice(-MAX_INBOX_KEYS);
     const kept = [
-      ...all.filter(({ key }) => key.startsWith(USER) && !unread.has(key)).slice(-MAX_USER_KEYS),
+      ...users.filter(({ key }) => !this.#inInbox.has(key)).slice(-MAX_USER_KEYS),
+      ...inInbox,
       ...all.filter(({ key }) => !key.startsWith(USER)).slice(-MAX_WORKERS),
     ];
     if (kept.length === 0) return undefined;
     const carried: Record<RunId, string[]> = {};
     for (const { key, run } of kept) (carried[run] ??= []).push(key);
-    return carried;
+    if (inInbox.length === 0) return { keys: carried };
+    return { keys: carried, inboxKeys: inInbox.map(({ key }) => key) };
   }
 }
 

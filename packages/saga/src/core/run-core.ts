@@ -19,8 +19,16 @@
 import type { TraceContext } from '@ds/internal';
 import { type Definition, isEndless } from '../definition/steps.ts';
 import { SagaError } from '../errors.ts';
-import type { Consequence, Ending, RecordedError, SagaEvent, SignalEvent } from './history.ts';
-import { type CarriedKeys, RequestKeys } from './request-keys.ts';
+import { FunctionState } from './function-state.ts';
+import type {
+  Consequence,
+  Ending,
+  Parent,
+  RecordedError,
+  SagaEvent,
+  SignalEvent,
+} from './history.ts';
+import { type Carried, RequestKeys } from './request-keys.ts';
 import { type RunId, runOf, UNKNOWN_RUN } from './run-identity.ts';
 import { type SagaRules, sagaRules } from './safety-rules.ts';
 import {
@@ -59,7 +67,12 @@ export class RunCore {
   readonly id: string;
   /** The round number, incremented by `continueAsNew`. */
   round = 0;
+  /** The number in this round's idempotency keys. See `freshKeyRound`. */
+  keyRound = 0;
   run: RunId = UNKNOWN_RUN;
+  parent: Parent | undefined;
+  /** Undefined for a builder's saga. */
+  function: FunctionState | undefined;
   /** Undefined until a request has had a key. */
   keys: RequestKeys | undefined;
   firstInput: unknown;
@@ -91,6 +104,10 @@ export class RunCore {
   #later: Event<'signalled'>[] = [];
   /** Signals whose payload the owner has yet to check, oldest first. */
   readonly unchecked: Event<'signal-sent'>[] = [];
+  /** The signals of this round's history that were refused after they had been acknowledged. */
+  readonly refused: { readonly signal: SignalEvent; readonly reason: string }[] = [];
+  /** This round's orders to refuse unread messages of the inbox. */
+  readonly refusals: Event<'signals-refused'>[] = [];
   /** The due steps that the owner has promised not to start before it records `admitted`. */
   readonly queued: Set<string> = new Set();
   /** Whether the owner has recorded that it runs this saga's steps in quarantine. */
@@ -126,6 +143,12 @@ export class RunCore {
     return this.scopes.get(ROOT)?.results.copy() ?? {};
   }
 
+  /** What a completed saga's handle resolves with. */
+  get output(): unknown {
+    if (this.function === undefined) return this.results;
+    return this.function.end?.type === 'returned' ? this.function.end.value : undefined;
+  }
+
   /** If it is suspected of crashing its worker: how many suspects may run together with it. */
   get suspectLimit(): number | undefined {
     return SUSPECT_LIMITS[Math.min(this.#interruptions, SUSPECT_LIMITS.length - 1)];
@@ -147,13 +170,13 @@ export class RunCore {
 
   /** Whether this round has consumed a signal. */
   get hasReadSignal(): boolean {
+    if (this.function) return this.function.hasReadSignal;
     return [...this.signals.keys()].some((name) => this.steps.get(name)?.status === 'ended');
   }
 
-  /** The field by which the next `started` event, followed by `unread`, keeps the request keys. */
-  carriedKeys(unread: readonly SignalEvent[]): { keys: CarriedKeys } | undefined {
-    const keys = this.keys?.carried(new Set(unread.map(({ key }) => key)));
-    return keys && { keys };
+  /** The fields by which the next `started` event, followed by `unread`, keeps the request keys. */
+  carriedKeys(unread: readonly SignalEvent[]): Carried | undefined {
+    return this.keys?.carried(new Set(unread.map(({ key }) => key)));
   }
 
   /** The available actions. Empty only before the start and after the end. */
@@ -173,11 +196,19 @@ export class RunCore {
     if (stranded) return [{ do: 'ask', step: '', node: undefined, error: stranded }];
     const actions: Action[] = [];
     const isForward = this.direction === 'forward';
-    const walk = isForward ? forward : backward;
-    if (walk(this.definition.steps, scope, this, actions)) {
+    if (this.#walk(scope, isForward, actions)) {
       actions.push({ do: 'finish', ending: isForward ? 'completed' : 'compensated' });
     }
     return actions;
+  }
+
+  #walk(scope: Scope, isForward: boolean, actions: Action[]): boolean {
+    const state = this.function;
+    if (state === undefined) {
+      return (isForward ? forward : backward)(this.definition.steps, scope, this, actions);
+    }
+    if (isForward) return state.forward(scope, this, this.isPastPivot, actions);
+    return state.backward(scope, this, actions);
   }
 
   /** @throws {SagaError} `SAGA_HISTORY_MISMATCH` if the event is invalid here; nothing changes */
@@ -188,7 +219,10 @@ export class RunCore {
       this.#reject(event, 'a saga must start exactly once, with its first event');
     }
     this.#change(event);
-    if ('step' in event) this.queued.delete(event.step);
+    if ('step' in event) {
+      this.queued.delete(event.step);
+      this.function?.observe(event, this.scopes.get(ROOT)!, this);
+    }
     if (ENDS_ATTEMPT.has(event.type)) {
       this.#interruptions = 0;
       this.isQuarantined = false;
@@ -225,8 +259,20 @@ export class RunCore {
         this.unchecked.push(event);
         this.#remember(event.key);
         return;
-      case 'signal-checked':
-        this.unchecked.shift();
+      case 'signal-checked': {
+        // There is none if the signal was in the inbox.
+        const signal = this.unchecked.shift();
+        if (signal && event.error) this.#refuse(signal, event.error.message);
+        return;
+      }
+      case 'signals-refused':
+        this.#refuseUnread(event);
+        return;
+      case 'turn':
+        this.#applyTurn(event);
+        return;
+      case 'delivered':
+        this.#deliver(event);
         return;
       case 'compensated':
         this.#expect(event, 'compensate');
@@ -282,9 +328,12 @@ export class RunCore {
   #start(event: Event<'started'>): void {
     const { version, input, atMs, by, round = 1, firstInput = input } = event;
     this.run = runOf(event);
-    this.keys = event.keys && new RequestKeys(event.keys);
+    this.keyRound = event.keyRound ?? round;
+    this.parent = event.parent;
+    this.keys = event.keys && new RequestKeys(event);
     this.#remember(event.key);
     if (version === this.successor.version) this.definition = this.successor;
+    this.function = this.definition.body && new FunctionState();
     this.startedAtMs = atMs;
     this.owner = by;
     this.round = round;
@@ -296,6 +345,8 @@ export class RunCore {
     if (this.hasStarted) {
       for (const map of [this.steps, this.undoing, this.scopes, this.signals, this.#excused])
         map.clear();
+      this.refused.length = 0;
+      this.refusals.length = 0;
     }
     this.scopes.set(ROOT, newScope('', input));
   }
@@ -311,11 +362,54 @@ export class RunCore {
     if (restart) this.signalLength += JSON.stringify(restart).length;
     if (isAwaited && !this.signals.has(name)) this.signals.set(name, event);
     else if (hasMoreRounds) this.#later.push(event);
-    this.#remember(key);
+    this.#remember(key, event.fromInbox);
   }
 
-  #remember(key: string | undefined): void {
-    if (key !== undefined) (this.keys ??= new RequestKeys()).add(key, this.run);
+  #remember(key: string | undefined, isInInbox?: boolean): void {
+    if (key !== undefined) (this.keys ??= new RequestKeys()).add(key, this.run, isInInbox);
+  }
+
+  #refuse(signal: SignalEvent, reason: string): void {
+    this.refused.push({ signal, reason });
+    if (signal.key !== undefined) this.keys?.release(signal.key);
+  }
+
+  /** Drops the unread signals of the history. The owner does the same in the inbox. */
+  #refuseUnread(event: Event<'signals-refused'>): void {
+    const { names, reason } = event;
+    const isMeant = ({ name }: SignalEvent): boolean => names?.includes(name) ?? true;
+    const refused = new Set([...this.unread(), ...this.unchecked].filter(isMeant));
+    for (const signal of refused) {
+      this.#refuse(signal, reason);
+      if (this.signals.get(signal.name) === signal) this.signals.delete(signal.name);
+    }
+    this.#later = this.#later.filter((signal) => !refused.has(signal));
+    const unchecked = this.unchecked.filter((signal) => !refused.has(signal));
+    this.unchecked.splice(0, this.unchecked.length, ...unchecked);
+    this.refusals.push(event);
+  }
+
+  #applyTurn(event: Event<'turn'>): void {
+    const isDue = this.function?.isTurnDue && this.direction === 'forward' && !this.stranded;
+    if (!isDue) this.#reject(event, 'its function has no turn');
+    if (event.end?.type === 'threw') this.#startCompensation(event, event.end.error);
+    this.function!.applyTurn(event);
+  }
+
+  #deliver(event: Event<'delivered'>): void {
+    const { step, name, result, error } = event;
+    const asked = this.function?.open.get(step);
+    if (asked?.kind !== 'child') this.#expect(event, 'wait');
+    const isAwaited = name === undefined ? asked?.kind === 'child' : asked?.names?.includes(name);
+    if (!isAwaited) this.#reject(event, `step '${step}' does not expect this event`);
+    this.#keep(step, result);
+    // A child that has failed has compensated its own steps.
+    if (error) this.steps.set(step, { status: 'ended', caught: 'refused' });
+    // A reply can overtake the record of its child's start.
+    if (asked!.start) {
+      this.steps.set(asked!.start.name, { status: 'ended' });
+      this.queued.delete(asked!.start.name);
+    }
   }
 
   #end(event: Event<'ended'>): void {

@@ -19,10 +19,24 @@ type Started = Extract<SagaEvent, { readonly type: 'started' }>;
 let last = { round: 0, atMs: 0, run: '0@0' };
 
 /** The run that a `started` event begins or continues. */
-export function runOf({ round = 1, atMs, firstInput, run }: Started): RunId {
+export function runOf(started: Started): RunId {
+  const { atMs, firstInput, run, keyRound: round = started.round ?? 1 } = started;
   if (firstInput !== undefined) return run ?? UNKNOWN_RUN;
   // `replay` takes histories from its caller, whose fields may be of any type.
   if (typeof round !== 'number' || typeof atMs !== 'number') return UNKNOWN_RUN;
   if (round !== last.round || atMs !== last.atMs) last = { round, atMs, run: `${round}@${atMs}` };
   return last.run;
+}
+
+/**
+ * The number for the idempotency keys of a run's first round, if no earlier run under its id may
+ * have had the same keys. The history of those runs may have expired, so it comes from the time, with
+ * room for 1,000 rounds in each millisecond.
+ *
+ * It is stored in place of the round's number, from which releases before 0.8.0 compute the keys. So
+ * a run has the same keys in every worker.
+ * @param last the number of the last round of the run that it replaces
+ */
+export function freshKeyRound(atMs: number, last = 0): number {
+  return Math.max(last + 1, ((Math.abs(atMs) % 2 ** 43) + 1) * 1_000);
 }

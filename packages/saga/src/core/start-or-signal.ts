@@ -5,18 +5,22 @@
  * state. If the history has changed meanwhile, the append conflicts and the request is decided
  * again. So no request acts on what an earlier read has shown.
  *
- * A saga that continues as new buffers its signals, and may end before it has read them all. These
- * pass to its *successor*, the next run under the same id. If one of them was sent with `reuseId`,
- * the append that ends the run also starts the successor. Once it is first in line, a signal starts
- * at most one run, as if it had arrived after the end, so a saga that never reads it does not start
- * for ever.
+ * The signals here are those that go into the history: the ones that the owner can hand to their step
+ * at once, and all while a worker of 0.7.0 may run the saga. The others go to the inbox (inbox.ts).
+ *
+ * A saga may end before it has read all its signals. These pass to its *successor*, the next run under
+ * the same id. If one of them was sent with `reuseId`, the append that ends the run also starts the
+ * successor. Once it is first in line, a signal starts at most one run, as if it had arrived after the
+ * end, so a saga that never reads it does not start for ever.
  */
 import { jsonEqual } from '@ds/internal';
-import { type Definition, isEndless, type Sequence, type SignalNode } from '../definition/steps.ts';
+import { type Definition, isEndless } from '../definition/steps.ts';
 import { SagaError } from '../errors.ts';
-import type { SagaEvent, SignalEvent } from './history.ts';
-import { checkedPayload, signalAt, signalsIn } from './internal-transitions.ts';
+import type { Parent, SagaEvent, SignalEvent } from './history.ts';
 import type { RunCore } from './run-core.ts';
+import { freshKeyRound } from './run-identity.ts';
+import { checkedPayload, signalNamed, whyTooLate } from './signal-rules.ts';
+import { signalAt } from './step-names.ts';
 
 export interface Start {
   readonly definition: Definition;
@@ -25,6 +29,7 @@ export interface Start {
   readonly by: string;
   readonly atMs: number;
   readonly reuseId: boolean;
+  readonly parent?: Parent | undefined;
 }
 
 export interface Signal {
@@ -62,10 +67,18 @@ export function startEvents(
   { start, signal, key }: Request & { readonly start: Start },
   ended?: RunCore,
 ): SagaEvent[] {
-  const { definition, input, atMs, by } = start;
+  const { definition, input, atMs, by, parent } = start;
   const { name: saga, version } = definition;
   let started: SagaEvent = { type: 'started', saga, version, input, atMs, by };
   if (key !== undefined && signal === undefined) started = { ...started, key };
+  // The keys of a builder's plain start recur, so that a service ignores a late duplicate of it.
+  if (start.reuseId || definition.body || parent) {
+    started = {
+      ...started,
+      keyRound: freshKeyRound(atMs, ended?.keyRound),
+      ...(parent && { parent }),
+    };
+  }
   const inherited = ended ? rebased(inheritedSignals(ended, definition), ended, input) : [];
   if (ended) started = { ...started, round: ended.round + 1, ...ended.carriedKeys(inherited) };
   // Behind inherited signals, this one may remain unread in turn.
@@ -89,7 +102,7 @@ export function joinEvents(
     return [event];
   }
   // The version is ignored, because during a rolling deploy a retry can reach any version.
-  if (isSameKind && jsonEqual(core.firstInput, start!.input)) return [];
+  if (isSameKind && !start!.parent && jsonEqual(core.firstInput, start!.input)) return [];
   throw idTaken(id, signal && definition.name);
 }
 
@@ -100,10 +113,10 @@ export function idTaken(id: string, by?: string): SagaError {
   return new SagaError('SAGA_ID_TAKEN', message, { id });
 }
 
-/** The events that start the successor of a run which has just ended, if a signal asks for one. */
+/** The events that start the successor of a run which has just ended, if a signal in its history asks for one. */
 export function successorEvents(ended: RunCore, atMs: number): SagaEvent[] | undefined {
   if (!isEndless(ended.definition.steps)) return undefined;
-  const { successor, owner, round } = ended;
+  const { successor, owner, round, keyRound } = ended;
   const inherited = inheritedSignals(ended, successor);
   const first = inherited.find(({ restart }) => restart !== undefined);
   if (first === undefined) return undefined;
@@ -113,7 +126,15 @@ export function successorEvents(ended: RunCore, atMs: number): SagaEvent[] | und
   const keepsRight = first !== inherited[0] && ended.hasReadSignal;
   const { name: saga, version } = successor;
   const { input = ended.firstInput } = restart!;
-  const start = { saga, version, input, atMs, by: owner!, round: round + 1 };
+  const start = {
+    saga,
+    version,
+    input,
+    atMs,
+    by: owner!,
+    round: round + 1,
+    keyRound: freshKeyRound(atMs, keyRound),
+  };
   const signals = inherited.map((each) => (each === first && !keepsRight ? used : each));
   return [
     { type: 'started', ...start, ...ended.carriedKeys(inherited) },
@@ -135,10 +156,14 @@ function rebased(signals: SignalEvent[], ended: RunCore, inputOfRun: unknown): S
   });
 }
 
-/** The signals that a run has accepted and not read, and that its successor has a step for. */
+/**
+ * The signals that a run has in its history and has not read. A successor with rounds also inherits
+ * those that it has no step for, and parks at its first `continueAsNew`.
+ */
 function inheritedSignals(ended: RunCore, { name, steps }: Definition): SignalEvent[] {
   if (name !== ended.definition.name || !isEndless(ended.definition.steps)) return [];
-  return [...ended.unread(), ...ended.unchecked].filter((each) => signalAt(steps, each.name));
+  const unread = [...ended.unread(), ...ended.unchecked];
+  return isEndless(steps) ? unread : unread.filter((each) => signalAt(steps, each.name));
 }
 
 function signalEvent(
@@ -150,12 +175,10 @@ function signalEvent(
 ): SignalEvent {
   const { id, definition, ending } = core;
   const [step, node] = signalNamed(name, core);
-  if (ending !== undefined) {
-    const message = `the signal '${step}' is too late: saga '${id}' has ended: ${ending}`;
-    throw new SagaError('SAGA_NOT_POSSIBLE', message, { id });
-  }
   const mayRestart = restart !== undefined && isEndless(definition.steps);
-  checkInTime(step, core, mayRestart);
+  const late = mayRestart && ending === undefined ? undefined : whyTooLate(core, step);
+  if (late) throw new SagaError('SAGA_NOT_POSSIBLE', late, { id });
+  checkBacklog(step, core);
   const checked = definition.isOutline ? undefined : checkedPayload(node, payload);
   // A checked signal would overtake those that the owner has yet to check, so it waits with them.
   const event: SignalEvent =
@@ -166,23 +189,19 @@ function signalEvent(
   return { ...event, ...(key && { key }), ...(mayRestart && { restart }) };
 }
 
-/** @param mayRestart whether the signal would start a successor if this run did not read it */
-function checkInTime(step: string, core: RunCore, mayRestart: boolean): void {
-  const { id, direction, definition, signals, steps } = core;
-  const hasRounds = isEndless(definition.steps);
+function checkBacklog(step: string, core: RunCore): void {
+  const { id, definition, signals, steps } = core;
   // The backlog for later rounds never blocks a signal that this round is waiting for.
-  const isForLater = hasRounds && (signals.has(step) || steps.get(step)?.status === 'ended');
-  const isPast = direction === 'backward' || (!hasRounds && steps.get(step)?.status === 'ended');
-  const isAfterLastRound = isForLater && !mayRestart && !mayContinue(definition.steps, core);
-  let why: string | undefined;
-  if (isAfterLastRound || (isPast && (hasRounds || !signals.has(step)))) {
-    why = `is too late: saga '${id}' has continued without it`;
-  } else if (core.unchecked.length + (isForLater ? core.unread().length : 0) >= MAX_UNREAD) {
-    why = `was rejected: saga '${id}' has a backlog of ${MAX_UNREAD} signals; retry later`;
+  const isForLater =
+    isEndless(definition.steps) && (signals.has(step) || steps.get(step)?.status === 'ended');
+  let backlog: string | undefined;
+  if (core.unchecked.length + (isForLater ? core.unread().length : 0) >= MAX_UNREAD) {
+    backlog = `a backlog of ${MAX_UNREAD} signals`;
   } else if (isForLater && core.signalLength >= MAX_UNREAD_LENGTH) {
-    why = `was rejected: saga '${id}' has a signal backlog of ${MAX_UNREAD_LENGTH} characters; retry later`;
-  }
-  if (why) throw new SagaError('SAGA_NOT_POSSIBLE', `the signal '${step}' ${why}`, { id });
+    backlog = `a signal backlog of ${MAX_UNREAD_LENGTH} characters`;
+  } else return;
+  const message = `the signal '${step}' was rejected: saga '${id}' has ${backlog}; retry later`;
+  throw new SagaError('SAGA_NOT_POSSIBLE', message, { id });
 }
 
 /** A new round rewrites the backlog in one append. If that were too large, the saga could not go on. */
@@ -197,27 +216,4 @@ function checkBacklogFits(core: RunCore, event: SignalEvent, maxBytes: number): 
   const { id } = core;
   const message = `the signal '${event.name}' was rejected: the signal backlog of saga '${id}' would exceed ${maxBytes} bytes; retry later`;
   throw new SagaError('SAGA_NOT_POSSIBLE', message, { id });
-}
-
-/** Whether the choices of this round still allow it to reach a `continueAsNew`. */
-function mayContinue(steps: Sequence, core: RunCore): boolean {
-  return steps.some((node) => {
-    if (node.kind !== 'choice') return node.kind === 'again';
-    const state = core.steps.get(node.name);
-    const chosen = state?.status === 'ended' ? state.branch : undefined;
-    const open = chosen === undefined ? Object.values(node.branches) : [node.branches[chosen]!];
-    return open.some((branch) => mayContinue(branch, core));
-  });
-}
-
-/** Finds the step for a signal: by its full name, or else in the only sub-saga that has it. */
-function signalNamed(name: string, { id, definition }: RunCore): readonly [string, SignalNode] {
-  const exact = signalAt(definition.steps, name);
-  if (exact) return [name, exact];
-  const found = [...signalsIn(definition.steps)].filter(([, node]) => node.name === name);
-  if (found.length === 1 && !found[0]![0].includes('*')) return found[0]!;
-  const steps = found.map(([step]) => `'${step}'`).join(' or ');
-  const advice =
-    steps === '' ? `has no signal '${name}'` : `has several signals of that name; use ${steps}`;
-  throw new SagaError('SAGA_NOT_POSSIBLE', `saga '${definition.name}' ${advice}`, { id });
 }

@@ -66,6 +66,8 @@ export type Action =
       readonly node: Node | undefined;
       readonly error: RecordedError;
     }
+  /** Give a saga's function its new outcomes. */
+  | { readonly do: 'turn' }
   | { readonly do: 'finish'; readonly ending: Ending };
 
 export interface Attempts {
@@ -142,7 +144,12 @@ function itemsOf(steps: Sequence, { input }: Scope): readonly SubSagaNode[] {
   });
 }
 
-function forwardNode(node: Node, scope: Scope, progress: Progress, actions: Action[]): boolean {
+export function forwardNode(
+  node: Node,
+  scope: Scope,
+  progress: Progress,
+  actions: Action[],
+): boolean {
   if (node.kind === 'parallel') {
     let isDone = true;
     for (const branch of Object.values(node.branches)) {
@@ -209,7 +216,12 @@ export function backward(
   return walk(steps, scope, order, (node) => backwardNode(node, scope, progress, actions));
 }
 
-function backwardNode(node: Node, scope: Scope, progress: Progress, actions: Action[]): boolean {
+export function backwardNode(
+  node: Node,
+  scope: Scope,
+  progress: Progress,
+  actions: Action[],
+): boolean {
   if (node.kind === 'parallel') {
     let isDone = true;
     for (const branch of Object.values(node.branches)) {

@@ -13,14 +13,19 @@
 /** A record in a worker's stream. */
 export type MemberEvent =
   /** Repeated periodically, because retention removes old records. */
-  | { readonly type: 'joined'; readonly sagas: readonly string[]; readonly admits?: true }
+  | {
+      readonly type: 'joined';
+      readonly sagas: readonly string[];
+      readonly admits?: true;
+      readonly inboxes?: true;
+    }
   | { readonly type: 'alive' }
   /** `isCutOff`: steps were still running. */
   | { readonly type: 'left'; readonly isCutOff?: boolean }
   /** Another worker has taken over its sagas. */
   | { readonly type: 'inherited'; readonly by: string }
-  /** Notification that another worker has appended to the history of a saga that it owns. */
-  | { readonly type: 'told'; readonly id: string }
+  /** Notification that another worker has appended to the history, or only the inbox, of a saga that it owns. */
+  | { readonly type: 'told'; readonly id: string; readonly inbox?: true }
   /** The worker's stream was deleted. */
   | { readonly type: '$deleted' };
 
@@ -37,6 +42,8 @@ interface Member {
   sagas: readonly string[];
   /** Whether it records `admitted` before it starts a queued step. Workers of 0.3.0 do not. */
   admits: boolean;
+  /** Whether it reads inboxes and runs functions. Workers before 0.8.0 do not. */
+  inboxes: boolean;
 }
 
 /** There are three heartbeats per lease, so this many span at least one lease. */
@@ -81,7 +88,12 @@ export class WorkerLiveness {
     }
     const heardAt = this.#heartbeats;
     const unheard = { name, version, heardAt, hasLeft: false, isIdle: false, admits: false };
-    const member = this.#members.get(name) ?? { ...unheard, heir: undefined, sagas: [] };
+    const member = this.#members.get(name) ?? {
+      ...unheard,
+      inboxes: false,
+      heir: undefined,
+      sagas: [],
+    };
     this.#members.set(name, member);
     member.version = version;
     if (event.type === 'left') {
@@ -91,8 +103,13 @@ export class WorkerLiveness {
     else if (event.type !== 'told') {
       if (name === this.self) this.#heartbeats += 1;
       member.heardAt = this.#heartbeats;
-      if (event.type === 'joined') [member.sagas, member.admits] = [event.sagas, !!event.admits];
-      if (event.type === 'joined' && name === this.self) this.#register(event.sagas);
+      if (event.type !== 'joined') return;
+      [member.sagas, member.admits, member.inboxes] = [
+        event.sagas,
+        !!event.admits,
+        !!event.inboxes,
+      ];
+      if (name === this.self) this.#register(event.sagas);
     }
   }
 
@@ -138,6 +155,27 @@ export class WorkerLiveness {
   /** Whether the named worker honours the `queued` event. */
   admits(name: string): boolean {
     return this.#members.get(name)?.admits === true;
+  }
+
+  /**
+   * Whether a saga with this name will have an owner that reads its inbox: all live workers with a
+   * version of it do, or if none is alive, the last one to join did.
+   */
+  readInboxes(sagaName: string): boolean {
+    const able = [...this.#members.values()].filter(({ sagas, admits }) => {
+      // A nominal owner, which never runs anything, does not admit.
+      return admits && sagas.some((saga) => withoutVersion(saga).startsWith(`saga '${sagaName}' `));
+    });
+    const live = able.filter(({ name }) => this.#isAlive(name));
+    return live.length > 0 ? live.every(({ inboxes }) => inboxes) : able.at(-1)?.inboxes === true;
+  }
+
+  /** The other live workers that have a version of one of this worker's sagas. */
+  get peers(): readonly { readonly name: string; readonly inboxes: boolean }[] {
+    return [...this.#members.values()].filter(({ name, sagas }) => {
+      if (name === this.self || !this.#isAlive(name)) return false;
+      return sagas.some((saga) => this.#sagaNames.has(withoutVersion(saga)));
+    });
   }
 
   /** Whether the named worker let all its steps finish before it left. */

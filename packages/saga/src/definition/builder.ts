@@ -11,6 +11,7 @@ import {
   integer,
   name as nameKind,
   number,
+  plainObject,
   recordOf,
   required,
   syncFunction,
@@ -18,10 +19,13 @@ import {
   validator,
 } from '@ds/internal';
 import type { Transaction } from '@ds/storage';
+import { type Check, signalName } from '../core/signal-rules.ts';
+import type { AnySignals, FunctionSaga, SagaFunction, SignalChecks } from './function-saga.ts';
 import type { FanOutOptions, Saga } from './saga.ts';
 import {
   type ChoiceNode,
   type Definition,
+  type FunctionBody,
   isEndless,
   type Node,
   type RetryPolicy,
@@ -55,7 +59,7 @@ export const retryKind: Validator<RetryPolicy> = validator<RetryPolicy>(
 );
 export const duration: Validator<number> = number(0, MAX_MS);
 /** Rejects 0, which other libraries read as "no timeout" and which would abort every step here. */
-const stepTimeout = number(1, MAX_MS);
+export const stepTimeout: Validator<number> = number(1, MAX_MS);
 export const stepName: Validator<string> = validator<string>(
   'a name of letters, digits, - and _ that starts with a letter and is not a property of every object',
   (value) => {
@@ -74,7 +78,7 @@ const pause = anyOf(
 );
 const branchesKind = recordOf(callable);
 
-interface GivenStep {
+export interface GivenStep {
   readonly run: () => unknown;
   readonly compensate?: (() => unknown) | null;
   readonly catch?: () => unknown;
@@ -82,11 +86,48 @@ interface GivenStep {
   readonly timeoutMs?: number;
 }
 
+/** The options of a saga that is written as a function. */
+export interface FunctionSagaOptions<Signals> extends SagaOptions {
+  /**
+   * The signals that the saga takes, each with a function that validates a payload and returns what
+   * `receive` resolves with, or with null for none. An exception goes to the sender, or into the
+   * receipt if the sender lacks the definition. @default any name and any payload
+   */
+  readonly signals?: Signals | undefined;
+}
+
 /**
- * Defines a saga. Add steps with `step`, `pivot` and the other methods. `Input` is the type of its
- * input, and `Tx` that of its transactions: for PostgreSQL, a `PoolClient` of `pg`. The builder is
- * immutable. Saga and step names have up to 64 letters, digits, `-` and `_`, and start with a
- * letter.
+ * Defines a saga as an async function, which calls `ctx` for everything that has an effect or takes
+ * time. If it throws, the steps so far are compensated. A name has up to 64 letters, digits, `-` and
+ * `_`, and starts with a letter.
+ *
+ * @example
+ * ```ts
+ * const order = saga('order', async (ctx, item: string) => {
+ *   await ctx.step('stock', { run: () => reserve(item), compensate: () => release(item) });
+ *   return ctx.pivot('parcel', { run: ({ idempotencyKey }) => ship(item, idempotencyKey) });
+ * });
+ * ```
+ */
+export function saga<Input = void, Result = void, Tx = Transaction>(
+  name: string,
+  run: SagaFunction<Input, Result, Tx, AnySignals>,
+): FunctionSaga<Input, Result>;
+/** Defines a saga as a function, with a version or with the signals that it takes. */
+export function saga<
+  Input = void,
+  Result = void,
+  Tx = Transaction,
+  Signals extends SignalChecks = AnySignals,
+>(
+  name: string,
+  options: FunctionSagaOptions<Signals>,
+  run: SagaFunction<Input, Result, Tx, Signals>,
+): FunctionSaga<Input, Result>;
+/**
+ * Defines a saga with a builder. Add steps with `step`, `pivot` and the other methods. `Input` is the
+ * type of its input, and `Tx` that of its transactions: for PostgreSQL, a `PoolClient` of `pg`. The
+ * builder is immutable. Step names follow the rule for the names of sagas.
  *
  * @example
  * ```ts
@@ -98,10 +139,37 @@ interface GivenStep {
 export function saga<Input = void, Tx = Transaction>(
   name: string,
   options?: SagaOptions,
-): Saga<Input, object, Tx> {
+): Saga<Input, object, Tx>;
+export function saga(name: string, second?: unknown, third?: unknown): Definition {
   argument('saga: the name', name, stepName);
-  const { version = 1 } = checkOptions('saga', options, { version: integer(1) });
-  return new Builder(name, version, emptyChain()) as unknown as Saga<Input, object, Tx>;
+  if (typeof second === 'function') {
+    if (third === undefined) return functionSaga(name, undefined, second);
+    throw new TypeError('saga: the options must come before the function');
+  }
+  // A third argument that is no function may be that of `Array.prototype.map`.
+  if (typeof third === 'function') return functionSaga(name, second, third);
+  const { version = 1 } = checkOptions('saga', second as SagaOptions, { version: integer(1) });
+  return new Builder(name, version, emptyChain());
+}
+
+const checkKind = validator<Check | null>(
+  'a synchronous function that checks a payload, or null',
+  (value) => value === null || syncFunction.accepts(value),
+);
+
+function functionSaga(name: string, options: unknown, run: unknown): Definition {
+  const fields = { version: integer(1), signals: plainObject };
+  const { version = 1, signals } = checkOptions(
+    'saga',
+    options as FunctionSagaOptions<Readonly<Record<string, unknown>>>,
+    fields,
+  );
+  const checks = Object.entries(signals ?? {}).map(([signal, check]): [string, Check] => [
+    argument('saga: the name of a signal', signal, signalName),
+    argument(`saga: signals.${signal}`, check, checkKind) ?? undefined,
+  ]);
+  const body = { run, signals: signals && new Map(checks) } as FunctionBody;
+  return Object.freeze({ name, version, steps: [], body, [IS_SAGA]: true });
 }
 
 /** A brand instead of `instanceof`, because `require` and `import` load different copies. */
@@ -241,6 +309,11 @@ class Builder implements Definition {
     concurrency?: number,
   ): Builder {
     if (!isBuilder(saga)) throw new TypeError(`${who}: the second argument must be a saga`);
+    if ((saga as Definition).body) {
+      throw new TypeError(
+        `${who}: saga '${saga.name}' is a function; start it with ctx.child from another function`,
+      );
+    }
     argument(`${who}: the input function`, input, syncFunction);
     if (saga.isDecided) {
       throw new TypeError(
@@ -296,20 +369,8 @@ class Builder implements Definition {
       ...(kind === 'step' ? { retry: retryKind, timeoutMs: stepTimeout } : {}),
       ...(kind === 'step' && !isPivot ? { catch: syncFunction } : {}),
     } as Fields<GivenStep>);
-    const { attempts, initialMs, maxMs, when } = checkOptions(`${who}: retry`, retry, RETRY);
-    return this.#add(
-      {
-        kind,
-        name,
-        run,
-        compensate: compensate ?? undefined,
-        fallback,
-        isPivot,
-        retry: { attempts, initialMs, maxMs, when },
-        timeoutMs: timeoutMs ?? DEFAULT_TIMEOUT_MS,
-      } satisfies StepNode,
-      isDecided,
-    );
+    const calls = callsOf(who, { run, compensate, retry, timeoutMs, catch: fallback } as GivenStep);
+    return this.#add({ kind, name, isPivot, ...calls }, isDecided);
   }
 
   #add(node: Node, isDecided = this.isDecided): Builder {
@@ -356,6 +417,16 @@ class Builder implements Definition {
       throw new TypeError(`${who} must have at least one branch`);
     return built;
   }
+}
+
+/** The fields of a node that a step's options supply. */
+export type Calls = Pick<StepNode, 'run' | 'compensate' | 'fallback' | 'retry' | 'timeoutMs'>;
+
+/** Applies the defaults to a step's options, which are valid apart from the fields of `retry`. */
+export function callsOf(who: string, given: GivenStep): Calls {
+  const { run, compensate, catch: fallback, timeoutMs = DEFAULT_TIMEOUT_MS } = given;
+  const retry = given.retry ? checkOptions(`${who}: retry`, given.retry, RETRY) : {};
+  return { run, compensate: compensate ?? undefined, fallback, retry: { ...retry }, timeoutMs };
 }
 
 function checkName(name: string): string {

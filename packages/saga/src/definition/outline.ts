@@ -91,6 +91,11 @@ export function fromSignature(name: string, version: number, lines: readonly str
   return { name, version, steps: sequence(''), isOutline: true };
 }
 
+/** The history of a function says which steps it has, so its outline has none. */
+export function functionOutline(name: string, version: number): Definition {
+  return { name, version, steps: [], body: { run: missing, signals: undefined }, isOutline: true };
+}
+
 function leafOf(kind: string, name: string, line: string): Node {
   if (kind === 'continue') return { kind: 'again', name: 'continue as new', input: missing };
   if (kind === 'sleep') return { kind, name, durationMs: missing };

@@ -158,6 +158,13 @@ function hasContinueAsNew(steps: Sequence): boolean {
   });
 }
 
+/** The code of a saga that is written as a function. */
+export interface FunctionBody {
+  readonly run: (context: never, input: never) => unknown;
+  /** The signals that it takes, each with its `check`. Undefined if it takes any. */
+  readonly signals: ReadonlyMap<string, ((payload: unknown) => unknown) | undefined> | undefined;
+}
+
 /** The untyped definition of a saga. */
 export interface Definition {
   /** The name under which the saga is stored and started. */
@@ -166,6 +173,8 @@ export interface Definition {
   readonly version: number;
   /** @private */
   readonly steps: Sequence;
+  /** Set for a saga that is written as a function. Its `steps` are then empty. @private */
+  readonly body?: FunctionBody | undefined;
   /** Rebuilt from the stored outline: it can replay a history, but has no functions to run. */
   readonly isOutline?: boolean | undefined;
   /** A write that notifies other sagas, in the same commit, when an operator abandons this one. */

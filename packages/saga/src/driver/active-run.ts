@@ -22,6 +22,9 @@
  *     starts only after `admitted` is durable. A step that starts immediately needs neither event.
  *  7. A step that became due during this run, and that the run has not called, has had no effect.
  *
+ * A saga with a function or an inbox may have to wait within a decision: for a turn of the function, or
+ * for a read. The run is `writing` meanwhile, and its inbox is discarded whenever its core is.
+ *
  * Events that arrive during an append go into the next one. A saga with no running attempt is
  * unloaded: its history and its index entry are enough to resume it.
  *
@@ -31,7 +34,7 @@
  */
 import type { Clock, Timer } from '@ds/clock';
 import { isDenied, requireSync } from '@ds/internal';
-import type { JournalError, StreamWrite } from '@ds/journal';
+import { JournalError, type StreamWrite } from '@ds/journal';
 import { Attempt, type AttemptListener } from '../attempt.ts';
 import {
   decideOnFailure,
@@ -42,19 +45,25 @@ import {
 } from '../core/failure-policy.ts';
 import { recordable, type SagaEvent } from '../core/history.ts';
 import { type IndexState, indexStateOf, isSameIndexState } from '../core/index-entry.ts';
-import { advance, contextOf } from '../core/internal-transitions.ts';
+import { advance, contextOf, type Stepwise } from '../core/internal-transitions.ts';
 import { neverStarted, type RunCore } from '../core/run-core.ts';
+import { hasInbox } from '../core/signal-rules.ts';
 import { successorEvents } from '../core/start-or-signal.ts';
 import type { Action, Effect } from '../core/steps-and-compensation.ts';
-import type { Definition } from '../definition/steps.ts';
+import { type Definition, isEndless } from '../definition/steps.ts';
 import { hasEventSubscribers, publishEvents, startAttempt } from '../diagnostics.ts';
 import { isConflict } from '../journal-errors.ts';
 import { NonRetryableError } from '../non-retryable-error.ts';
+import { companionWrites, type Notifier, type RunEvents } from './companion-writes.ts';
 import { MAX_TIMER_MS } from './constants.ts';
 import type { Deadlines } from './deadlines.ts';
+import type { ContextParts } from './function-context.ts';
+import { FunctionReplay } from './function-replay.ts';
 import type { Ownership } from './heartbeats-and-takeover.ts';
-import { type HistoryStore, isTransient, streamOf } from './history-store.ts';
+import { type HistoryStore, isTransient, streamOf, type TogetherWith } from './history-store.ts';
+import { Inbox } from './inbox.ts';
 import { checkResultSize, JournalIndex } from './journal-index.ts';
+import { makeTransitions, wantsTurn } from './owner-transitions.ts';
 import { type ReplacedRun, replacedRun } from './replaced-runs.ts';
 import type { RunIndex } from './run-index.ts';
 import { faultOf, transacting } from './transaction.ts';
@@ -65,7 +74,12 @@ export interface RunDependencies<Tx> {
   readonly histories: HistoryStore<Tx>;
   readonly index: RunIndex<Tx>;
   readonly deadlines: Deadlines;
-  readonly ownership: Pick<Ownership, 'name' | 'notificationFor' | 'admits'>;
+  readonly ownership: Pick<Ownership, 'name' | 'admits'> & Notifier;
+  /** Whether other workers may share the journal. */
+  readonly isShared: boolean;
+  readonly context: ContextParts;
+  /** Called after an append that has a message for a saga which this worker is responsible for. */
+  readonly onMessage: (id: string) => void;
   /** Reserves a slot for the run. Returns false if its steps cannot start now. */
   readonly reserve: (run: ActiveRun<Tx>) => boolean;
 }
@@ -80,10 +94,10 @@ interface Committed {
 export type RunOutcome =
   /** Something has changed: call `advance`. */
   | { readonly type: 'ready' }
-  /** An append is durable: call `advance`, or `yield` after the start of a new round. */
+  /** An append is durable: call `advance`, or `yield` if the saga could otherwise go on for ever. */
   | ({
       readonly type: 'committed';
-      readonly isNewRound: boolean;
+      readonly shouldYield: boolean;
       readonly replaced: readonly ReplacedRun[];
     } & Committed)
   /** All events are durable: `start` the due effects that are admitted, then call `suspend`. */
@@ -94,7 +108,10 @@ export type RunOutcome =
   | { readonly type: 'failed'; readonly error: unknown };
 
 /** Derives the events to append from the current state of a saga; possibly none. */
-export type EventProducer = (core: RunCore) => readonly SagaEvent[];
+export type EventProducer<Tx> = (
+  core: RunCore,
+  inbox: Inbox<Tx> | undefined,
+) => readonly SagaEvent[];
 
 /** The start of a run that replaces one which has ended. */
 export interface Succession {
@@ -111,18 +128,28 @@ export interface ReceiptWrites {
 }
 
 /** `resolve` is called when the events are durable, `reject` when they cannot be applied. */
-export interface PendingEvent {
-  readonly produce: EventProducer;
+export interface PendingEvent<Tx> {
+  /** May also post a message to the inbox, as may `succeed`. */
+  readonly produce: EventProducer<Tx>;
+  /**
+   * Set if `produce` needs the inbox, as it is after this request was made. With `'stored'`, the
+   * messages of earlier requests are appended first.
+   */
+  readonly readsInbox?: 'current' | 'stored' | undefined;
+  /** Reads what `produce` needs of the journal, if anything. Requires `readsInbox`. */
+  readonly prepare?: ((core: RunCore, inbox: Inbox<Tx>) => Promise<void> | undefined) | undefined;
   /** The definition with which `produce` starts the saga if its id is unused. */
   readonly starts?: Definition | undefined;
   /** Asked before `produce` if the saga has ended, and replaces it by returning a succession. */
-  readonly succeed?: ((ended: RunCore) => Succession | undefined) | undefined;
-  /** Called with the core that has the events, before any later transition. */
+  readonly succeed?:
+    | ((ended: RunCore, inbox: Inbox<Tx> | undefined) => Succession | undefined)
+    | undefined;
+  /** Called with the core that has the events, before any later transition. A message counts as one. */
   readonly onApplied?: ((core: RunCore, hasEvents: boolean) => void) | undefined;
   /** Not appended if there are no events. */
   readonly receipt?: ReceiptWrites | undefined;
-  readonly resolve?: () => void;
-  readonly reject?: (error: unknown) => void;
+  readonly resolve?: (() => void) | undefined;
+  readonly reject?: ((error: unknown) => void) | undefined;
 }
 
 /** A run whose successor starts in the append that is being prepared. */
@@ -132,6 +159,27 @@ interface Replacement {
   /** The position of the successor's first event in the append. */
   readonly at: number;
 }
+
+/** An append that is being prepared. */
+interface Batch<Tx> {
+  core: RunCore;
+  readonly events: SagaEvent[];
+  /** The requests and results that it holds. */
+  readonly applied: PendingEvent<Tx>[];
+  /** Those of them that have posted a message. */
+  readonly posters: PendingEvent<Tx>[];
+  others: readonly StreamWrite[];
+  readonly dueBefore: readonly Action[];
+  /** In a stepwise run: the one of `applied` that has filled the append, if any did. */
+  alone: PendingEvent<Tx> | undefined;
+}
+
+/** An append takes no further request once it has this many messages, or payloads of this length. */
+const MAX_POSTED = 500;
+const MAX_POSTED_LENGTH = 2 ** 18;
+/** A function that never waits yields once it has made this many events, and taken this long. */
+const YIELD_EVENTS = 256;
+const YIELD_MS = 20;
 
 const NOTHING: readonly SagaEvent[] = [];
 const NO_WRITES: readonly StreamWrite[] = [];
@@ -149,7 +197,17 @@ export class ActiveRun<Tx> implements AttemptListener {
   #version = 0;
   #isStale = false;
   #indexState: IndexState | undefined;
-  #pending: PendingEvent[] = [];
+  #pending: PendingEvent<Tx>[] = [];
+  /** Undefined until the run needs it. */
+  #inbox: Inbox<Tx> | undefined;
+  /** Whether the inbox may have grown since it was read. */
+  #hasMail = false;
+  /** Whether the core was read from a history. A saga that began here has been told of every message. */
+  #wasLoaded = false;
+  /** Whether another worker's saga may have moved on unnoticed, because only its inbox was written. */
+  #isUnverified = false;
+  #haltedBy: unknown;
+  #lastYield: { readonly version: number; readonly atMs: number } | undefined;
   readonly #attempts = new Map<string, Attempt>();
   /** The steps that were due when the run began. An earlier run may have called them. */
   #inherited: readonly string[] = [];
@@ -203,7 +261,7 @@ export class ActiveRun<Tx> implements AttemptListener {
   }
 
   /** Queues events for the next `advance`. */
-  enqueue(pending: PendingEvent): void {
+  enqueue(pending: PendingEvent<Tx>): void {
     this.#pending.push(pending);
   }
 
@@ -212,59 +270,205 @@ export class ActiveRun<Tx> implements AttemptListener {
     this.#isStale = true;
   }
 
+  /** A message has been appended to the inbox: the next `advance` reads it. */
+  noticeMail(): void {
+    this.#hasMail = true;
+  }
+
   /** Appends the pending events and the transitions that follow, or else returns the due effects. */
   advance(): RunOutcome | undefined {
     if (this.#state !== 'idle') return;
-    if (this.#isStale) return void this.#load();
+    if (this.#isStale || (this.#isUnverified && this.#pending.length > 0)) {
+      if (this.#version > 0) this.#deps.histories.cache(this.#core!, this.#version);
+      return void this.#load();
+    }
     // The saga's own functions may submit events re-entrantly; those wait for the next advance.
     this.#state = 'writing';
-    let core = this.#core!;
-    const dueBefore = core.next();
-    const events = this.#isTransitionsTurn && this.#isOwn ? this.#transitions(core) : [];
-    const applied: PendingEvent[] = [];
-    let receipts = NO_WRITES;
     const queued = this.#pending;
     this.#pending = [];
+    const preparing = this.#prepare(queued);
+    if (preparing === undefined) return this.#decide(queued);
+    return this.#continueAfter(preparing, queued, () => this.#decide(queued));
+  }
+
+  /** Reads what the decision needs. Returns undefined if that is nothing, as for most appends. */
+  #prepare(queued: readonly PendingEvent<Tx>[]): Promise<unknown> | undefined {
+    const core = this.#core!;
+    const { isShared, context } = this.#deps;
+    const { definition } = core;
+    const mayHaveMessages = this.#wasLoaded ? hasInbox(definition) : isEndless(definition.steps);
+    const isWanted = queued.some(({ readsInbox }) => readsInbox);
+    const mustRead = this.#inbox ? isWanted && isShared : isWanted || mayHaveMessages;
+    const prepareAll = (inbox: Inbox<Tx>): Promise<unknown> | undefined => {
+      const reads = queued.flatMap(({ prepare }) => prepare?.(core, inbox) ?? []);
+      return reads.length > 0 ? Promise.all(reads) : undefined;
+    };
+    let reading: Promise<unknown> | undefined;
+    if (mustRead || this.#hasMail)
+      reading = this.#readInbox()
+        .then((inbox) => this.#unlessTaken(inbox))
+        .then(prepareAll);
+    else if (isWanted) reading = prepareAll(this.#inbox!);
+    // The result of a step needs that step's retry policy, which a reload has lost.
+    const mustReplay =
+      this.#wasLoaded && core.function && this.isOwn && !core.ending && !core.stranded;
+    const replay = mustReplay ? FunctionReplay.of(core, context) : undefined;
+    return replay === undefined || replay.isCurrent
+      ? reading
+      : Promise.all([reading, replay.catchUp()]);
+  }
+
+  /** An id that has an inbox is rarely unused, and a read is cheaper than a start that conflicts. */
+  async #unlessTaken(inbox: Inbox<Tx>): Promise<Inbox<Tx>> {
+    if (this.#version === 0 && inbox.head > 0) await this.#checkVersion();
+    return inbox;
+  }
+
+  async #checkVersion(): Promise<void> {
+    if ((await this.#deps.histories.version(this.id)) === this.#version) return;
+    throw new JournalError('JOURNAL_CONFLICT', 'the history has changed', { stream: this.#stream });
+  }
+
+  #readInbox(): Promise<Inbox<Tx>> {
+    this.#hasMail = false;
+    this.#inbox ??= new Inbox(this.#deps.histories.journal, this.id);
+    return this.#inbox.refresh();
+  }
+
+  /** @param held the requests that are produced again if `waiting` fails */
+  #continueAfter(
+    waiting: Promise<unknown>,
+    held: readonly PendingEvent<Tx>[],
+    next: () => RunOutcome | undefined,
+  ): undefined {
+    const proceed = (): void => {
+      const outcome = this.#state === 'writing' ? next() : this.#fail(this.#haltedBy, held);
+      if (outcome) this.#report(outcome);
+    };
+    waiting.then(proceed, (error: unknown) => this.#fail(error, held));
+  }
+
+  #decide(queued: readonly PendingEvent<Tx>[]): RunOutcome | undefined {
+    const core = this.#core!;
+    const [events, applied, posters] = [[], [], []];
+    const batch: Batch<Tx> = {
+      core,
+      events,
+      applied,
+      posters,
+      others: NO_WRITES,
+      dueBefore: core.next(),
+      alone: undefined,
+    };
+    if (!this.#isTransitionsTurn || !this.isOwn) return this.#addRequests(batch, queued);
+    const making = this.#addTransitions(batch);
+    if (making === undefined) return this.#addRequests(batch, queued);
+    return this.#continueAfter(making, queued, () => this.#addRequests(batch, queued));
+  }
+
+  #addRequests(batch: Batch<Tx>, queued: readonly PendingEvent<Tx>[]): RunOutcome | undefined {
+    const inbox = this.#inbox;
+    const isFull = (): boolean => {
+      const posted = inbox?.posted.length ?? 0;
+      if (this.#isStepwise) return batch.events.length + posted > 0;
+      return posted >= MAX_POSTED || (posted > 0 && inbox!.postedLength >= MAX_POSTED_LENGTH);
+    };
     let needsHistory = false;
+    let taken = 0;
     for (const pending of queued) {
       // A blank core stands for an unused id, which only the start that it was made for may assume.
-      needsHistory ||= !core.hasStarted && pending.starts !== core.definition;
-      if (needsHistory || (this.#isStepwise && events.length > 0)) {
-        this.#pending.push(pending);
-        continue;
-      }
+      needsHistory = !batch.core.hasStarted && pending.starts !== batch.core.definition;
+      if (needsHistory || isFull() || (pending.readsInbox === 'stored' && inbox?.posted.length))
+        break;
+      taken += 1;
       try {
-        const succession = core.ending === undefined ? undefined : pending.succeed?.(core);
-        const before = events.length;
-        if (succession) core = this.#succeed(core, succession, events);
-        for (const event of succession ? NOTHING : pending.produce(core)) {
-          core.apply(event);
-          events.push(event);
-        }
-        const hasEvents = events.length > before;
-        pending.onApplied?.(core, hasEvents);
-        if (pending.receipt && hasEvents) receipts = [...receipts, ...pending.receipt.writes()];
-        applied.push(pending);
+        this.#addRequest(batch, pending);
       } catch (error) {
         // The result of a step fails to apply only if an operator has skipped the step.
         pending.reject?.(error);
       }
     }
+    if (taken < queued.length) this.#pending = [...queued.slice(taken), ...this.#pending];
     if (needsHistory) {
       this.#core = undefined;
       return void this.#load();
     }
-    const isFull = this.#isStepwise && events.length > 0;
-    const alone = isFull ? applied.at(-1) : undefined;
-    if (this.#isOwn && !isFull) events.push(...this.#transitions(core));
-    if (events.length > 0) {
-      if (core.ending !== undefined && this.#isOwn) core = this.#startSuccessor(core, events);
-      this.#recordQueued(core, dueBefore, events);
-      return void this.#write(core, events, applied, receipts, alone);
+    const isAlone = this.#isStepwise && isFull();
+    if (isAlone) batch.alone = batch.applied.at(-1);
+    const making = isAlone ? undefined : this.#addTransitions(batch);
+    if (making === undefined) return this.#conclude(batch);
+    return this.#continueAfter(making, batch.applied, () => this.#conclude(batch));
+  }
+
+  #addRequest(batch: Batch<Tx>, pending: PendingEvent<Tx>): void {
+    const [inbox, { events }] = [this.#inbox, batch];
+    const [eventsBefore, postedBefore] = [events.length, inbox?.posted.length];
+    const succession = batch.core.ending && pending.succeed?.(batch.core, inbox);
+    if (succession) batch.core = this.#succeed(batch.core, succession, events);
+    for (const event of succession ? NOTHING : pending.produce(batch.core, inbox)) {
+      batch.core.apply(event);
+      events.push(event);
     }
+    const hasPosted = inbox?.posted.length !== postedBefore;
+    const hasEvents = hasPosted || events.length > eventsBefore;
+    pending.onApplied?.(batch.core, hasEvents);
+    if (pending.receipt && hasEvents) batch.others = [...batch.others, ...pending.receipt.writes()];
+    batch.applied.push(pending);
+    if (hasPosted) batch.posters.push(pending);
+  }
+
+  /** Returns a promise only if it has to wait. Any worker that could run the next run decides after an end. */
+  #addTransitions(batch: Batch<Tx>): Promise<void> | undefined {
+    const { core, events } = batch;
+    const { context, clock } = this.#deps;
+    const hasMessages = this.#inbox?.isEmpty === false;
+    const mayDecide = core.ending ? hasMessages && !core.successor.isOutline : this.isOwn;
+    if (!mayDecide) return undefined;
+    if (!hasMessages && !wantsTurn(core, context)) {
+      const made = advance(core, Math.floor(clock.now()), this.#stepwise);
+      events.push(...made);
+      const mayGoOn = made.length > 0 && !this.#isStepwise && made.at(-1)!.type !== 'started';
+      if (!mayGoOn || !wantsTurn(core, context)) return undefined;
+    }
+    return this.#awaitTransitions(batch);
+  }
+
+  async #awaitTransitions(batch: Batch<Tx>): Promise<void> {
+    const { context, clock, ownership, isShared } = this.#deps;
+    const { core, writes } = await makeTransitions(batch.core, batch.events, {
+      nowMs: Math.floor(clock.now()),
+      context,
+      stepwise: this.#stepwise,
+      name: ownership.name,
+      inbox: this.#inbox,
+      readInbox: () => this.#readInbox(),
+      succeed: (ended, started) => this.#startSuccessor(ended, batch.events, started && [started]),
+    });
+    batch.core = core;
+    if (writes.length > 0) batch.others = [...batch.others, ...writes];
+    // Without an event, no expected version proves that these decisions rest on the current history.
+    if (isShared && batch.events.length === 0 && this.#inbox?.hasWrites) await this.#checkVersion();
+  }
+
+  get #stepwise(): Stepwise | undefined {
+    if (!this.#isStepwise) return undefined;
+    return {
+      failure: this.#oversized?.version === this.#version ? this.#oversized.error : undefined,
+    };
+  }
+
+  #conclude(batch: Batch<Tx>): RunOutcome | undefined {
+    const { events } = batch;
+    if (events.length > 0) {
+      if (batch.core.ending && this.isOwn) batch.core = this.#startSuccessor(batch.core, events);
+      this.#recordQueued(batch.core, batch.dueBefore, events);
+    }
+    if (events.length > 0 || this.#inbox?.hasWrites) return void this.#write(batch);
     this.#state = 'idle';
-    for (const { resolve } of applied) resolve?.();
-    return this.#isOwn && core.ending === undefined ? this.#plan(core) : this.#unload(NEVER);
+    for (const { resolve } of batch.applied) resolve?.();
+    if (this.#pending.length > 0 || this.#hasMail || this.#isStale) return READY;
+    const { core } = batch;
+    return this.isOwn && core.ending === undefined ? this.#plan(core) : this.#unload(NEVER);
   }
 
   /** See `RunCore.suspectLimit`. */
@@ -332,9 +536,10 @@ export class ActiveRun<Tx> implements AttemptListener {
    */
   suspend(wakeAtMs: number, isHeld = false): RunOutcome | undefined {
     if (this.#state !== 'idle') return;
-    if (this.#pending.length > 0) return READY;
+    if (this.#pending.length > 0 || this.#hasMail) return READY;
     if (this.#attempts.size === 0 && !isHeld) return this.#unload(wakeAtMs);
-    if (wakeAtMs < NEVER) this.#wakeIn(Math.max(0, Math.ceil(wakeAtMs - this.#deps.clock.now())));
+    if (wakeAtMs === NEVER) return;
+    this.#wakeIn(Math.max(0, Math.ceil(wakeAtMs - this.#deps.clock.now())), this.#deps.isShared);
   }
 
   /** Yields to the event loop between rounds, so that a saga that never waits starves no other. */
@@ -342,32 +547,35 @@ export class ActiveRun<Tx> implements AttemptListener {
     if (this.#state !== 'idle') return;
     // Callers that submitted events during the append still need a response.
     if (isClosing && this.#pending.length === 0) return this.#unload(NEVER);
-    this.#wakeIn(1);
+    // So does a sender that waits until the owner has seen its message.
+    if (this.#pending.length > 0 && this.#hasMail) return READY;
+    this.#wakeIn(1, false);
   }
 
   /** Stops the run as a crash would. Its attempts are repeated when the sagas are reopened. */
   halt(reason: unknown): void {
     this.#state = 'unloaded';
+    this.#haltedBy ??= reason;
     this.#timer?.cancel();
     this.#forgetAttempts(reason);
     for (const { reject } of this.#pending.splice(0)) reject?.(reason);
   }
 
-  get #isOwn(): boolean {
+  /** Whether this worker owns the saga and can run it. Requires `hasHistory`, or a blank core. */
+  get isOwn(): boolean {
     const { owner, definition } = this.#core!;
     return owner === this.#deps.ownership.name && !definition.isOutline;
   }
 
-  #transitions(core: RunCore): SagaEvent[] {
-    const nowMs = Math.floor(this.#deps.clock.now());
-    if (!this.#isStepwise) return advance(core, nowMs);
-    const isKnown = this.#oversized?.version === this.#version;
-    return advance(core, nowMs, { failure: isKnown ? this.#oversized!.error : undefined });
-  }
-
-  /** Starts the next run together with the end of this one, if an unread signal asks for that. */
-  #startSuccessor(ended: RunCore, events: SagaEvent[]): RunCore {
-    const first = successorEvents(ended, Math.floor(this.#deps.clock.now()));
+  /**
+   * Starts the next run together with the end of this one, if an unread signal asks for that.
+   * @param first its events, if that signal is in the inbox
+   */
+  #startSuccessor(
+    ended: RunCore,
+    events: SagaEvent[],
+    first = successorEvents(ended, Math.floor(this.#deps.clock.now())),
+  ): RunCore {
     if (first === undefined) return ended;
     const core = this.#deps.histories.blank(ended.successor, this.id);
     return this.#succeed(ended, { core, events: first }, events);
@@ -375,7 +583,7 @@ export class ActiveRun<Tx> implements AttemptListener {
 
   #succeed(ended: RunCore, { core, events: first }: Succession, events: SagaEvent[]): RunCore {
     for (const event of first) core.apply(event);
-    const outcome = replacedRun(ended, core);
+    const outcome = replacedRun(ended, core, this.#inbox?.cursor.undecided());
     (this.#replacements ??= []).push({ ended, outcome, at: events.length });
     for (const event of first) events.push(event);
     this.#inherited = [];
@@ -387,7 +595,7 @@ export class ActiveRun<Tx> implements AttemptListener {
   #recordQueued(core: RunCore, dueBefore: readonly Action[], events: SagaEvent[]): void {
     if (!core.next().some(isStepCall)) return;
     const hasNewOwner = events.some(({ type }) => type === 'started' || type === 'resumed');
-    const willWait = this.#isOwn
+    const willWait = this.isOwn
       ? !this.#deps.reserve(this)
       : hasNewOwner && this.#deps.ownership.admits?.(core.owner!);
     if (!willWait) return;
@@ -412,6 +620,12 @@ export class ActiveRun<Tx> implements AttemptListener {
     // A first load may fail, since its caller can retry. A reload must not lose pending results.
     const isAgain = this.#core !== undefined;
     this.#state = 'loading';
+    [this.#inbox, this.#replacements, this.#isUnverified, this.#wasLoaded] = [
+      undefined,
+      undefined,
+      false,
+      true,
+    ];
     let read: Awaited<ReturnType<typeof histories.replay>> | undefined;
     while (read === undefined) {
       try {
@@ -434,33 +648,31 @@ export class ActiveRun<Tx> implements AttemptListener {
   /** Queues the result of local work. It is dropped if this worker no longer owns the saga. */
   #enqueueIfOwner(event: () => SagaEvent | undefined): void {
     const produce = (): readonly SagaEvent[] => {
-      const produced = this.#isOwn ? event() : undefined;
+      const produced = this.isOwn ? event() : undefined;
       return produced ? [produced] : NOTHING;
     };
     this.#pending.push({ produce });
   }
 
-  /** @param alone in a stepwise run: the one of `applied` that produced the events, if any did */
-  async #write(
-    core: RunCore,
-    events: readonly SagaEvent[],
-    applied: readonly PendingEvent[],
-    receipts: readonly StreamWrite[],
-    alone: PendingEvent | undefined,
-  ): Promise<void> {
-    const { histories } = this.#deps;
+  async #write(batch: Batch<Tx>): Promise<void> {
+    const { core, events, applied, posters, alone } = batch;
+    const { histories, ownership, onMessage } = this.#deps;
+    const inbox = this.#inbox;
     const indexState = indexStateOf(core);
     const isSame = isSameIndexState(indexState, this.#indexState);
     const replacements = this.#replacements;
     this.#replacements = undefined;
     const replaced = replacements?.map(({ outcome }) => outcome) ?? NO_RUNS;
-    let notifications = this.#notifications(core);
-    if (receipts.length > 0) notifications = [...notifications, ...receipts];
-    if (replacements)
-      notifications = [...notifications, histories.replaced.writeFor(this.id, replaced)];
-    const options = {
+    const runs = eventsByRun(core, events, replacements);
+    let { others } = batch;
+    if (replacements) others = [...others, histories.replaced.writeFor(this.id, replaced)];
+    const { writes, local } = companionWrites(runs, inbox, others, ownership, this.isOwn);
+    const options: TogetherWith<Tx> = {
       move: isSame ? undefined : { from: this.#indexState, to: indexState },
-      notifications,
+      notifications: writes,
+      onAppended: inbox?.hasWrites ? (all, appended) => inbox.committed(all, appended) : undefined,
+      // The saga may end during an outage, so its state is checked again before a message is resent.
+      once: events.length === 0,
       trace: core.trace,
       stream: this.#stream,
     };
@@ -468,35 +680,47 @@ export class ActiveRun<Tx> implements AttemptListener {
       this.#version = await histories.append(this.id, this.#version, events, options);
     } catch (error) {
       const maySplit = error instanceof RangeError && this.#state === 'writing';
-      return maySplit ? this.#split(error, events[0]!, applied, alone) : this.#fail(error, applied);
+      return maySplit ? this.#split(error, batch) : this.#fail(error, applied);
     }
     this.#indexState = indexState;
     this.#isTransitionsTurn = alone !== undefined;
+    this.#isUnverified = events.length === 0 && !this.isOwn;
     if (alone) this.#oversizedCatch = undefined;
     if (replacements) histories.replaced.trim(this.id).catch(histories.recordError);
-    if (hasEventSubscribers()) this.#publish(core, events, replacements ?? []);
-    for (const { resolve } of applied) resolve?.();
-    const isNewRound = core.round > 1 && events.some(({ type }) => type === 'started');
-    this.#afterWrite({ type: 'committed', core, indexState, isNewRound, replaced });
+    if (options.onAppended) inbox!.trim().catch(histories.recordError);
+    if (hasEventSubscribers()) this.#publish(runs);
+    // As after a signal in the history, the owner's caller then sees what its signal has caused.
+    const waitsForOwner = new Set(this.isOwn && this.#state === 'writing' ? posters : undefined);
+    for (const pending of applied) {
+      const { resolve } = pending;
+      if (waitsForOwner.has(pending))
+        this.#pending.push({ produce: () => NOTHING, resolve, reject: resolve });
+      else resolve?.();
+    }
+    for (const id of local) onMessage(id);
+    const shouldYield = this.#shouldYield(core, events);
+    this.#afterWrite({ type: 'committed', core, indexState, shouldYield, replaced });
+  }
+
+  #shouldYield(core: RunCore, events: readonly SagaEvent[]): boolean {
+    if (core.round > 1 && events.some(({ type }) => type === 'started')) return true;
+    if (
+      core.function === undefined ||
+      this.#version < (this.#lastYield?.version ?? 0) + YIELD_EVENTS
+    )
+      return false;
+    const [before, atMs] = [this.#lastYield?.atMs, this.#deps.clock.monotonic()];
+    if (before !== undefined && atMs < before + YIELD_MS) return false;
+    this.#lastYield = { version: this.#version, atMs };
+    return before !== undefined;
   }
 
   /** Publishes each event under the run that it belongs to. */
-  #publish(last: RunCore, events: readonly SagaEvent[], earlier: readonly Replacement[]): void {
-    let from = 0;
-    for (const { ended: core, at } of [...earlier, { ended: last, at: events.length }]) {
+  #publish(runs: readonly RunEvents[]): void {
+    for (const { core, events } of runs) {
       const saga = { saga: core.definition.name, sagaId: this.id, startedAtMs: core.startedAtMs };
-      publishEvents(saga, events.slice(from, at), this.#deps.clock.now());
-      from = at;
+      publishEvents(saga, events, this.#deps.clock.now());
     }
-  }
-
-  #notifications(core: RunCore): readonly StreamWrite[] {
-    const isGivenUp = core.ending === 'abandoned';
-    const toOwner = this.#isOwn ? undefined : this.#deps.ownership.notificationFor(core);
-    const farewell = isGivenUp ? core.definition.farewell?.(this.id) : undefined;
-    // Most appends have none, and `flat` is slow.
-    if (toOwner === undefined && farewell === undefined) return NO_WRITES;
-    return [toOwner ?? [], farewell ?? []].flat();
   }
 
   #afterWrite(outcome: RunOutcome): void {
@@ -504,26 +728,23 @@ export class ActiveRun<Tx> implements AttemptListener {
     this.#report(outcome);
   }
 
-  #wakeIn(delayMs: number): void {
+  /** @param looksAtInbox so that a signal whose notification is late still wins against its timeout */
+  #wakeIn(delayMs: number, looksAtInbox: boolean): void {
     this.#timer?.cancel();
-    this.#timer = this.#deps.clock.setTimer(Math.min(MAX_TIMER_MS, delayMs), () =>
-      this.#report(READY),
-    );
+    this.#timer = this.#deps.clock.setTimer(Math.min(MAX_TIMER_MS, delayMs), () => {
+      if (looksAtInbox && hasInbox(this.#core!.definition)) this.#hasMail = true;
+      this.#report(READY);
+    });
   }
 
-  /** Continues after an append that was too large, and began with `first`. */
-  #split(
-    error: RangeError,
-    first: SagaEvent,
-    applied: readonly PendingEvent[],
-    alone: PendingEvent | undefined,
-  ): void {
+  /** Continues after an append that was too large. */
+  #split(error: RangeError, { events: [first], applied, alone }: Batch<Tx>): void {
     this.#pending.unshift(...applied.filter((pending) => pending !== alone));
     if (!this.#isStepwise) this.#isStepwise = true;
     else if (alone?.reject) alone.reject(error);
-    else if (alone && first.type === 'ended') {
+    else if (alone && first?.type === 'ended') {
       this.#enqueueIfOwner(() => this.#failure(first.step, new ResultError(error.message)));
-    } else if (alone && first.type === 'caught') {
+    } else if (alone && first?.type === 'caught') {
       this.#oversizedCatch = { step: first.step, error };
       this.#pending.unshift(alone);
     } else if (alone || this.#oversized?.version === this.#version) this.#stop(error);
@@ -532,11 +753,12 @@ export class ActiveRun<Tx> implements AttemptListener {
     // A new saga has no history to return to.
     const starts = this.#pending[0]?.starts ?? this.#core!.definition;
     this.#core = this.#deps.histories.blank(starts, this.id);
+    this.#inbox = undefined;
     this.#afterWrite(READY);
   }
 
   /** @param applied produced again after the history has been reloaded */
-  #fail(error: unknown, applied: readonly PendingEvent[] = []): void {
+  #fail(error: unknown, applied: readonly PendingEvent<Tx>[] = []): void {
     const stream = isConflict(error) ? (error as JournalError).stream : undefined;
     const outdated = stream && applied.find(({ receipt }) => receipt?.stream === stream);
     if (outdated) outdated.reject?.(error);
@@ -579,7 +801,7 @@ export class ActiveRun<Tx> implements AttemptListener {
     this.#timer?.cancel();
     // Creates the error only if an attempt needs it, because that costs as much as a step.
     if (this.#attempts.size > 0) {
-      const what = this.#isOwn ? 'the saga has ended' : 'another worker has taken over the saga';
+      const what = this.isOwn ? 'the saga has ended' : 'another worker has taken over the saga';
       this.#forgetAttempts(new DOMException(what, 'AbortError'));
     }
     this.#deps.histories.cache(this.#core!, this.#version);
@@ -710,6 +932,7 @@ export class ActiveRun<Tx> implements AttemptListener {
     if (action.do === 'compensate') return { type: 'compensation-failed', ...failed };
     const refused = error instanceof NonRetryableError ? { refused: true as const } : {};
     const isFinal = action.do === 'run' && what.verdict !== 'retry';
+    const isThrown = isFinal && what.verdict === 'compensate' && this.#core!.function !== undefined;
     if (isFinal && action.node.fallback) {
       try {
         if (this.#oversizedCatch?.step === step) throw this.#oversizedCatch.error;
@@ -726,7 +949,16 @@ export class ActiveRun<Tx> implements AttemptListener {
         failed.error = recordedWithStack(thrown);
       }
     }
-    return { type: 'failed', ...failed, ...refused };
+    if (!isThrown) return { type: 'failed', ...failed, ...refused };
+    const wasRolledBack = action.node.kind === 'transaction' && { refused: true as const };
+    return {
+      type: 'caught',
+      thrown: true,
+      step,
+      error: failed.error,
+      ...refused,
+      ...wasRolledBack,
+    };
   }
 
   #stuck(step: string, timeoutMs: number): SagaEvent | undefined {
@@ -737,6 +969,17 @@ export class ActiveRun<Tx> implements AttemptListener {
     const isRunning = action?.do === 'run' || action?.do === 'settle';
     return isRunning ? { type: 'failed', ...what } : undefined;
   }
+}
+
+function eventsByRun(
+  last: RunCore,
+  events: readonly SagaEvent[],
+  earlier: readonly Replacement[] = [],
+): RunEvents[] {
+  if (earlier.length === 0) return [{ core: last, events }];
+  return [...earlier, { ended: last, at: events.length }].map(({ ended: core, at }, i) => {
+    return { core, events: events.slice(earlier[i - 1]?.at ?? 0, at) };
+  });
 }
 
 /** Whether the action has an external effect that its compensation would reverse. */

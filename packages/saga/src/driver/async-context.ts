@@ -1,5 +1,7 @@
 /**
- * Detaches saga code from the `AsyncLocalStorage` context of its caller.
+ * What sagas need of the host's event loop, beside the clock.
+ *
+ * Saga code is detached from the `AsyncLocalStorage` context of its caller.
  *
  * Sagas share commits and timers, so a step would otherwise inherit the context (tenant, trace,
  * held locks) of an unrelated request. Node's module is looked up at run time, so that browser
@@ -20,6 +22,38 @@ const hooks = builtinModule<AsyncHooks>('node:async_hooks');
 const root = hooks && new hooks.AsyncResource('ds:saga');
 // Its context stays usable. Without this, Jest would report the resource as an open handle.
 root?.emitDestroy();
+
+type Schedule = (callback: () => void) => void;
+
+/** Far more than a chain of async functions takes to pass on a result. */
+const MICROTASK_HOPS = 1_000;
+/** Null on a host whose `nextTick` is missing, or is only a microtask. */
+let nextTick: Schedule | null | undefined;
+
+/**
+ * Resolves when no microtask is left. A tick that a microtask requests runs at that moment, before any
+ * timer or I/O. Other hosts wait for a fixed number of microtasks instead.
+ */
+export function microtasksDrained(): Promise<void> {
+  if (nextTick === undefined) return findNextTick();
+  return nextTick ? afterTick(nextTick) : hop(MICROTASK_HOPS);
+}
+
+function afterTick(schedule: Schedule): Promise<void> {
+  return new Promise((resolve) => void Promise.resolve().then(() => schedule(resolve)));
+}
+
+async function hop(count: number): Promise<void> {
+  for (let left = count; left > 0; left -= 1) await undefined;
+}
+
+async function findNextTick(): Promise<void> {
+  const found = builtinModule<{ readonly nextTick?: Schedule }>('node:process')?.nextTick;
+  const hopping = hop(MICROTASK_HOPS);
+  const isLast = found && (await Promise.race([hopping.then(() => true), afterTick(found)]));
+  nextTick ??= isLast ? found : null;
+  await (nextTick ? afterTick(nextTick) : hopping);
+}
 
 /** Calls `work` in the context in which this module was loaded, which is normally empty. */
 export function detached<Result>(work: () => Result): Result {

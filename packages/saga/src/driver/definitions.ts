@@ -5,11 +5,14 @@
  * have changed since is rejected with a diff, because existing histories would no longer replay.
  */
 import type { Journal } from '@ds/journal';
-import { fromSignature, signatureOf, titleOf } from '../definition/outline.ts';
-import type { Definition } from '../definition/steps.ts';
+import { hasInbox } from '../core/signal-rules.ts';
+import { fromSignature, functionOutline, signatureOf, titleOf } from '../definition/outline.ts';
+import { type Definition, isEndless } from '../definition/steps.ts';
 import { SagaError } from '../errors.ts';
 
 const OUTLINES = 'saga-outline';
+/** Hides a function's outline from releases before 0.8.0, which would misread its histories. */
+const FUNCTION = 'function ';
 
 export class Definitions {
   readonly #known = new Map<string, Definition>();
@@ -21,7 +24,7 @@ export class Definitions {
       if (this.#known.has(title)) {
         throw new TypeError(`openSagas: ${title} is listed twice in sagas`);
       }
-      if (each.steps.length === 0) {
+      if (each.steps.length === 0 && each.body === undefined) {
         const advice =
           'step() returns a new saga, so chain the calls: saga(...).step(...).step(...)';
         throw new TypeError(`openSagas: ${title} has no steps; ${advice}`);
@@ -43,6 +46,18 @@ export class Definitions {
   /** The number of different names. */
   get nameCount(): number {
     return new Set([...this.#known.values()].map(({ name }) => name)).size;
+  }
+
+  /** The names of the sagas that have an inbox in some version. */
+  get namesWithInbox(): readonly string[] {
+    return [...new Set([...this.#known.values()].filter(hasInbox).map(({ name }) => name))];
+  }
+
+  /** Whether a builder's saga has rounds in some version. Without `name`, whether any has. */
+  hasRounds(name?: string): boolean {
+    return [...this.#known.values()].some(
+      (each) => (name ?? each.name) === each.name && isEndless(each.steps),
+    );
   }
 
   /** Whether any version of the named saga is registered. */
@@ -68,20 +83,22 @@ export class Definitions {
   ): Promise<Definition> {
     const found = this.find(name, version);
     if (found !== undefined) return found;
-    const lines = await storedSignature(journal, `${OUTLINES}/${name}/${version}`);
-    if (lines === undefined) throw this.unknown(name, version, id);
-    const outline = fromSignature(name, version, lines);
+    const lines = await storedSignature(journal, streamOf(name, version, false));
+    const isFunction = !lines && (await storedSignature(journal, streamOf(name, version, true)));
+    if (!lines && !isFunction) throw this.unknown(name, version, id);
+    const outline = lines ? fromSignature(name, version, lines) : functionOutline(name, version);
     this.#outlines.set(titleOf(outline), outline);
     return outline;
   }
 
   /** The versions of a saga that any worker has ever registered, newest first. */
   async storedVersions<Tx>(journal: Journal<Tx>, name: string): Promise<readonly number[]> {
-    const prefix = `${OUTLINES}/${name}/`;
+    const prefixes = [`${OUTLINES}/${name}/`, `${OUTLINES}/${FUNCTION}${name}/`];
     const versions: number[] = [];
     for await (const page of journal.read({ category: OUTLINES })) {
       for (const { stream } of page) {
-        if (stream.startsWith(prefix)) versions.push(Number(stream.slice(prefix.length)));
+        const prefix = prefixes.find((each) => stream.startsWith(each));
+        if (prefix) versions.push(Number(stream.slice(prefix.length)));
       }
     }
     return versions.sort((a, b) => b - a);
@@ -116,11 +133,18 @@ export class Definitions {
   }
 }
 
+function streamOf(name: string, version: number, isFunction: boolean): string {
+  return `${OUTLINES}/${isFunction ? FUNCTION : ''}${name}/${version}`;
+}
+
 async function checkSignature<Tx>(journal: Journal<Tx>, definition: Definition): Promise<void> {
-  const stream = `${OUTLINES}/${definition.name}/${definition.version}`;
-  const now = signatureOf(definition.steps);
+  const { name, version, body, steps } = definition;
+  const stream = streamOf(name, version, body !== undefined);
+  const now = body ? ['a function'] : signatureOf(steps);
   const record = { type: 'outlined', data: { steps: now }, id: 'outline' };
-  const before = await storedSignature(journal, stream);
+  const before =
+    (await storedSignature(journal, stream)) ??
+    (await storedSignature(journal, streamOf(name, version, body === undefined)));
   // The fixed record id makes the first of two concurrent workers win.
   if (before === undefined) await journal.append([{ stream, records: [record] }]);
   const kept = before ?? (await storedSignature(journal, stream)) ?? now;

@@ -24,6 +24,8 @@ export interface DueSagaScannerOptions<Tx> {
   readonly resume: (entry: Entry) => Promise<void>;
   /** Called when sagas may have become due that this worker has not had in memory. */
   readonly onWake: () => void;
+  /** Called after a scan that has left no due saga waiting. */
+  readonly onIdle: () => void;
   readonly onError: (error: unknown) => void;
 }
 
@@ -47,6 +49,11 @@ export class DueSagaScanner<Tx> {
   /** Requests another scan, because a due saga could not be resumed. */
   missed(): void {
     this.#hasMissed = true;
+  }
+
+  /** Whether no due saga is known to be waiting for a slot. */
+  get isIdle(): boolean {
+    return !this.#hasMissed && this.#scan === undefined;
   }
 
   /** Resumes due sagas if there are free slots. */
@@ -119,6 +126,7 @@ export class DueSagaScanner<Tx> {
     }
     // Cleared in the same tick as the last check of the flags, or a wake-up could be lost.
     this.#filling = undefined;
+    if (this.isIdle) this.#options.onIdle();
   }
 
   /** Returns up to `count` entries; fewer at the end of the scan. */

@@ -7,9 +7,12 @@
  */
 import type { Clock } from '@ds/clock';
 import { InFlightMap } from '@ds/internal';
-import type { SagaEvent } from '../core/history.ts';
-import { type IndexState, STATES } from '../core/index-entry.ts';
+import type { StreamWrite } from '@ds/journal';
+import type { Parent, SagaEvent } from '../core/history.ts';
+import { type IndexState, indexStateOf, STATES } from '../core/index-entry.ts';
 import { isPivotInDoubt, type RunCore } from '../core/run-core.ts';
+import { hasInbox, readsOnce } from '../core/signal-rules.ts';
+import type { Start } from '../core/start-or-signal.ts';
 import { titleOf } from '../definition/outline.ts';
 import type { Definition } from '../definition/steps.ts';
 import { SagaError } from '../errors.ts';
@@ -21,6 +24,8 @@ import {
   type RunOutcome,
 } from './active-run.ts';
 import { detached } from './async-context.ts';
+import { ChildSagas } from './children.ts';
+import { ownerOf, wakeUpWrites } from './companion-writes.ts';
 import { Deadlines } from './deadlines.ts';
 import type { Definitions } from './definitions.ts';
 import { DueSagaScanner } from './due-scanner.ts';
@@ -32,6 +37,8 @@ import {
   SoleOwnership,
 } from './heartbeats-and-takeover.ts';
 import { type HistoryStore, isTransient, type RecordedEvent } from './history-store.ts';
+import type { Inbox } from './inbox.ts';
+import { needsOwner } from './inbox-decisions.ts';
 import { JournalIndex, MAX_BACKLOG_BYTES } from './journal-index.ts';
 import { Quarantine } from './quarantine.ts';
 import { ResultWaiters, type RunReference } from './result-waiters.ts';
@@ -43,6 +50,8 @@ import {
   type StartOrSignal,
   StartsAndSignals,
 } from './starts-and-signals.ts';
+import { type Examined, WakeUps } from './wake-ups.ts';
+import { isAtRest, WorkStealing } from './work-stealing.ts';
 
 export interface SagaExecutorOptions<Tx> {
   readonly histories: HistoryStore<Tx>;
@@ -55,6 +64,18 @@ export interface SagaExecutorOptions<Tx> {
   /** Set if other workers may share the journal. */
   readonly shared?: Pick<MembershipOptions<Tx>, 'journal' | 'leaseMs' | 'sagas'> | undefined;
 }
+
+/** The definition to start, and the worker that will run it if this one cannot. */
+export interface Target {
+  readonly definition: Definition;
+  readonly owner?: string | undefined;
+}
+
+/** The events of an operator's or a parent's action; possibly none. */
+export type Action<Tx> = (
+  core: RunCore,
+  inbox: Inbox<Tx>,
+) => SagaEvent | readonly SagaEvent[] | undefined;
 
 const STRANDED: IndexState = { state: 'parked', atMs: 0 };
 /** Index entries per read. */
@@ -80,7 +101,14 @@ export class SagaExecutor<Tx> {
   readonly #scanner: DueSagaScanner<Tx>;
   readonly #retention: Retention<Tx>;
   readonly #ownership: Ownership;
+  readonly #wakeUps: WakeUps<Tx>;
+  readonly #stealing: WorkStealing<Tx>;
+  /** The workers that this one knew of at its last heartbeat; undefined until it has opened. */
+  #lastView: string | undefined;
+  #resumingStranded: Promise<void> = Promise.resolve();
   #isClosing = false;
+  /** Whether the runs have been halted, so that no other may be loaded. */
+  #isStopped = false;
   /** Whether a run has failed before all of its events were written. */
   #hasLost = false;
   #emptied: (() => void) | undefined;
@@ -93,7 +121,7 @@ export class SagaExecutor<Tx> {
     this.retentionMs = options.retentionMs;
     this.#definitions = options.definitions;
     this.#maxRunning = maxRunning;
-    this.#waiters = new ResultWaiters(histories, (id) => this.#observe(id));
+    this.#waiters = new ResultWaiters(histories, clock, (id) => this.#observe(id));
     const onError = histories.recordError;
     const newName = (): Promise<string> => this.#newName();
     const ownership: Ownership = shared
@@ -107,8 +135,9 @@ export class SagaExecutor<Tx> {
             // A worker that has a new name unloads the sagas it owned under the old one.
             this.#driveAll();
             void this.#scanner.wake();
+            if (this.#lastView !== undefined) this.#lookAround();
           },
-          onNotified: (id) => this.#reload(id),
+          onNotified: (id, isForInbox) => (isForInbox ? this.#noticeMail(id) : this.#reload(id)),
         })
       : new SoleOwnership(histories, newName);
     this.#ownership = ownership;
@@ -120,7 +149,32 @@ export class SagaExecutor<Tx> {
       ownership,
       deadlines: new Deadlines(clock),
       reserve: (run) => this.#admit(run) && ownership.holdsLease(),
+      isShared: shared !== undefined,
+      context: { children: this.#childSagas(), hasTransactions: !(index instanceof JournalIndex) },
+      onMessage: (id) => {
+        this.#noticeMail(id);
+        if (shared === undefined) this.#wakeUps.noteWritten();
+      },
     };
+    this.#wakeUps = new WakeUps({
+      journal: histories.journal,
+      onError,
+      names: () => this.#definitions.namesWithInbox,
+      isOtherLiveWorker: (name) =>
+        ownership.peers.some((peer) => peer.name === name && peer.inboxes),
+      examine: (id, to) => this.#examine(id, to),
+    });
+    this.#stealing = new WorkStealing({
+      index,
+      clock,
+      random,
+      onError,
+      victims: () => ownership.peers.flatMap(({ name }) => (ownership.admits?.(name) ? name : [])),
+      // This worker's own sagas come first.
+      freeSlots: () =>
+        this.#scanner.isIdle && ownership.holdsLease() ? maxRunning - this.#admitted.size : 0,
+      take: (id) => this.#steal(id),
+    });
     this.#retention = new Retention({
       ...options,
       isShared: shared !== undefined,
@@ -141,6 +195,7 @@ export class SagaExecutor<Tx> {
       },
       resume: (entry) => this.#resume(entry),
       onWake: () => this.#fairShare?.readAhead(),
+      onIdle: () => this.#stealing.fill(),
     });
     if (options.definitions.nameCount > 1) {
       this.#fairShare = new FairShare({
@@ -157,6 +212,8 @@ export class SagaExecutor<Tx> {
       isShared: shared !== undefined,
       maxBacklogBytes: index instanceof JournalIndex ? MAX_BACKLOG_BYTES : undefined,
       workerName: () => this.name,
+      readInboxes: (name) => ownership.readInboxes(name),
+      takeover: (core) => this.#takingOver(core),
       withTakeover: (core, event) => this.#withTakeover(core, event),
       submit: (id, pending) => this.#submitExternal(id, pending),
     });
@@ -185,7 +242,65 @@ export class SagaExecutor<Tx> {
   /** Resumes the sagas that are due, or were parked for lack of a definition. */
   async resumeRunnable(): Promise<void> {
     await this.#scanner.wake();
-    if (this.isShared && this.#definitions.titles.length > 0) void this.#retryResumeStranded();
+    this.#lastView = '';
+    this.#lookAround();
+  }
+
+  /** At each heartbeat: finds the work that no notification and no scan of its own sagas brings. */
+  #lookAround(): void {
+    if (this.#isClosing || this.#definitions.titles.length === 0) return;
+    const { name, scanned = [], peers } = this.#ownership;
+    const view = JSON.stringify([name, scanned, peers.map((peer) => peer.name)]);
+    const hasChanged = view !== this.#lastView;
+    this.#lastView = view;
+    void this.#wakeUps.sweep(hasChanged ? 'all' : 'new');
+    if (!this.isShared) return;
+    this.#stealing.probe();
+    // In a deploy, a worker with the old code may have parked a saga after this one started. One of
+    // 0.7.0 parks every function that it inherits.
+    const older = peers.flatMap((peer) => (peer.inboxes ? [] : peer.name));
+    if (!hasChanged && older.length === 0) return;
+    const resume = (): Promise<void> => this.#retryResumeStranded(hasChanged ? undefined : older);
+    this.#resumingStranded = this.#resumingStranded.then(resume);
+  }
+
+  /** Finds the newest version of a saga that a live worker has, and such a worker. */
+  async lookUp(name: string, version: number | undefined, id: string): Promise<Target> {
+    const versions = version === undefined ? await this.histories.versions(name) : [version];
+    const live = versions.find((each) => this.canRun({ name, version: each }));
+    const definition = await this.histories.definition(name, live ?? versions[0] ?? 1, id);
+    const owner = definition.isOutline ? await this.#ownerFor(definition, id) : undefined;
+    return { definition, owner };
+  }
+
+  startOf({ definition, owner }: Target, input: unknown, reuseId: boolean): Start {
+    return {
+      definition,
+      input,
+      by: owner ?? this.name,
+      atMs: Math.floor(this.clock.now()),
+      reuseId,
+    };
+  }
+
+  #childSagas(): ChildSagas {
+    return new ChildSagas({
+      start: async ({ id, saga, input, reuseId }, parent, idempotencyKey) => {
+        const target = await this.lookUp(saga.name, saga.version, id);
+        const start = { ...this.startOf(target, input, reuseId), parent };
+        await this.startOrSignal(id, { start, idempotencyKey });
+      },
+      submit: (id, event) => this.submit(id, event),
+      reply: (parent, write) => this.#reply(parent, write),
+    });
+  }
+
+  async #reply(parent: Parent, write: StreamWrite): Promise<void> {
+    await this.histories.journal.append([
+      write,
+      ...wakeUpWrites(parent.id, ownerOf(parent), this.#ownership),
+    ]);
+    this.#noticeMail(parent.id);
   }
 
   /** Whether other workers may share the journal. */
@@ -201,7 +316,7 @@ export class SagaExecutor<Tx> {
   }
 
   /** Chooses the owner of a new saga whose definition this worker lacks. */
-  async ownerFor(outline: Definition, id: string): Promise<string> {
+  async #ownerFor(outline: Definition, id: string): Promise<string> {
     const title = titleOf(outline);
     const able = this.#ownership.workersWith(title);
     const owner =
@@ -211,10 +326,10 @@ export class SagaExecutor<Tx> {
     return owner;
   }
 
-  async #retryResumeStranded(): Promise<void> {
+  async #retryResumeStranded(owners: readonly string[] | undefined): Promise<void> {
     while (!this.#isClosing) {
       try {
-        return await this.#resumeStranded();
+        return await this.#resumeStranded(owners);
       } catch (error) {
         if (!isTransient(error)) return this.histories.recordError(error);
         await this.histories.pause(error);
@@ -223,10 +338,15 @@ export class SagaExecutor<Tx> {
   }
 
   /** Resumes the sagas that other workers parked for lack of a definition that this one has. */
-  async #resumeStranded(): Promise<void> {
+  async #resumeStranded(owners: readonly string[] | undefined): Promise<void> {
     let page: readonly Entry[] = [];
     do {
-      page = await this.#deps.index.list({ state: 'parked', after: page.at(-1), limit: PAGE });
+      page = await this.#deps.index.list({
+        state: 'parked',
+        owners,
+        after: page.at(-1),
+        limit: PAGE,
+      });
       for (const { id } of page) {
         if (this.#isClosing) return;
         try {
@@ -248,20 +368,35 @@ export class SagaExecutor<Tx> {
   }
 
   /** Appends an external event, such as a cancellation, to a saga's history. */
-  submit(id: string, event: (core: RunCore) => SagaEvent): Promise<void> {
-    const produce: EventProducer = (core) => this.#withTakeover(core, event(core));
-    return this.#submitExternal(id, { produce });
+  submit(id: string, action: Action<Tx>): Promise<void> {
+    const produce: EventProducer<Tx> = (core, inbox) => {
+      const [first, ...rest] = [action(core, inbox!) ?? []].flat();
+      if (first === undefined) return [];
+      return [...this.#withTakeover(core, first), ...rest, ...refusalAfter(first, core, inbox!)];
+    };
+    return this.#submitExternal(id, { produce, readsInbox: 'stored' });
   }
 
-  #submitExternal(id: string, pending: PendingEvent): Promise<void> {
-    const { produce, starts, succeed, onApplied, receipt } = pending;
+  #submitExternal(id: string, pending: PendingEvent<Tx>): Promise<void> {
+    const { produce, readsInbox, prepare, starts, succeed, onApplied, receipt } = pending;
+    if (this.#isStopped) return Promise.reject(closedError());
     const run = this.find(id) ?? this.#load(id, starts && this.histories.blank(starts, id));
     return new Promise((done, reject) => {
       // The event may have made a saga due that no worker can run, in which case the scan parks it.
       const resolve = (): void =>
         done(run.definition?.isOutline && !this.isShared ? this.#wakeScanner() : undefined);
       // Every start comes here, and a literal is several times cheaper than a spread.
-      run.enqueue({ produce, starts, succeed, onApplied, receipt, resolve, reject });
+      run.enqueue({
+        produce,
+        readsInbox,
+        prepare,
+        starts,
+        succeed,
+        onApplied,
+        receipt,
+        resolve,
+        reject,
+      });
       // The calls of one turn are decided together, so that no run can end between two of them.
       if (succeed) void Promise.resolve().then(() => this.#drive(run));
       else this.#drive(run);
@@ -298,7 +433,8 @@ export class SagaExecutor<Tx> {
    */
   async close(graceMs: number): Promise<void> {
     this.#isClosing = true;
-    const filled = Promise.all([this.#scanner.close(), this.#fairShare?.close()]);
+    const background = [this.#scanner, this.#fairShare, this.#wakeUps, this.#stealing];
+    const filled = Promise.all(background.map((each) => each?.close()));
     this.#retention.close();
     this.#driveAll();
     if (this.#runs.size > 0) {
@@ -311,7 +447,8 @@ export class SagaExecutor<Tx> {
       });
     }
     this.histories.close();
-    const closed = new SagaError('SAGA_CLOSED', 'the sagas are closed; reopen them with openSagas');
+    this.#isStopped = true;
+    const closed = closedError();
     const isCutOff = this.#hasLost || this.#runs.size > 0;
     for (const run of this.#runs.values()) run.halt(closed);
     this.#runs.clear();
@@ -335,7 +472,7 @@ export class SagaExecutor<Tx> {
       case 'committed':
         for (const replaced of outcome.replaced) this.#waiters.notifyReplaced(run.id, replaced);
         this.#waiters.notify(outcome.core, outcome.indexState);
-        if (!outcome.isNewRound) return run.advance();
+        if (!outcome.shouldYield) return run.advance();
         this.#shareSlot(run);
         return run.yield(this.#isClosing);
       case 'runnable':
@@ -380,7 +517,7 @@ export class SagaExecutor<Tx> {
   }
 
   /** Resolves when the events are durable. Rejects if `produce` throws or they cannot be applied. */
-  #submitTo(run: ActiveRun<Tx>, produce: EventProducer): Promise<void> {
+  #submitTo(run: ActiveRun<Tx>, produce: EventProducer<Tx>): Promise<void> {
     return new Promise((resolve, reject) => {
       run.enqueue({ produce, resolve, reject });
       this.#drive(run);
@@ -428,6 +565,7 @@ export class SagaExecutor<Tx> {
       });
     }
     this.#scanner.fill();
+    this.#stealing.fill();
   }
 
   /** A saga that never waits would keep its slot, so it offers that between two rounds. */
@@ -464,6 +602,93 @@ export class SagaExecutor<Tx> {
     const run = this.find(id) ?? this.#load(id);
     // The worker that appended has already received any error about this saga.
     this.#submitTo(run, (core) => this.#takingOver(core)).catch(() => {});
+  }
+
+  /** A message has been appended for a saga that its sender takes for this worker's. */
+  #noticeMail(id: string): void {
+    const run = this.find(id);
+    if (run?.hasHistory && run.isOwn) {
+      run.noticeMail();
+      this.#drive(run);
+    } else if (!this.#isClosing && this.#definitions.titles.length > 0) {
+      // The saga's wake-up brings this worker back after a failure.
+      this.#lookAtInbox(id, this.name).catch(this.histories.recordError);
+    }
+  }
+
+  /** See {@link WakeUps}. */
+  async #examine(id: string, to: string | undefined): Promise<Examined> {
+    const isEmpty = (await this.histories.inbox(id)).isEmpty;
+    return isEmpty ? 'done' : this.#isClosing ? 'pending' : this.#lookAtInbox(id, to);
+  }
+
+  /**
+   * Takes care of a saga's messages, or has its owner do so.
+   * @param told the worker that has been notified of them
+   */
+  async #lookAtInbox(id: string, told: string | undefined): Promise<Examined> {
+    const ownership = this.#ownership;
+    let outcome: Examined = 'pending';
+    let forwarding: StreamWrite[] | undefined;
+    const produce: EventProducer<Tx> = (core, inbox) => {
+      forwarding = undefined;
+      // Whoever resumes a stranded saga looks at its inbox.
+      const isNeeded = needsOwner(core, inbox!) && !(core.stranded && core.ending === undefined);
+      outcome = isNeeded ? 'pending' : core.ending === undefined ? 'handled' : 'done';
+      if (!isNeeded || core.ending !== undefined) return [];
+      const other = ownership.peers.find(({ name }) => name === ownership.currentOwnerOf(core));
+      if (other === undefined) return [...this.#takingOver(core), ...this.#stranding(core)];
+      // A worker of 0.7.0 would never look.
+      if (!other.inboxes)
+        return core.definition.isOutline || !isAtRest(core) ? [] : [this.#takingAtRest()];
+      // Two workers whose views differ could hand a saga that neither owns back and forth.
+      if (other.name !== core.owner) return [];
+      if (other.name !== told) forwarding = wakeUpWrites(id, core, ownership);
+      outcome = 'handled';
+      return [];
+    };
+    const run = this.find(id) ?? this.#load(id);
+    run.noticeMail();
+    try {
+      await new Promise<void>((resolve, reject) => {
+        run.enqueue({ produce, readsInbox: 'current', resolve, reject });
+        this.#drive(run);
+      });
+    } catch (error) {
+      if (!(error instanceof SagaError)) throw error;
+      // The messages of an expired saga wait for the next start. Other errors park it, or are a shutdown.
+      return error.code === 'SAGA_NOT_FOUND' ? 'done' : 'pending';
+    }
+    if (forwarding) await this.histories.journal.append(forwarding);
+    return outcome;
+  }
+
+  /** Takes over a saga of which nothing is running, from an owner that may be alive. */
+  #takingAtRest(): SagaEvent {
+    return { type: 'resumed', atMs: -1, by: this.name };
+  }
+
+  /** See {@link WorkStealing}. */
+  async #steal(id: string): Promise<boolean> {
+    if (this.find(id) || this.#isClosing) return false;
+    const run = this.#load(id);
+    let isTaken = false;
+    const produce: EventProducer<Tx> = (core) => {
+      const { owner = '', definition, stranded } = core;
+      const isDue = core.queued.size > 0 || indexStateOf(core).state === 'asleep';
+      const isOfPeer = owner !== this.name && this.#ownership.admits?.(owner) === true;
+      const mayRun = !definition.isOutline && !stranded && this.#admitted.size < this.#maxRunning;
+      isTaken = isDue && isOfPeer && mayRun && isAtRest(core) && this.#admit(run);
+      return isTaken ? [this.#takingAtRest()] : [];
+    };
+    try {
+      await this.#submitTo(run, produce);
+    } catch (error) {
+      // Its owner deals with a saga that has expired or does not replay.
+      if (!(error instanceof SagaError)) throw error;
+      return false;
+    }
+    return isTaken;
   }
 
   /** The journal position sets it apart from earlier workers, the random part from concurrent ones. */
@@ -557,4 +782,19 @@ export class SagaExecutor<Tx> {
     await this.histories.appendUnreplayed(id, last.record.version, event, move);
     return true;
   }
+}
+
+/** A cancellation refuses the signals that are unread by then, so that no later run gets them. */
+function refusalAfter<Tx>(event: SagaEvent, core: RunCore, inbox: Inbox<Tx>): SagaEvent[] {
+  const isQueuedPivot = event.type === 'failed' && event.error.name === 'Cancelled';
+  if (!hasInbox(core.definition) || (event.type !== 'cancelled' && !isQueuedPivot)) return [];
+  const inHistory = readsOnce(core.definition) ? 0 : core.unread().length + core.unchecked.length;
+  if (inbox.isEmpty && inHistory === 0) return [];
+  const why = event.type === 'cancelled' ? event.reason : event.error.message;
+  const reason = `saga '${core.id}' was cancelled before it read the signal: ${why}`;
+  return [{ type: 'signals-refused', through: inbox.head, reason }];
+}
+
+export function closedError(): SagaError {
+  return new SagaError('SAGA_CLOSED', 'the sagas are closed; reopen them with openSagas');
 }

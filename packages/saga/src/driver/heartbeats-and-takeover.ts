@@ -11,6 +11,12 @@ import { isConflict } from '../journal-errors.ts';
 import { RETRY_MS } from './constants.ts';
 import type { HistoryStore } from './history-store.ts';
 
+/** Enough of a saga to find the worker that is responsible for it. */
+export interface Owned {
+  readonly owner: string | undefined;
+  readonly definition: Pick<RunCore['definition'], 'name' | 'version'>;
+}
+
 /** This worker's identity, and its view of the owners of sagas. */
 export interface Ownership {
   /** Identifies this worker in the histories. */
@@ -19,6 +25,10 @@ export interface Ownership {
   readonly names?: readonly string[];
   /** `names`, and the workers for some of whose sagas it is responsible. */
   readonly scanned?: readonly string[];
+  /** The other live workers that have a version of one of this worker's sagas. */
+  readonly peers: WorkerLiveness['peers'];
+  /** Whether a saga with this name will have an owner that reads its inbox. */
+  readInboxes(sagaName: string): boolean;
   /** Whether steps may start: false while this worker's heartbeat is overdue. */
   holdsLease(): boolean;
   /** The live workers, possibly including this one, that have registered a definition. */
@@ -32,9 +42,12 @@ export interface Ownership {
   /** Resolves when the name and the other workers are known. */
   join(): Promise<void>;
   /** The other worker that is now responsible for a saga, if there is one. */
-  currentOwnerOf(core: RunCore): string | undefined;
-  /** The write that notifies a saga's current owner of an append, if that is another worker. */
-  notificationFor(core: RunCore): StreamWrite | undefined;
+  currentOwnerOf(saga: Owned): string | undefined;
+  /**
+   * The write that notifies a saga's current owner of an append, if that is another worker.
+   * @param isForInbox whether the append leaves the history as it is
+   */
+  notificationFor(id: string, saga: Owned, isForInbox?: boolean): StreamWrite | undefined;
   /** Until when `owner` may have run steps; -1 if it let all of them finish. */
   ranUntilMs(owner: string | undefined): number;
   /** Leaves the sagas to other or later workers. `isCutOff`: whether steps were interrupted. */
@@ -44,6 +57,7 @@ export interface Ownership {
 /** Ownership in an embedded store, which only one worker has open at a time. */
 export class SoleOwnership<Tx> implements Ownership {
   name = '';
+  readonly peers: WorkerLiveness['peers'] = [];
   readonly #histories: HistoryStore<Tx>;
   readonly #newName: () => Promise<string>;
   /** The time of the previous worker's last record. */
@@ -62,6 +76,10 @@ export class SoleOwnership<Tx> implements Ownership {
   }
 
   currentOwnerOf(): undefined {}
+
+  readInboxes(): boolean {
+    return true;
+  }
 
   holdsLease(): boolean {
     return true;
@@ -99,14 +117,16 @@ export interface MembershipOptions<Tx> {
   readonly newName: () => Promise<string>;
   /** Called when this worker's name or its inherited workers change, and after each heartbeat. */
   readonly onChange: () => void;
-  /** Called when another worker has appended to the history of a saga that this one owns. */
-  readonly onNotified: (id: string) => void;
+  /** Called when another worker has appended to the history, or only the inbox, of a saga that this one owns. */
+  readonly onNotified: (id: string, isForInbox: boolean) => void;
   /** Whether the named worker still owns any saga. */
   readonly isNeeded: (name: string) => Promise<boolean>;
   readonly onError: (error: unknown) => void;
 }
 
 const CATEGORY = 'saga-program';
+/** What this release does, and some earlier ones do not. */
+const ABILITIES = { admits: true, inboxes: true } as const;
 /** The name prefix of nominal owners; see `queueFor`. */
 const QUEUE = 'queue of ';
 /** Retention of worker records, in lease periods. */
@@ -158,6 +178,14 @@ export class Membership<Tx> implements Ownership {
     return this.#members.scanned;
   }
 
+  get peers(): WorkerLiveness['peers'] {
+    return this.#members.peers;
+  }
+
+  readInboxes(sagaName: string): boolean {
+    return this.#members.readInboxes(sagaName);
+  }
+
   /**
    * After a blocked event loop or a partition, another worker may have taken over. The margin also
    * lets a heartbeat through when many steps each block briefly.
@@ -199,7 +227,7 @@ export class Membership<Tx> implements Ownership {
     this.#scheduleHeartbeat();
   }
 
-  currentOwnerOf({ owner, definition }: RunCore): string | undefined {
+  currentOwnerOf({ owner, definition }: Owned): string | undefined {
     // After a rejoin the view is empty until it has caught up, which proves nobody dead.
     const current = this.#members.hasJoined
       ? owner && this.#members.currentOwnerOf(owner, titleOf(definition))
@@ -207,12 +235,11 @@ export class Membership<Tx> implements Ownership {
     return current === this.name ? undefined : current;
   }
 
-  notificationFor(core: RunCore): StreamWrite | undefined {
-    const { id } = core;
-    const current = this.currentOwnerOf(core);
+  notificationFor(id: string, saga: Owned, isForInbox = false): StreamWrite | undefined {
+    const current = this.currentOwnerOf(saga);
     // Without a view, the owner's stream may be gone. Its scan finds the saga instead.
     if (current === undefined || !this.#members.hasJoined) return undefined;
-    const records = [{ type: 'told', data: { id } }];
+    const records = [{ type: 'told', data: isForInbox ? { id, inbox: true } : { id } }];
     return { stream: streamOf(current), expectedVersion: 'exists', records };
   }
 
@@ -238,7 +265,7 @@ export class Membership<Tx> implements Ownership {
     const { journal, newName } = this.#options;
     const name = await newName();
     const sagas = this.#options.sagas();
-    const records = [{ type: 'joined', data: { sagas, admits: true } }];
+    const records = [{ type: 'joined', data: { sagas, ...ABILITIES } }];
     await journal.append([{ stream: streamOf(name), expectedVersion: 0, records }]);
     this.#members = new WorkerLiveness(name, sagas);
     this.#announced = sagas.length;
@@ -258,7 +285,7 @@ export class Membership<Tx> implements Ownership {
         const isLong = this.#heartbeats % CLEAR_EVERY === 0;
         const sagas = this.#options.sagas();
         const joins = isLong || sagas.length > this.#announced;
-        await this.#publish(joins ? { type: 'joined', sagas, admits: true } : { type: 'alive' });
+        await this.#publish(joins ? { type: 'joined', sagas, ...ABILITIES } : { type: 'alive' });
         this.#announced = sagas.length;
         if (isLong) await this.#prune();
         // Notifications are not enough to find every due saga. A worker with an outdated view
@@ -330,7 +357,8 @@ export class Membership<Tx> implements Ownership {
     members.apply(name, event, version);
     if (type === 'alive' || type === 'joined') this.#heardAtMs.set(name, recordedAt);
     else if (type === '$deleted') this.#heardAtMs.delete(name);
-    if (event.type === 'told' && name === this.name) this.#options.onNotified(event.id);
+    if (event.type === 'told' && name === this.name)
+      this.#options.onNotified(event.id, !!event.inbox);
   }
 
   #isOwnHeartbeat({ stream, type }: JournalRecord): boolean {
@@ -345,7 +373,7 @@ export class Membership<Tx> implements Ownership {
   }
 
   #notifyChange(): void {
-    const names = this.scanned.join();
+    const names = [...this.scanned, ...this.peers.map(({ name }) => name)].join();
     if (names === this.#names) return;
     this.#names = names;
     this.#options.onChange();

@@ -12,6 +12,7 @@ import {
   traceContextOf,
 } from '@ds/internal';
 import {
+  type Appended,
   type Journal,
   JournalError,
   type JournalRecord,
@@ -30,6 +31,8 @@ import { isRemoved } from '../journal-errors.ts';
 import { RETRY_MS } from './constants.ts';
 import type { Definitions } from './definitions.ts';
 import { GroupCommit, type Together } from './group-commit.ts';
+import { Inbox } from './inbox.ts';
+import { needsHistory, unreadAsMessages } from './inbox-retention.ts';
 import { JournalIndex } from './journal-index.ts';
 import { ReplacedRuns } from './replaced-runs.ts';
 import type { RunIndex } from './run-index.ts';
@@ -55,6 +58,8 @@ export interface TogetherWith<Tx> {
   readonly move?: { readonly from: IndexState | undefined; readonly to: IndexState } | undefined;
   /** Notifications for other workers and sagas. */
   readonly notifications?: readonly StreamWrite[] | undefined;
+  /** Called with all writes of the append, unless it has only the events. */
+  readonly onAppended?: ((writes: readonly StreamWrite[], appended: Appended) => void) | undefined;
   /** Disables retries after a transient failure, so that `with` is not called again. */
   readonly once?: boolean | undefined;
   /** Stored with a `started` event, unless only the event alone fits the journal's size limit. */
@@ -142,13 +147,18 @@ export class HistoryStore<Tx> {
     await journal.retain(IDLE, { maxRecords: 1 });
   }
 
+  /** Reads where the inbox of an id stands. */
+  inbox(id: string): Promise<Inbox<Tx>> {
+    return new Inbox(this.#options.journal, id).refresh();
+  }
+
   version(id: string): Promise<number> {
     return this.#options.journal.head(streamOf(id));
   }
 
   /**
    * Appends events, and resolves with the new version when they are durable. Retries while the
-   * journal is unreachable or the disk is full.
+   * journal is unreachable or the disk is full. Without events, the history is not involved.
    */
   async append(
     id: string,
@@ -177,13 +187,17 @@ export class HistoryStore<Tx> {
       isRefused = false;
     };
     const change = together && withIt;
-    const writes = notifications.length === 0 ? [write] : [write, ...notifications];
+    const writes = events.length === 0 ? notifications : [write, ...notifications];
     for (;;) {
       try {
         const commits = notifications.length > 0 || once ? undefined : this.#commits;
-        const newVersion = commits
-          ? await commits.append(write, change)
-          : (await journal.append(writes, change && { with: change })).versions[0]!;
+        let newVersion = version;
+        if (commits) newVersion = await commits.append(write, change);
+        else {
+          const appended = await journal.append(writes, change && { with: change });
+          if (events.length > 0) newVersion = appended.versions[0]!;
+          options.onAppended?.(writes, appended);
+        }
         this.lastError = undefined;
         const start = events.findIndex(({ type }) => type === 'started');
         if (start >= 0 && version + start > 0) this.#clearBefore(id, version + start + 1);
@@ -241,7 +255,8 @@ export class HistoryStore<Tx> {
     claim: (() => Promise<boolean>) | undefined,
     isInTime: () => boolean,
   ): Promise<boolean> {
-    const { journal, services } = this.#options;
+    const { journal, services, clock, isShared } = this.#options;
+    if (await needsHistory(await this.inbox(id), isShared && clock.now() - endedAtMs)) return false;
     const events = `saga-event/${id}`;
     if (services.size > 0 && (await journal.head(events)) > 0) {
       for (const service of services) {
@@ -259,10 +274,21 @@ export class HistoryStore<Tx> {
     // An interrupted removal has left no history. A deletion could only hit the next saga.
     if (last === undefined) return true;
     if (!isEndBy(last, endedAtMs) || !isInTime()) return false;
+    await this.#keepUnread(id);
+    const inbox = await this.inbox(id);
+    if (inbox.head > 0 && inbox.isEmpty && !(await inbox.remove(isInTime))) return false;
     await this.replaced.remove(id);
     if (!isInTime()) return false;
     await this.#options.journal.deleteStream(streamOf(id));
     return true;
+  }
+
+  /** Moves the unread signals of an ended saga's history to its inbox, where the next start finds them. */
+  async #keepUnread(id: string): Promise<void> {
+    const { definitions, journal } = this.#options;
+    if (!definitions.hasRounds() || !definitions.hasRounds((await this.nameOf(id)) ?? '')) return;
+    const core = await this.replayIfAny(id);
+    for (const write of core ? unreadAsMessages(core) : []) await journal.append([write]);
   }
 
   /** The name of a saga's definition; undefined if there is no such saga. */
@@ -328,7 +354,8 @@ export class HistoryStore<Tx> {
 
   /** Keeps the state of a long saga, which would otherwise be replayed after every wait. */
   cache(core: RunCore, version: number): void {
-    if (core.ending !== undefined || core.round > 1 || version < MIN_CACHED_EVENTS) return;
+    const length = core.function ? core.function.script.length : core.round > 1 ? 0 : version;
+    if (core.ending !== undefined || length < MIN_CACHED_EVENTS) return;
     this.#cached.set(core.id, { core, version });
     if (this.#cached.size > MAX_CACHED) this.#cached.delete(this.#cached.keys().next().value!);
   }
@@ -339,8 +366,9 @@ export class HistoryStore<Tx> {
     if (cached === undefined) return this.replay(id);
     this.#cached.delete(id);
     // Another worker may have ended the saga, and its id may have been reused.
-    const start = (await this.#first(id))?.data as { readonly atMs?: number } | undefined;
-    return this.replay(id, start?.atMs === cached.core.startedAtMs ? cached : undefined);
+    const { atMs, round = 1 } = Object((await this.#first(id))?.data);
+    const isSame = atMs === cached.core.startedAtMs && round === cached.core.keyRound;
+    return this.replay(id, isSame ? cached : undefined);
   }
 
   /** Returns the definition of a saga, or else its stored outline. */
@@ -365,6 +393,16 @@ export class HistoryStore<Tx> {
       version = record.version;
     }
     return { core: core!, version };
+  }
+
+  /** Undefined if there is no such saga, or its history cannot be replayed here. */
+  async replayIfAny(id: string): Promise<RunCore | undefined> {
+    try {
+      return (await this.replay(id)).core;
+    } catch (error) {
+      if (error instanceof SagaError) return undefined;
+      throw error;
+    }
   }
 
   /** Yields the saga's current state, and again after each change. */
@@ -419,7 +457,7 @@ export class HistoryStore<Tx> {
   }
 
   async #decode(id: string, record: JournalRecord): Promise<RecordedEvent> {
-    const event = { type: record.type, ...(record.data as object) } as SagaEvent;
+    const event = eventOf(record);
     const isKept = event.type === 'ended' && event.kept;
     const result = isKept ? { result: await this.#options.index.result(id, event.step) } : {};
     return { event: freshFrozenCopy('a record', { ...event, ...result }) as SagaEvent, record };
@@ -439,8 +477,26 @@ function recordOf(event: SagaEvent, trace: TraceContext | undefined): NewRecord 
   if (event.type === 'ended' && event.result !== undefined && !event.kept) {
     return { type: 'ended', data: { step: event.step, result: event.result } };
   }
-  const { type, ...data } = event;
+  const { type, ...data } =
+    event.type === 'started' && event.keyRound ? withStoredRound(event) : event;
   return trace && type === 'started' ? { type, data, metadata: { trace } } : { type, data };
+}
+
+/** Releases before 0.8.0 compute the idempotency keys from the stored `round`. See `freshKeyRound`. */
+function withStoredRound({
+  keyRound,
+  round = 1,
+  ...rest
+}: SagaEvent & { readonly type: 'started' }): SagaEvent {
+  return { ...rest, round: keyRound, shownRound: round } as SagaEvent;
+}
+
+function eventOf({ type, data }: JournalRecord): SagaEvent {
+  if (type !== 'started' || Object(data).shownRound === undefined) {
+    return { type, ...(data as object) } as SagaEvent;
+  }
+  const { round: keyRound, shownRound: round, ...rest } = Object(data);
+  return { type, ...rest, keyRound, ...(round > 1 && { round }) };
 }
 
 function isEndBy({ type, data }: JournalRecord, atMs: number): boolean {

@@ -7,6 +7,7 @@
 import { freshFrozenCopy } from '@ds/internal';
 import type { Journal, StreamWrite } from '@ds/journal';
 import type { Ending, RecordedError } from '../core/history.ts';
+import type { Undecided } from '../core/inbox-cursor.ts';
 import type { RunCore } from '../core/run-core.ts';
 import type { RunId } from '../core/run-identity.ts';
 import { newestMatch } from './newest-record.ts';
@@ -18,24 +19,34 @@ export interface ReplacedRun {
   readonly cause?: RecordedError;
   /** Not stored if they are too long. */
   readonly results?: unknown;
+  /** Set if its function has returned undefined. */
+  readonly isVoid?: true;
+  /** The messages of the inbox that it left to later runs. Absent before 0.8.0. */
+  readonly undecided?: Undecided;
   /** The run that replaced it. */
   readonly next: RunId;
   /** The keys of the signals that it passed on to that run. */
   readonly passedOn: readonly string[];
 }
 
+const NOTHING_SEEN: Undecided = { seen: 0, unread: [] };
 const KEPT_RUNS = 100;
 /** In characters of JSON. The copy shares an append with the new run's first events. */
 const MAX_RESULTS_LENGTH = 100_000;
 
 /** @param next the successor, with its first events applied */
-export function replacedRun(ended: RunCore, next: RunCore): ReplacedRun {
-  const { run, ending, endedAtMs, cause, results } = ended;
+export function replacedRun(
+  ended: RunCore,
+  next: RunCore,
+  undecided: Undecided = NOTHING_SEEN,
+): ReplacedRun {
+  const { run, ending, endedAtMs, cause, output: results } = ended;
   const unread = new Set([...ended.unread(), ...ended.unchecked].map(({ key }) => key));
   const inherited = [...next.unread(), ...next.unchecked].flatMap(({ key }) => key ?? []);
   const passedOn = inherited.filter((key) => unread.has(key));
-  const outcome = { run, ending: ending!, endedAtMs, next: next.run, passedOn };
-  return ending === 'completed' ? { ...outcome, results } : { ...outcome, ...(cause && { cause }) };
+  const outcome = { run, ending: ending!, endedAtMs, next: next.run, passedOn, undecided };
+  if (ending !== 'completed') return { ...outcome, ...(cause && { cause }) };
+  return results === undefined ? { ...outcome, isVoid: true } : { ...outcome, results };
 }
 
 export class ReplacedRuns<Tx> {

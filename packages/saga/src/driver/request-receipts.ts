@@ -16,7 +16,7 @@ import { crc32 } from '@ds/internal';
 import type { Journal, StreamWrite } from '@ds/journal';
 import { isConflict } from '../journal-errors.ts';
 import type { RefusalReason } from './request-format.ts';
-import type { RunReference } from './result-waiters.ts';
+import type { StoredReference } from './starts-and-signals.ts';
 
 /** Part of the stored format. At most this many requests are applied concurrently. */
 const LANES = 64;
@@ -30,7 +30,7 @@ export interface RequestOutcome {
   readonly requestId?: string | undefined;
   /** The saga's id and the idempotency key, if the request had one. */
   readonly key?: readonly [string, string] | undefined;
-  readonly applied?: RunReference;
+  readonly applied?: StoredReference;
   readonly refused?: RefusalReason;
 }
 

@@ -167,8 +167,8 @@ export class RequestReader<Tx> {
     const { journal, apply, onError } = this.#options;
     const { id, requestId, key } = request;
     const name = { requestId, key: key === undefined ? undefined : ([id, key] as const) };
-    const writes = ({ run, signalKey }: Accepted): StreamWrite[] => [
-      receiptAfter(lane, position, { ...name, applied: { run, signalKey } }),
+    const writes = ({ run, signalKey, message }: Accepted): StreamWrite[] => [
+      receiptAfter(lane, position, { ...name, applied: { run, signalKey, message } }),
       ...others,
     ];
     try {

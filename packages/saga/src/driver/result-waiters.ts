@@ -5,9 +5,11 @@
  * Invariant: a caller gets the outcome of its own run (run-identity.ts), or an error. If the id has
  * passed to a later run, that outcome comes from replaced-runs.ts.
  */
-import { InFlightMap, isDenied, offAbort, onAbort } from '@ds/internal';
+import { type Clock, sleep } from '@ds/clock';
+import { backoffMs, InFlightMap, isDenied, offAbort, onAbort } from '@ds/internal';
+import { isUndecided, type MessageAddress } from '../core/inbox-cursor.ts';
 import { type IndexState, indexStateOf } from '../core/index-entry.ts';
-import type { RunCore } from '../core/run-core.ts';
+import { RunCore } from '../core/run-core.ts';
 import { type RunId, UNKNOWN_RUN } from '../core/run-identity.ts';
 import { SagaError } from '../errors.ts';
 import { type HistoryStore, isTransient } from './history-store.ts';
@@ -18,22 +20,26 @@ export interface RunReference {
   readonly run: RunId;
   /** The key of the handle's signal. If the run passes that on, the handle goes with it. */
   readonly signalKey?: string | undefined;
+  /** The same, for a signal in the inbox. */
+  readonly follows?: MessageAddress | undefined;
 }
 
 interface Waiter {
   readonly id: string;
   /** Undefined until a caller that gave only an id has seen the current run. */
   run: RunId | undefined;
-  signalKey: string | undefined;
+  readonly signalKey: string | undefined;
+  readonly follows: MessageAddress | undefined;
   isSettled: boolean;
   readonly resolve: (results: unknown) => void;
   readonly reject: (error: unknown) => void;
 }
 
-type Outcome = Pick<RunCore | ReplacedRun, 'ending' | 'cause' | 'results'>;
+type Outcome = RunCore | ReplacedRun;
 
 export class ResultWaiters<Tx> {
   readonly #histories: HistoryStore<Tx>;
+  readonly #clock: Clock;
   readonly #observe: (id: string) => void;
   readonly #waiting = new InFlightMap<string, Set<Waiter>>();
   /** The waiters whose run is being searched among the replaced ones. */
@@ -43,7 +49,8 @@ export class ResultWaiters<Tx> {
   readonly #followed = new Map<string, AbortController>();
 
   /** @param observe calls `notify` if the saga is in memory, and otherwise `follow` */
-  constructor(histories: HistoryStore<Tx>, observe: (id: string) => void) {
+  constructor(histories: HistoryStore<Tx>, clock: Clock, observe: (id: string) => void) {
+    this.#clock = clock;
     this.#histories = histories;
     this.#observe = observe;
   }
@@ -65,6 +72,7 @@ export class ResultWaiters<Tx> {
         id,
         run: reference?.run,
         signalKey: reference?.signalKey,
+        follows: reference?.follows,
         isSettled: false,
         resolve: settling(resolve),
         reject: settling(reject),
@@ -168,10 +176,10 @@ export class ResultWaiters<Tx> {
 
   async #searchAll(id: string, waiters: readonly Waiter[]): Promise<void> {
     const open = (): Waiter[] => waiters.filter(({ isSettled }) => !isSettled);
-    for (let isKnown = false; !isKnown && open().length > 0; ) {
+    for (let isKnown = false, round = 0; !isKnown && open().length > 0; round += 1) {
       try {
-        await this.#locate(id, open());
-        isKnown = true;
+        isKnown = await this.#locate(id, open());
+        if (!isKnown) await sleep(this.#clock, backoffMs(round, 5, 1_000));
       } catch (error) {
         if (isTransient(error) && !isDenied(error)) await this.#histories.pause(error);
         else for (const { reject } of open()) reject(error);
@@ -184,9 +192,18 @@ export class ResultWaiters<Tx> {
     this.follow(id);
   }
 
-  /** Settles each waiter, or leaves it with the current run. */
-  async #locate(id: string, waiters: readonly Waiter[]): Promise<void> {
-    // The history is read first. If it shows a later run, the outcome is already stored.
+  /**
+   * Settles each waiter, or leaves it with the current run.
+   * @returns false if that has ended, and no worker has decided yet whether a message starts the next
+   */
+  async #locate(id: string, waiters: readonly Waiter[]): Promise<boolean> {
+    // A message that this cursor has passed was decided by a run that the history then shows.
+    const cursor =
+      waiters.some(({ follows }) => follows) && (await this.#histories.inbox(id)).cursor;
+    const undecided =
+      cursor && (cursor.restarts > 0 ? cursor.undecided() : { seen: cursor.seen, unread: [] });
+    let isKnown = true;
+    // The history is read before the outcomes. If it shows a later run, the outcome is already stored.
     const { core } = await this.#histories.replay(id);
     const earlier = waiters.flatMap(({ run }) => (run === core.run ? [] : run!));
     const outcomes = await this.#histories.replaced.since(id, earlier);
@@ -196,39 +213,47 @@ export class ResultWaiters<Tx> {
         settleOrPassOn(waiter, outcomes.get(waiter.run!)!);
       if (waiter.isSettled) continue;
       if (waiter.run === core.run) {
+        if (core.ending === undefined) continue;
+        if (undecided && waiter.follows && isUndecided(undecided, waiter.follows)) isKnown = false;
         // Its end is durable and has no successor, so its signal was not passed on.
-        if (core.ending !== undefined) settle(waiter, core);
+        else settle(waiter, core);
       } else if (core.run !== UNKNOWN_RUN) waiter.reject(replacedWithoutOutcome(id));
       // A worker before 0.7.0 has continued the run as new.
       else waiter.run = UNKNOWN_RUN;
     }
+    return isKnown;
   }
 }
 
 /** A reader can see the end of a run before the start that was appended with it. */
-function mayHavePassedOn(core: RunCore, { signalKey }: Waiter): boolean {
-  if (core.ending === undefined || signalKey === undefined) return false;
+function mayHavePassedOn(core: RunCore, { signalKey, follows }: Waiter): boolean {
+  if (core.ending === undefined) return false;
+  if (signalKey === undefined) return follows !== undefined;
   return core.unread().some(({ key, restart }) => key === signalKey && restart !== undefined);
 }
 
 function settleOrPassOn(waiter: Waiter, replaced: ReplacedRun): void {
-  const { signalKey } = waiter;
-  if (signalKey !== undefined && replaced.passedOn.includes(signalKey)) waiter.run = replaced.next;
+  const { signalKey, follows } = waiter;
+  const { passedOn, undecided } = replaced;
+  const isInInbox = follows && undecided && isUndecided(undecided, follows);
+  if (isInInbox || (signalKey !== undefined && passedOn.includes(signalKey)))
+    waiter.run = replaced.next;
   else settle(waiter, replaced);
 }
 
 function settle({ id, resolve, reject }: Waiter, outcome: Outcome): void {
-  const { ending, cause } = outcome;
-  if (ending === 'completed') {
-    const { results } = outcome;
-    if (results === undefined) reject(replacedWithoutOutcome(id));
-    else resolve(results);
-    return;
-  }
+  if (outcome.ending !== 'completed') reject(failureOf(id, outcome));
+  else if (outcome instanceof RunCore) resolve(outcome.output);
+  else if (outcome.results !== undefined || outcome.isVoid) resolve(outcome.results);
+  else reject(replacedWithoutOutcome(id));
+}
+
+/** The error for a run that was compensated or abandoned. */
+export function failureOf(id: string, { ending, cause }: Outcome): SagaError {
   const isUndone = ending === 'compensated';
   const what = isUndone ? 'was undone' : 'was abandoned by an operator';
   const message = `saga '${id}' ${what}: ${cause?.message ?? 'unknown cause'}`;
-  reject(new SagaError(isUndone ? 'SAGA_COMPENSATED' : 'SAGA_ABANDONED', message, { id }));
+  return new SagaError(isUndone ? 'SAGA_COMPENSATED' : 'SAGA_ABANDONED', message, { id });
 }
 
 function parked(core: RunCore): SagaError {

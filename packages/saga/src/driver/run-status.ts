@@ -6,10 +6,13 @@ import { RunCore } from '../core/run-core.ts';
 import type { Action } from '../core/steps-and-compensation.ts';
 import { sagaKind } from '../definition/builder.ts';
 import type { Definition } from '../definition/steps.ts';
+import { SagaError } from '../errors.ts';
 import type { StepProgress } from '../mermaid.ts';
+import { FunctionReplay } from './function-replay.ts';
+import type { SignalStatus } from './signal-status.ts';
 
 /** The current status of a saga. */
-export interface RunStatus {
+export interface RunStatus extends SignalStatus {
   /** The id that was passed to `start`. */
   readonly id: string;
   /** The name of the definition. */
@@ -34,6 +37,14 @@ export interface RunStatus {
   readonly results: Readonly<Record<string, unknown>>;
   /** The progress of each step reached so far. Also used by `toMermaid`. */
   readonly steps: Readonly<Record<string, StepProgress>>;
+  /** What a saga's function last passed to `ctx.progress` in this round. */
+  readonly progress?: unknown;
+  /** What a saga's function has returned. */
+  readonly output?: unknown;
+  /** The id of the saga that has started this one as its child. */
+  readonly parentId?: string;
+  /** The ids of the children of this round, by step name. */
+  readonly children?: Readonly<Record<string, string>>;
   /** The steps that need an operator. */
   readonly parked: readonly { readonly step: string; readonly error: RecordedError }[];
 }
@@ -56,12 +67,29 @@ export function statusOf(core: RunCore): RunStatus {
     parked: core.next().flatMap((each) => {
       return each.do === 'ask' ? [{ step: each.step, error: each.error }] : [];
     }),
+    ...(core.parent && { parentId: core.parent.id }),
+    ...functionStatusOf(core),
+  };
+}
+
+function functionStatusOf(core: RunCore): Pick<RunStatus, 'progress' | 'output' | 'children'> {
+  if (core.function === undefined) return {};
+  const { progress, effects } = core.function;
+  const { output } = core;
+  const children = [...effects.values()].flatMap(({ step, id }) =>
+    id === undefined ? [] : [[step, id]],
+  );
+  return {
+    ...(progress !== undefined && { progress }),
+    ...(output !== undefined && { output }),
+    ...(children.length > 0 && { children: Object.fromEntries(children) }),
   };
 }
 
 /**
  * Replays a history against a definition without running any step. Use it in a test with saved
- * histories, to detect changes that would break existing sagas.
+ * histories, to detect changes that would break existing sagas. For a saga that is written as a
+ * function, use {@link replayFunction}, since this call does not run the function.
  * @throws {SagaError} `SAGA_HISTORY_MISMATCH` at the first event that does not match
  */
 export function replay(saga: Definition, history: readonly SagaEvent[]): RunStatus {
@@ -70,6 +98,24 @@ export function replay(saga: Definition, history: readonly SagaEvent[]): RunStat
   const core = new RunCore(saga, 'replay');
   for (const event of history) core.apply(event);
   return statusOf(core);
+}
+
+/**
+ * Like {@link replay}, and also runs a saga's function against the history, without its steps.
+ * @throws {SagaError} `SAGA_HISTORY_MISMATCH` if the function no longer asks for what is recorded
+ */
+export async function replayFunction(
+  saga: Definition,
+  history: readonly SagaEvent[],
+): Promise<RunStatus> {
+  argument('replayFunction: the saga', saga, sagaKind);
+  argument('replayFunction: the history', history, historyKind);
+  const core = new RunCore(saga, 'replay');
+  for (const event of history) core.apply(event);
+  const replayed = core.function && FunctionReplay.of(core, { hasTransactions: true });
+  await replayed?.catchUp();
+  if (replayed?.fault === undefined) return statusOf(core);
+  throw new SagaError('SAGA_HISTORY_MISMATCH', `saga '${saga.name}': ${replayed.fault}`);
 }
 
 const historyKind = validator<readonly SagaEvent[]>(

@@ -34,8 +34,9 @@ import type { Typed } from '../definition/saga.ts';
 import type { Definition } from '../definition/steps.ts';
 import { startChannel } from '../diagnostics.ts';
 import { SagaError, type SagaErrorCode } from '../errors.ts';
+import { idKind } from './children.ts';
 import type { Definitions } from './definitions.ts';
-import type { SagaExecutor } from './executor.ts';
+import { type Action, closedError, type SagaExecutor, type Target } from './executor.ts';
 import {
   appendRequest,
   joinsTransactions,
@@ -49,7 +50,14 @@ import type { Entry, RunIndex } from './run-index.ts';
 import { type RunStatus, statusOf } from './run-status.ts';
 import { type NextTime, Schedule } from './schedule.ts';
 import { ScheduleMemory } from './schedule-memory.ts';
-import { type Accepted, type Receipt, Refusal, type StartOrSignal } from './starts-and-signals.ts';
+import { signalStatusOf, verdictOn } from './signal-status.ts';
+import {
+  type Accepted,
+  type Receipt,
+  Refusal,
+  type StartOrSignal,
+  type StoredReference,
+} from './starts-and-signals.ts';
 import { type StepSpan, timelineOf } from './timeline.ts';
 
 /** A handle to one run of a saga. It never refers to another saga that has, or will have, its id. */
@@ -125,12 +133,6 @@ interface Starting extends StartOptions, SendSignalOptions {
   readonly receipt?: Receipt;
 }
 
-/** The definition to start, and the worker that will run it if this one cannot. */
-interface Target {
-  readonly definition: Definition;
-  readonly owner?: string | undefined;
-}
-
 /** The options of {@link Sagas.result}. */
 export interface WaitOptions {
   /** Aborts the wait. The saga continues. */
@@ -171,8 +173,6 @@ export interface ListOptions {
 }
 
 const MAX_REUSING = 1_024;
-const MAX_ID_BYTES = 200;
-const idKind: Validator<string> = word(MAX_ID_BYTES);
 
 /** Leaves room for the timestamp in the id. */
 const scheduleName: Validator<string> = validator(
@@ -219,6 +219,7 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
   readonly #reusing = new Map<string, TransactionOrigin>();
   readonly #closed = new AbortController();
   #closing: Promise<void> | undefined;
+  #lastRequest = 0;
 
   constructor(
     executor: SagaExecutor<Tx>,
@@ -368,16 +369,7 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
     const copy = recordable(`${who}: the input`, input) ?? null;
     this.#checkOpen();
     if (starting.transaction) return this.#requestStart({ name, version }, id, copy, starting);
-    return this.#start(this.#lookUp(name, version, id), id, copy, starting);
-  }
-
-  async #lookUp(name: string, version: number | undefined, id: string): Promise<Target> {
-    const { histories } = this.#executor;
-    const versions = version === undefined ? await histories.versions(name) : [version];
-    const live = versions.find((each) => this.#executor.canRun({ name, version: each }));
-    const definition = await histories.definition(name, live ?? versions[0] ?? 1, id);
-    const owner = definition.isOutline ? await this.#executor.ownerFor(definition, id) : undefined;
-    return { definition, owner };
+    return this.#start(this.#executor.lookUp(name, version, id), id, copy, starting);
   }
 
   /** @param given a promise only outside a transaction */
@@ -392,7 +384,7 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
     const prepared = reuseId && !transaction ? this.#prepareReuse(id, given) : given;
     const target = prepared instanceof Promise ? await prepared : prepared;
     const { definition } = target;
-    const start = this.#startOf(target, input, reuseId);
+    const start = this.#executor.startOf(target, input, reuseId);
     if (transaction) {
       // An invalid signal aborts the transaction now, instead of being refused later.
       if (signal) startEvents(this.#executor.histories.blank(definition, id), { start, signal });
@@ -417,11 +409,6 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
       throw error;
     }
     return { id, result: (options?: WaitOptions) => this.#result(id, accepted, options) as never };
-  }
-
-  #startOf({ definition, owner }: Target, input: unknown, reuseId: boolean): Start {
-    const { name, clock } = this.#executor;
-    return { definition, input, by: owner ?? name, atMs: Math.floor(clock.now()), reuseId };
   }
 
   /**
@@ -475,7 +462,7 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
     });
     const origin = originOf(transaction!);
     if (reuseId && origin) this.#noteReuse(id, origin);
-    let reference: RunReference | undefined;
+    let reference: StoredReference | undefined;
     const result = async (options?: WaitOptions): Promise<unknown> => {
       const stop = this.#stopSignal('result', options);
       reference ??= await this.#requestedRun(request, origin, stop);
@@ -485,10 +472,9 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
   }
 
   async #request(transaction: object, given: SagaRequest): Promise<SagaRequest> {
-    const { clock, histories, random } = this.#executor;
-    const requestId = [random(), random()]
-      .map((each) => Math.floor(each * 2 ** 32).toString(36))
-      .join('.');
+    const { clock, histories, name } = this.#executor;
+    // No other worker has this name, even if the user's `random` is a constant.
+    const requestId = `${name}.${++this.#lastRequest}`;
     const origin = originOf(transaction)?.store;
     const request = {
       ...given,
@@ -505,7 +491,7 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
     { id, requestId, atMs }: SagaRequest,
     origin: TransactionOrigin | undefined,
     signal: AbortSignal,
-  ): Promise<RunReference> {
+  ): Promise<StoredReference> {
     const outcome = await this.#outcomes!.wait(id, requestId!, origin, signal);
     if (outcome?.refused) throw refusal(id, outcome.refused);
     if (outcome?.applied) return outcome.applied;
@@ -518,9 +504,10 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
   }
 
   /**
-   * Waits until a start or signal that a transaction has committed is applied or refused. Resolves
-   * with undefined if there is no such request. A receipt is kept for at least a minute, and until its
-   * saga and the others of its lane, one in 64, have had 256 further requests.
+   * Waits until the saga's owner has accepted or refused a signal, or a start that a transaction has
+   * committed. Resolves with undefined if there is no such request. An accepted signal may still be
+   * unread, and its receipt changes to a refusal if the saga is then cancelled. A receipt is kept for at
+   * least a minute, and until 256 further requests have followed it.
    * @param request the `requestId` of a start's handle, or the `idempotencyKey` of a signal
    * @throws {SagaError} `SAGA_NOT_FOUND` if no worker handles the request within 30 seconds
    *
@@ -540,14 +527,20 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
     argument('receipt: the request', request, keyKind);
     const stop = this.#stopSignal('receipt', options);
     const outcome = await this.#outcomes?.wait(id, request, undefined, stop);
-    if (outcome?.refused) return { status: 'refused', error: refusal(id, outcome.refused) };
+    const { histories, clock } = this.#executor;
+    const verdict = await verdictOn(histories, clock, id, request, stop);
+    // A key that a transaction could not use may have been accepted since.
+    if (verdict && verdict.reason === undefined) return { status: 'applied' };
+    const refused =
+      outcome?.refused ?? (verdict && { code: 'SAGA_NOT_POSSIBLE', reason: verdict.reason! });
+    if (refused) return { status: 'refused', error: refusal(id, refused) };
     return outcome && { status: 'applied' };
   }
 
   /** Applies a request of a committed transaction. See `apply` in requests.ts. */
   static async applyRequest<Tx>(
     sagas: Sagas<Tx>,
-    { id, start: wanted, signal: sent, key }: SagaRequest,
+    { id, start: wanted, signal: sent, key, requestId }: SagaRequest,
     receipt: Receipt,
   ): Promise<Accepted> {
     argument('a request: the id', id, idKind);
@@ -561,12 +554,12 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
     };
     const start =
       wanted &&
-      sagas.#startOf(
-        await sagas.#lookUp(wanted.saga, wanted.version, id),
+      executor.startOf(
+        await executor.lookUp(wanted.saga, wanted.version, id),
         recordable('a request: the input', wanted.input) ?? null,
         wanted.reuseId && !(await executor.histories.isChoreography(id)),
       );
-    return executor.startOrSignal(id, { start, signal, idempotencyKey: key }, receipt);
+    return executor.startOrSignal(id, { start, signal, idempotencyKey: key, requestId }, receipt);
   }
 
   /**
@@ -614,7 +607,8 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
   }
 
   /**
-   * Waits for the saga that has this id now to complete, and returns its results by step name.
+   * Waits for the saga that has this id now to complete. Returns what its function has returned, or a
+   * builder's results by step name.
    * @throws {SagaError} `SAGA_COMPENSATED`, `SAGA_ABANDONED`, or `SAGA_PARKED` if it needs an
    *   operator
    */
@@ -624,15 +618,30 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
     return await this.#orOnceStarted(id, result, options);
   }
 
-  #result(id: string, run: RunReference | undefined, options?: WaitOptions): Promise<unknown> {
+  #result(id: string, run: StoredReference | undefined, options?: WaitOptions): Promise<unknown> {
     try {
       const signal =
         options === undefined ? undefined : checkOptions('result', options, WAIT).signal;
       this.#checkOpen();
-      return this.#executor.result(id, run, signal);
+      const wait = (known: RunReference | undefined): Promise<unknown> => {
+        this.#checkOpen();
+        return this.#executor.result(id, known, signal);
+      };
+      return run?.message ? this.#runOfMessage(id, run).then(wait) : wait(run);
     } catch (error) {
       return Promise.reject(error);
     }
+  }
+
+  /** A message may be the repetition of one that an earlier run has accepted. */
+  async #runOfMessage(id: string, { run, message }: StoredReference): Promise<RunReference> {
+    const inbox = await this.#executor.histories.inbox(id);
+    const found = await inbox.newest((each) =>
+      [each.id, Object(each.data).key].includes(message!.id),
+    );
+    if (found) return { run: found.run, follows: message!.isFollowed ? found : undefined };
+    if (message!.isFollowed) throw replacedWithoutOutcome(id);
+    return { run };
   }
 
   #noteReuse(id: string, origin: TransactionOrigin): void {
@@ -673,10 +682,10 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
   }
 
   /**
-   * Delivers a payload to the step `signal(name)`. The first signal wins, except that a saga with
-   * `continueAsNew` consumes one per round, and leaves those that it never reads to its successor.
-   * If several sub-sagas have such a step, qualify the
-   * name: `'manager/approve'`. In a fan-out, it is `'lines/3/approve'`.
+   * Sends a payload to a function's `ctx.receive(name)`, or a builder's step `signal(name)`, and
+   * resolves when it is durable. A function reads the signals of a name in order. For a builder the
+   * first wins, or with `continueAsNew` one in each round. If several sub-sagas have such a step,
+   * qualify the name: `'manager/approve'`. In a fan-out, it is `'lines/3/approve'`.
    * @throws {SagaError} `SAGA_NOT_POSSIBLE`, for example if the saga has continued without it
    */
   signal(id: string, name: string, payload?: unknown, options?: SendSignalOptions): Promise<void> {
@@ -707,7 +716,8 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
   }
 
   /**
-   * Starts compensation. Running steps are aborted through their signal; compensations never are.
+   * Starts compensation, and refuses the signals that are unread. Running steps are aborted through
+   * their signal; compensations never are.
    * @throws {SagaError} `SAGA_NOT_POSSIBLE` once the pivot has started. A pivot that is still
    * queued for its first attempt has not.
    */
@@ -734,7 +744,13 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
   async skip(id: string, step: string, result?: unknown): Promise<void> {
     argument('skip: the step', step, text);
     const copy = recordable('skip: the result', result);
-    await this.#resolveParked('skip', id, () => ({ type: 'skipped', step, result: copy }));
+    await this.#resolveParked('skip', id, (core, inbox) => {
+      const asked = core.next().find((action) => action.do === 'ask' && action.step === step);
+      const names = asked?.do === 'ask' ? asked.error.signals : undefined;
+      if (names === undefined) return { type: 'skipped', step, result: copy };
+      const reason = `an operator has refused the signal, for which saga '${id}' has no step any more`;
+      return [{ type: 'retried' }, { type: 'signals-refused', through: inbox.head, names, reason }];
+    });
   }
 
   /**
@@ -770,7 +786,9 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
     argument('describe: the id', id, idKind);
     this.#checkOpen();
     // Not from memory, because another worker may have advanced it.
-    return statusOf((await this.#executor.histories.replay(id)).core);
+    const { histories } = this.#executor;
+    const { core } = await histories.replay(id);
+    return { ...statusOf(core), ...(await signalStatusOf(histories, core)) };
   }
 
   /** Yields a saga's history, or the part after `after`. */
@@ -790,10 +808,10 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
   async timeline(id: string): Promise<readonly StepSpan[]> {
     argument('timeline: the id', id, idKind);
     this.#checkOpen();
-    return timelineOf(
-      this.#executor.histories.read(id),
-      ({ saga, version }) => new RunCore(this.#definitions.get(saga, version, id), id),
-    );
+    const { histories } = this.#executor;
+    return timelineOf(histories.read(id), async ({ saga, version }) => {
+      return new RunCore(await histories.definition(saga, version, id), id);
+    });
   }
 
   /** Lists the sagas in one state. The parked ones form the dead-letter queue. */
@@ -835,14 +853,14 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
     return this.close();
   }
 
-  #resolveParked(who: string, id: string, event: (core: RunCore) => SagaEvent): Promise<void> {
-    return this.#submit(who, id, (core) => {
+  #resolveParked(who: string, id: string, event: Action<Tx>): Promise<void> {
+    return this.#submit(who, id, (core, inbox) => {
       checkParked(who, core);
-      return event(core);
+      return event(core, inbox);
     });
   }
 
-  async #submit(who: string, id: string, event: (core: RunCore) => SagaEvent): Promise<void> {
+  async #submit(who: string, id: string, event: Action<Tx>): Promise<void> {
     argument(`${who}: the id`, id, idKind);
     this.#checkOpen();
     try {
@@ -883,10 +901,6 @@ function directError(id: string, error: unknown): unknown {
 
 function refusal(id: string, { code, reason }: RefusalReason): SagaError {
   return new SagaError(code, `the request for saga '${id}' was refused: ${reason}`, { id });
-}
-
-function closedError(): SagaError {
-  return new SagaError('SAGA_CLOSED', 'the sagas are closed; reopen them with openSagas');
 }
 
 function hasCode(error: unknown, code: SagaErrorCode): error is SagaError {

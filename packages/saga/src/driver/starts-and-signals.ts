@@ -1,6 +1,6 @@
 /**
- * Carries a start or a signal to its saga's run in memory, where core/start-or-signal.ts decides it.
- * Direct calls and the requests of transactions take this one path.
+ * Carries a start or a signal to its saga's run in memory, where core/start-or-signal.ts and
+ * signal-routing.ts decide it. Direct calls and the requests of transactions take this one path.
  */
 import type { TraceContext } from '@ds/internal';
 import type { StreamWrite } from '@ds/journal';
@@ -8,13 +8,22 @@ import type { SagaEvent } from '../core/history.ts';
 import { userKey, workerKey } from '../core/request-keys.ts';
 import type { RunCore } from '../core/run-core.ts';
 import type { RunId } from '../core/run-identity.ts';
-import { joinEvents, type Signal, type Start, startEvents } from '../core/start-or-signal.ts';
+import { readsOnce } from '../core/signal-rules.ts';
+import {
+  idTaken,
+  joinEvents,
+  type Signal,
+  type Start,
+  startEvents,
+} from '../core/start-or-signal.ts';
 import { isEndless } from '../definition/steps.ts';
 import { SagaError } from '../errors.ts';
 import type { PendingEvent, Succession } from './active-run.ts';
 import type { HistoryStore } from './history-store.ts';
+import type { Inbox, Posted } from './inbox.ts';
 import type { RunReference } from './result-waiters.ts';
 import type { Retention } from './retention.ts';
+import { goesToInbox, messageFor } from './signal-routing.ts';
 
 /** It has a start, a signal or both. */
 export interface StartOrSignal {
@@ -22,10 +31,18 @@ export interface StartOrSignal {
   readonly signal?: Signal | undefined;
   readonly idempotencyKey?: string | undefined;
   readonly trace?: TraceContext | undefined;
+  /** Set for the request of a transaction. */
+  readonly requestId?: string | undefined;
+}
+
+/** A reference whose message may have to be looked up before its run is known. */
+export interface StoredReference extends RunReference {
+  /** The key or record id of that message, and whether the handle follows it to a later run. */
+  readonly message?: { readonly id: string; readonly isFollowed: boolean } | undefined;
 }
 
 /** The run that a request has started or joined. */
-export interface Accepted extends RunReference {
+export interface Accepted extends StoredReference {
   readonly isNew: boolean;
   /** False for a repeated request, for which nothing was appended. */
   readonly hasEvents: boolean;
@@ -56,15 +73,19 @@ export interface StartsAndSignalsParts<Tx> {
   readonly maxBacklogBytes: number | undefined;
   /** This worker's current name. */
   readonly workerName: () => string;
+  readonly readInboxes: (sagaName: string) => boolean;
+  /** The event by which this worker takes over a saga, if it must. */
+  readonly takeover: (core: RunCore) => readonly SagaEvent[];
   /** Adds the takeover, if needed, to an event for a saga that exists. */
   readonly withTakeover: (core: RunCore, event: SagaEvent) => readonly SagaEvent[];
   /** Resolves when the events are durable. */
-  readonly submit: (id: string, pending: PendingEvent) => Promise<void>;
+  readonly submit: (id: string, pending: PendingEvent<Tx>) => Promise<void>;
 }
 
 export class StartsAndSignals<Tx> {
   readonly #parts: StartsAndSignalsParts<Tx>;
   #lastNumber = 0;
+  #lastMessage = 0;
 
   constructor(parts: StartsAndSignalsParts<Tx>) {
     this.#parts = parts;
@@ -98,56 +119,134 @@ export class StartsAndSignals<Tx> {
 
   /** After a conflict, the run calls `succeed` and `produce` again with the new state. */
   async #try(id: string, request: StartOrSignal, receipt: Receipt | undefined): Promise<Accepted> {
-    const { histories, maxBacklogBytes, withTakeover, submit } = this.#parts;
+    const { histories, maxBacklogBytes, withTakeover, takeover, submit, workerName } = this.#parts;
     const { start, signal, idempotencyKey, trace } = request;
+    const sent = signal && { ...request, signal };
     let key = idempotencyKey === undefined ? undefined : userKey(idempotencyKey);
+    /** The record id of its message. It has one from its first attempt on, or from its key. */
+    let messageId = idempotencyKey;
+    /** What the inbox says to that id: true for a message that is not refused, or else the id to use. */
+    let lookedUp: true | string | undefined;
+    let lookUpState = undefined as 'skipped' | 'required' | undefined;
+    let posted: Posted | undefined;
+    /** An earlier attempt may have stored the message, and only the inbox would drop its repetition. */
+    let hasPosted = false;
     let isNew = false;
     let accepted: Accepted | undefined;
     let firstFound: RunId | undefined;
-    const isRepeated = (core: RunCore): boolean => {
-      key ??= this.#keyFor(core, request, receipt !== undefined);
-      return key !== undefined && core.keys?.find(key) !== undefined;
+
+    const lookUp = async (inbox: Inbox<Tx>): Promise<void> => {
+      const found = await inbox.find(messageId!, signal!.name);
+      lookedUp = typeof found === 'number' || found;
     };
-    const begin = (blank: RunCore, ended?: RunCore): Succession => {
+    // The journal drops a repeated message. That is not enough where a repetition would also start a
+    // run or enter the history, or where the first one was refused.
+    const prepare = (core: RunCore, inbox: Inbox<Tx>): Promise<void> | undefined => {
+      lookedUp = undefined;
+      if (messageId === undefined || inbox.head === 0) return undefined;
+      if (idempotencyKey === undefined && !this.#parts.isShared) return undefined;
+      const isRunning = core.hasStarted && core.ending === undefined;
+      const mayEnterHistory =
+        readsOnce(core.definition) || !this.#parts.readInboxes(core.definition.name);
+      const isPlain = isRunning && !mayEnterHistory && inbox.cursor.lastRefused === 0;
+      if (!isPlain || lookUpState === 'required') return lookUp(inbox);
+      lookUpState = 'skipped';
+      return undefined;
+    };
+    const isRepeated = (core: RunCore): boolean => {
+      posted = undefined;
+      key ??= this.#keyFor(core, request, receipt !== undefined);
+      return lookedUp === true || (key !== undefined && core.keys?.find(key) !== undefined);
+    };
+    const postIfRouted = (
+      core: RunCore,
+      inbox: Inbox<Tx>,
+      isOwner: boolean,
+      isStarting: boolean,
+    ): boolean => {
+      const { name, isOutline } = core.definition;
+      const sender = {
+        isOwner: isOwner && !isOutline,
+        ownersReadInboxes: this.#parts.readInboxes(name),
+      };
+      if (!hasPosted && !goesToInbox(core, inbox, sent!, sender)) return false;
+      const message = messageFor(core, inbox, sent!, isStarting);
+      hasPosted = true;
+      messageId ??= `~${workerName()}#${++this.#lastMessage}`;
+      posted = inbox.post(typeof lookedUp === 'string' ? lookedUp : messageId, message);
+      return true;
+    };
+    const begin = (blank: RunCore, inbox: Inbox<Tx> | undefined, ended?: RunCore): Succession => {
       blank.trace = trace;
       isNew = true;
+      if (signal) {
+        const events = startEvents(blank, { start: start! }, ended);
+        const started = histories.blank(start!.definition, id);
+        for (const event of events) started.apply(event);
+        if (postIfRouted(started, inbox!, start!.by === workerName(), true))
+          return { core: blank, events };
+      }
       return { core: blank, events: startEvents(blank, { start: start!, signal, key }, ended) };
     };
-    const succeed = (ended: RunCore): Succession | undefined => {
+    const succeed = (ended: RunCore, inbox: Inbox<Tx> | undefined): Succession | undefined => {
       if (isRepeated(ended)) return undefined;
       try {
-        return begin(histories.blank(start!.definition, id), ended);
+        return begin(histories.blank(start!.definition, id), inbox, ended);
       } catch (error) {
         throw new Refusal(error, false);
       }
     };
-    const produce = (core: RunCore): readonly SagaEvent[] => {
+    const produce = (core: RunCore, inbox: Inbox<Tx> | undefined): readonly SagaEvent[] => {
       isNew = false;
       if (isRepeated(core)) return [];
       try {
-        if (!core.hasStarted) return begin(core).events;
+        if (!core.hasStarted) return begin(core, inbox).events;
+        if (signal) {
+          const { name } = core.definition;
+          if (start && start.definition.name !== name) throw idTaken(id, name);
+          const taking = takeover(core);
+          if (postIfRouted(core, inbox!, core.owner === workerName() || taking.length > 0, false))
+            return taking;
+        }
         const [event] = joinEvents(core, { start, signal, key, maxBacklogBytes });
         return event ? withTakeover(core, event) : [];
       } catch (error) {
         throw new Refusal(error, core.ending !== undefined);
       }
     };
+    const inInbox = (): StoredReference['message'] =>
+      start && { id: messageId!, isFollowed: start.reuseId };
     const onApplied = (core: RunCore, hasEvents: boolean): void => {
       const found = hasEvents || key === undefined ? undefined : core.keys?.find(key);
       // If the next reply is lost too, this worker's highest number may be a later run's by then.
       if (idempotencyKey === undefined) firstFound ??= found;
       const run = firstFound ?? found ?? core.run;
-      accepted = { run, signalKey: signal && key, isNew, hasEvents };
+      if (lookedUp === true || posted) accepted = { run, message: inInbox(), isNew, hasEvents };
+      else accepted = { run, signalKey: signal && key, isNew, hasEvents };
     };
-    const pending: PendingEvent = {
+    const readsInbox = signal !== undefined || isEndless(start!.definition.steps);
+    const pending: PendingEvent<Tx> = {
       produce,
+      readsInbox: readsInbox ? 'current' : undefined,
+      prepare: signal && prepare,
       starts: start?.definition,
       succeed: start?.reuseId ? succeed : undefined,
       onApplied,
       receipt: receipt && { stream: receipt.stream, writes: () => receipt.writes(accepted!) },
     };
-    await submit(id, pending);
-    return accepted!;
+    try {
+      await submit(id, pending);
+    } catch (error) {
+      if (!(error instanceof Refusal) || lookUpState !== 'skipped') throw error;
+      // A repetition of an accepted signal is no fault, whatever has become of the saga since.
+      lookUpState = 'required';
+      await submit(id, pending);
+    }
+    const { name, version } = (lookedUp !== true && posted) || {};
+    if (version === undefined) return accepted!;
+    // The message is new, so it need not be looked up.
+    const follows = start?.reuseId ? { name: name!, version } : undefined;
+    return { ...accepted!, message: undefined, follows };
   }
 
   /** A key of this worker, if the request needs one. Keys are given in the order of the decisions. */

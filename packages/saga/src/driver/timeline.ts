@@ -27,14 +27,14 @@ interface Recorded {
 /** @param coreOf creates the core for a `started` event */
 export async function timelineOf(
   history: AsyncIterable<Recorded>,
-  coreOf: (started: SagaEvent & { readonly type: 'started' }) => RunCore,
+  coreOf: (started: SagaEvent & { readonly type: 'started' }) => Promise<RunCore>,
 ): Promise<readonly StepSpan[]> {
   const spans: StepSpan[] = [];
   let core: RunCore | undefined;
   let dueSince = new Map<string, number>();
   for await (const { event, record } of history) {
     const { version: number, recordedAt: endMs } = record;
-    if (event.type === 'started') core = coreOf(event);
+    if (event.type === 'started') core = await coreOf(event);
     if ('step' in event) {
       const { step } = event;
       spans.push({ step, number, startMs: Math.min(dueSince.get(step) ?? endMs, endMs), endMs });

@@ -19,10 +19,12 @@ main { display: grid; grid-template-columns: minmax(14rem, 1fr) 2.2fr; gap: 1.5r
 @media (max-width: 45rem) { .lane { grid-template-columns: 1fr 4rem; row-gap: 0 } .lane span:first-child { grid-column: 1 / -1 } }
 .track { position: relative; height: 1.3rem; background: #8881; border-radius: .3rem }
 .bar { position: absolute; top: 0; bottom: 0; min-width: .4rem; border-radius: .3rem; background: #8a8f98 }
-.ended, .received, .woke, .chosen, .skipped { background: var(--good) }
+.ended, .delivered, .received, .woke, .chosen, .skipped { background: var(--good) }
 .failed, .caught { background: #d9822b }
 .waiting { background: #c9a227 }
 .parked { background: var(--bad) }
+#facts div { margin: .3rem 0; overflow-wrap: anywhere }
+#facts button { margin: 0 .3rem .2rem 0 }
 details { margin-top: 1rem }
 pre { overflow: auto; font-size: .85em; margin: .3rem 0 }`;
 
@@ -171,6 +173,10 @@ async function showOne(id, mine) {
       // A new round replaces the earlier history.
       const events = all.slice(all.findLastIndex(({ type }) => type === 'started'));
       now = { id, events, ...(await describe(id, events)) };
+    } else {
+      // A signal can reach the inbox without an event in the history.
+      const status = await call('show', { id }).catch(unlessReplayFails);
+      if (!(status instanceof Error)) now = { ...before, status };
     }
   } catch (error) {
     if (mine !== latest) return;
@@ -183,12 +189,13 @@ async function showOne(id, mine) {
   render(known);
 }
 
+function unlessReplayFails(error) {
+  if (!error.code?.startsWith('SAGA_') || error.code === 'SAGA_CLOSED') throw error;
+  return error;
+}
+
 /** Without its definition a saga cannot be replayed, so its status is taken from the history. */
 async function describe(id, events) {
-  const unlessReplayFails = (error) => {
-    if (!error.code?.startsWith('SAGA_') || error.code === 'SAGA_CLOSED') throw error;
-    return error;
-  };
   const spans = await call('timeline', { id }).catch(unlessReplayFails);
   let status = await call('show', { id }).catch(unlessReplayFails);
   if (status instanceof Error) {
@@ -201,7 +208,7 @@ async function describe(id, events) {
 }
 
 function render({ id, events, status, spans }) {
-  const { saga, version, round, ending, cause, parked, input, results } = status;
+  const { saga, version, round, ending, cause, parked, input, results, output } = status;
   const last = events.at(-1);
   const lasted = span((ending ? last.recordedAt : Date.now()) - status.startedAtMs);
   draw('title', id, () => [id]);
@@ -217,6 +224,8 @@ function render({ id, events, status, spans }) {
     ', ' +
     lasted +
     (cause ? '. ' + cause.message : '');
+  const { progress, unreadSignals, refusedSignals, parentId, children } = status;
+  draw('facts', [progress, unreadSignals, refusedSignals, parentId, children], () => facts(status));
   draw('lanes', [id, last.number, parked], () => lanes(events, spans, parked));
   draw('problems', [id, parked], () =>
     parked.map(({ step, error }) =>
@@ -254,9 +263,25 @@ function render({ id, events, status, spans }) {
           ]
         : [action('Cancel', 'cancel', { id }, 'The saga will be compensated. Reason:', 'reason')],
   );
-  draw('data', [input, results], () => [JSON.stringify({ input, results }, null, 2)]);
+  const data = { input, results, output };
+  draw('data', data, () => [JSON.stringify(data, null, 2)]);
   draw('events', [id, last.number], () => [events.map((each) => JSON.stringify(each)).join('\\n')]);
   byId('one').hidden = false;
+}
+
+/** What the timeline does not show: the progress, the inbox, and the related sagas. */
+function facts({ progress, unreadSignals = [], refusedSignals = [], parentId, children = {} }) {
+  const row = (title, ...content) => el('div', {}, el('strong', { textContent: title + ': ' }), ...content);
+  const link = (id) => el('button', { textContent: id, onclick: () => choose(id) });
+  const counted = ({ name, count }) => (count > 1 ? count.toLocaleString('en') + ' × ' : '') + name;
+  const childIds = Object.values(children);
+  return [
+    progress !== undefined && row('Progress', JSON.stringify(progress)),
+    unreadSignals.length > 0 && row('Unread signals', unreadSignals.map(counted).join(', ')),
+    ...refusedSignals.map((each) => row('Refused ' + counted(each), each.reason)),
+    parentId !== undefined && row('Parent', link(parentId)),
+    childIds.length > 0 && row('Children', ...childIds.slice(-50).map(link)),
+  ].filter(Boolean);
 }
 
 /** One timeline row per step, with a bar for each attempt and the total duration. */
@@ -333,7 +358,7 @@ const BODY = `<nav id="states"></nav>
 <nav id="pages"><button id="previous">Previous</button><button id="next">Next</button>
 <small id="page"></small></nav></section>
 <section id="one" hidden><h2 id="title"></h2><div id="state" class="muted"></div>
-<div id="problems"></div><div id="actions"></div><div id="lanes"></div><div id="failures"></div>
+<div id="problems"></div><div id="facts"></div><div id="actions"></div><div id="lanes"></div><div id="failures"></div>
 <details><summary>Input and results</summary><pre id="data"></pre></details>
 <details><summary>History</summary><pre id="events"></pre></details></section>
 </main>`;

@@ -198,40 +198,6 @@ describe('a saga that continues as new', () => {
     }
   });
 
-  it('rejects signals beyond the size limit of the backlog', async () => {
-    const inbox = saga('inbox')
-      .signal('first')
-      .signal('mail')
-      .continueAsNew(() => {});
-    const place = new Fixture({ sagas: [inbox] });
-    const sagas = await place.open();
-    await place.until(sagas.start(inbox, 'i1'));
-    const mail = 'x'.repeat(400_000);
-    for (let i = 0; i < 3; i += 1) await place.until(sagas.signal('i1', 'mail', mail));
-    const error = await errorOf(place.until(sagas.signal('i1', 'mail', mail)));
-    expect(error.message).toMatch(/signal backlog of 1048576 characters/);
-    for (let i = 0; i < 3; i += 1) {
-      await place.until(sagas.signal('i1', 'first'));
-      await place.clock.run(10);
-    }
-    await place.until(sagas.signal('i1', 'mail', mail));
-  });
-
-  it('rejects signals beyond the count limit of the backlog', async () => {
-    const place = new Fixture({ sagas: [meter] });
-    const slow = saga('slow')
-      .sleep('night', 1_000)
-      .signal('go')
-      .continueAsNew(() => {});
-    const sagas = await place.open({ sagas: [slow] });
-    await place.until(sagas.start(slow, 's1'));
-    const signals = Array.from({ length: 1_000 }, () => sagas.signal('s1', 'go'));
-    await place.until(Promise.all(signals));
-    expect((await errorOf(sagas.signal('s1', 'go'))).message).toMatch(
-      /has a backlog of 1000 signals/,
-    );
-  });
-
   it('is drawn as a cycle', () => {
     const drawing = toMermaid(meter);
     expect(drawing).toContain('("continue as new")');

@@ -189,15 +189,16 @@ describe('a cart that collects signals', () => {
     return { place, cart, send, open, outboxes, counts };
   }
 
-  it('accepts no backlog that its journal could not rewrite', async () => {
+  it('takes a backlog that is larger than an append of its journal', async () => {
     const { place, cart, send, open } = await sharedShop();
     const sagas = await open([cart]);
     await send(sagas, 'checkout');
-    const item = 'x'.repeat(340_000);
-    const first = await send(sagas, 'checkout');
-    for (const _ of 'ab') await send(sagas, item);
-    expect((await errorOf(send(sagas, item))).message).toMatch(/backlog.*retry later/);
-    expect((await place.until(first.result())).paid).toEqual([]);
+    const items = [...'abc'].map((letter) => letter.repeat(200_000));
+    const runs = [];
+    for (const item of items.flatMap((each) => [each, 'checkout', each, 'checkout']))
+      runs.push(await send(sagas, item));
+    await place.clock.run(10_000);
+    expect((await place.until(runs.at(-1)!.result())).paid).toEqual([items[2]]);
   });
 
   it('shares the reads of its history between the handles', async () => {

@@ -39,7 +39,9 @@ async function cluster() {
         sagas.signal(id, 'paid', idempotencyKey, { transaction, idempotencyKey }),
       ),
     start: (store: string, id: string) =>
-      commit(store, (transaction) => sagas.start(order, id, undefined, { transaction, reuseId: true })),
+      commit(store, (transaction) =>
+        sagas.start(order, id, undefined, { transaction, reuseId: true }),
+      ),
   };
 }
 

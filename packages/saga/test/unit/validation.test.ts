@@ -59,6 +59,13 @@ sweepValidation(package_, {
       },
     },
   },
+  replayFunction: {
+    args: () => [
+      definition,
+      [{ type: 'started', saga: 'a', version: 1, input: null, atMs: 5, by: 'one' }],
+    ],
+    anyKey: ['0', '1.0'],
+  },
   replay: {
     args: () => [
       definition,

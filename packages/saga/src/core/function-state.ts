@@ -1,0 +1,187 @@
+/**
+ * The state of a saga that is written as a function. Like the rest of the core, it is a fold over the
+ * history, so a process without the code can compute it.
+ *
+ * The function runs in *turns*: it gets the outcomes that are new, and runs until it waits. The event
+ * `turn` records which operations it has asked for meanwhile. Each of these becomes an ordinary node,
+ * so retries, takeovers and parking work as for a builder's steps.
+ *
+ * Invariants:
+ *  1. While a turn is due, no wait ends. So the function reacts to one signal or timer at a time.
+ *  2. The pivot runs alone: after all other steps and children, whose failure must still be able to
+ *     undo the saga, and while nothing else happens that could make the function throw.
+ *  3. The saga ends only after its steps and children have, also those that were never awaited.
+ *  4. Once compensation has begun, the function gets no more turns. Running steps and children end
+ *     first, and then all are compensated one by one, in the reverse order of their outcomes.
+ */
+import type { AgainNode, Sequence, StepNode } from '../definition/steps.ts';
+import type { FunctionEnd, Operation, RecordedError, SagaEvent } from './history.ts';
+import {
+  type Action,
+  backward,
+  backwardNode,
+  forwardNode,
+  type Progress,
+  type Scope,
+} from './steps-and-compensation.ts';
+
+export type Turn = Extract<SagaEvent, { readonly type: 'turn' }>;
+
+/** How an operation has ended. */
+export interface Outcome {
+  readonly type: 'outcome';
+  readonly step: string;
+  readonly value?: unknown;
+  /** The name of the signal that ended a `receive`. */
+  readonly name?: string | undefined;
+  readonly error?: RecordedError | undefined;
+  /** Whether the failed operation is known to have had no effect. */
+  readonly isRefused?: boolean | undefined;
+}
+
+/** A node whose functions are missing until a replay of the saga's function has supplied them. */
+export type UnboundNode = { -readonly [Field in keyof StepNode]: StepNode[Field] };
+
+/** An operation that the function has asked for. */
+export interface Asked extends Operation {
+  /** Undefined for a wait. That of a child has only the user's compensation. */
+  readonly node: UnboundNode | undefined;
+  /** The step that starts a child. Its compensation cancels the child. */
+  readonly start: UnboundNode | undefined;
+  /** Whether a child has been told to cancel, so that its reply will come. */
+  isCancelled: boolean;
+}
+
+/** A larger `Promise.all` runs its further steps as these end. */
+const MAX_CONCURRENT_STEPS = 1_000;
+const START = '#start';
+const TURN: Action = { do: 'turn' };
+
+export class FunctionState {
+  /** The operations without an outcome, in the order in which they were asked for. */
+  readonly open: Map<string, Asked> = new Map();
+  /** Every operation of this round that has functions to call. */
+  readonly effects: Map<string, Asked> = new Map();
+  /** What a replay of the function is given, and what it must ask for, in the history's order. */
+  readonly script: (Outcome | Turn)[] = [];
+  /** The length of `script` up to its last turn. */
+  answered = 0;
+  isTurnDue = true;
+  end: FunctionEnd | undefined;
+  /** The last argument of `ctx.progress`. */
+  progress: unknown;
+  hasReadSignal = false;
+  /** The steps and children that have an outcome, in the order of these outcomes. */
+  readonly #closed: StepNode[] = [];
+  /** All that may need a compensation. It is fixed once nothing is running any more. */
+  #toUndo: Sequence | undefined;
+
+  /** Applies a turn that is due. */
+  applyTurn(turn: Turn): void {
+    for (const step of turn.withdrawn ?? []) this.open.delete(step);
+    for (const operation of turn.asked ?? []) {
+      const { step, kind } = operation;
+      const isWait = kind === 'sleep' || kind === 'receive';
+      const node = isWait ? undefined : unbound(step, operation);
+      const start = kind === 'child' ? unbound(step + START, { kind, hasUndo: true }) : undefined;
+      const asked = { ...operation, node, start, isCancelled: false };
+      this.open.set(step, asked);
+      if (!isWait) this.effects.set(step, asked);
+    }
+    if (turn.progress !== undefined) this.progress = turn.progress;
+    this.end = turn.end;
+    this.isTurnDue = false;
+    this.answered = this.script.push(turn);
+  }
+
+  /** Notes the effect of an event that the core has applied to a step. */
+  observe(event: SagaEvent & { readonly step: string }, scope: Scope, progress: Progress): void {
+    const { step } = event;
+    const isEnded = progress.steps.get(step)?.status === 'ended';
+    const isThrown = event.type === 'caught' && event.thrown === true;
+    if (step.endsWith(START)) {
+      const child = this.open.get(step.slice(0, -START.length));
+      if (child === undefined) return;
+      if (event.type === 'compensated') child.isCancelled = true;
+      if (isThrown) this.#close(child, { error: event.error, isRefused: true });
+      return;
+    }
+    const asked = this.open.get(step);
+    if (asked === undefined || !isEnded) return;
+    if (isThrown) this.#close(asked, { error: event.error, isRefused: event.refused });
+    else if (event.type !== 'delivered') this.#close(asked, { value: scope.results.get(step) });
+    else this.#close(asked, { value: event.result, name: event.name, error: event.error });
+  }
+
+  #close(asked: Asked, outcome: Omit<Outcome, 'type' | 'step'>): void {
+    const { step, node } = asked;
+    this.open.delete(step);
+    if (node?.compensate) this.#closed.push(node);
+    if (outcome.name !== undefined) this.hasReadSignal = true;
+    if (this.end !== undefined) return;
+    this.script.push({ type: 'outcome', step, ...outcome });
+    this.isTurnDue = true;
+  }
+
+  /** Adds the available forward actions. Returns true if the saga is complete. */
+  forward(scope: Scope, progress: Progress, isPastPivot: boolean, actions: Action[]): boolean {
+    let pivot: StepNode | undefined;
+    let steps = 0;
+    let children = 0;
+    const waits: Action[] = [];
+    for (const { step, kind, node, start, untilMs } of this.open.values()) {
+      if (node === undefined) waits.push({ do: 'wait', step, atMs: untilMs });
+      else if (kind === 'pivot' && !isPastPivot) pivot ??= node;
+      else if (start === undefined || progress.steps.get(start.name)?.status === 'ended') {
+        if (start !== undefined) {
+          children += 1;
+          actions.push({ do: 'wait', step, atMs: undefined });
+        } else if (++steps <= MAX_CONCURRENT_STEPS) forwardNode(node, scope, progress, actions);
+      } else if (++steps <= MAX_CONCURRENT_STEPS) forwardNode(start, scope, progress, actions);
+    }
+    const isQuiet = steps + children === 0;
+    if (this.isTurnDue) actions.push(TURN);
+    else if (pivot && isQuiet) forwardNode(pivot, scope, progress, actions);
+    else if (this.end === undefined) for (const wait of waits) actions.push(wait);
+    else if (isQuiet && this.end.type === 'continued') {
+      const { input } = this.end;
+      const again: AgainNode = { kind: 'again', name: 'continue as new', input: () => input };
+      return forwardNode(again, scope, progress, actions);
+    } else return isQuiet;
+    return false;
+  }
+
+  /** Adds the available compensations. Returns true if none remains. */
+  backward(scope: Scope, progress: Progress, actions: Action[]): boolean {
+    if (this.#toUndo === undefined) {
+      const inDoubt: StepNode[] = [];
+      for (const { step, node, start, isCancelled } of this.open.values()) {
+        if (isCancelled) actions.push({ do: 'wait', step, atMs: undefined });
+        else if (start) backwardNode(start, scope, progress, actions);
+        else if (progress.steps.get(step)?.status === 'running') {
+          backwardNode(node!, scope, progress, actions);
+        } else if (node) inDoubt.push(node);
+      }
+      if (actions.length > 0) return false;
+      this.#toUndo = [...this.#closed, ...inDoubt];
+    }
+    return backward(this.#toUndo, scope, progress, actions);
+  }
+}
+
+function unbound(name: string, { kind, hasUndo }: Omit<Operation, 'step'>): UnboundNode {
+  return {
+    kind: kind === 'transaction' ? kind : 'step',
+    name,
+    run: missing,
+    compensate: hasUndo ? missing : undefined,
+    fallback: undefined,
+    isPivot: kind === 'pivot',
+    retry: {},
+    timeoutMs: 0,
+  };
+}
+
+function missing(): never {
+  throw new TypeError("the saga's function has not been replayed up to this step");
+}

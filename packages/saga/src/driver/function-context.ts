@@ -1,0 +1,177 @@
+/** The `ctx` of a saga's function: validates each call, names it, and hands it to the replay. */
+import {
+  anyOf,
+  argument,
+  arrayOf,
+  callable,
+  checkOptions,
+  type Fields,
+  required,
+  syncFunction,
+  type Validator,
+  word,
+} from '@ds/internal';
+import { isChoreography } from '../choreography/choreography.ts';
+import type { Asked } from '../core/function-state.ts';
+import { type FunctionEnd, type Operation, recordable } from '../core/history.ts';
+import type { RunCore } from '../core/run-core.ts';
+import { signalName, signalOf } from '../core/signal-rules.ts';
+import {
+  type Calls,
+  callsOf,
+  duration,
+  type GivenStep,
+  retryKind,
+  sagaKind,
+  stepTimeout,
+  undo,
+} from '../definition/builder.ts';
+import type { SagaContext } from '../definition/function-saga.ts';
+import type { Definition } from '../definition/steps.ts';
+import { type ChildSagas, defaultChildId, idKind } from './children.ts';
+
+/** One call of the context. */
+export interface Request {
+  readonly operation: Operation;
+  /** For a sleep or a timeout. */
+  readonly durationMs?: number | undefined;
+  /** Whether a `receive` was given an array. */
+  readonly isSeveral?: boolean;
+  /** Gives the recorded operation its functions. */
+  bind?(asked: Asked): void;
+}
+
+/** What the context needs of the replay. */
+export interface Ask {
+  ask(request: Request): Promise<unknown>;
+  end(end: FunctionEnd): void;
+  /** Parks the saga. */
+  fail(reason: string): Promise<never>;
+  progress(value: unknown): void;
+  patched(name: string): boolean;
+}
+
+export interface ContextParts {
+  /** Undefined for a replay that calls no step. */
+  readonly children?: ChildSagas;
+  readonly hasTransactions: boolean;
+}
+
+type GivenChild = Pick<GivenStep, 'compensate'> & { readonly id?: string };
+
+const operationName: Validator<string> = word(128);
+const RUN = { run: required(callable) };
+const LIMITS = { retry: retryKind, timeoutMs: stepTimeout };
+const FIELDS = {
+  step: { ...RUN, ...LIMITS, compensate: undo, catch: syncFunction },
+  pivot: { ...RUN, ...LIMITS },
+  transaction: { ...RUN, compensate: undo },
+} as const;
+const CHILD = { id: idKind, compensate: undo } as Fields<GivenChild>;
+const RECEIVE = { timeoutMs: duration };
+const namesKind = anyOf(
+  'the name of a signal, or an array of names',
+  signalName,
+  arrayOf(signalName),
+);
+
+/** Its methods need no `this`, so that they can be destructured. */
+export function contextFor(core: RunCore, replay: Ask, parts: ContextParts): SagaContext<unknown> {
+  const counts = new Map<string, number>();
+  const nameFor = (given: string): string => {
+    const count = (counts.get(given) ?? 0) + 1;
+    counts.set(given, count);
+    return count === 1 ? given : `${given}#${count}`;
+  };
+
+  const effect = (kind: 'step' | 'pivot' | 'transaction', name: string, options: unknown) => {
+    const who = `${kind} '${argument(`ctx.${kind}: the name`, name, operationName)}'`;
+    const calls = callsOf(
+      who,
+      checkOptions(who, options as GivenStep, FIELDS[kind] as Fields<GivenStep>),
+    );
+    if (kind === 'transaction' && !parts.hasTransactions) {
+      return replay.fail(
+        `the journal of a cluster or another process has no transactions, but the function has the ${who}; make it an idempotent step`,
+      );
+    }
+    const step = nameFor(escaped(name));
+    const operation: Operation = calls.compensate ? { step, kind, hasUndo: true } : { step, kind };
+    return replay.ask({ operation, bind: (asked) => bind(asked, calls) });
+  };
+
+  const receive = (wanted: string | readonly string[], options?: object): Promise<unknown> => {
+    const names = [argument('ctx.receive: the name', wanted, namesKind)].flat() as string[];
+    const { timeoutMs } = checkOptions<{ timeoutMs?: number }>('ctx.receive', options, RECEIVE);
+    if (names.length === 0)
+      throw new TypeError('ctx.receive: the array of names must not be empty');
+    const unknown = names.find((name) => signalOf(core.definition, name) === undefined);
+    if (unknown !== undefined) {
+      return replay.fail(
+        `its function waits for the signal '${unknown}', which its option signals lacks`,
+      );
+    }
+    const step = nameFor(names.map(escaped).join('|'));
+    const isSeveral = typeof wanted !== 'string';
+    return replay.ask({
+      operation: { step, kind: 'receive', names },
+      durationMs: timeoutMs,
+      isSeveral,
+    });
+  };
+
+  const child = (name: string, saga: Definition, input: unknown, options?: object) => {
+    const who = `child '${argument('ctx.child: the name', name, operationName)}'`;
+    if (isChoreography(argument(`${who}: the saga`, saga, sagaKind))) {
+      throw new TypeError(`${who}: a choreography cannot be a child; start it in a step`);
+    }
+    const { id: ownId, compensate } = checkOptions(who, options as GivenChild, CHILD);
+    const copy = recordable(`${who}: the input`, input) ?? null;
+    const step = nameFor(escaped(name));
+    const id = ownId ?? defaultChildId(core.id, step);
+    const operation: Operation = { step, kind: 'child', id, ...(compensate && { hasUndo: true }) };
+    const bindChild = (asked: Asked): void => {
+      bind(asked, callsOf(who, { run: asked.node!.run, compensate } as GivenStep));
+      // The recorded id counts, because a child may be running under it.
+      const start = { step, id: asked.id!, saga, input: copy, reuseId: ownId === undefined };
+      Object.assign(asked.start!, parts.children?.callsFor(core, start));
+    };
+    return replay.ask({ operation, bind: bindChild });
+  };
+
+  return {
+    sagaId: core.id,
+    step: (name: string, options: unknown) => effect('step', name, options),
+    pivot: (name: string, options: unknown) => effect('pivot', name, options),
+    transaction: (name: string, options: unknown) => effect('transaction', name, options),
+    sleep(durationMs: number) {
+      // A deadline that has passed is an ordinary result of a subtraction.
+      const atLeastZero = typeof durationMs === 'number' ? Math.max(0, durationMs) : durationMs;
+      argument('ctx.sleep: durationMs', atLeastZero, duration);
+      return replay.ask({
+        operation: { step: nameFor('sleep'), kind: 'sleep' },
+        durationMs: atLeastZero,
+      });
+    },
+    receive,
+    child,
+    continueAsNew(input?: unknown) {
+      replay.end({ type: 'continued', input: recordable('ctx.continueAsNew: the input', input) });
+      return new Promise(() => {});
+    },
+    progress: (value: unknown) => replay.progress(value),
+    patched: (name: string) =>
+      replay.patched(argument('ctx.patched: the name', name, operationName)),
+  } as SagaContext<unknown>;
+}
+
+function bind({ node, hasUndo }: Asked, calls: Calls): void {
+  Object.assign(node!, calls, hasUndo ? undefined : { compensate: undefined });
+}
+
+/** Hides the characters that structure a step's name, and the names that every object has. */
+function escaped(name: string): string {
+  const encode = (each: string): string => `%${each.charCodeAt(0).toString(16)}`;
+  if (name in {} || name === 'continue as new') return name.replace(/^./, encode);
+  return name.replace(/[%#/|]/g, encode);
+}

@@ -1,0 +1,288 @@
+/**
+ * Runs a saga's function against its history. Only the owner does this.
+ *
+ * The function gets one outcome at a time, in the order of the history, and then runs until no
+ * microtask is left. It is then waiting for its context, so it can be dropped and run again later. A
+ * replay takes the same path as the first run, so `Promise.all` and `Promise.race` come out the same.
+ *
+ * There is no sandbox. Instead, each recorded turn says what the function asked for, and a replay that
+ * asks for something else parks the saga. So does a function that awaits a foreign promise.
+ *
+ * A promise cannot be cancelled, so a `receive` that has lost a race would take the next signal and
+ * drop it. No library can tell that from a `receive` in a parallel branch. So the function must begin
+ * no operation while an earlier `receive` is open, and parks if it does. If a failure made it go on, as
+ * when `Promise.all` rejects, the `receive` is withdrawn instead.
+ */
+import { recorded } from '../core/failure-policy.ts';
+import type { FunctionState, Outcome, Turn } from '../core/function-state.ts';
+import { type FunctionEnd, type Operation, recordable, type SagaEvent } from '../core/history.ts';
+import type { RunCore } from '../core/run-core.ts';
+import { SagaError, type SagaErrorCode } from '../errors.ts';
+import { NonRetryableError } from '../non-retryable-error.ts';
+import { microtasksDrained } from './async-context.ts';
+import { type Ask, type ContextParts, contextFor, type Request } from './function-context.ts';
+
+interface Pending {
+  readonly request: Request;
+  readonly resolve: (value: unknown) => void;
+  readonly reject: (error: unknown) => void;
+}
+
+const FOREIGN =
+  'its function has awaited something other than its context, or has called the context from a step; move that into the run of a step';
+const USE_RECEIVE =
+  'use ctx.receive(name, { timeoutMs }) for a timeout, ctx.receive([first, second]) for the first of several signals, and ctx.child for a branch that waits by itself';
+
+const replays = new WeakMap<FunctionState, FunctionReplay>();
+
+export class FunctionReplay implements Ask {
+  readonly #core: RunCore;
+  readonly #state: FunctionState;
+  readonly #parts: ContextParts;
+  /** The number of entries of the script that have been handled; -1 before the call. */
+  #position = -1;
+  #isInTurn = false;
+  /** The operations without an outcome. */
+  readonly #pending = new Map<string, Pending>();
+  /** Those of them that are waits for signals. */
+  readonly #receives = new Set<string>();
+  /** The rest is what the function has done since the last recorded turn. */
+  #asked: Request[] = [];
+  #withdrawn: string[] = [];
+  #newPatches: string[] = [];
+  #progress: unknown;
+  #end: FunctionEnd | undefined;
+  readonly #patches = new Map<string, boolean>();
+  /** Why the saga must be parked. */
+  #fault: string | undefined;
+
+  /** The replay that belongs to the current round of `core`, which must be a function's. */
+  static of(core: RunCore, parts: ContextParts): FunctionReplay {
+    const state = core.function!;
+    let replay = replays.get(state);
+    if (replay === undefined) replays.set(state, (replay = new FunctionReplay(core, parts)));
+    return replay;
+  }
+
+  private constructor(core: RunCore, parts: ContextParts) {
+    this.#core = core;
+    this.#state = core.function!;
+    this.#parts = parts;
+  }
+
+  /** Whether every recorded operation has its functions, and nothing is wrong. */
+  get isCurrent(): boolean {
+    return this.#position >= this.#state.answered && this.#fault === undefined;
+  }
+
+  get fault(): string | undefined {
+    return this.#fault;
+  }
+
+  /** Replays the recorded turns, which gives their steps the functions to call. */
+  async catchUp(): Promise<void> {
+    if (this.#state.answered > 0) await this.#playTo(this.#state.answered);
+  }
+
+  /** Takes the turn that is due, if there is one. Returns its event, or else one that parks the saga. */
+  async turn(nowMs: number, tooLarge?: Error): Promise<SagaEvent | undefined> {
+    const isDue = this.#state.isTurnDue && this.#core.direction === 'forward';
+    await (isDue ? this.#playTo(this.#state.script.length) : this.catchUp());
+    if (isDue && tooLarge)
+      this.#fault ??= `its function has returned too much: ${tooLarge.message}`;
+    if (isDue) this.#fault ??= this.#faultOfTurn();
+    if (this.#fault === undefined) return isDue ? this.#record(nowMs) : undefined;
+    // An operator's retry begins a new replay, perhaps of other code.
+    replays.delete(this.#state);
+    return { type: 'stranded', reason: this.#fault };
+  }
+
+  #faultOfTurn(): string | undefined {
+    const end = this.#end;
+    if (end === undefined) return this.#pending.size === 0 ? FOREIGN : undefined;
+    if (end.type !== 'threw' || !this.#core.isPastPivot) return undefined;
+    return `its function has thrown after the pivot: ${end.error.message}`;
+  }
+
+  #record(nowMs: number): Turn {
+    const end = this.#end;
+    const asked = (end?.type === 'threw' ? [] : this.#asked).map(
+      ({ operation, durationMs }): Operation =>
+        durationMs === undefined
+          ? operation
+          : { ...operation, untilMs: Math.ceil(nowMs + durationMs) },
+    );
+    return {
+      type: 'turn',
+      ...(asked.length > 0 && { asked }),
+      ...(this.#withdrawn.length > 0 && { withdrawn: this.#withdrawn }),
+      ...(this.#newPatches.length > 0 && { patches: this.#newPatches }),
+      ...(this.#progress !== undefined && { progress: this.#progress }),
+      ...(end && { end }),
+    };
+  }
+
+  async #playTo(length: number): Promise<void> {
+    while (this.#position < length && this.#fault === undefined) {
+      const entry = this.#state.script[this.#position];
+      this.#position += 1;
+      if (entry?.type === 'turn') this.#compare(entry);
+      else if (this.#end === undefined) await this.#give(entry);
+    }
+  }
+
+  /** Whether the function is now running for the first time, and not in a recorded turn. */
+  get #isLive(): boolean {
+    return this.#position > this.#state.answered || this.#state.answered === 0;
+  }
+
+  /** Calls the function, or settles one of its promises, and waits until it waits again. */
+  async #give(outcome: Outcome | undefined): Promise<void> {
+    const askedBefore = this.#asked.length;
+    if (outcome) this.#receives.delete(outcome.step);
+    const earlier = this.#receives.size === 0 ? undefined : [...this.#receives];
+    this.#isInTurn = true;
+    if (outcome) this.#settle(outcome);
+    else void this.#call();
+    await microtasksDrained();
+    this.#isInTurn = false;
+    if (!this.#isLive || this.#asked.length === askedBefore || this.#end) return;
+    const asked = this.#asked.slice(askedBefore).map(({ operation }) => operation);
+    const [first] = asked;
+    const receive = asked.find(({ kind }) => kind === 'receive');
+    if (earlier && outcome?.error) this.#withdraw(earlier);
+    else if (earlier) {
+      this.#fault ??= `its function has gone on to '${first!.step}' while it still waits for the signal '${earlier[0]}', which could be lost; ${USE_RECEIVE}`;
+    }
+    // This race is the most common one. It would otherwise fail only on the day that the timer wins.
+    if (receive && asked.some(({ kind }) => kind === 'sleep')) {
+      this.#fault ??= `its function waits for the signal '${receive.step}' and a sleep at the same time; ${USE_RECEIVE}`;
+    }
+  }
+
+  #withdraw(steps: readonly string[]): void {
+    for (const step of steps) {
+      this.#receives.delete(step);
+      if (this.#pending.delete(step)) this.#withdrawn.push(step);
+    }
+  }
+
+  async #call(): Promise<void> {
+    const { definition, input } = this.#core;
+    const context = contextFor(this.#core, this, this.#parts);
+    let value: unknown;
+    try {
+      // A start without an input stores null, which a default parameter would not replace.
+      value = await definition.body!.run(context as never, thawed(input ?? undefined) as never);
+    } catch (error) {
+      return this.end({ type: 'threw', error: recorded(error) });
+    }
+    try {
+      this.end({ type: 'returned', value: recordable('what its function returned', value) });
+    } catch (error) {
+      this.fail(recorded(error).message);
+    }
+  }
+
+  #settle({ step, value, name, error, isRefused }: Outcome): void {
+    const { request, resolve, reject } = this.#pending.get(step)!;
+    this.#pending.delete(step);
+    if (error) reject(revived(error.name, error.message, isRefused, request.operation));
+    else if (name === undefined) resolve(thawed(value));
+    else if (request.isSeveral) resolve({ name, payload: thawed(value) ?? null });
+    else resolve(thawed(value) ?? null);
+  }
+
+  /** Checks what the function has asked for against a recorded turn, and binds its steps. */
+  #compare({ asked: stored = [], withdrawn = [], end }: Turn): void {
+    const asked = new Map(this.#asked.map((request) => [request.operation.step, request]));
+    this.#withdraw(withdrawn);
+    [this.#asked, this.#withdrawn, this.#newPatches, this.#progress] = [[], [], [], undefined];
+    // Compensation needs nothing of the turn that began it.
+    if (end?.type === 'threw') return;
+    const lacking = stored.find((each) => !isSame(each, asked.get(each.step)?.operation));
+    for (const { step } of stored) if (step !== lacking?.step) this.#bind(asked, step);
+    const extra = (lacking && asked.get(lacking.step)) ?? asked.values().next().value;
+    if (!lacking && !extra && (end || !this.#end)) return;
+    const ending = this.#end?.type === 'threw' ? `throws '${this.#end.error.message}'` : 'ends';
+    const code = extra ? `asks for ${titleOf(extra.operation)}` : this.#end ? ending : 'waits';
+    const history = lacking ? titleOf(lacking) : 'no such thing';
+    this.#fault ??= `its code no longer matches its history: the function ${code} where the history has ${history}; restore the code or guard the change with ctx.patched, and retry`;
+  }
+
+  #bind(asked: Map<string, Request>, step: string): void {
+    const effect = this.#state.effects.get(step);
+    if (effect) asked.get(step)?.bind?.(effect);
+    asked.delete(step);
+  }
+
+  ask(request: Request): Promise<unknown> {
+    if (!this.#isInTurn) return this.fail(FOREIGN);
+    const { step, kind } = request.operation;
+    this.#asked.push(request);
+    if (kind === 'receive') this.#receives.add(step);
+    const promise = new Promise((resolve, reject) => {
+      this.#pending.set(step, { request, resolve, reject });
+    });
+    // The function may await it later, or never. Its failure is in the history either way.
+    promise.catch(ignore);
+    return promise;
+  }
+
+  end(end: FunctionEnd): void {
+    if (this.#isInTurn) this.#end ??= end;
+    else this.fail(FOREIGN);
+  }
+
+  fail(reason: string): Promise<never> {
+    this.#fault ??= reason;
+    return new Promise(ignore);
+  }
+
+  progress(value: unknown): void {
+    if (!this.#isInTurn) this.fail(FOREIGN);
+    else if (this.#isLive) this.#progress = recordable('ctx.progress: the value', value) ?? null;
+  }
+
+  patched(name: string): boolean {
+    let isOn = this.#patches.get(name);
+    if (isOn !== undefined) return isOn;
+    if (!this.#isInTurn) this.fail(FOREIGN);
+    const { script } = this.#state;
+    isOn =
+      this.#isLive || script.some((each) => each.type === 'turn' && each.patches?.includes(name));
+    if (isOn) this.#newPatches.push(name);
+    this.#patches.set(name, isOn);
+    return isOn;
+  }
+}
+
+function ignore(): void {}
+
+/** A compensation may be added, but then applies only to later runs of the step. */
+function isSame(stored: Operation, asked: Operation | undefined): boolean {
+  return asked?.kind === stored.kind && (asked.hasUndo || !stored.hasUndo) === true;
+}
+
+function titleOf({ kind, step, hasUndo }: Operation): string {
+  return `the ${kind} '${step}'${hasUndo ? ' with a compensation' : ''}`;
+}
+
+/** The function owns what it is given, like any other async function. */
+function thawed(value: unknown): unknown {
+  return typeof value === 'object' && value !== null ? JSON.parse(JSON.stringify(value)) : value;
+}
+
+/** Builds the error from its record, so that the function sees the same one after a restart. */
+function revived(
+  name: string,
+  message: string,
+  isRefused: boolean | undefined,
+  { kind, step, id }: Operation,
+): Error {
+  if (kind === 'child' && name.startsWith('SAGA_')) {
+    return new SagaError(name as SagaErrorCode, message, { id, step });
+  }
+  if (isRefused && name === 'Refusal') return new NonRetryableError(message);
+  return Object.assign(new Error(message), { name });
+}

@@ -1,0 +1,31 @@
+import { simulation } from '@ds/sim/vitest';
+import { expect, it } from 'vitest';
+import { type FunctionsRun, runFunctions } from './functions.ts';
+
+simulation(
+  'random functions keep their promises under crashes, changed code and concurrent senders',
+  { seeds: 300, minSeeds: 40, evidence },
+  (seed) => runFunctions(seed),
+);
+
+it('they keep them after a crash at each write and effect of one run', async () => {
+  const { moments } = await runFunctions(3, 0);
+  expect(moments).toBeGreaterThan(40);
+  for (let crashAt = 1; crashAt <= moments; crashAt += 1) {
+    expect((await runFunctions(3, crashAt)).crashes).toBe(1);
+  }
+}, 300_000);
+
+function evidence(runs: readonly FunctionsRun[]): void {
+  const fields = [
+    'crashes',
+    'completed',
+    'compensated',
+    'children',
+    'consumed',
+    'refused',
+  ] as const;
+  const sum = (field: keyof FunctionsRun) => runs.reduce((total, run) => total + run[field], 0);
+  for (const field of fields) expect(sum(field), field).toBeGreaterThan(runs.length / 4);
+  expect(sum('mismatches')).toBeGreaterThan(0);
+}
