@@ -77,7 +77,10 @@ export class Schedule {
     // A clock that was ahead has started a time in the future. The times before it are still due,
     // and the schedule's memory keeps any of them from starting twice.
     if (this.#afterMs > clock.now() + MAX_ADJUSTMENT_MS) this.#afterMs = Math.floor(clock.now());
-    this.#afterMs = Math.max(this.#afterMs, this.#sinceMs());
+    // A schedule that such a clock created does not wait for that date either.
+    const sinceMs = this.#sinceMs();
+    if (sinceMs <= clock.now() + MAX_ADJUSTMENT_MS)
+      this.#afterMs = Math.max(this.#afterMs, sinceMs);
     const { missedMs, nextMs } = around(next, this.#afterMs, clock.now());
     if (missedMs !== undefined) void this.#start(missedMs);
     else if (nextMs !== undefined) this.#wait(nextMs - clock.now());

@@ -42,6 +42,20 @@ it('a schedule that is created after the clock is corrected starts its sagas', a
   expect((await place.until(sagas.describe(firstId))).results).toEqual({ ship: 'shipped' });
 });
 
+it('a schedule that was created while the clock was ahead goes on after the correction', async () => {
+  const place = new Fixture({ sagas: [order] });
+  const { clock } = place;
+  const sagas = await place.open();
+  const eachMinute = (ms: number): number => (Math.floor(ms / MINUTE_MS) + 1) * MINUTE_MS;
+  clock.setWall(clock.now() + YEAR_MS);
+  await place.until(sagas.schedule(order, 'report', eachMinute));
+  await clock.run(2 * MINUTE_MS);
+  clock.setWall(clock.now() - YEAR_MS);
+  const id = `report/${new Date(eachMinute(clock.now() + MINUTE_MS)).toISOString()}`;
+  await clock.run(3 * MINUTE_MS);
+  expect((await place.until(sagas.describe(id))).results).toEqual({ ship: 'shipped' });
+});
+
 it('a worker that is ahead of a shared journal removes no saga early', async () => {
   const place = new Fixture({ sagas: [order], retentionMs: 10 * MINUTE_MS });
   const journal = await openJournal({ store: place.store, clock: place.clock });
