@@ -27,6 +27,8 @@ export {
 } from './replicated/commands.ts';
 export type { JournalMachine } from './replicated/machine-reads.ts';
 /** @private */
+export { journalTimeOf } from './replicated/machine-reads.ts';
+/** @private */
 export { decodeQuery as decodeJournalQuery, withoutContents } from './replicated/read-messages.ts';
 export {
   type ConnectReplicatedJournalOptions,

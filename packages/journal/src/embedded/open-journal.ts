@@ -26,6 +26,7 @@ import type {
   Retention,
   StreamWrite,
 } from '../journal.ts';
+import { MisdatedRecords } from '../misdated-records.ts';
 import {
   checkAppendOptions,
   checkCheckpointUpdate,
@@ -121,6 +122,7 @@ function isReadOnly(error: unknown): boolean {
 export class EmbeddedJournal implements Journal {
   readonly store: KeyValueStore;
   readonly #clock: Clock;
+  readonly #misdated: MisdatedRecords;
   readonly #notifier = new AppendNotifier();
   readonly #writer: GroupCommit;
   readonly #source: Source;
@@ -143,6 +145,7 @@ export class EmbeddedJournal implements Journal {
     }
     this.store = store;
     this.#clock = clock;
+    this.#misdated = new MisdatedRecords(this, clock);
     const announce = (changed: Changed): void => {
       for (const { stream, position } of changed.deletions) this.#deleted.set(stream, position);
       this.#notifier.announce(changed);
@@ -267,8 +270,9 @@ export class EmbeddedJournal implements Journal {
 
   async retain(stream: string, retention: Retention): Promise<number> {
     argument('retain: the stream', stream, streamName);
-    const limits = checkRetention(retention);
+    const given = checkRetention(retention);
     this.#checkOpen();
+    const limits = given.maxAgeMs ? await this.#misdated.limit(stream, given) : given;
     const step = (): Promise<number> =>
       this.#writer.commit(({ appender, operations }) => {
         const removal = removeOldest(this.store, stream, limits, this.#clock.now());

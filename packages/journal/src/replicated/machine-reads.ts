@@ -36,6 +36,11 @@ export interface MachineReadsOptions {
  */
 const MAX_ANNOUNCED = 1_000;
 
+/** The date of the journal's newest record, or 0. */
+export function journalTimeOf(machine: Reader): number {
+  return readEnd(machine).recordedAt;
+}
+
 export class MachineReads {
   readonly #machine: JournalMachine;
   readonly #yielder: Yielder;

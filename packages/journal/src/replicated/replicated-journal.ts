@@ -31,6 +31,7 @@ import type {
   Retention,
   StreamWrite,
 } from '../journal.ts';
+import { MisdatedRecords } from '../misdated-records.ts';
 import { type Page, Pages } from '../pages.ts';
 import {
   checkCheckpointUpdate,
@@ -146,6 +147,7 @@ class ClusterJournal implements ReplicatedJournal {
   readonly #reads: Reads;
   readonly #fields: Fields<AppendOptions<never>>;
   readonly #clock: Clock;
+  readonly #misdated: MisdatedRecords;
   readonly #yielder: Yielder;
   readonly #readers = new Set<Pages>();
   readonly #inFlight = new Set<Promise<unknown>>();
@@ -160,6 +162,7 @@ class ClusterJournal implements ReplicatedJournal {
     const further = (options.conditions ?? []).map((name) => [name, anything]);
     this.#fields = { with: callable, signal, ...Object.fromEntries(further) };
     this.#clock = clock;
+    this.#misdated = new MisdatedRecords(this, clock);
     // With a manual clock, a deletion that yields to a timer would never resume.
     this.#yielder = new Yielder(hostClock === systemClock ? hostClock : undefined);
   }
@@ -203,7 +206,8 @@ class ClusterJournal implements ReplicatedJournal {
 
   async retain(stream: string, retention: Retention): Promise<number> {
     argument('retain: the stream', stream, streamName);
-    const limits = checkRetention(retention);
+    const given = checkRetention(retention);
+    const limits = given.maxAgeMs ? await this.#misdated.limit(stream, given) : given;
     let removed = 0;
     for (let count = 1; count > 0 && !this.#closed; removed += count) {
       [count = 0] = await this.#operate(['retain', stream, limits]);

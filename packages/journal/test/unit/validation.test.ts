@@ -80,6 +80,7 @@ sweepValidation(machine, {
   decodeJournalCommand: 'the decoder of applyJournal, which its own tests cover',
   decodeJournalQuery: 'the decoder of serveReplicatedJournal, which its own tests cover',
   withoutContents: 'called only with a response of serveReplicatedJournal',
+  journalTimeOf: 'called only by a member, with its own state machine',
   notLaterThan: 'called only with a command that has been decoded',
   isMaintenanceCommand: 'called only by the state machine, with commands from its log',
   applyJournal: 'called only by the state machine, with commands from the journal',

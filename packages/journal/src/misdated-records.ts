@@ -1,0 +1,73 @@
+/**
+ * Keeps `maxAgeMs` working after a clock was ahead.
+ *
+ * A journal's time never goes back. So once a record is dated in the future, all later ones get that
+ * date too, and none would look old before it has passed. The monotonic clock then tells their age:
+ * whatever a stream held `maxAgeMs` ago is old enough. That becomes a `fromVersion`, which the
+ * replicas of every release apply alike.
+ *
+ * Invariant: no record is removed early. The observations end with the process, so the next one
+ * waits for `maxAgeMs` again.
+ * Cost: one read per call with `maxAgeMs`, and a few numbers for each stream that is misdated.
+ */
+import type { Clock } from '@ds/clock';
+import type { Journal, JournalRecord, Retention } from './journal.ts';
+
+/** The newest record of a stream, and when it was seen. */
+interface Observation {
+  readonly version: number;
+  readonly position: number;
+  readonly seenMs: number;
+}
+
+/** Records that are ahead by less than this only stay that much longer. */
+const MAX_SKEW_MS = 60_000;
+/** One observation is kept for each such part of `maxAgeMs`, by which a record may stay longer. */
+const OBSERVATIONS_PER_AGE = 16;
+const MAX_STREAMS = 10_000;
+
+export class MisdatedRecords {
+  readonly #journal: Pick<Journal, 'read'>;
+  readonly #clock: Clock;
+  /** By stream, oldest first. */
+  readonly #observations = new Map<string, readonly Observation[]>();
+
+  constructor(journal: Pick<Journal, 'read'>, clock: Clock) {
+    this.#journal = journal;
+    this.#clock = clock;
+  }
+
+  /** Returns `retention` with a `fromVersion` that also removes the misdated records that are too old. */
+  async limit(stream: string, retention: Retention): Promise<Retention> {
+    const { maxAgeMs = Number.POSITIVE_INFINITY, fromVersion = 1 } = retention;
+    const newest = await this.#lastBefore(stream, undefined);
+    const known = this.#observations.get(stream) ?? [];
+    this.#observations.delete(stream);
+    if (newest === undefined || newest.recordedAt <= this.#clock.now() + MAX_SKEW_MS) {
+      return retention;
+    }
+    const nowMs = this.#clock.monotonic();
+    const old = known.findLast(({ seenMs }) => nowMs - seenMs >= maxAgeMs);
+    const kept = known.filter((each) => each === old || nowMs - each.seenMs < maxAgeMs);
+    if (nowMs - (kept.at(-1)?.seenMs ?? -Infinity) >= maxAgeMs / OBSERVATIONS_PER_AGE) {
+      kept.push({ version: newest.version, position: newest.position, seenMs: nowMs });
+    }
+    if (this.#observations.size < MAX_STREAMS) this.#observations.set(stream, kept);
+    if (old === undefined) return retention;
+    // The stream may have been deleted since, and its versions used again.
+    const same = await this.#lastBefore(stream, old.version + 1);
+    if (same?.position !== old.position) return retention;
+    return { ...retention, fromVersion: Math.max(fromVersion, old.version + 1) };
+  }
+
+  async #lastBefore(
+    stream: string,
+    before: number | undefined,
+  ): Promise<JournalRecord | undefined> {
+    const bound = before === undefined ? {} : { before };
+    for await (const page of this.#journal.read({ stream, reverse: true, limit: 1, ...bound })) {
+      return page[0];
+    }
+    return undefined;
+  }
+}
