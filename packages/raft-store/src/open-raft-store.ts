@@ -139,7 +139,8 @@ export async function openRaftStore<E extends Encoding = 'bytes'>(
     const { maxMessageBytes } = transport;
     for (let shard = 0; shard < shards; shard += 1) {
       const group = `${name}-${shard}`;
-      replicas.push(await openShard({ groups, group, shard, members, clock, maxMessageBytes }));
+      const parts = { groups, group, shard, members, clock, maxMessageBytes };
+      replicas.push(await openShard({ ...parts, rewordProblem: withFixedMembers }));
       // Before a further shard is created, which a mistaken `shards` would otherwise leave behind.
       checkSame(name, replicas[shard]!.server.machine.state.config, config);
     }
@@ -176,6 +177,14 @@ export async function openRaftStore<E extends Encoding = 'bytes'>(
   }
   const handle = openHandle(hosted.store, { name, encoding, clock });
   return { ...handle, close, [Symbol.asyncDispose]: close } as never;
+}
+
+/** Raft advises to remove and add a member that has lost its disk, which this store cannot do. */
+function withFixedMembers(problem: string): string {
+  return problem.replace(
+    /[;.:] (?:remove|set the data directory aside)\b.*$/is,
+    ". The store's members are fixed, so reattach that member's latest disk. If it is lost, copy the data to a new store while a majority still serves",
+  );
 }
 
 function definitionOf({

@@ -5,7 +5,7 @@ import type { RaftNode } from '@ds/raft';
 import { type RaftGroups, raftKvGuarantees } from '@ds/raft/kv';
 import { backupPageOf, openLocalKv } from './replica/local-kv.ts';
 import { ShardMachine } from './replica/machine.ts';
-import { ShardServer } from './replica/server.ts';
+import { type ClockLag, ShardServer } from './replica/server.ts';
 
 export interface ShardParts {
   readonly groups: RaftGroups;
@@ -19,6 +19,9 @@ export interface ShardParts {
   readonly clock: Clock;
   /** How far `clock` may be ahead. Nothing is deleted for its age until that much later. @default 0 */
   readonly unconfirmedMs?: (() => number) | undefined;
+  /** @default `clock` is never behind */
+  readonly lag?: ClockLag | undefined;
+  readonly rewordProblem?: ((problem: string) => string) | undefined;
   readonly maxMessageBytes: number;
 }
 
@@ -37,6 +40,7 @@ export async function openShard(parts: ShardParts): Promise<ShardReplica> {
   const group = await groups.openMachine(parts.group, {
     members,
     incarnation,
+    rewordProblem: parts.rewordProblem,
     openMachine: (store) => ShardMachine.open(store, shard, clock),
   });
   const { node, machine } = group;
@@ -46,6 +50,7 @@ export async function openShard(parts: ShardParts): Promise<ShardReplica> {
     machine,
     clock,
     unconfirmedMs,
+    lag: parts.lag,
     maxBytes: messageBytes - 320,
   });
   const kv = openLocalKv(server, raftKvGuarantees(messageBytes));

@@ -54,7 +54,7 @@ const STATUSES = [
   /** The session has expired, so an earlier attempt of the request may have been applied. */
   'session-expired',
   'uncertain',
-  /** No effect. Only a client with a named token gets it; see `readDenial`. */
+  /** No effect. It concerns a named token, or a TTL that the leader cannot date; see `readDenial`. */
   'denied',
 ] as const;
 

@@ -3,8 +3,8 @@
  *
  * The leader proposes a batch of operations to Raft without decoding it, under the coordinator's
  * session. It decodes the batch only if it may have to refuse operations: those that would overtake
- * a claim (claims.ts), new prepares while a change of the configuration is waiting, and expiries by a
- * time that is not confirmed.
+ * a claim (claims.ts), new prepares while a change of the configuration is waiting, expiries by a
+ * time that is not confirmed, and TTLs that would count from a time that may be behind.
  *
  * A read waits for the parts that were prepared on its keys when it arrived: their transaction may
  * have been acknowledged already. It need not wait for later ones, so it cannot starve.
@@ -18,6 +18,7 @@ import { RaftError, type RaftNode } from '@ds/raft';
 import { isFirstBarrier, leaseOf } from '../coordinator/barriers.ts';
 import { Decoder, decode, encode, NOTHING, scratch, textOf, utf8 } from '../format/codec.ts';
 import {
+  type Denial,
   type Description,
   FRESHNESS,
   type Freshness,
@@ -33,6 +34,7 @@ import {
 import {
   BYPASS_CLAIMS,
   type Commit,
+  type Mutation,
   type Operation,
   readCommit,
   readOperation,
@@ -48,12 +50,21 @@ import { Pins } from './pins.ts';
 import { isAnyPrepared, writeChangePage, writeFindings } from './reads.ts';
 import { failedRead, isRoutedHere } from './validation.ts';
 
+/** What the host knows about a clock that may be behind. */
+export interface ClockLag {
+  /** How far it is behind another member's clock, while no majority tells which is right. */
+  behindMs(): number;
+  /** Whether it may be behind by any amount, which will be known in a moment. */
+  isInDoubt(): boolean;
+}
+
 export interface ShardServerParts {
   readonly node: RaftNode;
   readonly machine: ShardMachine;
   readonly clock: Clock;
   /** How far `clock` may be ahead. */
   readonly unconfirmedMs?: (() => number) | undefined;
+  readonly lag?: ClockLag | undefined;
   /** The largest reply. */
   readonly maxBytes: number;
 }
@@ -97,6 +108,7 @@ export class ShardServer {
   #relayProgress: { readonly end: number; readonly atMs: number };
   readonly #clock: Clock;
   readonly #unconfirmedMs: () => number;
+  readonly #lag: ClockLag | undefined;
   readonly #maxBytes: number;
   readonly #claims = new Claims();
   /**
@@ -108,7 +120,8 @@ export class ShardServer {
   #lastProposal: Promise<unknown> = Promise.resolve();
   #draining = 0;
 
-  constructor({ node, machine, clock, unconfirmedMs = () => 0, maxBytes }: ShardServerParts) {
+  constructor({ node, machine, clock, unconfirmedMs = () => 0, lag, maxBytes }: ShardServerParts) {
+    this.#lag = lag;
     this.node = node;
     this.machine = machine;
     this.waiters = new Waiters(clock);
@@ -253,6 +266,7 @@ export class ShardServer {
     const changesConfig = input.byte() === 1 && mayAdminister;
     const batch = input.bytes(input.remaining);
     if (changesConfig) await this.#drain();
+    this.#checkTtls(batch, mayAdminister);
     const isScheduled = !this.#claims.isEmpty || this.#draining > 0 || this.#unconfirmedMs() > 0;
     const operations = isScheduled ? readBatch(batch, mayAdminister) : undefined;
     const refused = operations ? this.#overtaking(operations) : NO_POSITIONS;
@@ -273,6 +287,24 @@ export class ShardServer {
       writeProgress(out, this.#progress());
       out.bytes(outcomes);
     }, undefined);
+  }
+
+  /** A TTL that counts from a clock that is behind ends early, once that clock is corrected. */
+  #checkTtls(batch: Uint8Array, mayAdminister: boolean): void {
+    const isInDoubt = this.#lag?.isInDoubt() === true;
+    const behindMs = isInDoubt ? Number.POSITIVE_INFINITY : (this.#lag?.behindMs() ?? 0);
+    if (behindMs === 0) return;
+    // A key that would keep most of its TTL is worth more than a refusal.
+    const isAtRisk = ({ ttlMs }: Mutation): boolean => ttlMs > 0 && ttlMs <= 2 * behindMs;
+    const position = readBatch(batch, mayAdminister).findIndex(
+      (operation) => operation.type === 'commit' && operation.writes.some(isAtRisk),
+    );
+    if (position < 0) return;
+    const whose = `the clock of '${this.node.self}'`;
+    if (isInDoubt) throw new Refusal('redirect', `${whose} has jumped, and is being confirmed`);
+    // Only this operation fails, because the clocks may disagree for long.
+    const message = `a write with a TTL had no effect, because ${whose} is ${Math.round(behindMs / 1_000)} s behind another member's, and no majority tells which is right; synchronize the clocks, or start more members`;
+    throw new Refusal('denied', JSON.stringify({ message, position } satisfies Denial));
   }
 
   async #drain(): Promise<void> {

@@ -7,7 +7,7 @@ import { type OpenRaftStoreOptions, openRaftStore } from '../../src/index.ts';
 const members = ['a', 'b', 'c'];
 const indexes = { byEmail: { fields: 'email', unique: true } };
 
-function opener(changed: Partial<OpenRaftStoreOptions<'json'>> = {}) {
+function opener(changed: Partial<OpenRaftStoreOptions<'json'>> = {}, alerts: string[] = []) {
   return async ({ transport, fileSystem, clock, random }: NodeEnvironment) => {
     const groups = createRaftGroups({
       clusterId: 'test',
@@ -17,7 +17,7 @@ function opener(changed: Partial<OpenRaftStoreOptions<'json'>> = {}) {
       random,
       directory: 'data',
       segmentBytes: 16_384,
-      onProblem: () => {},
+      onProblem: (problem) => alerts.push(problem),
       openStore: (location) => openLsmStore({ ...location, logPreallocateBytes: 4_096 }),
     });
     const options = { name: 's', members, transport, groups, clock, random, shards: 2, indexes };
@@ -73,4 +73,16 @@ it('a store without a cluster survives the loss of each member, and refuses anot
   expect((await opened('a')).error).toMatchObject({ code: 'RAFT_STORE_CONFLICT' });
   for (const id of members) world.crash(id);
   await world.close();
+});
+
+it('no alert advises to remove a member that has lost its disk, because the members are fixed', async () => {
+  const world = new World({ seed: 1 });
+  const alerts: string[] = [];
+  for (const id of members) world.addNode(id, opener({}, alerts));
+  await world.runFor(10_000);
+  world.crash('c', { disk: 'lost' });
+  world.restart('c');
+  await world.runFor(10_000);
+  expect(alerts).toContainEqual(expect.stringContaining('members are fixed'));
+  expect(alerts.join('\n')).not.toMatch(/remove|forceNewCluster/i);
 });

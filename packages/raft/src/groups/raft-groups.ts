@@ -106,6 +106,8 @@ export interface MachineGroupOptions<Machine extends StateMachine> extends RaftG
    * on all members. Its channel is `<group>.<incarnation>/raft`, which their messages do not reach.
    */
   readonly incarnation?: number | undefined;
+  /** Rewords the group's alerts, if their usual remedies do not apply to it. @default unchanged */
+  readonly rewordProblem?: ((problem: string) => string) | undefined;
 }
 
 /** This node's member of a group that runs the caller's state machine. */
@@ -162,6 +164,7 @@ const MACHINE_FIELDS: Fields<MachineGroupOptions<StateMachine>> = {
   ...GROUP_FIELDS,
   openMachine: required(callable),
   incarnation: integer(0),
+  rewordProblem: callable,
 };
 /** A timer that is set on one tick for this share of the interval fires on the next tick. */
 const UNTIL_NEXT_TICK = 0.9;
@@ -247,7 +250,7 @@ export function createGroupsWith(
 
   async function openMachineGroup<Machine extends StateMachine>(
     group: string,
-    { members, openMachine }: MachineGroupOptions<Machine>,
+    { members, openMachine, rewordProblem }: MachineGroupOptions<Machine>,
     transport: Transport,
   ): Promise<MachineGroup<Machine>> {
     const initialMembers = [...members];
@@ -278,7 +281,7 @@ export function createGroupsWith(
         idleHeartbeatIntervalMs,
         followerApplyIntervalMs: heartbeatIntervalMs * UNTIL_NEXT_TICK,
         deferredAppendIntervalMs: heartbeatIntervalMs * UNTIL_NEXT_TICK,
-        onProblem: (problem) => onProblem(problem, group),
+        onProblem: (problem) => onProblem(rewordProblem?.(problem) ?? problem, group),
       },
     };
     const opening = openReplicaWith(replica, (each) => openWithRules(each, raftRules, host));
