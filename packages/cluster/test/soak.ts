@@ -5,6 +5,8 @@
 
 import { type SoakOptions, type SoakResult, soak } from '@ds/sim';
 import { runAvailability } from './networks/scenario.ts';
+import { runOneMemberAvailability } from './one-member/availability-scenario.ts';
+import { runOneMemberGrants } from './one-member/grants-scenario.ts';
 import { runGrants } from './operations/grants-scenario.ts';
 import { runOperations } from './operations/scenario.ts';
 import { runConversion } from './raft-store/conversion-scenario.ts';
@@ -20,6 +22,8 @@ import { runWork } from './work/scenario.ts';
 /** By name: a scenario of stores, and one of how many seeds runs it. */
 const COSTLY: Readonly<Record<string, [run: (seed: number) => Promise<object>, every: number]>> = {
   availability: [runAvailability, 10],
+  'availability-one-member': [runOneMemberAvailability, 50],
+  'grants-one-member': [runOneMemberGrants, 50],
   operations: [(seed) => runOperations(seed), 20],
   grants: [(seed) => runGrants(seed), 20],
   'raft-store': [runBankOnCluster, 50],

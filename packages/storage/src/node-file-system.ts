@@ -103,6 +103,15 @@ export function hostAccessOf(fileSystem: BasicFileSystem): HostAccess | undefine
   return accessByOpen().get(fileSystem.open);
 }
 
+/**
+ * Lets other threads use the files of `base` directly, for a wrapper that leaves their bytes as they are.
+ * @private
+ */
+export function inheritHostAccess(wrapper: BasicFileSystem, base: BasicFileSystem): void {
+  const access = hostAccessOf(base);
+  if (access) accessByOpen().set(wrapper.open, access);
+}
+
 /** @param permissions of new directories, and without the execute bits of new files */
 function hostFileSystem(permissions: number): FileSystem {
   // Absent before Node 20.15 and 22.2.

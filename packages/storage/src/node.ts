@@ -2,6 +2,7 @@
 export {
   type HostAccess,
   hostAccessOf,
+  inheritHostAccess,
   nodeFileSystem,
   privateFileSystem,
   spareAddressBytes,

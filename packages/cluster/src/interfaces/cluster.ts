@@ -215,8 +215,8 @@ export interface ClusterStatus {
   /** This member's name. */
   readonly self: string;
   /**
-   * Whether this member is running and knows a leader. It lags a failure by an election timeout; to
-   * prove a quorum, call `get` with a `signal`.
+   * Whether this member is running, knows a leader and applies the cluster's log. It lags a failure
+   * by a few seconds; to prove a quorum, call `get` with a `signal`.
    */
   readonly isHealthy: boolean;
   /** This member's Raft role. */
@@ -235,7 +235,7 @@ export interface ClusterStatus {
   /** Why this member stopped, or else its latest open operator alert. */
   readonly problem: string | undefined;
   /**
-   * What is wrong with the links, clocks and event loops of the members that this one hears from.
+   * What is wrong with the disks, links, clocks and event loops of the members that this one hears from.
    * A member always sets it; it is optional so that existing test doubles compile.
    */
   readonly problems?: readonly ClusterProblem[];
@@ -248,12 +248,24 @@ export interface ClusterProblem {
   /**
    * The category, for alerting:
    * - `'broken-link'`: two members reach each other only through others.
-   * - `'clock-skew'`: a member's wall clock is more than 2 seconds from the others.
+   * - `'clock-skew'`: a member's wall clock is more than 2 seconds from the others, or behind the
+   *   journal's time, or no other member confirms it.
    * - `'stalling'`: a member's event loop keeps being blocked.
    * - `'mixed-settings'`: members differ in the settings on which lease reads rely.
    * - `'cut-off'`: this member has watches of keys, and has had no leader for 10 seconds.
+   * - `'disk-full'`: a member has no space for more data.
+   * - `'behind'`: a member has stopped applying the cluster's log.
+   * - `'alert'`: any other alert of a member, such as a disk that does not respond.
    */
-  readonly kind: 'broken-link' | 'clock-skew' | 'stalling' | 'mixed-settings' | 'cut-off';
+  readonly kind:
+    | 'broken-link'
+    | 'clock-skew'
+    | 'stalling'
+    | 'mixed-settings'
+    | 'cut-off'
+    | 'disk-full'
+    | 'behind'
+    | 'alert';
   /** The member that has the problem. The message of a broken link names both ends. */
   readonly node?: string | undefined;
   /** The cause, with the values involved. */

@@ -25,6 +25,7 @@
  *            backup envelopes                  cannot read them
  *     0.7.0  `hasSlowDisk` in a report         omits it
  *            the request `relayed`             refuses it
+ *     0.8.0  the channel `cluster-health`      ignores it, and is taken to have space
  */
 
 /** Releases are numbered by their minor version, so 8 is 0.8.0. */

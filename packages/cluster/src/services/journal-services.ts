@@ -16,6 +16,7 @@ import { argument, isPlainObject, sharedByCopies, validator } from '@ds/internal
 import type { Sagas, SagasOptions } from '@ds/saga';
 import { MemoryStore } from '@ds/storage/memory';
 import type { ClusterClient } from '../interfaces/cluster.ts';
+import { awaitingTime } from './delayed-adds.ts';
 import { replacingWorkers } from './module-reloads.ts';
 import { adopt, contextOf } from './open-service.ts';
 import { openOrShareSagas } from './reloaded-sagas.ts';
@@ -65,7 +66,11 @@ export async function openQueue<Data = unknown>(
   options?: QueueOptions,
 ): Promise<Queue<Data>> {
   const broker = await brokerOf('openQueue', cluster);
-  return replacingWorkers(cluster, await broker.queue<Data>(name, options));
+  const queue = awaitingTime(
+    contextOf('openQueue', cluster),
+    await broker.queue<Data>(name, options),
+  );
+  return replacingWorkers(cluster, queue);
 }
 
 /** Opens or creates a topic of `@ds/broker` that all members and clients share. */

@@ -4,7 +4,8 @@ import { orAborted, sharedByCopies } from '@ds/internal';
 import type { LeaderCaller } from './leader-calls.ts';
 
 export interface ServiceContext {
-  readonly clock: Clock;
+  /** On a member, the agreed clock. */
+  readonly clock: Clock & { readonly isInDoubt?: () => boolean };
   readonly random: () => number;
   readonly onProblem: (problem: string) => void;
   /** Aborts once the services have had their time to close. */

@@ -16,6 +16,8 @@ import { ClusterError } from '../errors.ts';
 import type { Cluster } from '../interfaces/cluster.ts';
 import type { MergeFunction, Stores, StoresHandle } from '../interfaces/store.ts';
 import type { AccessControl } from '../member/access/access-control.ts';
+import type { MemberHealth } from '../member/health/member-health.ts';
+import type { AgreedClock } from '../member/network/agreed-clock.ts';
 import type { Fitness } from '../member/network/leader-ranking.ts';
 import type { StoreHost } from './host/host.ts';
 import { CLIENT_CHANNEL, decodeText, RELAYED } from './keys-and-channels.ts';
@@ -29,6 +31,8 @@ export interface StoreSettings {
   /** The members that it was opened with, voting or not. */
   readonly members: readonly string[];
   readonly fileSystem: FileSystem;
+  /** The same for replicas and chunks, without the space that headroom.ts keeps from them. */
+  readonly dataFileSystem: FileSystem;
   /** The directory of all stores. */
   readonly directory: string;
   readonly removeTree: ((path: string) => Promise<void>) | undefined;
@@ -58,7 +62,8 @@ export interface HostParts extends StoreSettings {
   readonly heartbeats: Channel<number>;
   readonly clock: Clock;
   /** For wall times that are stored, or compared with stored ones. See agreed-clock.ts. */
-  readonly agreedClock: Clock & { readonly unconfirmedMs: () => number };
+  readonly agreedClock: Clock & Pick<AgreedClock, 'unconfirmedMs' | 'behindMs' | 'isInDoubt'>;
+  readonly health: MemberHealth;
   readonly fitnessOf: (member: string) => Fitness;
   readonly random: () => number;
   /** Lets the slow syncs of a Raft group count against this member's fitness. */

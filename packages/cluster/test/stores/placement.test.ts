@@ -1,5 +1,6 @@
 import { drawInteger, drawOne, seededRandom } from '@ds/sim';
 import { expect, it } from 'vitest';
+import type { MemberSpace } from '../../src/member/health/member-health.ts';
 import { RELEASE } from '../../src/releases/features.ts';
 import {
   type HostRecord,
@@ -21,7 +22,9 @@ class Model implements Layout {
   readonly hosts = new Map<string, HostRecord>();
   readonly stores = new Map<string, StoreRecord>();
   readonly down = new Set<string>();
+  readonly space = new Map<string, MemberSpace>();
   members: string[] = [];
+  spaceOf = (member: string) => this.space.get(member);
   isAlive = (member: string): boolean => !this.down.has(member);
   isLost = (member: string): boolean => this.down.has(member);
 
@@ -140,4 +143,24 @@ it.each([
     model.hosts.set(name, { ...model.hosts.get(name)!, ...(release && { release }) });
   }
   expect(commonRelease(model)).toBe(expected);
+});
+
+it('a replica leaves a full disk, but only for a member that has room for it', () => {
+  const model = new Model();
+  const join = (name: string, roomBytes: number, replicaBytes = 0): void => {
+    model.join(name);
+    model.space.set(name, { isFull: false, roomBytes, replicaBytes });
+  };
+  const holders = (): string[] => {
+    model.converge();
+    return [...model.stores.get('s')!.shards[0]!.members].sort();
+  };
+  join('small', 1_000);
+  for (const name of ['a', 'b', 'c']) join(name, 1e6, 500);
+  model.create('s', { topology: 'raft' });
+  expect(holders()).toEqual(['a', 'b', 'c']);
+  model.space.set('b', { isFull: true, roomBytes: 0, replicaBytes: 500 });
+  expect(holders()).toEqual(['a', 'b', 'c']);
+  join('large', 2_000);
+  expect(holders()).toEqual(['a', 'c', 'large']);
 });

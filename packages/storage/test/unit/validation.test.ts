@@ -162,6 +162,7 @@ sweepValidation(node, {
   privateFileSystem: none,
   hostAccessOf: 'for the engines, which pass a file system that they have validated',
   spareAddressBytes: none,
+  inheritHostAccess: 'for our own wrappers of a file system that has been validated',
   runInspect: 'a complete program: it reads the command line, prints and sets the exit code',
 });
 

@@ -7,10 +7,42 @@
 import { isStepOfQueueDeletion } from '@ds/broker/access';
 import { byteString } from '@ds/internal';
 import { decodeJournalCommand } from '@ds/journal/machine';
+import { RaftError, type RaftNode } from '@ds/raft';
 import { type DecodedOperation, decodeCommand } from '@ds/raft/coordination';
 import { TOKENS } from '../../member/access/token-format.ts';
-import { REMOVED_PREFIX } from '../../member/keys/value-format.ts';
-import { AUTHORITIES, RECORDS } from '../../stores/keys-and-channels.ts';
+import { KV_PREFIX, keyOf, REMOVED_PREFIX } from '../../member/keys/value-format.ts';
+import { withOverrides } from '../../member/locks/deferred-joins.ts';
+import { AUTHORITIES, OBJECTS, RECORDS } from '../../stores/keys-and-channels.ts';
+
+/** The record that marks the chunks of a deleted object as garbage. */
+const OBJECT_TOMBSTONE = new RegExp(`^${OBJECTS}store/[^/]+/g/`);
+
+/**
+ * Returns a view of `node` that refuses an application's data while a member has no space for it.
+ * @param pausedBy names that member; see own-disk.ts
+ */
+export function pausingData(node: RaftNode, pausedBy: () => string | undefined): RaftNode {
+  return withOverrides(node, {
+    propose(command, options) {
+      const member = pausedBy();
+      if (member === undefined || node.status().role !== 'leader' || !addsData(command)) {
+        return node.propose(command, options);
+      }
+      const text = `the disk of '${member}' is full: the command was not appended; delete keys or free disk space`;
+      return Promise.reject(new RaftError('RAFT_OVERLOADED', text, { retryAfterMs: 1_000 }));
+    },
+  });
+}
+
+/** Whether a command stores an application's data, unlike those of locks, leases and the catalog. */
+function addsData(bytes: Uint8Array): boolean {
+  const command = decodeCommand(bytes);
+  if (command?.kind === 'apply') return !freesJournal(command.command);
+  if (command?.kind !== 'batch' || command.operations.every(isAdministrative)) return false;
+  const isData = (name: string): boolean =>
+    [keyOf(''), KV_PREFIX, OBJECTS].some((prefix) => name.startsWith(prefix));
+  return command.operations.some(({ type, key }) => type === 'put' && isData(byteString(key)));
+}
 
 export function isRemedy(bytes: Uint8Array): boolean {
   const command = decodeCommand(bytes);
@@ -23,6 +55,7 @@ function isAdministrative({ type, key, condition }: DecodedOperation): boolean {
   const name = byteString(key);
   // Dropping, altering and moving a store change its record. Creating one is no remedy.
   if (name.startsWith(`${RECORDS}store/`)) return condition?.type === 'version';
+  if (OBJECT_TOMBSTONE.test(name)) return true;
   // Tokens are revoked, members are added, drained and removed, and chains are reconfigured.
   return [TOKENS, RECORDS, REMOVED_PREFIX, AUTHORITIES].some((prefix) => name.startsWith(prefix));
 }

@@ -45,6 +45,7 @@ import type { AuditLog } from '../../member/access/audit-log.ts';
 import { serveLimited } from '../../member/access/authorize-raft.ts';
 import { authorizeClient } from '../../member/clients/allowed-commands.ts';
 import type { CoreParts } from '../../member/consensus/open-core.ts';
+import { type HealthSettings, MemberHealth } from '../../member/health/member-health.ts';
 import { type KeyLease, keyLeaseIn } from '../../member/keys/expiring-keys.ts';
 import { enableTtlAllowance } from '../../member/keys/ttl-allowance.ts';
 import {
@@ -77,12 +78,14 @@ import type { StoreRequest } from '../../stores/definition.ts';
 import { LazyStores, type StoreSettings } from '../../stores/lazy-stores.ts';
 import { ClusterApi, WAIT } from '../cluster-api.ts';
 import { openMemberJournal } from '../cluster-journal.ts';
+import { pausingData } from './full-disk-remedies.ts';
 
 export interface MemberParts extends CoreParts {
   /** The gate of which `transport` is the gated side, if releases are checked. */
   readonly gate?: ReleaseGate | undefined;
   /** The monitor of which `transport` is the side with relays. */
   readonly monitor: PeerMonitor;
+  readonly health: HealthSettings;
   /** The transport on which clients connect. */
   readonly clientTransport: ClientTransport | undefined;
   readonly audit: AuditLog;
@@ -105,6 +108,7 @@ export class ClusterMember extends ClusterApi implements MemberHandle {
   readonly #lazyStores: LazyStores;
   readonly #parts: MemberParts;
   readonly #changes: MemberChanges;
+  readonly #health: MemberHealth;
   readonly #leaderServer: LeaderServer;
   readonly #queues: LockQueues;
   readonly #readServer: ReadServer | undefined;
@@ -125,11 +129,20 @@ export class ClusterMember extends ClusterApi implements MemberHandle {
     const readServer =
       clientTransport && new ReadServer({ self: node.self, machine, queues, clock, maxBytes });
     const { agreedClock } = parts.monitor;
+    const health = new MemberHealth({
+      ...parts,
+      ...parts.health,
+      access,
+      agreedClock,
+      gateProblem: () => parts.gate?.problem,
+      onProblem: alert,
+    });
+    const admitting = pausingData(node, () => health.pausedBy);
     const client: RaftClient = new RaftClient({
       servers: [node.self, ...others],
-      member: deferringJoins(limitingJournalTime(node, agreedClock), queues, clock),
+      member: deferringJoins(limitingJournalTime(admitting, agreedClock), queues, clock),
       proxy: readServer && {
-        transport: clientTransport,
+        transport: access.checked!,
         query: (query) => readServer.answer(query),
         authorize: (command) => authorizeClient(machine, command),
         intercept: (from, request, serve) => {
@@ -148,6 +161,7 @@ export class ClusterMember extends ClusterApi implements MemberHandle {
     super({ self: node.self, client, clock, agreedClock, random, leaseMs, onProblem });
     accessControls.set(this, access);
     this.#queues = queues;
+    this.#health = health;
     this.transport = parts.gate?.ungated ?? parts.monitor.direct;
     this.#parts = parts;
     this.#changes = new MemberChanges(parts);
@@ -164,6 +178,7 @@ export class ClusterMember extends ClusterApi implements MemberHandle {
     this.#lazyStores = new LazyStores({
       ...parts.stores,
       agreedClock,
+      health,
       fitnessOf: parts.monitor.fitnessOf,
       node,
       machine,
@@ -185,7 +200,7 @@ export class ClusterMember extends ClusterApi implements MemberHandle {
       const denial = access.rightsOf(from)?.deny('use cluster.kv, which has no grants');
       if (denial) throw denial;
     };
-    const server = serveKv(kv, { transport: clientTransport, clock, random, authorize });
+    const server = serveKv(kv, { transport: access.checked!, clock, random, authorize });
     this.#served = { kv, server };
   }
 
@@ -198,11 +213,13 @@ export class ClusterMember extends ClusterApi implements MemberHandle {
     const { node, machine, store } = this.#parts;
     const raft = node.status();
     const isRunning = raft.state === 'open' && !this.isClosed;
-    const problems = isRunning ? this.#parts.monitor.problems() : [];
+    const problems = isRunning
+      ? [...this.#parts.monitor.problems(), ...this.#health.problems()]
+      : [];
     const alerting = problems.find(({ kind }) => kind !== 'stalling');
     return {
       self: raft.self,
-      isHealthy: isRunning && raft.leader !== undefined,
+      isHealthy: isRunning && raft.leader !== undefined && !this.#health.isStuck,
       role: raft.role,
       leader: raft.leader,
       version: raft.appliedIndex,
@@ -387,6 +404,7 @@ export class ClusterMember extends ClusterApi implements MemberHandle {
     this.#served?.server.close();
     this.#stopAnnouncing?.();
     this.#stopEnabling();
+    this.#health.close();
     accessControls.get(this)!.close();
     this.#readServer?.close();
     currentRings.get(this)?.close();

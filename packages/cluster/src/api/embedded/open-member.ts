@@ -11,6 +11,7 @@ import { AuditLog } from '../../member/access/audit-log.ts';
 import type { Tunnel } from '../../member/clients/client-tunnel.ts';
 import { type CoreOptions, type CoreParts, openCore } from '../../member/consensus/open-core.ts';
 import { withDeferredWrites } from '../../member/files/deferred-writes.ts';
+import { Headroom } from '../../member/files/headroom.ts';
 import { TTL_ALLOWANCE } from '../../member/keys/ttl-allowance.ts';
 import { guardDisk } from '../../member/membership/foreign-disk-check.ts';
 import { mayJoin } from '../../member/membership/removed-members.ts';
@@ -35,7 +36,7 @@ export interface OpenMemberOptions
   readonly leaderZone?: string | undefined;
   readonly electionTimeoutMs?: number | undefined;
   readonly leaseReads?: boolean | undefined;
-  /** For simulations: without it a member relays nothing and compares no clocks. @default true */
+  /** For simulations: without it a member relays nothing, compares no clocks and shares no alerts. @default true */
   readonly monitorsPeers?: boolean | undefined;
   readonly merges?: Readonly<Record<string, MergeFunction>> | undefined;
   /** The gate of which `transport` is the gated side. Simulated members all run one release. */
@@ -116,6 +117,8 @@ function openMonitored(
   const alert = (problem: string): void => invokeSafely('cluster', onProblem ?? warn, problem);
   const closing = new AbortController();
   let isOpen = false;
+  const waitingWrites = new Set<string>();
+  const headroom = new Headroom(fileSystem, clock);
   const coreOptions: CoreOptions = {
     self,
     clusterId: name,
@@ -127,6 +130,7 @@ function openMonitored(
       mayDefer: () => isOpen,
       signal: closing.signal,
       onProblem: alert,
+      waiting: waitingWrites,
     }),
     directory,
     clock,
@@ -170,11 +174,13 @@ function openMonitored(
       nonVoters,
       gate: options.gate,
       monitor,
+      health: { headroom, directory, waitingWrites, isEnabled: options.monitorsPeers ?? true },
       sharedStateModule: options.sharedStateModule,
       stores: {
         name,
         members,
         fileSystem,
+        dataFileSystem: headroom.fileSystem,
         removeTree,
         zone,
         electionTimeoutMs,

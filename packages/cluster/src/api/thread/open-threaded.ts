@@ -16,7 +16,7 @@ import type { MemberHandle } from '../../interfaces/cluster.ts';
 import type { AuditEntry } from '../../member/access/audit-log.ts';
 import { CLIENT } from '../../member/clients/client-listener.ts';
 import { followMembers } from '../../member/membership/member-discovery.ts';
-import { corrected } from '../../member/network/agreed-clock.ts';
+import { CLOCK_TOLERANCE_MS, corrected } from '../../member/network/agreed-clock.ts';
 import type { AnyOptions } from '../embedded/default-stack.ts';
 import { type OpenRequest, processTimeMs } from './thread-protocol.ts';
 import { ThreadedMember } from './threaded-member.ts';
@@ -98,8 +98,14 @@ function connect(
 }
 
 /** The host's clock, with the correction that the member applies to it if it is wrong. */
-function agreedClockOf(thread: MemberThread): Clock {
+function agreedClockOf(thread: MemberThread): Clock & { isInDoubt(): boolean } {
   return {
+    isInDoubt() {
+      const { certainOffsetMs = Number.NEGATIVE_INFINITY } = thread.state;
+      // This thread may resume before the member's has noticed the jump.
+      const hasJumped = Date.now() - processTimeMs() - certainOffsetMs > CLOCK_TOLERANCE_MS;
+      return hasJumped && thread.failure === undefined;
+    },
     now: () => corrected(systemClock.now(), processTimeMs() + thread.state.agreedOffsetMs),
     monotonic: () => systemClock.monotonic(),
     setTimer: (delayMs, fire) => systemClock.setTimer(delayMs, fire),

@@ -37,6 +37,8 @@ export interface MemberState {
   readonly dropped: TransportStatus['dropped'];
   /** The wall time on which the members agree, minus {@link processTimeMs}. */
   readonly agreedOffsetMs: number;
+  /** The same for the host's wall clock, unless the member is in doubt about a jump of that clock. */
+  readonly certainOffsetMs: number | undefined;
   /** Of each object store that the application has opened. */
   readonly objects: ReadonlyMap<string, ReplicatedObjectsStatus & { repairError: ClonedError }>;
   /** Absent before the first call of `ring`, and while the member has none. */

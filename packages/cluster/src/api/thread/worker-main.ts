@@ -156,6 +156,7 @@ function stateOf(
   objects: ReadonlyMap<string, ReplicatedObjects>,
 ): MemberState {
   const now = currentInstant();
+  const { clock } = serviceContexts.get(member)!;
   const source = currentRings.get(member);
   const [ring, leftMs = 0] = [source?.current, source?.leftMs];
   const until = { monotonicMs: now.monotonicMs + leftMs, wallMs: now.wallMs + leftMs };
@@ -167,7 +168,8 @@ function stateOf(
     status: member.status(),
     members: member.members(),
     replicas: member.stores.localStatus(),
-    agreedOffsetMs: serviceContexts.get(member)!.clock.now() - now.monotonicMs,
+    agreedOffsetMs: clock.now() - now.monotonicMs,
+    certainOffsetMs: clock.isInDoubt?.() ? undefined : now.wallMs - now.monotonicMs,
     dropped: member.transport.status().dropped,
     objects: new Map(statuses),
     ring: ring && { history: source!.history, until },

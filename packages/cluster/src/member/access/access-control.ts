@@ -5,6 +5,10 @@
  *
  * - `unchecked` drops every message of a client with a named token. A new server gets this one.
  * - `checked` delivers them. A server that takes it must ask `rightsOf` about every request.
+ *
+ * A member that knows of a change of tokens which it has not applied cannot tell what a token may do.
+ * Both views then exchange no messages with such clients, which turn to the other members. A member
+ * that merely hears from nobody keeps serving them, so that stores work without a quorum.
  */
 import type { Clock } from '@ds/clock';
 import { sharedByCopies, show } from '@ds/internal';
@@ -43,6 +47,8 @@ export const accessControls: WeakMap<object, AccessControl> = /* @__PURE__ */ sh
 export class AccessControl {
   readonly parts: AccessControlParts;
   readonly tokens: TokenTable;
+  /** Set by the health monitor while another member has applied a later change of tokens. */
+  isOutdated = false;
   readonly checked: Transport | undefined;
   readonly unchecked: Transport | undefined;
   readonly #rights = new Map<string, Rights>();
@@ -52,9 +58,11 @@ export class AccessControl {
     const { machine, clientTransport: transport, onProblem } = parts;
     this.parts = parts;
     this.tokens = new TokenTable(machine, onProblem);
-    this.checked = transport;
+    const checked =
+      transport && view(transport, (name, decode) => this.#gated(transport.channel(name, decode)));
+    this.checked = checked;
     this.unchecked =
-      transport && view(transport, (name, decode) => this.#closed(transport.channel(name, decode)));
+      checked && view(checked, (name, decode) => this.#closed(checked.channel(name, decode)));
     this.#unsubscribe = transport?.onPeer(({ peer }) => this.#rights.delete(peer));
   }
 
@@ -95,7 +103,8 @@ export class AccessControl {
           await pause(clock, limit);
         }
       };
-      await (token ? within(clock, CONFIRM_MS, signal, confirm) : confirm(signal));
+      const mayTrust = token !== undefined && !this.isOutdated;
+      await (mayTrust ? within(clock, CONFIRM_MS, signal, confirm) : confirm(signal));
       token = this.tokens.find(text);
     }
     if (token && !token.revocation.signal.aborted) {
@@ -109,6 +118,20 @@ export class AccessControl {
   close(): void {
     this.#unsubscribe?.();
     this.tokens.close();
+  }
+
+  #gated<M>(channel: Channel<M>): Channel<M> {
+    const isBarred = (client: string): boolean =>
+      this.isOutdated && idOfClient(client) !== undefined;
+    return {
+      name: channel.name,
+      send: (to, message) => (isBarred(to) ? 'unreachable' : channel.send(to, message)),
+      onMessage: (handle) =>
+        channel.onMessage((from, message) => (isBarred(from) ? undefined : handle(from, message))),
+      onDrain: (listener) => channel.onDrain(listener),
+      isClosed: () => channel.isClosed(),
+      close: () => channel.close(),
+    };
   }
 
   #closed<M>(channel: Channel<M>): Channel<M> {

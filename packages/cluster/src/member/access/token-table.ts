@@ -55,6 +55,8 @@ export function decodeTokenRecord(bytes: Uint8Array): TokenRecord {
 }
 
 export class TokenTable {
+  /** That of the latest change. Records are replaced but never deleted, so it only rises. */
+  version = 0;
   readonly #machine: CoordinationMachine;
   readonly #onProblem: (problem: string) => void;
   readonly #unwatch: () => void;
@@ -82,6 +84,13 @@ export class TokenTable {
     return token && isSame(token.record.hash) ? token : undefined;
   }
 
+  /** The ids of the tokens whose revocation is later than `version`. */
+  revokedAfter(version: number): string[] {
+    if (version >= this.version) return [];
+    const revoked = this.all().filter(({ record }) => record.revokedAtMs !== undefined);
+    return revoked.filter((token) => token.version > version).map(({ record }) => record.id);
+  }
+
   close(): void {
     this.#unwatch();
   }
@@ -92,6 +101,7 @@ export class TokenTable {
     const former = this.#byId;
     const current = new Map<string, Token>();
     for (const [key, { value, version }] of this.#machine.entries(TOKENS)) {
+      this.version = Math.max(this.version, version);
       try {
         const record = decodeTokenRecord(value);
         const known = former.get(record.id);

@@ -3,7 +3,7 @@
  * It takes injected ports, so the same code runs in production and in the simulator.
  */
 import type { Clock } from '@ds/clock';
-import type { RaftNode, RaftNodeOptions } from '@ds/raft';
+import type { LocalRaftNode, RaftLog, RaftNode, RaftNodeOptions } from '@ds/raft';
 import {
   type CoordinationMachine,
   type CoordinationMachineOptions,
@@ -40,6 +40,9 @@ export interface CoreParts {
   readonly machine: CoordinationMachine;
   /** The storage engine beneath `machine`. */
   readonly store: Pick<KeyValueStore, 'status' | 'close'>;
+  readonly log: Pick<RaftLog, 'bytes' | 'isLowOnSpace'>;
+  /** Discards the entries that are applied. */
+  readonly compactLog: () => Promise<unknown>;
   readonly transport: Transport;
   readonly clock: Clock;
   readonly random: () => number;
@@ -76,7 +79,8 @@ export async function openCore<Member>(
   });
   try {
     const { disk } = log.recovered().hardState;
-    return assemble({ node, machine, store, transport, clock, random, disk });
+    const compactLog = () => (node as LocalRaftNode).takeSnapshot();
+    return assemble({ node, machine, store, log, compactLog, transport, clock, random, disk });
   } catch (error) {
     await node.close();
     await store.close();

@@ -23,6 +23,8 @@ export interface DeferredWritesOptions {
   readonly signal: AbortSignal;
   /** Called when a file begins to defer its writes. */
   readonly onProblem: (problem: string) => void;
+  /** Holds the paths of the files that have deferred writes. */
+  readonly waiting?: Set<string>;
 }
 
 interface Write {
@@ -87,6 +89,7 @@ class DeferringFile implements File {
         const remedy = 'free space or raise the limit, and the member continues without a restart';
         this.#options.onProblem(`a write waits for disk space (${error.message}); ${remedy}`);
       }
+      this.#options.waiting?.add(this.path);
       this.#deferred.push({ position, data: new Uint8Array(data) });
     }
   }
@@ -110,6 +113,7 @@ class DeferringFile implements File {
 
   /** Drops the deferred writes. No sync has covered them, so the file is obsolete or recovered. */
   close(): void {
+    if (this.#deferred.length > 0) this.#options.waiting?.delete(this.path);
     this.#deferred.length = 0;
     this.#file.close();
   }
@@ -132,9 +136,11 @@ class DeferringFile implements File {
   }
 
   #flush(): void {
+    if (this.#deferred.length === 0) return;
     for (; this.#deferred.length > 0; this.#deferred.shift()) {
       const { position, data } = this.#deferred[0]!;
       this.#file.write(position, data);
     }
+    this.#options.waiting?.delete(this.path);
   }
 }

@@ -68,6 +68,7 @@ export class PeerMonitor {
   /** By subject: since when a problem has lasted, or Infinity once it has raised its alert. */
   #problemsSinceMs = new Map<string, number>();
   #members: readonly string[] = [];
+  #voters: readonly string[] = [];
   /** When the last two stalls ended. */
   #stallsMs: readonly number[] = [];
   /** For how many ticks in a row this member's clock has been wrong. */
@@ -176,7 +177,7 @@ export class PeerMonitor {
     if (!isCompatible(report.release)) return false;
     this.#reports.set(member, { ...report, receivedMs: this.#options.clock.monotonic() });
     this.agreedClock.observe(member, report.wallMs, sentMs);
-    this.agreedClock.compare(this.#members);
+    this.agreedClock.compare(this.#members, this.#voters);
     return true;
   }
 
@@ -203,10 +204,11 @@ export class PeerMonitor {
     const status = node.status();
     if (status.leader !== undefined) this.#hadLeaderMs = nowMs;
     this.#members = status.members.length > 0 ? status.members : members;
+    this.#voters = status.configuration.voters;
     for (const member of this.#reports.keys()) {
       if (this.#silentMs(member) >= STALL_WINDOW_MS) this.#reports.delete(member);
     }
-    this.agreedClock.compare(this.#members);
+    this.agreedClock.compare(this.#members, this.#voters);
     const isWrong = this.agreedClock.outliers().has(status.self);
     this.#wrongTicks = isWrong ? this.#wrongTicks + 1 : 0;
     this.#lossyLinks.nextRound(status.configuration.voters, isLate);

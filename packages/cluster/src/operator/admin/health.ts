@@ -3,6 +3,7 @@ import { type Clock, deadline } from '@ds/clock';
 import type { RaftStatus } from '@ds/raft';
 import type { Cluster, ClusterProblem } from '../../interfaces/cluster.ts';
 import type { StoresStatus } from '../../interfaces/store.ts';
+import { lastResortAt, withCommands } from '../../member/health/alert-messages.ts';
 import { storeHostOf } from '../../stores/lazy-stores.ts';
 import { storesBeingRestored } from '../backup/restore-stores-target.ts';
 
@@ -28,6 +29,9 @@ export async function whyNotReady(cluster: Cluster, clock: Clock): Promise<strin
   const { self } = cluster;
   try {
     const stores = await cluster.stores.list({ signal: limit.signal });
+    // A lone member needs no connection for that read.
+    const { isHealthy, problem } = cluster.status();
+    if (!isHealthy && problem !== undefined) return problem;
     const local = cluster.stores.localStatus();
     for (const { name, shards } of stores) {
       for (const { shard, members, joining } of shards) {
@@ -43,39 +47,6 @@ export async function whyNotReady(cluster: Cluster, clock: Clock): Promise<strin
     if (!limit.signal.aborted) return (error as Error).message;
     return cluster.status().problem ?? `no majority of the voters answered within ${READY_MS} ms`;
   }
-}
-
-const FORCE = '`ds-cluster force-new-cluster`';
-
-/** The disaster recovery of docs/operations.md. A member without data cannot be the survivor. */
-function lastResortAt({ self, lastIndex, problems = [] }: RaftStatus): string {
-  const isStale = problems.some(({ kind, node = self }) => kind === 'stale-data' && node === self);
-  const survivor = isStale || lastIndex === 0 ? 'a member that still has its data' : 'this member';
-  return `run \`ds-cluster backup FILE --allow-stale\` at ${survivor}, stop it and run ${FORCE}`;
-}
-
-/**
- * Restates an alert of `@ds/raft` for an operator. That package advises calls of its own API, and
- * to remove a member even if no majority is left to commit the removal.
- */
-export function withCommands(alert: string, cluster: Cluster): string {
-  const { raft } = cluster.status();
-  const stale = (raft.problems ?? []).filter(({ kind }) => kind === 'stale-data');
-  const problem = stale.find(({ message }) => message === alert);
-  if (problem === undefined) return alert.replace('run forceNewCluster', `run ${FORCE}`);
-  const member = problem.node ?? raft.self;
-  const cause = `'${member}' has another disk than the cluster has recorded: a new one, or an older copy`;
-  const remove = `\`ds-cluster members remove ${member} --no-wait\``;
-  const add = `\`ds-cluster members add ${member}\``;
-  const replace = `To replace '${member}', keep it running on an empty directory, and at another member's endpoint run ${remove} and then ${add}`;
-  // A member on the wrong disk cannot tell which disks the others have.
-  if (member === raft.self) {
-    return `${cause}. ${replace}. If most voters have lost their data, instead ${lastResortAt(raft)}`;
-  }
-  const { voters } = raft.configuration;
-  const intact = voters.filter((id) => !stale.some(({ node }) => node === id));
-  if (intact.length > voters.length / 2) return `${cause}. ${replace}`;
-  return `${cause}. Reattach its disk, or keep it running on an empty directory: it then joins automatically after ${FORCE}`;
 }
 
 function describeMissingQuorum({ members }: StoresStatus, raft: RaftStatus): string {
@@ -99,7 +70,7 @@ function problemsOfMember(cluster: Cluster): string[] {
   // `problem` may repeat one of them, without its remedy.
   for (const { message } of ofNetwork) alerts.delete(message);
   return [
-    ...[...alerts].flatMap((alert) => (alert ? [`${self}: ${withCommands(alert, cluster)}`] : [])),
+    ...[...alerts].flatMap((alert) => (alert ? [`${self}: ${withCommands(alert, raft)}`] : [])),
     ...ofNetwork.filter(({ kind }) => kind !== 'stalling').map(withRemedy),
   ];
 }
@@ -138,7 +109,7 @@ export async function reportOf(
   problems.push(...problemsOfMember(cluster));
   // The member that reports may be the one that still has space.
   if ((await storeHostOf(cluster)).parts.node.isOutOfSpace) {
-    const remedy = 'free space on them, delete data, or add members';
+    const remedy = 'free space on them, delete data, or replace them by members with more space';
     problems.push(`too many voters have full disks, so only deletions are accepted; ${remedy}`);
   }
   for (const { name, isReachable, setAside } of status.members) {

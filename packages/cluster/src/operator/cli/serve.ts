@@ -9,7 +9,7 @@ import { Certificates } from '@ds/transport-ws';
 import { openCluster } from '../../api/open-cluster.ts';
 import type { Cluster } from '../../interfaces/cluster.ts';
 import type { AuditEntry } from '../../member/access/audit-log.ts';
-import { withCommands } from '../admin/health.ts';
+import { withCommands } from '../../member/health/alert-messages.ts';
 import { createAdminHandler } from '../admin/http-handler.ts';
 import { auditLine } from './access-commands.ts';
 import { CommandError, invalid } from './exit-codes.ts';
@@ -29,7 +29,7 @@ export async function serve(settings: Settings, isJson: boolean, stop: AbortSign
   };
   let opened: Cluster | undefined;
   const onProblem = (problem: string): void =>
-    log('warn', opened ? withCommands(problem, opened) : problem);
+    log('warn', opened ? withCommands(problem, opened.status().raft) : problem);
   const onAudit = (entry: AuditEntry): void => log('info', `audit: ${auditLine(entry)}`);
   // A closed terminal or a log rotation must not stop a member.
   const onHangUp = (): void => log('info', 'ignoring SIGHUP; settings are read only at the start');

@@ -4,15 +4,19 @@
  * In order of priority, a step
  * 1. replaces members that were removed or are draining, and new ones that failed during their copy;
  * 2. adds or removes replicas, to reach the definition's number;
- * 3. moves a replica to spread a shard over more zones, or to even out the load;
+ * 3. moves a replica off a full disk, to spread a shard over more zones, or to even out the load;
  * 4. changes a preferred leader, to even out the leaders.
  *
  * A member that is merely down keeps its replicas: only an operator knows that it will not return.
  *
- * Steps 3 and 4 terminate, because each lowers, in lexicographic order, the sums of squares of a
- * shard's replicas per zone, a store's replicas per member, all replicas per member, and the leaders
- * per member.
+ * Step 3 moves a replica only to a member with room for it, or it would fill that disk and move back.
+ * The other steps prefer such a member, and of equal ones the one with the most free space.
+ *
+ * Steps 3 and 4 terminate, because each lowers, in lexicographic order, the replicas on full disks, and
+ * the sums of squares of a shard's replicas per zone, a store's replicas per member, all replicas per
+ * member, and the leaders per member.
  */
+import type { MemberSpace } from '../../member/health/member-health.ts';
 import { FIRST_RELEASE, RELEASE } from '../../releases/features.ts';
 import {
   canHostRaftStores,
@@ -37,6 +41,8 @@ export interface Layout {
   isAlive(member: string): boolean;
   /** Whether a member has been down for longer than a restart takes. */
   isLost(member: string): boolean;
+  /** A member that does not report its space is taken to have enough. */
+  spaceOf?(member: string): MemberSpace | undefined;
 }
 
 /**
@@ -62,6 +68,8 @@ type Placeable = Pick<StoreRecord, 'definition' | 'config'>;
 const MAX_MOVES = 4;
 /** An alteration restores no lost redundancy, so it can take its time. */
 const MAX_ALTERING_MOVES = 1;
+/** A new replica holds a snapshot and the data that it restores from it, and then its engine's reserve. */
+const ROOM_PER_BYTE = 3;
 
 /** The members that may receive replicas of a store, whether or not they are up. */
 export function eligibleFor(
@@ -164,15 +172,19 @@ class Step {
   readonly #load: Load;
   /** A member that still has a former replica must retire that first. */
   readonly #candidates: readonly string[];
+  /** Those of them that have room for the shard. */
+  readonly #roomy: readonly string[];
 
   constructor(store: Placeable, shard: ShardRecord, layout: Layout, load: Load) {
     this.#definition = store.definition;
     this.#shard = shard;
     this.#layout = layout;
     this.#load = load;
-    this.#candidates = eligibleFor(store, layout).filter(
+    const free = eligibleFor(store, layout).filter(
       (member) => layout.isAlive(member) && placementOf(shard, member) === undefined,
     );
+    this.#roomy = free.filter((member) => hasRoomFor(shard, member, layout));
+    this.#candidates = free;
   }
 
   next(mayMove: boolean): ShardRecord {
@@ -186,6 +198,11 @@ class Step {
     if (required) return required;
     if (leaversOf(shard).some(layout.isAlive) || !shard.members.every(layout.isAlive)) return shard;
     return this.#propose(this.#rebalanced()) ?? this.#withBalancedLeader();
+  }
+
+  #best(taken: readonly string[], others = taken): string | undefined {
+    const load = this.#load;
+    return load.best(this.#roomy, taken, others) ?? load.best(this.#candidates, taken, others);
   }
 
   #propose(members: readonly string[]): ShardRecord | undefined {
@@ -212,9 +229,7 @@ class Step {
         const isActive = layout.hosts.get(each)?.state === 'active';
         return hasFailed || (isActive && neverShrinks(this.#definition));
       });
-      const successor =
-        this.#load.best(this.#candidates, members, others) ??
-        this.#load.best(former, members, others);
+      const successor = this.#best(members, others) ?? this.#load.best(former, members, others);
       const fewest = neverShrinks(this.#definition) ? settled.length : 1;
       const mayShrink = others.length >= fewest;
       const isOptional = hasFailed || state === 'leaving' || this.#definition.replicas === 'all';
@@ -228,7 +243,7 @@ class Step {
   #grown(given: readonly string[]): readonly string[] {
     const members = [...given];
     while (members.length < wantedReplicas(this.#definition, this.#layout.members.length)) {
-      const next = this.#load.best(this.#candidates, members);
+      const next = this.#best(members);
       if (next === undefined) break;
       members.push(next);
     }
@@ -258,12 +273,12 @@ class Step {
     let best: { readonly gain: readonly number[]; readonly members: string[] } | undefined;
     for (const from of members.slice(isPinned ? 1 : 0).reverse()) {
       const others = members.filter((other) => other !== from);
-      const to = load.best(this.#candidates, members, others);
+      const to = load.best(this.#roomy, members, others);
       if (to === undefined) break;
-      // `from` counts this replica already.
-      const saved = load.cost(from, others).map((cost, i) => (i === 0 ? cost : cost - 1));
+      // The last two costs of `from` count this replica already.
+      const saved = load.cost(from, others).map((cost, i) => (i < 2 ? cost : cost - 1));
       const gain = load.cost(to, others).map((cost, i) => saved[i]! - cost);
-      if (compareCosts(gain, best?.gain ?? [0, 0, 0]) <= 0) continue;
+      if (compareCosts(gain, best?.gain ?? [0, 0, 0, 0]) <= 0) continue;
       best = { gain, members: members.map((member) => (member === from ? to : member)) };
     }
     return best?.members ?? members;
@@ -279,14 +294,23 @@ class Step {
   }
 }
 
+/** Members report only their largest replica, so a shard is taken to be as large as any beside it. */
+function hasRoomFor({ members }: ShardRecord, member: string, { spaceOf }: Layout): boolean {
+  const { isFull = false, roomBytes = null } = spaceOf?.(member) ?? {};
+  const bytes = Math.max(0, ...members.map((holder) => spaceOf?.(holder)?.replicaBytes ?? 0));
+  return !isFull && (roomBytes === null || roomBytes >= ROOM_PER_BYTE * bytes);
+}
+
 /** The replicas and preferred leaders per member, in all stores and in the one being placed. */
 class Load {
   readonly #hosts: Layout['hosts'];
+  readonly #spaceOf: Layout['spaceOf'];
   readonly #inStore = new Map<string, number>();
   readonly #total = new Map<string, number>();
   readonly #leads = new Map<string, number>();
 
-  constructor({ hosts, stores }: Layout, own: readonly ShardRecord[]) {
+  constructor({ hosts, stores, spaceOf }: Layout, own: readonly ShardRecord[]) {
+    this.#spaceOf = spaceOf;
     this.#hosts = hosts;
     for (const { shards, definition } of stores.values()) {
       for (const shard of shards) this.count(shard, definition, 1, false);
@@ -308,13 +332,19 @@ class Load {
   cost(member: string, others: readonly string[]): number[] {
     const zone = this.#hosts.get(member)?.zone;
     const inZone = others.filter((other) => zone && this.#hosts.get(other)?.zone === zone).length;
-    return [inZone, this.#inStore.get(member) ?? 0, this.#total.get(member) ?? 0];
+    const isFull = Number(this.#spaceOf?.(member)?.isFull === true);
+    return [isFull, inZone, this.#inStore.get(member) ?? 0, this.#total.get(member) ?? 0];
   }
 
   best(pool: readonly string[], taken: readonly string[], others = taken): string | undefined {
-    return pool
-      .filter((member) => !taken.includes(member))
-      .sort((a, b) => compareCosts(this.cost(a, others), this.cost(b, others)))[0];
+    const costOf = (member: string): number[] => {
+      // In powers of two, so that small differences leave the order of the members as it is.
+      const room = Math.round(Math.log2((this.#spaceOf?.(member)?.roomBytes ?? 0) + 1));
+      return [...this.cost(member, others), isMeasured ? -room : 0];
+    };
+    const free = pool.filter((member) => !taken.includes(member));
+    const isMeasured = free.every((member) => this.#spaceOf?.(member) !== undefined);
+    return free.sort((a, b) => compareCosts(costOf(a), costOf(b)))[0];
   }
 }
 

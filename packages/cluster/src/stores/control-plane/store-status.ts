@@ -172,6 +172,12 @@ function problemsOf(
         problems.push(`${cause}; ${staleDataRemedy(shard, node ?? member, diagnoses)}`);
         continue;
       }
+      if (kind === 'disk-full') {
+        const rebuild = `\`ds-cluster repair ${name} --rebuild ${node ?? member}\``;
+        const more = `or add a member with more space. If the replica stays full after deletions, run ${rebuild}`;
+        problems.push(`${where}: ${message}; ${remedy}, ${more}`);
+        continue;
+      }
       const command =
         kind === 'lost-writes' ? ` (\`ds-cluster lost-writes ${name}\`, then --clear)` : '';
       problems.push(`${where}: ${message}; ${remedy}${command}`);

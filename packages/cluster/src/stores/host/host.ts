@@ -57,6 +57,7 @@ import type { HostParts } from '../lazy-stores.ts';
 import { isFull } from '../topologies/raft.ts';
 import type { Replica } from '../topologies/replica-interface.ts';
 import { DiskMeter } from './disk-usage.ts';
+import { FullReplicas } from './full-replicas.ts';
 import { HostedObjects } from './hosted-objects.ts';
 import { HostedStore } from './hosted-store.ts';
 import { MemberCalls } from './member-calls.ts';
@@ -99,6 +100,7 @@ export class StoreHost {
   /** By store id. */
   readonly #uniqueIndexes = new UniqueIndexWatch((problem) => this.parts.onProblem(problem));
   readonly #grants: GrantWatch;
+  readonly #fullReplicas = new FullReplicas(this);
   readonly #stores = new Map<string, HostedStore>();
   readonly #stopping = new Map<HostedStore, Promise<void>>();
   #isStarted = false;
@@ -125,6 +127,11 @@ export class StoreHost {
     this.readers = new ReplicaReaders({ ...parts, localReplica: this.localReplica.bind(this) });
     this.objects = new HostedObjects(this);
     this.disk = new DiskMeter(parts, this.closed);
+    parts.health.replicas = () => {
+      const open = [...this.engines.values()].map((engine) => engine.status());
+      const sizes = open.map(({ state, bytes }) => (state === 'open' ? bytes : 0));
+      return { isFull: this.#isFull, largestBytes: Math.max(0, ...sizes) };
+    };
     void this.#start();
   }
 
@@ -228,7 +235,7 @@ export class StoreHost {
     const { hosts, stores } = this.catalog;
     const { isAlive, isLost } = this.heartbeats;
     const members = [...this.parts.node.status().members].sort();
-    return { members, hosts, stores, isAlive, isLost };
+    return { members, hosts, stores, isAlive, isLost, spaceOf: this.parts.health.spaceOf };
   }
 
   /** A bootstrap needs all its members, so those that are full or shutting down are chosen last. */
@@ -365,6 +372,7 @@ export class StoreHost {
     this.#isFull =
       isFull(problems) ||
       this.#replicas().some(({ replica }) => isFull(replica?.state().problems ?? []));
+    this.#fullReplicas.tick(this.#isFull);
     this.objects.tick();
     this.heartbeats.tick();
     this.moves.tick(

@@ -37,6 +37,8 @@ const RESTORE_MARKS = 'restoring/';
 const RETRY_MS = 500;
 /** How long `objects()` waits for the other members to open the store. */
 const PEERS_MS = 3_000;
+/** On a full disk: how long the chunks of a deleted object stay for the reads in progress. */
+const URGENT_RETENTION_MS = 3_000;
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
 
 const NAME = matching('1 to 48 lower-case letters, digits, "_" and "-"', /^[a-z0-9_-]{1,48}$/);
@@ -60,6 +62,7 @@ export class HostedObjects {
   #kv: Kv | undefined;
   #definitions: ReadonlyMap<string, number> = new Map();
   #isOutdated = true;
+  #collectDueMs = Number.NEGATIVE_INFINITY;
   #view: { readonly nodes: string; readonly view: View } | undefined;
 
   constructor(host: StoreHost) {
@@ -79,6 +82,7 @@ export class HostedObjects {
       if (alert !== undefined && alert !== this.#alerts.get(name)) parts.onProblem(alert);
       this.#alerts.set(name, alert);
     }
+    this.#collectIfFull();
     if (!this.#isOutdated || !catalog.isConfirmed) return;
     if (parts.node.status().state !== 'open' || parts.machine.isRestoring) return;
     this.#isOutdated = false;
@@ -200,6 +204,27 @@ export class HostedObjects {
     await this.#kv?.close();
   }
 
+  /** Deleting objects is a remedy for a full disk, so their chunks must not stay for minutes. */
+  #collectIfFull(): void {
+    const { parts, closed: signal } = this.#host;
+    const { clock, health, machine, node } = parts;
+    if (this.#opened.size === 0 || clock.monotonic() < this.#collectDueMs) return;
+    if (!health.spaceOf(node.self)?.isFull || machine.isRestoring) return;
+    if (node.status().state !== 'open') return;
+    this.#collectDueMs = Number.POSITIVE_INFINITY;
+    const startedMs = clock.monotonic();
+    const passes = [...this.#opened].map(([name, store]) => {
+      const [garbage] = machine.entries(`${OBJECTS}${prefixOf(name)}g/`);
+      return garbage && store.repair({ scrub: false, retentionMs: URGENT_RETENTION_MS, signal });
+    });
+    // The store's own passes report what keeps one from finishing.
+    void Promise.allSettled(passes).then(() => {
+      // A pass reads every chunk's record, so the pause grows with the store.
+      const nowMs = clock.monotonic();
+      this.#collectDueMs = nowMs + Math.max(URGENT_RETENTION_MS, nowMs - startedMs);
+    });
+  }
+
   /** The first call for a report starts its age. */
   #ageOf(report: RepairReport): number {
     const nowMs = this.#host.parts.clock.monotonic();
@@ -225,7 +250,7 @@ export class HostedObjects {
 
   async #start(name: string): Promise<ReplicatedObjects> {
     const { parts, closed: signal, heartbeats } = this.#host;
-    const { fileSystem, agreedClock: clock, random } = parts;
+    const { dataFileSystem: fileSystem, agreedClock: clock, random } = parts;
     const { openReplicatedObjects } = await import('@ds/objects');
     const kv = this.#withLocalConstants([DEFINITIONS + name, `${prefixOf(name)}id`]);
     const { replicas } = decodeDefinition((await kv.get(DEFINITIONS + name, { signal }))!.value);

@@ -329,7 +329,7 @@ export class HostedReplica {
 
 /** The shards of a store share the memory that four engines would take. */
 function openEngine(
-  { fileSystem, lsm }: HostParts,
+  { dataFileSystem: fileSystem, lsm }: HostParts,
   { definition: { engine, shards } }: StoreRecord,
   directory: string,
 ): Promise<KeyValueStore> {

@@ -5,7 +5,7 @@
  * of the placement, and the planner then adds a new one.
  */
 import type { KvProblem } from '@ds/kv';
-import type { MemberChange } from '@ds/raft';
+import type { LocalRaftNode, MemberChange } from '@ds/raft';
 import { createRaftGroups, type RaftGroup, type RaftGroups } from '@ds/raft/kv';
 import { forceNewReplica } from '@ds/raft/server';
 import { openShard } from '@ds/raft-store/host';
@@ -22,6 +22,8 @@ import { PreferredLeader, type Replica, type ReplicaContext } from './replica-in
 
 /** A transfer pauses writes until its target has the whole log. */
 const MAX_TRANSFER_LAG = 2_000;
+/** More than the log that a new replica may replay instead of copying a snapshot. */
+const AMPLE_ROOM_BYTES = 256 * 2 ** 20;
 
 /** The replicas that are opening or open, by their groups. The last one closes the shared log. */
 const users = new WeakMap<RaftGroups, number>();
@@ -29,7 +31,7 @@ const users = new WeakMap<RaftGroups, number>();
 function groupsOf(context: ReplicaContext): RaftGroups {
   const { parts, parent, raftGroups, openEngine } = context;
   const { name, id } = context.store();
-  const { fileSystem, clock, random, segmentBytes } = parts;
+  const { dataFileSystem: fileSystem, clock, random, segmentBytes } = parts;
   const groups =
     raftGroups.get(parent) ??
     createRaftGroups({
@@ -93,6 +95,7 @@ async function openGroup(
     incarnation: context.shard().createdEpoch,
     clock: parts.agreedClock,
     unconfirmedMs: parts.agreedClock.unconfirmedMs,
+    lag: parts.agreedClock,
     maxMessageBytes: parts.transport.maxMessageBytes,
   });
 }
@@ -130,6 +133,11 @@ export async function openRaftReplica(context: ReplicaContext): Promise<Replica>
     if (joining.length === 0) return true;
     const complete = await context.completeReplicas(signal);
     return joining.every((id) => complete.includes(id));
+  }
+
+  function addsTightMember({ type, id }: MemberChange): boolean {
+    const roomBytes = parts.health.spaceOf(id)?.roomBytes ?? Number.POSITIVE_INFINITY;
+    return type === 'voter' && roomBytes < AMPLE_ROOM_BYTES;
   }
 
   function changesFor({ members: wanted }: ShardRecord): MemberChange[] {
@@ -188,6 +196,8 @@ export async function openRaftReplica(context: ReplicaContext): Promise<Replica>
         return false;
       }
       const changes = changesFor(shard);
+      // A new replica would otherwise replay the log, with values that have been deleted since.
+      if (changes.some(addsTightMember)) await (node as LocalRaftNode).takeSnapshot();
       if (changes.length > 0) await node.changeMembers(changes, { signal });
       if (!(await haveJoined(shard, signal))) return false;
       const isLeaving = !shard.members.includes(self);

@@ -1,0 +1,116 @@
+/** The wording of what a member reports about itself. */
+import type { RaftStatus } from '@ds/raft';
+import type { ClusterProblem } from '../../interfaces/cluster.ts';
+
+const FORCE = '`ds-cluster force-new-cluster`';
+
+export function fullDisk(node: string): ClusterProblem {
+  return {
+    kind: 'disk-full',
+    node,
+    message: `the disk of '${node}' is full, so its stores and objects take no more data`,
+    remedy:
+      'free space on it, delete keys or objects that it holds, or add a member with more space',
+  };
+}
+
+export function fullOfOwnData(node: string): ClusterProblem {
+  return {
+    kind: 'disk-full',
+    node,
+    message: `the cluster's own keys and journal have filled the disk of '${node}', so writes that add to them wait`,
+    remedy: `delete keys, queues or streams, free space on that disk, or stop '${node}' and replace it`,
+  };
+}
+
+export function behind(node: string): ClusterProblem {
+  return {
+    kind: 'behind',
+    node,
+    message: `'${node}' is behind, and has applied nothing of the cluster's log for several seconds`,
+    remedy: `unless it is copying a snapshot, free space on its disk, repair its disk or its links, or replace '${node}'`,
+  };
+}
+
+export function waitsForSpace(node: string): ClusterProblem {
+  return {
+    kind: 'disk-full',
+    node,
+    message: `a write of '${node}' to the cluster's log waits for disk space`,
+    remedy: 'free space or raise the limit, and the member continues without a restart',
+  };
+}
+
+export function closedTransport(node: string): ClusterProblem {
+  return {
+    kind: 'alert',
+    node,
+    message: `the transport of '${node}' is closed`,
+    remedy: 'close the member, and open it again on an open transport',
+  };
+}
+
+export function unconfirmedClock(node: string): ClusterProblem {
+  return {
+    kind: 'clock-skew',
+    node,
+    message: `no other member has confirmed the clock of '${node}', so its stores delete no expired keys, and calls that find one fail`,
+    remedy: 'start or reconnect another member, and synchronize their clocks',
+  };
+}
+
+export function journalAhead(node: string, journalMs: number): ClusterProblem {
+  const date = new Date(Math.min(journalMs, 8.64e15)).toISOString();
+  return {
+    kind: 'clock-skew',
+    node,
+    message: `the journal has a record of ${date}, which is ahead of the clock of '${node}'`,
+    remedy:
+      'correct that clock if it is behind. If a clock was ahead, new records keep that date until it has passed, and retention measures their age while the process runs',
+  };
+}
+
+/** The open alerts of a member's Raft node, as other members list them. */
+export function raftAlerts(raft: RaftStatus): ClusterProblem[] {
+  const { self: node, failure, problem, problems = [] } = raft;
+  // Each member finds the problems of its peers for itself.
+  const ofPeers = problems.filter((each) => each.node !== undefined).map(({ message }) => message);
+  const alerts = new Set([failure, problem, ...problems.map(({ message }) => message)]);
+  return [...alerts].flatMap((alert) => {
+    if (alert === undefined || ofPeers.includes(alert)) return [];
+    const isFull = problems.some(({ kind, message }) => kind === 'disk-full' && message === alert);
+    const message = `${node}: ${withCommands(alert, raft)}`;
+    const remedy = isFull ? `free space on '${node}', or replace it` : `see the log of '${node}'`;
+    return { kind: isFull ? 'disk-full' : 'alert', node, message, remedy };
+  });
+}
+
+/** The disaster recovery of docs/operations.md. A member without data cannot be the survivor. */
+export function lastResortAt({ self, lastIndex, problems = [] }: RaftStatus): string {
+  const isStale = problems.some(({ kind, node = self }) => kind === 'stale-data' && node === self);
+  const survivor = isStale || lastIndex === 0 ? 'a member that still has its data' : 'this member';
+  return `run \`ds-cluster backup FILE --allow-stale\` at ${survivor}, stop it and run ${FORCE}`;
+}
+
+/**
+ * Restates an alert of `@ds/raft` for an operator. That package advises calls of its own API, and
+ * to remove a member even if no majority is left to commit the removal.
+ */
+export function withCommands(alert: string, raft: RaftStatus): string {
+  const stale = (raft.problems ?? []).filter(({ kind }) => kind === 'stale-data');
+  const problem = stale.find(({ message }) => message === alert);
+  if (problem === undefined) return alert.replace('run forceNewCluster', `run ${FORCE}`);
+  const member = problem.node ?? raft.self;
+  const cause = `'${member}' has another disk than the cluster has recorded: a new one, or an older copy`;
+  const remove = `\`ds-cluster members remove ${member} --no-wait\``;
+  const add = `\`ds-cluster members add ${member}\``;
+  const replace = `To replace '${member}', keep it running on an empty directory, and at another member's endpoint run ${remove} and then ${add}`;
+  // A member on the wrong disk cannot tell which disks the others have.
+  if (member === raft.self) {
+    return `${cause}. ${replace}. If most voters have lost their data, instead ${lastResortAt(raft)}`;
+  }
+  const { voters } = raft.configuration;
+  const intact = voters.filter((id) => !stale.some(({ node }) => node === id));
+  if (intact.length > voters.length / 2) return `${cause}. ${replace}`;
+  return `${cause}. Reattach its disk, or keep it running on an empty directory: it then joins automatically after ${FORCE}`;
+}
