@@ -21,7 +21,12 @@ it.skipIf(!executablePath)(
       '--disable-background-networking',
       '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1',
     ];
-    const browser = await chromium.launch({ executablePath: executablePath!, args });
+    const ignoreDefaultArgs = ['--disable-back-forward-cache'];
+    const browser = await chromium.launch({
+      executablePath: executablePath!,
+      args,
+      ignoreDefaultArgs,
+    });
     test.onTestFinished(() => browser.close());
     const context = await browser.newContext({ viewport: { width: 860, height: 560 } });
     context.setDefaultTimeout(patiently.timeout);
@@ -49,7 +54,16 @@ it.skipIf(!executablePath)(
     // No node runs in between, so the order can only come from the disks.
     await Promise.all([survivor, other].map((id) => tabs.get(id)!.goto('about:blank')));
     await Promise.all([survivor, other].map((id) => tabs.get(id)!.goto(`${url}?node=${id}`)));
-    await open(leader);
+    await expect.poll(() => cells(page), patiently).toEqual(shipped);
+
+    // An order that is placed while the ring has lapsed waits for a majority.
+    await tabs.get(other)!.close();
+    await page.getByText('Waiting for a majority').waitFor();
+    await page.getByRole('button', { name: 'Place an order' }).click();
+    await page.getByText('Placing an order').waitFor();
+    if (process.env.DS_SCREENSHOT) await page.screenshot({ path: process.env.DS_SCREENSHOT });
+    for (const id of [other, leader]) await open(id);
+    await page.locator('#order-2').getByRole('button').waitFor();
     for (const tab of tabs.values())
       await expect.poll(() => cells(tab), patiently).toEqual(shipped);
 
@@ -58,7 +72,6 @@ it.skipIf(!executablePath)(
     await fourth.getByRole('button', { name: `Retire ${other}` }).click();
     await fourth.locator(`#node-${other}`, { hasText: 'not in the ring' }).waitFor();
     await fourth.getByRole('button', { name: 'Place an order' }).click();
-    await page.locator('#order-2').getByRole('button').waitFor();
-    if (process.env.DS_SCREENSHOT) await page.screenshot({ path: process.env.DS_SCREENSHOT });
+    await page.locator('#order-3').getByRole('button').waitFor();
   },
 );

@@ -14,5 +14,7 @@ export interface Snapshot {
   readonly leader: string | undefined;
   /** Undefined until the first read. */
   readonly orders: readonly OrderRow[] | undefined;
+  /** The orders of this tab that are not durable yet. */
+  readonly placing: number;
   readonly failure: string | undefined;
 }

@@ -58,7 +58,7 @@ function show(parent: HTMLElement, children: readonly HTMLElement[]): void {
 }
 
 function render(snapshot: Snapshot): void {
-  const { ring, leader, orders, failure } = snapshot;
+  const { ring, leader, orders, placing, failure } = snapshot;
   const isServing = ring !== undefined && orders !== undefined;
   document.title = `Node ${self}${leader === self ? ', the leader' : ''}`;
   show(
@@ -66,9 +66,14 @@ function render(snapshot: Snapshot): void {
     NODES.map((id) => nodeCard(id, snapshot)),
   );
   show(byId('orders'), (orders ?? []).map(orderRow));
-  byId('order').toggleAttribute('disabled', !isServing);
-  byId('status').textContent =
-    failure ?? (isServing ? '' : 'Waiting for a majority. The first start needs a, b and c.');
+  // It stays enabled without a ring. On a busy machine the ring lapses for moments, and a click in
+  // such a moment would be dropped without a sign. An order simply waits for a majority.
+  byId('order').toggleAttribute('disabled', orders === undefined);
+  const progress = [
+    placing > 0 ? `Placing ${placing === 1 ? 'an order' : `${placing} orders`}.` : '',
+    isServing ? '' : 'Waiting for a majority. The first start needs a, b and c.',
+  ];
+  byId('status').textContent = failure ?? progress.join(' ').trim();
 }
 
 byId('self').textContent = self;

@@ -12,6 +12,7 @@ const REFRESH_MS = 300;
 let transport: Transport | undefined;
 let shop: Shop | undefined;
 let orders: readonly OrderRow[] | undefined;
+let placing = 0;
 let failure: string | undefined;
 
 function fail(error: unknown): void {
@@ -35,10 +36,19 @@ async function run(self: string): Promise<never> {
   }
 }
 
+async function placeOrder(): Promise<void> {
+  placing += 1;
+  try {
+    await shop!.placeNextOrder();
+  } finally {
+    placing -= 1;
+  }
+}
+
 function obey(command: Command): Promise<unknown> {
   if (command.type === 'start') return run(command.self);
   failure = undefined;
-  if (command.type === 'order') return shop!.placeNextOrder();
+  if (command.type === 'order') return placeOrder();
   return command.type === 'pay' ? shop!.pay(command.id, true) : shop!.retire(command.id);
 }
 
@@ -47,5 +57,5 @@ addEventListener('message', ({ data }) => void obey(data as Command).catch(fail)
 setInterval(async () => {
   const up = transport ? [transport.self, ...transport.peers()] : [];
   const [ring, leader] = [await shop?.ring(), await shop?.leader()];
-  postMessage({ up, ring: ring?.nodes, leader, orders, failure } satisfies Snapshot);
+  postMessage({ up, ring: ring?.nodes, leader, orders, placing, failure } satisfies Snapshot);
 }, REFRESH_MS);
