@@ -2,4 +2,7 @@ import { defineConfig } from 'tsup';
 // @boundaries-ignore what to build is decided once, at the root
 import base from '../../scripts/build/package.ts';
 
-export default defineConfig(base({ external: ['@ds/storage/msgpack'] }));
+const [esm, commonJs] = base({ external: ['@ds/storage/msgpack'] });
+
+// A worker has no import map, so a site without a bundler can load only the names of our packages.
+export default defineConfig([{ ...esm, noExternal: [/^msgpackr\b/] }, commonJs!]);
