@@ -1,5 +1,7 @@
 import { defineConfig } from 'tsup';
+// @boundaries-ignore both engines and the kit build their workers in the same way
+import { inlineWorkerForEsbuild } from '../../scripts/build/inline-worker.mjs';
 // @boundaries-ignore what to build is decided once, at the root
 import base from '../../scripts/build/package.ts';
 
-export default defineConfig(base());
+export default defineConfig(base({ esbuildPlugins: [inlineWorkerForEsbuild] }));

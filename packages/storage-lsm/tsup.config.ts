@@ -1,4 +1,6 @@
 import { defineConfig } from 'tsup';
+// @boundaries-ignore both engines and the kit build their workers in the same way
+import { inlineWorkerForEsbuild } from '../../scripts/build/inline-worker.mjs';
 // @boundaries-ignore what to build is decided once, at the root
 import base from '../../scripts/build/package.ts';
 
@@ -6,5 +8,6 @@ export default defineConfig(
   base({
     // The user's runtime or bundler chooses the version of this entry.
     external: ['@ds/storage-lsm/platform'],
+    esbuildPlugins: [inlineWorkerForEsbuild],
   }),
 );

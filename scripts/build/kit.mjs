@@ -18,6 +18,7 @@ import { rolldown } from 'rolldown';
 import { dts } from 'rolldown-plugin-dts';
 import { build as vite } from 'vite';
 import { members, ROOT, readJson } from '../setup/workspace.mjs';
+import { inlineWorkerForRolldown } from './inline-worker.mjs';
 import { portable } from './interop.mjs';
 import {
   APP,
@@ -130,7 +131,7 @@ async function bundle(input, format) {
   const chunks = await generate(
     {
       input,
-      plugins: [platformImports(), workspaceSources()],
+      plugins: [platformImports(), workspaceSources(), inlineWorkerForRolldown],
       // `node` provides `import.meta.url` in CommonJS; `neutral` keeps ESM usable in browsers.
       platform: format === 'esm' ? 'neutral' : 'node',
       transform: { target: 'es2023' },

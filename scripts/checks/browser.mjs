@@ -18,6 +18,8 @@ export async function openBrowser() {
   return chromium.launch({
     executablePath: CHROMIUM,
     args: ['--no-sandbox', '--disable-background-networking'],
+    // Playwright turns this cache off, but every user's browser has it.
+    ignoreDefaultArgs: ['--disable-back-forward-cache'],
   });
 }
 

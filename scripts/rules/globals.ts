@@ -21,6 +21,8 @@ const ALLOWED = [
   /^packages\/storage\/src\/node([-/][\w/-]+)?\.ts$/,
   // The origin private file system of a browser.
   /^packages\/storage\/src\/opfs\/opfs-(device|file-system)\.ts$/,
+  // The page and the worker of a store that tabs share.
+  /^packages\/storage\/src\/tabs\/(page|host-worker)\.ts$/,
   // Web Locks, and the IndexedDB connection that follows the life of a page and of its data.
   /^packages\/internal\/src\/browser\/[\w-]+\.ts$/,
   // Node's directory lock, apart from the protocol.

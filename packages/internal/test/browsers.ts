@@ -4,13 +4,22 @@
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { EventEmitter, once } from 'node:events';
-import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  existsSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  readlinkSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import type { Readable, Writable } from 'node:stream';
 import { text } from 'node:stream/consumers';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { build } from 'esbuild';
 
 const PROGRAMS = { chromium: '/usr/bin/chromium', firefox: '/usr/bin/firefox-esr' };
@@ -97,6 +106,15 @@ function debuggerOf(browser: ChildProcess) {
   };
 }
 
+/** Returns '' for a descriptor that has just been closed. */
+function linkOf(path: string): string {
+  try {
+    return readlinkSync(path);
+  } catch {
+    return '';
+  }
+}
+
 /** A server and a browser profile. Both outlast the browser, so its storage does too. */
 export class BrowserRun {
   readonly #name: BrowserName;
@@ -138,9 +156,13 @@ export class BrowserRun {
     return run;
   }
 
-  /** Starts the browser on `path`, such as `/main?round=1`. */
-  launch(path: string, firefoxPreferences: object = {}, isDebugged = false): void {
-    const url = this.#origin() + path;
+  /** Starts the browser on `path`, such as `/main?round=1`. Only Firefox takes several. */
+  launch(
+    path: string | readonly string[],
+    firefoxPreferences: object = {},
+    isDebugged = false,
+  ): void {
+    const urls = [path].flat().map((each) => this.#origin() + each);
     const profile = this.#profile;
     const preferences = Object.entries({ ...FIREFOX_PREFERENCES, ...firefoxPreferences }).map(
       ([key, value]) => `user_pref("${key}", ${JSON.stringify(value)});\n`,
@@ -155,7 +177,7 @@ export class BrowserRun {
             ...(isDebugged ? ['--remote-debugging-pipe'] : []),
           ];
     // In a process group of its own, so that `kill` ends all of its processes together.
-    const browser = spawn(PROGRAMS[this.#name], [...flags, url], {
+    const browser = spawn(PROGRAMS[this.#name], [...flags, ...urls], {
       detached: true,
       // Chromium's debugging protocol uses the descriptors 3 and 4.
       stdio: isDebugged ? ['ignore', 'ignore', 'ignore', 'pipe', 'pipe'] : 'ignore',
@@ -197,6 +219,33 @@ export class BrowserRun {
     const { value, failure } = this.#reports.shift()!;
     if (failure !== undefined) throw new Error(failure);
     return value as T;
+  }
+
+  /** Kills the process of the tab that has files of the origin private file system open. Linux only. */
+  async crashTabWithOpenFiles(): Promise<void> {
+    let tabs = this.#tabsWithOpenFiles();
+    // A tab that has just been closed may still have some open.
+    for (; tabs.length !== 1; tabs = this.#tabsWithOpenFiles()) await sleep(100);
+    process.kill(Number(tabs[0]), 'SIGKILL');
+  }
+
+  #tabsWithOpenFiles(): string[] {
+    const isStored = (path: string): boolean =>
+      path.startsWith(this.#profile) && /\/(File System|FileSystem|fs)\//.test(path);
+    return readdirSync('/proc').filter((pid) => {
+      try {
+        const group = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ').at(-1)!.split(' ')[2];
+        if (Number(group) !== this.#browser?.pid) return false;
+        const command = readFileSync(`/proc/${pid}/cmdline`, 'utf8');
+        if (!/--type=renderer|-contentproc/.test(command)) return false;
+        return readdirSync(`/proc/${pid}/fd`).some((fd) =>
+          isStored(linkOf(`/proc/${pid}/fd/${fd}`)),
+        );
+      } catch {
+        // It is no process, or one that has just ended.
+        return false;
+      }
+    });
   }
 
   /** Kills every process of the browser with SIGKILL, and rejects if a page had failed. */

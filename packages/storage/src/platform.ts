@@ -2,6 +2,7 @@
 import { segments } from './directory-tree.ts';
 import { StorageError } from './errors.ts';
 import { openOpfsFileSystem } from './opfs/opfs-file-system.ts';
+import { fileSystemNameOf } from './opfs/store-name.ts';
 import type { OpenPlatformFileSystem } from './platform-file-system.ts';
 
 /**
@@ -9,7 +10,7 @@ import type { OpenPlatformFileSystem } from './platform-file-system.ts';
  * @private
  */
 export const openPlatformFileSystem: OpenPlatformFileSystem = async (directory) => {
-  const name = `/${segments(directory).join('/')}`;
+  const name = fileSystemNameOf(directory);
   const fileSystem = await openOpfsFileSystem({ name });
   // An opener would not find a backup in this file system, and would create an empty store instead.
   const mkdir = fileSystem.mkdir.bind(fileSystem);

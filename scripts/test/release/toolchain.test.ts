@@ -9,6 +9,7 @@ import { ROOT } from '../../setup/workspace.mjs';
 import { IS_EXTENDED } from '../../testing/extended.ts';
 import { freePort } from '../../testing/free-port.ts';
 import { attempt, node, TIMEOUT_MS, temporaryDirectory, unavailable, write } from './project.ts';
+import { testTabStores } from './tab-store-pages.ts';
 import { createWorkspace, installTools, removeWorkspace, start, tool } from './toolchain.ts';
 
 const PATIENT = { timeout: 240_000, interval: 250 };
@@ -276,6 +277,8 @@ function configureNext(): { NODE_OPTIONS: string } {
   // Next.js would ask the registry for a newer version.
   return { NODE_OPTIONS: `--require ${JSON.stringify(write(project, 'offline.cjs', OFFLINE))}` };
 }
+
+testTabStores(() => ({ project, httpPort, configureNext }));
 
 it("works through reloads of Next.js's dev server, in two routes", async () => {
   const route = `

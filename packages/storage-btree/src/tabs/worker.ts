@@ -1,0 +1,4 @@
+/** The default worker of `connectBtree`. */
+import { serveBtree } from './serve.ts';
+
+serveBtree();

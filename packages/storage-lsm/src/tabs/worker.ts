@@ -1,0 +1,4 @@
+/** The default worker of `connectLsm`. */
+import { serveLsm } from './serve.ts';
+
+serveLsm();

@@ -1,0 +1,233 @@
+/**
+ * A tab's side of protocol.ts: numbers its calls, and resends them to each new host. It knows
+ * nothing of the browser; page.ts connects it to the channels.
+ *
+ * Cost: one message for all calls of a microtask.
+ */
+import type { Clock } from '@ds/clock';
+import { invokeSafely, SharedTimer } from '@ds/internal';
+import { StorageError } from '../errors.ts';
+import { cleared } from '../opfs/opfs-errors.ts';
+import type { TypedKeyRange } from '../typed/keys.ts';
+import type {
+  Call,
+  ClientMessage,
+  HostMessage,
+  Read,
+  StoreKind,
+  WatchEvent,
+  Write,
+} from './protocol.ts';
+import { RESEND_LIMIT_MS } from './receipts.ts';
+
+/** Silence is counted in ticks, so that the time in which a page was frozen is no timeout. */
+const TICK_MS = 1_000;
+
+export interface ClientOptions {
+  readonly name: string;
+  readonly kind: StoreKind;
+  readonly clock: Clock;
+  readonly timeoutMs: number;
+  post(message: ClientMessage): void;
+  /** Asks the current host for a welcome. */
+  sayHello(): void;
+  /** Called once, when this client makes no more calls. */
+  onEnd(): void;
+}
+
+interface Pending {
+  readonly call: Call;
+  readonly calledAtMs: number;
+  resolve(result: unknown): void;
+  reject(error: unknown): void;
+}
+
+interface Watcher {
+  readonly range: TypedKeyRange;
+  readonly listener: (event: WatchEvent) => unknown;
+}
+
+type Welcome = Extract<HostMessage, { type: 'welcome' }>;
+
+export class StoreClient {
+  readonly #options: ClientOptions;
+  /** The unanswered calls by number, oldest first. */
+  readonly #pending = new Map<number, Pending>();
+  readonly #watchers = new Map<number, Watcher>();
+  /** The calls that the current session has not been sent yet. */
+  #unsent: Call[] = [];
+  #lastNumber = 0;
+  #session: string | undefined;
+  #storeId: string | undefined;
+  #silentMs = 0;
+  #ticker: SharedTimer | undefined;
+  #end: { readonly error: unknown } | undefined;
+
+  constructor(options: ClientOptions) {
+    this.#options = options;
+  }
+
+  call(request: Read | Write): Promise<unknown> {
+    if (this.#end !== undefined) return Promise.reject(this.#end.error);
+    return new Promise((resolve, reject) => {
+      const call: Call = [++this.#lastNumber, request];
+      if (this.#pending.size === 0) this.#silentMs = 0;
+      this.#pending.set(call[0], { call, calledAtMs: this.#options.clock.now(), resolve, reject });
+      this.#send(call);
+      this.#keepTicking();
+    });
+  }
+
+  /** Returns the function that ends the watch. */
+  watch(range: TypedKeyRange, listener: Watcher['listener']): () => void {
+    if (this.#end !== undefined) throw this.#end.error;
+    const number = ++this.#lastNumber;
+    this.#watchers.set(number, { range, listener });
+    this.#send([number, { type: 'watch', range }]);
+    return () => {
+      if (this.#watchers.delete(number)) this.#send([number, { type: 'unwatch' }]);
+    };
+  }
+
+  receive(message: HostMessage): void {
+    if (this.#end !== undefined) return;
+    if (message.type === 'welcome') this.#join(message);
+    else if (message.type === 'cleared') {
+      if (message.storeId === this.#storeId) this.#endAsCleared();
+    } else if (message.session === this.#session) {
+      this.#silentMs = 0;
+      // First, so that a writer's own watchers have heard of its write when that resolves.
+      for (const [watch, event] of message.notices) this.#notify(watch, event);
+      for (const [number, result, error] of message.replies) {
+        const pending = this.#pending.get(number);
+        this.#pending.delete(number);
+        if (error === undefined) pending?.resolve(result);
+        else pending?.reject(new StorageError(...error, { path: this.#options.name }));
+      }
+    }
+  }
+
+  /** Holds all calls back until the next welcome. */
+  disconnect(): void {
+    this.#session = undefined;
+  }
+
+  /** Rejects all pending and later calls with `error`. Idempotent. */
+  end(error: unknown): void {
+    if (this.#end !== undefined) return;
+    this.#end = { error };
+    this.#session = undefined;
+    this.#ticker?.cancel();
+    this.#watchers.clear();
+    for (const { reject } of this.#pending.values()) reject(error);
+    this.#pending.clear();
+    this.#options.onEnd();
+  }
+
+  #join({ session, storeId, kind }: Welcome): void {
+    if (session === this.#session) return;
+    this.#storeId ??= storeId;
+    const mismatch = mismatchOf(this.#options, kind);
+    if (storeId !== this.#storeId) this.#endAsCleared();
+    else if (mismatch !== undefined) this.end(mismatch);
+    else {
+      this.#session = session;
+      this.#silentMs = 0;
+      this.#resend();
+      for (const watch of [...this.#watchers.keys()]) this.#notify(watch, { type: 'reset' });
+    }
+  }
+
+  #resend(): void {
+    const oldestMs = this.#options.clock.now() - RESEND_LIMIT_MS;
+    // The receipt of such a write may have expired, so resending could apply it twice.
+    this.#giveUp(
+      ({ call, calledAtMs }) => call[1].type === 'write' && calledAtMs < oldestMs,
+      'this page was suspended for hours before it got an answer',
+    );
+    this.#unsent = [
+      ...Array.from(
+        this.#watchers,
+        ([number, { range }]): Call => [number, { type: 'watch', range }],
+      ),
+      ...Array.from(this.#pending.values(), ({ call }) => call),
+    ];
+    this.#flush();
+  }
+
+  /** Watchers get a last reset, so that they read again and so learn of the clearing. */
+  #endAsCleared(): void {
+    const watchers = [...this.#watchers.values()];
+    this.end(cleared(this.#options.name));
+    for (const { listener } of watchers) invokeSafely(WATCHER, listener, { type: 'reset' });
+  }
+
+  #notify(watch: number, event: WatchEvent): void {
+    const watcher = this.#watchers.get(watch);
+    if (watcher !== undefined) invokeSafely(WATCHER, watcher.listener, event);
+  }
+
+  #send(call: Call): void {
+    if (this.#unsent.push(call) === 1) void Promise.resolve().then(() => this.#flush());
+  }
+
+  #flush(): void {
+    const calls = this.#unsent;
+    this.#unsent = [];
+    if (this.#session === undefined || calls.length === 0) return;
+    const [oldestPending = this.#lastNumber + 1] = this.#pending.keys();
+    this.#options.post({ session: this.#session, oldestPending, calls });
+  }
+
+  #keepTicking(): void {
+    const { clock, timeoutMs } = this.#options;
+    const tickMs = Math.min(TICK_MS, timeoutMs / 2);
+    this.#ticker =
+      this.#ticker?.check() ?? new SharedTimer(clock, tickMs, () => this.#tick(tickMs));
+  }
+
+  #tick(tickMs: number): void {
+    this.#ticker = undefined;
+    if (this.#pending.size === 0) return;
+    const { timeoutMs } = this.#options;
+    // The first tick may come right after the call, and so does not count.
+    if (this.#silentMs >= timeoutMs) {
+      const problem = `its host has not answered for ${timeoutMs} ms; check that no other worker has the store open, and that no tab is paused in a debugger`;
+      this.#giveUp(() => true, problem);
+      return;
+    }
+    // A hello or its welcome may have been lost in a handover.
+    if (this.#silentMs > 0) this.#options.sayHello();
+    this.#silentMs += tickMs;
+    this.#keepTicking();
+  }
+
+  #giveUp(isLost: (pending: Pending) => boolean, problem: string): void {
+    const { name: path } = this.#options;
+    for (const [number, pending] of this.#pending) {
+      if (!isLost(pending)) continue;
+      this.#pending.delete(number);
+      const message = `a call to ${path} timed out, and if it was a write it may still be applied: ${problem}`;
+      pending.reject(new StorageError('STORAGE_TIMEOUT', message, { path }));
+    }
+  }
+}
+
+const WATCHER = '@ds/storage: a watcher';
+
+function mismatchOf(
+  { name: path, kind }: ClientOptions,
+  host: StoreKind,
+): StorageError | undefined {
+  if (host.version !== kind.version) {
+    const message = `another tab serves ${path} with protocol version ${host.version}, but this one has ${kind.version}; reload the older tab`;
+    return new StorageError('STORAGE_FORMAT', message, { path });
+  }
+  if (host.engine !== kind.engine) {
+    const message = `${path} is a store of ${host.engine}, not of ${kind.engine}; use another name`;
+    return new StorageError('STORAGE_FORMAT', message, { path });
+  }
+  if (host.encoding === kind.encoding) return undefined;
+  const message = `wrong encoding: ${path} is open as '${host.encoding}', but is read as '${kind.encoding}'; pass { encoding: '${host.encoding}' }`;
+  return new StorageError('STORAGE_WRONG_ENCODING', message, { path });
+}

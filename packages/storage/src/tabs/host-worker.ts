@@ -1,0 +1,96 @@
+/** The worker's part in protocol.ts: opens the store, and connects its host to the channels. */
+import { systemClock } from '@ds/clock';
+import { StorageError } from '../errors.ts';
+import type { FileSystem } from '../file-system.ts';
+import type { KeyValueStore } from '../key-value-store.ts';
+import { openPool } from '../opfs/opfs-file-system.ts';
+import { fileSystemNameOf } from '../opfs/store-name.ts';
+import type { Encoding } from '../typed/values.ts';
+import { StoreHost } from './host.ts';
+import {
+  type ClientMessage,
+  clientName,
+  type HostMessage,
+  type LobbyMessage,
+  lobbyName,
+  PROTOCOL_VERSION,
+  type StartMessage,
+  toWireError,
+  type WorkerMessage,
+} from './protocol.ts';
+
+/** @private */
+export type OpenTabEngine = (
+  directory: string,
+  options: { readonly fileSystem: FileSystem; readonly encoding: Encoding },
+) => Promise<{ readonly store: KeyValueStore }>;
+
+const tellPage = (message: HostMessage | WorkerMessage): void => globalThis.postMessage(message);
+
+/**
+ * Makes this worker host the store that its page names.
+ * @private
+ */
+export function serveTabStore(engine: string, open: OpenTabEngine): void {
+  if (!('DedicatedWorkerGlobalScope' in globalThis)) {
+    const message = 'a store must be served in a dedicated worker; see the option worker';
+    throw new StorageError('STORAGE_UNSUPPORTED', message);
+  }
+  const start = ({ data }: MessageEvent<StartMessage>): void => {
+    serve(data, engine, open).catch((cause: unknown) => {
+      const error = toWireError(cause);
+      // The files of the previous host are not closed yet.
+      tellPage(error[0] === 'STORAGE_LOCKED' ? { type: 'restart' } : { type: 'failed', error });
+    });
+  };
+  globalThis.addEventListener('message', start, { once: true });
+}
+
+async function serve(start: StartMessage, engine: string, open: OpenTabEngine): Promise<void> {
+  const { name: directory, client: page, encoding } = start;
+  const name = fileSystemNameOf(directory);
+  let onCleared = (): void => {};
+  const fileSystem = await openPool(
+    { name, lockTimeoutMs: Number.POSITIVE_INFINITY, onCleared: () => onCleared() },
+    { blocksPageCache: false },
+  );
+  const { store } = await open(directory, { fileSystem, encoding });
+  const host = await StoreHost.open({
+    store,
+    kind: { version: PROTOCOL_VERSION, engine, encoding },
+    clock: systemClock,
+    newId: () => crypto.randomUUID(),
+    confirm: () => fileSystem.syncDirectory('/'),
+    onFailure: () => tellPage({ type: 'restart' }),
+  });
+  onCleared = () => host.stopAsCleared();
+  globalThis.addEventListener('message', ({ data }: MessageEvent<ClientMessage>) =>
+    host.receive(page, data),
+  );
+  host.admit(page, tellPage);
+
+  const channels = new Map<string, BroadcastChannel>();
+  const connect = (client: string): BroadcastChannel => {
+    const channel = new BroadcastChannel(clientName(client));
+    channels.set(client, channel);
+    channel.onmessage = ({ data }: MessageEvent<ClientMessage>) => host.receive(client, data);
+    // Granted when the client leaves or its tab dies.
+    void navigator.locks.request(clientName(client), { mode: 'shared' }, () => {
+      channels.delete(client);
+      channel.close();
+      host.forget(client);
+    });
+    return channel;
+  };
+  const lobby = new BroadcastChannel(lobbyName(name));
+  lobby.onmessage = ({ data }: MessageEvent<LobbyMessage>) => {
+    if (data.type !== 'hello' || data.client === page) return;
+    const { client } = data;
+    const channel = channels.get(client) ?? connect(client);
+    host.admit(client, (message) => {
+      // Posting on a closed channel would throw.
+      if (channels.get(client) === channel) channel.postMessage(message);
+    });
+  };
+  lobby.postMessage({ type: 'hosting' } satisfies LobbyMessage);
+}

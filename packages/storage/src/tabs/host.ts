@@ -1,0 +1,266 @@
+/**
+ * The host's side of protocol.ts: serves the calls of all tabs on one store, a message at a time.
+ * It knows nothing of the browser; host-worker.ts connects it to the channels.
+ */
+import type { Clock } from '@ds/clock';
+import { compareBytes } from '../bytes.ts';
+import { isDeletion } from '../engine/deletion.ts';
+import { StorageError } from '../errors.ts';
+import { type HalfOpen, halfOpen, withinBounds } from '../key-range.ts';
+import type { KeyRange, KeyValueStore, Operation } from '../key-value-store.ts';
+import { encodeBounds, encodeDeleteRange, encodeKey, type Key } from '../typed/keys.ts';
+import { type TypedOperation, type TypedStore, typedStore } from '../typed/store.ts';
+import {
+  type ClientMessage,
+  type HostMessage,
+  type Notice,
+  type Read,
+  type Reply,
+  type StoreKind,
+  toWireError,
+  type WatchEvent,
+  type WireError,
+  type Write,
+} from './protocol.ts';
+import { prepareReceipts, putReceipt, type Receipt, readReceipt, receiptKey } from './receipts.ts';
+import { fromWireBatch } from './wire-batch.ts';
+
+export interface HostOptions {
+  readonly store: KeyValueStore;
+  readonly kind: StoreKind;
+  readonly clock: Pick<Clock, 'now'>;
+  newId(): string;
+  /** Rejects with `STORAGE_CLEARED` if the store's files are gone. */
+  confirm(): Promise<void>;
+  /** Called when this host serves no more, and another must open the store. */
+  onFailure(): void;
+}
+
+export type Post = (message: HostMessage) => void;
+
+interface Client {
+  readonly session: string;
+  readonly post: Post;
+  readonly receiptKey: Uint8Array;
+  readonly receipt: Receipt;
+  readonly watches: Map<number, KeyRange>;
+  /** What the next message to this client will carry. */
+  replies: Reply[];
+  notices: Notice[];
+}
+
+export class StoreHost {
+  readonly #options: HostOptions;
+  readonly #db: TypedStore;
+  /** In the order of their admission. */
+  readonly #clients = new Map<string, Client>();
+  #storeId = '';
+  /** The receipt for the batch that the typed view is about to write. */
+  #receipt: Operation | undefined;
+  /** Resolves when all earlier messages are served. Never rejects. */
+  #turn: Promise<void> = Promise.resolve();
+  #isStopped = false;
+
+  private constructor(options: HostOptions) {
+    this.#options = options;
+    const { store, kind } = options;
+    const withReceipts: KeyValueStore = {
+      maxKeyBytes: store.maxKeyBytes,
+      maxValueBytes: store.maxValueBytes,
+      get: (key) => store.get(key),
+      range: (bounds) => store.range(bounds),
+      // With its receipt, a deletion must still succeed on a full disk.
+      write: (batch) => store.write([...batch, this.#receipt!], { useReserve: isDeletion(batch) }),
+      snapshot: () => store.snapshot(),
+      status: () => store.status(),
+      sync: () => store.sync(),
+      close: () => store.close(),
+      [Symbol.asyncDispose]: () => store.close(),
+    };
+    this.#db = typedStore(withReceipts, { encoding: kind.encoding });
+  }
+
+  /** @throws {StorageError} `STORAGE_WRONG_ENCODING`, before anything is written */
+  static async open(options: HostOptions): Promise<StoreHost> {
+    const host = new StoreHost(options);
+    host.#storeId = await prepareReceipts(options.store, options.newId(), options.clock.now());
+    return host;
+  }
+
+  /** Welcomes a client. A repeated hello gets the same session again. */
+  admit(id: string, post: Post): void {
+    this.#inTurn(async () => {
+      // After a clearing, a new tab starts a host of its own, and must not be lured to this one.
+      await this.#options.confirm();
+      const client = this.#clients.get(id) ?? this.#newClient(id, post);
+      const { kind } = this.#options;
+      client.post({ type: 'welcome', session: client.session, storeId: this.#storeId, kind });
+    });
+  }
+
+  /** Ends a client's session. Its receipt stays, because a cached page may come back. */
+  forget(id: string): void {
+    this.#inTurn(() => void this.#clients.delete(id));
+  }
+
+  receive(id: string, message: ClientMessage): void {
+    this.#inTurn(() => {
+      const client = this.#clients.get(id);
+      return client?.session === message.session ? this.#serve(client, message) : undefined;
+    });
+  }
+
+  /** Tells all clients that the site's data was cleared, and serves no more. */
+  stopAsCleared(): void {
+    if (this.#isStopped) return;
+    this.#isStopped = true;
+    // The first client is this worker's page, which ends the worker when it is told.
+    for (const { post } of [...this.#clients.values()].reverse()) {
+      post({ type: 'cleared', storeId: this.#storeId });
+    }
+  }
+
+  #inTurn(work: () => Promise<void> | undefined): void {
+    this.#turn = this.#turn
+      .then(() => (this.#isStopped ? undefined : work()))
+      .catch((error: unknown) => {
+        if (error instanceof StorageError && error.code === 'STORAGE_CLEARED') this.stopAsCleared();
+        else this.#resign();
+      });
+  }
+
+  /** Unanswered calls are resent to the next host, whose opening reports a lasting fault. */
+  #resign(): void {
+    if (this.#isStopped) return;
+    this.#isStopped = true;
+    this.#options.onFailure();
+  }
+
+  #newClient(id: string, post: Post): Client {
+    const key = receiptKey(id);
+    const client: Client = {
+      session: this.#options.newId(),
+      post,
+      receiptKey: key,
+      receipt: readReceipt(this.#options.store, key),
+      watches: new Map(),
+      replies: [],
+      notices: [],
+    };
+    this.#clients.set(id, client);
+    return client;
+  }
+
+  async #serve(client: Client, { calls, oldestPending }: ClientMessage): Promise<void> {
+    const { receipt, watches } = client;
+    receipt.refused = receipt.refused.filter(([number]) => number >= oldestPending);
+    const awaitingSync: number[] = [];
+    let hasRead = false;
+    for (const [number, request] of calls) {
+      if (request.type === 'watch') watches.set(number, encodeBounds(request.range));
+      else if (request.type === 'unwatch') watches.delete(number);
+      else if (request.type === 'write') {
+        // Otherwise a handover could repeat these reads, and they would see this later write.
+        if (hasRead) this.#flush(client);
+        hasRead = false;
+        const error = await this.#write(client, number, request);
+        if (error !== undefined) client.replies.push([number, undefined, error]);
+        else if (request.durable) awaitingSync.push(number);
+        else client.replies.push([number, undefined]);
+      } else {
+        hasRead = true;
+        client.replies.push(this.#answer(number, request));
+      }
+    }
+    // One sync serves all durable writes of the message.
+    const error = awaitingSync.length > 0 && (await this.#db.sync().catch(toWireError));
+    for (const number of awaitingSync) {
+      client.replies.push(error ? [number, undefined, error] : [number, undefined]);
+    }
+    const hasFailed = this.#options.store.status().state === 'failed';
+    // If the cause is a clearing, the clients are told that, and not what the engine made of it.
+    if (hasFailed) await this.#options.confirm().catch(throwIfCleared);
+    for (const each of this.#clients.values()) this.#flush(each);
+    if (hasFailed) this.#resign();
+  }
+
+  #flush(client: Client): void {
+    const { session, replies, notices } = client;
+    if (this.#isStopped || replies.length + notices.length === 0) return;
+    client.replies = [];
+    client.notices = [];
+    client.post({ type: 'replies', session, replies, notices });
+  }
+
+  #answer(number: number, request: Read): Reply {
+    try {
+      return [number, this.#read(request)];
+    } catch (error) {
+      return [number, undefined, toWireError(error)];
+    }
+  }
+
+  #read(request: Read): unknown {
+    const db = this.#db;
+    switch (request.type) {
+      case 'get':
+        return db.get(request.key);
+      case 'has':
+        return db.has(request.key);
+      case 'getMany':
+        return db.getMany(request.keys);
+      case 'range':
+        return [...db.range(request.bounds)];
+      case 'keys':
+        return [...db.keys(request.bounds)];
+    }
+  }
+
+  /** Applies a write unless it has been decided before, and returns its error. */
+  async #write(client: Client, number: number, write: Write): Promise<WireError | undefined> {
+    const { receipt } = client;
+    if (number <= receipt.last) return receipt.refused.find(([each]) => each === number)?.[1];
+    if (write.batch.length === 0) return undefined;
+    receipt.last = number;
+    let batch: TypedOperation[];
+    try {
+      batch = fromWireBatch(this.#db.encoding, write.batch);
+      this.#receipt = putReceipt(client.receiptKey, receipt, this.#options.clock.now());
+      await this.#db.write(batch);
+    } catch (cause) {
+      // Without this, the receipt of a later write would pass this one off as applied.
+      const error = toWireError(cause);
+      receipt.refused.push([number, error]);
+      return error;
+    }
+    for (const { watches, notices } of this.#clients.values()) {
+      for (const [watch, range] of watches) {
+        const event = eventFor(range, batch);
+        if (event !== undefined) notices.push([watch, event]);
+      }
+    }
+    return undefined;
+  }
+}
+
+function throwIfCleared(error: unknown): void {
+  if (error instanceof StorageError && error.code === 'STORAGE_CLEARED') throw error;
+}
+
+function eventFor(range: KeyRange, batch: readonly TypedOperation[]): WatchEvent | undefined {
+  const keys: Key[] = [];
+  for (const operation of batch) {
+    if (operation.type !== 'deleteRange') {
+      if (withinBounds(encodeKey(operation.key), range)) keys.push(operation.key);
+    } else if (overlap(halfOpen(range), halfOpen(encodeDeleteRange(operation)))) {
+      return { type: 'reset' };
+    }
+  }
+  return keys.length > 0 ? { type: 'change', keys } : undefined;
+}
+
+function overlap(a: HalfOpen, b: HalfOpen): boolean {
+  const startsBeforeEnd = ({ lower }: HalfOpen, { upper }: HalfOpen): boolean =>
+    lower === undefined || upper === undefined || compareBytes(lower, upper) < 0;
+  return startsBeforeEnd(a, b) && startsBeforeEnd(b, a);
+}

@@ -1,0 +1,259 @@
+/**
+ * A page's part in protocol.ts: its channels, its turn as host, and the life of the page.
+ *
+ * A page in the back/forward cache, or a frozen one, keeps its locks and answers nothing. So a page
+ * gives up its locks and ends its worker before either, and joins again when it returns.
+ */
+import { systemClock } from '@ds/clock';
+import {
+  argument,
+  callable,
+  checkOptions,
+  type Fields,
+  flag,
+  messageOf,
+  name,
+  orAborted,
+  positive,
+  signal,
+} from '@ds/internal';
+import { StorageError } from '../errors.ts';
+import { translate } from '../opfs/opfs-errors.ts';
+import { fileSystemNameOf } from '../opfs/store-name.ts';
+import type { Key } from '../typed/keys.ts';
+import { ENCODING, type Encoding, type TypedOptions, type ValueOf } from '../typed/values.ts';
+import { StoreClient } from './client.ts';
+import {
+  type ClientMessage,
+  clientName,
+  type HostMessage,
+  type LobbyMessage,
+  lobbyName,
+  PROTOCOL_VERSION,
+  type StartMessage,
+  type StoreKind,
+  type WorkerMessage,
+} from './protocol.ts';
+import { TabStore } from './tab-store.ts';
+
+/** The part of a browser's `Worker` that is used. */
+export interface TabWorker {
+  /** Sends a message to the worker. */
+  postMessage(message: unknown): void;
+  /** Listens for its messages and errors. */
+  addEventListener(type: string, listener: (event: object) => void): void;
+  /** Ends it. */
+  terminate(): void;
+}
+
+/** The options of `connectBtree` and `connectLsm`. */
+export interface TabStoreOptions<E extends Encoding = Encoding> extends TypedOptions<E> {
+  /** Rejects the writes of this connection. Other tabs may still write. @default false */
+  readonly readOnly?: boolean | undefined;
+  /**
+   * How long calls wait for a host that does not answer, before they reject with `STORAGE_TIMEOUT`.
+   * @default 30000
+   */
+  readonly timeoutMs?: number | undefined;
+  /**
+   * Starts a worker of your own that calls `serveBtree` or `serveLsm`, for a page whose content
+   * security policy forbids `blob:` workers.
+   * @default a worker that is included in the package
+   */
+  readonly worker?: (() => TabWorker) | undefined;
+  /** Aborts the wait for the first answer. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** @private */
+export interface TabEngine {
+  /** The name of the calling function, for error messages. */
+  readonly who: string;
+  readonly engine: string;
+  /** The program of the default worker, as one script. */
+  workerSource(): string;
+}
+
+/**
+ * Connects this page to the store `directory`, and resolves once a host has answered.
+ * @private
+ */
+export async function connectTabStore<V, K extends Key, E extends Encoding>(
+  directory: string,
+  options: TabStoreOptions<E> | undefined,
+  { who, engine, workerSource }: TabEngine,
+): Promise<TabStore<ValueOf<E, V>, K>> {
+  const fields: Fields<TabStoreOptions> = {
+    encoding: ENCODING,
+    readOnly: flag,
+    timeoutMs: positive,
+    worker: callable,
+    signal,
+  };
+  argument(`${who}: the name`, directory, name);
+  const given = checkOptions(who, options as TabStoreOptions | undefined, fields);
+  const { encoding = 'json', readOnly = false, timeoutMs = 30_000 } = given;
+  given.signal?.throwIfAborted();
+  if (globalThis.document === undefined || globalThis.navigator?.locks === undefined) {
+    const message = `${who} needs a browser's page that is served over HTTPS or from localhost; under server-side rendering, call it in an effect or an event handler`;
+    throw new StorageError('STORAGE_UNSUPPORTED', message, { path: directory });
+  }
+  const kind = { version: PROTOCOL_VERSION, engine, encoding };
+  const startWorker = given.worker ?? (() => workerFrom(workerSource()));
+  const { client } = new PageLink(directory, kind, timeoutMs, startWorker);
+  try {
+    await orAborted(client.call({ type: 'getMany', keys: [] }), given.signal);
+  } catch (error) {
+    client.end(error);
+    throw error;
+  }
+  return new TabStore(client, directory, encoding, readOnly);
+}
+
+/** The URL of each script. It is never revoked, because a page may become the host again. */
+const urls = /* @__PURE__ */ new Map<string, string>();
+
+function workerFrom(source: string): TabWorker {
+  if (source === '') throw new Error('only the built package includes a worker');
+  const url =
+    urls.get(source) ?? URL.createObjectURL(new Blob([source], { type: 'text/javascript' }));
+  urls.set(source, url);
+  return new Worker(url);
+}
+
+/** What a page holds from joining until it leaves. */
+interface Presence {
+  readonly left: AbortController;
+  readonly lobby: BroadcastChannel;
+  readonly channel: BroadcastChannel;
+  /** Whether the page holds its own lock. A host takes a client without it for dead. */
+  isAlive: boolean;
+  /** Set while this page is the host. It then talks to the worker directly, which is faster. */
+  worker: TabWorker | undefined;
+}
+
+class PageLink {
+  readonly client: StoreClient;
+  readonly #start: StartMessage;
+  readonly #startWorker: () => TabWorker;
+  #presence: Presence | undefined;
+
+  constructor(name: string, kind: StoreKind, timeoutMs: number, startWorker: () => TabWorker) {
+    this.#start = { name, client: crypto.randomUUID(), encoding: kind.encoding };
+    this.#startWorker = startWorker;
+    const ended = new AbortController();
+    this.client = new StoreClient({
+      name,
+      kind,
+      timeoutMs,
+      clock: systemClock,
+      post: (message) => this.#post(message),
+      sayHello: () => this.#sayHello(),
+      onEnd: () => {
+        ended.abort();
+        this.#leave();
+      },
+    });
+    this.#join();
+    const { signal } = ended;
+    window.addEventListener('pagehide', () => this.#leave(), { signal });
+    document.addEventListener('freeze', () => this.#leave(), { signal });
+    window.addEventListener('pageshow', () => this.#join(), { signal });
+    document.addEventListener('resume', () => this.#join(), { signal });
+  }
+
+  #join(): void {
+    if (this.#presence !== undefined) return;
+    const store = lobbyName(fileSystemNameOf(this.#start.name));
+    const own = clientName(this.#start.client);
+    const presence: Presence = {
+      left: new AbortController(),
+      lobby: new BroadcastChannel(store),
+      channel: new BroadcastChannel(own),
+      isAlive: false,
+      worker: undefined,
+    };
+    this.#presence = presence;
+    presence.channel.onmessage = ({ data }: MessageEvent<HostMessage>) => {
+      // A page that has become the host may still get the last messages of its predecessor.
+      if (presence.worker === undefined) this.client.receive(data);
+    };
+    presence.lobby.onmessage = ({ data }: MessageEvent<LobbyMessage>) => {
+      if (data.type === 'hosting') this.#sayHello();
+    };
+    this.#holdUntilLeft(store, presence, () => this.#becomeHost(presence));
+    this.#holdUntilLeft(own, presence, () => {
+      presence.isAlive = true;
+      this.#sayHello();
+    });
+  }
+
+  /** Synchronous, because nothing runs after `pagehide`. The engine recovers as after a crash. */
+  #leave(): void {
+    const presence = this.#presence;
+    if (presence === undefined) return;
+    this.#presence = undefined;
+    this.client.disconnect();
+    presence.worker?.terminate();
+    presence.left.abort();
+    presence.lobby.close();
+    presence.channel.close();
+  }
+
+  #holdUntilLeft(lock: string, { left: { signal } }: Presence, onGranted: () => void): void {
+    const hold = (): Promise<unknown> | undefined => {
+      if (signal.aborted) return undefined;
+      const left = new Promise((release) => signal.addEventListener('abort', release));
+      onGranted();
+      return left;
+    };
+    navigator.locks.request(lock, { signal }, hold).catch((error: unknown) => {
+      if (!signal.aborted) this.client.end(translate(this.#start.name, error));
+    });
+  }
+
+  #becomeHost(presence: Presence): void {
+    this.client.disconnect();
+    try {
+      presence.worker = this.#startWorker();
+      presence.worker.addEventListener('message', (event) => {
+        if (this.#presence === presence) this.#hearWorker((event as MessageEvent).data);
+      });
+      presence.worker.addEventListener('error', (event) => {
+        const { message = 'it could not be loaded' } = event as Partial<ErrorEvent>;
+        if (this.#presence === presence) this.#endForWorker(message);
+      });
+      presence.worker.postMessage(this.#start);
+    } catch (error) {
+      this.#endForWorker(messageOf(error));
+    }
+  }
+
+  #hearWorker(message: HostMessage | WorkerMessage): void {
+    if (message.type === 'restart') {
+      this.#leave();
+      this.#join();
+    } else if (message.type === 'failed') {
+      this.client.end(new StorageError(...message.error, { path: this.#start.name }));
+    } else this.client.receive(message);
+  }
+
+  #endForWorker(problem: string): void {
+    const { name: path } = this.#start;
+    const message = `the worker of ${path} failed: ${problem}; allow blob: in the worker-src of the content security policy, or pass the option worker`;
+    this.client.end(new StorageError('STORAGE_UNSUPPORTED', message, { path }));
+  }
+
+  #post(message: ClientMessage): void {
+    (this.#presence?.worker ?? this.#presence?.channel)?.postMessage(message);
+  }
+
+  #sayHello(): void {
+    const presence = this.#presence;
+    if (!presence?.isAlive || presence.worker !== undefined) return;
+    presence.lobby.postMessage({
+      type: 'hello',
+      client: this.#start.client,
+    } satisfies LobbyMessage);
+  }
+}

@@ -1,0 +1,123 @@
+/**
+ * The protocol by which all tabs of an origin share one store.
+ *
+ * Only one worker can have the store's files open. The tab that holds a Web Lock starts that worker,
+ * the *host*, and every tab is its *client*. When the host's tab closes, crashes or follows a link,
+ * the next tab gets the lock, and its host recovers the store as after a crash.
+ *
+ * 1. A client says hello, and the host welcomes it with a new *session*. Both ignore the messages of
+ *    any other session, so a host never sees a call without the calls before it.
+ * 2. A client numbers its calls, and keeps each until it is answered. After a welcome it sends them
+ *    all again, in order.
+ * 3. The host stores a *receipt* with the number of a write in the same atomic batch as its data
+ *    (receipts.ts). A later host answers a resent write from the receipt, and does not apply it twice.
+ * 4. Changes during a handover are not reported, so after a welcome every watcher gets a reset.
+ * 5. A store has a random id. A client that is welcomed under another id knows that the site's data
+ *    was cleared, and sends nothing into the new store.
+ *
+ * Everyone on these channels is trusted, as any script of the origin can open the files anyway.
+ */
+import { messageOf } from '@ds/internal';
+import { StorageError, type StorageErrorCode } from '../errors.ts';
+import type { Key, TypedBounds, TypedDeleteRange, TypedKeyRange } from '../typed/keys.ts';
+import type { Encoding } from '../typed/values.ts';
+
+/** Tabs may run different releases. This changes whenever they could misunderstand each other. */
+export const PROTOCOL_VERSION = 1;
+
+/** What all tabs of a store must agree on. */
+export interface StoreKind {
+  readonly version: number;
+  readonly engine: string;
+  readonly encoding: Encoding;
+}
+
+/** JSON text, or the stored bytes of another encoding. Either is a copy, and is cheap to post. */
+export type WireValue = string | Uint8Array;
+
+/** A put, a delete, or the deletion of a range. */
+export type WireOperation = readonly [Key, WireValue] | readonly [Key] | TypedDeleteRange;
+
+export type Read =
+  | { readonly type: 'get' | 'has'; readonly key: Key }
+  | { readonly type: 'getMany'; readonly keys: readonly Key[] }
+  | { readonly type: 'range' | 'keys'; readonly bounds: TypedBounds };
+
+export interface Write {
+  readonly type: 'write';
+  readonly batch: readonly WireOperation[];
+  readonly durable: boolean;
+}
+
+/** These have no reply. The number of an `unwatch` is that of its `watch`. */
+export type Subscription =
+  | { readonly type: 'watch'; readonly range: TypedKeyRange }
+  | { readonly type: 'unwatch' };
+
+export type Call = readonly [number: number, request: Read | Write | Subscription];
+
+export interface ClientMessage {
+  readonly session: string;
+  /** The client has the answers to all calls before this one, or has given up on them. */
+  readonly oldestPending: number;
+  readonly calls: readonly Call[];
+}
+
+export type WireError = readonly [code: StorageErrorCode, message: string];
+export type Reply = readonly [number: number, result: unknown, error?: WireError];
+
+/** What a watcher is told. It carries no values, so read the keys that you need. */
+export type WatchEvent<K extends Key = Key> =
+  | {
+      /** One batch has put or deleted these keys. */
+      readonly type: 'change';
+      /** The watched keys of the batch, in its order. */
+      readonly keys: readonly K[];
+    }
+  | {
+      /** Any watched key may have changed, after a `deleteRange` or a change of the hosting tab. */
+      readonly type: 'reset';
+    };
+
+export type Notice = readonly [watch: number, event: WatchEvent];
+
+export type HostMessage =
+  | {
+      readonly type: 'welcome';
+      readonly session: string;
+      readonly storeId: string;
+      readonly kind: StoreKind;
+    }
+  | {
+      readonly type: 'replies';
+      readonly session: string;
+      readonly replies: readonly Reply[];
+      readonly notices: readonly Notice[];
+    }
+  | { readonly type: 'cleared'; readonly storeId: string };
+
+/** From a page to the worker that it has started. */
+export interface StartMessage {
+  readonly name: string;
+  readonly client: string;
+  readonly encoding: Encoding;
+}
+
+/** From a worker to its own page. After either, the page ends the worker. */
+export type WorkerMessage =
+  | { readonly type: 'restart' }
+  | { readonly type: 'failed'; readonly error: WireError };
+
+/** On the channel that all tabs of a store share. */
+export type LobbyMessage =
+  | { readonly type: 'hello'; readonly client: string }
+  | { readonly type: 'hosting' };
+
+/** The name of a store's lobby, and of the lock that its host's tab holds. */
+export const lobbyName = (store: string): string => `@ds/storage tabs ${store}`;
+/** The name of a client's own channel, and of the lock that shows that it is alive. */
+export const clientName = (client: string): string => `@ds/storage tab ${client}`;
+
+export function toWireError(error: unknown): WireError {
+  return [error instanceof StorageError ? error.code : 'STORAGE_IO', messageOf(error)];
+}
