@@ -54,18 +54,18 @@ it.skipIf(!executablePath)(
     // No node runs in between, so the order can only come from the disks.
     await Promise.all([survivor, other].map((id) => tabs.get(id)!.goto('about:blank')));
     await Promise.all([survivor, other].map((id) => tabs.get(id)!.goto(`${url}?node=${id}`)));
-    await expect.poll(() => cells(page), patiently).toEqual(shipped);
+    await open(leader);
+    for (const tab of tabs.values())
+      await expect.poll(() => cells(tab), patiently).toEqual(shipped);
 
     // An order that is placed while the ring has lapsed waits for a majority.
-    await tabs.get(other)!.close();
+    for (const id of [other, leader]) await tabs.get(id)!.close();
     await page.getByText('Waiting for a majority').waitFor();
     await page.getByRole('button', { name: 'Place an order' }).click();
     await page.getByText('Placing an order').waitFor();
     if (process.env.DS_SCREENSHOT) await page.screenshot({ path: process.env.DS_SCREENSHOT });
     for (const id of [other, leader]) await open(id);
     await page.locator('#order-2').getByRole('button').waitFor();
-    for (const tab of tabs.values())
-      await expect.poll(() => cells(tab), patiently).toEqual(shipped);
 
     const fourth = await open('d');
     await expect.poll(() => cells(fourth), patiently).toEqual(shipped);

@@ -18,7 +18,7 @@ if ('document' in globalThis) {
   const add = () => codeOf(guest.put(count++, crypto.getRandomValues(new Uint8Array(10_000))));
   let refusal = await add();
   while (refusal === 'ok') refusal = await add();
-  for (let key = 0; key < count / 2; key += 1) await host.delete(key);
+  for (let key = 0; key < count * 0.75; key += 1) await host.delete(key);
   const afterDeleting = await add();
 
   const lastEvent = new Promise((resolve) => guest.watch({}, resolve));

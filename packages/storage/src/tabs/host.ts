@@ -156,6 +156,7 @@ export class StoreHost {
     receipt.refused = receipt.refused.filter(([number]) => number >= oldestPending);
     const awaitingSync: number[] = [];
     let hasRead = false;
+    let hasRefused = false;
     for (const [number, request] of calls) {
       if (request.type === 'watch') watches.set(number, encodeBounds(request.range));
       else if (request.type === 'unwatch') watches.delete(number);
@@ -164,6 +165,7 @@ export class StoreHost {
         if (hasRead) this.#flush(client);
         hasRead = false;
         const error = await this.#write(client, number, request);
+        hasRefused ||= error !== undefined;
         if (error !== undefined) client.replies.push([number, undefined, error]);
         else if (request.durable) awaitingSync.push(number);
         else client.replies.push([number, undefined]);
@@ -179,7 +181,7 @@ export class StoreHost {
     }
     const hasFailed = this.#options.store.status().state === 'failed';
     // If the cause is a clearing, the clients are told that, and not what the engine made of it.
-    if (hasFailed) await this.#options.confirm().catch(throwIfCleared);
+    if (hasFailed || hasRefused) await this.#options.confirm().catch(throwIfCleared);
     for (const each of this.#clients.values()) this.#flush(each);
     if (hasFailed) this.#resign();
   }
