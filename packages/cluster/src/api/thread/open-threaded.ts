@@ -97,14 +97,19 @@ function connect(
   return member;
 }
 
+const MAX_DOUBT_MS = 5_000;
+
 /** The host's clock, with the correction that the member applies to it if it is wrong. */
 function agreedClockOf(thread: MemberThread): Clock & { isInDoubt(): boolean } {
+  let doubtEndsMs: number | undefined;
   return {
     isInDoubt() {
       const { certainOffsetMs = Number.NEGATIVE_INFINITY } = thread.state;
       // This thread may resume before the member's has noticed the jump.
       const hasJumped = Date.now() - processTimeMs() - certainOffsetMs > CLOCK_TOLERANCE_MS;
-      return hasJumped && thread.failure === undefined;
+      // The doubt is bounded, because an application's tests may fake the date of this thread alone.
+      doubtEndsMs = hasJumped ? (doubtEndsMs ?? processTimeMs() + MAX_DOUBT_MS) : undefined;
+      return doubtEndsMs !== undefined && processTimeMs() < doubtEndsMs;
     },
     now: () => corrected(systemClock.now(), processTimeMs() + thread.state.agreedOffsetMs),
     monotonic: () => systemClock.monotonic(),
