@@ -6,7 +6,7 @@
  * Every step passes through `#drive`, which calls the run and acts on its outcome.
  */
 import type { Clock } from '@ds/clock';
-import { InFlightMap } from '@ds/internal';
+import { InFlightMap, startOperation } from '@ds/internal';
 import type { StreamWrite } from '@ds/journal';
 import type { Parent, SagaEvent } from '../core/history.ts';
 import { type IndexState, indexStateOf, STATES } from '../core/index-entry.ts';
@@ -15,6 +15,7 @@ import { hasInbox, readsOnce } from '../core/signal-rules.ts';
 import type { Start } from '../core/start-or-signal.ts';
 import { titleOf } from '../definition/outline.ts';
 import type { Definition } from '../definition/steps.ts';
+import { startChannel } from '../diagnostics.ts';
 import { SagaError } from '../errors.ts';
 import {
   ActiveRun,
@@ -47,6 +48,7 @@ import type { Entry, RunIndex } from './run-index.ts';
 import {
   type Accepted,
   type Receipt,
+  Refusal,
   type StartOrSignal,
   StartsAndSignals,
 } from './starts-and-signals.ts';
@@ -288,7 +290,18 @@ export class SagaExecutor<Tx> {
       start: async ({ id, saga, input, reuseId }, parent, idempotencyKey) => {
         const target = await this.lookUp(saga.name, saga.version, id);
         const start = { ...this.startOf(target, input, reuseId), parent };
-        await this.startOrSignal(id, { start, idempotencyKey });
+        // This runs in the scope of the parent's attempt, so the child joins the parent's trace.
+        const operation = startChannel.hasSubscribers
+          ? startOperation(startChannel, { saga: saga.name, sagaId: id })
+          : undefined;
+        try {
+          const request = { start, idempotencyKey, trace: operation?.context };
+          const { isNew } = await this.startOrSignal(id, request);
+          operation?.end({ isNew });
+        } catch (error) {
+          operation?.fail(error instanceof Refusal ? error.cause : error);
+          throw error;
+        }
       },
       submit: (id, event) => this.submit(id, event),
       reply: (parent, write) => this.#reply(parent, write),

@@ -69,6 +69,22 @@ const shop = choreography<string>('shop', { timeoutMs: 60_000 })
   .service('payment', { on: 'reserved', emits: 'paid', ...step, run: refuse });
 
 describe('the trace of a saga', () => {
+  it('includes its children', async () => {
+    const { active, tree } = tracer();
+    const parcel = saga('parcel', (ctx) => ctx.step('pack', step));
+    const order = saga('order', (ctx) => ctx.child('box', parcel, undefined));
+    const place = new Fixture({ sagas: [order, parcel] });
+    const sagas = await place.open();
+    await place.until(active.run('request', () => sagas.start(order, 'o')));
+    await place.until(sagas.result('o'));
+    expect(tree()).toEqual([
+      'start o < request',
+      expect.stringMatching(/^run o\/box.* 1 < start o$/),
+      expect.stringMatching(/^start o\/box < run o\/box/),
+      'run o/box/pack 1 < start o/box',
+    ]);
+  });
+
   it('has every attempt and compensation, across restarts and a manual retry', async () => {
     const { active, spans, tree } = tracer();
     const events = recordEvents();

@@ -23,7 +23,7 @@ it('functions, children, messages, cursors, refusals and wake-ups of format 1 ke
     { type: 'joined', data: { sagas: ["saga 'order' version 1"] } },
     { type: 'left', data: {} },
   ];
-  const { by } = RECORDS.find(({ type }) => type === 'started').data;
+  const { by } = RECORDS.find(({ type }: { type: string }) => type === 'started').data;
   await until(journal.append([{ stream: `saga-program/${by}`, records: left }]));
   const sagas = await join(SAGAS, { leaseMs: 15_000 });
   expect(await until(sagas.result('o'))).toEqual([['bad', 'good'], 'tea in van 3', 'ring twice']);
