@@ -2,7 +2,7 @@
  * The checkout saga: reserves goods, charges the customer and ships a parcel. If a step fails
  * before shipping, it refunds the money and restocks the goods.
  */
-import { type DecidedSaga, saga } from '@ds/saga';
+import { type Definition, type FunctionSaga, saga } from '@ds/saga';
 import { ask, type Reach } from './http.ts';
 
 export interface Order {
@@ -18,38 +18,92 @@ export interface Order {
 /** The URLs of the services. */
 export type Addresses = Readonly<Record<'orders' | 'goods' | 'money' | 'parcels', string>>;
 
+export interface CheckoutSagas {
+  /** The saga of a new order. */
+  readonly checkout: FunctionSaga<Order>;
+  /** Every definition that a coordinator needs. */
+  readonly all: readonly Definition[];
+}
+
+const CHARGES = 3;
+const BETWEEN_CHARGES_MS = 300;
+
 /** @param attempts how often a step before shipping is tried, until the order is compensated */
-export function checkout(addresses: Addresses, attempts: number): DecidedSaga<Order, object> {
+export function checkoutSagas(addresses: Addresses, attempts: number): CheckoutSagas {
   const retry = { attempts, maxMs: 5_000 };
   const orders = (command: string, order: Order, { signal }: Reach): Promise<unknown> =>
     ask(`${addresses.orders}/${command}`, order, signal);
   const move = (
     ledger: 'goods' | 'money' | 'parcels',
+    id: string,
     [from, to, amount]: readonly [string, string, number],
-    { input, signal }: Reach & { readonly input: Order },
-  ): Promise<unknown> =>
-    ask(`${addresses[ledger]}/move`, { id: input.id, from, to, amount }, signal);
-  const back = (
-    ledger: 'goods' | 'money',
-    { input, signal }: Reach & { readonly input: Order },
-  ): Promise<unknown> => ask(`${addresses[ledger]}/back`, { id: input.id }, signal);
+    { signal }: Reach,
+  ): Promise<unknown> => ask(`${addresses[ledger]}/move`, { id, from, to, amount }, signal);
+  const back = (ledger: 'goods' | 'money', id: string, { signal }: Reach): Promise<unknown> =>
+    ask(`${addresses[ledger]}/back`, { id }, signal);
 
-  return saga<Order>('checkout')
+  /** Returns the id of the charge. A declined customer is tried again, as a refund may have arrived. */
+  const payment = saga('payment', async (ctx, { id, customer, cents }: Order) => {
+    for (let tries = 1; ; tries += 1) {
+      // The ledger remembers a refusal, so each try needs an id of its own.
+      const chargeId = `${id}/${tries}`;
+      ctx.progress(`charge ${tries} of ${CHARGES}`);
+      try {
+        await ctx.step('charge', {
+          run: (call) => move('money', chargeId, [customer, 'shop', cents], call),
+          compensate: (call) => back('money', chargeId, call),
+          retry,
+        });
+        return chargeId;
+      } catch (error) {
+        // After any other error the charge may have taken effect, so it must be compensated.
+        const isDeclined = (error as Error).name === 'Refusal';
+        if (!isDeclined || tries === CHARGES) throw error;
+      }
+      await ctx.sleep(BETWEEN_CHARGES_MS);
+    }
+  });
+
+  const checkout = saga('checkout', { version: 2 }, async (ctx, order: Order) => {
+    const { id, item, quantity } = order;
+    await ctx.step('order', {
+      run: (call) => orders('place', order, call),
+      compensate: (call) => orders('cancel', order, call),
+      retry,
+    });
+    await ctx.step('goods', {
+      run: (call) => move('goods', id, [item, 'sold', quantity], call),
+      compensate: (call) => back('goods', id, call),
+      retry,
+    });
+    await ctx.child('money', payment, order, {
+      compensate: (call) => call.result && back('money', call.result, call),
+    });
+    await ctx.pivot('parcel', { run: (call) => move('parcels', id, ['stamps', 'sent', 1], call) });
+    await ctx.step('done', { run: (call) => orders('complete', order, call) });
+  });
+
+  // A saga continues with the version that started it, so stored orders still need this one.
+  const version1 = saga<Order>('checkout')
     .step('order', {
       run: (step) => orders('place', step.input, step),
       compensate: (step) => orders('cancel', step.input, step),
       retry,
     })
     .step('goods', {
-      run: (step) => move('goods', [step.input.item, 'sold', step.input.quantity], step),
-      compensate: (step) => back('goods', step),
+      run: (step) =>
+        move('goods', step.input.id, [step.input.item, 'sold', step.input.quantity], step),
+      compensate: (step) => back('goods', step.input.id, step),
       retry,
     })
     .step('money', {
-      run: (step) => move('money', [step.input.customer, 'shop', step.input.cents], step),
-      compensate: (step) => back('money', step),
+      run: (step) =>
+        move('money', step.input.id, [step.input.customer, 'shop', step.input.cents], step),
+      compensate: (step) => back('money', step.input.id, step),
       retry,
     })
-    .pivot('parcel', { run: (step) => move('parcels', ['stamps', 'sent', 1], step) })
+    .pivot('parcel', { run: (step) => move('parcels', step.input.id, ['stamps', 'sent', 1], step) })
     .step('done', { run: (step) => orders('complete', step.input, step) });
+
+  return { checkout, all: [checkout, payment, version1] };
 }

@@ -6,7 +6,7 @@ import { openSagas, SagaError } from '@ds/saga';
 import { operatorPage } from '@ds/saga/operators';
 import { nodeFileSystem } from '@ds/storage/node';
 import { openLsmStore } from '@ds/storage-lsm';
-import { checkout, type Order } from './checkout.ts';
+import { checkoutSagas, type Order } from './checkout.ts';
 import { serve } from './http.ts';
 import { startTelemetry } from './tracing.ts';
 
@@ -19,18 +19,20 @@ const [port, directory, token, addresses, attempts, collector] = process.argv.sl
   string?,
 ];
 const stopTelemetry = await startTelemetry('coordinator', collector);
-const definition = checkout(JSON.parse(addresses), Number(attempts));
+const { checkout, all } = checkoutSagas(JSON.parse(addresses), Number(attempts));
 const store = await openLsmStore({ directory, fileSystem: nodeFileSystem() });
-const sagas = await openSagas({ store, sagas: [definition], maxRunning: 64 });
+const sagas = await openSagas({ store, sagas: all, maxRunning: 64 });
 
-const STATES = ['ready', 'asleep', 'parked'] as const;
+const STATES = ['ready', 'asleep', 'waiting', 'parked'] as const;
 const routes = {
-  start: async (order: Order) => void (await sagas.start(definition, order.id, order)),
+  start: async (order: Order) => void (await sagas.start(checkout, order.id, order)),
   unfinished: async () => {
     // Reads all lists in one tick, or a saga that wakes between two reads would be in neither.
     const lists = STATES.map((state) => sagas.list({ state, limit: 10_000 }));
-    const [ready, asleep, parked] = await Promise.all(lists);
-    return { running: ready!.length + asleep!.length, parked: parked!.map(({ id }) => id) };
+    const ids = (await Promise.all(lists)).map((list) => list.map(({ id }) => id));
+    // The id of a payment is that of its order, followed by `/money`.
+    const orders = new Set(ids.flat().map((id) => id.split('/')[0]));
+    return { unfinished: orders.size, parked: ids[STATES.indexOf('parked')] };
   },
   /** The saga status of those orders that have started. */
   progress: async ({ ids }: { ids: readonly string[] }) => {

@@ -71,7 +71,7 @@ it('an order is one trace through a retry, a killed coordinator and compensation
     start('ledger', 'goods', '0', JSON.stringify({ [order.item]: 5 }), otlp),
     start('ledger', 'money', '0', JSON.stringify({ [order.customer]: 100 }), otlp),
   ]);
-  // The first charge fails and the second hangs. The ledger refuses the third for lack of funds.
+  // The first charge fails and the second hangs. The ledger refuses the others for lack of funds.
   let charges = 0;
   const proxy = await listen((request, response) => {
     const { method, headers, url } = request;
@@ -92,7 +92,7 @@ it('an order is one trace through a retry, a killed coordinator and compensation
   const traceId = 'ab'.repeat(16);
   const headers = { traceparent: `00-${traceId}-${'cd'.repeat(8)}-01` };
   await fetch(`${first.url}/start`, { method: 'POST', headers, body: JSON.stringify(order) });
-  await expect.poll(() => [charges, named('run money').length], PATIENT).toEqual([2, 1]);
+  await expect.poll(() => [charges, named('run charge').length], PATIENT).toEqual([2, 1]);
   first.child.kill('SIGKILL');
   await once(first.child, 'exit');
   const second = await coordinate();
@@ -116,14 +116,22 @@ POST /start [coordinator]
     run goods [coordinator]
       POST /move [coordinator]
         POST /move [goods]
-    run money [coordinator] ServiceError
-      POST /move [coordinator] ServiceError
-    run money [coordinator] REFUSED
-      POST /move [coordinator] REFUSED
-        POST /move [money]
-    compensate money [coordinator]
-      POST /back [coordinator]
-        POST /back [money]
+    run money#start [coordinator]
+      start payment [coordinator]
+        run charge [coordinator] ServiceError
+          POST /move [coordinator] ServiceError
+        run charge [coordinator] REFUSED
+          POST /move [coordinator] REFUSED
+            POST /move [money]
+        run charge [coordinator] REFUSED
+          POST /move [coordinator] REFUSED
+            POST /move [money]
+        run charge [coordinator] REFUSED
+          POST /move [coordinator] REFUSED
+            POST /move [money]
+        compensate charge [coordinator]
+          POST /back [coordinator]
+            POST /back [money]
     compensate goods [coordinator]
       POST /back [coordinator]
         POST /back [goods]
@@ -131,7 +139,7 @@ POST /start [coordinator]
       POST /cancel [coordinator]
         POST /cancel [orders]
           command order [orders]`);
-  const [before, after] = named('run money').map(({ attributes }) => attributes);
+  const [before, after] = named('run charge').map(({ attributes }) => attributes);
   expect(Number(after!['ds.attempt'])).toBeGreaterThan(Number(before!['ds.attempt']));
   expect(after!['service.instance.id']).not.toBe(before!['service.instance.id']);
   const exported = bodies.join();

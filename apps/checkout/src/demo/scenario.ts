@@ -105,8 +105,8 @@ export class Scenario {
     for (;;) {
       const isLast = this.#areAllPlaced;
       const answer = await this.#shop.ask('coordinator', 'unfinished');
-      const { running, parked } = answer as { running: number; parked: string[] };
-      this.unfinished = running + parked.length;
+      const { unfinished, parked } = answer as { unfinished: number; parked: string[] };
+      this.unfinished = unfinished;
       if (isLast && this.unfinished === 0) return;
       // Acts as the operator: retries sagas that were parked during a long outage.
       for (const id of parked) await this.#shop.ask('coordinator', 'retry', { id });

@@ -86,7 +86,7 @@ function orderRow({ id, steps, direction, ending, cause }: OrderProgress): HTMLE
     return make('td', {}, make('span', { className: `step ${state}` }, label));
   });
   const outcome = cause?.message ?? ending ?? 'in progress';
-  const text = outcome.startsWith('fetch failed') ? 'a service was down for too long' : outcome;
+  const text = outcome.includes('fetch failed') ? 'a service was down for too long' : outcome;
   return make('tr', {}, make('td', {}, id), ...cells, make('td', { title: outcome }, text));
 }
 
