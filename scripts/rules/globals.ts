@@ -49,8 +49,8 @@ const ALLOWED = [
   /^packages\/sim\/src\/(workers|worker|vitest|kill-loop)\.ts$/,
   // Diagnostics channels, loaded at run time so that browser bundles exclude them.
   /^packages\/[\w-]+\/src\/([\w-]+\/)*diagnostics\.ts$/,
-  // The lookup of Node's modules at run time.
-  /^packages\/internal\/src\/builtin-module\.ts$/,
+  // The lookup of Node's modules at run time, and the detection of workerd.
+  /^packages\/internal\/src\/host\.ts$/,
   // The asynchronous context of saga steps, which uses that lookup.
   /^packages\/saga\/src\/driver\/async-context\.ts$/,
   // The same for the scope of a trace.

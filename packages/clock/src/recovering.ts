@@ -18,8 +18,9 @@
  *
  * Cost on other hosts: three comparisons per timer, and one per clock reading.
  */
+import { isWorkerd } from '@ds/internal';
 import { type Clock, checkTimer, type Timer } from './clock.ts';
-import { isWorkerd, systemClock, timerHost } from './system.ts';
+import { systemClock, timerHost } from './system.ts';
 
 /** Limits the rate of backups while the event loop is merely busy. */
 const OVERDUE_MS = 20;

@@ -5,6 +5,7 @@
  * Pending timers keep a Node process alive, like `setTimeout`. Cost: one host timer each. A delay
  * of 0 uses `setImmediate`, because `setTimeout(0)` waits 1 ms in Node and up to 4 ms in browsers.
  */
+import { isWorkerd } from '@ds/internal';
 import { type Clock, checkTimer, type Timer } from './clock.ts';
 
 // Host timers overflow beyond 31 bits, so longer delays are split into several timers.
@@ -28,11 +29,6 @@ export const systemClock: Clock = {
 /** Returns a number in [0, 1) with 32 bits from the host's cryptographically secure generator. */
 export function secureRandom(): number {
   return crypto.getRandomValues(new Uint32Array(1))[0]! / 2 ** 32;
-}
-
-/** Whether this is workerd, which drops the timers of a request when that ends. */
-export function isWorkerd(): boolean {
-  return 'WebSocketPair' in globalThis;
 }
 
 /** Identifies the host's timers. It changes when a test installs or removes fake ones. */

@@ -60,7 +60,6 @@ export {
 } from './arguments/validators.ts';
 export { openSiteSentinel } from './browser/site-sentinel.ts';
 export { holdWebLock, type ReleaseLock } from './browser/web-lock.ts';
-export { builtinModule } from './builtin-module.ts';
 export { isWriteDenied } from './calls/denied-writes.ts';
 export {
   CLUSTER_TRANSACTION,
@@ -124,6 +123,7 @@ export { pooledText } from './encoding/pooled-text.ts';
 export { encodeVarint, varintBytes, writeVarint } from './encoding/varint.ts';
 export { copyWireData, measureWireData, WireDataError } from './encoding/wire-data.ts';
 export { xxh32 } from './encoding/xxh32.ts';
+export { builtinModule, isWorkerd } from './host.ts';
 export { RepeatedKeys } from './input-files/repeated-keys.ts';
 export { containerOf } from './input-files/signatures.ts';
 export { decodeTextFile } from './input-files/text-file.ts';

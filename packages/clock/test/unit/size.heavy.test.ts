@@ -6,7 +6,7 @@ import { packedBytes } from '../../../../scripts/checks/packed-bytes.ts';
 const source = new URL('../../src/index.ts', import.meta.url);
 
 /** Includes 130 bytes to recognize errors and clocks of other package copies, and up to 350 for validation. */
-const BUDGET_BYTES = 2_480;
+const BUDGET_BYTES = 2_500;
 /** CausalDelivery is a buffer in addition to a version vector. */
 const DELIVERY_BUDGET_BYTES = 2_700;
 

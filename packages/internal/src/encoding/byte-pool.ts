@@ -10,7 +10,7 @@
  * Invariants: no byte is handed out twice. No user receives a view of a pool that can be detached.
  * Cost: a value that is kept for long keeps its whole pool alive.
  */
-import { builtinModule } from '../builtin-module.ts';
+import { builtinModule } from '../host.ts';
 
 interface Threads {
   markAsUntransferable(value: object): void;

@@ -4,7 +4,7 @@
  *
  * A publisher on a hot path checks `hasSubscribers` before it builds a message.
  */
-import { builtinModule } from '../builtin-module.ts';
+import { builtinModule } from '../host.ts';
 
 export interface DiagnosticsChannel<Message = unknown> {
   readonly hasSubscribers: boolean;

@@ -5,7 +5,7 @@
  * inherits from the call that happened to start it. These functions choose that context explicitly.
  * They do nothing without a subscriber.
  */
-import { builtinModule } from '../builtin-module.ts';
+import { builtinModule } from '../host.ts';
 import { diagnosticsChannel } from './diagnostics.ts';
 import { type Operation, startOperation } from './operation.ts';
 

@@ -235,6 +235,9 @@ class RingNode implements Ring {
   async #maintain(): Promise<void> {
     const { signal } = this.#closed;
     while (!signal.aborted) {
+      // Without its transport the ring can never be confirmed, and its timers would keep the process
+      // alive. The user's own call of `close` gets the same result.
+      if (this.#splitBrain.isClosed) return void Promise.allSettled([this.close()]);
       const status = this.#member.status();
       if (status.role === 'leader') this.#reconcile(status);
       this.#splitBrain.announce();

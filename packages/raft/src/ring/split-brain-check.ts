@@ -46,6 +46,11 @@ export class SplitBrainCheck {
     this.#stopListening = transport.onPeer(({ peer }) => void this.#sentCounts.delete(peer));
   }
 
+  /** Whether this check or its transport is closed. */
+  get isClosed(): boolean {
+    return this.#channel.isClosed();
+  }
+
   /** Call it periodically. */
   announce(): void {
     const own = this.#options.identify();

@@ -1,12 +1,21 @@
 /**
  * Processes: each has Node's IPC channel to the relay, which closes when the process dies.
  *
- * The application may use the same channel, so every message is wrapped in an object with the one
+ * The application may use the same channel, so every message is wrapped in an object with the
  * key {@link TAG}, and all others are left to the application. The channel carries JSON, so frames
  * are base64.
  */
-import { systemClock } from '@ds/clock';
-import { argument, checkOptions, fromBase64, object, SharedTimer, toBase64 } from '@ds/internal';
+import { type Clock, systemClock } from '@ds/clock';
+import {
+  argument,
+  builtinModule,
+  checkOptions,
+  fromBase64,
+  object,
+  SharedTimer,
+  sharedByCopies,
+  toBase64,
+} from '@ds/internal';
 import { TransportError } from '../errors.ts';
 import type { Transport } from '../transport.ts';
 import { LOCAL_FIELDS, type LocalTransportOptions, openLocalTransport } from './local-transport.ts';
@@ -84,7 +93,7 @@ export class ProcessRelay {
 
 /**
  * Joins the processes of the parent's {@link ProcessRelay}. The open transport keeps its process
- * alive. The application's own `message` listeners also see its packets, and should ignore objects
+ * alive, and closes when a worker of `node:cluster` is disconnected. The application's own `message` listeners also see its packets, and should ignore objects
  * with the key `'@ds/transport'`.
  *
  * @throws {TransportError} `TRANSPORT_NODE_ID_IN_USE` or `TRANSPORT_UNAVAILABLE`
@@ -106,24 +115,140 @@ export async function openProcessTransport(
       'this process has no IPC channel; start it with cluster.fork or child_process.fork, or call ProcessRelay.join in the parent',
     );
   }
-  return openLocalTransport(options, processMedium(relay));
+  return closedOnDisconnect(relay, await openLocalTransport(options, processMedium(relay)));
 }
+
+/** The part of `node:cluster` that this file uses. */
+interface Cluster {
+  readonly isWorker: boolean;
+  readonly workers?: Record<string, IpcChannel>;
+  on(event: 'fork', listener: (worker: IpcChannel) => void): unknown;
+  off(event: 'fork', listener: (worker: IpcChannel) => void): unknown;
+}
+
+/**
+ * A worker is disconnected so that it exits, after its servers have answered their last requests.
+ * Protocols stop their timers when the transport closes, which could never reconnect anyway.
+ */
+function closedOnDisconnect<Opened extends Transport>(
+  relay: IpcChannel,
+  transport: Opened,
+): Opened {
+  if (relay !== process || !builtinModule<Cluster>('node:cluster')?.isWorker) return transport;
+  const close = transport.close.bind(transport);
+  const closeAndForget = (): Promise<void> => {
+    process.off('disconnect', closeAndForget);
+    return close();
+  };
+  process.on('disconnect', closeAndForget);
+  return Object.assign(transport, { close: closeAndForget });
+}
+
+/** @private The id of the primary on the transports of {@link openPrimaryTransport}. */
+export const PRIMARY = 'primary';
+
+/** @private The primary's end of a service for its workers. */
+export interface PrimaryTransport extends AsyncDisposable {
+  readonly transport: Transport;
+  /** Its timers do not keep the primary alive once its workers have ended. */
+  readonly clock: Clock;
+  /** Stops accepting workers, and closes the transport. */
+  close(): Promise<void>;
+}
+
+/**
+ * @private Connects the primary of `node:cluster` with all its present and future workers. Each
+ * service has a relay of its own, apart from any {@link ProcessRelay} of the application.
+ * @param who the public function to name in errors
+ */
+export async function openPrimaryTransport(
+  who: string,
+  service: string,
+): Promise<PrimaryTransport> {
+  const cluster = builtinModule<Cluster>('node:cluster');
+  if (cluster?.isWorker !== false) {
+    throw new TypeError(`${who} must be called in the primary process: check cluster.isPrimary`);
+  }
+  const served = sharedByCopies('transport/primary-services', () => new Set<string>());
+  if (served.has(service)) throw new TypeError(`${who} was called twice for '${service}'`);
+  served.add(service);
+  const relay = new Relay();
+  const stops = new Map<IpcChannel, () => void>();
+  // A worker that was forked in this tick is listed already, and is announced later.
+  const adopt = (worker: IpcChannel): void => {
+    if (stops.has(worker)) return;
+    stops.set(worker, relay.serve(pipeOf(worker, service)));
+    worker.prependListener('exit', () => stops.delete(worker));
+  };
+  for (const worker of Object.values(cluster.workers ?? {})) adopt(worker);
+  cluster.on('fork', adopt);
+  const [near, far] = pipePair();
+  relay.serve(far);
+  const transport = await openLocalTransport({ self: PRIMARY }, mediumOn(near));
+  let closing: Promise<void> | undefined;
+  const leave = async (): Promise<void> => {
+    cluster.off('fork', adopt);
+    await transport.close();
+    for (const stop of stops.values()) stop();
+    served.delete(service);
+  };
+  const close = (): Promise<void> => (closing ??= leave());
+  return { transport, clock: backgroundClock, close, [Symbol.asyncDispose]: close };
+}
+
+/**
+ * @private The worker's end of {@link openPrimaryTransport}, under an id that is never reused.
+ * @param serve the public function that the primary must have called
+ */
+export async function openWorkerTransport(
+  who: string,
+  service: string,
+  serve: string,
+): Promise<Transport> {
+  if (builtinModule<Cluster>('node:cluster')?.isWorker !== true) {
+    throw new TypeError(
+      `${who} must be called in a worker of node:cluster: check cluster.isPrimary`,
+    );
+  }
+  const remedy = `the primary must call ${serve} before it forks. PM2 owns its primary, so use Redis there`;
+  const medium = mediumOn(pipeOf(process as IpcChannel, service), remedy);
+  const transport = await openLocalTransport({ self: crypto.randomUUID() }, medium);
+  return closedOnDisconnect(process as IpcChannel, transport);
+}
+
+const backgroundClock: Clock = {
+  now: () => systemClock.now(),
+  monotonic: () => systemClock.monotonic(),
+  setTimer(delayMs, fire) {
+    if (delayMs === 0) return systemClock.setTimer(0, fire);
+    // Node's timers can fire up to a millisecond early.
+    const timer = setTimeout(fire, Math.ceil(delayMs) + 1).unref();
+    return { cancel: () => clearTimeout(timer) };
+  },
+};
 
 export function processMedium(relay: IpcChannel): Medium {
   return mediumOn(pipeOf(relay));
 }
 
-function mediumOn(pipe: Pipe): Medium {
+function mediumOn(pipe: Pipe, remedy = REMEDY): Medium {
   return relayMedium({
     pipe,
     address: crypto.randomUUID(),
-    remedy: REMEDY,
+    remedy,
     wrap: (packet) => (ArrayBuffer.isView(packet) ? toBase64(packet) : packet),
     unwrap: (packet) => (typeof packet === 'string' ? fromBase64(packet) : packet),
   });
 }
 
-function pipeOf(channel: IpcChannel): Pipe {
+/** The messages of a service are not under {@link TAG}, where other relays would take them. */
+interface Envelope {
+  readonly [TAG]?: readonly RelayMessage[];
+  readonly service?: string;
+  readonly messages?: readonly RelayMessage[];
+}
+
+function pipeOf(channel: IpcChannel, service?: string): Pipe {
   // A send fails only if the other process is gone, which `disconnect` or `exit` reports. Without a
   // callback, Node would also emit the failure as an `error` event, and end this process.
   const ignoreClosedChannel = (): void => {};
@@ -134,7 +259,8 @@ function pipeOf(channel: IpcChannel): Pipe {
     if (batch.length === 0) return;
     timer?.cancel();
     timer = undefined;
-    const envelope = { [TAG]: batch };
+    const envelope: Envelope =
+      service === undefined ? { [TAG]: batch } : { [TAG]: [], service, messages: batch };
     batch = [];
     channel.send!(envelope, undefined, undefined, ignoreClosedChannel);
   };
@@ -147,10 +273,12 @@ function pipeOf(channel: IpcChannel): Pipe {
     },
     listen(onMessage, onClose) {
       const unwrap = (message: unknown, handle: unknown): void => {
-        const own = (message as { [TAG]?: readonly RelayMessage[] } | null)?.[TAG];
-        if (own !== undefined) for (const each of own) onMessage(each);
-        // Several transports may listen, and only the first keeps the message.
-        else if (channel.listeners('message')[0] === unwrap && !isApplicationListening(channel)) {
+        const envelope = (message ?? {}) as Envelope;
+        if (envelope[TAG] !== undefined) {
+          if (envelope.service !== service) return;
+          for (const each of envelope.messages ?? envelope[TAG]) onMessage(each);
+        } else if (channel.listeners('message')[0] === unwrap && !isApplicationListening(channel)) {
+          // Several transports may listen, and only the first keeps the message.
           backlogOf(channel).push([message, handle]);
         }
       };

@@ -51,8 +51,8 @@ interface Member {
 export class Relay {
   readonly #members = new Map<Address, Member>();
 
-  /** Serves the nodes behind `pipe` until it closes. */
-  serve(pipe: Pipe): void {
+  /** Serves the nodes behind `pipe` until it closes, or the returned function is called. */
+  serve(pipe: Pipe): Unsubscribe {
     const stop = pipe.listen(
       (message) => this.#handle(pipe, message),
       () => {
@@ -62,6 +62,7 @@ export class Relay {
         }
       },
     );
+    return stop;
   }
 
   #handle(pipe: Pipe, message: RelayMessage): void {

@@ -135,6 +135,8 @@ sweepValidation(threads, {
 });
 
 sweepValidation(processes, {
+  openPrimaryTransport: 'private: for the services of other packages',
+  openWorkerTransport: 'private: for the services of other packages',
   ProcessRelay: {
     args: () => [],
     methods: { add: { args: () => [channelToRelay()] }, join: { args: () => [local()], close } },

@@ -1,3 +1,5 @@
+/** What the host offers, where hosts differ. Nothing here throws. */
+
 interface Host {
   readonly process?: { getBuiltinModule?(name: string): unknown };
 }
@@ -15,4 +17,9 @@ export function builtinModule<Module>(name: `node:${string}`): Module | undefine
   } catch {
     return undefined;
   }
+}
+
+/** Whether this is workerd, which drops the timers and promises of a request when that ends. */
+export function isWorkerd(): boolean {
+  return 'WebSocketPair' in globalThis;
 }

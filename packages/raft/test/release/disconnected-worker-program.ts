@@ -1,0 +1,16 @@
+/** A primary that disconnects a worker with an open ring, and prints how that worker ends. */
+import cluster from 'node:cluster';
+import { MemoryFileSystem } from '@ds/storage/memory';
+import { openProcessTransport, ProcessRelay } from '@ds/transport/processes';
+import { openRing } from '../../src/ring.ts';
+
+if (cluster.isPrimary) {
+  const worker = new ProcessRelay().add(cluster.fork());
+  worker.on('message', (message) => message === 'ready' && worker.disconnect());
+  worker.on('exit', (exitCode) => console.log(JSON.stringify({ exitCode })));
+} else {
+  const transport = await openProcessTransport({ self: 'a' });
+  const files = { fileSystem: new MemoryFileSystem(), directory: 'ring' };
+  await (await openRing({ ...files, members: ['a'], transport })).ready();
+  process.send!('ready');
+}
