@@ -542,7 +542,7 @@ export class DistributedLimiter implements AsyncLimiter, AsyncDisposable {
     if (this.#isClosed || (this.#queues.size === 0 && this.#client.keys === 0)) return;
     // No response can arrive any more, and the timer would keep the process alive.
     if (this.#queues.size === 0 && this.#channel.isClosed()) return;
-    const delayMs = this.#leaseMs / (this.#queues.size > 0 ? 100 : 10);
+    const delayMs = this.#queues.size > 0 ? this.#client.batchMs : this.#leaseMs / 10;
     const dueMs = nowMs + delayMs;
     if (this.#timer?.check() && this.#timerDueMs <= dueMs) return;
     this.#timer?.cancel();

@@ -101,6 +101,11 @@ const GROWTH = 4;
 const MAX_LIFETIME = 4;
 /** Other processes do not miss a lease of up to this share of the tokens that are left. */
 const NEGLIGIBLE_SHARE = 0.01;
+/**
+ * The pauses between requests are fractions of `leaseMs`, but of no more than this. A lease is longer
+ * only because its view lags, which is no reason to hold calls back.
+ */
+const MAX_PACE_MS = 500;
 /** Most lists of an account are empty or have one item, so they are replaced instead of grown. */
 const NONE: readonly never[] = [];
 
@@ -112,11 +117,15 @@ export class LeaseClient {
   readonly #seen = new SeenKeys();
   /** Minimum interval between prefetch requests. */
   readonly #pauseMs: number;
+  /** Minimum interval between requests for queued calls while tokens are scarce. */
+  readonly batchMs: number;
   #lastSerial = 0;
 
   constructor(options: LeaseClientOptions) {
     this.#options = options;
-    this.#pauseMs = options.leaseMs / 20;
+    const paceMs = Math.min(options.leaseMs, MAX_PACE_MS);
+    this.#pauseMs = paceMs / 20;
+    this.batchMs = paceMs / 100;
   }
 
   get keys(): number {
@@ -231,7 +240,7 @@ export class LeaseClient {
     if (!account) return true;
     const { leaseMs, roundTrips } = this.#options;
     const sinceMs = nowMs - account.requestedAtMs;
-    if (account.pending === undefined) return !account.isScarce || sinceMs >= leaseMs / 100;
+    if (account.pending === undefined) return !account.isScarce || sinceMs >= this.batchMs;
     const expectedMs = Math.min(1.5 * roundTrips.to(account.pending.owner), leaseMs);
     return sinceMs >= Math.max(leaseMs / 5, expectedMs);
   }
