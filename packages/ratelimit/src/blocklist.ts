@@ -47,6 +47,33 @@ export class Blocklist {
   }
 }
 
+/** Counts the open reservations of each key; see reservations.ts. */
+export class OpenReservations {
+  /** Holds the time at which each key's reservations expire, and bounds the number of keys. */
+  readonly #slots: Slots;
+  readonly #ends = new Ends();
+  readonly #counts: number[] = [];
+
+  constructor(maxKeys: number) {
+    this.#slots = new Slots(this.#ends, maxKeys);
+  }
+
+  has(key: string, now: number): boolean {
+    return this.#ends.used(this.#slots.find(key), now) > 0;
+  }
+
+  add(key: string, now: number, ticks: number): void {
+    const slot = this.#slots.claim(key, now);
+    this.#counts[slot] = this.#ends.used(slot, now) > 0 ? this.#counts[slot]! + 1 : 1;
+    this.#ends.set(slot, now + ticks);
+  }
+
+  release(key: string): void {
+    const slot = this.#slots.find(key);
+    if (slot !== NO_SLOT && --this.#counts[slot]! === 0) this.#slots.release(slot);
+  }
+}
+
 /** Turns the algorithm's decision into the denial of a key that is blocked for `leftMs`. */
 export function blockedDecision(decision: Decision, leftMs: number): Decision {
   return {

@@ -8,6 +8,7 @@ import { RateLimitError } from './errors.ts';
 import { type AsyncLimiter, DECISION, type Decision } from './limiter.ts';
 import type { RateLimiterOptions } from './policy.ts';
 import { RateLimiter } from './rate-limiter.ts';
+import { type Reservation, reserve } from './reservations.ts';
 
 /** A user-supplied fallback limiter. If it is remote, it must enforce its own timeout. */
 export interface CustomFallback extends AsyncLimiter {
@@ -50,12 +51,26 @@ export class FallbackLimiter {
   }
 
   /** @throws {RateLimitError} `RATELIMIT_UNAVAILABLE` if the fallback is `'deny'` */
-  async decide(key: string, cost: number, why: string, cause?: unknown): Promise<Decision> {
+  decide(key: string, cost: number, why: string, cause?: unknown): Promise<Decision> {
+    return this.#take(() => this.#limiter?.decide(key, cost), cost, why, cause);
+  }
+
+  /** Like `decide`, for a request that may be refunded. */
+  reserve(key: string, cost: number, why: string, cause?: unknown): Promise<Reservation> {
+    return this.#take(() => this.#limiter && reserve(this.#limiter, key, cost), cost, why, cause);
+  }
+
+  async #take(
+    ask: () => Decision | Promise<Decision> | undefined,
+    cost: number,
+    why: string,
+    cause: unknown,
+  ): Promise<Decision> {
     if (limitUnavailable.hasSubscribers) {
       const error = new RateLimitError('RATELIMIT_UNAVAILABLE', why, { cause });
       limitUnavailable.publish({ ...this.#reporter, error });
     }
-    const decision = await (this.#limiter?.decide(key, cost) ?? this.#fixed(why, cause));
+    const decision = await (ask() ?? this.#fixed(why, cause));
     argument('the decision of the whenUnavailable limiter', decision, DECISION);
     if (decision.allowed) this.allowed += cost;
     else this.refused += 1;

@@ -18,3 +18,10 @@ export type { AsyncLimiter, Decision, Limiter } from './limiter.ts';
 export type { AlgorithmName, Period, RateLimiterOptions } from './policy.ts';
 export { Quota, type QuotaOptions, type QuotaStatus } from './quota.ts';
 export { RateLimiter, type RateLimiterStatus } from './rate-limiter.ts';
+export {
+  provideReserve,
+  type Reservation,
+  type Reserve,
+  release,
+  reserve,
+} from './reservations.ts';

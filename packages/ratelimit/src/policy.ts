@@ -64,7 +64,8 @@ export interface RateLimiterOptions {
   readonly algorithm?: AlgorithmName;
   /**
    * Blocks a key for this long when `decide` finds it over its limit, as a login form needs.
-   * Requests during the block do not extend it, and `reset` ends it.
+   * Requests during the block do not extend it, and `reset` ends it. Under middleware that counts
+   * only some responses, no block starts while a request of the key may yet be refunded.
    * @default no block
    */
   readonly blockMs?: number;
@@ -85,7 +86,7 @@ export interface RateLimiterOptions {
 export type BucketOptions = Omit<RateLimiterOptions, 'algorithm' | 'blockMs'>;
 
 /** Maximum length of a key's sliding log, at 16 bytes per entry. */
-const MAX_LOG = 10_000;
+export const MAX_LOG = 10_000;
 
 export const BUCKET_FIELDS: Fields<BucketOptions> = {
   limit: /* @__PURE__ */ required(/* @__PURE__ */ integer(1)),

@@ -12,11 +12,12 @@ import { FixedWindow } from './algorithms/fixed-window.ts';
 import { SlidingLog } from './algorithms/sliding-log.ts';
 import { SlidingWindow } from './algorithms/sliding-window.ts';
 import { TokenBucket } from './algorithms/token-bucket.ts';
-import { Blocklist, blockedDecision } from './blocklist.ts';
+import { Blocklist, blockedDecision, OpenReservations } from './blocklist.ts';
 import { NO_SLOT, Slots } from './key-table.ts';
 import type { Decision, Limiter } from './limiter.ts';
 import { provideNextQuota } from './next-quota.ts';
 import { type Policy, type RateLimiterOptions, readPolicy } from './policy.ts';
+import { provideReserve, RESERVED_MS, type Reserve } from './reservations.ts';
 
 /** The result of {@link RateLimiter.status}. */
 export interface RateLimiterStatus {
@@ -56,6 +57,7 @@ export class RateLimiter implements Limiter {
   readonly #slots: Slots;
   readonly #blocks: Blocklist;
   readonly #blockMs: number | undefined;
+  readonly #reserved: OpenReservations | undefined;
   #allowed = 0;
   #refused = 0;
 
@@ -73,6 +75,17 @@ export class RateLimiter implements Limiter {
     this.#blocks = new Blocklist(maxKeys);
     this.#blockMs = options.blockMs;
     provideNextQuota(this, (key, { remaining }) => this.peek(key, remaining + 1).retryAfterMs);
+    if (this.#blockMs === undefined) return;
+    const reserved = new OpenReservations(maxKeys);
+    this.#reserved = reserved;
+    const release = (key: string): void => reserved.release(key);
+    const reserve: Reserve = (key, cost) => {
+      const decision = this.decide(key, cost);
+      if (!decision.allowed) return decision;
+      reserved.add(key, this.#now(), RESERVED_MS * policy.ticksPerMs);
+      return { ...decision, release: () => release(key) };
+    };
+    provideReserve(this, Object.assign(reserve, { release }));
   }
 
   decide(key: string, cost = 1): Decision {
@@ -88,7 +101,7 @@ export class RateLimiter implements Limiter {
       return decision;
     }
     this.#refused += 1;
-    if (this.#blockMs === undefined || left > 0) return decision;
+    if (this.#blockMs === undefined || left > 0 || this.#reserved?.has(key, now)) return decision;
     this.block(key, this.#blockMs);
     return blockedDecision(decision, this.#blockMs);
   }

@@ -9,7 +9,7 @@ export const bench: Bench = {
   peers: ['rate-limiter-flexible'],
   measures: [
     { name: 'a. 10,000 keys, Zipf', ...rate, target: 'ratio >= 1' },
-    { name: 'b. one hot key', ...rate },
-    { name: 'c. keys that never recur', ...rate },
+    { name: 'b. one hot key', ...rate, target: 'ratio >= 1' },
+    { name: 'c. keys that never recur', ...rate, target: 'ratio >= 1' },
   ],
 };

@@ -8,7 +8,7 @@ import { setImmediate } from 'node:timers/promises';
 import { runContender } from '../contender.ts';
 import { draws, zipfIndexes } from '../random.ts';
 
-export const WORKERS: readonly string[] = ['a', 'b', 'c', 'd'];
+const WORKERS = 4;
 /** More than the workers ask for, so every request is allowed. */
 export const LIMIT = 100_000_000;
 export const WINDOW_MS = 60_000;
@@ -23,16 +23,15 @@ type Decide = (key: string) => Promise<unknown>;
 
 interface Contender {
   readonly about: Parameters<typeof runContender>[0];
-  /** Prepares the primary, and returns a function that it calls for each new worker. */
-  primary(): (worker: Worker) => void;
-  worker(self: string): Promise<Decide>;
+  /** Prepares the primary, before it forks. */
+  primary(): unknown;
+  worker(): Promise<Decide>;
 }
 
 export async function run(contender: Contender): Promise<void> {
-  if (cluster.isWorker) return serve(await contender.worker(process.env.WORKER!));
-  const adopt = contender.primary();
-  const workers = WORKERS.map((WORKER) => cluster.fork({ WORKER }));
-  for (const worker of workers) adopt(worker);
+  if (cluster.isWorker) return serve(await contender.worker());
+  await contender.primary();
+  const workers = Array.from({ length: WORKERS }, () => cluster.fork());
   const died = once(cluster, 'exit').then(() => Promise.reject(new Error('a worker has exited')));
   const total = async (): Promise<number> => {
     const rates = await Promise.race([Promise.all(workers.map(nextRate)), died]);

@@ -13,10 +13,7 @@ await run({
     version: peerVersion('rate-limiter-flexible'),
     configuration: 'RateLimiterCluster, defaults',
   },
-  primary() {
-    new RateLimiterClusterMaster();
-    return () => {};
-  },
+  primary: () => new RateLimiterClusterMaster(),
   async worker() {
     const limiter = new RateLimiterCluster({
       keyPrefix: 'bench',

@@ -41,6 +41,7 @@ export type LimiterRequest = readonly [
   operation: LimiterOperation,
   key: string,
   amount: number,
+  reservation?: 'reserve' | 'release',
 ];
 export type LimiterOperation = keyof typeof LIMITER_ACCESS;
 

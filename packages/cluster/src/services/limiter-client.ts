@@ -14,9 +14,12 @@ import {
 import {
   type AsyncLimiter,
   type Decision,
+  provideReserve,
   RateLimitError,
   RateLimiter,
   type RateLimiterOptions,
+  type Reservation,
+  reserve,
 } from '@ds/ratelimit';
 import { ClusterError } from '../errors.ts';
 import type { ClusterClient, WaitOptions } from '../interfaces/cluster.ts';
@@ -133,6 +136,8 @@ class LeaderLimiter implements SharedLimiter {
     this.policy = this.#local.policy;
     const { algorithm = 'token-bucket', burst, maxKeys, blockMs } = policy;
     this.#id = JSON.stringify([name, { ...this.policy, algorithm, burst, maxKeys, blockMs }]);
+    if (blockMs !== undefined)
+      provideReserve(this, (key, cost) => this.#decision('reserve', key, cost));
   }
 
   decide(key: string, cost = 1): Promise<Decision> {
@@ -167,22 +172,41 @@ class LeaderLimiter implements SharedLimiter {
     return { problem: this.#outage?.message, allowedAlone: this.#allowedAlone };
   }
 
-  async #decision(operation: 'decide' | 'peek', key: string, cost: number): Promise<Decision> {
+  async #decision(
+    operation: 'decide' | 'peek' | 'reserve',
+    key: string,
+    cost: number,
+  ): Promise<Reservation> {
     this.#local.peek(key, cost);
     try {
-      return argument("the leader's answer", await this.#ask(operation, key, cost), DECISION);
+      const answer = await (operation === 'reserve'
+        ? this.#ask('decide', key, cost, 'reserve')
+        : this.#ask(operation, key, cost));
+      const decision = argument("the leader's answer", answer, DECISION);
+      if (operation !== 'reserve' || !decision.allowed) return decision;
+      return {
+        ...decision,
+        release: async () => void (await this.#ask('refund', key, 0, 'release')),
+      };
     } catch (error) {
       if (!(error instanceof RateLimitError) || this.#whenUnavailable === 'deny') throw error;
       const decision =
         this.#whenUnavailable === 'allow'
           ? { allowed: true, remaining: 0, retryAfterMs: 0, resetAfterMs: 0 }
-          : this.#local[operation](key, cost);
-      if (operation === 'decide' && decision.allowed) this.#allowedAlone += cost;
+          : operation === 'reserve'
+            ? (reserve(this.#local, key, cost) as Reservation)
+            : this.#local[operation](key, cost);
+      if (operation !== 'peek' && decision.allowed) this.#allowedAlone += cost;
       return decision;
     }
   }
 
-  async #ask(operation: LimiterOperation, key: string, amount: number): Promise<unknown> {
+  async #ask(
+    operation: LimiterOperation,
+    key: string,
+    amount: number,
+    ...reservation: [] | ['reserve' | 'release']
+  ): Promise<unknown> {
     const { clock, closed, leader, onProblem } = this.#context;
     closed.throwIfAborted();
     if (this.#outage !== undefined) {
@@ -190,7 +214,7 @@ class LeaderLimiter implements SharedLimiter {
       this.#nextProbeMs = clock.monotonic() + PROBE_INTERVAL_MS;
     }
     try {
-      const call = ['limiter', this.#id, operation, key, amount] as const;
+      const call = ['limiter', this.#id, operation, key, amount, ...reservation] as const;
       const answer = await leader().ask(call, this.#timeoutMs, closed);
       this.#outage = undefined;
       return answer;

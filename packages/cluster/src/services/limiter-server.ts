@@ -5,12 +5,15 @@
  * It replicates what it has counted asynchronously, so a failover forgets only the last moment's
  * requests, and those from before the new leader started.
  *
- *     call: [limiter, operation, key, amount]      limiter: the JSON of [name, policy]
+ *     call: [limiter, operation, key, amount, reservation?]      limiter: the JSON of [name, policy]
+ *
+ * A `decide` marked `'reserve'` may yet be refunded, so the key starts no block until a `refund` of 0
+ * marked `'release'`. A leader of 0.7.0 ignores both marks.
  */
 import { Cache } from '@ds/cache';
 import type { Timer } from '@ds/clock';
 import { argument, oneOf, text } from '@ds/internal';
-import { type Decision, RateLimiter } from '@ds/ratelimit';
+import { type Decision, RateLimiter, type Reservation, release, reserve } from '@ds/ratelimit';
 import type { LeaderCall, LimiterOperation } from './leader-call-grants.ts';
 import type { LeaderServerParts } from './leader-calls.ts';
 
@@ -56,9 +59,18 @@ export class LimiterServer {
   }
 
   /** The limiter validates its policy, the key and the amount. */
-  #apply([id, given, key, amount]: LeaderCall): Decision | null {
+  #apply([id, given, key, amount, reservation]: LeaderCall): Decision | null {
     const operation = argument('the operation', given, OPERATION);
     const limiter = this.#limiterOf(argument('the limiter', id, text));
+    if (operation === 'decide' && reservation === 'reserve') {
+      const { release: _, ...decision } = reserve(
+        limiter,
+        key as string,
+        amount as number,
+      ) as Reservation;
+      return decision;
+    }
+    if (operation === 'refund' && reservation === 'release') release(limiter, key as string);
     if (operation === 'reset') limiter.reset(key as string);
     else return limiter[operation](key as string, amount as number) ?? null;
     return null;

@@ -1,6 +1,7 @@
 /** `@ds/cluster/services`, on the members and clients of a simulated cluster. */
 import { sleep } from '@ds/clock';
 import { aggregate, projection } from '@ds/eventstore';
+import { reserve } from '@ds/ratelimit';
 import { saga } from '@ds/saga';
 import { describe, expect, it } from 'vitest';
 import type { Cluster, ClusterClient } from '../../src/index.ts';
@@ -103,6 +104,18 @@ describe('a rate limiter', () => {
     expect((await cluster.run(client.peek('ada', 0))).remaining).toBe(2);
     expect((await cluster.run(client.decide('bob'))).allowed).toBe(false);
     expect(client.status()).toEqual({ problem: undefined, allowedAlone: 0 });
+  });
+
+  it('starts no block while a request of another process may yet be refunded', async () => {
+    await using cluster = new SimulatedCluster({ options });
+    const [, member, client] = await processesOf(cluster);
+    const policy = { limit: 1, per: 'minute', blockMs: 3_600_000 } as const;
+    const one = await cluster.run(openRateLimiter(member, 'logins', policy));
+    const other = await cluster.run(openRateLimiter(client, 'logins', policy));
+    const { release } = await cluster.run(Promise.resolve(reserve(one, 'ada', 1)));
+    expect((await cluster.run(other.decide('ada'))).retryAfterMs).toBeLessThanOrEqual(60_000);
+    await cluster.run(Promise.resolve(release!()));
+    expect((await cluster.run(other.decide('ada'))).retryAfterMs).toBe(policy.blockMs);
   });
 
   it('uses its fallback without a leader, and only until there is one', async () => {

@@ -82,11 +82,15 @@ export function rateLimitHono<Context extends HonoContext>(
       context.header(name, headers[name]!, { append: name.startsWith('RateLimit') });
     }
     if (refusal) return context.body(refusal.body, refusal.status as never, {});
-    await next();
+    try {
+      await next();
+    } catch (error) {
+      onResponse?.(undefined);
+      throw error;
+    }
     const { res: response } = context as { res?: Response };
-    if (!response) return;
-    onResponse?.(response.status);
-    if (response.status < 200) return;
+    onResponse?.(response?.status);
+    if (!response || response.status < 200) return;
     // Hono adds the headers above to `c.text()` and the like, but not to a handler's own `Response`.
     for (const name in headers) {
       if (response.headers.get(name)?.includes(headers[name]!)) continue;

@@ -11,6 +11,7 @@ import { argument } from '@ds/internal';
 import type { RefundingLimiter } from '../all-of.ts';
 import { limitUnavailable } from '../diagnostics.ts';
 import { type AsyncLimiter, DECISION, type Decision } from '../limiter.ts';
+import { type Reservation, reserve } from '../reservations.ts';
 
 export interface GuardedLimiterOptions {
   /** The public function to name in errors. */
@@ -37,10 +38,11 @@ export class GuardedLimiter {
     limiter: AsyncLimiter,
     key: string,
     cost: number,
-  ): Decision | undefined | Promise<Decision | undefined> {
+    mayBeRefunded: boolean,
+  ): Reservation | undefined | Promise<Reservation | undefined> {
     let answer: ReturnType<AsyncLimiter['decide']>;
     try {
-      answer = limiter.decide(key, cost);
+      answer = mayBeRefunded ? reserve(limiter, key, cost) : limiter.decide(key, cost);
     } catch (error) {
       return this.#unavailable(error);
     }
@@ -57,6 +59,15 @@ export class GuardedLimiter {
   async refund(limiter: RefundingLimiter, key: string, cost: number): Promise<void> {
     try {
       await limiter.refund(key, cost);
+    } catch (error) {
+      this.#unavailable(error);
+    }
+  }
+
+  /** Never rejects. After a failure the reservation expires. */
+  async release({ release }: Reservation): Promise<void> {
+    try {
+      await release?.();
     } catch (error) {
       this.#unavailable(error);
     }

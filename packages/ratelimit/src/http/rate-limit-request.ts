@@ -49,7 +49,7 @@ export interface GateOptions<Request> {
   /**
    * The number of your own proxies in front of the server. A higher value lets clients forge their
    * address in `X-Forwarded-For`.
-   * @default the proxy setting of Express or Fastify, and otherwise 0 (the socket's address)
+   * @default the proxy setting of Express, Fastify or Koa, and otherwise 0 (the socket's address)
    */
   readonly trustedProxies?: number;
   /**
@@ -154,7 +154,7 @@ export function requestLimiter<Request>(
 
   const decide = (request: Request, limiter: AsyncLimiter, key: string) => {
     const taken = invokeSync(who, 'cost', cost, request, COST);
-    return andThen(guard.decide(limiter, key, taken), (decision) => {
+    return andThen(guard.decide(limiter, key, taken, count !== 'all'), (decision) => {
       if (!decision) return whenUnavailable === 'allow' ? ALLOWED : unavailable(name);
       const nextMs = decision.allowed ? nextQuotaMs(limiter, key, decision) : 0;
       const response = responseFor(decision, limiter.policy, name, nextMs);
@@ -165,9 +165,11 @@ export function requestLimiter<Request>(
         return deny(request, decision, response);
       }
       if (count === 'all') return response;
-      const onResponse = (status: number): void => {
-        const outcome = status >= 400 ? 'failed' : 'successful';
-        if (outcome !== count) void guard.refund(limiter as RefundingLimiter, key, taken);
+      const onResponse = async (status: number | undefined): Promise<void> => {
+        const isRefunded =
+          status !== undefined && (status >= 400 ? 'failed' : 'successful') !== count;
+        if (isRefunded) await guard.refund(limiter as RefundingLimiter, key, taken);
+        await guard.release(decision);
       };
       return { ...response, onResponse };
     });

@@ -5,12 +5,16 @@
 import { warn } from '../warnings.ts';
 import { addressKey, clientAddress, type IncomingRequest } from './client-address.ts';
 
-/** What Express and Fastify add to a request. */
+/** What Express, Fastify and Koa add to a request. */
 interface FrameworkRequest {
   readonly ip?: unknown;
   readonly ips?: unknown;
   readonly raw?: unknown;
-  readonly app?: { get?(setting: string): unknown };
+  readonly app?: {
+    get?(setting: string): unknown;
+    readonly proxy?: unknown;
+    readonly maxIpsCount?: unknown;
+  };
 }
 
 export function keyByAddress<Request>(
@@ -42,6 +46,7 @@ const IGNORED =
 
 function trustsEveryAddress(request: FrameworkRequest): boolean {
   if (request.app?.get?.('trust proxy') === true) return true;
+  if (request.app?.proxy === true && !request.app.maxIpsCount) return true;
   if (!request.raw || !Array.isArray(request.ips)) return false;
   // Fastify does not expose `trustProxy`, so evaluate its getter on a chain of RFC 5737 addresses.
   const headers = { 'x-forwarded-for': '192.0.2.1, 198.51.100.1' };

@@ -55,17 +55,23 @@ function openRequestsOf(socket: Socket): Set<() => void> {
   return open;
 }
 
-interface FinishingResponse {
-  readonly statusCode: number;
+interface FinishingResponse extends ClosingResponse {
   readonly writableEnded?: boolean;
-  once(event: 'finish', listener: () => void): unknown;
+  once(event: 'finish' | 'close', listener: () => void): unknown;
 }
 
-/** Reports the status of a response that the handler completes. */
-export function onFinish(raw: unknown, report: (status: number) => void): void {
+/** Reports once: the status of a response that the handler completes, or else undefined. */
+export function onFinish(raw: unknown, report: (status: number | undefined) => void): void {
   const response = raw as FinishingResponse;
-  response.once('finish', () => {
-    // HTTP/2 also emits `finish` for a cancelled stream, whose status is still the default 200.
-    if (response.writableEnded !== false) report(response.statusCode);
-  });
+  let isReported = false;
+  const end = (status?: number): void => {
+    if (!isReported) report(status);
+    isReported = true;
+  };
+  // HTTP/2 also emits `finish` for a cancelled stream, whose status is still the default 200.
+  response.once('finish', () =>
+    end(response.writableEnded === false ? undefined : response.statusCode),
+  );
+  if (response.destroyed) end();
+  else response.once('close', () => end());
 }

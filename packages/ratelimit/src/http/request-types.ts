@@ -23,6 +23,14 @@ export interface FastifyFields {
   readonly headers: Readonly<Record<string, string | string[] | undefined>>;
 }
 
+export interface KoaFields {
+  readonly method: string;
+  readonly url: string;
+  readonly path: string;
+  readonly ip: string;
+  get(header: string): string;
+}
+
 export interface HonoFields {
   readonly req: {
     readonly method: string;

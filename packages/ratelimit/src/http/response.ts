@@ -12,8 +12,11 @@ export interface LimitResponse {
   readonly headers: Readonly<Record<string, string>>;
   /** The error response to send instead of serving the request. Undefined if it is allowed. */
   readonly refusal?: { readonly status: number; readonly body: string };
-  /** Must be called with the status of the completed response, which decides whether it counts. */
-  readonly onResponse?: (status: number) => void;
+  /**
+   * Must be called once with the status of the completed response, which decides whether it counts,
+   * or with undefined if the client has disconnected before.
+   */
+  readonly onResponse?: (status: number | undefined) => void;
 }
 
 /** Replaces parts of the default 429 response. */

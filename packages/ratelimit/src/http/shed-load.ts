@@ -122,7 +122,7 @@ export function shedLoadHono<Context extends HonoContext & { readonly res: Respo
 }
 
 /** Starts serving, and resolves when the response is complete or the client disconnects. */
-function serveUntil(ended: AbortSignal, begin: () => void): Promise<void> {
+export function serveUntil(ended: AbortSignal, begin: () => void): Promise<void> {
   return new Promise((resolve) => {
     // The client disconnected just as the request left the queue.
     if (ended.aborted) return resolve();

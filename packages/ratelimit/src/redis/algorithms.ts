@@ -23,15 +23,13 @@ export interface RedisAlgorithm {
   /** The script's amount for a cost of 1. */
   readonly unit: number;
   decode(reply: Reply, request: DecisionRequest): Decision;
-  /** Whether the reply is for a blocked key. */
-  isBlocked(reply: Reply): boolean;
   nextQuotaMs(key: string, decision: Decision): number;
   /** Returns a denial that needs no round trip, if one is cached. */
   cachedDenial?(request: DecisionRequest): Decision | undefined;
   forgetDenial?(key: string): void;
 }
 
-export function tokenBucket(policy: Policy, maxKeys: number): RedisAlgorithm {
+export function tokenBucket(policy: Policy, maxKeys: number, blockTicks: number): RedisAlgorithm {
   const size = sizeOf(policy);
   const { limit, window, burst, full, refillPerMs } = size;
   const windowMs = window / policy.ticksPerMs;
@@ -39,7 +37,7 @@ export function tokenBucket(policy: Policy, maxKeys: number): RedisAlgorithm {
   const denials = new DenyCache(maxKeys);
   return {
     suffix,
-    script: bucketScript(policy, suffix),
+    script: bucketScript(policy, suffix, blockTicks),
     unit: window,
     decode(reply, { key, cost, isTaking, askedAtMs }) {
       if (typeof reply !== 'number') {
@@ -52,7 +50,6 @@ export function tokenBucket(policy: Policy, maxKeys: number): RedisAlgorithm {
       if (emptyForMs > 0) denials.add(key, askedAtMs, emptyForMs);
       return denial(size, debt, cost);
     },
-    isBlocked: (reply) => typeof reply !== 'number',
     nextQuotaMs: nextTokenMs({ limit, windowMs }, burst),
     cachedDenial({ key, cost, askedAtMs }) {
       const leftMs = denials.emptyForMs(key, askedAtMs);
@@ -63,11 +60,11 @@ export function tokenBucket(policy: Policy, maxKeys: number): RedisAlgorithm {
   };
 }
 
-export function slidingWindow(policy: Policy): RedisAlgorithm {
+export function slidingWindow(policy: Policy, blockTicks: number): RedisAlgorithm {
   const nextQuota = new WeakMap<Decision, number>();
   return {
     suffix: `:w${policy.limit}/${policy.window / policy.ticksPerMs}`,
-    script: windowScript(policy),
+    script: windowScript(policy, blockTicks),
     unit: 1,
     decode(reply, { cost }) {
       const [allowed, count, before, left, blocked] = reply as number[];
@@ -77,7 +74,6 @@ export function slidingWindow(policy: Policy): RedisAlgorithm {
       nextQuota.set(decision, windowWaitMs(policy, counts, decision.remaining + 1));
       return decision;
     },
-    isBlocked: (reply) => (reply as number[])[4]! > 0,
     nextQuotaMs: (_, decision) => nextQuota.get(decision) ?? decision.resetAfterMs,
   };
 }

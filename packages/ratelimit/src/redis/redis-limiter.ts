@@ -16,10 +16,10 @@ import {
   positive,
   renameOptions,
   required,
+  type Validator,
   validator,
 } from '@ds/internal';
 import { MAX_DEBT } from '../algorithms/token-bucket.ts';
-import { blockedDecision } from '../blocklist.ts';
 import type { WhenAway } from '../deprecated.ts';
 import { RateLimitError } from '../errors.ts';
 import { FallbackLimiter, WHEN_UNAVAILABLE, type WhenUnavailable } from '../fallback.ts';
@@ -32,6 +32,7 @@ import {
   readPolicy,
 } from '../policy.ts';
 import { checkKeyAndCost } from '../rate-limiter.ts';
+import { provideReserve, type Reservation } from '../reservations.ts';
 import { type RedisAlgorithm, slidingWindow, tokenBucket } from './algorithms.ts';
 import { type RedisClient, type Reply, ScriptRunner, type Step } from './client.ts';
 import { ServerHealth } from './server-health.ts';
@@ -46,7 +47,7 @@ export interface RedisLimiterOptions extends BucketOptions {
   readonly client: RedisClient;
   /** As for `RateLimiter`. @default 'token-bucket' */
   readonly algorithm?: 'token-bucket' | 'leaky-bucket' | 'gcra' | 'sliding-window';
-  /** As for `RateLimiter`. Starting a block takes a second round trip. @default no block */
+  /** As for `RateLimiter`. @default no block */
   readonly blockMs?: number;
   /** Limiters share their counts if they have the same name and policy. @default 'default' */
   readonly name?: string;
@@ -85,16 +86,16 @@ export interface RedisLimiterStatus {
   readonly allowedAlone: number;
 }
 
+export const REDIS_CLIENT: Validator<RedisClient> = validator(
+  "a client of 'ioredis' or 'redis'",
+  (value) =>
+    typeof (value as { eval?: unknown } | null)?.eval === 'function' &&
+    ['evalsha', 'evalSha'].some((method) => method in (value as object)),
+);
+
 const FIELDS: Fields<Omit<RedisLimiterOptions, 'whenAway'>> = {
   ...BUCKET_FIELDS,
-  client: required(
-    validator<RedisClient>(
-      "a client of 'ioredis' or 'redis'",
-      (value) =>
-        typeof (value as { eval?: unknown } | null)?.eval === 'function' &&
-        ['evalsha', 'evalSha'].some((method) => method in (value as object)),
-    ),
-  ),
+  client: required(REDIS_CLIENT),
   algorithm: oneOf('token-bucket', 'leaky-bucket', 'gcra', 'sliding-window'),
   blockMs: positive,
   name,
@@ -103,6 +104,7 @@ const FIELDS: Fields<Omit<RedisLimiterOptions, 'whenAway'>> = {
   whenUnavailable: WHEN_UNAVAILABLE,
 };
 
+const MODES = { decide: 'take', peek: 'look', reserve: 'reserve' } as const;
 const UNAVAILABLE = 'the Redis server is unreachable or rejected the command';
 
 /**
@@ -151,8 +153,11 @@ export class RedisLimiter implements AsyncLimiter {
     this.#clock = clock;
     this.#blockMs = blockMs;
     this.#ticksPerMs = policy.ticksPerMs;
+    const blockTicks = Math.min(MAX_DEBT, Math.ceil((blockMs ?? 0) * policy.ticksPerMs));
     this.#algorithm =
-      algorithm === 'sliding-window' ? slidingWindow(policy) : tokenBucket(policy, maxKeys);
+      algorithm === 'sliding-window'
+        ? slidingWindow(policy, blockTicks)
+        : tokenBucket(policy, maxKeys, blockTicks);
     // The braces are a hash tag, which puts all limits of one key on the same cluster node.
     this.#prefix = `ratelimit:${checked.name ?? 'default'}:{`;
     this.#suffix = `}${this.#algorithm.suffix}`;
@@ -169,6 +174,7 @@ export class RedisLimiter implements AsyncLimiter {
       this.#health,
     );
     provideNextQuota(this, this.#algorithm.nextQuotaMs);
+    if (blockMs !== undefined) provideReserve(this, (key, cost) => this.#ask(key, cost, 'reserve'));
   }
 
   /**
@@ -176,12 +182,12 @@ export class RedisLimiter implements AsyncLimiter {
    * @throws {RateLimitError} `RATELIMIT_UNAVAILABLE`, with `whenUnavailable: 'deny'`
    */
   decide(key: string, cost = 1): Promise<Decision> {
-    return this.#ask(key, cost, true);
+    return this.#ask(key, cost, 'decide');
   }
 
   /** Like `decide`, but consumes nothing. */
   peek(key: string, cost = 1): Promise<Decision> {
-    return this.#ask(key, cost, false);
+    return this.#ask(key, cost, 'peek');
   }
 
   /** Returns cost that was consumed but not used. */
@@ -227,8 +233,9 @@ export class RedisLimiter implements AsyncLimiter {
     };
   }
 
-  async #ask(key: string, cost: number, isTaking: boolean): Promise<Decision> {
+  async #ask(key: string, cost: number, call: keyof typeof MODES): Promise<Reservation> {
     checkKeyAndCost(key, cost);
+    const isTaking = call !== 'peek';
     const algorithm = this.#algorithm;
     const request = { key, cost, isTaking, askedAtMs: this.#clock.monotonic() };
     const blockMs = this.#blockMs;
@@ -240,19 +247,15 @@ export class RedisLimiter implements AsyncLimiter {
     }
     let reply: Reply;
     try {
-      reply = await this.#run(key, cost * algorithm.unit, isTaking ? 'take' : 'look');
+      reply = await this.#run(key, cost * algorithm.unit, MODES[call]);
     } catch (cause) {
-      return this.#fallback[isTaking ? 'decide' : 'peek'](key, cost, UNAVAILABLE, cause);
+      return this.#fallback[call](key, cost, UNAVAILABLE, cause);
     }
     const decision = algorithm.decode(reply, request);
-    if (!isTaking || decision.allowed) return decision;
-    this.#refusedByServer += 1;
-    if (blockMs === undefined || algorithm.isBlocked(reply)) return decision;
-    // If the block fails, the denial stands, `status()` has the cause, and the next denial retries.
-    return this.block(key, blockMs).then(
-      () => blockedDecision(decision, blockMs),
-      () => decision,
-    );
+    if (isTaking && !decision.allowed) this.#refusedByServer += 1;
+    if (call !== 'reserve' || !decision.allowed) return decision;
+    // The same object, because the time of the next quota is looked up by it.
+    return Object.assign(decision, { release: () => this.#update(key, 0, 'release') });
   }
 
   async #update(key: string, amount: number, how: Step['how']): Promise<void> {

@@ -10,7 +10,9 @@
  * KEYS: the states.
  * ARGV: an amount and a mode, either once for all keys or once per key. The modes are `take`,
  * `look` (dry run), `force` (apply regardless of the limit), `reset` and `block` (the amount is a
- * duration in ticks). One extra argument appends the server's eviction policy to the reply.
+ * duration in ticks). A denied `take` starts the limiter's block in the same call, unless the key
+ * has open reservations, which `reserve` (a `take`) and `release` count in a key of the same hash
+ * slot; see ../reservations.ts. One extra argument appends the server's eviction policy to the reply.
  * Reply, per key: the algorithm's numbers, described below. If the server rejects the write, for
  * example when out of memory, the reply is the error text and nothing is consumed. `READONLY` fails
  * the whole call instead, because clients only fail over on an error reply.
@@ -22,6 +24,7 @@
  */
 import { MAX_DEBT, sizeOf } from '../algorithms/token-bucket.ts';
 import type { Policy } from '../policy.ts';
+import { RESERVED_MS } from '../reservations.ts';
 
 /**
  * The amount is a change in debt. The reply is the new debt if allowed, -1 minus the current debt
@@ -31,7 +34,7 @@ import type { Policy } from '../policy.ts';
  * as it is the larger one. The old key is in the same hash slot, but is not declared in KEYS: a
  * cluster rejects a call with a missing second key while the slot migrates.
  */
-export function bucketScript(policy: Policy, suffix: string): string {
+export function bucketScript(policy: Policy, suffix: string, blockTicks: number): string {
   const { limit, full, refillPerMs } = sizeOf(policy);
   const algorithm = `
 local oldKeys = { unpack(KEYS) }
@@ -79,15 +82,18 @@ local function decide(key, state, change, how, i)
     wanted = max(0, min(${MAX_DEBT}, wanted))
   end
   return save(key, wanted, blocked) or wanted
+end
+local function outcomeOf(reply)
+  return type(reply) == 'table' and 'blocked' or reply < 0 and 'denied' or 'allowed'
 end`;
-  return scriptOf(policy, algorithm);
+  return scriptOf(policy, algorithm, blockTicks);
 }
 
 /**
  * The amount is a cost. The reply is `{ 1 if allowed, count, previous count, ticks left in the
  * window, blocked ticks }`.
  */
-export function windowScript(policy: Policy): string {
+export function windowScript(policy: Policy, blockTicks: number): string {
   const { limit, window, ticksPerMs } = policy;
   const algorithm = `
 local function decide(key, state, cost, how)
@@ -120,12 +126,46 @@ local function decide(key, state, cost, how)
     if failure then return failure end
   end
   return { allowed and 1 or 0, count, before, left, blocked }
+end
+local function outcomeOf(reply)
+  return reply[5] > 0 and 'blocked' or reply[1] == 0 and 'denied' or 'allowed'
 end`;
-  return scriptOf(policy, algorithm);
+  return scriptOf(policy, algorithm, blockTicks);
 }
 
-/** @param algorithm defines `decide(key, state, amount, mode, index)` */
-function scriptOf({ ticksPerMs }: Policy, algorithm: string): string {
+/** Wraps `decide` for a limiter with `blockMs`. A block that cannot be written leaves the denial. */
+function blocking(blockTicks: number): string {
+  return `
+local decideOnly = decide
+local function countOf(open)
+  return tonumber(pcall('MGET', open)[1]) or 0
+end
+local function setOpen(open, count)
+  if count > 0 then pcall('PSETEX', open, '${RESERVED_MS}', count) else pcall('DEL', open) end
+end
+local function decide(key, state, amount, how, i)
+  local open = key .. ':open'
+  if how == 'release' then
+    setOpen(open, countOf(open) - 1)
+    return 0
+  end
+  if how ~= 'take' and how ~= 'reserve' then return decideOnly(key, state, amount, how, i) end
+  local reply = decideOnly(key, state, amount, 'take', i)
+  if type(reply) == 'string' then return reply end
+  local outcome = outcomeOf(reply)
+  if outcome == 'allowed' and how == 'reserve' then
+    setOpen(open, countOf(open) + 1)
+  elseif outcome == 'denied' and countOf(open) == 0 then
+    if type(decideOnly(key, state, ${blockTicks}, 'block', i)) ~= 'string' then
+      return decideOnly(key, states[key], amount, 'look', i)
+    end
+  end
+  return reply
+end`;
+}
+
+/** @param algorithm defines `decide(key, state, amount, mode, index)` and `outcomeOf(reply)` */
+function scriptOf({ ticksPerMs }: Policy, algorithm: string, blockTicks: number): string {
   const now =
     ticksPerMs === 1
       ? 'time[1] * 1000 + math.floor(time[2] / 1000)'
@@ -159,7 +199,7 @@ local function write(key, state, ttlMs, blocked)
     return reply.err
   end
   states[key] = state
-end${algorithm}
+end${algorithm}${blockTicks > 0 ? blocking(blockTicks) : ''}
 local replies = redis.call('MGET', unpack(KEYS))
 local amount, how, isMixed = tonumber(ARGV[1]), ARGV[2], #ARGV > 3
 for i = 1, #keys do

@@ -1,6 +1,8 @@
 import { ManualClock } from '@ds/clock/memory';
 import { expect, it } from 'vitest';
 import { RateLimiter } from '../../src/index.ts';
+import { RESERVED_MS, reserve } from '../../src/reservations.ts';
+import { BLOCKING, testReservations } from '../conformance/reservation-suite.ts';
 
 it.each(['token-bucket', 'sliding-log', 'sliding-window', 'fixed-window'] as const)(
   'with blockMs, %s blocks a key that exceeds its limit, and retries do not extend the block',
@@ -17,3 +19,14 @@ it.each(['token-bucket', 'sliding-log', 'sliding-window', 'fixed-window'] as con
     expect(limiter.decide('ada').allowed).toBe(true);
   },
 );
+
+testReservations(async () => Array(2).fill(new RateLimiter(BLOCKING)));
+
+it('a request that never ends puts off a block for a minute only', () => {
+  const clock = new ManualClock();
+  const limiter = new RateLimiter({ ...BLOCKING, clock });
+  reserve(limiter, 'ada', 3);
+  expect(limiter.decide('ada').retryAfterMs).toBeLessThan(BLOCKING.blockMs);
+  clock.advance(RESERVED_MS);
+  expect(limiter.decide('ada').retryAfterMs).toBe(BLOCKING.blockMs);
+});

@@ -3,6 +3,7 @@ import { MemoryStore } from '@ds/storage/memory';
 import { MemoryNetwork } from '@ds/transport/memory';
 import * as distributed from '../../src/distributed.ts';
 import * as ratelimit from '../../src/index.ts';
+import * as nestjs from '../../src/nestjs.ts';
 import * as redis from '../../src/redis.ts';
 
 const key = { args: () => ['a', 1] };
@@ -41,6 +42,9 @@ sweepValidation(ratelimit, {
     args: () => [{ limit: 5, per: 'second', maxWaiting: 3 }],
     methods: { turn: { args: () => [{ signal: new AbortController().signal }] }, status: none },
   },
+  provideReserve: 'private: for the limiters of other packages',
+  release: 'private: for the limiters of other packages',
+  reserve: 'private: for the limiters of other packages',
   decideAll: checks,
   decideAllAsync: checks,
 });
@@ -85,5 +89,13 @@ sweepValidation(redis, {
       reset: { args: () => ['a'] },
       status: none,
     },
+  },
+});
+
+sweepValidation(nestjs, {
+  NestThrottlerStorage: {
+    args: () => [{ client, name: 'n', timeoutMs: 50, whenUnavailable: 'allow', maxKeys: 9 }],
+    anyKey: ['0.client'],
+    methods: { increment: { args: () => ['a', 1_000, 5, 1_000, 'default'] } },
   },
 });

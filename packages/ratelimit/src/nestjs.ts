@@ -1,0 +1,5 @@
+export {
+  NestThrottlerStorage,
+  type NestThrottlerStorageOptions,
+  type ThrottlerRecord,
+} from './http/nest-throttler-storage.ts';

@@ -1,0 +1,56 @@
+/**
+ * The protocol between the workers of `node:cluster` and their primary.
+ *
+ * The primary holds an ordinary `RateLimiter` per name and policy, and decides every request.
+ * Workers hold no tokens, so a limit is exact, and loses nothing when one of them ends. A message
+ * costs far more than a decision, so a worker sends all calls of one event-loop turn together.
+ */
+import { type Clock, systemClock } from '@ds/clock';
+import { anything, argument, arrayOf, text } from '@ds/internal';
+import { Requests, type Transport } from '@ds/transport';
+
+export const SERVICE = 'ratelimit';
+
+export type Operation =
+  | ('decide' | 'peek' | 'refund' | 'penalize' | 'block' | 'reset')
+  /** See ../reservations.ts. */
+  | ('reserve' | 'release');
+
+export type Call = readonly [operation: Operation, key: string, amount: number];
+
+export interface Batch {
+  /** The JSON of `[name, policy]`. */
+  readonly limiter: string;
+  readonly calls: readonly Call[];
+}
+
+/** A decision, in which -1 stands for a `retryAfterMs` of `Infinity`. Null for other operations. */
+export type Answer =
+  | readonly [
+      allowed: boolean,
+      remaining: number,
+      retryAfterMs: number,
+      resetAfterMs: number,
+      nextQuotaMs: number,
+    ]
+  | null;
+
+export type Exchange = Requests<Batch, readonly Answer[]>;
+
+const LIST = arrayOf(anything);
+
+/** Both ends run the application's own code, and the primary's limiter validates each call. */
+export function openExchange(transport: Transport, clock: Clock = systemClock): Exchange {
+  return new Requests<Batch, readonly Answer[]>({
+    transport,
+    clock,
+    name: SERVICE,
+    decodeRequest(plain) {
+      const { limiter, calls } = Object(plain) as Batch;
+      argument('the limiter', limiter, text);
+      argument('the calls', calls, LIST);
+      return { limiter, calls };
+    },
+    decodeResponse: (plain) => argument('the answers', plain, LIST) as readonly Answer[],
+  });
+}

@@ -1,0 +1,252 @@
+/** A worker's side of a limiter in the primary. See messages.ts. */
+import { systemClock } from '@ds/clock';
+import {
+  anything,
+  argument,
+  checkOptions,
+  type Fields,
+  integer,
+  name,
+  positive,
+  required,
+  sharedByCopies,
+} from '@ds/internal';
+import type { Transport } from '@ds/transport';
+import { openWorkerTransport, PRIMARY } from '@ds/transport/processes';
+import { RateLimitError } from '../errors.ts';
+import { FallbackLimiter, WHEN_UNAVAILABLE, type WhenUnavailable } from '../fallback.ts';
+import type { AsyncLimiter, Decision } from '../limiter.ts';
+import { provideNextQuota } from '../next-quota.ts';
+import { type RateLimiterOptions, readPolicy } from '../policy.ts';
+import { checkKeyAndCost } from '../rate-limiter.ts';
+import { provideReserve, type Reservation } from '../reservations.ts';
+import { type Answer, type Call, type Exchange, openExchange, SERVICE } from './messages.ts';
+
+/** The options of {@link connectLimiter}: the policy of a `RateLimiter`, and the following. */
+export interface WorkerLimiterOptions extends Omit<RateLimiterOptions, 'clock'> {
+  /** Limiters share their counts if they have the same name and policy. @default 'default' */
+  readonly name?: string;
+  /** How long a call waits for the primary. @default 2_000 */
+  readonly timeoutMs?: number;
+  /** The fallback if the primary does not answer in time. @default 'local' */
+  readonly whenUnavailable?: WhenUnavailable;
+}
+
+/** The result of {@link WorkerLimiter.status}. */
+export interface WorkerLimiterStatus {
+  /** Why the latest call did not reach the primary, or undefined if it did. */
+  readonly problem: string | undefined;
+  /** Total cost allowed by the `whenUnavailable` fallback, outside the shared limit. */
+  readonly allowedAlone: number;
+}
+
+/**
+ * The methods of a `RateLimiter`, each of which is one atomic step in the primary. It needs no
+ * closing. Except for `decide` and `peek`, calls reject with `RATELIMIT_UNAVAILABLE` if the primary
+ * does not answer.
+ */
+export interface WorkerLimiter extends AsyncLimiter {
+  /** Consumes `cost` for `key` if it is available, and otherwise consumes nothing. */
+  decide(key: string, cost?: number): Promise<Decision>;
+  /** Like `decide`, but consumes nothing. */
+  peek(key: string, cost?: number): Promise<Decision>;
+  /** Returns cost that was consumed but not used. */
+  refund(key: string, cost?: number): Promise<void>;
+  /** Consumes `cost` even beyond the limit, for example after a failed login. */
+  penalize(key: string, cost?: number): Promise<void>;
+  /** Denies all requests for `key` for the duration, in all workers. */
+  block(key: string, durationMs: number): Promise<void>;
+  /** Clears the key's usage and any block. */
+  reset(key: string): Promise<void>;
+  /** Returns the state of this worker, without sending a message. */
+  status(): WorkerLimiterStatus;
+}
+
+/** `readPolicy` validates the policy. */
+const FIELDS: Fields<WorkerLimiterOptions> = {
+  limit: required(integer(1)),
+  per: anything,
+  windowMs: anything,
+  burst: anything,
+  algorithm: anything,
+  blockMs: anything,
+  maxKeys: anything,
+  name,
+  timeoutMs: positive,
+  whenUnavailable: WHEN_UNAVAILABLE,
+};
+
+/** Even with the longest keys, these fit a message. */
+const MAX_CALLS = 256;
+const UNAVAILABLE = 'the primary process does not answer';
+
+interface Connection {
+  readonly transport: Transport;
+  readonly exchange: Exchange;
+}
+
+/**
+ * Opens a rate limit that all workers of `node:cluster` share. The primary keeps the counts, so
+ * workers may come and go, and it must have called {@link serveLimiters}.
+ *
+ * @throws {TransportError} `TRANSPORT_UNAVAILABLE` if it has not
+ */
+export async function connectLimiter(options: WorkerLimiterOptions): Promise<WorkerLimiter> {
+  const given = checkOptions('connectLimiter', options, FIELDS);
+  const { name = 'default', timeoutMs = 2_000, whenUnavailable = 'local', ...policy } = given;
+  const { limit, window, ticksPerMs } = readPolicy(policy, 'connectLimiter');
+  const rate = { limit, windowMs: window / ticksPerMs };
+  const { algorithm = 'token-bucket', burst, blockMs, maxKeys } = policy;
+  const id = JSON.stringify([name, { ...rate, algorithm, burst, blockMs, maxKeys }]);
+  const fallback = new FallbackLimiter(whenUnavailable, policy, { source: 'processes', name });
+  const connection = await connect();
+  // An empty batch creates the limiter, so that the primary's refusal is not taken for an outage.
+  await connection.exchange.request(PRIMARY, { limiter: id, calls: [] }, { timeoutMs: 10_000 });
+  return new PrimaryLimiter(connection, id, rate, fallback, timeoutMs, blockMs !== undefined);
+}
+
+/** All limiters of a worker share one connection. */
+function connect(): Promise<Connection> {
+  const shared = sharedByCopies<{ opening?: Promise<Connection> | undefined }>(
+    'ratelimit/primary',
+    () => ({}),
+  );
+  shared.opening ??= openWorkerTransport('connectLimiter', SERVICE, 'serveLimiters').then(
+    (transport) => ({ transport, exchange: openExchange(transport) }),
+    (error: unknown) => {
+      shared.opening = undefined;
+      throw error;
+    },
+  );
+  return shared.opening;
+}
+
+interface Waiter {
+  resolve(answer: Answer): void;
+  reject(cause: unknown): void;
+}
+
+/** The time until more quota is available, which only the middleware asks for. */
+const NEXT_QUOTA_MS = /* @__PURE__ */ new WeakMap<Decision, number>();
+
+class PrimaryLimiter implements WorkerLimiter {
+  readonly policy: AsyncLimiter['policy'];
+  readonly #connection: Connection;
+  readonly #id: string;
+  readonly #fallback: FallbackLimiter;
+  readonly #timeoutMs: number;
+  #calls: Call[] = [];
+  #waiters: Waiter[] = [];
+  #problem: string | undefined;
+
+  constructor(
+    connection: Connection,
+    id: string,
+    policy: AsyncLimiter['policy'],
+    fallback: FallbackLimiter,
+    timeoutMs: number,
+    blocks: boolean,
+  ) {
+    this.policy = policy;
+    this.#connection = connection;
+    this.#id = id;
+    this.#fallback = fallback;
+    this.#timeoutMs = timeoutMs;
+    provideNextQuota(this, (_, decision) => NEXT_QUOTA_MS.get(decision) ?? decision.resetAfterMs);
+    if (blocks) provideReserve(this, (key, cost) => this.#decide('reserve', key, cost));
+  }
+
+  decide(key: string, cost = 1): Promise<Decision> {
+    return this.#decide('decide', key, cost);
+  }
+
+  peek(key: string, cost = 1): Promise<Decision> {
+    return this.#decide('peek', key, cost);
+  }
+
+  async refund(key: string, cost = 1): Promise<void> {
+    checkKeyAndCost(key, cost);
+    try {
+      await this.#update('refund', key, cost);
+    } catch (error) {
+      this.#fallback.refund(key, cost);
+      throw error;
+    }
+  }
+
+  async penalize(key: string, cost = 1): Promise<void> {
+    checkKeyAndCost(key, cost);
+    await this.#update('penalize', key, cost);
+  }
+
+  async block(key: string, durationMs: number): Promise<void> {
+    checkKeyAndCost(key, 0);
+    argument('block: durationMs', durationMs, positive);
+    await this.#update('block', key, Math.min(durationMs, Number.MAX_SAFE_INTEGER));
+  }
+
+  async reset(key: string): Promise<void> {
+    checkKeyAndCost(key, 0);
+    await this.#update('reset', key, 0);
+  }
+
+  status(): WorkerLimiterStatus {
+    return { problem: this.#problem, allowedAlone: this.#fallback.allowed };
+  }
+
+  async #decide(
+    operation: 'decide' | 'peek' | 'reserve',
+    key: string,
+    cost: number,
+  ): Promise<Reservation> {
+    checkKeyAndCost(key, cost);
+    let answer: Answer;
+    try {
+      answer = await this.#ask(operation, key, cost);
+    } catch (cause) {
+      return this.#fallback[operation](key, cost, UNAVAILABLE, cause);
+    }
+    const [allowed, remaining, retryMs, resetAfterMs, nextQuotaMs] = answer!;
+    const retryAfterMs = retryMs < 0 ? Number.POSITIVE_INFINITY : retryMs;
+    const decision = { allowed, remaining, retryAfterMs, resetAfterMs };
+    if (allowed && nextQuotaMs < resetAfterMs) NEXT_QUOTA_MS.set(decision, nextQuotaMs);
+    if (operation !== 'reserve' || !allowed) return decision;
+    return Object.assign(decision, { release: () => this.#update('release', key, 0) });
+  }
+
+  async #update(operation: Call[0], key: string, amount: number): Promise<void> {
+    try {
+      await this.#ask(operation, key, amount);
+    } catch (cause) {
+      throw new RateLimitError('RATELIMIT_UNAVAILABLE', UNAVAILABLE, { cause });
+    }
+  }
+
+  #ask(operation: Call[0], key: string, amount: number): Promise<Answer> {
+    return new Promise((resolve, reject) => {
+      if (this.#calls.length === 0) systemClock.setTimer(0, () => void this.#send());
+      // A lone surrogate cannot be encoded, so the key is treated as having \uFFFD in its place.
+      this.#calls.push([operation, key.toWellFormed(), amount]);
+      this.#waiters.push({ resolve, reject });
+      if (this.#calls.length === MAX_CALLS) void this.#send();
+    });
+  }
+
+  async #send(): Promise<void> {
+    const [calls, waiters] = [this.#calls, this.#waiters];
+    if (calls.length === 0) return;
+    [this.#calls, this.#waiters] = [[], []];
+    const { exchange, transport } = this.#connection;
+    try {
+      const batch = { limiter: this.#id, calls };
+      const answering = exchange.request(PRIMARY, batch, { timeoutMs: this.#timeoutMs });
+      transport.flush?.();
+      const answers = await answering;
+      this.#problem = undefined;
+      for (const [at, { resolve }] of waiters.entries()) resolve(answers[at]!);
+    } catch (cause) {
+      this.#problem = (cause as Error).message;
+      for (const { reject } of waiters) reject(cause);
+    }
+  }
+}
