@@ -29,6 +29,7 @@ import { checkDump, type DumpedEntry } from './dump.ts';
 import { Entries, type RemovalCause } from './entries.ts';
 import { LatencyHistogram } from './latency-histogram.ts';
 import {
+  type CacheFetchOptions,
   ENTRY_FIELDS,
   type EntryOptions,
   FETCH_FIELDS,
@@ -44,7 +45,7 @@ import { BOUND_FIELDS, CACHE_FIELDS, type CacheBounds, type CacheOptions } from 
 import { isDueEarly } from './refresh-ahead.ts';
 import { InFlightLoads, type Load } from './single-flight.ts';
 
-export type { EntryOptions, FetchOptions, LoadContext, Loader };
+export type { CacheFetchOptions, EntryOptions, FetchOptions, LoadContext, Loader };
 
 /** The result of {@link Cache.status}. */
 export interface CacheStatus {
@@ -405,7 +406,7 @@ export class Cache<K, V> {
    * result is stored with the union of their tags and the shortest of their `ttlMs`. Rejects with
    * the loader's error or the reason of `signal`.
    */
-  async fetch(key: K, load: Loader<K, V>, options: FetchOptions = {}): Promise<V> {
+  async fetch(key: K, load: Loader<K, V>, options: CacheFetchOptions = {}): Promise<V> {
     argument('Cache.fetch: load', load, callable);
     checkOptions('Cache.fetch', options, FETCH_FIELDS);
     options.signal?.throwIfAborted();
@@ -442,7 +443,7 @@ export class Cache<K, V> {
   async fetchMany(
     keys: Iterable<K>,
     load: BatchLoader<K, V>,
-    options: FetchOptions = {},
+    options: CacheFetchOptions = {},
   ): Promise<Map<K, V>> {
     argument('Cache.fetchMany: load', load, callable);
     const wanted = [...new Set<K>(argument('Cache.fetchMany: keys', keys, KEYS))];
@@ -529,7 +530,8 @@ export class Cache<K, V> {
     }
   }
 
-  async #loadOrFallBack(key: K, load: Loader<K, V>, options: FetchOptions): Promise<V> {
+  async #loadOrFallBack(key: K, load: Loader<K, V>, options: CacheFetchOptions): Promise<V> {
+    this.#loads.dropAbandoned(key);
     const running = this.#join(key, options) ?? this.#start(key, load, options);
     // A tag was deleted during this load. Whether the result carries it is known only on
     // completion.
@@ -559,11 +561,11 @@ export class Cache<K, V> {
   }
 
   /** Reloads in the background. A failure is counted and published, and the old value stays. */
-  #refresh(key: K, load: Loader<K, V>, { signal: _, ...options }: FetchOptions): void {
+  #refresh(key: K, load: Loader<K, V>, { signal: _, ...options }: CacheFetchOptions): void {
     if (this.#join(key, options) === undefined) this.#start(key, load, options, true);
   }
 
-  #start(key: K, load: Loader<K, V>, options: EntryOptions, inBackground = false): Load<K, V> {
+  #start(key: K, load: Loader<K, V>, options: CacheFetchOptions, inBackground = false): Load<K, V> {
     argument('Cache.fetch: the key', key, KEY);
     const startedMs = this.#time.now();
     this.#started += 1;
@@ -607,6 +609,9 @@ export class Cache<K, V> {
         (error: unknown) => (hadNoLoader(error) ? operation.end() : operation.fail(error)),
       );
     }
+    const { waitUntil = this.#options.waitUntil } = options;
+    waitUntil?.(running.promise.catch(() => {}));
+    running.outlivesRequest = waitUntil !== undefined;
     return running;
   }
 

@@ -1,6 +1,7 @@
 /** Per-entry options of `set` and `fetch`. */
 import {
   arrayOf,
+  callable,
   type Fields,
   isPromise,
   number,
@@ -19,13 +20,22 @@ export interface EntryOptions {
   readonly tags?: readonly string[] | undefined;
 }
 
-/** The options of {@link Cache.fetch} and {@link Cache.fetchMany}. */
+/** The options that every cache's `fetch` takes. */
 export interface FetchOptions extends EntryOptions {
   /**
    * Cancels this caller's wait. The load is aborted when its last caller cancels, unless the cache
    * has `finishAbandonedLoads`.
    */
   readonly signal?: AbortSignal | undefined;
+}
+
+/** Asks a serverless host to keep running until `work` settles. `work` never rejects. */
+export type WaitUntil = (work: Promise<unknown>) => void;
+
+/** The options of {@link Cache.fetch} and {@link Cache.fetchMany}. */
+export interface CacheFetchOptions extends FetchOptions {
+  /** Overrides the cache's `waitUntil`, as in `(work) => ctx.waitUntil(work)`. */
+  readonly waitUntil?: WaitUntil | undefined;
 }
 
 /** The second argument of a loader. */
@@ -43,7 +53,11 @@ export type Loader<K, V> = (key: K, context: LoadContext<V>) => V | Promise<V>;
 
 export const ENTRY_FIELDS: Fields<EntryOptions> = { ttlMs: positive, tags: arrayOf(text) };
 export const KEEP_FIELDS: Fields<EntryOptions> = { ...ENTRY_FIELDS, ttlMs: number(0) };
-export const FETCH_FIELDS: Fields<FetchOptions> = { ...ENTRY_FIELDS, signal };
+export const FETCH_FIELDS: Fields<CacheFetchOptions> = {
+  ...ENTRY_FIELDS,
+  signal,
+  waitUntil: callable,
+};
 
 /** Rejects a string, which would be iterated as one key per character. */
 export const KEYS: Validator<Iterable<never>> = validator(

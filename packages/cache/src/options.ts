@@ -11,6 +11,7 @@ import {
 } from '@ds/internal';
 import type { RemovalListener } from './entries.ts';
 import { POLICY_NAMES, type PolicyName } from './eviction/create.ts';
+import type { WaitUntil } from './loader.ts';
 
 /** The options of `new Cache`, which needs `maxEntries`, or `maxWeight` with `weigh`. */
 export interface CacheOptions<K, V> {
@@ -61,6 +62,11 @@ export interface CacheOptions<K, V> {
    */
   readonly finishAbandonedLoads?: boolean;
   /**
+   * Receives each load, so that it outlives the request that started it. On Cloudflare Workers, pass
+   * the `waitUntil` of `cloudflare:workers`; without it, a background refresh ends with its request.
+   */
+  readonly waitUntil?: WaitUntil;
+  /**
    * Deeply freezes plain objects and arrays, so that callers cannot mutate shared values. @default
    * false
    */
@@ -102,6 +108,7 @@ export const CACHE_FIELDS: Fields<CacheOptions<never, never>> = {
   missingTtlMs: number(0),
   loadTimeoutMs: positive,
   finishAbandonedLoads: flag,
+  waitUntil: callable,
   freeze: flag,
   policy: oneOf(...POLICY_NAMES),
   onRemove: callable,

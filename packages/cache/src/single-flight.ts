@@ -10,12 +10,14 @@
  *   waiter cancels. Eviction never aborts it. The deadline timer runs only while there are waiters,
  *   so a hung background load does not keep the process alive. Such a load is aborted at the next
  *   lookup of any load.
+ * - workerd drops a request's work when the request ends, without a sign. There, no caller waits for
+ *   a load that has no other waiter and was not given to `waitUntil`.
  * - Loads cannot deadlock. A load that waits for itself, directly or through other loads, fails
  *   with `CACHE_REENTRANT`.
  */
 
 import type { Clock, Timer } from '@ds/clock';
-import { orAborted, show } from '@ds/internal';
+import { isWorkerd, orAborted, show } from '@ds/internal';
 import { asyncStorage } from './diagnostics.ts';
 import { CacheError } from './errors.ts';
 import type { EntryOptions } from './loader.ts';
@@ -35,6 +37,8 @@ export class Load<K, V> {
   ttlMs: number = Number.POSITIVE_INFINITY;
   /** Whether it started as a background refresh. */
   inBackground = false;
+  /** Whether the host was asked to finish it after the request that started it. */
+  outlivesRequest = false;
   /** On the monotonic clock. */
   readonly deadlineMs: number;
   /** The waiters' timers for the deadline, and when the latest was set. */
@@ -86,6 +90,12 @@ export class InFlightLoads<K, V> {
   get(key: K): Load<K, V> | undefined {
     if (this.size > 0) this.#abortLate();
     return this.#loads.get(key);
+  }
+
+  /** Invalidates the load of `key` if the host may have dropped it. Call it before waiting. */
+  dropAbandoned(key: K): void {
+    const load = this.#loads.get(key);
+    if (load?.waiting === 0 && !load.outlivesRequest && isWorkerd()) this.invalidate(key);
   }
 
   /** Starts a load. Unless the load is outdated, `store` receives the result before any waiter. */
@@ -217,7 +227,12 @@ export class InFlightLoads<K, V> {
   #abort(load: Load<K, V>, reason: unknown): void {
     load.outdated = true;
     this.#forget(load);
-    load.controller.abort(reason);
+    try {
+      load.controller.abort(reason);
+    } catch (error) {
+      // workerd refuses the use of another request's controller. The load is forgotten all the same.
+      if (!isWorkerd()) throw error;
+    }
   }
 
   #forget(load: Load<K, V>): void {

@@ -200,12 +200,28 @@ export class TieredCache<V> implements Disposable {
     tier.onChange((key) => this.#changed(key));
   }
 
-  /** Returns the value from memory if it is valid. Does not contact the store. */
+  /** Returns the value from memory if it is valid. Unlike {@link getShared}, it does not contact the store. */
   get(key: string): V | undefined {
     const held = this.#cache.get(key);
     const isHit = held?.lease.holds(this.#clock) === true && !this.#isStale(held);
     this.#counts[isHit ? 'hits' : 'misses'] += 1;
     return isHit ? (held.value as V) : undefined;
+  }
+
+  /**
+   * Returns the value from memory or else from the store, so it finds what another process has set.
+   * It is undefined if the key is absent or expired, and if only an unavailable store could have it.
+   */
+  async getShared(key: string): Promise<V | undefined> {
+    argument('TieredCache.getShared: the key', key, text);
+    this.#checkOpen();
+    const held = this.#cache.get(key);
+    const stored = held?.lease.holds(this.#clock)
+      ? held
+      : await (this.#reads.get(key) ?? this.#read(key));
+    const isFresh = stored !== undefined && !this.#isStale(stored);
+    this.#counts[isFresh && stored === held ? 'hits' : 'misses'] += 1;
+    return isFresh ? (stored.value as V) : undefined;
   }
 
   /**

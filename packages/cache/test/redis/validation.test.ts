@@ -1,4 +1,5 @@
 import { sweepValidation } from '@ds/internal/sweep';
+import * as next from '../../src/next.ts';
 import * as redis from '../../src/redis.ts';
 
 /** A client whose server never answers. */
@@ -58,6 +59,7 @@ sweepValidation(redis, {
     anyKey: ['0.tier'],
     methods: {
       get: { args: () => ['a'] },
+      getShared: { args: () => ['a'] },
       fetch: { args: () => ['a', () => 1, { ttlMs: 5 }] },
       delete: { args: () => ['a'] },
       set: { args: () => ['a', 1, { ttlMs: 5 }] },
@@ -69,4 +71,8 @@ sweepValidation(redis, {
   CacheError: 'made by this package alone',
   instant: 'private: for the tiers of other packages',
   Lease: 'private: for the tiers of other packages',
+});
+
+sweepValidation(next, {
+  nextCacheHandler: { args: () => [new redis.TieredCache({ tier, maxEntries: 3 })], anyKey: ['0'] },
 });

@@ -69,6 +69,8 @@ sweepValidation(entry, {
       has: key,
       delete: key,
       getMany: { args: () => [['a']] },
+      hasMany: { args: () => [['a']] },
+      setMany: { args: () => [[{ key: 'a', value: 1 }]], anyKey: ['0.0'] },
       deleteMany: { args: () => [['a']] },
       set: { args: () => ['a', 1, 5] },
       clear: { args: () => [] },

@@ -16,6 +16,7 @@ const options = (): object => ({
   refreshAheadMs: 1,
   freeze: true,
   finishAbandonedLoads: true,
+  waitUntil: () => {},
   loadTimeoutMs: 50,
   policy: 'lru',
   onRemove: () => {},

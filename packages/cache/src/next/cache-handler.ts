@@ -1,0 +1,182 @@
+/**
+ * The `cacheHandler` of Next.js on a `TieredCache`: pages, route handlers, `fetch` and
+ * `unstable_cache`, shared by all servers. docs/format.md describes the keys.
+ *
+ * Revalidating a tag does two things:
+ * 1. It deletes the entries that were stored with the tag. This needs no clock.
+ * 2. It records its time, and an entry is not served if one of its tags was revalidated after its
+ *    rendering began. This covers the entries that step 1 cannot know: a page that was still being
+ *    rendered, and data under `revalidatePath`, whose path Next.js names only when it reads them.
+ *
+ * A server hears of a revalidation up to `maxStaleMs` late, and may meanwhile render a page from
+ * data that is no longer valid. So a page also carries the revalidation times that were known when
+ * its data was read, and is not served once there are later ones.
+ *
+ * Source: packages/next/src/server/lib/incremental-cache of Next.js 16.
+ */
+import { systemClock } from '@ds/clock';
+import { argument, object } from '@ds/internal';
+import type { TieredCache } from '../redis/tiered-cache.ts';
+import { type Packed, pack, unpack } from './values.ts';
+
+/** The part of its context that Next.js passes to a handler's constructor. */
+export interface NextServerContext {
+  /** The `server` directory of the build. */
+  readonly serverDistDir?: string | undefined;
+  /** Reads the files of the build. */
+  readonly fs?: { readFile(path: string, encoding: 'utf8'): Promise<unknown> } | undefined;
+}
+
+/** The part of the context that Next.js passes with an entry. */
+export interface NextEntryContext {
+  /** `'FETCH'` when it reads data. */
+  readonly kind?: string | undefined;
+  /** Whether it stores data. */
+  readonly fetchCache?: boolean | undefined;
+  /** The tags of the data. */
+  readonly tags?: readonly string[] | undefined;
+  /** The tags of the route that reads the data, for `revalidatePath`. */
+  readonly softTags?: readonly string[] | undefined;
+  /** The lifetime of a page. */
+  readonly cacheControl?: object | undefined;
+}
+
+/** A page or data, as Next.js expects it from a handler. */
+export interface NextCacheEntry {
+  /** When it was stored, in ms since 1970. */
+  readonly lastModified: number;
+  /** The value that Next.js stored. */
+  readonly value: unknown;
+  /** The lifetime of a page, which a server that did not render it does not know otherwise. */
+  readonly cacheControl?: object | undefined;
+}
+
+/** The methods that Next.js calls. It creates a handler for each request. */
+export interface NextCacheHandler {
+  /** Returns the entry, or null if it is absent or was revalidated. */
+  get(key: string, context?: NextEntryContext): Promise<NextCacheEntry | null>;
+  /** Stores an entry for all servers. */
+  set(key: string, value: unknown, context?: NextEntryContext): Promise<void>;
+  /** Invalidates the entries with any of the tags, on all servers. */
+  revalidateTag(tags: string | readonly string[]): Promise<void>;
+  /** Forgets what this request has read. */
+  resetRequestCache(): void;
+}
+
+interface Stored {
+  readonly entry: Packed;
+  /** When the rendering began. */
+  readonly startedAtMs: number;
+  /** Each tag, with the time from which a revalidation makes the entry invalid. */
+  readonly tags: readonly (readonly [tag: string, sinceMs: number])[];
+}
+
+const TIERED = object<TieredCache<unknown>>('a TieredCache', 'getShared', 'set', 'deleteTag');
+const TAGS_HEADER = 'x-next-cache-tags';
+/** Bounds the memory of a handler that Next.js keeps for longer than a request, as in a build. */
+const MAX_NOTES = 10_000;
+
+/**
+ * Returns the class that Next.js loads as its `cacheHandler`. No server serves a revalidated page
+ * for longer than the tier's `maxStaleMs`. Entries last for at most the cache's `ttlMs`.
+ *
+ * @example
+ * ```ts
+ * // cache-handler.mjs
+ * const tier = new RedisTier({ redis, prefix: 'next' });
+ * export default nextCacheHandler(new TieredCache({ maxEntries: 10_000, tier }));
+ * ```
+ */
+export function nextCacheHandler(
+  cache: TieredCache<unknown>,
+): new (
+  context?: NextServerContext,
+) => NextCacheHandler {
+  argument('nextCacheHandler: the cache', cache, TIERED);
+  const buildIds = new Map<string, string>();
+
+  /** A page refers to the scripts of its build, so only data is shared between builds. */
+  async function keyOf(key: string, isData: boolean, server: NextServerContext): Promise<string> {
+    if (isData) return `next1:data:${key}`;
+    const { fs, serverDistDir = '' } = server;
+    if (fs !== undefined && !buildIds.has(serverDistDir)) {
+      const id = await fs.readFile(`${serverDistDir}/../BUILD_ID`, 'utf8').catch(unlessAbsent);
+      if (id !== undefined) buildIds.set(serverDistDir, String(id).trim());
+    }
+    return `next1:page:${buildIds.get(serverDistDir) ?? ''}:${key}`;
+  }
+
+  /** 0 if it never was. That is stored too, so that the next read stays in memory. */
+  function revalidatedAtMs(tag: string): Promise<number> {
+    return cache.fetch(`next1:tag:${tag}`, () => 0) as Promise<number>;
+  }
+
+  /** Returns the tags' latest revalidations, or undefined if one of them is too recent. */
+  async function validate(tags: Stored['tags']): Promise<number[] | undefined> {
+    const times = await Promise.all(tags.map(([tag]) => revalidatedAtMs(tag)));
+    return tags.every(([, sinceMs], at) => times[at]! < sinceMs) ? times : undefined;
+  }
+
+  return class implements NextCacheHandler {
+    readonly #server: NextServerContext;
+    /** When each key was looked up, which Next.js does before it renders. */
+    readonly #askedAtMs = new Map<string, number>();
+    /** The latest known revalidation of each tag, at the time when data with that tag was served. */
+    readonly #knownMs = new Map<string, number>();
+
+    constructor(server: NextServerContext = {}) {
+      this.#server = server;
+    }
+
+    async get(key: string, context: NextEntryContext = {}): Promise<NextCacheEntry | null> {
+      if (this.#askedAtMs.size + this.#knownMs.size > MAX_NOTES) this.resetRequestCache();
+      this.#askedAtMs.set(key, systemClock.now());
+      const isData = context.kind === 'FETCH';
+      const found = await cache.getShared(await keyOf(key, isData, this.#server));
+      if (found === undefined) return null;
+      const { entry, startedAtMs, tags: own } = found as Stored;
+      const named = [...(context.tags ?? []), ...(context.softTags ?? [])];
+      const tags = [...own, ...named.map((tag) => [tag, startedAtMs] as const)];
+      const times = await validate(tags);
+      if (times === undefined) return null;
+      if (isData) for (const [at, [tag]] of tags.entries()) this.#knownMs.set(tag, times[at]!);
+      return unpack(entry) as NextCacheEntry;
+    }
+
+    async set(key: string, value: unknown, context: NextEntryContext = {}): Promise<void> {
+      const lastModified = systemClock.now();
+      const startedAtMs = this.#askedAtMs.get(key) ?? lastModified;
+      const header: unknown = Object(Object(value).headers)[TAGS_HEADER];
+      const ofPage = typeof header === 'string' ? header.split(',') : [];
+      const names = [...new Set([...(context.tags ?? []), ...ofPage])];
+      const tags = names.map(
+        (tag) => [tag, Math.min(startedAtMs, (this.#knownMs.get(tag) ?? startedAtMs) + 1)] as const,
+      );
+      const entry = pack({ lastModified, value, cacheControl: context.cacheControl });
+      // An entry that is invalid already must not outlive the record that says so.
+      if ((await validate(tags)) === undefined) return;
+      const isData = context.fetchCache === true || Object(value).kind === 'FETCH';
+      const stored: Stored = { entry, startedAtMs, tags };
+      await cache.set(await keyOf(key, isData, this.#server), stored, { tags: names });
+    }
+
+    async revalidateTag(tags: string | readonly string[]): Promise<void> {
+      const nowMs = systemClock.now();
+      const revalidate = (tag: string): Promise<void>[] => {
+        this.#knownMs.delete(tag);
+        return [cache.set(`next1:tag:${tag}`, nowMs), cache.deleteTag(tag)];
+      };
+      await Promise.all([tags].flat().flatMap(revalidate));
+    }
+
+    resetRequestCache(): void {
+      this.#askedAtMs.clear();
+      this.#knownMs.clear();
+    }
+  };
+}
+
+/** The file does not exist under the dev server, nor early in a build. */
+function unlessAbsent(error: unknown): undefined {
+  if (Object(error).code !== 'ENOENT') throw error;
+}

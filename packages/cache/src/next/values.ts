@@ -1,0 +1,30 @@
+/** Converts the values that Next.js caches, which contain buffers and maps, to JSON and back. */
+import { fromBase64, isMap, toBase64 } from '@ds/internal';
+
+/** Each container names its kind, so no data of the application can be mistaken for one. */
+export type Packed =
+  | string
+  | number
+  | boolean
+  | null
+  | readonly ['bytes', string]
+  | readonly ['array', readonly Packed[]]
+  | readonly ['map' | 'object', readonly (readonly [string, Packed])[]];
+
+export function pack(value: unknown): Packed {
+  if (typeof value !== 'object' || value === null) return (value ?? null) as Packed;
+  if (value instanceof Uint8Array) return ['bytes', toBase64(value)];
+  if (Array.isArray(value)) return ['array', value.map(pack)];
+  const entries = isMap(value) ? ([...value] as [string, unknown][]) : Object.entries(value);
+  const defined = entries.filter(([, each]) => each !== undefined);
+  return [isMap(value) ? 'map' : 'object', defined.map(([key, each]) => [key, pack(each)])];
+}
+
+/** Returns a new copy on each call, because Next.js modifies the headers of a cached page. */
+export function unpack(packed: Packed): unknown {
+  if (typeof packed !== 'object' || packed === null) return packed;
+  if (packed[0] === 'bytes') return Buffer.from(fromBase64(packed[1]).buffer);
+  if (packed[0] === 'array') return packed[1].map(unpack);
+  const entries = packed[1].map(([key, each]) => [key, unpack(each)] as const);
+  return packed[0] === 'map' ? new Map(entries) : Object.fromEntries(entries);
+}

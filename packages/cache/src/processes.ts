@@ -1,0 +1,7 @@
+export {
+  type CacheService,
+  connectCache,
+  serveCache,
+  type WorkerCacheOptions,
+} from './cluster/worker-cache.ts';
+export { CacheError, type CacheErrorCode } from './errors.ts';

@@ -1,0 +1,116 @@
+/** The adapters on two caches that share one Redis. scripts/test/release runs them in their frameworks. */
+import { keyvApiTests, keyvNamespaceTest, keyvValueTests } from '@keyv/test-suite';
+import Keyv from 'keyv';
+import * as vitest from 'vitest';
+import { KeyvStore } from '../../src/keyv.ts';
+import { nextCacheHandler } from '../../src/next.ts';
+import { type Deployment, hasRedis, startStandalone } from './deployments.ts';
+import { eventually, useCaches } from './fixture.ts';
+
+const { afterAll, beforeAll, describe, expect, it } = vitest;
+
+describe.skipIf(!hasRedis)('on a TieredCache', { timeout: 60_000 }, () => {
+  let server: Deployment;
+  const { open } = useCaches('ioredis', () => server);
+  beforeAll(async () => {
+    server = await startStandalone();
+  }, 60_000);
+  afterAll(() => server?.close());
+
+  describe('Keyv', () => {
+    // Some of these tests give a value 100 ms to be stored and read, which a busy machine may exceed.
+    describe("'s own suite, without iteration", { retry: 5 }, () => {
+      for (const suite of [keyvApiTests, keyvValueTests, keyvNamespaceTest]) {
+        suite(vitest, Keyv, () => new KeyvStore(open()));
+      }
+    });
+
+    it('gets what another server has set, and clears only its namespace there', async () => {
+      const keyvOf = (namespace: string) => new Keyv({ store: new KeyvStore(open()), namespace });
+      const [one, other, apart] = [keyvOf('users'), keyvOf('users'), keyvOf('teams')];
+      await Promise.all([one.set('a', 1, Number.POSITIVE_INFINITY), apart.set('a', 2)]);
+      expect([await other.get('a'), other.iterator]).toEqual([1, undefined]);
+      await one.clear();
+      await eventually(async () => expect(await other.get('a')).toBeUndefined());
+      expect(await apart.get('a')).toBe(2);
+    });
+  });
+
+  describe('the handler of Next.js', () => {
+    const page = (tags: string) => ({
+      kind: 'APP_PAGE',
+      rscData: Buffer.from([0, 255]),
+      segmentData: new Map([['/_tree', Buffer.from('tree')]]),
+      headers: { 'x-next-cache-tags': tags, other: ['bytes', 'AA=='] },
+    });
+    const DATA = { kind: 'FETCH', data: { body: 'old' } };
+    const servers = () => [nextCacheHandler(open()), nextCacheHandler(open())] as const;
+    const buildOf = (id: string) => ({ serverDistDir: id, fs: { readFile: async () => id } });
+
+    it('shares a page with its lifetime within a build, and data between builds', async () => {
+      const [One, Other] = servers();
+      const cacheControl = { revalidate: 60 };
+      await new One(buildOf('1')).set('/', page('a'), { cacheControl });
+      await new One(buildOf('1')).set('hash', DATA, { fetchCache: true });
+      const lastModified = expect.any(Number);
+      expect(await new Other(buildOf('1')).get('/')).toEqual({
+        value: page('a'),
+        cacheControl,
+        lastModified,
+      });
+      expect(await new Other(buildOf('2')).get('/')).toBeNull();
+      expect((await new Other(buildOf('2')).get('hash', { kind: 'FETCH' }))?.value).toEqual(DATA);
+    });
+
+    it('reads an entry of format 1', async () => {
+      const cache = open<unknown>();
+      const value = ['map', [['a', ['array', [['bytes', 'AP8='], null]]]]];
+      const entry = [
+        'object',
+        [
+          ['lastModified', 7],
+          ['value', value],
+        ],
+      ];
+      await cache.set('next1:page:build:/', { entry, startedAtMs: 5, tags: [['a', 5]] });
+      await cache.set('next1:tag:a', 4);
+      expect(await new (nextCacheHandler(cache))(buildOf('build')).get('/')).toEqual({
+        lastModified: 7,
+        value: new Map([['a', [Buffer.from([0, 255]), null]]]),
+      });
+    });
+
+    it('drops data when the path that reads it is revalidated', async () => {
+      const [One, Other] = servers();
+      const read = (path: string) => new Other().get('hash', { kind: 'FETCH', softTags: [path] });
+      await new One().set('hash', DATA, { fetchCache: true });
+      expect(await read('_N_T_/a')).not.toBeNull();
+      await new One().revalidateTag('_N_T_/a');
+      await eventually(async () => expect(await read('_N_T_/a')).toBeNull());
+      expect(await read('_N_T_/b')).not.toBeNull();
+    });
+
+    it('does not keep a page that was being rendered during its revalidation', async () => {
+      const [One, Other] = servers();
+      const rendering = new One();
+      await rendering.get('/');
+      await new Other().revalidateTag(['a']);
+      await rendering.set('/', page('a'));
+      expect(await new Other().get('/')).toBeNull();
+    });
+
+    it('does not keep a page that was rendered from data whose revalidation came late', async () => {
+      const cache = open<unknown>();
+      const One = nextCacheHandler(cache);
+      await new One().set('hash', DATA, { fetchCache: true, tags: ['a'] });
+      const rendering = new One();
+      await rendering.get('/');
+      expect(await rendering.get('hash', { kind: 'FETCH', tags: ['a'] })).not.toBeNull();
+      await rendering.set('/', page('a'));
+      expect(await new One().get('/')).not.toBeNull();
+      // The news of a revalidation that took place before the rendering began.
+      await cache.set('next1:tag:a', Date.now() - 3_600_000);
+      expect(await new One().get('/')).toBeNull();
+    });
+  });
+});
