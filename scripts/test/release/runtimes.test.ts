@@ -32,6 +32,7 @@ import {
 } from '../../checks/example.mjs';
 import { publicPackages, ROOT, SCRATCH } from '../../setup/workspace.mjs';
 import { IS_EXTENDED } from '../../testing/extended.ts';
+import { USED, usingAllEntries } from './portable-entries.ts';
 import { attempt, run, TIMEOUT_MS, temporaryDirectory, unavailable, write } from './project.ts';
 import { checkService } from './starter.ts';
 import { testOnWorkerd } from './workerd.ts';
@@ -165,6 +166,22 @@ describe('on workerd', () => {
     need(workerd, context);
     const code = asWorker(withoutDisk(examplesOf(name)[0]!.code));
     await testOnWorkerd(workerd, join(project, 'workerd', name), code);
+  });
+
+  it('every entry that needs no disk or socket loads', async (context) => {
+    need(workerd, context);
+    const test = `async test() { if ((await use()) !== '${USED}') throw new Error(await use()); }`;
+    const code = `${usingAllEntries('esm')}export default { ${test} };`;
+    await testOnWorkerd(workerd, join(project, 'workerd', 'entries'), code);
+  });
+
+  it('a refresh that ends with its request does not fail its key', async (context) => {
+    need(workerd, context);
+    await testOnWorkerd(
+      workerd,
+      join(project, 'stale-refresh'),
+      beside('stale-refresh-worker.mjs'),
+    );
   });
 
   it('the LSM tree compresses in JavaScript', async (context) => {

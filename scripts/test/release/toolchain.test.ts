@@ -8,6 +8,7 @@ import { capture } from '../../setup/child.mjs';
 import { ROOT } from '../../setup/workspace.mjs';
 import { IS_EXTENDED } from '../../testing/extended.ts';
 import { freePort } from '../../testing/free-port.ts';
+import { testFrameworks } from './frameworks.ts';
 import { attempt, node, TIMEOUT_MS, temporaryDirectory, unavailable, write } from './project.ts';
 import { testTabStores } from './tab-store-pages.ts';
 import { createWorkspace, installTools, removeWorkspace, start, tool } from './toolchain.ts';
@@ -270,9 +271,9 @@ export default {
 });
 
 /** Writes the settings of Next.js, and returns its environment variables. */
-function configureNext(): { NODE_OPTIONS: string } {
+function configureNext(settings: object = {}): { NODE_OPTIONS: string } {
   // The links to third-party packages lead to the repository's store.
-  const config = { turbopack: { root: ROOT }, experimental: { cpus: 1 } };
+  const config = { turbopack: { root: ROOT }, experimental: { cpus: 1 }, ...settings };
   write(project, 'next.config.js', `module.exports = ${JSON.stringify(config)};`);
   // Next.js would ask the registry for a newer version.
   return { NODE_OPTIONS: `--require ${JSON.stringify(write(project, 'offline.cjs', OFFLINE))}` };
@@ -422,3 +423,5 @@ it('the recipe for PM2 works', async () => {
     start(project, [tool('pm2/bin/pm2-runtime'), 'start', 'ecosystem.config.cjs'], variables),
   );
 });
+
+testFrameworks(() => project, configureNext);

@@ -13,19 +13,28 @@ import {
 } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { onTestFinished } from 'vitest';
-import { withDependencies } from '../../build/tarballs.mjs';
 import { publicPackages, SCRATCH } from '../../setup/workspace.mjs';
 import { attempt, write } from './project.ts';
 
 /** Too large for every install of the workspace, so they are cached in `.ds/toolchain`. */
 const TOOLS = {
+  '@nestjs/cache-manager': '12.0.5',
+  '@nestjs/common': '12.6.3',
+  '@nestjs/core': '12.6.3',
+  '@nestjs/platform-express': '12.6.3',
+  '@nestjs/throttler': '6.8.0',
+  'cache-manager': '7.2.9',
   esbuild: '0.28.2',
   jest: '30.5.2',
+  'jest-environment-jsdom': '30.5.2',
   jsdom: '27.4.0',
+  koa: '3.3.0',
   next: '16.5.3',
   pm2: '7.0.4',
   react: '19.3.1',
   'react-dom': '19.3.1',
+  'reflect-metadata': '0.2.2',
+  rxjs: '7.8.2',
   vite: '8.4.6',
   vitest: '4.1.12',
 };
@@ -59,9 +68,7 @@ export function tool(path: string): string {
  */
 export function createWorkspace(): string {
   const workspace = mkdtempSync(join(HOME, 'run-'));
-  const wanted = withDependencies(['@ds/cluster']);
   for (const { dir, manifest } of publicPackages()) {
-    if (!wanted.includes(manifest.name)) continue;
     const target = join(workspace, 'node_modules', manifest.name);
     for (const name of ['package.json', 'dist']) {
       cpSync(join(dir, name), join(target, name), { recursive: true });
