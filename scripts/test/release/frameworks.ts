@@ -5,6 +5,7 @@ import { expect, it, onTestFinished, type TestContext, vi } from 'vitest';
 import { hasRedis, RedisServer } from '../../../packages/cache/test/redis/redis-server.ts';
 import { capture } from '../../setup/child.mjs';
 import { ROOT } from '../../setup/workspace.mjs';
+import { IS_EXTENDED } from '../../testing/extended.ts';
 import { freePort } from '../../testing/free-port.ts';
 import { USED, usingAllEntries } from './portable-entries.ts';
 import { node, TIMEOUT_MS, unavailable, write } from './project.ts';
@@ -108,64 +109,67 @@ getModuleContext({ ...settings, onError: console.error, onWarning: console.error
     await node(project(), copy(project(), 'framework-nestjs.mjs'));
   });
 
-  // One test, because each build of Next.js is expensive.
-  it('two Next.js servers share and revalidate pages, and their middleware limits requests', async (context) => {
-    const cwd = project();
-    await provideRedis(cwd, context);
-    for (const [name, code] of Object.entries(NEXT_FILES)) write(cwd, name, code);
-    const variables = configureNext({
-      cacheHandler: join(cwd, 'cache-handler.mjs'),
-      experimental: CHEAP_BUILD,
-    });
-    const next = tool('next/dist/bin/next');
-    const env = { ...variables, NODE_PATH: '', NEXT_TELEMETRY_DISABLED: '1' };
-    const built = await capture(process.execPath, [next, 'build'], {
-      cwd,
-      env,
-      timeoutMs: TIMEOUT_MS,
-    });
-    expect(built.code, built.output).toBe(0);
+  // One test, and only with DS_EXTENDED, because each build of Next.js is expensive.
+  it.runIf(IS_EXTENDED)(
+    'two Next.js servers share and revalidate pages, and their middleware limits requests',
+    async (context) => {
+      const cwd = project();
+      await provideRedis(cwd, context);
+      for (const [name, code] of Object.entries(NEXT_FILES)) write(cwd, name, code);
+      const variables = configureNext({
+        cacheHandler: join(cwd, 'cache-handler.mjs'),
+        experimental: CHEAP_BUILD,
+      });
+      const next = tool('next/dist/bin/next');
+      const env = { ...variables, NODE_PATH: '', NEXT_TELEMETRY_DISABLED: '1' };
+      const built = await capture(process.execPath, [next, 'build'], {
+        cwd,
+        env,
+        timeoutMs: TIMEOUT_MS,
+      });
+      expect(built.code, built.output).toBe(0);
 
-    const ports = [await freePort(), await freePort()];
-    const outputs = ports.map((port) =>
-      start(cwd, [next, 'start', '-H', '127.0.0.1', '-p', `${port}`], variables),
-    );
-    const logs = (): string => outputs.map((output) => output()).join('\n');
-    const [one, other] = ports.map((port) => `http://127.0.0.1:${port}`) as [string, string];
-    for (const origin of [one, other])
-      await vi.waitFor(() => fetch(`${origin}/api/revalidate`), PATIENT);
+      const ports = [await freePort(), await freePort()];
+      const outputs = ports.map((port) =>
+        start(cwd, [next, 'start', '-H', '127.0.0.1', '-p', `${port}`], variables),
+      );
+      const logs = (): string => outputs.map((output) => output()).join('\n');
+      const [one, other] = ports.map((port) => `http://127.0.0.1:${port}`) as [string, string];
+      for (const origin of [one, other])
+        await vi.waitFor(() => fetch(`${origin}/api/revalidate`), PATIENT);
 
-    expect(await (await fetch(`${one}/limited`)).text(), logs()).toBe('served');
-    expect((await fetch(`${one}/limited`)).status).toBe(429);
+      expect(await (await fetch(`${one}/limited`)).text(), logs()).toBe('served');
+      expect((await fetch(`${one}/limited`)).status).toBe(429);
 
-    const read = async (origin: string, path = '/shoes') => {
-      const response = await fetch(origin + path);
-      const [, page, data] =
-        /page=([\w-]+) data=([\w-]+)/.exec(await response.text()) ?? expect.fail(logs());
-      return { page, data, state: response.headers.get('x-nextjs-cache') };
-    };
-    /** Next.js stores a page after it has responded, so a request may find none yet. */
-    const shared = () =>
-      vi.waitFor(async () => {
-        const rendered = await read(one);
-        expect([rendered.state, await read(other)], logs()).toEqual(['HIT', rendered]);
-        return rendered;
-      }, PATIENT);
-    for (const what of ['prices', '/shoes']) {
-      const old = await shared();
-      await fetch(`${other}/api/revalidate`, { method: 'POST', body: what });
-      const boundMs = performance.now() + MAX_STALE_MS;
-      // Only a request that began after the bound can show that it was broken.
-      for (const origin of [one, other]) {
-        for (let isOld = true; isOld; ) {
-          const isLate = performance.now() > boundMs;
-          const { page, data } = await read(origin);
-          isOld = page === old.page || data === old.data;
-          expect(isOld && isLate, `${what}\n${logs()}`).toBe(false);
+      const read = async (origin: string, path = '/shoes') => {
+        const response = await fetch(origin + path);
+        const [, page, data] =
+          /page=([\w-]+) data=([\w-]+)/.exec(await response.text()) ?? expect.fail(logs());
+        return { page, data, state: response.headers.get('x-nextjs-cache') };
+      };
+      /** Next.js stores a page after it has responded, so a request may find none yet. */
+      const shared = () =>
+        vi.waitFor(async () => {
+          const rendered = await read(one);
+          expect([rendered.state, await read(other)], logs()).toEqual(['HIT', rendered]);
+          return rendered;
+        }, PATIENT);
+      for (const what of ['prices', '/shoes']) {
+        const old = await shared();
+        await fetch(`${other}/api/revalidate`, { method: 'POST', body: what });
+        const boundMs = performance.now() + MAX_STALE_MS;
+        // Only a request that began after the bound can show that it was broken.
+        for (const origin of [one, other]) {
+          for (let isOld = true; isOld; ) {
+            const isLate = performance.now() > boundMs;
+            const { page, data } = await read(origin);
+            isOld = page === old.page || data === old.data;
+            expect(isOld && isLate, `${what}\n${logs()}`).toBe(false);
+          }
         }
       }
-    }
-    const { data } = await shared();
-    expect((await read(other, '/hats')).data).toBe(data);
-  });
+      const { data } = await shared();
+      expect((await read(other, '/hats')).data).toBe(data);
+    },
+  );
 }
