@@ -15,6 +15,7 @@ export type RaftErrorCode =
   | 'RAFT_CLOSED'
   | 'RAFT_FAILED'
   | 'RAFT_CORRUPT'
+  | 'RAFT_DIVERGED'
   | 'RAFT_FORMAT'
   | 'RAFT_WRONG_IDENTITY';
 
@@ -47,6 +48,10 @@ export interface RaftErrorOptions extends ErrorOptions {
   readonly path?: string | undefined;
   /** For `RAFT_CORRUPT`: byte offset of the corruption in the file. */
   readonly offset?: number | undefined;
+  /** For `RAFT_REFUSED`: the code of the `CommandRefusal` that was thrown. */
+  readonly refusalCode?: string | undefined;
+  /** For `RAFT_REFUSED`: the data of that refusal. */
+  readonly refusalData?: unknown;
 }
 
 /** This package's error class; match on `code`. */
@@ -63,6 +68,10 @@ export class RaftError extends CodedError<RaftErrorCode> {
   readonly path: string | undefined;
   /** For `RAFT_CORRUPT`: the byte offset of the corruption in the file. */
   readonly offset: number | undefined;
+  /** For `RAFT_REFUSED`: the code of the `CommandRefusal` that was thrown; absent after any other exception. */
+  declare readonly refusalCode?: string;
+  /** For `RAFT_REFUSED`: the data of that refusal. */
+  declare readonly refusalData?: unknown;
 
   constructor(code: RaftErrorCode, message: string, options: RaftErrorOptions = {}) {
     super(code, message, options);
@@ -71,6 +80,8 @@ export class RaftError extends CodedError<RaftErrorCode> {
     this.refusal = options.refusal;
     this.path = options.path;
     this.offset = options.offset;
+    const { refusalCode, refusalData } = options;
+    if (refusalCode !== undefined) Object.assign(this, { refusalCode, refusalData });
   }
 }
 

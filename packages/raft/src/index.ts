@@ -52,6 +52,7 @@ export type {
   StagedSnapshot,
   TermRun,
 } from './log/raft-log.ts';
+export type { CommittedChanges, ObjectChange, StoreChange } from './member/changes.ts';
 export type { RaftEncoding } from './member/codec.ts';
 export {
   type ConnectRaftGroupOptions,
@@ -59,6 +60,9 @@ export {
   type RaftGroupClient,
 } from './member/connect-group.ts';
 export type {
+  ExecutedObjectOptions,
+  ExecutedStoreOptions,
+  LocalRaftMember,
   ObjectStateOptions,
   RaftCalls,
   RaftMember,
@@ -83,6 +87,7 @@ export type {
   WaitOptions,
 } from './node/node.ts';
 export { openRaftNode } from './node/open-node.ts';
+export { CommandRefusal, type CommandRefusalOptions } from './refusal.ts';
 export {
   type KvStateMachine,
   type KvStateMachineOptions,

@@ -1,13 +1,15 @@
 /**
  * Soak test: `npm run soak -- raft`. Each seed runs a full cluster simulation, a schedule, a
  * share of the log's disk faults, the groups' shared log, nodes with many groups, batched proposals,
- * typed members, and a cluster behind the `Kv` port.
+ * typed members and their deploys, and a cluster behind the `Kv` port.
  */
 import { type SoakOptions, type SoakResult, soak } from '@ds/sim';
 import { sweepLog } from './log/log-sweep.ts';
 import { runSharedLog } from './log/shared-log-scenario.ts';
 import { runSchedule } from './schedules/run-schedule.ts';
 import { runBatches } from './simulation/batch-scenario.ts';
+import { ACCIDENTS, runDeploy } from './simulation/deploy-scenario.ts';
+import { runExecute } from './simulation/execute-scenario.ts';
 import { runGroups } from './simulation/groups-scenario.ts';
 import { runKv } from './simulation/kv-scenario.ts';
 import { runMembers } from './simulation/member-scenario.ts';
@@ -28,6 +30,9 @@ export function run(options: SoakOptions): Promise<SoakResult> {
       'writes to groups': (await runGroups(seed)).acknowledged,
       batches: (await runBatches(seed)).batches,
       'typed commands': (await runMembers(seed)).acknowledged,
+      'executed commands': (await runExecute(seed)).acknowledged,
+      'queries after a deploy': (await runDeploy(seed, ACCIDENTS[seed % ACCIDENTS.length]!))
+        .queries,
       'Kv calls': (await runKv(seed)).length,
     };
     return {

@@ -43,6 +43,7 @@ import { MAX_COUNT } from '../counts.ts';
 import { OperatorAlerts } from '../driver/monitoring/alerts.ts';
 import { messageOf, RaftError } from '../errors.ts';
 import type { RaftNode } from '../node/node.ts';
+import { refusalFields, refusalFrom } from '../refusal.ts';
 import { clock as clockKind, nodeId, transport as transportKind, WAIT } from '../validators.ts';
 import {
   type Addressed,
@@ -63,6 +64,7 @@ import {
   type Interceptor,
   messageLimit,
   type ServeClientsOptions,
+  type ServeOnOptions,
   serveOn,
 } from './serve-clients.ts';
 import { isTimeout, SilentServers } from './silent-servers.ts';
@@ -82,6 +84,8 @@ export interface RaftClientOptions {
   readonly member?: RaftNode | undefined;
   /** With `member`: answers the queries of clients, as in `serveClients`. @default they are refused */
   readonly query?: ServeClientsOptions['query'] | undefined;
+  /** With `member`: replaces both its `readIndex` and `query`. @private */
+  readonly read?: ServeOnOptions['read'];
   /**
    * Serves external clients on a separate transport and forwards their requests to the leader, so
    * they need to reach only one member. Requires `member`.
@@ -148,6 +152,7 @@ export const CLIENT_FIELDS: Fields<Omit<RaftClientOptions, 'door' | 'channelName
   transport: required(transportKind),
   member: object<RaftNode>('a RaftNode', 'propose', 'readIndex', 'registerSession', 'status'),
   query: callable,
+  read: callable,
   proxy: object<ProxyOptions>('{ transport, query }', 'query'),
   clock: clockKind,
   random: callable,
@@ -245,7 +250,9 @@ export class RaftClient implements Disposable {
       this.#silent.forget(peer);
     });
     if (member)
-      this.#served.push(serveOn(this.#requests, { node: member, transport, clock, query }));
+      this.#served.push(
+        serveOn(this.#requests, { node: member, transport, clock, query, read: options.read }),
+      );
     if (member === undefined || proxy === undefined) return;
     const proxied = openClientChannel('RaftClient', { transport: proxy.transport, ...common });
     const askLeader = this.#requestFromLeader.bind(this);
@@ -446,8 +453,10 @@ export class RaftClient implements Disposable {
       case 'result':
       case 'expired':
         return undefined;
-      case 'refused':
-        throw new RaftError('RAFT_REFUSED', response.reason);
+      case 'refused': {
+        const thrown = refusalFrom(response.reason);
+        throw new RaftError('RAFT_REFUSED', thrown.message, refusalFields(thrown));
+      }
       case 'too-large':
         throw new RaftError('RAFT_ANSWER_TOO_LARGE', response.reason);
       case 'other-group':

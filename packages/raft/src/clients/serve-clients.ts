@@ -18,8 +18,9 @@ import {
 import type { NodeId, RequestContext, Requests, Transport } from '@ds/transport';
 import { MESSAGE_OVERHEAD_BYTES } from '../core/message.ts';
 import { MAX_COUNT } from '../counts.ts';
-import { messageOf, RaftError } from '../errors.ts';
-import type { RaftNode } from '../node/node.ts';
+import { RaftError } from '../errors.ts';
+import type { RaftNode, ReadOptions } from '../node/node.ts';
+import { refusalText } from '../refusal.ts';
 import { clock as clockKind, transport as transportKind } from '../validators.ts';
 import {
   type Addressed,
@@ -38,7 +39,6 @@ import { UndeliveredResponses } from './undelivered-responses.ts';
 /** Default transport channel of the client protocol. */
 export const CLIENT_CHANNEL = 'raft-client';
 
-const MAX_REASON_LENGTH = 1_000;
 const OTHER_GROUP: ClientResponse = { kind: 'other-group' };
 
 const RESULT = validator<Uint8Array>('a Uint8Array (an empty one for "not found")', (value) =>
@@ -141,6 +141,8 @@ export interface ServeOnOptions
   extends Pick<ServeClientsOptions, 'node' | 'transport' | 'query' | 'authorize'> {
   readonly clock: Clock;
   readonly intercept?: Interceptor | undefined;
+  /** Answers a query, instead of `node.readIndex` and `query`. */
+  readonly read?: ((query: Uint8Array, options: ReadOptions) => Promise<Uint8Array>) | undefined;
   /** Forwards a request to the leader. @default the client gets a leader hint */
   readonly askLeader?: (
     leader: NodeId,
@@ -155,7 +157,7 @@ export interface ServeOnOptions
  */
 export function serveOn(
   requests: Requests<unknown, unknown>,
-  { node, transport, clock, query, authorize, askLeader, intercept }: ServeOnOptions,
+  { node, transport, clock, query, read, authorize, askLeader, intercept }: ServeOnOptions,
 ): () => void {
   const maxMessageBytes = messageLimit(transport);
 
@@ -173,7 +175,7 @@ export function serveOn(
       // An earlier attempt may have been applied while this one waited in the log.
       if (response.kind === 'expired') return undelivered.find(tag) ?? response;
       // Any other refusal came before the log, and is no outcome of the command.
-      if (error instanceof RaftError && response.kind === 'refused')
+      if (error instanceof RaftError && error.code === 'RAFT_REFUSED')
         undelivered.keep(tag, response);
       return response;
     };
@@ -187,7 +189,7 @@ export function serveOn(
       if (isThenable(verdict)) await verdict;
       response = await (request.kind === 'propose'
         ? propose(request)
-        : answer(node, query, request, context.signal));
+        : answer({ node, query, read }, request, context.signal));
     } catch (error) {
       response = refusal(error);
     }
@@ -236,27 +238,24 @@ function limitSize(response: ClientResponse, maxMessageBytes: number): ClientRes
 }
 
 async function answer(
-  node: RaftNode,
-  query: ServeClientsOptions['query'],
+  { node, query, read }: Pick<ServeOnOptions, 'node' | 'query' | 'read'>,
   request: Exclude<ClientRequest, { kind: 'propose' }>,
   signal: AbortSignal,
 ): Promise<ClientResponse> {
   if (request.kind === 'register') {
     return { kind: 'session', session: await node.registerSession({ signal }) };
   }
-  await node.readIndex({ signal, maxStalenessMs: request.maxStalenessMs });
+  const options = { signal, maxStalenessMs: request.maxStalenessMs };
+  if (read) return { kind: 'result', result: await read(request.query, options) };
+  await node.readIndex(options);
   const result = argument('query: the result', await query(request.query), RESULT);
   return { kind: 'result', result };
-}
-
-function truncatedMessage(error: unknown): string {
-  return messageOf(error).slice(0, MAX_REASON_LENGTH).toWellFormed();
 }
 
 /** @throws `error` if this node cannot serve, so that the client asks another. */
 function refusal(error: unknown): ClientResponse {
   // Other errors come from a bad request or from `query`, so a retry would not help.
-  if (!(error instanceof RaftError)) return { kind: 'refused', reason: truncatedMessage(error) };
+  if (!(error instanceof RaftError)) return { kind: 'refused', reason: refusalText(error) };
   const { code, leaderHint } = error;
   switch (code) {
     case 'RAFT_NOT_LEADER':
@@ -269,7 +268,8 @@ function refusal(error: unknown): ClientResponse {
     case 'RAFT_SESSION_STALE':
       return { kind: 'expired' };
     case 'RAFT_REFUSED':
-      return { kind: 'refused', reason: truncatedMessage(error.cause ?? error) };
+    case 'RAFT_DIVERGED':
+      return { kind: 'refused', reason: refusalText(error.cause ?? error) };
     default:
       throw error;
   }

@@ -362,6 +362,10 @@ export class RaftDriver {
     for (const result of closed) if (result.status === 'rejected') throw result.reason;
   }
 
+  get alerts(): OperatorAlerts {
+    return this.#alerts;
+  }
+
   get isOpen(): boolean {
     return this.#state === 'open';
   }

@@ -1,9 +1,11 @@
-/** Builds the state machine and the query function of a member, for each kind of state. */
-import { isPromise, jsonText } from '@ds/internal';
+/** What differs between the kinds of state: the state machine, queries, and the leader's tip. */
+import { isPromise, jsonText, pooledText } from '@ds/internal';
 import {
   type FileSystem,
   type Key,
   type KeyValueStore,
+  openDirectory,
+  type Transaction,
   type TypedView,
   typedReader,
   typedTransaction,
@@ -12,11 +14,15 @@ import { MemoryStore } from '@ds/storage/memory';
 import { RaftError } from '../errors.ts';
 import type { CommittedEntry } from '../log/entry.ts';
 import type { StoreLocation } from '../server/replica.ts';
-import { type KvStateMachine, openKvStateMachine } from '../state-machine/kv-state-machine.ts';
+import { FirstRuns } from '../state-machine/first-runs.ts';
+import { MemberMachine } from '../state-machine/member-machine.ts';
 import { type ObjectMachine, openObjectMachine } from '../state-machine/object-machine.ts';
 import { readOnlyState } from '../state-machine/object-state.ts';
 import { encodeState } from '../state-machine/state-json.ts';
+import { objectChanges, type StateChange, storeChanges } from './changes.ts';
 import { CODECS, type RaftEncoding } from './codec.ts';
+import { fingerprintOf } from './determinism.ts';
+import { ObjectTip, type Run, StoreTip, type Tip } from './tip.ts';
 
 /** The options of all kinds of state, without their types. */
 export interface StateOptions {
@@ -24,77 +30,155 @@ export interface StateOptions {
   readonly openStore?:
     | ((location: StoreLocation) => Promise<KeyValueStore | TypedView>)
     | undefined;
-  readonly apply: (state: unknown, command: unknown, entry: CommittedEntry) => unknown;
+  readonly apply?:
+    | ((state: unknown, command: unknown, entry: CommittedEntry) => unknown)
+    | undefined;
+  readonly execute?: ((state: unknown, command: unknown) => unknown) | undefined;
   readonly query?: ((state: unknown, query: unknown) => unknown) | undefined;
   readonly encoding?: RaftEncoding | undefined;
+  readonly acceptNewOutcomes?: boolean | undefined;
 }
 
 export interface MemberState {
+  readonly apply: StateOptions['apply'];
+  readonly hasExecute: boolean;
+  /** False if commands are any bytes, so that none is an effect. */
+  readonly hasEffects: boolean;
+  readonly acceptsNewOutcomes: boolean;
+  /** The JSON text of an object's `initial`. */
+  readonly initial: Uint8Array | undefined;
   readonly openStore: (location: StoreLocation) => Promise<KeyValueStore | TypedView>;
-  readonly openMachine: (store: KeyValueStore, location: StoreLocation) => Promise<KvStateMachine>;
+  readonly openMachine: (store: KeyValueStore, location: StoreLocation) => Promise<MemberMachine>;
   /** Answers an encoded query from the local state. */
-  readonly answer: (machine: KvStateMachine, query: Uint8Array) => Uint8Array;
+  readonly answer: (machine: MemberMachine, query: Uint8Array) => Uint8Array;
+  readonly tip: (machine: MemberMachine) => Tip;
+  /** Decodes what an entry has changed. */
+  readonly changesOf: (changes: readonly Uint8Array[]) => StateChange[];
 }
 
 /** @throws {TypeError} unless the options describe exactly one kind of state */
 export function memberState(who: string, options: StateOptions): MemberState {
-  const { initial, openStore, apply, query, encoding = 'json' } = options;
+  const { initial, openStore, apply, execute, query, encoding = 'json' } = options;
+  const hasEffects = encoding === 'json';
+  if (apply === undefined && execute === undefined) {
+    throw new TypeError(`${who}: execute is required, or else apply`);
+  }
   if ((initial === undefined) === (openStore === undefined)) {
     throw new TypeError(
-      `${who} must have one state: pass either initial, such as { count: 0 }, or openStore, such as openLsmStore`,
+      `${who} must have one state: pass either initial, such as { count: 0 }, or openStore, such as openLsm`,
+    );
+  }
+  if (!hasEffects && (openStore === undefined || execute !== undefined)) {
+    throw new TypeError(
+      `${who}: the encoding '${encoding}' needs openStore and apply, and has no execute`,
     );
   }
   const { encode, decode } = CODECS[encoding];
-  const execute = (state: unknown, command: Uint8Array, entry: CommittedEntry): Uint8Array => {
-    const result = apply(state, decode(command), entry);
+  const runApply = (state: unknown, command: Uint8Array, entry: CommittedEntry): Uint8Array => {
+    const result = apply!(state, decode(command), entry);
     // The state machine rejects a promise with the remedy.
     return isPromise(result) ? (result as never) : encode('apply: the result', result);
   };
+  /** After a rollback of the application, `apply` stands in for `execute`. It gets the next index as a guess. */
+  const runner = (machine: MemberMachine): Run => {
+    let index = machine.appliedIndex;
+    return (state, command) => {
+      const entry = execute
+        ? undefined
+        : ({ index: ++index, term: machine.appliedTerm, kind: 'command', command } as const);
+      const result = execute
+        ? execute(state, decode(command))
+        : apply!(state, decode(command), entry!);
+      if (!isPromise(result)) return encode('execute: the result', result);
+      // The command is refused below; an unhandled rejection would also terminate the process.
+      result.catch(() => {});
+      throw new TypeError(
+        'execute must be synchronous, got a promise: remove async and await from it',
+      );
+    };
+  };
   /** `read` answers, given the machine and the decoded query. */
   const answerWith =
-    (read: (machine: KvStateMachine, query: unknown) => unknown): MemberState['answer'] =>
+    (read: (machine: MemberMachine, query: unknown) => unknown): MemberState['answer'] =>
     (machine, encoded) =>
       encode('query: the result', read(machine, decode(encoded)));
+  const withFirstRuns = async (
+    { fileSystem, directory }: StoreLocation,
+    open: (firstRuns: FirstRuns) => Promise<MemberMachine>,
+  ): Promise<MemberMachine> => {
+    const firstRuns = new FirstRuns(
+      fileSystem,
+      await openDirectory(fileSystem, directory),
+      fingerprintOf(apply),
+    );
+    return open(firstRuns).catch((error: unknown) => {
+      firstRuns.close();
+      throw error;
+    });
+  };
+  const common = {
+    apply,
+    hasExecute: execute !== undefined,
+    hasEffects,
+    acceptsNewOutcomes: options.acceptNewOutcomes === true,
+  };
 
   if (openStore === undefined) {
-    if (encoding === 'raw') throw new TypeError(`${who}: the encoding 'raw' needs openStore`);
-    // Copied, because the members of one process may have been given the same object.
-    const copy = JSON.parse(jsonText(`${who}: initial`, initial)) as object;
+    const text = jsonText(`${who}: initial`, initial);
     return {
+      ...common,
+      initial: pooledText(text),
       // An object's machine has its own store, so this one stays empty.
       openStore: async () => new MemoryStore(),
+      // It gets a copy, because the members of one process may have been given the same object.
       openMachine: (_, location) =>
-        openObjectMachine({ ...location, initial: copy, apply: execute }),
+        withFirstRuns(location, (firstRuns) =>
+          openObjectMachine({
+            ...location,
+            firstRuns,
+            initial: JSON.parse(text),
+            apply: apply && runApply,
+          }),
+        ),
       answer: query
         ? answerWith((machine, asked) => query(readOnlyState(objectOf(machine)), asked))
         : // The state may be deeper than a result of `query` may be.
           (machine) => encodeState(objectOf(machine)),
+      tip: (machine) => new ObjectTip(objectOf(machine), runner(machine)),
+      changesOf: objectChanges,
     };
   }
-  if (encoding === 'raw') {
-    return {
-      openStore,
-      openMachine: (store) => openKvStateMachine({ store, apply: execute }),
-      answer: answerWith((machine, asked) =>
-        query ? query(machine, asked) : (machine.get(asked as Uint8Array) ?? new Uint8Array(0)),
-      ),
-    };
-  }
+  const typed = (
+    transaction: Transaction,
+    command: Uint8Array,
+    entry: CommittedEntry,
+  ): Uint8Array => runApply(typedTransaction(transaction), command, entry);
+  const readTyped = (machine: MemberMachine, asked: unknown): unknown =>
+    query ? query(typedReader(machine), asked) : typedReader(machine).get(asked as Key);
+  const readBytes = (machine: MemberMachine, asked: unknown): unknown =>
+    query ? query(machine, asked) : (machine.get(asked as Uint8Array) ?? new Uint8Array(0));
   return {
+    ...common,
+    initial: undefined,
     openStore,
-    openMachine: (store) =>
-      openKvStateMachine({
-        store,
-        apply: (transaction, command, entry) =>
-          execute(typedTransaction(transaction), command, entry),
+    openMachine: (store, location) =>
+      withFirstRuns(location, async (firstRuns) => {
+        const machine = new MemberMachine({
+          store,
+          firstRuns,
+          hasEffects,
+          apply: apply && (hasEffects ? typed : runApply),
+        });
+        await machine.recover();
+        return machine;
       }),
-    answer: answerWith((machine, asked) =>
-      query ? query(typedReader(machine), asked) : typedReader(machine).get(asked as Key),
-    ),
+    answer: answerWith(hasEffects ? readTyped : readBytes),
+    tip: (machine) => new StoreTip(machine, runner(machine)),
+    changesOf: (changes) => storeChanges(changes, hasEffects),
   };
 }
 
-function objectOf(machine: KvStateMachine): object {
+function objectOf(machine: MemberMachine): object {
   return (machine as ObjectMachine<object>).state;
 }
 

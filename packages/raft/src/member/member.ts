@@ -9,7 +9,7 @@ import type {
   TypedTransaction,
   TypedView,
 } from '@ds/storage';
-import type { NodeId } from '@ds/transport';
+import type { NodeId, Unsubscribe } from '@ds/transport';
 import type { CallOptions } from '../clients/client.ts';
 import type { CommittedEntry } from '../log/entry.ts';
 import type {
@@ -21,6 +21,7 @@ import type {
 } from '../node/node.ts';
 import type { StoreLocation } from '../server/replica.ts';
 import type { KvStateMachine } from '../state-machine/kv-state-machine.ts';
+import type { CommittedChanges } from './changes.ts';
 
 /** The options of {@link openRaftMember} beside its state: those of a node, and where its data is. */
 export interface RaftMemberOptions
@@ -38,9 +39,49 @@ export interface RaftMemberOptions
   readonly clusterId?: string | undefined;
   /** Size of one file of the log, from 4 KiB to 1 GiB. @default 8 MiB */
   readonly segmentBytes?: number | undefined;
+  /**
+   * For a group with `apply` whose members were all killed and now run changed code: keeps the outcomes
+   * of the new code, although callers were told others. Pass it for one start only.
+   * @default false
+   */
+  readonly acceptNewOutcomes?: boolean | undefined;
 }
 
-/** A state that is one object in memory. The member writes and sends its snapshots. */
+/** A state that is one object in memory, which the leader changes. */
+export interface ExecutedObjectOptions<State, Command, Result, Query, Answer> {
+  /** The state before the first command: an object or array of JSON data. Only the first leader's counts. */
+  readonly initial: State;
+  /**
+   * Runs one command on the leader by changing `state` in place, and returns its result. The log holds
+   * the changes, so it may read the time, draw random numbers, and change at any deploy. It must be
+   * synchronous, and change nothing but `state`, because it runs again if its changes do not commit. If
+   * it throws, or stores what JSON cannot hold, nothing changes and `propose` rejects with `RAFT_REFUSED`.
+   * The state's objects inherit nothing, so any name is a safe key; use `in` instead of `hasOwnProperty`.
+   */
+  readonly execute: (state: State, command: Command) => Result;
+  /** For a group that began with `apply`, until its commands have been compacted from the log. */
+  readonly apply?: ((state: State, command: Command, entry: CommittedEntry) => unknown) | undefined;
+  /** Answers a query synchronously, without changing `state`. @default returns the whole state */
+  readonly query?: ((state: Readonly<State>, query: Query) => Answer) | undefined;
+}
+
+/** A state of keys and JSON values in a storage engine, which the leader changes. */
+export interface ExecutedStoreOptions<Value, Command, Result, Query, Answer> {
+  /** Opens the engine in the subdirectory `store`, such as `openLsm`. */
+  readonly openStore: (location: StoreLocation) => Promise<KeyValueStore | TypedView>;
+  /** As for an object, with a transaction of the store. */
+  readonly execute: (store: TypedTransaction<Value>, command: Command) => Result;
+  /** For a group that began with `apply`, until its commands have been compacted from the log. */
+  readonly apply?:
+    | ((store: TypedTransaction<Value>, command: Command, entry: CommittedEntry) => unknown)
+    | undefined;
+  /** Answers a query synchronously. @default the query is a key, and the answer is its value */
+  readonly query?: ((store: TypedReader<Value>, query: Query) => Answer) | undefined;
+  /** Commands, queries and results are JSON data or `undefined`. @default 'json' */
+  readonly encoding?: 'json' | undefined;
+}
+
+/** A state that is one object in memory, on which every member runs every command. */
 export interface ObjectStateOptions<State, Command, Result, Query, Answer> {
   /** The state before the first command: an object or array of JSON data, equal on all members. */
   readonly initial: State;
@@ -55,7 +96,7 @@ export interface ObjectStateOptions<State, Command, Result, Query, Answer> {
   readonly query?: ((state: Readonly<State>, query: Query) => Answer) | undefined;
 }
 
-/** A state of keys and JSON values in a storage engine, which may be larger than memory. */
+/** A state of keys and JSON values in a storage engine, on which every member runs every command. */
 export interface StoreStateOptions<Value, Command, Result, Query, Answer> {
   /** Opens the engine in the subdirectory `store`, such as `openLsmStore`. */
   readonly openStore: (location: StoreLocation) => Promise<KeyValueStore | TypedView>;
@@ -80,14 +121,14 @@ export interface RawStateOptions {
   /** Answers a query synchronously. @default the value of the key `query`, or no bytes */
   readonly query?: ((store: Reader, query: Uint8Array) => Uint8Array) | undefined;
   /** Keys, values, commands, queries and results are `Uint8Array`s. */
-  readonly encoding: 'raw';
+  readonly encoding: 'bytes' | 'raw';
 }
 
 /** The calls that a member and a client share. They wait for a majority, so pass a signal. */
 export interface RaftCalls<Command = unknown, Result = unknown, Query = unknown, Answer = unknown> {
   /**
    * Applies `command` exactly once, also if the leader fails meanwhile, and resolves with its result.
-   * @throws {RaftError} `RAFT_REFUSED` if `apply` threw; `RAFT_FAILED` if the group's only member
+   * @throws {RaftError} `RAFT_REFUSED` if `execute` or `apply` threw; `RAFT_FAILED` if the group's only member
    *   has failed, and the command may have been applied; otherwise as `RaftClient.propose`
    */
   readonly propose: (command: Command, options?: CallOptions) => Promise<Result>;
@@ -108,4 +149,19 @@ export interface RaftMember<Command = unknown, Result = unknown, Query = Key, An
   status(): RaftStatus;
   /** Hands over leadership and closes everything but the transport. Idempotent. */
   close(options?: CloseOptions): Promise<void>;
+}
+
+/** A member that runs in this process. It is a type of its own, so that mocks of `RaftMember` compile. */
+export interface LocalRaftMember<
+  Command = unknown,
+  Result = unknown,
+  Query = Key,
+  Answer = unknown,
+  Change = unknown,
+> extends RaftMember<Command, Result, Query, Answer> {
+  /**
+   * Calls `listener` with what each committed command has changed, in the order of the log, once this
+   * member has applied it. After a restart it may see changes again; their `index` tells.
+   */
+  readonly subscribe: (listener: (committed: CommittedChanges<Change>) => void) => Unsubscribe;
 }

@@ -7,7 +7,8 @@ import { RaftError } from '../errors.ts';
 import { findLeader } from '../node/memory-cluster.ts';
 import type { WaitOptions } from '../node/node.ts';
 import { clock as clockKind, nodeId } from '../validators.ts';
-import type { ObjectStateOptions, RaftMember } from './member.ts';
+import type { ObjectChange } from './changes.ts';
+import type { ExecutedObjectOptions, LocalRaftMember, ObjectStateOptions } from './member.ts';
 import { openRaftMember, STATE_FIELDS } from './open-member.ts';
 
 /** Options of {@link openMemoryGroup} beside the state. */
@@ -39,7 +40,7 @@ export interface MemoryGroup<Member> extends AsyncDisposable {
  * ```ts
  * await using group = await openMemoryGroup({
  *   initial: { count: 0 },
- *   apply: (state, by: number) => (state.count += by),
+ *   execute: (state, by: number) => (state.count += by),
  * });
  * await group.member('b').propose(1);
  * ```
@@ -51,24 +52,44 @@ export async function openMemoryGroup<
   Query = void,
   Answer = State,
 >(
-  options: MemoryGroupOptions & ObjectStateOptions<State, Command, Result, Query, Answer>,
-): Promise<MemoryGroup<RaftMember<Command, Result, Query, Answer>>> {
-  const given = checkOptions('openMemoryGroup', options, {
-    initial: required(STATE_FIELDS.initial),
-    apply: required(callable),
-    query: callable,
-    members: arrayOf(nodeId),
-    clock: clockKind,
-    random: callable,
-  });
+  options: MemoryGroupOptions &
+    (
+      | ExecutedObjectOptions<State, Command, Result, Query, Answer>
+      | ObjectStateOptions<State, Command, Result, Query, Answer>
+    ),
+): Promise<MemoryGroup<LocalRaftMember<Command, Result, Query, Answer, ObjectChange>>> {
+  const given = checkOptions(
+    'openMemoryGroup',
+    options as MemoryGroupOptions & ExecutedObjectOptions<State, Command, Result, Query, Answer>,
+    {
+      initial: required(STATE_FIELDS.initial),
+      execute: callable as never,
+      apply: callable,
+      query: callable,
+      members: arrayOf(nodeId),
+      clock: clockKind,
+      random: callable,
+    },
+  );
   const { members = ['a', 'b', 'c'], clock = recoveringClock() } = given;
+  if (!given.execute && !given.apply)
+    throw new TypeError('openMemoryGroup: execute is required, or else apply');
   if (members.length === 0) throw new RangeError('openMemoryGroup: members must not be empty');
   const network = new MemoryNetwork({ clock });
-  const opened = new Map<string, RaftMember<Command, Result, Query, Answer>>();
+  const opened = new Map<string, LocalRaftMember<Command, Result, Query, Answer, ObjectChange>>();
   for (const id of members) {
     const disk = { fileSystem: new MemoryFileSystem(), directory: id, segmentBytes: 2 ** 20 };
     const transport = network.join(id);
-    opened.set(id, await openRaftMember({ ...given, ...disk, members, clock, transport }));
+    opened.set(
+      id,
+      await openRaftMember<State, Command, Result, Query, Answer>({
+        ...(given as ExecutedObjectOptions<State, Command, Result, Query, Answer>),
+        ...disk,
+        members,
+        clock,
+        transport,
+      }),
+    );
   }
   const closed = new AbortController();
   const close = async (): Promise<void> => {

@@ -5,9 +5,11 @@
  */
 import { recoveringClock } from '@ds/clock';
 import {
+  argument,
   callable,
   checkOptions,
   type Fields,
+  flag,
   integer,
   name as nameKind,
   required,
@@ -17,26 +19,38 @@ import type { Key } from '@ds/storage';
 import { completeFileSystem } from '@ds/storage/engine';
 import { openPlatformFileSystem } from '@ds/storage/platform';
 import { RaftClient } from '../clients/client.ts';
+import { raftRules } from '../core/safety-rules.ts';
 import { failed, RaftError } from '../errors.ts';
 import { MAX_SEGMENT_BYTES, MIN_SEGMENT_BYTES } from '../log/open-log.ts';
-import type { CloseOptions, RaftStatus } from '../node/node.ts';
-import { openRaftNode } from '../node/open-node.ts';
+import type {
+  CloseOptions,
+  ProposeOptions,
+  RaftNode,
+  RaftStatus,
+  ReadOptions,
+  WaitOptions,
+} from '../node/node.ts';
+import { openWithRules } from '../node/open-node.ts';
 import { checkMembers, NODE_FIELDS } from '../node/options.ts';
 import { openReplicaWith } from '../server/replica.ts';
 import { CLOSE, fileSystem as fileSystemKind, nodeId } from '../validators.ts';
 import { windowed } from './call-window.ts';
+import type { ObjectChange, StoreChange } from './changes.ts';
 import { CODECS, ENCODING } from './codec.ts';
 import type {
+  ExecutedObjectOptions,
+  ExecutedStoreOptions,
+  LocalRaftMember,
   ObjectStateOptions,
-  RaftMember,
   RaftMemberOptions,
   RawStateOptions,
   StoreStateOptions,
 } from './member.ts';
+import { MemberService } from './member-service.ts';
 import { checkKindOfState, memberState, type StateOptions } from './member-state.ts';
 
 /** The validators of {@link RaftMemberOptions}. */
-export function memberFields(): Fields<RaftMemberOptions> {
+export function memberFields(): Fields<Omit<RaftMemberOptions, 'acceptNewOutcomes'>> {
   const { log: _log, machine: _machine, ...ofNode } = NODE_FIELDS;
   return {
     directory: required(nameKind),
@@ -48,13 +62,14 @@ export function memberFields(): Fields<RaftMemberOptions> {
   };
 }
 
-export const STATE_FIELDS: Fields<StateOptions> = {
+export const STATE_FIELDS: Fields<Omit<StateOptions, 'acceptNewOutcomes'>> = {
   initial: /* @__PURE__ */ validator(
     'an object or an array, such as { count: 0 }',
     (value) => typeof value === 'object' && value !== null,
   ),
   openStore: callable,
-  apply: /* @__PURE__ */ required(callable),
+  apply: callable,
+  execute: callable,
   query: callable,
   encoding: ENCODING,
 };
@@ -64,8 +79,8 @@ export const STATE_FIELDS: Fields<StateOptions> = {
  * `directory`. `propose` and `query` work on any member, and wait for a leader. The state is an object
  * in memory (`initial`), or keys in a storage engine (`openStore`).
  *
- * The member uses the transport's channels `name` and `<name>-client`. Every peer of the transport may
- * send it commands and queries, as {@link connectRaftGroup} does.
+ * The member uses the transport's channels `name`, `<name>-client` and `<name>-state`. Every peer of the
+ * transport may send it commands and queries, as {@link connectRaftGroup} does.
  *
  * @example
  * ```ts
@@ -74,33 +89,58 @@ export const STATE_FIELDS: Fields<StateOptions> = {
  *   transport,
  *   directory: 'data/counter',
  *   initial: { count: 0 },
- *   apply: (state, by: number) => (state.count += by),
+ *   execute: (state, by: number) => (state.count += by),
  * });
  * await counter.propose(1); // 1
  * await counter.query(); // { count: 1 }
  * ```
  */
 export function openRaftMember<State extends object, Command, Result, Query = void, Answer = State>(
-  options: RaftMemberOptions & ObjectStateOptions<State, Command, Result, Query, Answer>,
-): Promise<RaftMember<Command, Result, Query, Answer>>;
+  options: RaftMemberOptions &
+    (
+      | ExecutedObjectOptions<State, Command, Result, Query, Answer>
+      | ObjectStateOptions<State, Command, Result, Query, Answer>
+    ),
+): Promise<LocalRaftMember<Command, Result, Query, Answer, ObjectChange>>;
 /** Opens a member whose `apply` works on bytes. */
 export function openRaftMember(
   options: RaftMemberOptions & RawStateOptions,
-): Promise<RaftMember<Uint8Array, Uint8Array, Uint8Array, Uint8Array>>;
+): Promise<
+  LocalRaftMember<
+    Uint8Array,
+    Uint8Array,
+    Uint8Array,
+    Uint8Array,
+    StoreChange<Uint8Array, Uint8Array>
+  >
+>;
 /** Opens a member whose state is keys and values in a storage engine. */
 export function openRaftMember<Value, Command, Result, Query = Key, Answer = Value | undefined>(
-  options: RaftMemberOptions & StoreStateOptions<Value, Command, Result, Query, Answer>,
-): Promise<RaftMember<Command, Result, Query, Answer>>;
+  options: RaftMemberOptions &
+    (
+      | ExecutedStoreOptions<Value, Command, Result, Query, Answer>
+      | StoreStateOptions<Value, Command, Result, Query, Answer>
+    ),
+): Promise<LocalRaftMember<Command, Result, Query, Answer, StoreChange<Value>>>;
 export async function openRaftMember(
   options: RaftMemberOptions,
-): Promise<RaftMember<never, unknown, never>> {
+): Promise<LocalRaftMember<never, unknown, never>> {
   const who = 'openRaftMember';
-  const { initial, openStore, apply, query, encoding, ...own } = checkOptions(
-    who,
-    options as RaftMemberOptions & StateOptions,
-    { ...STATE_FIELDS, ...memberFields() },
-  );
-  const state = memberState(who, { initial, openStore, apply, query, encoding });
+  const { initial, openStore, apply, execute, query, encoding, acceptNewOutcomes, ...own } =
+    checkOptions(who, options as RaftMemberOptions & StateOptions, {
+      ...STATE_FIELDS,
+      ...memberFields(),
+      acceptNewOutcomes: flag,
+    });
+  const state = memberState(who, {
+    initial,
+    openStore,
+    apply,
+    execute,
+    query,
+    encoding,
+    acceptNewOutcomes,
+  });
   const { directory, fileSystem: given, segmentBytes, ...raft } = own;
   const { transport, members, self = transport.self, name = 'raft', clusterId = name } = raft;
   const { clock = recoveringClock(), random, onProblem } = raft;
@@ -127,22 +167,49 @@ export async function openRaftMember(
         openStore: state.openStore,
         openMachine: (store) => state.openMachine(store, { fileSystem, directory }),
       },
-      openRaftNode,
+      (options) => openWithRules(options, raftRules),
     );
-    const { node, machine } = replica;
+    const { node, machine, log } = replica;
     opened.push(
       () => replica.store.close(),
       (options) => node.close(options),
     );
+    if (
+      state.hasExecute &&
+      state.initial &&
+      state.initial.length > node.maxCommandBytes - EFFECT_OVERHEAD_BYTES
+    ) {
+      // A group that has a state ignores `initial`.
+      if (machine.appliedIndex === 0)
+        throw initialTooLarge(state.initial.length, node.maxCommandBytes);
+    }
+    const service = new MemberService({
+      node,
+      machine,
+      log,
+      state,
+      transport,
+      clock,
+      random,
+      name,
+    });
+    // These two close after the node, so that commands in flight can finish while leadership is handed over.
+    opened.splice(-1, 0, () => service.close());
+    opened.push(() => service.stopRepairs());
     const client = new RaftClient({
       ...{ transport, clock, ...(random && { random }), ...(onProblem && { onProblem }) },
       name: `${name}-client`,
       servers: [self],
-      member: node,
-      query: (encoded) => state.answer(machine, encoded),
+      member: {
+        propose: (command: Uint8Array, options?: ProposeOptions) =>
+          service.propose(command, options),
+        registerSession: (options?: WaitOptions) => node.registerSession(options),
+        readIndex: (options?: ReadOptions) => node.readIndex(options),
+        status: () => node.status(),
+      } as RaftNode,
+      read: (query, options) => service.query(query, options),
     });
-    // Closed after the node, so that commands in flight can finish while leadership is handed over.
-    opened.splice(-1, 0, () => client.close());
+    opened.splice(-2, 0, () => client.close());
     const follow = serverFollower(client);
     node.onChange(follow);
     // Other members take the proposals of one that has failed. A sole member has none.
@@ -168,18 +235,28 @@ export async function openRaftMember(
         try {
           return decode(await propose(encode('propose: the command', command), options));
         } catch (error) {
+          if (error instanceof RaftError && error.code === 'RAFT_REFUSED')
+            throw service.hopeless ?? error;
           const { failure } = node.status();
           const isClosed = error instanceof RaftError && error.code === 'RAFT_CLOSED';
           throw isClosed && failure !== undefined ? failed(failure) : error;
         }
       },
       async query(asked, options) {
-        const encoded = encode('query: the query', asked);
-        await node.readIndex(options);
         // Encoded as for a remote client, so that the caller gets no part of the state itself.
-        return decode(state.answer(machine, encoded));
+        return decode(await service.query(encode('query: the query', asked), options));
       },
-      readIndex: (options) => node.readIndex(options),
+      subscribe(listener) {
+        argument('subscribe: the listener', listener, callable);
+        return machine.changeListeners.add(({ index, changes }) =>
+          listener(
+            changes
+              ? { type: 'changes', index, changes: state.changesOf(changes) }
+              : { type: 'reset', index },
+          ),
+        );
+      },
+      readIndex: (options) => service.readIndex(options),
       takeSnapshot: (options) => node.takeSnapshot(options),
       status: () => node.status(),
       close,
@@ -189,6 +266,15 @@ export async function openRaftMember(
     await closeAll({ transfer: false });
     throw error;
   }
+}
+
+/** More than the fields of an effect take, beside its changes. */
+const EFFECT_OVERHEAD_BYTES = 64;
+
+function initialTooLarge(bytes: number, maxBytes: number): RangeError {
+  return new RangeError(
+    `openRaftMember: initial has ${bytes} bytes, and an entry of the log may have ${maxBytes}; begin with less, and add the rest by commands`,
+  );
 }
 
 /**

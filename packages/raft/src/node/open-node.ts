@@ -7,7 +7,7 @@ import { type GroupHost, RaftDriver } from '../driver/driver.ts';
 import type { PendingProposal } from '../driver/requests/pending-proposals.ts';
 import { initializeLog, recoverMachine } from '../driver/storage/recovery.ts';
 import { notLeader, RaftError } from '../errors.ts';
-import { ENTRY_OVERHEAD_BYTES } from '../log/entry.ts';
+import { ENTRY_OVERHEAD_BYTES, type SessionTag } from '../log/entry.ts';
 import type { Configuration, MemberChange } from '../members/configuration.ts';
 import { CLOSE, nodeId, WAIT } from '../validators.ts';
 import type {
@@ -81,6 +81,10 @@ export class RaftNodeHandle implements LocalRaftNode {
     return node.#driver;
   }
 
+  get options(): ResolvedOptions {
+    return this.#options;
+  }
+
   get isOutOfSpace(): boolean {
     return this.#driver.space.isQuorumLow;
   }
@@ -97,7 +101,7 @@ export class RaftNodeHandle implements LocalRaftNode {
 
   propose(bytes: Uint8Array, options?: ProposeOptions): Promise<Uint8Array> {
     return new Promise((resolve, reject) => {
-      const command = checkedCommand(bytes, this.#maxCommandBytes);
+      const command = checkedCommand(bytes, this.maxCommandBytes);
       const { tag: given, signal } = checkedProposeOptions(options);
       const tag = given && {
         session: sessionIndex(given.session, this.#group),
@@ -110,6 +114,11 @@ export class RaftNodeHandle implements LocalRaftNode {
         signal,
       );
     });
+  }
+
+  /** The tag as the state machine sees it. */
+  static loggedTag(node: RaftNodeHandle, tag: SessionTag): SessionTag {
+    return { ...tag, session: sessionIndex(tag.session, node.#group) };
   }
 
   registerSession(options: WaitOptions = {}): Promise<number> {
@@ -234,7 +243,7 @@ export class RaftNodeHandle implements LocalRaftNode {
   }
 
   /** The largest command that every member can receive. */
-  get #maxCommandBytes(): number {
+  get maxCommandBytes(): number {
     const { maxCommandBytes } = this.#options;
     return Math.min(maxCommandBytes, this.core.maxPayloadBytes - ENTRY_OVERHEAD_BYTES);
   }

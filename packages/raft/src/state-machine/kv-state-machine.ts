@@ -15,7 +15,9 @@
  *     01 <user's key>                       the user's value
  *     02 <session u64>                      session: last used u64, acknowledged u64
  *     03 <session u64> <sequence u64>       a cached result
- *     04 <session u64> <sequence u64>       empty: the command was rejected
+ *     04 <session u64> <sequence u64>       the command was rejected: empty, or the text of a refusal with a code
+ *
+ * Session 0 is no client's. See lineage.ts.
  *
  * A restore first durably marks the store as incomplete; an incomplete store opens as empty.
  * Cost per command: one map entry per key written, plus two small records with a session.
@@ -30,6 +32,7 @@ import {
   integer,
   isPromise,
   number,
+  pooledText,
   prefixedKey,
   required,
   syncFunction,
@@ -53,9 +56,10 @@ import { readU64 } from '../big-endian.ts';
 import { RaftError } from '../errors.ts';
 import { type CommittedEntry, entryBytes } from '../log/entry.ts';
 import type { RaftNode } from '../node/node.ts';
+import { CommandRefusal, refusalFrom, refusalText } from '../refusal.ts';
 import { store as storeKind } from '../validators.ts';
 import { readSnapshot, type SnapshotRecord, writeSnapshot } from './machine-snapshot.ts';
-import { type Answer, type Session, SessionTable } from './sessions.ts';
+import { type Answer, isRefusal, type Session, SessionTable } from './sessions.ts';
 import type { ApplyResult, MachineSnapshot, StateMachine } from './state-machine.ts';
 import { decodePosition, encodePosition, POSITION_KEY, SPACE } from './store-keys.ts';
 import { WriteBackCache } from './write-back-cache.ts';
@@ -136,6 +140,8 @@ export interface KvStateMachineSnapshot extends MachineSnapshot, Reader {}
 const NOTHING = new Uint8Array(0);
 const MIB = 2 ** 20;
 
+export const DEFAULT_RECORD_LIMITS: RecordLimits = { maxKeyBytes: 1_024, maxValueBytes: 16 * MIB };
+
 /** Key range of all records except the position. */
 const RECORDS = { gte: Uint8Array.of(SPACE.user), lt: Uint8Array.of(SPACE.refusal + 1) } as const;
 
@@ -186,6 +192,8 @@ const FIELDS: Fields<KvStateMachineOptions> = {
 interface Unwritten {
   readonly results: readonly ApplyResult[];
   readonly operations: readonly KeyChange[];
+  /** The last entry that has a result. */
+  readonly position: { readonly index: number; readonly term: number };
 }
 
 export class KeyValueMachine implements KvStateMachine {
@@ -211,7 +219,8 @@ export class KeyValueMachine implements KvStateMachine {
 
   constructor(options: WithByteStore<KvStateMachineOptions>) {
     const { store, apply, maxSessions = 10_000, maxAnswerBytes = 64 * MIB } = options;
-    const { maxKeyBytes = 1_024, maxValueBytes = 16 * MIB } = options;
+    const { maxKeyBytes = DEFAULT_RECORD_LIMITS.maxKeyBytes } = options;
+    const { maxValueBytes = DEFAULT_RECORD_LIMITS.maxValueBytes } = options;
     this.#limits = { maxKeyBytes, maxValueBytes };
     checkStoreLimits(store, this.#limits);
     this.#store = store;
@@ -291,7 +300,7 @@ export class KeyValueMachine implements KvStateMachine {
   async apply(entries: readonly CommittedEntry[], areOwn = false): Promise<readonly ApplyResult[]> {
     // On a retry after a full disk, the commands have already run and only the write is repeated.
     this.#unwritten ??= this.#run(areOwn ? entries : entries.map(copied));
-    const { results, operations } = this.#unwritten;
+    const { results, operations, position } = this.#unwritten;
     if (!this.#cache.tryAdd(operations)) {
       if (!this.#cache.isEmpty) await this.#cache.flush();
       try {
@@ -302,7 +311,7 @@ export class KeyValueMachine implements KvStateMachine {
       }
     }
     this.#unwritten = undefined;
-    this.#setApplied(entries[entries.length - 1]!);
+    this.#setApplied(position);
     this.#listeners.emit();
     return results;
   }
@@ -330,16 +339,40 @@ export class KeyValueMachine implements KvStateMachine {
     // Every earlier batch has been written, and a store retains no buffer of a finished write.
     if (this.#cache.isEmpty) this.#cache.values.rewind();
     const changes = new WriteSet(this.#cache, this.#limits, this.#cache.values);
-    const results = entries.map((entry) => this.applyEntry(entry, changes));
+    const results: ApplyResult[] = [];
+    for (const entry of entries) {
+      const result = this.applyEntry(entry, changes);
+      if (result === undefined) break;
+      results.push(result);
+    }
     changes.close();
     if (changes.failure !== undefined) {
       this.startOver();
       throw changes.failure.cause;
     }
+    const position = entries[results.length - 1] ?? {
+      index: this.appliedIndex,
+      term: this.appliedTerm,
+    };
+    this.finishBatch?.(position.index, changes);
     const operations = changes.operations();
-    const value = encodePosition(entries[entries.length - 1]!);
-    operations.push({ type: 'put', key: POSITION_KEY, value });
-    return { results, operations };
+    operations.push({ type: 'put', key: POSITION_KEY, value: encodePosition(position) });
+    return { results, operations, position };
+  }
+
+  /** Called after the commands of a batch, which ends at `index`, have run. */
+  protected finishBatch?(index: number, changes: WriteSet): void;
+
+  /** Called after a command has run. Returns undefined to end the batch before it. */
+  protected settle?(
+    entry: CommittedEntry,
+    result: ApplyResult,
+    changes: WriteSet,
+  ): ApplyResult | undefined;
+
+  /** Whether a session keeps this result, so that the command never runs again. */
+  protected isRemembered(_result: ApplyResult): boolean {
+    return true;
   }
 
   /** Discards the unwritten batch, and invalidates the in-memory state derived from it. */
@@ -413,25 +446,35 @@ export class KeyValueMachine implements KvStateMachine {
     await this.#store.sync();
   }
 
-  /** Applies one entry into `changes`. */
-  protected applyEntry(entry: CommittedEntry, changes: WriteSet): ApplyResult {
+  /** Applies one entry into `changes`. Returns undefined if `settle` has ended the batch. */
+  protected applyEntry(entry: CommittedEntry, changes: WriteSet): ApplyResult | undefined {
     const { kind, index, tag } = entry;
     if (kind === 'no-op' || kind === 'configuration') return { ok: true, result: NOTHING };
     if (kind === 'register-session') {
       this.table.register(index, changes);
       return { ok: true, result: NOTHING };
     }
-    if (tag === undefined) return this.#perform(entry, changes);
+    if (tag === undefined) return this.#settled(entry, changes);
     const admission = this.table.admit(index, tag, changes);
     if (admission.kind === 'expired') return { ok: false, code: 'RAFT_SESSION_EXPIRED' };
     if (admission.kind === 'stale') return { ok: false, code: 'RAFT_SESSION_STALE' };
     if (admission.kind === 'answered') {
       const { answer } = admission;
-      return answer === 'refused' ? REFUSED : { ok: true, result: ownCopy(answer) };
+      if (!isRefusal(answer)) return { ok: true, result: ownCopy(answer) };
+      if (answer === 'refused') return REFUSED;
+      return { ...REFUSED, cause: refusalFrom(new TextDecoder().decode(answer.refusal)) };
     }
-    const result = this.#perform(entry, changes);
-    this.table.answer(tag, result.ok ? ownCopy(result.result) : 'refused', changes);
+    const result = this.#settled(entry, changes);
+    if (result && this.isRemembered(result)) this.table.answer(tag, answerOf(result), changes);
     return result;
+  }
+
+  #settled(entry: CommittedEntry, changes: WriteSet): ApplyResult | undefined {
+    const result = this.#perform(entry, changes);
+    // After an error of the store, the result is none of the command's.
+    return this.settle && changes.failure === undefined
+      ? this.settle(entry, result, changes)
+      : result;
   }
 
   /** Runs a command atomically: an exception rolls back its changes. */
@@ -532,6 +575,12 @@ function copied(entry: CommittedEntry): CommittedEntry {
 
 const REFUSED = { ok: false, code: 'RAFT_REFUSED' } as const;
 
+function answerOf(result: ApplyResult): Answer {
+  if (result.ok) return ownCopy(result.result);
+  const { cause } = result as { readonly cause?: unknown };
+  return cause instanceof CommandRefusal ? { refusal: pooledText(refusalText(cause)) } : 'refused';
+}
+
 /** The store must accept every record that the limits allow, or members could diverge. */
 function checkStoreLimits(
   store: KeyValueStore,
@@ -580,6 +629,7 @@ function loadSessions(store: Reader): Map<number, Session> {
   });
   const answers = (first: number, read: (value: Uint8Array) => Answer): void => {
     for (const { key, value } of store.range(space(first))) {
+      if (key.length === 17 && readU64(key, 1) === 0) continue;
       const session = key.length === 17 ? sessions.get(readU64(key, 1)) : undefined;
       if (session === undefined) throw corruptSessionError(key);
       session.answers.set(readU64(key, 9), read(value));
@@ -593,10 +643,10 @@ function loadSessions(store: Reader): Map<number, Session> {
       answers: new Map(),
       answerBytes: 0,
     };
-    sessions.set(readU64(key, 1), session);
+    if (readU64(key, 1) > 0) sessions.set(readU64(key, 1), session);
   }
   answers(SPACE.answer, (value) => value);
-  answers(SPACE.refusal, () => 'refused');
+  answers(SPACE.refusal, (refusal) => (refusal.length === 0 ? 'refused' : { refusal }));
   return sessions;
 }
 

@@ -1,7 +1,7 @@
 /**
  * A state machine whose state is one JSON object in memory (object-state.ts).
  *
- * It is the key-value state machine on a store in memory, which keeps the sessions and the applied
+ * It is the member's state machine on a store in memory, which keeps the sessions and the applied
  * index. A snapshot has that machine's format, with the object's JSON text as the user's records.
  * `sync` writes such a snapshot to one file and renames it into place, so that the log can be
  * compacted. A restart reads the file, and the log supplies the rest.
@@ -9,18 +9,21 @@
  * Invariant: the object and the store have applied the same entries, whenever other code runs.
  * Cost: `snapshot` and `sync` serialize the whole state, and block the process meanwhile.
  */
-import { concat } from '@ds/internal';
+import { concat, crc32, pooledText } from '@ds/internal';
 import { type FileSystem, isResourceExhausted, openDirectory } from '@ds/storage';
 import { readWholeFile, removeBestEffort } from '@ds/storage/engine';
 import { MemoryStore } from '@ds/storage/memory';
 import { invariant } from '../core/raft-state.ts';
 import { RaftError } from '../errors.ts';
 import type { CommittedEntry } from '../log/entry.ts';
-import { KeyValueMachine, type KvStateMachineSnapshot } from './kv-state-machine.ts';
+import type { Effect } from './effect.ts';
+import type { FirstRuns } from './first-runs.ts';
+import type { KvStateMachineSnapshot } from './kv-state-machine.ts';
+import { hashJson, NO_CHANGES, REFUSED_HASH } from './lineage.ts';
 import { readSnapshot, type SnapshotRecord, writeSnapshot } from './machine-snapshot.ts';
-import { applyPatches, recordChanges } from './object-state.ts';
-import { decodeState, encodeState } from './state-json.ts';
-import type { ApplyResult } from './state-machine.ts';
+import { MemberMachine, type ScratchState, succeeds } from './member-machine.ts';
+import { applyPatches, type Patch, plainCopy, recordChanges } from './object-state.ts';
+import { decodePatches, decodeState, encodeState } from './state-json.ts';
 import { encodePosition, POSITION_KEY, SPACE, u64Key } from './store-keys.ts';
 import type { WriteSet } from './write-set.ts';
 
@@ -30,10 +33,15 @@ export interface ObjectMachineOptions<State> {
   readonly directory: string;
   /** The state before the first entry. The machine owns it. */
   readonly initial: State;
-  readonly apply: (state: State, command: Uint8Array, entry: CommittedEntry) => Uint8Array;
+  readonly apply:
+    | ((state: State, command: Uint8Array, entry: CommittedEntry) => Uint8Array)
+    | undefined;
+  readonly firstRuns: FirstRuns;
 }
 
 const FILE_NAME = 'state';
+/** The index of a file that does not have this state. */
+const UNSAVED = -1;
 const RECORD_BYTES = 2 ** 20;
 const STATE_RECORDS = { gte: Uint8Array.of(SPACE.user), lt: Uint8Array.of(SPACE.session) } as const;
 
@@ -45,7 +53,8 @@ export async function openObjectMachine<State extends object>(
   const directory = await openDirectory(fileSystem, options.directory);
   const store = new MemoryStore();
   const path = `${directory}/${FILE_NAME}`;
-  if (fileSystem.list(directory).includes(FILE_NAME)) {
+  const hasFile = fileSystem.list(directory).includes(FILE_NAME);
+  if (hasFile) {
     // After a crash the rename may not be durable yet, and the log is about to rely on it.
     await fileSystem.syncDirectory(directory);
     try {
@@ -59,17 +68,21 @@ export async function openObjectMachine<State extends object>(
       throw new RaftError(code, text, { cause, path });
     }
   }
-  const machine = new ObjectMachine({ ...options, directory }, store);
+  const machine = new ObjectMachine({ ...options, directory }, store, hasFile);
   await machine.recover();
+  // From now on, a changed `initial` has no effect on this directory, not even after a crash.
+  if (!hasFile) await machine.saveIfPossible();
   return machine;
 }
 
-export class ObjectMachine<State extends object> extends KeyValueMachine {
+export class ObjectMachine<State extends object> extends MemberMachine {
   /** Change it only through `apply`. */
   state: State;
   readonly #options: ObjectMachineOptions<State>;
   readonly #store: MemoryStore;
   #draft: State | undefined;
+  /** The changes of the command that has just run. */
+  #patches: readonly Patch[] = [];
   /** The last entry that `state` reflects. */
   #stateIndex = 0;
   /** The last entry that this process has written to the file, or has read from it. */
@@ -77,54 +90,101 @@ export class ObjectMachine<State extends object> extends KeyValueMachine {
   /** Settles when the file is not being written. */
   #saving: Promise<unknown> = Promise.resolve();
 
-  constructor(options: ObjectMachineOptions<State>, store: MemoryStore) {
-    super({ store, apply: (_, command, entry) => options.apply(this.#draft!, command, entry) });
+  /** @param hasFile whether `store` was read from the file */
+  constructor(options: ObjectMachineOptions<State>, store: MemoryStore, hasFile: boolean) {
+    super({ store, apply: options.apply, firstRuns: options.firstRuns, hasEffects: true });
     this.state = options.initial;
     this.#options = options;
     this.#store = store;
+    if (!hasFile) this.#savedIndex = UNSAVED;
+  }
+
+  protected override get seed(): number {
+    return crc32(encodeState(this.state)) >>> 0;
+  }
+
+  protected override stateFor(): State {
+    return this.#draft!;
   }
 
   /** Moves the state out of the store, where the file or a restored snapshot has put it. */
   override async recover(): Promise<void> {
+    const records = [...this.#store.range(STATE_RECORDS)];
+    if (records.length > 0)
+      this.state = decodeState(concat(...records.map(({ value }) => value))) as State;
     await super.recover();
     this.#stateIndex = this.appliedIndex;
-    this.#savedIndex ??= this.appliedIndex;
-    const records = [...this.#store.range(STATE_RECORDS)];
-    if (records.length === 0) return;
-    this.state = decodeState(concat(...records.map(({ value }) => value))) as State;
-    await this.#store.write(records.map(({ key }) => ({ type: 'delete', key })));
+    // A repair replaces the state, perhaps by another of the same index.
+    this.#savedIndex = this.isRestoring ? UNSAVED : (this.#savedIndex ?? this.appliedIndex);
+    if (records.length > 0)
+      await this.#store.write(records.map(({ key }) => ({ type: 'delete', key })));
   }
 
   override snapshot(): KvStateMachineSnapshot {
     return this.#snapshot(false);
   }
 
-  override sync(): Promise<number> {
+  protected override syncState(): Promise<number> {
     const saved = this.#saving.then(() => this.#save());
     this.#saving = Promise.allSettled([saved]);
     return saved;
   }
 
   /** Saves the state, so that the next start need not replay the log. On a full disk, it must. */
-  override async close(): Promise<void> {
-    await super.close();
+  protected override async closeState(): Promise<void> {
+    await super.closeState();
+    await this.saveIfPossible();
+  }
+
+  async saveIfPossible(): Promise<void> {
     await this.sync().catch((error: unknown) => {
       if (!isResourceExhausted(error)) throw error;
     });
   }
 
-  protected override applyEntry(entry: CommittedEntry, changes: WriteSet): ApplyResult {
-    this.#stateIndex = entry.index;
-    return super.applyEntry(entry, changes);
+  protected override finishBatch(index: number, changes: WriteSet): void {
+    this.#stateIndex = index;
+    super.finishBatch(index, changes);
   }
 
-  protected override perform(entry: CommittedEntry, changes: WriteSet): Uint8Array {
+  protected override performCommand(entry: CommittedEntry, changes: WriteSet): Uint8Array {
     const { result, patches } = recordChanges(this.state, (draft) => {
       this.#draft = draft;
-      return super.perform(entry, changes);
+      return this.callApply(entry, changes);
     });
-    applyPatches(this.state, patches);
+    this.#patches = patches;
+    this.hash = hashJson(NO_CHANGES, patches);
+    const isWanted = patches.length > 0 && this.changeListeners.size > 0;
+    if (isWanted) this.changed = [pooledText(JSON.stringify(patches))];
     return result;
+  }
+
+  protected override commitCommand(): void {
+    applyPatches(this.state, this.#patches);
+  }
+
+  protected override applyEffect({ changes: [json], isInitial }: Effect): boolean {
+    if (json === undefined) return true;
+    if (!isInitial) return succeeds(() => applyPatches(this.state, decodePatches(json)));
+    this.state = decodeState(json) as State;
+    return true;
+  }
+
+  override fork(): ScratchState {
+    const state = plainCopy(this.state);
+    const run = (entry: CommittedEntry, isKept: boolean): number => {
+      let patches: readonly Patch[] = [];
+      const command = entry.command.slice();
+      const isOk = succeeds(() => {
+        ({ patches } = recordChanges(state, (draft) =>
+          this.#options.apply!(draft, command, entry),
+        ));
+      });
+      const hash = isOk ? hashJson(NO_CHANGES, patches) : REFUSED_HASH;
+      if (isKept) applyPatches(state, patches);
+      return hash;
+    };
+    return { run, release() {} };
   }
 
   /** @param hasPosition for the file; a peer gets the position beside the snapshot */
@@ -148,7 +208,8 @@ export class ObjectMachine<State extends object> extends KeyValueMachine {
   /** Resolves with the index of the state in the file. */
   async #save(): Promise<number> {
     // Half a restore must not replace the file. The driver syncs again when the restore is complete.
-    if (this.isRestoring || this.#stateIndex === this.#savedIndex) return this.#savedIndex!;
+    if (this.isRestoring || this.#stateIndex === this.#savedIndex)
+      return Math.max(0, this.#savedIndex!);
     const { fileSystem, directory } = this.#options;
     const draftPath = `${directory}/${FILE_NAME}.new`;
     const file = fileSystem.open(draftPath, { mode: 'write' });

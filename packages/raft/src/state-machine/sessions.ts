@@ -17,8 +17,12 @@
  */
 import type { SessionTag } from '../log/entry.ts';
 
-/** A cached result, or `'refused'` if the state machine rejected the command. */
-export type Answer = Uint8Array | 'refused';
+/** A cached result, or a refusal. One that has a code keeps its text (refusal.ts). */
+export type Answer = Uint8Array | 'refused' | { readonly refusal: Uint8Array };
+
+export function isRefusal(answer: Answer): answer is Exclude<Answer, Uint8Array> {
+  return answer === 'refused' || 'refusal' in answer;
+}
 
 export interface Session {
   lastUsed: number;
@@ -124,6 +128,14 @@ export class SessionTable {
     return answer === undefined ? APPLY : { kind: 'answered', answer };
   }
 
+  /** Whether `admit` would not let the command run. Changes nothing. */
+  wouldAnswer({ session: id, sequence }: SessionTag): boolean {
+    const session = this.#sessions.get(id);
+    return (
+      session === undefined || sequence <= session.acknowledged || session.answers.has(sequence)
+    );
+  }
+
   /** Caches the result of a command that was admitted and applied. */
   answer(tag: SessionTag, answer: Answer, records: SessionRecords): void {
     const session = this.#sessions.get(tag.session)!;
@@ -191,6 +203,7 @@ export class SessionTable {
   }
 }
 
+/** The text of a refusal is not counted, so that members of 0.7.0 expire the same sessions. */
 function bytesOf(answer: Answer): number {
-  return answer.length + ANSWER_OVERHEAD_BYTES;
+  return (isRefusal(answer) ? 'refused'.length : answer.length) + ANSWER_OVERHEAD_BYTES;
 }

@@ -7,7 +7,9 @@
  * where the built-in functions fail, slower ones that use neither recursion nor one string take over.
  * Both produce and accept the same bytes.
  */
+
 import { concat, pooledText } from '@ds/internal';
+import type { Patch } from './draft/patches.ts';
 import { setField } from './draft/patches.ts';
 
 /** Below the longest string of every engine. */
@@ -113,3 +115,10 @@ function tokenEnd(json: Uint8Array, start: number): number {
   while (at < json.length && !SEPARATORS.includes(String.fromCharCode(json[at]!))) at += 1;
   return at;
 }
+
+/** The patches of one command. Their depth is bounded, unlike that of a state. */
+export function decodePatches(json: Uint8Array): Patch[] {
+  return JSON.parse(patchDecoder.decode(json));
+}
+
+const patchDecoder = /* @__PURE__ */ new TextDecoder('utf-8', { ignoreBOM: true });

@@ -21,7 +21,7 @@ import {
   type Reader,
   type Transaction,
 } from '@ds/storage';
-import type { Answer, Session, SessionRecords } from './sessions.ts';
+import { type Answer, isRefusal, type Session, type SessionRecords } from './sessions.ts';
 import { SPACE, u64Key, u64Pair } from './store-keys.ts';
 import { ValueArena } from './value-arena.ts';
 
@@ -36,7 +36,7 @@ export type KeyChange = Extract<Operation, { type: 'put' | 'delete' }>;
 const NOTHING = new Uint8Array(0);
 
 /** Records the store's first error, which must not be mistaken for an error of the command. */
-class MonitoredReader implements Reader {
+export class MonitoredReader implements Reader {
   failure: { readonly cause: unknown } | undefined;
   readonly #store: Reader;
 
@@ -64,12 +64,14 @@ class MonitoredReader implements Reader {
 }
 
 export class WriteSet implements Transaction, SessionRecords {
+  /** Sees each write of a command, with its key in the store. */
+  onWrite: ((key: Uint8Array, value: Uint8Array | undefined) => void) | undefined;
   readonly #stored: MonitoredReader;
   readonly #pending: PendingWrites;
   readonly #limits: RecordLimits;
   readonly #values: ValueArena;
-  /** Deletes of the sessions and results that the store holds. */
-  #sessionDeletes: KeyChange[] | undefined;
+  /** Deletes of the sessions and results that the store holds, and the puts of `putRecord`. */
+  #recordChanges: KeyChange[] | undefined;
   /** The results that this batch has cached and not discarded, by session and sequence. */
   #newAnswers: Map<number, Map<number, Answer>> | undefined;
   /** These three are created on first use, because many batches use no session. */
@@ -139,8 +141,8 @@ export class WriteSet implements Transaction, SessionRecords {
 
   deleteSession(id: number): void {
     this.#changedSessions?.delete(id);
-    this.#sessionDeletes ??= [];
-    this.#sessionDeletes.push({ type: 'delete', key: u64Key(SPACE.session, id) });
+    this.#recordChanges ??= [];
+    this.#recordChanges.push({ type: 'delete', key: u64Key(SPACE.session, id) });
   }
 
   putAnswer(id: number, sequence: number, answer: Answer): void {
@@ -152,12 +154,19 @@ export class WriteSet implements Transaction, SessionRecords {
 
   deleteAnswer(id: number, sequence: number, answer: Answer): void {
     if (this.#newAnswers?.get(id)?.delete(sequence)) return;
-    this.#sessionDeletes ??= [];
-    this.#sessionDeletes.push({ type: 'delete', key: answerKey(id, sequence, answer) });
+    this.#recordChanges ??= [];
+    this.#recordChanges.push({ type: 'delete', key: answerKey(id, sequence, answer) });
   }
 
   set(key: Uint8Array, value: Uint8Array | undefined): void {
     this.#pending.set(key, value);
+    this.onWrite?.(key, value);
+  }
+
+  /** Stores a record of the state machine itself, beside those of the sessions. */
+  putRecord(key: Uint8Array, value: Uint8Array): void {
+    this.#recordChanges ??= [];
+    this.#recordChanges.push({ type: 'put', key, value });
   }
 
   /** Ends the batch, so that a transaction retained by the user's function throws when used. */
@@ -167,14 +176,14 @@ export class WriteSet implements Transaction, SessionRecords {
 
   operations(): KeyChange[] {
     const changes = this.#pending.operations();
-    const operations = this.#sessionDeletes?.concat(changes) ?? changes;
+    const operations = this.#recordChanges?.concat(changes) ?? changes;
     this.#changedSessions?.forEach(({ lastUsed, acknowledged }, id) => {
       const value = u64Pair(lastUsed, acknowledged);
       operations.push({ type: 'put', key: u64Key(SPACE.session, id), value });
     });
     this.#newAnswers?.forEach((answers, id) => {
       answers.forEach((answer, sequence) => {
-        const value = answer === 'refused' ? NOTHING : answer;
+        const value = answer === 'refused' ? NOTHING : isRefusal(answer) ? answer.refusal : answer;
         operations.push({ type: 'put', key: answerKey(id, sequence, answer), value });
       });
     });
@@ -192,7 +201,7 @@ export class WriteSet implements Transaction, SessionRecords {
 }
 
 function answerKey(id: number, sequence: number, answer: Answer): Uint8Array {
-  return u64Key(answer === 'refused' ? SPACE.refusal : SPACE.answer, id, sequence);
+  return u64Key(isRefusal(answer) ? SPACE.refusal : SPACE.answer, id, sequence);
 }
 
 /**

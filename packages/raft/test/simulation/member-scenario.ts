@@ -4,6 +4,7 @@
  *  1. An acknowledged command is in the state exactly once, at the position that its result named.
  *  2. No command is in it twice, and none that `apply` refused halfway.
  *  3. A query sees every command that was acknowledged before it started.
+ *  4. The checksums raise no false alarm.
  */
 import assert from 'node:assert/strict';
 import { sleep } from '@ds/clock';
@@ -32,7 +33,10 @@ export async function runMembers(seed: number): Promise<MemberRun> {
   const open = async ({ self, transport, fileSystem, clock, random }: NodeEnvironment) => {
     finalLists.delete(self);
     const member = await openRaftMember({
-      ...{ members: MEMBERS, transport, fileSystem, clock, random, onProblem() {} },
+      ...{ members: MEMBERS, transport, fileSystem, clock, random },
+      onProblem(problem) {
+        if (/diverged|deterministic/.test(problem)) violation ??= new Error(problem);
+      },
       ...{ directory: 'data', segmentBytes: 4_096 },
       ...{ snapshotEveryEntries: 8, compactionTailEntries: 2 },
       initial: [] as number[],

@@ -10,6 +10,7 @@ import {
   type RaftMemberOptions,
   type TypedTransaction,
 } from '../../src/index.ts';
+import { FirstRuns } from '../../src/state-machine/first-runs.ts';
 import { openObjectMachine } from '../../src/state-machine/object-machine.ts';
 
 const members = ['a', 'b', 'c'];
@@ -144,7 +145,9 @@ describe('a member with an object', () => {
     const golden = readFileSync(new URL('../golden/object-state-2', import.meta.url));
     fileSystem.open('data/state', { mode: 'create' }).write(0, golden);
     const apply = (): Uint8Array => new Uint8Array(0);
-    const machine = await openObjectMachine({ fileSystem, directory: 'data', initial: {}, apply });
+    const firstRuns = new FirstRuns(fileSystem, 'data', 0);
+    const location = { fileSystem, directory: 'data' };
+    const machine = await openObjectMachine({ ...location, firstRuns, initial: {}, apply });
     expect(machine).toMatchObject({ state: { count: 7 }, appliedIndex: 3, sessions: 1 });
   });
 });

@@ -43,6 +43,7 @@ const transport = () => {
 
 sweepValidation(raft, {
   RaftError: 'constructed only by this package',
+  CommandRefusal: 'thrown inside execute, where any error is a refusal',
   plainCopy: 'takes any value',
   continueAlone: 'deprecated alias of forceNewCluster',
   openStoreMachine: 'deprecated alias of openKvStateMachine',

@@ -24,6 +24,8 @@ const REMEDIES = {
   'foreign-disk': 'set the data directory aside, restart the member empty, and add it again',
   'stale-data':
     "reattach the member's latest disk; or remove it and add it again. Without a majority of intact disks, first run forceNewCluster on an intact member",
+  diverged:
+    'deploy the same code on every member; this one then repairs itself. docs/deploys.md has the other cases',
   'lost-writes':
     'stop the members and choose the data to keep; set the other directories aside, and remove and add those members again',
 } as const;
@@ -56,8 +58,16 @@ export class OperatorAlerts {
   /** Opens an alert, replacing any earlier one with the same subject. */
   raise(about: string, problem: string, finding?: Finding): void {
     if (finding === undefined) this.#problems.delete(about);
-    else
-      this.#problems.set(about, { ...finding, message: problem, remedy: REMEDIES[finding.kind] });
+    else {
+      // A diverged state is one that a member must not answer from, like a stale one.
+      const kind = finding.kind === 'diverged' ? 'stale-data' : finding.kind;
+      this.#problems.set(about, {
+        ...finding,
+        kind,
+        message: problem,
+        remedy: REMEDIES[finding.kind],
+      });
+    }
     const isNew = this.#open.get(about) !== problem;
     this.#open.delete(about);
     this.#open.set(about, problem);

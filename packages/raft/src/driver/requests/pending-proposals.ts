@@ -11,6 +11,7 @@ import { offAbort, onAbort } from '@ds/internal';
 import type { Proposal, Proposed } from '../../core/events.ts';
 import { RaftError } from '../../errors.ts';
 import type { LogEntry } from '../../log/entry.ts';
+import { refusalFields } from '../../refusal.ts';
 import type { ApplyResult } from '../../state-machine/state-machine.ts';
 
 export interface PendingProposal extends Proposal {
@@ -151,7 +152,7 @@ function settle(pending: PendingProposal, result: ApplyResult): void {
   }[result.code];
   const cause = 'cause' in result ? result.cause : undefined;
   const why = cause instanceof Error ? `: ${cause.message}` : '';
-  pending.reject(new RaftError(result.code, `${text}${why}`, { cause }));
+  pending.reject(new RaftError(result.code, `${text}${why}`, { cause, ...refusalFields(cause) }));
 }
 
 function replaced(): RaftError {

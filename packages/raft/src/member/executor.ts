@@ -1,0 +1,262 @@
+/**
+ * The leader's side of `execute`: it runs each command once, and proposes the effect.
+ *
+ * It runs them on the *tip*, the committed state plus the effects in flight, so proposals stay
+ * pipelined. Each effect names the one before it as its base. If one does not land, because leadership
+ * was lost, the log refused it, or its session had an answer already, all later ones are void
+ * (member-machine.ts). The executor then discards the tip, waits until nothing is in flight, and runs the
+ * void commands again, in order. So this bookkeeping only keeps void entries rare; safety does not
+ * depend on it.
+ *
+ * A refusal or a read goes through the log too, because it may rest on effects that never commit.
+ */
+import { LinkedQueue, pooledText } from '@ds/internal';
+import { diskFullError, messageOf, overloaded, RaftError } from '../errors.ts';
+import { ENTRY_OVERHEAD_BYTES, type SessionTag } from '../log/entry.ts';
+import { RaftNodeHandle } from '../node/open-node.ts';
+import { refusalText } from '../refusal.ts';
+import { type Effect, type EffectId, encodeEffect, NO_EFFECT } from '../state-machine/effect.ts';
+import { type MemberMachine, VOID } from '../state-machine/member-machine.ts';
+import type { MemberState } from './member-state.ts';
+import type { Evaluated, Tip } from './tip.ts';
+
+export interface ExecutorOptions {
+  readonly node: RaftNodeHandle;
+  readonly machine: MemberMachine;
+  readonly state: MemberState;
+  /** At most this many bytes of effects are in flight, so that the log does not refuse one. */
+  readonly maxInFlightBytes: number;
+  readonly warn: (problem: string) => void;
+  /** Stops the node. */
+  readonly fail: (cause: unknown) => void;
+}
+
+interface Call {
+  readonly command: Uint8Array;
+  readonly tag: SessionTag | undefined;
+  readonly resolve: (result: Uint8Array) => void;
+  readonly reject: (error: unknown) => void;
+}
+
+const NOTHING = new Uint8Array(0);
+/** No effect has this id, so the entry is void unless its session answers it. */
+const NO_BASE: EffectId = { term: 0, serial: 1 };
+const MAX_WAITING = 65_536;
+/** An effect is reported if it has this many bytes, and this many times those of its command. */
+const LARGE_BYTES = 2 ** 16;
+const LARGE_FACTOR = 100;
+
+export class Executor {
+  readonly #options: ExecutorOptions;
+  /** The term in which this member leads and may execute; 0 if there is none. */
+  #term = 0;
+  #serial = 0;
+  /** Undefined until it is needed, and once an effect has failed to land. */
+  #tip: Tip | undefined;
+  #tipId: EffectId = NO_EFFECT;
+  #inFlight = 0;
+  #inFlightBytes = 0;
+  readonly #voided: Call[] = [];
+  readonly #waiting = new LinkedQueue<Call>();
+  /** The outcomes of the commands that are under way, by session and sequence. */
+  readonly #underWay = new Map<number, Map<number, Promise<Uint8Array>>>();
+  #isFirstRefused = false;
+  #hasWarned = false;
+
+  constructor(options: ExecutorOptions) {
+    this.#options = options;
+  }
+
+  /**
+   * Begins to execute, or with 0 stops. The first entry of `term` must have been applied. Call it again
+   * from time to time, which retries the group's first effect if the log has refused that.
+   */
+  lead(term: number): void {
+    this.#isFirstRefused = false;
+    if (term !== this.#term) {
+      [this.#term, this.#serial, this.#tip] = [term, 0, undefined];
+      for (const { reject } of this.#takeAll()) reject(this.#notLeader());
+    }
+    if (!this.#options.machine.lineage.isExecuting) this.#pump(true);
+  }
+
+  /** As `node.propose`. A retry of a command that is still under way shares its outcome. */
+  propose(command: Uint8Array, tag: SessionTag | undefined): Promise<Uint8Array> {
+    let ofSession = tag && this.#underWay.get(tag.session);
+    const earlier = ofSession?.get(tag!.sequence);
+    if (earlier) return earlier;
+    if (this.#waiting.length >= MAX_WAITING) return Promise.reject(overloaded('proposals', 50));
+    if (tag && !ofSession) this.#underWay.set(tag.session, (ofSession = new Map()));
+    const forget = (): void => {
+      if (ofSession?.delete(tag!.sequence) && ofSession.size === 0)
+        this.#underWay.delete(tag!.session);
+    };
+    const outcome = new Promise<Uint8Array>((resolveOutcome, rejectOutcome) => {
+      const resolve = (result: Uint8Array): void => {
+        forget();
+        resolveOutcome(result);
+      };
+      const reject = (error: unknown): void => {
+        forget();
+        rejectOutcome(error);
+      };
+      this.#waiting.push({ command, tag, resolve, reject });
+    });
+    ofSession?.set(tag!.sequence, outcome);
+    this.#pump();
+    return outcome;
+  }
+
+  #takeAll(): Call[] {
+    const calls = this.#voided.splice(0);
+    while (this.#waiting.length > 0) calls.push(this.#waiting.shift()!);
+    return calls;
+  }
+
+  #pump(isForFirst = false): void {
+    if (this.#term === 0) return;
+    const isWanted = isForFirst || this.#waiting.length + this.#voided.length > 0;
+    // The committed state is final only once all of this member's own entries are applied.
+    if (this.#tip === undefined && isWanted && this.#inFlight === 0 && !this.#isFirstRefused)
+      this.#fork();
+    while (
+      this.#tip &&
+      this.#waiting.length > 0 &&
+      this.#inFlightBytes < this.#options.maxInFlightBytes
+    ) {
+      this.#execute(this.#tip, this.#waiting.shift()!);
+    }
+  }
+
+  #fork(): void {
+    const { machine, state } = this.#options;
+    const { head, isExecuting, lastCommand } = machine.lineage;
+    // Commands go first only if it has landed, because its state is what they run on.
+    if (!isExecuting) {
+      this.#proposeFirst(lastCommand === 0 ? state.initial : undefined);
+      return;
+    }
+    [this.#tip, this.#tipId] = [state.tip(machine), head];
+    for (const call of this.#voided.length > 0 ? this.#takeAll() : []) this.#waiting.push(call);
+  }
+
+  /** Moves the group to `execute`. Unless `apply` has run a command, it also gives all members `initial`. */
+  #proposeFirst(initial: Uint8Array | undefined): void {
+    const id = { term: this.#term, serial: ++this.#serial };
+    const effect = {
+      base: NO_EFFECT,
+      id,
+      outcome: NOTHING,
+      changes: initial ? [initial] : [],
+      isInitial: initial !== undefined,
+    };
+    this.#inFlight += 1;
+    const settle = (isRefused: boolean): void => {
+      this.#inFlight -= 1;
+      // A leader that is handing over refuses at once, so an immediate retry would never end.
+      this.#isFirstRefused = isRefused;
+      this.#pump(true);
+    };
+    this.#options.node.propose(encodeEffect(effect)).then(
+      () => settle(!this.#options.machine.lineage.isExecuting),
+      (error: unknown) => {
+        if (!(error instanceof RaftError))
+          this.#options.warn(`initial cannot be replicated: ${messageOf(error)}`);
+        settle(true);
+      },
+    );
+  }
+
+  #execute(tip: Tip, call: Call): void {
+    const { node, machine, fail } = this.#options;
+    if (call.tag && machine.isAnswered(RaftNodeHandle.loggedTag(node, call.tag))) {
+      this.#send(
+        call,
+        encodeEffect({ base: NO_BASE, id: NO_EFFECT, outcome: NOTHING, changes: [] }),
+        NO_EFFECT,
+      );
+      return;
+    }
+    let evaluated: Evaluated | undefined;
+    let id = NO_EFFECT;
+    let entry: Uint8Array;
+    try {
+      evaluated = tip.run(call.command);
+      if (evaluated.changes.length > 0) id = { term: this.#term, serial: ++this.#serial };
+      entry = this.#encode({ ...evaluated, base: this.#tipId, id }, call.command);
+    } catch (error) {
+      if (tip.failure) {
+        // The store has failed, and not the command.
+        fail(tip.failure.cause);
+        call.reject(this.#notLeader());
+        return;
+      }
+      [evaluated, id] = [undefined, NO_EFFECT];
+      const outcome = pooledText(refusalText(error));
+      entry = encodeEffect({ base: this.#tipId, id, outcome, changes: [], isRefusal: true });
+    }
+    // Refusing it here keeps the tip, which may be costly to build.
+    if (node.isOutOfSpace && !evaluated?.isDeletion) {
+      call.reject(diskFullError());
+      return;
+    }
+    if (id !== NO_EFFECT) {
+      tip.keep(evaluated!);
+      this.#tipId = id;
+    }
+    this.#send(call, entry, id);
+  }
+
+  #encode(effect: Effect, command: Uint8Array): Uint8Array {
+    const entry = encodeEffect(effect);
+    const { maxCommandBytes } = this.#options.node;
+    if (entry.length > maxCommandBytes) {
+      throw new RangeError(
+        `the changes and the result of the command have ${entry.length} bytes, and an entry of the log may have ${maxCommandBytes}; change less in one command`,
+      );
+    }
+    const changedBytes = entry.length - effect.outcome.length;
+    if (!this.#hasWarned && changedBytes >= Math.max(LARGE_BYTES, LARGE_FACTOR * command.length)) {
+      this.#hasWarned = true;
+      this.#options.warn(
+        `a command of ${command.length} bytes has put ${changedBytes} bytes of changes into the log. An assigned value is logged whole, so change a large array or object in place, with splice or delete instead of filter or a spread`,
+      );
+    }
+    return entry;
+  }
+
+  #send(call: Call, entry: Uint8Array, id: EffectId): void {
+    const tip = this.#tip;
+    this.#inFlight += 1;
+    this.#inFlightBytes += entry.length + ENTRY_OVERHEAD_BYTES;
+    const settle = (isVoid: boolean): void => {
+      this.#inFlight -= 1;
+      this.#inFlightBytes -= entry.length + ENTRY_OVERHEAD_BYTES;
+      const { head } = this.#options.machine.lineage;
+      // A later effect can be the head only if this one has landed.
+      const hasLanded = id === NO_EFFECT || (head.term === id.term && head.serial >= id.serial);
+      if (tip === this.#tip && (isVoid || !hasLanded)) this.#tip = undefined;
+      else if (tip === this.#tip && id !== NO_EFFECT) tip!.landed();
+      this.#pump();
+    };
+    const term = this.#term;
+    this.#options.node.propose(entry, { tag: call.tag }).then(
+      (result) => {
+        if (result !== VOID) call.resolve(result);
+        else if (term === this.#term) this.#voided.push(call);
+        else call.reject(this.#notLeader());
+        settle(result === VOID);
+      },
+      (error: unknown) => {
+        call.reject(error);
+        settle(false);
+      },
+    );
+  }
+
+  #notLeader(): RaftError {
+    const { leader, self } = this.#options.node.status();
+    const leaderHint = leader === self ? undefined : leader;
+    return new RaftError('RAFT_NOT_LEADER', 'this member no longer leads', { leaderHint });
+  }
+}

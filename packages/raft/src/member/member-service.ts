@@ -1,0 +1,361 @@
+/**
+ * Serves the commands and queries that reach one member, from its own callers and from clients.
+ *
+ * A command goes into the log as it is, or through the executor once the group has moved to `execute`.
+ * The leader makes that move with one entry, the first effect, after every member has reported that it
+ * understands effects. A query is answered from a state that the guard has confirmed, or else by
+ * another member.
+ */
+import { type Clock, sleep, type Timer } from '@ds/clock';
+import { orAborted, Waiters } from '@ds/internal';
+import type { NodeId, Transport } from '@ds/transport';
+import { failed, notLeader, overloaded, RaftError } from '../errors.ts';
+import type { RaftLog } from '../log/raft-log.ts';
+import type { ProposeOptions, ReadOptions } from '../node/node.ts';
+import { RaftNodeHandle } from '../node/open-node.ts';
+import { refusalFrom, refusalText } from '../refusal.ts';
+import { isEffect } from '../state-machine/effect.ts';
+import type { MemberMachine } from '../state-machine/member-machine.ts';
+import { DivergenceGuard } from './divergence-guard.ts';
+import { Executor } from './executor.ts';
+import type { MemberState } from './member-state.ts';
+import type { PeerRequest, PeerResponse } from './peer-protocol.ts';
+import { Peers } from './peers.ts';
+import { SnapshotSource } from './state-transfer.ts';
+
+export interface MemberServiceOptions {
+  readonly node: RaftNodeHandle;
+  readonly machine: MemberMachine;
+  readonly log: RaftLog;
+  readonly state: MemberState;
+  readonly transport: Transport;
+  readonly clock: Clock;
+  readonly random: (() => number) | undefined;
+  /** The group's name. */
+  readonly name: string;
+}
+
+/** How this member takes commands. `preparing`: it has been elected, and is not ready yet. */
+type Role = 'following' | 'preparing' | 'applying' | 'executing';
+
+const TICK_MS = 500;
+const MAX_WAITING = 65_536;
+const SUPPORT_ALERT = ' execute';
+/** Longer than a member takes to start. */
+const SUPPORT_ALERT_TICKS = 20;
+
+export class MemberService {
+  readonly #options: MemberServiceOptions;
+  readonly #peers: Peers;
+  readonly #guard: DivergenceGuard;
+  readonly #executor: Executor;
+  readonly #snapshots: SnapshotSource;
+  readonly #closed = new AbortController();
+  /** Checked whenever the role, the standing or the state has changed. */
+  readonly #changed = new Waiters();
+  #role: Role = 'following';
+  /** The term that `#role` is for, and that in which the leader's state is being verified. */
+  #term = 0;
+  #verifyingTerm = 0;
+  /** The commands of `apply` that this member has proposed, and that have no outcome yet. */
+  #commandsInFlight = 0;
+  #unsupportedTicks = 0;
+  #timer: Timer | undefined;
+
+  constructor(options: MemberServiceOptions) {
+    const { node, machine, log, state, transport, clock, random, name } = options;
+    const driver = RaftNodeHandle.driverOf(node);
+    const { electionTimeoutMs, heartbeatIntervalMs, maxUncommittedBytes } = node.options;
+    const { alerts } = driver;
+    const fail = (cause: unknown): void => driver.fail(cause);
+    this.#options = options;
+    this.#peers = new Peers({
+      ...{ transport, clock, random, name: `${name}-state`, timeoutMs: 2 * electionTimeoutMs },
+      serve: (from, request, signal) => this.#serve(from, request, signal),
+      onReport: (report) => {
+        this.#guard.hear(report);
+        this.#update();
+      },
+    });
+    const parts = { node, machine, log, clock };
+    this.#snapshots = new SnapshotSource(parts);
+    this.#executor = new Executor({
+      ...{ node, machine, state, fail, maxInFlightBytes: maxUncommittedBytes / 2 },
+      warn: (problem) => {
+        alerts.raise(' effect', problem);
+        alerts.clear(' effect');
+      },
+    });
+    let isBuilt = false;
+    this.#guard = new DivergenceGuard({
+      ...{
+        ...parts,
+        alerts,
+        fail,
+        heartbeatIntervalMs,
+        peers: this.#peers,
+        signal: this.#closed.signal,
+      },
+      apply: state.apply,
+      acceptsNewOutcomes: state.acceptsNewOutcomes,
+      onChange: () => isBuilt && this.#update(),
+    });
+    isBuilt = true;
+    node.onChange(() => this.#update());
+    machine.onApplied(
+      () => (this.#role === 'preparing' || this.#changed.size > 0) && this.#update(),
+    );
+    this.#update();
+    // So that the leader learns of this member's release, and this one of the leader's, before they need to.
+    for (const peer of this.#others) void this.#guard.check(peer);
+    this.#scheduleTick();
+  }
+
+  get #others(): NodeId[] {
+    const { node } = this.#options;
+    return node.status().members.filter((id) => id !== node.self);
+  }
+
+  #scheduleTick(): void {
+    this.#timer = this.#options.clock.setTimer(TICK_MS, () => {
+      if (this.#options.node.status().state !== 'open') return;
+      this.#snapshots.release();
+      this.#guard.tick();
+      if (this.#role !== 'following') this.#checkSupport();
+      this.#update();
+      this.#scheduleTick();
+    });
+  }
+
+  /** Brings the role up to date with the node, the guard and the reports. */
+  #update(): void {
+    const { node, machine } = this.#options;
+    const { role, term } = node.core;
+    const isOpen = RaftNodeHandle.driverOf(node).isOpen;
+    const isLeader = role === 'leader' && isOpen;
+    if (!isLeader || term !== this.#term || !this.#guard.isSound) machine.isAnswering = false;
+    this.#term = term;
+    if (isLeader && !machine.isAnswering) this.#verify(term);
+    this.#role = isLeader
+      ? machine.isAnswering
+        ? this.#roleAsLeader()
+        : 'preparing'
+      : 'following';
+    this.#executor.lead(this.#role === 'executing' ? term : 0);
+    if (isOpen) this.#changed.check();
+    else this.#changed.close(this.#stoppedError());
+  }
+
+  #stoppedError(): RaftError {
+    const { failure } = this.#options.node.status();
+    return failure === undefined
+      ? new RaftError('RAFT_CLOSED', 'the node was closed')
+      : failed(failure);
+  }
+
+  #verify(term: number): void {
+    const { node, machine } = this.#options;
+    if (machine.appliedTerm !== term || !this.#guard.isSound) return;
+    if (this.#guard.isConfirmed() || this.#others.length === 0) machine.isAnswering = true;
+    if (machine.isAnswering || this.#verifyingTerm === term) return;
+    this.#verifyingTerm = term;
+    void this.#guard.verifyAsLeader().then((isRight) => {
+      if (this.#verifyingTerm === term) this.#verifyingTerm = 0;
+      if (isRight && node.core.term === term && node.core.role === 'leader')
+        machine.isAnswering = true;
+      this.#update();
+    });
+  }
+
+  #roleAsLeader(): Role {
+    const { machine, state } = this.#options;
+    if (machine.lineage.isExecuting) return 'executing';
+    if (!state.hasExecute) return 'applying';
+    // A group that begins with `execute` alone has no member of an earlier release.
+    const isNew = state.apply === undefined && machine.lineage.lastCommand === 0;
+    const isSupported = isNew || this.#others.every((peer) => this.#peers.reportOf(peer));
+    if (!isSupported && this.#role !== 'executing')
+      return state.apply === undefined ? 'preparing' : 'applying';
+    return this.#commandsInFlight > 0 ? 'preparing' : 'executing';
+  }
+
+  /** Asks the members that have not reported, and says so if that stops the group or loses them. */
+  #checkSupport(): void {
+    const { node, machine, state } = this.#options;
+    const { alerts } = RaftNodeHandle.driverOf(node);
+    const { isExecuting } = machine.lineage;
+    const unheard =
+      state.hasExecute || isExecuting ? this.#others.filter((id) => !this.#peers.reportOf(id)) : [];
+    for (const peer of unheard) void this.#guard.check(peer);
+    // A member that follows this leader is up, so it is silent only because of its release.
+    const { peers } = node.status();
+    const older = unheard.filter((id) => peers[id]?.active && this.#peers.isSilent(id));
+    const isStopped = this.#role === 'preparing' && machine.isAnswering;
+    const lacking = isExecuting ? older : isStopped ? unheard : [];
+    this.#unsupportedTicks = lacking.length > 0 ? this.#unsupportedTicks + 1 : 0;
+    if (this.#unsupportedTicks < SUPPORT_ALERT_TICKS) {
+      alerts.clear(SUPPORT_ALERT);
+      return;
+    }
+    const remedy = isExecuting
+      ? 'A release before 0.8.0 skips its effects, so upgrade or remove them'
+      : 'Commands wait until they have. Pass both apply and execute until every member runs 0.8.0';
+    alerts.raise(
+      SUPPORT_ALERT,
+      `the members ${lacking.join(', ')} have not reported that they support execute. ${remedy}`,
+    );
+  }
+
+  /** As `node.propose`, for the server of the clients. */
+  propose(command: Uint8Array, options: ProposeOptions = {}): Promise<Uint8Array> {
+    const { node, state } = this.#options;
+    if (state.hasEffects && isEffect(command))
+      return Promise.reject(new TypeError('a command must be JSON'));
+    switch (this.#role) {
+      case 'executing':
+        return this.#executor.propose(command, options.tag);
+      case 'preparing':
+        return this.#proposeWhenReady(command, options);
+      case 'applying':
+        return state.hasExecute
+          ? this.#proposeCounted(command, options)
+          : node.propose(command, options);
+      case 'following': {
+        const { leader, transferringTo } = node.core;
+        const isOpen = RaftNodeHandle.driverOf(node).isOpen;
+        return Promise.reject(
+          isOpen ? notLeader({ leader, transferringTo }) : this.#stoppedError(),
+        );
+      }
+    }
+  }
+
+  async #proposeWhenReady(command: Uint8Array, options: ProposeOptions): Promise<Uint8Array> {
+    const { node } = this.#options;
+    if (this.#changed.size >= MAX_WAITING)
+      throw overloaded('proposals', node.options.heartbeatIntervalMs);
+    await this.#changed.until(
+      () => this.#role !== 'preparing' || this.#guard.hopeless !== undefined,
+    );
+    if (this.#role === 'preparing') throw this.#guard.hopeless;
+    return this.propose(command, options);
+  }
+
+  async #proposeCounted(command: Uint8Array, options: ProposeOptions): Promise<Uint8Array> {
+    this.#commandsInFlight += 1;
+    try {
+      return await this.#options.node.propose(command, options);
+    } finally {
+      this.#commandsInFlight -= 1;
+      if (this.#role === 'preparing') this.#update();
+    }
+  }
+
+  /** The error for every call, if no member has the acknowledged state. */
+  get hopeless(): RaftError | undefined {
+    return this.#guard.hopeless;
+  }
+
+  /** Answers an encoded query, linearizably or as stale as `options` allow. */
+  async query(query: Uint8Array, options: ReadOptions | undefined): Promise<Uint8Array> {
+    const { clock, node } = this.#options;
+    for (;;) {
+      const own = await this.#answerIfSound(query, options);
+      if (own) return own;
+      const { hopeless, soundPeers } = this.#guard;
+      if (hopeless) throw hopeless;
+      for (const peer of soundPeers) {
+        const response = await this.#peers.ask(peer, { kind: 'query', query }, options?.signal);
+        if (response?.kind === 'answer') return response.answer;
+        if (response?.kind === 'threw') throw refusalFrom(response.reason);
+      }
+      await sleep(clock, node.options.heartbeatIntervalMs, options?.signal);
+    }
+  }
+
+  /** Resolves with the read index once the local state is current and confirmed. */
+  async readIndex(options: ReadOptions | undefined): Promise<number> {
+    const { clock, node } = this.#options;
+    for (;;) {
+      const index = await node.readIndex(options);
+      if (await this.#isConfirmed(options)) return index;
+      if (this.hopeless) throw this.hopeless;
+      await sleep(clock, node.options.heartbeatIntervalMs, options?.signal);
+    }
+  }
+
+  /** The answer is computed first and confirmed afterwards, because commands keep arriving. */
+  async #answerIfSound(
+    query: Uint8Array,
+    options: ReadOptions | undefined,
+  ): Promise<Uint8Array | undefined> {
+    const { node, machine, state } = this.#options;
+    await node.readIndex(options);
+    if (!this.#hasState)
+      await this.#changed.until(() => this.#hasState || !this.#guard.isSound, {
+        signal: options?.signal,
+      });
+    if (!this.#guard.isSound) return undefined;
+    if (this.#guard.isConfirmed()) return state.answer(machine, query);
+    const [outcome, isConfirmed] = await Promise.allSettled([
+      new Promise<Uint8Array>((resolve) => resolve(state.answer(machine, query))),
+      this.#isConfirmed(options),
+    ]);
+    if (isConfirmed.status === 'rejected') throw isConfirmed.reason;
+    if (!isConfirmed.value) return undefined;
+    if (outcome.status === 'rejected') throw outcome.reason;
+    return outcome.value;
+  }
+
+  /** With `execute` alone, the state is that of the first effect, and not this member's `initial`. */
+  get #hasState(): boolean {
+    const { machine, state } = this.#options;
+    return (
+      state.apply !== undefined || machine.lineage.isExecuting || machine.lineage.lastCommand > 0
+    );
+  }
+
+  /** Waits for a verdict on the state as it is now. */
+  async #isConfirmed(options: ReadOptions | undefined): Promise<boolean> {
+    const { machine, node } = this.#options;
+    const guard = this.#guard;
+    const { lineage } = machine;
+    // A read that may be stale must not need the leader.
+    const index = options?.maxStalenessMs ? 0 : lineage.lastCommand;
+    while (guard.isSound && machine.lineage === lineage && !guard.isConfirmed(index)) {
+      RaftNodeHandle.driverOf(node).checkOpen();
+      await orAborted(guard.confirm(), options?.signal);
+    }
+    return machine.lineage === lineage && guard.isConfirmed(index);
+  }
+
+  async #serve(from: NodeId, request: PeerRequest, signal: AbortSignal): Promise<PeerResponse> {
+    if (request.kind === 'check') return this.#guard.checked(request.index);
+    if (!this.#guard.isSound) return { kind: 'unable' };
+    if (request.kind === 'snapshot')
+      return this.#snapshots.part(from, request.index, request.offset);
+    try {
+      const answer = await this.#answerIfSound(request.query, { signal });
+      return answer ? { kind: 'answer', answer } : { kind: 'unable' };
+    } catch (error) {
+      return error instanceof RaftError
+        ? { kind: 'unable' }
+        : { kind: 'threw', reason: refusalText(error) };
+    }
+  }
+
+  /** Ends a repair, which uses the log. Call it before the node closes. */
+  async stopRepairs(): Promise<void> {
+    this.#closed.abort(new RaftError('RAFT_CLOSED', 'the member was closed'));
+    this.#timer?.cancel();
+    this.#snapshots.release(true);
+    await this.#guard.close();
+  }
+
+  /** Call it after the node has closed. */
+  close(): void {
+    this.#peers.close();
+    this.#snapshots.release(true);
+    this.#update();
+  }
+}

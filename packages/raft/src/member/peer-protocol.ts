@@ -1,0 +1,94 @@
+/**
+ * What the members of a group ask each other about their states, on the channel `<name>-state`. A member
+ * of 0.7.0 does not answer. Each message is an object with `protocol: 1`, validated field by field.
+ */
+import { isCount } from '../counts.ts';
+
+/** Where a member stands. Every `check` carries one in each direction. */
+export interface Report {
+  /** `leading`: its outcomes are the ones that callers get. `unsure`: it is examining a difference. */
+  readonly standing: 'leading' | 'following' | 'unsure' | 'diverged';
+  /** Its state is known to be the acknowledged one up to this index. */
+  readonly vouched: number;
+  /** The fingerprint of its `apply`, and whether it has found that not to be deterministic. */
+  readonly code: number;
+  readonly isVariable: boolean;
+}
+
+export type PeerRequest =
+  /** Asks for the checksum after `index`, or after the peer's last entry if that is earlier. */
+  | { readonly kind: 'check'; readonly report: Report; readonly index: number }
+  | { readonly kind: 'query'; readonly query: Uint8Array }
+  /** Asks for a snapshot that includes `index`, or with `offset` above 0 for more of it. */
+  | { readonly kind: 'snapshot'; readonly index: number; readonly offset: number };
+
+export interface Checked {
+  readonly kind: 'checked';
+  readonly report: Report;
+  readonly index: number;
+  readonly origin: number;
+  /** Null if the peer no longer knows it, or has not applied all up to there. */
+  readonly sum: number | null;
+}
+
+export interface SnapshotPart {
+  readonly kind: 'part';
+  readonly index: number;
+  readonly term: number;
+  /** Empty at the end. */
+  readonly data: Uint8Array;
+}
+
+export type PeerResponse =
+  | Checked
+  | SnapshotPart
+  | { readonly kind: 'answer'; readonly answer: Uint8Array }
+  /** The user's `query` has thrown. */
+  | { readonly kind: 'threw'; readonly reason: string }
+  | { readonly kind: 'unable' };
+
+const STANDINGS: readonly unknown[] = ['leading', 'following', 'unsure', 'diverged'];
+
+export function encodeMessage(message: PeerRequest | PeerResponse): unknown {
+  return { protocol: 1, ...message };
+}
+
+/** @throws {TypeError} for a malformed request */
+export function decodePeerRequest(plain: unknown): PeerRequest {
+  const { kind, report, index, query, offset } = fieldsOf(plain);
+  if (kind === 'check' && isCount(index)) return { kind, report: decodeReport(report), index };
+  if (kind === 'query' && query instanceof Uint8Array) return { kind, query };
+  if (kind === 'snapshot' && isCount(index) && isCount(offset)) return { kind, index, offset };
+  throw malformed();
+}
+
+/** @throws {TypeError} for a malformed response */
+export function decodePeerResponse(plain: unknown): PeerResponse {
+  const { kind, report, index, origin, sum, term, data, answer, reason } = fieldsOf(plain);
+  if (kind === 'checked' && isCount(index) && isCount(origin) && (sum === null || isCount(sum))) {
+    return { kind, report: decodeReport(report), index, origin, sum };
+  }
+  if (kind === 'part' && isCount(index) && isCount(term) && data instanceof Uint8Array) {
+    return { kind, index, term, data };
+  }
+  if (kind === 'answer' && answer instanceof Uint8Array) return { kind, answer };
+  if (kind === 'threw' && typeof reason === 'string') return { kind, reason };
+  if (kind === 'unable') return { kind };
+  throw malformed();
+}
+
+function decodeReport(plain: unknown): Report {
+  const { standing, vouched, code, isVariable }: Record<string, unknown> = Object(plain);
+  const isValid = STANDINGS.includes(standing) && isCount(vouched) && isCount(code);
+  if (!isValid || typeof isVariable !== 'boolean') throw malformed();
+  return { standing: standing as Report['standing'], vouched, code, isVariable };
+}
+
+function fieldsOf(plain: unknown): Record<string, unknown> {
+  if (Object(plain).protocol !== 1) throw malformed();
+  return plain as Record<string, unknown>;
+}
+
+function malformed(): TypeError {
+  return new TypeError("malformed message about a member's state");
+}

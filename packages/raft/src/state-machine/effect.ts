@@ -1,0 +1,108 @@
+/**
+ * An *effect*: the log entry of a command that the leader has executed. It holds what the command did,
+ * so no member runs it again.
+ *
+ *     ff  flags  base term  base serial  term  serial  outcome  changes...
+ *
+ * The numbers are varints, and each of the last fields follows its length as a varint. No JSON text
+ * begins with `ff`, so an effect cannot be taken for a command. The low four bits of `flags` are those
+ * below, and the high four have the format version.
+ */
+import { ByteReader, pooledBytes, varintBytes, writeVarint } from '@ds/internal';
+import { RaftError } from '../errors.ts';
+
+/** Only one process ever leads a term, so no two effects have the same id. */
+export interface EffectId {
+  readonly term: number;
+  readonly serial: number;
+}
+
+export interface Effect {
+  /** The effect that this one was computed on. On any other, it is void. */
+  readonly base: EffectId;
+  /** `NO_EFFECT` if it changes nothing, so that later effects keep its base. */
+  readonly id: EffectId;
+  /** The result; for a refusal, its text. */
+  readonly outcome: Uint8Array;
+  /** For an object, its patches as JSON. For a store, keys and values in turn; no bytes delete. */
+  readonly changes: readonly Uint8Array[];
+  readonly isRefusal?: boolean;
+  /** `changes` is the whole object: the option `initial` of the group's first leader. */
+  readonly isInitial?: boolean;
+  /** It only frees space, and so is admitted on a full disk. */
+  readonly isDeletion?: boolean;
+}
+
+export const NO_EFFECT: EffectId = { term: 0, serial: 0 };
+
+const MARK = 0xff;
+const FORMAT = 1;
+const REFUSAL = 1;
+const INITIAL = 2;
+const DELETION = 4;
+
+export function isEffect(command: Uint8Array): boolean {
+  return command[0] === MARK;
+}
+
+export function isDeletingEffect(command: Uint8Array): boolean {
+  return isEffect(command) && (command[1]! & DELETION) !== 0;
+}
+
+export function isSameEffect(a: EffectId, b: EffectId): boolean {
+  return a.serial === b.serial && a.term === b.term;
+}
+
+export function encodeEffect(effect: Effect): Uint8Array {
+  const { base, id, outcome, changes } = effect;
+  let size = 2 + varintBytes(base.term) + varintBytes(base.serial);
+  size +=
+    varintBytes(id.term) + varintBytes(id.serial) + varintBytes(outcome.length) + outcome.length;
+  for (const { length } of changes) size += varintBytes(length) + length;
+  const bytes = pooledBytes(size);
+  bytes[0] = MARK;
+  bytes[1] =
+    (FORMAT << 4) |
+    (effect.isRefusal ? REFUSAL : 0) |
+    (effect.isInitial ? INITIAL : 0) |
+    (effect.isDeletion ? DELETION : 0);
+  let at = writeVarint(bytes, writeVarint(bytes, 2, base.term), base.serial);
+  at = writeVarint(bytes, writeVarint(bytes, at, id.term), id.serial);
+  for (let i = -1; i < changes.length; i += 1) {
+    const field = i < 0 ? outcome : changes[i]!;
+    at = writeVarint(bytes, at, field.length);
+    bytes.set(field, at);
+    at += field.length;
+  }
+  return bytes;
+}
+
+/**
+ * The fields are views of `bytes`.
+ * @throws {RaftError} `RAFT_FORMAT` for another format version
+ * @throws {RangeError} if it is malformed
+ */
+export function decodeEffect(bytes: Uint8Array): Effect {
+  const flags = bytes[1] ?? 0;
+  if (flags >> 4 > FORMAT) {
+    throw new RaftError(
+      'RAFT_FORMAT',
+      'the log has an effect of a later format; upgrade @ds/raft on this member',
+    );
+  }
+  const reader = new ByteReader(bytes, 2);
+  const base = { term: reader.integer(), serial: reader.integer() };
+  const id = { term: reader.integer(), serial: reader.integer() };
+  const outcome = reader.bytes(reader.integer());
+  const changes: Uint8Array[] = [];
+  while (reader.remaining > 0) changes.push(reader.bytes(reader.integer()));
+  return {
+    base,
+    id,
+    outcome,
+    changes,
+    isRefusal: (flags & REFUSAL) !== 0,
+    isInitial: (flags & INITIAL) !== 0,
+    isDeletion: (flags & DELETION) !== 0,
+  };
+}

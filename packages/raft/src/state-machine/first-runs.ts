@@ -1,0 +1,137 @@
+/**
+ * The outcomes that commands had when this member first applied them.
+ *
+ * After a crash, a member replays its log from its last durable state, perhaps with newer code. Comparing
+ * members with each other is not enough then: if all were killed, all replay the same wrong outcomes. So
+ * each batch appends a hash per command to a file, before any of them is answered. The file is never
+ * synced. It survives `kill -9`; after a power loss, the comparison with the other members remains.
+ *
+ * The file is a sequence of records, of which those up to the first damaged one count:
+ *
+ *     "DSFR"  format u8  count u32  vouched f64  code u32  is variable u8  { index f64, hash u32 }...  crc u32
+ *
+ * It is rewritten whenever the state has become durable, with only the commands after that.
+ */
+import { crc32 } from '@ds/internal';
+import { type File, type FileSystem, isResourceExhausted } from '@ds/storage';
+
+const FILE_NAME = 'first-runs';
+const MAGIC = 0x44534652;
+const FORMAT = 1;
+const HEAD_BYTES = 22;
+const RUN_BYTES = 12;
+
+export class FirstRuns {
+  /** This member's state is known to be the acknowledged one up to this index. */
+  vouched: number | undefined;
+  /** The fingerprint of this process's `apply`, and whether the last process had the same. */
+  readonly code: number;
+  isSameCode = false;
+  /** Whether this code has been found not to be deterministic. */
+  isVariable = false;
+  readonly #open: () => File;
+  #file: File | undefined;
+  #size = 0;
+  /** Indexes and hashes in turn, ascending. Those from `#written` on are not in the file. */
+  #runs: number[] = [];
+  #written = 0;
+  /** The position in `#runs` that the replay has reached, and that at which the earlier process ended. */
+  #replayed = 0;
+  #inherited = 0;
+  #buffer = new Uint8Array(256);
+  #view = new DataView(this.#buffer.buffer);
+
+  constructor(fileSystem: FileSystem, directory: string, code: number) {
+    this.code = code;
+    this.#open = () => fileSystem.open(`${directory}/${FILE_NAME}`, { mode: 'write' });
+    if (!fileSystem.list(directory).includes(FILE_NAME)) return;
+    this.#file = this.#open();
+    const bytes = new Uint8Array(this.#file.size());
+    this.#parse(bytes.subarray(0, this.#file.read(0, bytes)));
+    this.#written = this.#inherited = this.#runs.length;
+    if (this.#size < bytes.length) this.#file.truncate(this.#size);
+  }
+
+  #parse(bytes: Uint8Array): void {
+    const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+    for (let at = 0; at + HEAD_BYTES + 4 <= bytes.length; at = this.#size) {
+      const end = at + HEAD_BYTES + RUN_BYTES * view.getUint32(at + 5);
+      const isOurs =
+        view.getUint32(at) === MAGIC && bytes[at + 4] === FORMAT && end + 4 <= bytes.length;
+      if (!isOurs || view.getUint32(end) !== crc32(bytes, at, end) >>> 0) return;
+      // An interrupted rewrite leaves older records behind the new ones.
+      if (end > at + HEAD_BYTES && view.getFloat64(at + HEAD_BYTES) <= (this.#runs.at(-2) ?? 0))
+        return;
+      this.vouched = view.getFloat64(at + 9);
+      this.isSameCode = view.getUint32(at + 17) === this.code;
+      this.isVariable = this.isSameCode && bytes[at + 21] === 1;
+      for (let run = at + HEAD_BYTES; run < end; run += RUN_BYTES)
+        this.#runs.push(view.getFloat64(run), view.getInt32(run + 8));
+      this.#size = end + 4;
+    }
+  }
+
+  /** The hash that an earlier process recorded for the command at `index`. Ask in ascending order. */
+  expected(index: number): number | undefined {
+    if (this.#replayed >= this.#inherited) return undefined;
+    while (this.#replayed < this.#inherited && this.#runs[this.#replayed]! < index)
+      this.#replayed += 2;
+    return this.#runs[this.#replayed] === index ? this.#runs[this.#replayed + 1] : undefined;
+  }
+
+  /** Notes a command's outcome, unless it has run before. */
+  add(index: number, hash: number): void {
+    if (index > (this.#runs[this.#runs.length - 2] ?? 0)) this.#runs.push(index, hash);
+  }
+
+  /** Appends the new outcomes. With `isForced`, it also stores the other fields if there is none. */
+  flush(isForced = false): void {
+    if (this.#written === this.#runs.length && !isForced) return;
+    const count = (this.#runs.length - this.#written) / 2;
+    const end = HEAD_BYTES + RUN_BYTES * count;
+    if (this.#buffer.length < end + 4) {
+      this.#buffer = new Uint8Array(2 * end);
+      this.#view = new DataView(this.#buffer.buffer);
+    }
+    const view = this.#view;
+    view.setUint32(0, MAGIC);
+    view.setUint8(4, FORMAT);
+    view.setUint32(5, count);
+    view.setFloat64(9, this.vouched ?? 0);
+    view.setUint32(17, this.code);
+    view.setUint8(21, Number(this.isVariable));
+    for (let i = 0; i < count; i += 1) {
+      view.setFloat64(HEAD_BYTES + RUN_BYTES * i, this.#runs[this.#written + 2 * i]!);
+      view.setInt32(HEAD_BYTES + RUN_BYTES * i + 8, this.#runs[this.#written + 2 * i + 1]!);
+    }
+    view.setUint32(end, crc32(this.#buffer, 0, end));
+    try {
+      (this.#file ??= this.#open()).write(this.#size, this.#buffer.subarray(0, end + 4));
+    } catch (error) {
+      // A full disk must not stop the deletions that free it. The next flush writes these too.
+      if (isResourceExhausted(error)) return;
+      throw error;
+    }
+    this.#size += end + 4;
+    this.#written = this.#runs.length;
+  }
+
+  /** Keeps only the commands from `first` to `last`. */
+  keep(first: number, last: number = Number.POSITIVE_INFINITY): void {
+    if (this.#file === undefined) return;
+    let [from, to] = [0, this.#runs.length];
+    while (from < to && this.#runs[from]! < first) from += 2;
+    while (to > from && this.#runs[to - 2]! > last) to -= 2;
+    this.#runs = this.#runs.slice(from, to);
+    this.#replayed = Math.max(0, this.#replayed - from);
+    this.#inherited = Math.max(0, Math.min(this.#inherited, to) - from);
+    [this.#written, this.#size] = [0, 0];
+    this.flush(true);
+    this.#file.truncate(this.#size);
+  }
+
+  close(): void {
+    this.#file?.close();
+    this.#file = undefined;
+  }
+}

@@ -1,0 +1,157 @@
+/**
+ * How a member's state came about: a checksum of the outcomes of `apply`, and the last effect of
+ * `execute`. It is written atomically with every batch, and travels in snapshots.
+ *
+ * The checksum is the sum of one hash for each command, which covers its index, whether it was refused,
+ * and its changes. Results are left out, because they are no part of the state. It begins with a hash of
+ * `initial`. A state that 0.7.0 wrote has none, and begins one at its own index, the *origin*. Sums are
+ * comparable only if their origins are equal, and a member takes over another's by adding the difference.
+ *
+ * The record is stored as the only cached result of session 0, which no client has. A member of 0.7.0
+ * accepts that in a snapshot, and passes it on without updating it; its index shows that.
+ *
+ *     format u8, then as float64: index, origin, last command, checksum, head term, head serial
+ */
+import { crc32 } from '@ds/internal';
+import type { Reader } from '@ds/storage';
+import { RaftError } from '../errors.ts';
+import { type EffectId, NO_EFFECT } from './effect.ts';
+import { SPACE, u64Key, u64Pair } from './store-keys.ts';
+import type { WriteSet } from './write-set.ts';
+
+const FORMAT = 1;
+const BYTES = 49;
+const SESSION_KEY = /* @__PURE__ */ u64Key(SPACE.session, 0);
+const RECORD_KEY = /* @__PURE__ */ u64Key(SPACE.answer, 0, 1);
+/** A peer that is further ahead or behind is asked again later. */
+const RECENT_SUMS = 2 ** 14;
+
+export class Lineage {
+  origin: number;
+  /** The index of the last entry that `apply` ran; 0 if it has run none. */
+  lastCommand: number;
+  /** The last effect that has changed the state. `NO_EFFECT` until the group has moved to `execute`. */
+  head: EffectId = NO_EFFECT;
+  /** Whether a member of 0.7.0 has skipped effects on the way to this state. */
+  readonly hasSkippedEffects: boolean = false;
+  #sum: number;
+  #isStored = false;
+  /** The sums after the entries from `#first` to `#last`, less `#offset`. Allocated on first use. */
+  #recent: Uint32Array | undefined;
+  #first: number;
+  #last: number;
+  #offset = 0;
+
+  /** Reads the lineage of the state at `index`. */
+  constructor(store: Reader, index: number, seed: number) {
+    const record = store.get(RECORD_KEY);
+    if (record !== undefined && (record[0] !== FORMAT || record.length !== BYTES)) {
+      throw new RaftError(
+        'RAFT_FORMAT',
+        'the state was written by a later version of @ds/raft; open it with that version',
+      );
+    }
+    const view = record && new DataView(record.buffer, record.byteOffset, BYTES);
+    const field = (at: number): number => view!.getFloat64(1 + 8 * at);
+    const isCurrent = view !== undefined && field(0) === index;
+    this.origin = isCurrent ? field(1) : index;
+    this.lastCommand = isCurrent ? field(2) : index;
+    this.#sum = isCurrent ? field(3) : index === 0 ? seed : 0;
+    if (view && field(4) > 0) this.head = { term: field(4), serial: field(5) };
+    this.hasSkippedEffects = !isCurrent && this.head !== NO_EFFECT;
+    this.#first = this.#last = index;
+  }
+
+  get isExecuting(): boolean {
+    return this.head.term > 0;
+  }
+
+  /** Adds the outcome of a command. */
+  add(index: number, hash: number): void {
+    const recent = (this.#recent ??= new Uint32Array(RECENT_SUMS));
+    const before = this.#sum - this.#offset;
+    for (let at = Math.max(this.#last, index - RECENT_SUMS); at < index; at += 1)
+      recent[at % RECENT_SUMS] = before;
+    this.#sum = (this.#sum + mix(hash, index | 0)) >>> 0;
+    this.#last = this.lastCommand = index;
+    this.#first = Math.max(this.#first, index - RECENT_SUMS);
+  }
+
+  /** The checksum after an entry that has been applied; undefined if that was too long ago. */
+  sumAt(index: number): number | undefined {
+    if (index >= this.#last) return this.#sum;
+    // Nothing has changed the sum since the last command.
+    if (index < this.#first) return index >= this.lastCommand ? this.#sum : undefined;
+    return (this.#recent![index % RECENT_SUMS]! + this.#offset) >>> 0;
+  }
+
+  /** Continues the checksum of a member whose sum was higher by `difference` at the same entry. */
+  adopt(origin: number, difference: number): void {
+    this.origin = origin;
+    this.#offset = (this.#offset + difference) >>> 0;
+    this.#sum = (this.#sum + difference) >>> 0;
+  }
+
+  /** The state has been replaced by the group's first effect, so this member's `initial` is irrelevant. */
+  forgetSeed(): void {
+    this.#sum = 0;
+  }
+
+  write(index: number, changes: WriteSet): void {
+    if (!this.#isStored) changes.putRecord(SESSION_KEY, u64Pair(0, 0));
+    this.#isStored = true;
+    SCRATCH[0] = FORMAT;
+    SCRATCH_VIEW.setFloat64(1, index);
+    SCRATCH_VIEW.setFloat64(9, this.origin);
+    SCRATCH_VIEW.setFloat64(17, this.lastCommand);
+    SCRATCH_VIEW.setFloat64(25, this.#sum);
+    SCRATCH_VIEW.setFloat64(33, this.head.term);
+    SCRATCH_VIEW.setFloat64(41, this.head.serial);
+    changes.putRecord(RECORD_KEY, SCRATCH.slice());
+  }
+}
+
+const SCRATCH = /* @__PURE__ */ new Uint8Array(BYTES);
+const SCRATCH_VIEW = /* @__PURE__ */ new DataView(SCRATCH.buffer);
+
+/** The hashes of the outcomes of a command without changes, and of one that was refused. */
+export const NO_CHANGES: number = 0x811c9dc5 | 0;
+export const REFUSED_HASH = 1;
+
+/** One round of MurmurHash3. */
+function mix(hash: number, value: number): number {
+  const spread = Math.imul(value, 0xcc9e2d51);
+  const mixed = hash ^ Math.imul((spread << 15) | (spread >>> 17), 0x1b873593);
+  return (Math.imul((mixed << 13) | (mixed >>> 19), 5) + 0xe6546b64) | 0;
+}
+
+/** Adds a put, or without `value` a delete, to the hash of a command's changes. */
+export function hashWrite(hash: number, key: Uint8Array, value: Uint8Array | undefined): number {
+  const ofKey = mix(hash, crc32(key));
+  return value === undefined ? ofKey : mix(ofKey, crc32(value));
+}
+
+/** Adds JSON data to a hash. Serializing it first would cost more than a small command does. */
+export function hashJson(hash: number, value: unknown): number {
+  switch (typeof value) {
+    case 'string': {
+      let next = mix(hash, value.length);
+      for (let at = 0; at < value.length; at += 1)
+        next = Math.imul(next ^ value.charCodeAt(at), 0x01000193);
+      return next;
+    }
+    case 'number':
+      return (value | 0) === value ? mix(hash ^ 2, value) : hashJson(hash ^ 3, String(value));
+    case 'object': {
+      if (value === null) return mix(hash, -1);
+      let next = hash ^ 4;
+      if (Array.isArray(value)) for (const item of value) next = hashJson(next, item);
+      else
+        for (const [key, field] of Object.entries(value))
+          next = hashJson(hashJson(next ^ 5, key), field);
+      return mix(next, -2);
+    }
+    default:
+      return mix(hash, value ? -3 : -4);
+  }
+}

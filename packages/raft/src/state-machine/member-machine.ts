@@ -1,0 +1,427 @@
+/**
+ * The state machine of `openRaftMember`. An entry is either a command, which `apply` runs on every
+ * member, or an effect of `execute` (effect.ts).
+ *
+ * **Effects.** An effect names its base, the effect that the leader computed it on. It is applied only
+ * if that is the *head*, the last effect that has changed the state. Otherwise it is *void*: it changes
+ * nothing, its session does not remember it, and the leader executes the command again. Every member
+ * has the same head at the same entry, so all agree. Safety rests on this check alone.
+ *
+ * **Commands.** Their outcomes are summed up (lineage.ts), and compared with this member's first run of
+ * them (first-runs.ts). If a replay differs, the machine *pauses* before that command: it keeps the
+ * state and the log as they were, so that the old code can still continue from there. A paused machine
+ * accepts entries without applying them, so that its node goes on voting and replicating. `resume`
+ * later takes them from the log.
+ */
+import { prefixedKey } from '@ds/internal';
+import { type KeyValueStore, WriteSet as PendingWrites, type Transaction } from '@ds/storage';
+import { Listeners } from '@ds/transport';
+import { RaftError } from '../errors.ts';
+import type { CommittedEntry, SessionTag } from '../log/entry.ts';
+import type { RaftLog } from '../log/raft-log.ts';
+import { refusalFrom } from '../refusal.ts';
+import {
+  decodeEffect,
+  type Effect,
+  isDeletingEffect,
+  isEffect,
+  isSameEffect,
+  NO_EFFECT,
+} from './effect.ts';
+import type { FirstRuns } from './first-runs.ts';
+import { KeyValueMachine, type KvStateMachineOptions } from './kv-state-machine.ts';
+import { hashWrite, Lineage, NO_CHANGES, REFUSED_HASH } from './lineage.ts';
+import type { ApplyResult } from './state-machine.ts';
+import { SPACE } from './store-keys.ts';
+import { ownCopy, type WriteSet } from './write-set.ts';
+
+export interface MemberMachineOptions {
+  readonly store: KeyValueStore;
+  /** Runs a command on a transaction of the store, or on a draft of the object. */
+  readonly apply:
+    | ((state: never, command: Uint8Array, entry: CommittedEntry) => Uint8Array)
+    | undefined;
+  /** False if commands are any bytes, so that none is an effect. */
+  readonly hasEffects: boolean;
+  readonly firstRuns: FirstRuns;
+}
+
+/** Why a machine has stopped applying. */
+export type Pause =
+  /** `hash` is that of the replay. */
+  | { readonly reason: 'replay'; readonly entry: CommittedEntry; readonly hash: number }
+  | { readonly reason: 'no-apply' | 'misfit'; readonly entry: CommittedEntry }
+  | { readonly reason: 'skipped-effects' | 'repair' };
+
+/** What an entry has changed: an object's patches as JSON, or a store's keys and values in turn. */
+export interface EntryChanges {
+  readonly index: number;
+  /** Undefined if the whole state has been replaced. */
+  readonly changes: readonly Uint8Array[] | undefined;
+}
+
+/** The result of a void effect. Compare it by identity. */
+export const VOID: Uint8Array = Uint8Array.of(0xff);
+
+/** The value of a delete among the changes of `apply`, whose puts may be empty. Compare it by identity. */
+export const DELETED: Uint8Array = new Uint8Array(0);
+
+const NOTHING = new Uint8Array(0);
+const PAUSED = Uint8Array.of(0xfe);
+/** Only a proposer of `node` itself can see this. To it, the outcome is unknown. */
+const SKIPPED: ApplyResult = { ok: false, code: 'RAFT_SESSION_STALE' };
+const NO_RESULT: ApplyResult = { ok: true, result: NOTHING };
+const READ_BYTES = 2 ** 20;
+const decoder = /* @__PURE__ */ new TextDecoder();
+
+export class MemberMachine extends KeyValueMachine {
+  lineage!: Lineage;
+  pause: Pause | undefined;
+  /** The last entry that the node has handed over. It is ahead of `appliedIndex` during a pause. */
+  offeredIndex = 0;
+  /** `sync` reports no later index, so that the log keeps what a repair will replay. */
+  pinnedIndex: number = Number.POSITIVE_INFINITY;
+  /** Whether this member's outcomes are the ones that callers get. */
+  isAnswering = false;
+  /** Whether a replay may differ from the first run. */
+  acceptsNewOutcomes = false;
+  /** Called for the first replay that differs, if it is accepted. */
+  onNewOutcome: ((index: number) => void) | undefined;
+  /** Called when the machine pauses by itself, and when it has restored a snapshot of the leader. */
+  onPause: (() => void) | undefined;
+  onRestored: (() => void) | undefined;
+  /** Called with each command that `apply` has run, and the hash of its outcome. */
+  onCommand: ((entry: CommittedEntry, hash: number) => void) | undefined;
+  readonly changeListeners: Listeners<[EntryChanges]> = new Listeners();
+  readonly firstRuns: FirstRuns;
+  protected readonly options: MemberMachineOptions;
+  /** The hash and, if anybody listens, the changes of the entry that is being applied. */
+  protected hash = 0;
+  protected changed: readonly Uint8Array[] | undefined;
+  #unannounced: EntryChanges[] = [];
+  #effect: Effect | undefined;
+  /** Settles when no apply of the node, restore or catch-up is running. */
+  #busy: Promise<unknown> = Promise.resolve();
+
+  constructor(options: MemberMachineOptions) {
+    const apply: KvStateMachineOptions['apply'] = (transaction, command, entry) =>
+      options.apply!(this.stateFor(transaction) as never, command, entry);
+    const isFatal = (error: unknown): boolean => error instanceof LaterFormat;
+    super({
+      store: options.store,
+      apply,
+      isFatal,
+      isDeletion: options.hasEffects ? isDeletingEffect : () => false,
+    });
+    this.options = options;
+    this.firstRuns = options.firstRuns;
+    this.onApplied(() => this.#announce());
+  }
+
+  /** The hash of the state before the first entry. */
+  protected get seed(): number {
+    return 0;
+  }
+
+  /** The first argument of `apply`. */
+  protected stateFor(transaction: Transaction): unknown {
+    return transaction;
+  }
+
+  override async recover(): Promise<void> {
+    await super.recover();
+    this.lineage = new Lineage(
+      this.options.store,
+      this.appliedIndex,
+      this.appliedIndex === 0 ? this.seed : 0,
+    );
+    this.offeredIndex = Math.max(this.offeredIndex, this.appliedIndex);
+    if (this.lineage.hasSkippedEffects) this.pause = { reason: 'skipped-effects' };
+  }
+
+  /** Whether the session would answer this command without running it. */
+  isAnswered(tag: SessionTag): boolean {
+    return this.table.wouldAnswer(tag);
+  }
+
+  override apply(
+    entries: readonly CommittedEntry[],
+    areOwn?: boolean,
+  ): Promise<readonly ApplyResult[]> {
+    this.offeredIndex = entries[entries.length - 1]!.index;
+    if (this.pause !== undefined) return Promise.resolve(entries.map(skipped));
+    const applying = super.apply(entries, areOwn);
+    this.#busy = applying;
+    // The commands have run by now, and only their write is pending.
+    if (this.pause === undefined) return applying;
+    return applying.then((results) => {
+      this.onPause?.();
+      return entries.map((entry, at) => results[at] ?? skipped(entry));
+    });
+  }
+
+  protected override perform(entry: CommittedEntry, changes: WriteSet): Uint8Array {
+    this.hash = NO_CHANGES;
+    this.changed = this.#effect = undefined;
+    if (this.options.hasEffects && isEffect(entry.command))
+      return this.#performEffect(entry, changes);
+    if (this.lineage.isExecuting) {
+      throw new TypeError(
+        'the group has moved to execute; propose through a member, and not through its node',
+      );
+    }
+    if (this.options.apply !== undefined) return this.performCommand(entry, changes);
+    this.pause = { reason: 'no-apply', entry };
+    return PAUSED;
+  }
+
+  /** Runs `apply`, and sets `hash` and `changed`. */
+  protected performCommand(entry: CommittedEntry, changes: WriteSet): Uint8Array {
+    const changed: Uint8Array[] | undefined = this.changeListeners.size > 0 ? [] : undefined;
+    this.changed = changed;
+    changes.onWrite = (key, value) => {
+      this.hash = hashWrite(this.hash, key, value);
+      changed?.push(key.slice(1), value?.slice() ?? DELETED);
+    };
+    try {
+      return super.perform(entry, changes);
+    } finally {
+      changes.onWrite = undefined;
+    }
+  }
+
+  /** Makes the changes of the command that has just run final. A store has them already. */
+  protected commitCommand(): void {}
+
+  #performEffect(entry: CommittedEntry, changes: WriteSet): Uint8Array {
+    const effect = decodeOrStop(entry.command);
+    if (!isSameEffect(effect.base, this.lineage.head)) return VOID;
+    if (effect.isRefusal) throw refusalFrom(decoder.decode(effect.outcome));
+    if (isSameEffect(effect.id, NO_EFFECT)) return effect.outcome;
+    if (!this.applyEffect(effect, changes)) {
+      this.pause = { reason: 'misfit', entry };
+      return PAUSED;
+    }
+    this.#effect = effect;
+    return effect.outcome;
+  }
+
+  /** Returns false, and changes nothing, if the effect does not fit the state. */
+  protected applyEffect({ changes: written }: Effect, changes: WriteSet): boolean {
+    writeChanges(changes, written);
+    return true;
+  }
+
+  protected override settle(
+    entry: CommittedEntry,
+    result: ApplyResult,
+    changes: WriteSet,
+  ): ApplyResult | undefined {
+    if (this.pause !== undefined) return undefined;
+    const { index } = entry;
+    const effect = this.#effect;
+    if (effect !== undefined) {
+      this.lineage.head = effect.id;
+      if (effect.isInitial) this.lineage.forgetSeed();
+      if (this.changeListeners.size === 0 || effect.changes.length === 0) return result;
+      this.#unannounced.push({
+        index,
+        changes: effect.isInitial ? undefined : effect.changes.map(ownCopy),
+      });
+      return result;
+    }
+    if (this.lineage.isExecuting || (this.options.hasEffects && isEffect(entry.command)))
+      return result;
+    const hash = result.ok ? this.hash : REFUSED_HASH;
+    if (!this.#mayKeep(entry, hash)) {
+      changes.rollBack();
+      this.pause = { reason: 'replay', entry, hash };
+      return undefined;
+    }
+    this.lineage.add(index, hash);
+    this.firstRuns.add(index, hash);
+    this.onCommand?.(entry, hash);
+    if (!result.ok) return result;
+    this.commitCommand();
+    if (this.changed?.length) this.#unannounced.push({ index, changes: this.changed });
+    return result;
+  }
+
+  /** Compares a command's outcome with its first run. */
+  #mayKeep({ index }: CommittedEntry, hash: number): boolean {
+    const { firstRuns } = this;
+    if ((firstRuns.expected(index) ?? hash) === hash) return true;
+    if (!this.acceptsNewOutcomes) return false;
+    // From here on, any member that has kept the first outcomes knows better.
+    firstRuns.vouched = Math.min(firstRuns.vouched ?? 0, index - 1);
+    firstRuns.keep(0, index - 1);
+    this.onNewOutcome?.(index);
+    return true;
+  }
+
+  protected override isRemembered(result: ApplyResult): boolean {
+    return !result.ok || result.result !== VOID;
+  }
+
+  protected override finishBatch(index: number, changes: WriteSet): void {
+    // The record would make the state look whole.
+    if (!this.lineage.hasSkippedEffects) this.lineage.write(index, changes);
+    if (this.isAnswering) this.firstRuns.vouched = index;
+    this.firstRuns.flush();
+  }
+
+  #announce(): void {
+    if (this.#unannounced.length === 0) return;
+    const all = this.#unannounced;
+    this.#unannounced = [];
+    for (const each of all) this.changeListeners.emit(each);
+  }
+
+  override async sync(): Promise<number> {
+    const durable = await this.syncState();
+    this.firstRuns.keep(durable + 1);
+    return Math.min(durable, this.pinnedIndex);
+  }
+
+  protected syncState(): Promise<number> {
+    return super.sync();
+  }
+
+  /** Installs a snapshot of the leader, for the node. */
+  override async restore(meta: Position, chunks: Chunks): Promise<void> {
+    this.pause = { reason: 'repair' };
+    await this.#exclusively(() => this.#replace(meta, chunks));
+    this.offeredIndex = meta.index;
+    if (!this.lineage.hasSkippedEffects) this.pause = undefined;
+    this.onRestored?.();
+  }
+
+  /** Replaces the state with a snapshot from within the log. The machine stays paused until `resume`. */
+  repair(meta: Position, chunks: Chunks): Promise<void> {
+    this.pause = { reason: 'repair' };
+    return this.#exclusively(() => this.#replace(meta, chunks));
+  }
+
+  async #replace(meta: Position, chunks: Chunks): Promise<void> {
+    this.#unannounced =
+      this.changeListeners.size > 0 ? [{ index: meta.index, changes: undefined }] : [];
+    // They were computed on the state that is being replaced.
+    this.firstRuns.vouched = 0;
+    this.firstRuns.keep(0, 0);
+    await super.restore(meta, chunks);
+  }
+
+  /** Applies the entries that were accepted during the pause, and ends that. One of them may cause another. */
+  resume(log: RaftLog): Promise<void> {
+    return this.#exclusively(async () => {
+      const paused = this.pause;
+      while (
+        paused !== undefined &&
+        this.pause === paused &&
+        this.appliedIndex < this.offeredIndex
+      ) {
+        const entries = log.read(this.appliedIndex + 1, this.offeredIndex, READ_BYTES);
+        // The commands run synchronously, so the node's own entries still find the machine paused.
+        this.pause = undefined;
+        const applying = super.apply(entries, true);
+        this.pause ??= paused;
+        await applying;
+      }
+      if (this.pause === paused && !this.lineage.hasSkippedEffects) this.pause = undefined;
+      else this.onPause?.();
+    });
+  }
+
+  #exclusively(work: () => Promise<void>): Promise<void> {
+    const running = this.#busy.then(work, work);
+    this.#busy = running;
+    return running;
+  }
+
+  override async close(): Promise<void> {
+    await Promise.allSettled([this.#busy]);
+    try {
+      await this.closeState();
+      if (this.lineage.lastCommand > 0) this.firstRuns.flush(true);
+    } finally {
+      this.firstRuns.close();
+    }
+  }
+
+  protected closeState(): Promise<void> {
+    return super.close();
+  }
+
+  /** A copy of the state, on which `apply` can run again without any effect. */
+  fork(): ScratchState {
+    const snapshot = this.snapshot();
+    const writes = new PendingWrites(snapshot);
+    return {
+      run: (entry, isKept) => {
+        let hash = NO_CHANGES;
+        const write = (key: Uint8Array, value: Uint8Array | undefined): void => {
+          hash = hashWrite(hash, prefixedKey(SPACE.user, key), value);
+          writes.set(key.slice(), value?.slice());
+        };
+        const transaction: Transaction = {
+          get: (key) => writes.get(key),
+          range: (bounds) => writes.range(bounds),
+          put: write,
+          delete: (key) => write(key, undefined),
+        };
+        writes.savepoint();
+        const isOk = succeeds(() =>
+          this.options.apply!(transaction as never, ownCopy(entry.command), entry),
+        );
+        if (!isOk || !isKept) writes.rollBack();
+        return isOk ? hash : REFUSED_HASH;
+      },
+      release: () => snapshot.release(),
+    };
+  }
+}
+
+export interface ScratchState {
+  /** Returns the hash of the command's outcome. */
+  run(entry: CommittedEntry, isKept: boolean): number;
+  release(): void;
+}
+
+type Position = { readonly index: number; readonly term: number };
+type Chunks = Iterable<Uint8Array> | AsyncIterable<Uint8Array>;
+
+/** An exception of `apply` is an outcome like any other. */
+export function succeeds(apply: () => unknown): boolean {
+  try {
+    apply();
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+/** Applies the changes of a store's effect. No typed value is empty, so that stands for a delete. */
+export function writeChanges(
+  target: Pick<Transaction, 'put' | 'delete'>,
+  changes: readonly Uint8Array[],
+): void {
+  for (let at = 0; at < changes.length; at += 2) {
+    if (changes[at + 1]!.length === 0) target.delete(changes[at]!);
+    else target.put(changes[at]!, changes[at + 1]!);
+  }
+}
+
+/** Stops the node, because the other members can apply what this one cannot read. */
+class LaterFormat extends RaftError {}
+
+function decodeOrStop(command: Uint8Array): Effect {
+  try {
+    return decodeEffect(command);
+  } catch (error) {
+    throw error instanceof RaftError ? new LaterFormat(error.code, error.message) : error;
+  }
+}
+
+function skipped({ kind }: CommittedEntry): ApplyResult {
+  return kind === 'command' ? SKIPPED : NO_RESULT;
+}

@@ -1,0 +1,48 @@
+import { simulation } from '@ds/sim/vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { DivergenceGuard } from '../../src/member/divergence-guard.ts';
+import { MemberMachine } from '../../src/state-machine/member-machine.ts';
+import { ACCIDENTS, runDeploy } from './deploy-scenario.ts';
+import { type ExecuteRun, runExecute } from './execute-scenario.ts';
+
+simulation(
+  'members whose execute differs keep one serial order, and end equal',
+  {
+    seeds: 18,
+    evidence(runs: readonly ExecuteRun[]) {
+      for (const name of Object.keys(runs[0]!)) {
+        expect(
+          runs.some((run) => run[name] > 0),
+          name,
+        ).toBe(true);
+      }
+    },
+  },
+  runExecute,
+);
+
+for (const accident of ACCIDENTS) {
+  simulation(`an apply is reported, and answers stay right: ${accident}`, { seeds: 15 }, (seed) =>
+    runDeploy(seed, accident),
+  );
+}
+
+describe('a planted bug is caught', () => {
+  async function expectFailure(run: (seed: number) => Promise<unknown>, failure: RegExp) {
+    onTestFinished(() => void vi.restoreAllMocks());
+    const search = async () => {
+      for (let seed = 1; seed <= 30; seed += 1) await run(seed);
+    };
+    await expect(search()).rejects.toThrow(failure);
+  }
+
+  it('a retried command is executed again', async () => {
+    vi.spyOn(MemberMachine.prototype, 'isRemembered').mockReturnValue(false);
+    await expectFailure(runExecute, /took effect twice|refused command had an effect/);
+  });
+
+  it('an added member answers before its checksum is confirmed', async () => {
+    vi.spyOn(DivergenceGuard.prototype, 'isConfirmed').mockReturnValue(true);
+    await expectFailure((seed) => runDeploy(seed, 'changed initial'), /answers wrongly/);
+  });
+});

@@ -1,0 +1,261 @@
+import { readFileSync } from 'node:fs';
+import { type NodeEnvironment, seededRandom, World } from '@ds/sim';
+import { MemoryStore } from '@ds/storage/memory';
+import { describe, expect, expectTypeOf, it, onTestFinished } from 'vitest';
+import { CommandRefusal, connectRaftGroup, openRaftMember, RaftError } from '../../src/index.ts';
+import { openMemoryGroup } from '../../src/member/memory-group.ts';
+import { refusalFrom, refusalText } from '../../src/refusal.ts';
+import { decodeEffect, encodeEffect } from '../../src/state-machine/effect.ts';
+
+const members = ['a', 'b', 'c'];
+
+/** A simulated group, whose members can be restarted with other options. */
+async function simulate(options: object) {
+  const world = new World({ seed: 1 });
+  onTestFinished(() => world.close());
+  const problems: string[] = [];
+  const start =
+    (state: object) =>
+    ({ transport, fileSystem, clock, random }: NodeEnvironment) =>
+      openRaftMember({
+        ...{ members, transport, fileSystem, clock, random, directory: 'data' },
+        ...{ segmentBytes: 4_096, onProblem: (text) => problems.push(text), ...state },
+      }).then((member) => ({ ...member, stop: member.close }));
+  for (const id of members) world.addNode(id, start(options));
+  await world.runFor(3_000);
+  const settle = async <T>(call: Promise<T>): Promise<T> => {
+    let isSettled = false;
+    void Promise.allSettled([call]).then(() => (isSettled = true));
+    await world.runUntil(() => isSettled, { withinMs: 30_000 });
+    return call;
+  };
+  const on = (id: string) => world.node(id).handle;
+  return {
+    ...{ world, problems, settle, on },
+    propose: (id: string, command: unknown) => settle(on(id).propose(command)),
+    queryAll: () => settle(Promise.all(members.map((id) => on(id).query()))),
+    /** Kills members, and starts them with `state`. */
+    async redeploy(ids: string[], state: object) {
+      for (const id of ids) world.crash(id, { disk: 'process' });
+      for (const id of ids) world.restart(id, start(state));
+      await world.runFor(3_000);
+    },
+    async stopAndDeploy(state: object) {
+      for (const id of members) await world.stop(id);
+      for (const id of members) world.restart(id, start(state));
+      await world.runFor(3_000);
+    },
+  };
+}
+
+const thrice = (value: unknown) => [value, value, value];
+const initial = { balance: 100 };
+
+function strict(state, change: number) {
+  if (state.balance + change < 0) {
+    throw new CommandRefusal('overdrawn', { data: { balance: state.balance } });
+  }
+  return (state.balance += change);
+}
+
+const lenient = (state, change: number) => (state.balance += change);
+
+describe('execute', () => {
+  it('runs each command once, with inferred types', async () => {
+    let runs = 0;
+    await using group = await openMemoryGroup({
+      initial: { draws: [] as number[] },
+      execute(state, count: number) {
+        runs += 1;
+        return state.draws.push(count * Math.random());
+      },
+    });
+    const results = await Promise.all(members.map((id) => group.member(id).propose(1)));
+    expectTypeOf(results).toEqualTypeOf<number[]>();
+    expect([results.sort(), runs]).toEqual([[1, 2, 3], 3]);
+    const states = await Promise.all(members.map((id) => group.member(id).query()));
+    expect(states).toEqual(thrice(states[0]));
+  });
+
+  it('keeps outcomes and the first initial, whatever code comes later', async () => {
+    const { propose, queryAll, redeploy } = await simulate({ initial, execute: strict });
+    await expect(propose('a', -500)).rejects.toMatchObject({ refusalCode: 'overdrawn' });
+    await propose('b', -11);
+    await redeploy(members, { initial: { balance: 0 }, execute: lenient });
+    expect(await queryAll()).toEqual(thrice({ balance: 89 }));
+    expect(await propose('c', -100)).toBe(-11);
+  });
+
+  it('pipelines a burst, in which each command sees those before it', async () => {
+    const { world, settle, on } = await simulate({ initial, execute: strict });
+    const startedAt = world.now;
+    const burst = Array.from({ length: 150 }, () => on('a').propose(-1));
+    const outcomes = await settle(Promise.allSettled(burst));
+    expect(outcomes.filter(({ status }) => status === 'fulfilled')).toHaveLength(100);
+    expect(world.now - startedAt).toBeLessThan(150);
+  });
+
+  it('warns once about an effect that is far larger than its command', async () => {
+    const { propose, problems } = await simulate({
+      initial: { text: '' },
+      execute: (state, letter: string) => void (state.text = letter.repeat(100_000)),
+    });
+    for (const letter of 'xy') await propose('a', letter);
+    expect(problems).toEqual([expect.stringContaining('change a large array or object in place')]);
+  });
+
+  it('refuses a command whose effect does not fit an entry, and goes on', async () => {
+    const { propose } = await simulate({
+      initial: { text: '' },
+      execute: (state, length: number) => (state.text = 'x'.repeat(length)).length,
+    });
+    await expect(propose('a', 2 ** 25)).rejects.toThrow(/change less in one command/);
+    expect(await propose('a', 1)).toBe(1);
+  });
+
+  it('takes over from apply once every member has it', async () => {
+    const { propose, queryAll, redeploy, stopAndDeploy } = await simulate({
+      initial,
+      apply: strict,
+    });
+    await propose('a', -11);
+    for (const id of members) {
+      await redeploy([id], { initial, apply: strict, execute: lenient });
+      await propose(id, 1);
+    }
+    await stopAndDeploy({ initial, execute: lenient });
+    expect(await propose('a', -100)).toBe(-8);
+    expect(await queryAll()).toEqual(thrice({ balance: -8 }));
+  });
+});
+
+describe.each(['execute', 'apply'])('with %s', (form) => {
+  it('a refusal brings its code and data to any caller, and a bug brings none', async () => {
+    const rule = (state, change) => (change === 'bug' ? state.no.such : strict(state, change));
+    const { world, settle, on } = await simulate({ initial, [form]: rule });
+    const client = world.addNode('client', ({ transport, clock, random }) =>
+      connectRaftGroup({ members, transport, clock, random }),
+    );
+    await world.runFor(100);
+    for (const caller of [...members.map(on), client.handle]) {
+      const refused = { code: 'RAFT_REFUSED', refusalCode: 'overdrawn', refusalData: initial };
+      await expect(settle(caller.propose(-500))).rejects.toMatchObject(refused);
+      const bug = await settle(caller.propose('bug')).catch((error) => error);
+      expect(bug).toBeInstanceOf(RaftError);
+      expect([bug.code, bug.refusalCode]).toEqual(['RAFT_REFUSED', undefined]);
+    }
+  });
+
+  it('every member announces the changes of an object', async () => {
+    const { on, propose, queryAll } = await simulate({ initial, [form]: strict });
+    const seen = members.map(() => []);
+    for (const [i, id] of members.entries()) on(id).subscribe((event) => seen[i].push(event));
+    await expect(propose('a', -500)).rejects.toThrow('overdrawn');
+    await propose('a', 5);
+    await queryAll();
+    const changes = [{ type: 'set', path: ['balance'], value: 105 }];
+    expect(seen).toEqual(thrice([{ type: 'changes', index: expect.any(Number), changes }]));
+  });
+
+  it('every member announces the changes of a store', async () => {
+    const { on, settle, propose } = await simulate({
+      openStore: async () => new MemoryStore(),
+      [form](tx, [from, to]) {
+        tx.put(to, tx.get(from) ?? 'new');
+        tx.delete(from);
+      },
+    });
+    const seen = [];
+    on('c').subscribe(({ changes }) => seen.push(...changes));
+    await propose('a', ['x', 'y']);
+    expect(await settle(on('c').query('y'))).toBe('new');
+    expect(seen).toEqual([
+      { type: 'put', key: 'y', value: 'new' },
+      { type: 'delete', key: 'x' },
+    ]);
+  });
+});
+
+describe('when every member replays under a changed apply', () => {
+  async function diverged() {
+    const group = await simulate({ initial, apply: strict });
+    await expect(group.propose('a', -500)).rejects.toThrow('overdrawn');
+    await group.propose('a', -11);
+    await group.queryAll();
+    await group.redeploy(members, { initial, apply: lenient });
+    await group.world.runFor(3_000);
+    for (const call of [group.queryAll, () => group.propose('a', 1)]) {
+      await expect(call()).rejects.toThrow(/code that they ran before.*acceptNewOutcomes/);
+    }
+    return group;
+  }
+
+  it('the old code recovers the acknowledged state', async () => {
+    const { redeploy, stopAndDeploy, queryAll } = await diverged();
+    await redeploy(members, { initial, apply: strict });
+    await stopAndDeploy({ initial, apply: lenient });
+    expect(await queryAll()).toEqual(thrice({ balance: 89 }));
+  });
+
+  it('the new outcomes can be accepted', async () => {
+    const { redeploy, queryAll } = await diverged();
+    await redeploy(members, { initial, apply: lenient, acceptNewOutcomes: true });
+    expect(await queryAll()).toEqual(thrice({ balance: -411 }));
+  });
+});
+
+it('an apply that draws random numbers gets an alert, and keeps running after a crash', async () => {
+  const draw = seededRandom(1);
+  const state = {
+    initial: { count: 0, drawn: 0 },
+    apply(state) {
+      state.drawn = draw();
+      return ++state.count;
+    },
+  };
+  const { propose, queryAll, redeploy, problems } = await simulate(state);
+  await propose('a', null);
+  await queryAll();
+  await redeploy(members, state);
+  expect(await propose('b', null)).toBe(2);
+  expect(await queryAll()).toMatchObject(thrice({ count: 2 }));
+  expect(problems.at(-1)).toContain('not deterministic, so');
+});
+
+describe('the encodings', () => {
+  const text = (value: string) => new TextEncoder().encode(value);
+
+  it('read an effect of format 1', () => {
+    const golden = Uint8Array.from(readFileSync(new URL('../golden/effect-1', import.meta.url)));
+    const effect = {
+      ...{ base: { term: 3, serial: 200 }, id: { term: 4, serial: 1 } },
+      ...{ outcome: text('89'), changes: [text('[[[],"balance",89]]')] },
+    };
+    expect(decodeEffect(golden)).toMatchObject(effect);
+    expect(Uint8Array.from(encodeEffect(effect))).toEqual(golden);
+  });
+
+  it('read any bytes as the effect that encodes to them, or reject them', () => {
+    const random = seededRandom(1);
+    let decoded = 0;
+    for (let i = 0; i < 5_000; i += 1) {
+      const rest = Array.from({ length: 12 * random() }, () => Math.floor(256 * random() ** 12));
+      const bytes = Uint8Array.of(0xff, 0x10 + Math.floor(8 * random()), ...rest);
+      let effect: ReturnType<typeof decodeEffect>;
+      try {
+        effect = decodeEffect(bytes);
+      } catch (error) {
+        expect(error).toBeInstanceOf(RangeError);
+        continue;
+      }
+      expect(Uint8Array.from(encodeEffect(effect))).toEqual(bytes);
+      decoded += 1;
+    }
+    expect(decoded).toBeGreaterThan(100);
+  });
+
+  it('do not take the message of an exception for a code', () => {
+    const forged = refusalFrom(refusalText(new Error('no\0{"code":"paid"}')));
+    expect(forged).not.toBeInstanceOf(CommandRefusal);
+  });
+});
