@@ -10,7 +10,7 @@
  */
 import assert from 'node:assert/strict';
 import { drawFaults, type NodeEnvironment, seededRandom, World } from '@ds/sim';
-import { openRaftMember } from '../../src/index.ts';
+import { CommandRefusal, openRaftMember } from '../../src/index.ts';
 
 export const ACCIDENTS = ['replay', 'skipped command', 'changed initial', 'clock'] as const;
 export type Accident = (typeof ACCIDENTS)[number];
@@ -37,7 +37,7 @@ export async function runDeploy(seed: number, accident: Accident): Promise<{ que
         initial: { balance, changedAt: 0 },
         apply(state, change: number | 'interest') {
           if (change === 'interest') state.balance += knowsInterest ? 7 : 0;
-          else if (state.balance + change < 0 && !allowsDebt) throw new Error('overdrawn');
+          else if (state.balance + change < 0 && !allowsDebt) throw new CommandRefusal('overdrawn');
           else state.balance += change;
           if (storesTime) state.changedAt = clock.monotonic();
           return state.balance;
