@@ -31,6 +31,11 @@ const MAX_SPARE_BYTES = 64 * 1024 * 1024;
 /** The first step of preallocation, and the later ones as a multiple of the bytes written. */
 const MIN_STEP_BYTES = 2 * 1024;
 const STEP_GROWTH = 3;
+/**
+ * A smaller step is taken whole from the start. It belongs to a small volume, where a store that has
+ * filled the disk needs that space to recover.
+ */
+const GROWING_FROM_BYTES = 1024 * 1024;
 
 const BUFFER_BYTES = 64 * 1024;
 /** Space reserved for deletions, capped at `logPreallocateBytes`. */
@@ -378,7 +383,8 @@ export class WriteAheadLog {
   #preallocate(segment: LogSegment, end: number): void {
     if (end <= segment.allocated) return;
     const grown = Math.max(MIN_STEP_BYTES, STEP_GROWTH * this.bytesWritten);
-    const step = Math.min(grown, this.#options.logPreallocateBytes);
+    const largest = this.#options.logPreallocateBytes;
+    const step = largest < GROWING_FROM_BYTES ? largest : Math.min(grown, largest);
     const ahead = this.reserve?.isMissing ? end : end + step;
     try {
       segment.file.preallocate(ahead);
