@@ -27,6 +27,8 @@ import { begin, headsOf, replicaOf, type ServerDocument } from './server-documen
 export interface RoomDependencies {
   readonly name: string;
   readonly log: RoomLog;
+  /** Delays each write of clients' changes, so that it covers more of them. */
+  readonly pacer: { wait(): Promise<void> } | undefined;
   readonly clock: Clock;
   readonly random: () => number;
   readonly exchangeMs: number;
@@ -353,8 +355,9 @@ export class HostedRoom {
   }
 
   async #saveAll(): Promise<void> {
-    const { log, changed } = this.#dependencies;
+    const { log, changed, pacer } = this.#dependencies;
     while (log.isChanged) {
+      if (pacer !== undefined && this.#waiting.length === 0) await pacer.wait();
       const held = this.#held.splice(0);
       const covered = this.#waiting.length;
       const hasNewEvents = this.#hasNewEvents;

@@ -245,6 +245,7 @@ export class Rooms {
     if (this.#isClosed) return;
     this.#isClosed = true;
     this.#closing.abort(closedError());
+    this.#link?.appends.close();
     this.#stopListening();
     this.#channel.close();
     for (const timer of this.#lingering.values()) timer.cancel();
@@ -412,6 +413,7 @@ export class Rooms {
       ...this.#options,
       name,
       log,
+      pacer: this.#link?.appends,
       send: (to, message) => this.#channel.send(to, message),
       publish: (people) => this.#link?.presence?.publish(name, [...people]),
       changed: () => void this.#changed(name),

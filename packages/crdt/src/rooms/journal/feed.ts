@@ -8,6 +8,7 @@
  */
 import type { Clock } from '@ds/clock';
 import { backoffMs, Waiters } from '@ds/internal';
+import { Pacer } from './pacer.ts';
 import { CATEGORY, factsOf, type RoomJournal, type RoomJournalRecord } from './room-journal.ts';
 
 const FIRST_RETRY_MS = 100;
@@ -28,6 +29,7 @@ export class Feed {
   readonly #journal: RoomJournal;
   readonly #clock: Clock;
   readonly #pause: Waiters;
+  readonly #reads: Pacer;
   readonly #listener: FeedListener;
   readonly #ending: AbortController = new AbortController();
   #started: Promise<void> | undefined;
@@ -38,6 +40,7 @@ export class Feed {
     this.#journal = journal;
     this.#clock = clock;
     this.#pause = new Waiters(clock);
+    this.#reads = new Pacer(clock);
     this.#listener = listener;
   }
 
@@ -60,6 +63,7 @@ export class Feed {
 
   close(): void {
     this.#ending.abort();
+    this.#reads.close();
     this.#pause.check();
     this.#pause.close(this.#ending.signal.reason);
   }
@@ -92,6 +96,7 @@ export class Feed {
             this.#recordedAt = record.recordedAt;
             this.#listener.record(record);
           }
+          await this.#reads.wait();
         }
       } catch (error) {
         if (signal.aborted) return;

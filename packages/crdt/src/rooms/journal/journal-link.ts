@@ -7,6 +7,7 @@ import { Semaphore } from '@ds/internal';
 import type { RoomsSettings } from '../rooms-options.ts';
 import { Feed } from './feed.ts';
 import { JournalLog, type JournalLogPorts } from './journal-log.ts';
+import { Pacer } from './pacer.ts';
 import { PresenceRelay } from './presence-relay.ts';
 import { EMPTY_PIECE, encodePiece, FORMAT } from './records.ts';
 import {
@@ -32,6 +33,8 @@ export interface JournalLinkListener {
 export class JournalLink {
   readonly journal: RoomJournal;
   readonly presence: PresenceRelay | undefined;
+  /** Aligns the rooms' appends, so that the journal commits them as one group. */
+  readonly appends: Pacer;
   readonly #listener: JournalLinkListener;
   readonly #failed: (error: unknown) => void;
   /** Names this server in its signals. */
@@ -46,6 +49,7 @@ export class JournalLink {
     const { clock, random, pruneAfterMs, exchangeMs, sharePresence, onFailure } = settings;
     const failed = (error: unknown): void => onFailure(error, '');
     this.journal = journal;
+    this.appends = new Pacer(clock);
     this.#listener = listener;
     this.#failed = failed;
     this.#self = Math.floor(random() * 2 ** 48).toString(36);
