@@ -2,17 +2,19 @@
  * Which signals a saga takes. A sender applies these rules so that its caller learns of a refusal
  * immediately, and the owner applies them again, because the saga may have moved on since.
  */
-import { requireSync, type Validator, word } from '@ds/internal';
-import { type Definition, isEndless, type Sequence } from '../definition/steps.ts';
+import { requireSync } from '@ds/internal';
+import {
+  type Check,
+  type Definition,
+  isEndless,
+  type Sequence,
+  signalName,
+} from '../definition/steps.ts';
 import { SagaError } from '../errors.ts';
 import { recordable } from './history.ts';
 import type { RunCore } from './run-core.ts';
 import { signalAt, signalsIn } from './step-names.ts';
 import type { Action } from './steps-and-compensation.ts';
-
-export type Check = ((payload: unknown) => unknown) | undefined;
-
-export const signalName: Validator<string> = /* @__PURE__ */ word(128);
 
 /** Whether a saga may ever wait for a signal or a child. */
 export function hasInbox({ body, steps }: Definition): boolean {

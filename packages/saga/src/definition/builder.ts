@@ -19,10 +19,10 @@ import {
   validator,
 } from '@ds/internal';
 import type { Transaction } from '@ds/storage';
-import { type Check, signalName } from '../core/signal-rules.ts';
 import type { AnySignals, FunctionSaga, SagaFunction, SignalChecks } from './function-saga.ts';
 import type { FanOutOptions, Saga } from './saga.ts';
 import {
+  type Check,
   type ChoiceNode,
   type Definition,
   type FunctionBody,
@@ -31,6 +31,7 @@ import {
   type RetryPolicy,
   type Sequence,
   type StepNode,
+  signalName,
 } from './steps.ts';
 
 /** The options of {@link saga}. */

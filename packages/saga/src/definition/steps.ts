@@ -2,7 +2,13 @@
  * The nodes of a saga definition as the core sees them. `saga.ts` types them and `builder.ts`
  * validates them.
  */
+import { type Validator, word } from '@ds/internal';
 import type { StreamWrite } from '@ds/journal';
+
+/** Validates the payload of a signal, and returns what the saga receives. */
+export type Check = ((payload: unknown) => unknown) | undefined;
+
+export const signalName: Validator<string> = /* @__PURE__ */ word(128);
 
 /** Added to the argument of the steps that are passed to the builder. */
 export interface SagaIdentity {

@@ -23,7 +23,8 @@ import { failureOf } from './result-waiters.ts';
 import { Refusal } from './starts-and-signals.ts';
 import { inboxStreamsOf } from './stream-names.ts';
 
-export const idKind: Validator<string> = word(200);
+const MAX_ID_BYTES = 200;
+export const idKind: Validator<string> = word(MAX_ID_BYTES);
 
 export interface ChildStart {
   readonly step: string;

@@ -15,7 +15,7 @@ import { isChoreography } from '../choreography/choreography.ts';
 import type { Asked } from '../core/function-state.ts';
 import { type FunctionEnd, type Operation, recordable } from '../core/history.ts';
 import type { RunCore } from '../core/run-core.ts';
-import { signalName, signalOf } from '../core/signal-rules.ts';
+import { signalOf } from '../core/signal-rules.ts';
 import {
   type Calls,
   callsOf,
@@ -27,7 +27,7 @@ import {
   undo,
 } from '../definition/builder.ts';
 import type { SagaContext } from '../definition/function-saga.ts';
-import type { Definition } from '../definition/steps.ts';
+import { type Definition, signalName } from '../definition/steps.ts';
 import { type ChildSagas, defaultChildId, idKind } from './children.ts';
 
 /** One call of the context. */
