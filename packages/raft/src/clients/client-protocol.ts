@@ -5,13 +5,14 @@
  *                [group, 1, command, session, sequence, acknowledged]        propose
  *                [group, 2, query, maxStalenessMs]                           query
  *                [group, 3, maxMessageBytes, (command, session, sequence, acknowledged) ...]
+ *                [0, 4]                                                      probe a member
  *     response   [group, kind, value?]
  *                [group, 'batch', maxMessageBytes, (result | [kind, value?]) ...]
  *
  * Servers before 0.4.0 reject a batch as malformed; see proposal-batcher.ts.
  */
 import { measurePlain, type NodeId } from '@ds/transport';
-import { isCount } from '../counts.ts';
+import { isCount, MAX_COUNT } from '../counts.ts';
 import type { SessionTag } from '../log/entry.ts';
 
 export interface ProposeRequest {
@@ -73,6 +74,7 @@ const REGISTER = 0;
 const PROPOSE = 1;
 const QUERY = 2;
 const BATCH = 3;
+const PROBE = 4;
 
 export const MAX_BATCH_PROPOSALS = 256;
 /** Upper bound on the bytes that a proposal adds to a batch, besides its command. */
@@ -101,6 +103,15 @@ export function encodeRequest(group: number, request: ClientRequest | BatchReque
       return plain;
     }
   }
+}
+
+/** Asks whether a server is a member that compares its state. Any other rejects it as malformed. */
+export const MEMBER_PROBE: Plain = [0, PROBE];
+
+/** As {@link decodeRequest}, for such a member. It answers the probe as it would an empty batch. */
+export function decodeMemberRequest(plain: unknown): Addressed<ClientRequest | BatchRequest> {
+  const isProbe = Array.isArray(plain) && plain[1] === PROBE;
+  return decodeRequest(isProbe ? [0, BATCH, MAX_COUNT] : plain);
 }
 
 /** @throws {TypeError} for a malformed request. */

@@ -51,9 +51,11 @@ import {
   type BatchResponse,
   type ClientRequest,
   type ClientResponse,
+  decodeMemberRequest,
   decodeRequest,
   decodeResponse,
   encodeRequest,
+  MEMBER_PROBE,
 } from './client-protocol.ts';
 import { Failover, type Retry } from './failover.ts';
 import { LeaderTracker } from './leader-tracker.ts';
@@ -238,7 +240,10 @@ export class RaftClient implements Disposable {
     const { self } = transport;
     const warn = (problem: string): void => console.warn(`@ds/raft: ${self}: ${problem}`);
     this.#alerts = new OperatorAlerts({ self, onProblem: options.onProblem ?? warn });
-    const codecs = { decodeRequest, decodeResponse };
+    const codecs = {
+      decodeRequest: options.read ? decodeMemberRequest : decodeRequest,
+      decodeResponse,
+    };
     const common = { clock, name, ...codecs, ...(random && { random }) };
     this.#requests = openClientChannel('RaftClient', { transport, ...common });
     this.#batcher = new ProposalBatcher({
@@ -350,6 +355,21 @@ export class RaftClient implements Disposable {
     const { server, servers } = this.#failover;
     const state = this.#closed.signal.aborted ? 'closed' : 'open';
     return { state, server, servers: [...servers], problem: this.#alertedCause };
+  }
+
+  /** Whether `server` has rejected the probe, as a member before 0.8.0 does. @private */
+  static async isOlderMember(
+    client: RaftClient,
+    server: NodeId,
+    timeoutMs: number,
+  ): Promise<boolean> {
+    try {
+      await client.#requests.request(server, MEMBER_PROBE, { timeoutMs });
+      return false;
+    } catch (error) {
+      if (!(error instanceof TransportError)) throw error;
+      return error.remoteCode === 'REQUEST_MALFORMED';
+    }
   }
 
   /** Rejects pending calls with `RAFT_CLOSED`. Idempotent. */

@@ -174,10 +174,10 @@ export class DivergenceGuard {
     const { leader } = node.core;
     const { lineage, appliedIndex } = machine;
     const isAsked = this.isSound && leader !== undefined && leader !== node.self;
-    const response = isAsked && !peers.isSilent(leader) ? await this.check(leader) : undefined;
+    const response = isAsked && !peers.isOlder(leader) ? await this.check(leader) : undefined;
     const before = this.#confirmed;
     if (machine.lineage !== lineage) return;
-    if (isAsked && peers.isSilent(leader)) this.#confirmed = Math.max(before, appliedIndex);
+    if (isAsked && peers.isOlder(leader)) this.#confirmed = Math.max(before, appliedIndex);
     else if (response?.report.standing === 'leading' && this.isSound)
       this.#follow(leader!, response);
     // The leader may be behind this member, or not ready yet.
@@ -205,7 +205,7 @@ export class DivergenceGuard {
     const { node, machine, peers, clock, heartbeatIntervalMs } = this.#parts;
     if (this.isConfirmed() || !this.isSound) return this.isSound;
     const { members, configuration } = node.status();
-    const others = members.filter((id) => id !== node.self && !peers.isSilent(id));
+    const others = members.filter((id) => id !== node.self && !peers.isOlder(id));
     const responses = new Map<NodeId, Checked>();
     let unsettled = others.length;
     const settled = new Waiters();

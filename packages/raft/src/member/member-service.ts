@@ -20,7 +20,7 @@ import { DivergenceGuard } from './divergence-guard.ts';
 import { Executor } from './executor.ts';
 import type { MemberState } from './member-state.ts';
 import type { PeerRequest, PeerResponse } from './peer-protocol.ts';
-import { Peers } from './peers.ts';
+import { Peers, type PeersOptions } from './peers.ts';
 import { SnapshotSource } from './state-transfer.ts';
 
 export interface MemberServiceOptions {
@@ -31,6 +31,7 @@ export interface MemberServiceOptions {
   readonly transport: Transport;
   readonly clock: Clock;
   readonly random: (() => number) | undefined;
+  readonly isOlder: PeersOptions['isOlder'];
   /** The group's name. */
   readonly name: string;
 }
@@ -71,6 +72,7 @@ export class MemberService {
     this.#options = options;
     this.#peers = new Peers({
       ...{ transport, clock, random, name: `${name}-state`, timeoutMs: 2 * electionTimeoutMs },
+      isOlder: options.isOlder,
       serve: (from, request, signal) => this.#serve(from, request, signal),
       onReport: (report) => {
         this.#guard.hear(report);
@@ -187,9 +189,7 @@ export class MemberService {
     const unheard =
       state.hasExecute || isExecuting ? this.#others.filter((id) => !this.#peers.reportOf(id)) : [];
     for (const peer of unheard) void this.#guard.check(peer);
-    // A member that follows this leader is up, so it is silent only because of its release.
-    const { peers } = node.status();
-    const older = unheard.filter((id) => peers[id]?.active && this.#peers.isSilent(id));
+    const older = unheard.filter((id) => this.#peers.isOlder(id));
     const isStopped = this.#role === 'preparing' && machine.isAnswering;
     const lacking = isExecuting ? older : isStopped ? unheard : [];
     this.#unsupportedTicks = lacking.length > 0 ? this.#unsupportedTicks + 1 : 0;

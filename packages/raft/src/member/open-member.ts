@@ -183,20 +183,7 @@ export async function openRaftMember(
       if (machine.appliedIndex === 0)
         throw initialTooLarge(state.initial.length, node.maxCommandBytes);
     }
-    const service = new MemberService({
-      node,
-      machine,
-      log,
-      state,
-      transport,
-      clock,
-      random,
-      name,
-    });
-    // These two close after the node, so that commands in flight can finish while leadership is handed over.
-    opened.splice(-1, 0, () => service.close());
-    opened.push(() => service.stopRepairs());
-    const client = new RaftClient({
+    const client: RaftClient = new RaftClient({
       ...{ transport, clock, ...(random && { random }), ...(onProblem && { onProblem }) },
       name: `${name}-client`,
       servers: [self],
@@ -209,7 +196,18 @@ export async function openRaftMember(
       } as RaftNode,
       read: (query, options) => service.query(query, options),
     });
-    opened.splice(-2, 0, () => client.close());
+    const service = new MemberService({
+      ...{ node, machine, log, state, transport, clock, random, name },
+      isOlder: (peer, timeoutMs) => RaftClient.isOlderMember(client, peer, timeoutMs),
+    });
+    // These two close after the node, so that commands in flight can finish while leadership is handed over.
+    opened.splice(
+      -1,
+      0,
+      () => client.close(),
+      () => service.close(),
+    );
+    opened.push(() => service.stopRepairs());
     const follow = serverFollower(client);
     node.onChange(follow);
     // Other members take the proposals of one that has failed. A sole member has none.

@@ -29,6 +29,8 @@ export interface PeersOptions {
     request: PeerRequest,
     signal: AbortSignal,
   ) => PeerResponse | Promise<PeerResponse>;
+  /** Resolves with true if the peer shows that it runs a release without this protocol. */
+  readonly isOlder: (peer: NodeId, timeoutMs: number) => Promise<boolean>;
   readonly onReport: (report: Report) => void;
 }
 
@@ -36,8 +38,8 @@ export class Peers {
   readonly #options: PeersOptions;
   readonly #requests: Requests<unknown, unknown>;
   readonly #unsubscribe: Unsubscribe;
-  /** The last report of each peer since it connected. `silent`: it has sent none, as one of 0.7.0 would. */
-  readonly #heard = new Map<NodeId, Report | 'silent'>();
+  /** The last report of each peer since it connected. One that is `older` sends none. */
+  readonly #heard = new Map<NodeId, Report | 'older'>();
 
   constructor(options: PeersOptions) {
     const { transport, clock, random, name, serve } = options;
@@ -61,12 +63,12 @@ export class Peers {
 
   reportOf(peer: NodeId): Report | undefined {
     const heard = this.#heard.get(peer);
-    return heard === 'silent' ? undefined : heard;
+    return heard === 'older' ? undefined : heard;
   }
 
-  /** Whether a connected peer seems to run a release that does not check its state. */
-  isSilent(peer: NodeId): boolean {
-    return this.#heard.get(peer) === 'silent';
+  /** Whether a connected peer runs a release that does not check its state. */
+  isOlder(peer: NodeId): boolean {
+    return this.#heard.get(peer) === 'older';
   }
 
   /** Resolves with undefined if the peer does not answer. */
@@ -75,18 +77,30 @@ export class Peers {
     request: PeerRequest,
     signal?: AbortSignal,
   ): Promise<PeerResponse | undefined> {
-    const { timeoutMs } = this.#options;
+    const asking = this.#request(peer, request, signal);
+    if (request.kind !== 'check' || this.reportOf(peer)) return asking;
+    // A timeout proves nothing, because a message may have been lost.
+    const probing = this.#options.isOlder(peer, this.#options.timeoutMs).then((isOlder) => {
+      if (!isOlder || this.reportOf(peer)) return asking;
+      this.#heard.set(peer, 'older');
+      return undefined;
+    });
+    return Promise.race([asking, probing]);
+  }
+
+  async #request(
+    peer: NodeId,
+    request: PeerRequest,
+    signal: AbortSignal | undefined,
+  ): Promise<PeerResponse | undefined> {
+    const options = { timeoutMs: this.#options.timeoutMs, signal };
     try {
-      const response = (await this.#requests.request(peer, encodeMessage(request), {
-        timeoutMs,
-        signal,
-      })) as PeerResponse;
+      const answer = await this.#requests.request(peer, encodeMessage(request), options);
+      const response = answer as PeerResponse;
       if (response.kind === 'checked') this.#hear(peer, response.report);
       return response;
     } catch (error) {
       if (!(error instanceof TransportError)) throw error;
-      if (error.code === 'REQUEST_TIMED_OUT' && !this.#heard.has(peer))
-        this.#heard.set(peer, 'silent');
       return undefined;
     }
   }
