@@ -4,14 +4,15 @@ import { HybridLogicalClock } from '@ds/clock';
 import { Document } from '@ds/crdt/document';
 import { replicate } from '@ds/crdt/sync';
 import { applyJournal, openReplicatedJournal } from '@ds/journal/machine';
+import { openRaftMember } from '@ds/raft';
 import { DistributedLimiter } from '@ds/ratelimit/distributed';
 import { openSagas, type Sagas } from '@ds/saga';
 import { openBtreeStore } from '@ds/storage-btree';
-import { openLsmStore } from '@ds/storage-lsm';
+import { openLsm } from '@ds/storage-lsm';
 import type { Host } from './host.ts';
 import { type Membership, type OpenMembership, openMembership } from './membership.ts';
-import { type Group, openGroup } from './raft-group.ts';
-import { applyStock, BOARD, LIMIT, type Order, orderSaga } from './rules.ts';
+import { groupOptions, openGroup } from './raft-group.ts';
+import { BOARD, executeStock, LIMIT, type Order, orderSaga, type Stock } from './rules.ts';
 
 export async function openNode(
   host: Host,
@@ -21,13 +22,17 @@ export async function openNode(
   const ports = { transport, clock, random, onProblem };
 
   // Two Raft groups share the transport. One keeps its state in an LSM tree, the other in a B+tree.
-  const lsm = await openLsmStore({ fileSystem, directory: `${directory}/stock` });
+  const stock: Stock = await openRaftMember({
+    ...groupOptions(host, 'stock'),
+    ...{ fileSystem, directory: `${directory}/stock`, segmentBytes: 2 ** 16 },
+    openStore: (location) => openLsm(location.directory, { fileSystem }),
+    execute: executeStock,
+  });
   const btree = await openBtreeStore({ fileSystem, directory: `${directory}/orders` });
-  const stock = await openGroup(host, 'stock', { store: lsm, apply: applyStock });
   const orders = await openGroup(host, 'orders', { store: btree, apply: applyJournal });
 
   // The cache and the limiter find each key's owner on one ring. Nodes join and leave it.
-  const membership = await join(host, [stock.member, orders.member]);
+  const membership = await join(host, [stock.node, orders.member]);
   const { view, leases } = membership;
   const cache = new ClusterCache<number>({ ...ports, view, ...leases, maxEntries: 1_000 });
   const limiter = new DistributedLimiter({ ...ports, view, ...LIMIT, whenUnavailable: 'deny' });
@@ -41,14 +46,14 @@ export async function openNode(
   const { machine, client, member } = orders;
   const readIndex = member.readIndex.bind(member);
   const journal = openReplicatedJournal({ machine, propose: client.propose, readIndex, clock });
-  const order = orderSaga(self, stock.client);
+  const order = orderSaga(self, stock);
   const sagas = await openSagas({ journal, sagas: [order], leaseMs: 3_000, clock, random });
 
   return { stock, membership, cache, limiter, board, timestamps, order, sagas };
 }
 
 export interface ShopNode {
-  readonly stock: Group;
+  readonly stock: Pick<Stock, 'propose' | 'query' | 'status'>;
   readonly membership: Membership;
   readonly cache: Pick<ClusterCache<number>, 'fetch' | 'delete' | 'status'>;
   readonly limiter: Pick<DistributedLimiter, 'decide'>;

@@ -1,8 +1,7 @@
 /** The shop's own logic: its replicated state machine and its saga. */
 import { list } from '@ds/crdt/document';
-import type { RaftClient, Transaction } from '@ds/raft';
+import type { RaftMember, TypedTransaction } from '@ds/raft';
 import { NonRetryableError, type Saga, saga } from '@ds/saga';
-import type { Reader } from '@ds/storage';
 
 /** The founding nodes. */
 export const NODES: readonly string[] = ['a', 'b', 'c'];
@@ -17,44 +16,29 @@ export const RESERVED = 'reserved';
 
 type Command = readonly [kind: 'increment' | 'reserve' | 'release', name: string];
 
-const encoder = new TextEncoder();
-const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
-const encode = (value: unknown): Uint8Array => encoder.encode(JSON.stringify(value));
-const decode = <T>(bytes: Uint8Array): T => JSON.parse(decoder.decode(bytes)) as T;
+/** A query names a counter. */
+export type Stock = RaftMember<Command, number, string, number | undefined>;
 
 /** The states of an order's reservation, after the initial 0. */
 const HELD = 1;
 const RELEASED = 2;
 
-export function readCounter(reader: Pick<Reader, 'get'>, name: string): number {
-  const bytes = reader.get(encode(name));
-  return bytes === undefined ? 0 : decode<number>(bytes);
-}
-
 /**
  * A saga's steps run at least once, and an attempt can arrive after its compensation. So an order
  * reserves only once, and never after its release.
  */
-export function applyStock(transaction: Transaction, command: Uint8Array): Uint8Array {
-  const [kind, name] = decode<Command>(command);
-  const add = (counter: string, amount: number): Uint8Array => {
-    const sum = encode(readCounter(transaction, counter) + amount);
-    transaction.put(encode(counter), sum);
+export function executeStock(store: TypedTransaction<number>, [kind, name]: Command): number {
+  const add = (counter: string, amount: number): number => {
+    const sum = (store.get(counter) ?? 0) + amount;
+    store.put(counter, sum);
     return sum;
   };
   if (kind === 'increment') return add(name, 1);
-  const reservation = `reservation/${name}`;
-  const before = readCounter(transaction, reservation);
+  const reservation = ['reservation', name];
+  const before = store.get(reservation) ?? 0;
   const after = Math.max(before, kind === 'reserve' ? HELD : RELEASED);
-  transaction.put(encode(reservation), encode(after));
+  store.put(reservation, after);
   return add(RESERVED, Number(after === HELD) - Number(before === HELD));
-}
-
-export async function propose(
-  client: Pick<RaftClient, 'propose'>,
-  ...command: Command
-): Promise<number> {
-  return decode<number>(await client.propose(encode(command)));
 }
 
 /** `reserve` and `ship` name the node that ran the step. */
@@ -66,11 +50,11 @@ export interface OrderResults {
 export type Order = Saga<string, OrderResults>;
 
 /** Reserves an item, waits for the payment's outcome, and ships or releases the item. */
-export function orderSaga(self: string, stock: Pick<RaftClient, 'propose'>): Order {
+export function orderSaga(self: string, stock: Pick<Stock, 'propose'>): Order {
   return saga<string>('order')
     .step('reserve', {
-      run: ({ input }) => propose(stock, 'reserve', input).then(() => self),
-      compensate: ({ input }) => propose(stock, 'release', input),
+      run: ({ input }) => stock.propose(['reserve', input]).then(() => self),
+      compensate: ({ input }) => stock.propose(['release', input]),
     })
     .signal('paid')
     .step('ship', {

@@ -1,7 +1,7 @@
 /** The calls that a node offers. Arguments and results are JSON, so they can cross processes. */
 import type { HybridTimestamp } from '@ds/clock';
 import type { ShopNode } from './node.ts';
-import { type OrderResults, propose, readCounter } from './rules.ts';
+import type { OrderResults } from './rules.ts';
 
 export interface Note extends HybridTimestamp {
   readonly text: string;
@@ -22,7 +22,7 @@ export class Shop {
   }
 
   async leader(): Promise<string | undefined> {
-    return this.#node.stock.member.status().leader;
+    return this.#node.stock.status().leader;
   }
 
   async ownerOf(key: string): Promise<string | undefined> {
@@ -39,14 +39,12 @@ export class Shop {
   }
 
   increment(counter: string): Promise<number> {
-    return propose(this.#node.stock.client, 'increment', counter);
+    return this.#node.stock.propose(['increment', counter]);
   }
 
   /** A linearizable read from this node's own LSM tree. */
   async read(counter: string): Promise<number> {
-    const { member, machine } = this.#node.stock;
-    await member.readIndex();
-    return readCounter(machine, counter);
+    return (await this.#node.stock.query(counter)) ?? 0;
   }
 
   readCached(counter: string): Promise<number> {

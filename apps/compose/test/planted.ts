@@ -9,9 +9,9 @@ import { formsOf, liveYear } from './simulation/year/scenario.ts';
 /** Each name begins with the package whose check must fail. */
 export const plantedBugs: Readonly<Record<string, Mutant>> = {
   'raft: a command is proposed twice': ({ stock }) => {
-    const propose = (command: Uint8Array) =>
-      stock.client.propose(command).then(() => stock.client.propose(command));
-    return { stock: { ...stock, client: { propose } } };
+    const propose: typeof stock.propose = (command) =>
+      stock.propose(command).then(() => stock.propose(command));
+    return { stock: { ...stock, propose } };
   },
   'cache: a write invalidates nothing': ({ cache }) => ({
     cache: {
