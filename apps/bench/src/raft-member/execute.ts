@@ -1,0 +1,3 @@
+import { measureTransfers } from './transfers.ts';
+
+await measureTransfers('execute');

@@ -1,0 +1,31 @@
+/** A Raft member that appends its own commands without pause, for raft-member.slow.test.ts. */
+import { openRaftMember } from '@ds/raft';
+import { nodeFileSystem } from '@ds/storage/node';
+import { openWebSocketTransport } from '@ds/transport-ws';
+
+const { self, peers, directory, forms } = JSON.parse(process.argv[2]!);
+const transport = await openWebSocketTransport({
+  ...{ self, peers, key: Buffer.alloc(32, 1) },
+  listen: { port: Number(new URL(peers[self]).port) },
+});
+const rules = {
+  apply: (state, id) => state.lines.push([id, 'apply']) - 1,
+  execute: (state, id) => state.lines.push([id, `execute ${Math.random()}`]) - 1,
+};
+const member = await openRaftMember({
+  ...{ members: Object.keys(peers), transport, directory, initial: { lines: [] } },
+  fileSystem: nodeFileSystem(),
+  ...{ snapshotEveryEntries: 200, compactionTailEntries: 20, segmentBytes: 2 ** 16 },
+  ...Object.fromEntries(forms.map((form) => [form, rules[form]])),
+  onProblem: (problem) => process.send!({ problem }),
+});
+
+let isWorking = true;
+process.once('message', () => (isWorking = false));
+for (let count = 0; isWorking; count += 1) {
+  const id = `${process.pid}/${count}`;
+  process.send!({ id, at: await member.propose(id) });
+  await new Promise((resolve) => setTimeout(resolve, 5));
+}
+process.once('message', async () => process.send!({ state: await member.query() }));
+process.send!({ isIdle: true });
