@@ -47,7 +47,7 @@ export function huntInYear(name: string, options: SoakOptions): Promise<CaughtBu
     const { stock, sagas } = formsOf(seed);
     const order: typeof sagas.order = (effects, version) => sagas.order(plant(effects), version);
     const account: typeof sagas.account = (effects) => sagas.account(plant(effects));
-    const forms = { stock, sagas: { order, account } };
+    const forms = { stock, sagas: { ...sagas, order, account } };
     const { counts, violations } = await liveYear(seed, forms, isExpected);
     const found = violations.find(isExpected);
     return found && { events: counts.events!, message: found.message };

@@ -39,6 +39,11 @@ export const STOCK_FORMS: readonly StockForm[] = [
     open: (options, release) =>
       openRaftMember({ ...options, initial: {} as Reservations, apply: stockRule(release) }),
   },
+  {
+    mayChange: true,
+    open: (options, release) =>
+      openRaftMember({ ...options, initial: {} as Reservations, execute: stockRule(release) }),
+  },
 ];
 
 /** What the steps of the sagas do. */
@@ -68,6 +73,8 @@ export function effectsOf(ledger: Ledger, clock: Clock, stock: Stock): Effects {
 }
 
 export interface SagaForm {
+  /** Whether the unread signals of an ended account wait for its next run. Otherwise they are refused. */
+  readonly keepsUnread: boolean;
   /** `order`: reserves, waits for the signal `card`, and charges. Each version has other steps. */
   order(effects: Effects, version: number): Definition;
   /** `account`: books each signal `entry`, endlessly. */
@@ -76,6 +83,7 @@ export interface SagaForm {
 
 export const SAGA_FORMS: readonly SagaForm[] = [
   {
+    keepsUnread: true,
     order: ({ stock, charge }, version) =>
       saga<string>('order', { version })
         .step('reserve', {
@@ -94,6 +102,28 @@ export const SAGA_FORMS: readonly SagaForm[] = [
           compensate: null,
         })
         .continueAsNew(() => null),
+  },
+  {
+    keepsUnread: false,
+    order: ({ stock, charge }, version) =>
+      saga('order', { version }, async (ctx, order: string) => {
+        await ctx.step('reserve', {
+          run: () => stock('reserve', order),
+          compensate: () => stock('release', order),
+        });
+        const card = await ctx.receive('card', { timeoutMs: PAY_WITHIN_MS });
+        await ctx.pivot(`charge-${version}`, {
+          run: ({ idempotencyKey }) => charge(order, card, idempotencyKey),
+        });
+      }),
+    account: ({ book }) =>
+      saga('account', { signals: { entry: String } }, async (ctx) => {
+        for (let entries = 0; entries < 3; entries += 1) {
+          const entry = await ctx.receive('entry');
+          await ctx.step('book', { run: ({ idempotencyKey }) => book(entry, idempotencyKey) });
+        }
+        return ctx.continueAsNew(null);
+      }),
   },
 ];
 

@@ -24,9 +24,11 @@ export class Customers {
   readonly #endedMs = new Map<string, number>();
   /** The entries that were acknowledged behind a malformed one, by saga id. */
   readonly #unread = new Map<string, string[]>();
+  readonly #keepsUnread: boolean;
   #serial = 0;
 
-  constructor(world: World, fleet: Fleet, ledger: Ledger) {
+  constructor(world: World, fleet: Fleet, ledger: Ledger, keepsUnread: boolean) {
+    this.#keepsUnread = keepsUnread;
     this.#world = world;
     this.#fleet = fleet;
     this.#ledger = ledger;
@@ -118,7 +120,18 @@ export class Customers {
     );
     await this.#fleet.call(({ sagas }) => sagas.result(id), { final: [COMPENSATED] });
     if (refusal !== undefined) return;
-    this.#unread.set(id, [...(this.#unread.get(id) ?? []), entry]);
     this.counts.unreadEntries += 1;
+    if (this.#keepsUnread) this.#unread.set(id, [...(this.#unread.get(id) ?? []), entry]);
+    else await this.#awaitRefusal(id, entry);
+  }
+
+  async #awaitRefusal(id: string, entry: string): Promise<void> {
+    const isRefused = async (): Promise<boolean> =>
+      (await this.#fleet.call(async ({ sagas }) => (await sagas.receipt(id, entry))?.status)) ===
+      'refused';
+    const endMs = this.#world.now + 90_000;
+    while (!(await isRefused()) && this.#world.now < endMs) await this.#fleet.sleep(500);
+    const holds = this.#world.now < endMs && !this.#ledger.hasPerformed(entry);
+    this.#ledger.expect('unread signal', holds, `${entry} of ${id} was not refused`);
   }
 }

@@ -12,7 +12,7 @@ export type Check =
   | 'bill'
   /** An acknowledged entry is booked once. */
   | 'signal'
-  /** So is one that its run left unread, when the customer returns. */
+  /** So is one that its run left unread, when the customer returns, unless its receipt refuses it. */
   | 'unread signal'
   /** Every member and client reports the reservations as they were acknowledged. */
   | 'stock'

@@ -14,10 +14,7 @@ import {
 } from './application.ts';
 import { Customers } from './customers.ts';
 import { Fleet, type Forms, PROCESSES } from './fleet.ts';
-import { type Check, Ledger, type Reservations, type Violation } from './ledger.ts';
-
-/** The checks that the packages do not pass yet. */
-const PENDING: readonly Check[] = ['key', 'unread signal', 'replay'];
+import { Ledger, type Reservations, type Violation } from './ledger.ts';
 
 const DAYS = 400;
 const FOUNDED_MS = Date.UTC(2030, 0, 10, 12);
@@ -36,17 +33,17 @@ export interface Year {
   readonly violations: readonly Violation[];
 }
 
-/** Consecutive seeds take turns with the forms of the stock and of the sagas. */
+/** Seeds 1 and 2 use every form of the stock and of the sagas, and 3 and 4 pair them the other way. */
 export function formsOf(seed: number): Forms {
   const stock = STOCK_FORMS[seed % STOCK_FORMS.length]!;
-  return { stock, sagas: SAGA_FORMS[Math.floor(seed / STOCK_FORMS.length) % SAGA_FORMS.length]! };
+  const turn = seed + Math.floor(Math.max(0, seed - 1) / STOCK_FORMS.length);
+  return { stock, sagas: SAGA_FORMS[turn % SAGA_FORMS.length]! };
 }
 
 /** @throws the first violation */
 export async function runYear(seed: number): Promise<Year['counts']> {
-  const isFatal = ({ check }: Violation): boolean => !PENDING.includes(check);
-  const { counts, violations } = await liveYear(seed, formsOf(seed), isFatal);
-  const first = violations.find(isFatal);
+  const { counts, violations } = await liveYear(seed, formsOf(seed), () => true);
+  const [first] = violations;
   if (first) throw new Error(`${first.check}: ${first.message}`);
   return counts;
 }
@@ -62,7 +59,7 @@ export async function liveYear(
   const today = (): number => Math.floor(world.now / DAY_MS);
   const ledger = new Ledger(today);
   const fleet = new Fleet(world, ledger, forms);
-  const customers = new Customers(world, fleet, ledger);
+  const customers = new Customers(world, fleet, ledger, forms.sagas.keepsUnread);
   const counts = { rolling: 0, killed: 0, rolledBack: 0, accident: 0, fullDisks: 0, bills: 0 };
   const releaseOf = (number: number): Release => ({
     number,
