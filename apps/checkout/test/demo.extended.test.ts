@@ -53,7 +53,9 @@ it.skipIf(executablePath === undefined)('has a page that kills processes', async
     await page.getByRole('button', { name: 'ended' }).click(soon);
     // The list is ordered by the time of ending, so no particular order need be on its first page.
     await page.locator('#sagas button', { hasText: 'order-' }).first().click(soon);
-    await page.getByText(/checkout, version 1: (completed|compensated)/).waitFor(soon);
+    await page
+      .getByText(/(checkout, version 2|payment, version 1): (completed|compensated)/)
+      .waitFor(soon);
   };
   await vi.waitFor(showEndedOrder, { timeout: 150_000, interval: 500 });
   expect(complaints).toEqual([]);
