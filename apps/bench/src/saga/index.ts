@@ -3,7 +3,8 @@
  *
  * DBOS uses a private PostgreSQL on the same disk, and is skipped if PostgreSQL is not installed.
  * Bare SQLite is a hand-written minimum: four rows per saga with group commit. Five raw syncs bound
- * the latency of one saga on this disk.
+ * the latency of one saga on this disk. Two more peers run only if `--peers` names them: `builder`,
+ * for the rows of functions, and `release`, for the builder's rows.
  */
 import type { Bench, Measure } from '../bench.ts';
 import { findPrograms } from './postgres.ts';
@@ -37,11 +38,21 @@ const measures: readonly Measure[] = [
     better: 'lower',
     target: 'ours <= 12',
   },
+  { name: 'f. functions, 64 in flight', ...perSecond, target: 'ratio >= 0.8', against: 'builder' },
+  { name: 'g. functions, both on PostgreSQL', ...perSecond, target: 'ratio >= 4', against: 'dbos' },
 ];
 
 export const bench: Bench = {
   package: 'saga',
   ours: 'ours',
-  peers: [...(findPrograms() === undefined ? [] : ['dbos']), 'bare-sqlite', 'five-syncs'],
+  peers: [
+    ...(findPrograms() === undefined ? [] : ['dbos']),
+    'bare-sqlite',
+    'five-syncs',
+    'builder',
+    'release',
+  ],
+  slowPeers: ['builder', 'release'],
+  settings: { checkout: '' },
   measures,
 };

@@ -5,18 +5,25 @@ import { perSecond } from '../timing.ts';
 
 const IN_FLIGHT = 64;
 
+export const POSTGRES_ROWS = [
+  'd. 64 in flight, both on PostgreSQL',
+  'g. functions, both on PostgreSQL',
+] as const;
+
 /** Runs one saga under this id, from its start to its end. */
 export type RunSaga = (id: string) => Promise<unknown>;
 
 /**
  * @param onPostgres the same, with the sagas stored in PostgreSQL
  * @param more measurements that only this contender has
+ * @param functions the runs of the rows for functions, if they differ
  */
 export async function measure(
   about: Omit<RoundReport, 'figures'>,
   run: RunSaga,
   onPostgres?: RunSaga,
   more: Measurements = {},
+  functions: { embedded: RunSaga; onPostgres: RunSaga | undefined } = { embedded: run, onPostgres },
 ): Promise<void> {
   let count = 0;
   const next = (runOne = run): Promise<unknown> => {
@@ -44,9 +51,11 @@ export async function measure(
       'b. the same beside bare rows': async (durationMs) => measured ?? rate(run)(durationMs),
       'c. one saga alone, p50, beside five syncs': alone,
       ...(onPostgres && {
-        'd. 64 in flight, both on PostgreSQL': rate(onPostgres),
+        [POSTGRES_ROWS[0]]: rate(onPostgres),
       }),
       ...more,
+      'f. functions, 64 in flight': rate(functions.embedded),
+      ...(functions.onPostgres && { [POSTGRES_ROWS[1]]: rate(functions.onPostgres) }),
     },
     { warmUpMs: 1_000, durationMs: 1_500 },
   );
