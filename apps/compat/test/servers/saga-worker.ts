@@ -92,7 +92,9 @@ const sagas = cluster
       pool: new pg.Pool({ host: postgres, user: 'postgres' }),
     });
 
-const calls = {
+export type Call = 'start' | 'signal' | 'receipt' | 'ending' | 'endedSteps' | 'close';
+
+const calls: Record<Call, (...args: never[]) => Promise<unknown>> = {
   start: async (name: string, id: string, input?: string) =>
     void (await sagas.startByName(name, id, input)),
   signal: (id: string, name: string, payload: string) =>
@@ -106,7 +108,6 @@ const calls = {
   },
   close: () => sagas.close({ graceMs: 60_000 }),
 };
-export type Call = keyof typeof calls;
 
 process.on('message', ([serial, name, ...args]: [number, Call, ...unknown[]]) => {
   Reflect.apply(calls[name], undefined, args).then(
