@@ -13,6 +13,7 @@
  *  3. The saga ends only after its steps and children have, also those that were never awaited.
  *  4. Once compensation has begun, the function gets no more turns. Running steps and children end
  *     first, and then all are compensated one by one, in the reverse order of their outcomes.
+ *  5. No `receive` ends while a step runs, because that step's failure could make the function drop the signal.
  */
 import type { AgainNode, Sequence, StepNode } from '../definition/steps.ts';
 import type { FunctionEnd, Operation, RecordedError, SagaEvent } from './history.ts';
@@ -48,6 +49,8 @@ export interface Asked extends Operation {
   readonly node: UnboundNode | undefined;
   /** The step that starts a child. Its compensation cancels the child. */
   readonly start: UnboundNode | undefined;
+  /** The number of earlier operations of this round that have functions. */
+  readonly ordinal: number;
   /** Whether a child has been told to cancel, so that its reply will come. */
   isCancelled: boolean;
 }
@@ -76,6 +79,13 @@ export class FunctionState {
   /** All that may need a compensation. It is fixed once nothing is running any more. */
   #toUndo: Sequence | undefined;
 
+  /** The function's second argument. */
+  readonly input: unknown;
+
+  constructor(input: unknown) {
+    this.input = input;
+  }
+
   /** Applies a turn that is due. */
   applyTurn(turn: Turn): void {
     for (const step of turn.withdrawn ?? []) this.open.delete(step);
@@ -84,7 +94,7 @@ export class FunctionState {
       const isWait = kind === 'sleep' || kind === 'receive';
       const node = isWait ? undefined : unbound(step, operation);
       const start = kind === 'child' ? unbound(step + START, { kind, hasUndo: true }) : undefined;
-      const asked = { ...operation, node, start, isCancelled: false };
+      const asked = { ...operation, node, start, ordinal: this.effects.size, isCancelled: false };
       this.open.set(step, asked);
       if (!isWait) this.effects.set(step, asked);
     }
@@ -128,7 +138,7 @@ export class FunctionState {
     let pivot: StepNode | undefined;
     let steps = 0;
     let children = 0;
-    const waits: Action[] = [];
+    const waits: Extract<Action, { readonly do: 'wait' }>[] = [];
     for (const { step, kind, node, start, untilMs } of this.open.values()) {
       if (node === undefined) waits.push({ do: 'wait', step, atMs: untilMs });
       else if (kind === 'pivot' && !isPastPivot) pivot ??= node;
@@ -142,8 +152,10 @@ export class FunctionState {
     const isQuiet = steps + children === 0;
     if (this.isTurnDue) actions.push(TURN);
     else if (pivot && isQuiet) forwardNode(pivot, scope, progress, actions);
-    else if (this.end === undefined) for (const wait of waits) actions.push(wait);
-    else if (isQuiet && this.end.type === 'continued') {
+    else if (this.end === undefined) {
+      for (const wait of waits)
+        if (steps === 0 || !this.open.get(wait.step)!.names) actions.push(wait);
+    } else if (isQuiet && this.end.type === 'continued') {
       const { input } = this.end;
       const again: AgainNode = { kind: 'again', name: 'continue as new', input: () => input };
       return forwardNode(again, scope, progress, actions);

@@ -89,6 +89,8 @@ export type SagaEvent =
        * events are truncated.
        */
       readonly round?: number;
+      /** Set if a function has continued with null. Otherwise, an `input` of null stands for none. */
+      readonly isNull?: true;
       /** The input of the first round, with which a repeated start is compared. */
       readonly firstInput?: unknown;
       /** After `continueAsNew`: the identity of the run that this round belongs to. */
@@ -116,6 +118,8 @@ export type SagaEvent =
       readonly result?: unknown;
       /** The result is stored in the index instead, as that of a transaction is. */
       readonly kept?: true;
+      /** The name under which it is kept, if that is not `step`. */
+      readonly keptAs?: string;
     }
   /** An attempt failed. `refused`: it is known to have had no effect. */
   | ({
@@ -290,6 +294,8 @@ export type SagaEvent =
       readonly steps: readonly string[];
     }
   | { readonly type: 'admitted' }
+  /** The parent is being undone, but this child is past its pivot. It completes where it would continue as new. */
+  | { readonly type: 'last-round' }
   /** The saga cannot run here: its definition is missing or does not match the history. */
   | {
       readonly type: 'stranded';

@@ -184,14 +184,15 @@ function begun({ step, node, scope }: Begin, core: RunCore, nowMs: number): Saga
   if (node.kind === 'again') {
     const { successor, owner, firstInput, round, keyRound, run, parent } = core;
     const { name: saga, version } = successor;
-    const next = recordable('its next input', ask(node.input)) ?? null;
+    const next = recordable('its next input', ask(node.input));
     const again = { atMs: nowMs, by: owner!, round: round + 1, firstInput, run };
     const keys = core.keys && core.carriedKeys(core.unread());
     const more = {
       ...(keyRound !== round && { keyRound: keyRound + 1 }),
       ...(parent && { parent }),
+      ...(core.function && next === null && { isNull: true as const }),
     };
-    return { type: 'started', saga, version, input: next, ...again, ...keys, ...more };
+    return { type: 'started', saga, version, input: next ?? null, ...again, ...keys, ...more };
   }
   const durationMs = argument('the duration in ms', durationOf(node, ask), duration);
   return { type: 'waiting', step, untilMs: Math.ceil(nowMs + durationMs) };

@@ -85,6 +85,8 @@ export class RunCore {
   ending: Ending | undefined;
   endedAtMs = 0;
   isPastPivot = false;
+  /** Whether it completes where it would continue as new. */
+  isLastRound = false;
   /** Why no worker could run it. Cleared when an operator retries. */
   stranded: RecordedError | undefined;
   /** The trace context of the start. The driver sets it, and no decision depends on it. */
@@ -190,6 +192,11 @@ export class RunCore {
     return this.stranded ? this.#decide(undefined) : this.next();
   }
 
+  /** The actions among which a running attempt is. A function can be parked while its steps run. */
+  inProgress(): readonly Action[] {
+    return this.function ? this.nextUnlessStranded() : this.next();
+  }
+
   #decide(stranded: RecordedError | undefined): readonly Action[] {
     const scope = this.scopes.get(ROOT);
     if (scope === undefined || this.ending !== undefined) return [];
@@ -199,6 +206,8 @@ export class RunCore {
     if (this.#walk(scope, isForward, actions)) {
       actions.push({ do: 'finish', ending: isForward ? 'completed' : 'compensated' });
     }
+    if (this.isLastRound && actions.some(isContinueAsNew))
+      return [{ do: 'finish', ending: 'completed' }];
     return actions;
   }
 
@@ -232,7 +241,7 @@ export class RunCore {
 
   /** Whether the saga has reached `continueAsNew`. */
   #isAtContinueAsNew(): boolean {
-    return this.next().some((action) => action.do === 'begin' && action.node.kind === 'again');
+    return this.next().some(isContinueAsNew);
   }
 
   #change(event: SagaEvent): void {
@@ -302,6 +311,9 @@ export class RunCore {
       case 'admitted':
         this.queued.clear();
         return;
+      case 'last-round':
+        this.isLastRound = true;
+        return;
       case 'stranded':
         this.stranded = { name: 'Stranded', message: event.reason };
         return;
@@ -333,7 +345,8 @@ export class RunCore {
     this.keys = event.keys && new RequestKeys(event);
     this.#remember(event.key);
     if (version === this.successor.version) this.definition = this.successor;
-    this.function = this.definition.body && new FunctionState();
+    this.function =
+      this.definition.body && new FunctionState(event.isNull ? null : (input ?? undefined));
     this.startedAtMs = atMs;
     this.owner = by;
     this.round = round;
@@ -465,7 +478,7 @@ export class RunCore {
   /** Handles a takeover: the attempts in flight were lost with the previous worker. */
   #resume(atMs: number): void {
     const interrupted: Effect[] = [];
-    for (const action of this.next()) {
+    for (const action of this.inProgress()) {
       // An unrecorded transaction was rolled back, so only a plain step has an unknown outcome.
       const isUnclear = 'node' in action && action.node?.kind === 'step';
       if ('step' in action && this.queued.has(action.step)) {
@@ -573,7 +586,8 @@ export class RunCore {
     event: SagaEvent & { readonly step: string },
     ...does: readonly Does[]
   ): Found<Does> {
-    const action = this.next().find((each) => 'step' in each && each.step === event.step);
+    const actions = event.type === 'skipped' ? this.next() : this.inProgress();
+    const action = actions.find((each) => 'step' in each && each.step === event.step);
     if (action === undefined || !(does as readonly string[]).includes(action.do)) {
       this.#reject(event, `step '${event.step}' does not expect this event`);
     }
@@ -585,6 +599,10 @@ export class RunCore {
     const what = `saga '${this.id}' cannot accept '${event.type}': ${why}`;
     throw new SagaError('SAGA_HISTORY_MISMATCH', what, { id: this.id, step });
   }
+}
+
+function isContinueAsNew(action: Action): boolean {
+  return action.do === 'begin' && action.node.kind === 'again';
 }
 
 /** The outcome of a step that was still queued when compensation began. */

@@ -871,6 +871,8 @@ export class ActiveRun<Tx> implements AttemptListener {
     this.#state = 'writing';
     let indexState: IndexState | undefined;
     const kept = { type: what === 'run' ? 'ended' : 'compensated', step } as const;
+    // A function may give its transactions new names in every round, so their results are numbered.
+    const keptAs = core.function && `#${core.function.effects.get(step)!.ordinal}`;
     // The attempt lasts until the commit, which can still fail it.
     const operation = startAttempt(core, action);
     const transaction = transacting<Tx>(
@@ -885,10 +887,11 @@ export class ActiveRun<Tx> implements AttemptListener {
         const moved = index.move(tx, this.id, this.#indexState, indexState);
         // Also overwrites the result of an earlier round.
         const isKept = result !== undefined || core.round > 1;
-        return isKept ? [moved, index.keepResult(tx, this.id, step, result)] : [moved];
+        return isKept ? [moved, index.keepResult(tx, this.id, keptAs ?? step, result)] : [moved];
       },
     );
-    const event: SagaEvent = what === 'run' ? { type: 'ended', step, kept: true } : kept;
+    const event: SagaEvent =
+      what === 'run' ? { type: 'ended', step, kept: true, ...(keptAs && { keptAs }) } : kept;
     try {
       const options = { with: transaction.run, once: true };
       this.#version = await histories.append(this.id, this.#version, [event], options);
@@ -911,7 +914,7 @@ export class ActiveRun<Tx> implements AttemptListener {
 
   /** Builds the event for a failed attempt from the current state. */
   #failure(step: string, error: unknown): SagaEvent | undefined {
-    const action = this.#core!.next().find((each) => 'step' in each && each.step === step);
+    const action = this.#core!.inProgress().find((each) => 'step' in each && each.step === step);
     if (action?.do !== 'run' && action?.do !== 'compensate' && action?.do !== 'settle') {
       return undefined;
     }
@@ -989,7 +992,7 @@ function isStepCall(action: Action): action is Action & Effect {
 
 function possiblyStarted(core: RunCore): string[] {
   return core
-    .next()
+    .inProgress()
     .flatMap((action) => (action.do === 'run' || action.do === 'settle' ? [action.step] : []))
     .filter((step) => !core.queued.has(step));
 }

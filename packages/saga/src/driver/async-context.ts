@@ -55,6 +55,35 @@ async function findNextTick(): Promise<void> {
   await (nextTick ? afterTick(nextTick) : hopping);
 }
 
+interface Rejections {
+  on(event: 'unhandledRejection', listener: (reason: unknown) => void): void;
+  off(event: 'unhandledRejection', listener: (reason: unknown) => void): void;
+  listenerCount(event: 'unhandledRejection'): number;
+}
+
+const toleratedErrors = /* @__PURE__ */ new Set<unknown>();
+
+/**
+ * Keeps Node from exiting if `error` rejects a promise that has no handler yet, as when a function has
+ * started two helpers and awaits the other one first. Every restart would replay that, and exit again.
+ * The listener stays only until the rejections of this turn of the event loop have been reported.
+ */
+export function tolerated(error: Error): Error {
+  const host = builtinModule<Rejections>('node:process');
+  const later = builtinModule<{ readonly setImmediate?: Schedule }>('node:timers')?.setImmediate;
+  if (!host?.on || !later || toleratedErrors.add(error).size > 1) return error;
+  const listener = (reason: unknown): void => {
+    const isAlone = host.listenerCount('unhandledRejection') === 1;
+    if (isAlone && !toleratedErrors.has(reason)) throw reason;
+  };
+  host.on('unhandledRejection', listener);
+  later(() => {
+    host.off('unhandledRejection', listener);
+    toleratedErrors.clear();
+  });
+  return error;
+}
+
 /** Calls `work` in the context in which this module was loaded, which is normally empty. */
 export function detached<Result>(work: () => Result): Result {
   if (!hooks || !root) return work();

@@ -6,7 +6,7 @@
  * 2. The parent waits without a slot. The append that ends the child also puts a *reply* into the
  *    parent's inbox, so no crash separates the two.
  * 3. If the parent compensates meanwhile, the compensation of that step cancels the child, and the
- *    parent waits for the reply. A child that is past its pivot completes instead.
+ *    parent waits for the reply. A child that is past its pivot completes instead, at the end of its round.
  */
 import { crc32, type Validator, word } from '@ds/internal';
 import type { StreamWrite } from '@ds/journal';
@@ -98,7 +98,8 @@ export class ChildSagas {
         // A reply that is already in the parent's inbox comes first, and this one is then ignored.
         if (!isChildOf(child, parent)) reply = absent;
         else reply = child.ending === undefined ? undefined : replyOf(child);
-        if (reply || !mayCancel(child)) return undefined;
+        if (reply || child.direction === 'backward' || child.isLastRound) return undefined;
+        if (!mayCancel(child)) return { type: 'last-round' };
         return cancellation(child, `its parent '${parent.id}' is being undone`);
       });
     } catch (failure) {
@@ -114,7 +115,7 @@ function isChildOf({ parent }: RunCore, { id, keyRound, step }: Parent): boolean
 }
 
 function mayCancel(child: RunCore): boolean {
-  if (child.direction === 'backward' || child.isPastPivot || isPivotInDoubt(child)) return false;
+  if (child.isPastPivot || isPivotInDoubt(child)) return false;
   const isPivotRunning = child.next().some((action) => action.do === 'run' && action.node.isPivot);
   return !isPivotRunning || cancellation(child, '').type !== 'cancelled';
 }

@@ -1,6 +1,7 @@
 /** The `ctx` of a saga's function: validates each call, names it, and hands it to the replay. */
 import {
   anyOf,
+  anything,
   argument,
   arrayOf,
   callable,
@@ -13,7 +14,7 @@ import {
 } from '@ds/internal';
 import { isChoreography } from '../choreography/choreography.ts';
 import type { Asked } from '../core/function-state.ts';
-import { type FunctionEnd, type Operation, recordable } from '../core/history.ts';
+import { type Operation, recordable } from '../core/history.ts';
 import type { RunCore } from '../core/run-core.ts';
 import { signalOf } from '../core/signal-rules.ts';
 import {
@@ -44,7 +45,7 @@ export interface Request {
 /** What the context needs of the replay. */
 export interface Ask {
   ask(request: Request): Promise<unknown>;
-  end(end: FunctionEnd): void;
+  continueAsNew(input: unknown): Promise<never>;
   /** Parks the saga. */
   fail(reason: string): Promise<never>;
   progress(value: unknown): void;
@@ -68,7 +69,7 @@ const FIELDS = {
   transaction: { ...RUN, compensate: undo },
 } as const;
 const CHILD = { id: idKind, compensate: undo } as Fields<GivenChild>;
-const RECEIVE = { timeoutMs: duration };
+const RECEIVE = { timeoutMs: anything };
 const namesKind = anyOf(
   'the name of a signal, or an array of names',
   signalName,
@@ -102,7 +103,8 @@ export function contextFor(core: RunCore, replay: Ask, parts: ContextParts): Sag
 
   const receive = (wanted: string | readonly string[], options?: object): Promise<unknown> => {
     const names = [argument('ctx.receive: the name', wanted, namesKind)].flat() as string[];
-    const { timeoutMs } = checkOptions<{ timeoutMs?: number }>('ctx.receive', options, RECEIVE);
+    const given = checkOptions<{ timeoutMs?: unknown }>('ctx.receive', options, RECEIVE).timeoutMs;
+    const timeoutMs = given === undefined ? undefined : timeLeft('ctx.receive: timeoutMs', given);
     if (names.length === 0)
       throw new TypeError('ctx.receive: the array of names must not be empty');
     const unknown = names.find((name) => signalOf(core.definition, name) === undefined);
@@ -145,9 +147,7 @@ export function contextFor(core: RunCore, replay: Ask, parts: ContextParts): Sag
     pivot: (name: string, options: unknown) => effect('pivot', name, options),
     transaction: (name: string, options: unknown) => effect('transaction', name, options),
     sleep(durationMs: number) {
-      // A deadline that has passed is an ordinary result of a subtraction.
-      const atLeastZero = typeof durationMs === 'number' ? Math.max(0, durationMs) : durationMs;
-      argument('ctx.sleep: durationMs', atLeastZero, duration);
+      const atLeastZero = timeLeft('ctx.sleep: durationMs', durationMs);
       return replay.ask({
         operation: { step: nameFor('sleep'), kind: 'sleep' },
         durationMs: atLeastZero,
@@ -156,13 +156,17 @@ export function contextFor(core: RunCore, replay: Ask, parts: ContextParts): Sag
     receive,
     child,
     continueAsNew(input?: unknown) {
-      replay.end({ type: 'continued', input: recordable('ctx.continueAsNew: the input', input) });
-      return new Promise(() => {});
+      return replay.continueAsNew(recordable('ctx.continueAsNew: the input', input));
     },
     progress: (value: unknown) => replay.progress(value),
     patched: (name: string) =>
       replay.patched(argument('ctx.patched: the name', name, operationName)),
   } as SagaContext<unknown>;
+}
+
+/** A deadline that has passed is an ordinary result of a subtraction. */
+function timeLeft(who: string, given: unknown): number {
+  return argument(who, typeof given === 'number' ? Math.max(0, given) : given, duration) as number;
 }
 
 function bind({ node, hasUndo }: Asked, calls: Calls): void {

@@ -11,7 +11,7 @@
  * A promise cannot be cancelled, so a `receive` that has lost a race would take the next signal and
  * drop it. No library can tell that from a `receive` in a parallel branch. So the function must begin
  * no operation while an earlier `receive` is open, and parks if it does. If a failure made it go on, as
- * when `Promise.all` rejects, the `receive` is withdrawn instead.
+ * when `Promise.all` rejects, the `receive` is withdrawn instead, until the function waits for nothing else.
  */
 import { recorded } from '../core/failure-policy.ts';
 import type { FunctionState, Outcome, Turn } from '../core/function-state.ts';
@@ -19,7 +19,7 @@ import { type FunctionEnd, type Operation, recordable, type SagaEvent } from '..
 import type { RunCore } from '../core/run-core.ts';
 import { SagaError, type SagaErrorCode } from '../errors.ts';
 import { NonRetryableError } from '../non-retryable-error.ts';
-import { microtasksDrained } from './async-context.ts';
+import { microtasksDrained, tolerated } from './async-context.ts';
 import { type Ask, type ContextParts, contextFor, type Request } from './function-context.ts';
 
 interface Pending {
@@ -52,6 +52,9 @@ export class FunctionReplay implements Ask {
   #newPatches: string[] = [];
   #progress: unknown;
   #end: FunctionEnd | undefined;
+  #continuation: FunctionEnd | undefined;
+  /** The waits for signals that have been withdrawn, in groups, the latest last. */
+  readonly #abandoned: Pending[][] = [];
   readonly #patches = new Map<string, boolean>();
   /** Why the saga must be parked. */
   #fault: string | undefined;
@@ -90,6 +93,7 @@ export class FunctionReplay implements Ask {
     await (isDue ? this.#playTo(this.#state.script.length) : this.catchUp());
     if (isDue && tooLarge)
       this.#fault ??= `its function has returned too much: ${tooLarge.message}`;
+    if (isDue) this.#restoreIfIdle();
     if (isDue) this.#fault ??= this.#faultOfTurn();
     if (this.#fault === undefined) return isDue ? this.#record(nowMs) : undefined;
     // An operator's retry begins a new replay, perhaps of other code.
@@ -161,24 +165,41 @@ export class FunctionReplay implements Ask {
   }
 
   #withdraw(steps: readonly string[]): void {
+    const group = steps.flatMap((step) => this.#pending.get(step) ?? []);
     for (const step of steps) {
       this.#receives.delete(step);
       if (this.#pending.delete(step)) this.#withdrawn.push(step);
     }
+    if (group.length > 0) this.#abandoned.push(group);
+  }
+
+  /** A function that waits for nothing else must still want the signals that were withdrawn last. */
+  #restoreIfIdle(): void {
+    if (this.#end || this.#pending.size > 0) return;
+    for (const pending of this.#abandoned.pop() ?? []) {
+      const { step } = pending.request.operation;
+      const turns = this.#state.script.flatMap(
+        (each) => (each.type === 'turn' && each.asked) || [],
+      );
+      // As it was first recorded, so that it keeps its deadline.
+      this.#asked.push({ operation: turns.find((each) => each.step === step)! });
+      this.#pending.set(step, pending);
+      this.#receives.add(step);
+    }
   }
 
   async #call(): Promise<void> {
-    const { definition, input } = this.#core;
+    const { definition } = this.#core;
     const context = contextFor(this.#core, this, this.#parts);
     let value: unknown;
     try {
-      // A start without an input stores null, which a default parameter would not replace.
-      value = await definition.body!.run(context as never, thawed(input ?? undefined) as never);
+      value = await definition.body!.run(context as never, thawed(this.#state.input) as never);
     } catch (error) {
-      return this.end({ type: 'threw', error: recorded(error) });
+      return this.#finish({ type: 'threw', error: recorded(error) });
     }
+    if (this.#continuation) return this.#finish(this.#continuation);
     try {
-      this.end({ type: 'returned', value: recordable('what its function returned', value) });
+      this.#finish({ type: 'returned', value: recordable('what its function returned', value) });
     } catch (error) {
       this.fail(recorded(error).message);
     }
@@ -187,7 +208,7 @@ export class FunctionReplay implements Ask {
   #settle({ step, value, name, error, isRefused }: Outcome): void {
     const { request, resolve, reject } = this.#pending.get(step)!;
     this.#pending.delete(step);
-    if (error) reject(revived(error.name, error.message, isRefused, request.operation));
+    if (error) reject(tolerated(revived(error.name, error.message, isRefused, request.operation)));
     else if (name === undefined) resolve(thawed(value));
     else if (request.isSeveral) resolve({ name, payload: thawed(value) ?? null });
     else resolve(thawed(value) ?? null);
@@ -195,8 +216,9 @@ export class FunctionReplay implements Ask {
 
   /** Checks what the function has asked for against a recorded turn, and binds its steps. */
   #compare({ asked: stored = [], withdrawn = [], end }: Turn): void {
-    const asked = new Map(this.#asked.map((request) => [request.operation.step, request]));
     this.#withdraw(withdrawn);
+    this.#restoreIfIdle();
+    const asked = new Map(this.#asked.map((request) => [request.operation.step, request]));
     [this.#asked, this.#withdrawn, this.#newPatches, this.#progress] = [[], [], [], undefined];
     // Compensation needs nothing of the turn that began it.
     if (end?.type === 'threw') return;
@@ -229,7 +251,17 @@ export class FunctionReplay implements Ask {
     return promise;
   }
 
-  end(end: FunctionEnd): void {
+  /** The round ends when the result is awaited or returned, so that a `finally` block runs first. */
+  continueAsNew(input: unknown): Promise<never> {
+    const end = (this.#continuation = { type: 'continued', input } as const);
+    const then = (): Promise<never> => {
+      this.#finish(end);
+      return new Promise(ignore);
+    };
+    return Object.assign(Object.create(Promise.prototype), { then });
+  }
+
+  #finish(end: FunctionEnd): void {
     if (this.#isInTurn) this.#end ??= end;
     else this.fail(FOREIGN);
   }

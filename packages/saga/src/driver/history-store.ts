@@ -459,7 +459,9 @@ export class HistoryStore<Tx> {
   async #decode(id: string, record: JournalRecord): Promise<RecordedEvent> {
     const event = eventOf(record);
     const isKept = event.type === 'ended' && event.kept;
-    const result = isKept ? { result: await this.#options.index.result(id, event.step) } : {};
+    const result = isKept
+      ? { result: await this.#options.index.result(id, event.keptAs ?? event.step) }
+      : {};
     return { event: freshFrozenCopy('a record', { ...event, ...result }) as SagaEvent, record };
   }
 }

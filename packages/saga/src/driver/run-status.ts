@@ -8,6 +8,7 @@ import { sagaKind } from '../definition/builder.ts';
 import type { Definition } from '../definition/steps.ts';
 import { SagaError } from '../errors.ts';
 import type { StepProgress } from '../mermaid.ts';
+import { idKind } from './children.ts';
 import { FunctionReplay } from './function-replay.ts';
 import type { SignalStatus } from './signal-status.ts';
 
@@ -102,15 +103,17 @@ export function replay(saga: Definition, history: readonly SagaEvent[]): RunStat
 
 /**
  * Like {@link replay}, and also runs a saga's function against the history, without its steps.
+ * @param id the value of `ctx.sagaId`, if the function depends on it
  * @throws {SagaError} `SAGA_HISTORY_MISMATCH` if the function no longer asks for what is recorded
  */
 export async function replayFunction(
   saga: Definition,
   history: readonly SagaEvent[],
+  id = 'replay',
 ): Promise<RunStatus> {
   argument('replayFunction: the saga', saga, sagaKind);
   argument('replayFunction: the history', history, historyKind);
-  const core = new RunCore(saga, 'replay');
+  const core = new RunCore(saga, argument('replayFunction: the id', id, idKind));
   for (const event of history) core.apply(event);
   const replayed = core.function && FunctionReplay.of(core, { hasTransactions: true });
   await replayed?.catchUp();

@@ -428,3 +428,106 @@ it('a function that returns nothing has a result after its id was reused', async
   await place.until(sagas.start(nothing, 'n', undefined, { reuseId: true }));
   expect(await place.until(first.result())).toBeUndefined();
 });
+
+describe('ordinary JavaScript', () => {
+  const slowly = (run: () => unknown, place: () => Fixture) => async () => {
+    await new Promise((resolve) => place().clock.setTimer(1_000, resolve));
+    return run();
+  };
+
+  it('keeps a signal that arrives while a step beside its receive is failing', async () => {
+    let place: Fixture | undefined;
+    const order = saga('order', async (ctx) => {
+      await ctx.sleep(1);
+      const remind = { run: slowly(refuse('bounced'), () => place!) };
+      try {
+        return (await Promise.all([ctx.receive('paid'), ctx.step('remind', remind)]))[0];
+      } catch {
+        return ctx.receive('paid', { timeoutMs: 5_000 });
+      }
+    });
+    const run = await started(order);
+    place = run.place;
+    await place.clock.run(10);
+    await run.signal('paid', 7);
+    expect(await run.result()).toBe(7);
+  });
+
+  it('keeps a receive that is still awaited after a failure beside it was caught', async () => {
+    const ask = saga('ask', async (ctx) => {
+      const mail = ctx.step('mail', { run: refuse('bounced') });
+      const sms = mail.catch(() => ctx.step('sms', { run() {} }));
+      return (await Promise.all([ctx.receive('approve'), sms]))[0];
+    });
+    const run = await started(ask);
+    await run.place.clock.run(100);
+    await run.restart();
+    await run.signal('approve', 'yes');
+    expect(await run.result()).toBe('yes');
+  });
+
+  it('runs a finally block before it continues as new, and passes null on', async () => {
+    const log: string[] = [];
+    const pages = saga('pages', async (ctx, cursor?: null) => {
+      if (cursor === null) return 'done';
+      try {
+        return ctx.continueAsNew(null);
+      } finally {
+        await ctx.step('flush', logged(log, 'flush'));
+        await ctx.step('unlock', logged(log, 'unlock'));
+      }
+    });
+    expect(await (await started(pages)).result()).toBe('done');
+    expect(log).toEqual(['flush', 'unlock']);
+  });
+
+  it('times out at once after a deadline that has passed', async () => {
+    const late = saga(
+      'late',
+      async (ctx) => (await ctx.receive('bid', { timeoutMs: -5 })) ?? 'none',
+    );
+    expect(await (await started(late)).result()).toBe('none');
+  });
+
+  it('compensates a step that ended while the function was parked', async () => {
+    let place: Fixture | undefined;
+    const log: string[] = [];
+    const order = saga('order', async (ctx) => {
+      await ctx.sleep(1);
+      const charge = {
+        ...logged(log, 'charge'),
+        run: slowly(
+          () => 'paid',
+          () => place!,
+        ),
+      };
+      const pack = { run: async () => ctx.progress(await 'packed') };
+      await Promise.all([ctx.step('charge', charge), ctx.step('pack', pack)]);
+    });
+    const run = await started(order);
+    place = run.place;
+    await place.clock.run(2_000);
+    expect((await run.status()).state).toBe('parked');
+    await place.until(run.sagas.compensate('s'));
+    await place.clock.run(100);
+    expect(log).toEqual(['undo charge: paid']);
+  });
+
+  it('ends an endless child that is past its pivot when its parent is cancelled', async () => {
+    let charges = 0;
+    const billing = saga('billing', async (ctx) => {
+      await ctx.pivot('charge', { run: () => ++charges });
+      await ctx.sleep(DAY);
+      return ctx.continueAsNew();
+    });
+    const account = saga('account', (ctx) => ctx.child('billing', billing, null));
+    const run = await started(account, undefined, billing);
+    await run.place.clock.run(100);
+    await run.place.until(run.sagas.cancel('s'));
+    await run.place.clock.run(1_000);
+    await run.restart();
+    run.place.clock.advance(2 * DAY);
+    await run.failure();
+    expect(charges).toBe(1);
+  });
+});
