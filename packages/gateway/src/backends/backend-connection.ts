@@ -12,6 +12,8 @@ import { type buildConnector, Client, type Dispatcher, withReadableEnvironment }
 
 type WriteCallback = (error?: NodeJS.ErrnoException | null) => void;
 
+const NO_BYTES = Buffer.alloc(0);
+
 /** The receiver of a response, which may have paused it for a slow caller. */
 export interface ResponseReader {
   /** Takes the rest of the received bytes synchronously, without backpressure. */
@@ -65,6 +67,8 @@ export class BackendConnection extends Client {
       write(chunk, encoding, this.#readFirst(socket, done));
     socket._writev = (chunks, done) => writev(chunks, this.#readFirst(socket, done));
     this.#drainBeforeClose(socket);
+    // Bun and Deno have sockets of their own.
+    if (!process.versions.bun && !process.versions.deno) this.#checkEnd(socket, write);
     // Rename the error code, so that undici reports a failure. On ECONNRESET it would treat a body
     // without a declared length as complete, although the reset has cut it off (RFC 9112, 8).
     socket.prependListener('error', (error: NodeJS.ErrnoException) => {
@@ -87,6 +91,24 @@ export class BackendConnection extends Client {
     socket.destroy = (error?: NodeJS.ErrnoException) => {
       if (error?.syscall === 'read') drain();
       return destroy(error);
+    };
+  }
+
+  /**
+   * Node 20 reports a reset as the end of the stream if unread bytes precede it. The kernel still
+   * holds the error then, and an empty write, which sends nothing, returns it. A reset that follows
+   * the backend's FIN has cut off nothing, and gives EPIPE instead.
+   */
+  #checkEnd(socket: Socket, write: Socket['_write']): void {
+    const push = socket.push.bind(socket);
+    socket.push = (chunk, encoding) => {
+      const mayWrite = socket.writable && socket.writableLength === 0;
+      if (chunk !== null || this.#socket !== socket || !mayWrite) return push(chunk, encoding);
+      write(NO_BYTES, 'buffer' as BufferEncoding, (error?: NodeJS.ErrnoException | null) => {
+        if (error?.code === 'ECONNRESET') socket.destroy(Object.assign(error, { syscall: 'read' }));
+        else push(null);
+      });
+      return false;
     };
   }
 

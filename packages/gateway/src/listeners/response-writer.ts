@@ -3,6 +3,14 @@ import { type IncomingHttpHeaders, type ServerResponse, STATUS_CODES } from 'nod
 import { constants, Http2ServerResponse } from 'node:http2';
 import { combined, splitLines } from '../http/field-lines.ts';
 
+/** Response fields that are no lists, so a repetition of their value adds nothing. */
+const SINGLETONS = new Set([
+  ...['age', 'date', 'etag', 'expires', 'last-modified', 'location', 'retry-after'],
+  ...['content-length', 'content-location', 'content-md5', 'content-range', 'content-type'],
+  ...['content-disposition', 'x-content-type-options', 'x-frame-options'],
+  ...['access-control-allow-credentials', 'access-control-allow-origin', 'access-control-max-age'],
+]);
+
 /** @param fields a flat list of names and values */
 export function writeHead(
   response: ServerResponse,
@@ -32,11 +40,12 @@ function writeHttp2Head(
     response.writeHead(status, lines);
   } catch (error) {
     // Node refuses to repeat a field such as `X-Content-Type-Options`, which services do.
-    // Equal lines become one, because a `Location` or a date is no list.
+    // Every line of a list counts: `Content-Encoding: gzip` twice means two compressions.
     if (Object(error).code !== 'ERR_HTTP2_HEADER_SINGLE_VALUE') throw error;
     for (const name in lines) {
-      if (name !== 'set-cookie' && name !== 'www-authenticate')
-        lines[name] = [[...new Set(lines[name])].join(', ')];
+      if (name === 'set-cookie' || name === 'www-authenticate') continue;
+      const values = SINGLETONS.has(name) ? [...new Set(lines[name])] : lines[name]!;
+      lines[name] = [values.join(', ')];
     }
     response.writeHead(status, lines);
   }

@@ -27,11 +27,16 @@ import {
 } from '../settings/settings.ts';
 
 const LOCATIONS = ['location', 'content-location'] as const;
+const LONG_POLLS =
+  'its hedged requests look like long polls, because they wait on both backends. If such a ' +
+  'request takes a message, its copy can take another, which is discarded; set the ' +
+  "route's retry.hedgeAfterMs to false to stop the copies";
 
 export interface RouteContext {
   readonly client: BackendClient;
   readonly cache?: Pick<EdgeCache, 'wrap'> | undefined;
   readonly onCircuitOpen?: ((route: string, address: string) => void) | undefined;
+  readonly onProblem?: ((problem: string) => void) | undefined;
 }
 
 export class Route {
@@ -61,6 +66,11 @@ export class Route {
     const hedgeAfterMs = retry?.hedgeAfterMs ?? (hedgesByDefault && DEFAULT_HEDGE_AFTER_MS);
     const { client, cache } = context;
     const onCircuitOpen = (address: string): void => context.onCircuitOpen?.(path, address);
+    let hasReported = false;
+    const onLongPolls = (): void => {
+      if (!hasReported) context.onProblem?.(`route '${path}': ${LONG_POLLS}`);
+      hasReported = true;
+    };
     this.path = path;
     ({ host: this.host, prefix: this.prefix } = parsePattern(path));
     this.settings = settings;
@@ -77,6 +87,7 @@ export class Route {
           maxConcurrent,
           timeoutMs,
           onCircuitOpen,
+          onLongPolls,
         }),
     );
     this.#rewrite = rewrite === undefined ? undefined : prefixOf(rewrite);

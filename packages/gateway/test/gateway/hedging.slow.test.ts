@@ -13,7 +13,9 @@ async function start(count: number, route: Partial<RouteSettings> = {}) {
     Array.from({ length: count }, () => backend((_, response) => asked.push(response))),
   );
   const routes = { '/': { service: 'shop', public: true, ...route } };
-  const { url } = await open(settingsFor({ backends, healthCheck: false }, {}, { routes }));
+  const { url, problems } = await open(
+    settingsFor({ backends, healthCheck: false }, {}, { routes }),
+  );
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] });
   onTestFinished(() => {
     vi.useRealTimers();
@@ -27,7 +29,7 @@ async function start(count: number, route: Partial<RouteSettings> = {}) {
     await vi.advanceTimersByTimeAsync(ms);
     for (let turn = 0; turn < 30; turn += 1) await nextTurn();
   };
-  return { url, asked, arrival, pass };
+  return { url, asked, arrival, pass, problems };
 }
 
 /** A GET whose connection stays open afterwards, so that its end cancels no attempt. */
@@ -80,6 +82,29 @@ it.each([
   for (let count = 0; count < 6; count += 1) copies.push(await poll());
   await pass(60_000);
   expect([...copies, await poll(), await poll()]).toEqual([1, 1, 1, 0, 0, 0, 1, 0]);
+});
+
+it.each([
+  ['the originals answer first', 1, 0, 0],
+  ['the copies wait for a message, and the originals for the next', 1, 1, 5_000],
+  ['the copies are answered promptly', 0, 1, 0],
+])('a route where %s is reported %i times', async (_, reports, first, waitMs) => {
+  const { url, asked, arrival, pass, problems } = await start(2);
+  for (let count = 0; count < 4; count += 1) {
+    const answer = sendKeptAlive(url);
+    await arrival(1);
+    await pass(2_000);
+    await arrival(2);
+    await pass(waitMs);
+    asked[first]!.end();
+    await answer;
+    await pass(1_000);
+    for (const response of asked.splice(0)) response.end();
+    await pass(0);
+    await pass(60_000);
+  }
+  const report = expect.stringMatching(/^route '\/': .*long polls.*retry.hedgeAfterMs to false/);
+  expect(problems).toEqual(Array(reports).fill(report));
 });
 
 it('all requests that a hung backend holds are answered long before their timeout', async () => {

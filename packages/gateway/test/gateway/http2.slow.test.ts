@@ -62,6 +62,16 @@ it.each([204, 205])('a %i with a length arrives', async (status) => {
   expect([head[':status'], body]).toEqual([status, '']);
 });
 
+it('every line of a repeated list arrives, and a repeated single value arrives once', async () => {
+  const twice = { 'content-encoding': 'gzip', link: '</a>', location: 'https://shop.test/a' };
+  const { url } = await start((_, response) => {
+    for (const [name, value] of Object.entries(twice)) response.setHeader(name, [value, value]);
+    response.end();
+  });
+  const [head] = await once((await sessionOf(url)).request().resume(), 'response');
+  expect(head).toMatchObject({ ...twice, 'content-encoding': 'gzip, gzip', link: '</a>, </a>' });
+});
+
 it('concurrent uploads divide one window, and all arrive', async () => {
   const serve: RequestListener = async (request, response) =>
     response.end(String((await text(request)).length));

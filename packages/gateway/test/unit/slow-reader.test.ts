@@ -52,3 +52,11 @@ describe.each(['end', 'resetAndDestroy'] as const)('after %s', (close) => {
     await expect(download('transfer-encoding: chunked', [chunk(FIRST)], close)).rejects.toThrow();
   });
 });
+
+it('a body without a length ends with the connection, unless that is reset', async () => {
+  const parts = [FIRST, FIRST, 'bb'];
+  expect(await download('connection: close', parts, 'end')).toBe(parts.join('').length);
+  // The last part waits in the kernel, behind the full buffers, when the reset arrives.
+  const waiting = [FIRST, FIRST, FIRST, 'bb'];
+  await expect(download('connection: close', waiting, 'resetAndDestroy')).rejects.toThrow();
+});
