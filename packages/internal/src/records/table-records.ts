@@ -232,7 +232,8 @@ async function* dataRowsOf(
               `${names.length} columns: ${remedy}`,
           );
         }
-        if (TOTAL.test(cells[0]!)) {
+        // The label may stand beside the sums, or the table may have an empty margin.
+        if (TOTAL.test(cells.find((cell) => cell !== '') ?? '')) {
           options.warn?.(
             `line ${line} looks like a total, but is read as data: leave it out if it is one`,
           );

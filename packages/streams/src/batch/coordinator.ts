@@ -10,7 +10,8 @@ import { invokeSafely, offAbort, onAbort } from '@ds/internal';
 import { StreamsError } from '../errors.ts';
 import { type JobSpec, Scheduler, type SessionInfo } from './scheduler.ts';
 import { LostSegment, type ReadBlocks, readSegment, type Segment } from './segments.ts';
-import { failureOf, MAX_WARNINGS, type Outcome, type Task } from './task.ts';
+import { failureOf, type Outcome, type Task } from './task.ts';
+import { Warnings } from './warnings.ts';
 
 export interface Session extends SessionInfo {
   /** `onRows` receives the input rows read so far. */
@@ -63,7 +64,7 @@ export interface BatchResult {
   readonly spills: number;
   /** The size of the intermediate data. */
   readonly scratchBytes: number;
-  /** The first 20 warnings about the inputs, such as skipped titles. */
+  /** Up to 20 warnings about the inputs, such as a row of totals, with the first of each kind. */
   readonly warnings: readonly string[];
 }
 
@@ -207,6 +208,8 @@ export class Coordinator {
     const { localTasks, retries, recomputed } = this.#scheduler;
     const byStage = this.#scheduler.outputs();
     const outputs = byStage.flat();
+    const warnings = new Warnings();
+    for (const text of outputs.flatMap((output) => output.warnings)) warnings.add(text);
     return {
       rowsRead: sum(outputs.map(({ rowsRead }) => rowsRead)),
       rowsWritten: sum(byStage.at(-1)!.map(({ rowsWritten }) => rowsWritten)),
@@ -216,7 +219,7 @@ export class Coordinator {
       recomputed,
       spills: sum(outputs.map(({ spills }) => spills)),
       scratchBytes: sum(outputs.map(({ bytes }) => bytes)),
-      warnings: [...new Set(outputs.flatMap(({ warnings }) => warnings))].slice(0, MAX_WARNINGS),
+      warnings: warnings.list(),
     };
   }
 }

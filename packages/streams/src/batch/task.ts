@@ -18,6 +18,7 @@ import {
 import { ShuffleBuffer, sizeOf } from './shuffle.ts';
 import { mergeRange, writeIndexedRun } from './sort-ranges.ts';
 import { functionFailed, runStage, type StageData } from './stage.ts';
+import { Warnings } from './warnings.ts';
 import { type BlockIo, Workspace } from './workspace.ts';
 
 export interface Task extends Location {
@@ -74,7 +75,6 @@ export interface TaskIo extends BlockIo {
   progress(rowsRead: number): Promise<void>;
 }
 
-export const MAX_WARNINGS = 20;
 const MAX_TEXT_LENGTH = 4_000;
 const ROWS_PER_REPORT = 32_768;
 /** Rows of the result are encoded in batches of about this many characters. */
@@ -117,14 +117,13 @@ async function attempt(plan: Plan, task: Task, io: TaskIo): Promise<TaskOutput> 
   const workspace = new Workspace({ worker, session, attempt: task.attempt }, memoryBytes, io);
   const { writer } = workspace;
   const runs: Run[] = [];
-  const warnings: string[] = [];
+  const warnings = new Warnings();
   let rowsRead = 0;
   const data: StageData = {
     async *rows() {
       if (source.kind !== 'input' || task.split === null) throw new Error('a task has no split');
-      const warn = (text: string) => void (warnings.length < MAX_WARNINGS && warnings.push(text));
       let reported = 0;
-      for await (const rows of readSplit(task.split, source.options, io.readObject, warn)) {
+      for await (const rows of readSplit(task.split, source.options, io.readObject, warnings.add)) {
         rowsRead += rows.length;
         yield rows;
         if (rowsRead - reported >= ROWS_PER_REPORT) await io.progress((reported = rowsRead));
@@ -155,7 +154,16 @@ async function attempt(plan: Plan, task: Task, io: TaskIo): Promise<TaskOutput> 
   await writer.drain();
   const spills = workspace.spills + (buffer?.spills ?? 0);
   const { digest, bytes } = writer;
-  return { kind: 'done', runs, digest, rowsRead, rowsWritten, bytes, spills, warnings };
+  return {
+    kind: 'done',
+    runs,
+    digest,
+    rowsRead,
+    rowsWritten,
+    bytes,
+    spills,
+    warnings: warnings.list(),
+  };
 }
 
 /** Writes the rows of the result as JSON lines, and appends their blocks to `runs`. */

@@ -85,6 +85,14 @@ describe('files as people save them', () => {
     expect(misspelled.warnings).toEqual([expect.stringContaining("the field 'price'")]);
   });
 
+  it('a total is reported after empty cells, and after any number of other warnings', async () => {
+    const total = expect.stringContaining('looks like a total');
+    const indented = await read('a.csv', 'id,city,price\n1,a,1\n,Total,1\n', { columns });
+    expect(indented.warnings).toEqual([total]);
+    const joined = await read('a.csv', `${'city,price\na,1\n'.repeat(30)}Total,30\n`, { columns });
+    expect([joined.warnings.length, joined.warnings.at(-1)]).toEqual([20, total]);
+  });
+
   it('repeated headers and blank rows are skipped, unless an option keeps them', async () => {
     const text = 'a,b\na,b\n,\n\n"a","b"\nx,y\n';
     const columns = { a: 'string' } as const;
