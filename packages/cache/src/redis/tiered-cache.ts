@@ -21,6 +21,7 @@ import {
   checkOptions,
   deepFreeze,
   type Fields,
+  isDenied,
   lenientJsonText,
   number,
   object,
@@ -345,7 +346,8 @@ export class TieredCache<V> implements Disposable {
     const { tags, outcome: isDeleted } = await this.#retagging.join(key, held.tags!, wanted, () =>
       this.#invalidate(key, () => this.#tier.delete(key)).then(
         () => true,
-        (error) => ignoreUnavailable(error) ?? false,
+        // A process that may only read cannot replace the stored value.
+        (error) => (isDenied(error) ? false : (ignoreUnavailable(error) ?? false)),
       ),
     );
     if (isDeleted) return this.fetch(key, load, { ttlMs, tags, signal });

@@ -10,7 +10,9 @@
  * After an outage, reads fail until the invalidations that failed have been repeated. New
  * invalidations are sent as soon as the leader answers again, so they cannot prolong that replay.
  *
- * A call that the token's grants do not allow is no outage, and is never repeated.
+ * A refusal is no outage: an invalidation fails with it, and `fetch` loads for this process alone.
+ * A call that the token's grants do not allow is never repeated. One whose token was not accepted is,
+ * because the members may accept the plain token again.
  */
 import { CacheError } from '@ds/cache';
 import {
@@ -202,7 +204,7 @@ export class LeaderTier implements Tier {
     if (this.problem !== undefined) throw this.problem;
     const [epoch, sequence, result] = await this.#send(call, this.#timeoutMs).catch((cause) => {
       // A token that may only read then loads this one value alone.
-      throw isDenied(cause) ? new CacheError('CACHE_TIER_AWAY', cause.message, { cause }) : cause;
+      throw isRefusal(cause) ? unavailableFor(cause) : cause;
     });
     const session = this.#session;
     const isFollowed = session?.epoch === epoch && sequence >= session.start;
@@ -221,11 +223,15 @@ export class LeaderTier implements Tier {
       this.#isAnswering = true;
       return reply as CacheReply;
     } catch (cause) {
-      // Without polls, the tier is of no use.
+      this.#isAnswering = isRefusal(cause);
+      // The token may still have the grant for other calls. Without polls, the tier is of no use.
       if (isDenied(cause) && call[0] !== 'poll') throw cause;
-      this.#isAnswering = false;
       // The call may still take effect, and this process must then hear of it.
       this.#author = random().toString(36);
+      if (isRefusal(cause)) {
+        this.problem = unavailableFor(cause as Error);
+        throw cause;
+      }
       const message = `the cluster's leader did not answer: ${(cause as Error).message}`;
       this.problem = new CacheError('CACHE_TIER_AWAY', message, { cause });
       throw this.problem;
@@ -262,6 +268,15 @@ export class LeaderTier implements Tier {
     }
     return this.#session.lease;
   }
+}
+
+function isRefusal(error: unknown): boolean {
+  return isDenied(error) || Object(error).code === 'CLUSTER_UNAUTHENTICATED';
+}
+
+/** The error after which a `TieredCache` loads values for this process alone. */
+function unavailableFor(refusal: Error): CacheError {
+  return new CacheError('CACHE_TIER_AWAY', refusal.message, { cause: refusal });
 }
 
 function checked(key: string): string {

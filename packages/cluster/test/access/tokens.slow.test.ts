@@ -346,6 +346,32 @@ describe('on one member', () => {
     expect(await own.fetch('k', () => 'lost')).toBe('shared');
   });
 
+  it('a reader of a cache loads a value that lacks its tag alone', async () => {
+    const { member, client } = await start('read:cache:c');
+    const own = await openCache(member, 'c', { timeoutMs: 60_000 });
+    await own.set('k', 'shared');
+    const cache = await openCache(client, 'c', { timeoutMs: 60_000 });
+    expect(await cache.fetch('k', () => 'alone', { tags: ['t'] })).toBe('alone');
+    expect(await own.fetch('k', () => 'lost')).toBe('shared');
+  });
+
+  it('a cache reports a lost grant and a revoked token as such, not as an outage', async () => {
+    const { client, tokens } = await start('write:cache:c');
+    const cache = await openCache(client, 'c', { timeoutMs: 60_000 });
+    const expectRefusal = async (code: string): Promise<void> => {
+      await expect.poll(() => Object(cache.status().problem?.cause).code, POLL).toBe(code);
+      expect(cache.status().problem?.message).not.toContain('did not answer');
+      await expect(cache.set('k', 'v')).rejects.toMatchObject({ code });
+      await expect(cache.delete('k')).rejects.toMatchObject({ code });
+      await expect(cache.deleteTag('t')).rejects.toMatchObject({ code });
+      expect(await cache.fetch('k', () => 'alone', { tags: [code] })).toBe('alone');
+    };
+    await tokens.ungrant('app', ['write:cache:c']);
+    await expectRefusal('CLUSTER_PERMISSION_DENIED');
+    await tokens.revoke('app');
+    await expectRefusal('CLUSTER_UNAUTHENTICATED');
+  });
+
   it('a channel that does not check grants is closed to a named token', async () => {
     const { members, member, token } = await start('write:key:*');
     const received = vi.fn();
