@@ -132,3 +132,27 @@ it('a new version builds its indexes on request, and an old one learns of a drop
   );
   expect(told.map((alert) => alert[0]).sort()).toEqual(['a', 'b']);
 });
+
+it('concurrent callers each build their own indexes, unless they define one differently', async () => {
+  await using cluster = new SimulatedCluster();
+  const [a, b] = [await cluster.member('a'), await cluster.member('b')];
+  const client = await cluster.connect('x');
+  await cluster.run(openCollections(a, 'app', { users: collection() }));
+  const open = (via: Parameters<typeof openCollections>[0], name: string, field = 'name') =>
+    openCollections(
+      via,
+      'app',
+      { [name]: collection().index('by', field) },
+      { buildIndexes: true },
+    );
+  const opening = [a, a, b, b, client].map(async (via, at) => {
+    const opened = await open(via, `c${at}`);
+    return opened[`c${at}`]!.count('by');
+  });
+  expect(await cluster.run(Promise.all(opening))).toEqual([0, 0, 0, 0, 0]);
+
+  const rivals = [open(a, 'teams', 'name'), open(b, 'teams', 'city')];
+  const outcomes = await cluster.run(Promise.allSettled(rivals));
+  const codes = outcomes.map((outcome) => Object(outcome).reason?.code ?? 'opened');
+  expect(codes.sort()).toEqual(['CLUSTER_STORE_CONFLICT', 'opened']);
+});

@@ -21,6 +21,14 @@ import { quorumOf } from './shard-diagnosis.ts';
 const unsafe = (name: string, why: string): ClusterError =>
   new ClusterError('CLUSTER_UNSAFE_CHANGE', `store '${name}' was not altered, because ${why}`);
 
+/** The refusal that ends by itself, when the other alteration does. */
+export class AlterationInProgress extends ClusterError {
+  constructor(name: string, remedy: string) {
+    const { code, message } = unsafe(name, `another alteration is in progress; ${remedy}`);
+    super(code, message);
+  }
+}
+
 /** Repeating a call waits for the alteration that it has begun. */
 export async function alter(
   host: StoreHost,
@@ -46,7 +54,7 @@ export async function alter(
     if (running) {
       const remedy =
         running.isCancelled || running.isCommitted ? 'wait for it' : 'wait for it, or cancel it';
-      throw unsafe(name, `another alteration is in progress; ${remedy}`);
+      throw new AlterationInProgress(name, remedy);
     }
     if (isEqual(former, target) && !converts) return record;
     checkFeasible(record, target, converts, host.layout());

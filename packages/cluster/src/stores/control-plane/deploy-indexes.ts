@@ -4,7 +4,7 @@ import { pause } from '../../member/polling.ts';
 import type { StoreRecord } from '../catalog-records.ts';
 import type { Definition } from '../definition.ts';
 import type { StoreHost } from '../host/host.ts';
-import { alter } from './alter-calls.ts';
+import { AlterationInProgress, alter } from './alter-calls.ts';
 
 /**
  * The definition to compare with the stored ones. It has the store's indexes, and so conflicts only
@@ -46,8 +46,9 @@ export async function buildMissingIndexes(
       await alter(host, name, changes, undefined, signal);
       host.parts.access.parts.audit.changed(`alter store '${name}' ${JSON.stringify(changes)}`);
     } catch (error) {
-      // It was refused because of another alteration, such as that of another version of the program.
-      if (signal.aborted || !host.catalog.stores.get(name)?.alteration) throw error;
+      // Only the error can tell: this member's catalog may not show the other alteration yet, or
+      // any more.
+      if (!(error instanceof AlterationInProgress)) throw error;
     }
   }
 }

@@ -153,7 +153,11 @@ export class StoreHost {
     const compared = (record: StoreRecord): Definition => besideNewIndexes(record, definition);
     await this.ready(name, definition, signal, format, [], compared);
     await buildMissingIndexes(this, name, definition, signal);
-    return this.ready(name, undefined, signal, format);
+    // A concurrent caller may have built an index of the same name with other fields.
+    const hosted = await this.ready(name, undefined, signal, format);
+    const { record } = hosted.latest;
+    checkSameDefinition(name, definitionsOf(record), compared(record));
+    return hosted;
   }
 
   /**
