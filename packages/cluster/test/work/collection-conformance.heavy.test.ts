@@ -6,6 +6,7 @@ import {
   openCollections,
   type StoreHandle,
 } from '../../src/index.ts';
+import { pagedSource } from '../../src/stores/collections/sources.ts';
 import { SimulatedCluster } from '../stores/simulated-cluster.ts';
 
 type Counted = { n: number };
@@ -95,6 +96,28 @@ describe.each(Object.entries(READABLE))('a collection %s', (_, within) => {
       expect(ids).toEqual(reverse ? IDS.toReversed() : IDS);
     }
   });
+
+  it.each([
+    [{ gt: '122', gte: '122' }, ['123', '124']],
+    [{ gt: '110', gte: '123' }, ['123', '124']],
+    [{ lt: '102', lte: '102' }, ['100', '101']],
+    [{ lt: '110', lte: '101' }, ['100', '101']],
+  ])('lists within the tighter of the bounds %j', (bounds, ids) =>
+    within(async ({ notes }) => {
+      expect(await idsOf((await notes.list(bounds as never)).records)).toEqual(ids);
+    }),
+  );
+
+  it.each([0, 10_000, 20_000])('answers a query with the limit %i', (limit) =>
+    within(async ({ notes }) => {
+      const { records, cursor } = await notes.query('byAt', { limit });
+      expect([await idsOf(records), cursor]).toEqual([IDS.slice(0, limit), undefined]);
+    }),
+  );
+
+  it.each([-1, 1.5, Number.NaN])('rejects a query with the limit %d', (limit) =>
+    expect(within(({ notes }) => notes.query('byAt', { limit }))).rejects.toThrow(/limit must/),
+  );
 
   it('iterates, counts and lists within bounds', () =>
     within(async ({ notes }) => {
@@ -260,4 +283,15 @@ it('overlapping snapshots on several members do not starve a writer', async () =
   await three.run(Promise.all([...Array.from({ length: 6 }, read), write()]));
   expect(taken).toBeGreaterThan(5);
   expect(worst).toBeLessThan(25);
+});
+
+it('a limit beyond one page of the store is filled from several, and has a cursor', async () => {
+  const query = async (_: string, { limit = 0, cursor = '0' }) => {
+    expect(limit).toBeLessThanOrEqual(10_000);
+    const entries = Array.from({ length: limit }, (_, at) => ({ key: `${Number(cursor) + at}` }));
+    return { entries, cursor: `${Number(cursor) + limit}` };
+  };
+  const source = pagedSource({ query } as never);
+  const { entries, cursor } = await source.query('any', { limit: 10_005, cursor: '7' }, undefined);
+  expect([entries.length, entries.at(-1)!.key, cursor]).toEqual([10_005, '10011', '10012']);
 });

@@ -39,17 +39,46 @@ export interface Change {
 /** @param check throws for invalid arguments, before anything is written */
 export type Writer = (check: () => Change) => Promise<void>;
 
+/** The largest `limit` of a store's query. */
+const MAX_PAGE_ROWS = 10_000;
 const CONDITION = validator<'absent' | 'exists'>(
   "'absent' or 'exists' in a transaction, which commits only if the records that it has read are unchanged",
   (value) => value === 'absent' || value === 'exists',
 );
 
 export function pagedSource(source: StoreHandle<unknown> | StoreSnapshot<unknown>): Source {
+  const page: Source['query'] = (index, query, options) =>
+    source.query(index, query, options as never);
   return {
     get: async (key, options) => (await source.get(key, options as never))?.value,
     range: (bounds, options) => source.range(bounds, options as never),
-    query: (index, query, options) => source.query(index, query, options as never),
+    query: (index, query, options) => queryWithAnyLimit(page, index, query, options),
   };
+}
+
+/** Accepts the limits that a transaction does: zero, and more than one page of the store holds. */
+async function queryWithAnyLimit(
+  page: Source['query'],
+  index: string,
+  query: IndexQuery | undefined,
+  options: Options,
+): ReturnType<Source['query']> {
+  const limit = query?.limit as number;
+  if (limit === 0) {
+    // The store still checks the bounds and the grants.
+    await page(index, { ...query, limit: 1 }, options);
+    return { entries: [] };
+  }
+  if (!Number.isSafeInteger(limit) || limit <= MAX_PAGE_ROWS) return page(index, query, options);
+  const entries: Row[] = [];
+  for (let rest = { ...query }; ; ) {
+    const wanted = Math.min(limit - entries.length, MAX_PAGE_ROWS);
+    const { entries: found, cursor } = await page(index, { ...rest, limit: wanted }, options);
+    entries.push(...found);
+    if (cursor === undefined) return { entries };
+    if (entries.length === limit) return { entries, cursor };
+    rest = { ...rest, cursor };
+  }
 }
 
 export function storeWriter(store: StoreHandle<unknown>): Writer {

@@ -13,6 +13,7 @@ import {
   word,
 } from '@ds/internal';
 import type { IndexQuery } from '@ds/shard';
+import { compareBytes } from '@ds/storage';
 import type { StandardSchema } from '../../interfaces/standard-schema.ts';
 import type { StoreIndex } from '../../interfaces/store.ts';
 import type {
@@ -60,6 +61,12 @@ const OPTIONS = validator<Record<string, unknown>>(
 
 function isRecord(value: unknown): value is object {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
+}
+
+/** Ids are ordered by their UTF-8 bytes, which differs from the order of strings. */
+function precedes(id: string, other: string): boolean {
+  const encoder = new TextEncoder();
+  return compareBytes(encoder.encode(id), encoder.encode(other)) < 0;
 }
 
 function keyOf({ name, prefix }: Resolved, id: unknown): string {
@@ -151,6 +158,11 @@ export class CollectionView {
     // A cursor lies within the bounds, so it replaces those on its side.
     if (cursor !== undefined)
       Object.assign(ids, reverse ? { lt: cursor, lte: undefined } : { gt: cursor, gte: undefined });
+    // A transaction takes one bound per side, so only the tighter one is passed on.
+    if (ids.gt !== undefined && ids.gte !== undefined)
+      delete ids[precedes(ids.gt, ids.gte) ? 'gt' : 'gte'];
+    if (ids.lt !== undefined && ids.lte !== undefined)
+      delete ids[precedes(ids.lte, ids.lt) ? 'lt' : 'lte'];
     const bounds = BOUNDS.flatMap((name) =>
       ids[name] === undefined ? [] : [[name, start + ids[name]]],
     );
