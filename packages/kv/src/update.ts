@@ -39,6 +39,14 @@ export interface UpdateOptions extends ReadOptions, Omit<BatchOptions, 'useReser
   readonly random?: (() => number) | undefined;
 }
 
+/**
+ * The key of a store's optional method `(key, stored, result)`, which `update` awaits before it
+ * replaces a value. A store that transforms what it writes can refuse to do so a second time.
+ *
+ * @private
+ */
+export const CHECK_UPDATE: unique symbol = Symbol.for('ds.kv.checkUpdate');
+
 const DEFAULT_TIMEOUT_MS = 30_000;
 const MAX_BACKOFF_MS = 250;
 
@@ -114,6 +122,8 @@ export async function update<V, K, R extends Written<V> | undefined = Written<V>
       ? combine(entry.value, entry.siblings, change)
       : change(entry?.value, entry ? [entry.value] : []));
     if (result === undefined && entry === undefined && trustsAbsence) return { result };
+    const check = Object(kv)[CHECK_UPDATE];
+    if (check && entry && result !== undefined) await check(ownKey, entry.value, result);
     const guard: WriteOptions = isOrdered
       ? { if: entry ? { version: entry.version } : 'absent' }
       : { replaces: entry?.version };

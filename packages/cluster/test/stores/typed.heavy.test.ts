@@ -67,6 +67,33 @@ describe.each(['member', 'client'] as const)('on a %s', (kind) => {
       await db.store(kind, undefined, { schema: parsing });
     }));
 
+  it('update never applies a transform to its own output, and put still applies it', () =>
+    run(async () => {
+      let stamps = 0;
+      const cents = (euros: z.ZodNumber) => euros.transform((price) => price * 100);
+      for (const [name, price] of Object.entries({ any: z.number(), low: z.number().max(500) })) {
+        const schema = z.object({
+          price: cents(price),
+          name: z.string().toLowerCase(),
+          stamp: z.number().transform(() => ++stamps),
+        });
+        const products = await db.store(`${kind}-${name}`, { topology: 'raft' }, { schema });
+        await update(products, 'tea', () => ({ price: 1, name: 'Tea', stamp: 0 }), ports);
+        await products.put('tea', { price: 2, name: 'Tea', stamp: 0 });
+        const change = (fields: object) =>
+          update(products, 'tea', (product) => ({ ...product!, ...fields }), ports);
+        for (const fields of name === 'any' ? [{ name: 'x' }, { price: 250 }] : [{ name: 'x' }]) {
+          await expect(change(fields)).rejects.toMatchObject({
+            code: 'KV_INVALID_VALUE',
+            cause: [{ path: ['price'] }],
+          });
+        }
+        await change({ name: 'Green', price: 2 });
+        const { value } = (await products.get('tea'))!;
+        expect(value).toEqual({ price: 200, name: 'green', stamp: stamps });
+      }
+    }));
+
   it.each(['synchronous', 'asynchronous'] as const)(
     'a %s schema guards every write, and its output is stored',
     (timing) =>

@@ -6,7 +6,7 @@
  */
 
 import { argument, callable, show } from '@ds/internal';
-import { type Input, KvError, type Write } from '@ds/kv';
+import { CHECK_UPDATE, type Input, KvError, type Write } from '@ds/kv';
 import { TxnError } from '@ds/txn';
 import type {
   SchemaIssue,
@@ -16,6 +16,7 @@ import type {
 import type { StoreHandle, StoreTransaction } from '../../interfaces/store.ts';
 import { SCOPE } from '../transaction-outbox.ts';
 import { copyOf, isPending, OrderedCalls } from './ordered-calls.ts';
+import { findRepeatedTransform } from './repeated-transform.ts';
 
 type Handle = StoreHandle<unknown, Input>;
 type Transaction = StoreTransaction<unknown, Input>;
@@ -30,7 +31,10 @@ const encoder = new TextEncoder();
 export function withSchema(handle: Handle, schema: StandardSchema): Handle {
   const { put, batch, transaction } = handle;
 
-  return Object.assign(handle, {
+  const checkUpdate = (key: Input, stored: unknown, result: unknown): Promise<void> =>
+    refuseRepeatedTransform(schema, key, stored, result);
+
+  return Object.assign(handle, { [CHECK_UPDATE]: checkUpdate }, {
     async put(key, value, options) {
       const parsed = parseForStore(schema, key, value);
       return put(key, (isPending(parsed) ? await parsed : parsed)[0], options);
@@ -79,6 +83,20 @@ export function parseForTransaction(schema: StandardSchema, key: Input, value: u
   })();
   void Promise.allSettled([parsing]);
   return parsing;
+}
+
+async function refuseRepeatedTransform(
+  schema: StandardSchema,
+  key: Input,
+  stored: unknown,
+  result: unknown,
+): Promise<void> {
+  const path = await findRepeatedTransform((value) => validate(schema, value), stored, result);
+  if (path === undefined) return;
+  const issues = [{ path, message: 'the schema would transform its own output again' }];
+  const remedy = 'use put(), or convert the value before you write it instead of in the schema';
+  const facts = { key: typeof key === 'string' ? encoder.encode(key) : key, cause: issues };
+  throw new KvError('KV_INVALID_VALUE', `update: ${describe(key, issues)}; ${remedy}`, facts);
 }
 
 /** The output may share objects with the input, which the caller is free to change after its call. */

@@ -1,0 +1,67 @@
+/**
+ * Finds the field that a read-modify-write would corrupt.
+ *
+ * `update` passes a stored value, which is the schema's output, to its callback, and the result goes
+ * through the schema again. That is harmless if the transform is idempotent, like lowercasing, or
+ * ignores its input, like a timestamp. A conversion of euros to cents is neither. A schema does not
+ * declare its transforms, so this file finds out by running it.
+ */
+import type { SchemaResult } from '../../interfaces/standard-schema.ts';
+
+type Validate = (value: unknown) => SchemaResult<unknown> | Promise<SchemaResult<unknown>>;
+
+/** The versions of one value, or of one of its fields. */
+interface Versions {
+  readonly stored: unknown;
+  /** What the callback returned. */
+  readonly given: unknown;
+  /** The schema's output for `given`. */
+  readonly once: unknown;
+  /** Its output for `once`. */
+  readonly twice: unknown;
+  /** Its output for `given` in a later run. */
+  readonly again: unknown;
+}
+
+/** Returns the field's path. A value that the schema rejects has none: its write reports it. */
+export async function findRepeatedTransform(
+  validate: Validate,
+  stored: unknown,
+  given: unknown,
+): Promise<string[] | undefined> {
+  const first = await validate(given);
+  if (first.issues || isSame(first.value, given)) return undefined;
+  const second = await validate(first.value);
+  // It runs last, so a timestamp that changed between the first two runs differs here too.
+  const again = Object(await validate(given)).value;
+  const versions = { stored, given, once: first.value, twice: Object(second).value, again };
+  return search(versions, second.issues !== undefined);
+}
+
+/** @param isRejected whether the schema rejects `once`, so that there is no `twice` */
+function search(versions: Versions, isRejected: boolean): string[] | undefined {
+  const { stored, given, once, twice, again } = versions;
+  if (isSame(once, given) || isSame(once, stored)) return undefined;
+  if (!haveSameShape(once, given)) {
+    const isRepeated = isRejected ? isSame(given, stored) : !isSame(once, twice);
+    return isRepeated && isSame(once, again) ? [] : undefined;
+  }
+  for (const name of Object.keys(once as object)) {
+    const fields = Object.entries(versions).map(([version, all]) => [version, Object(all)[name]]);
+    const path = search(Object.fromEntries(fields), isRejected);
+    if (path) return [name, ...path];
+  }
+  return undefined;
+}
+
+function haveSameShape(a: unknown, b: unknown): boolean {
+  if (Array.isArray(a)) return Array.isArray(b) && a.length === b.length;
+  return typeof a === 'object' && a !== null && typeof b === 'object' && b !== null;
+}
+
+/** Compares as JSON, which is how the values are stored. A bigint is only ever a schema's input. */
+function isSame(a: unknown, b: unknown): boolean {
+  const replacer = (_: string, value: unknown): unknown =>
+    typeof value === 'bigint' ? `${value}n` : value;
+  return JSON.stringify(a, replacer) === JSON.stringify(b, replacer);
+}
