@@ -318,10 +318,15 @@ class ModelScenario implements Run {
   /** A backup may fail during a fault or a cutover. */
   async #backUp(): Promise<Restore> {
     for (let attempts = 1; ; attempts += 1) {
+      const { crashes } = this.world.counts();
       try {
         return await this.#deployment.backUp('s');
       } catch (error) {
-        const isLost = /UNAVAILABLE|SNAPSHOT_EXPIRED/.test(Object(error).code);
+        const { code } = Object(error);
+        // A replica that restarts loses its part of a snapshot, whose reads then get KV_CLOSED.
+        const hasCrashed = this.world.counts().crashes > crashes;
+        const isLost =
+          code === 'KV_CLOSED' ? hasCrashed : /UNAVAILABLE|SNAPSHOT_EXPIRED/.test(code);
         if (attempts === 10 || !isLost) throw error;
         await elapse(this.world, 300);
       }
