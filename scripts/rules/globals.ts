@@ -57,6 +57,8 @@ const ALLOWED = [
   /^packages\/internal\/src\/observability\/trace-scope\.ts$/,
   // Base64, which uses `Buffer` where the host has it, with the same results.
   /^packages\/internal\/src\/encoding\/base64\.ts$/,
+  // The same for the text of typed keys and values.
+  /^packages\/storage\/src\/typed\/text\.ts$/,
   // A subclass of `Date`, which is always given its time.
   /^packages\/internal\/src\/encoding\/nanosecond-date\.ts$/,
   // The function of Node that keeps a pool of bytes from being transferred.

@@ -2,6 +2,7 @@
  * Mutation tests: journals with one planted bug each, which the simulation must detect from the
  * view of clients and consumers. `npm run planted -- journal` prints the table.
  */
+import { byteStore, withByteStore } from '@ds/internal';
 import { type CaughtBug, findPlantedBug, type SoakOptions } from '@ds/sim';
 import type { Batch, KeyValueStore, Operation } from '@ds/storage';
 import { type JournalEnd, readEnd } from '../src/embedded/appender.ts';
@@ -56,8 +57,8 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
   'an append is acknowledged before its sync': writing((sound) => (batch) => sound.write(batch)),
   'readers see records that are not durable': {
     open: async (options) => {
-      await options.store.sync();
-      const journal = new ReadsWhatIsNotDurable(options);
+      await byteStore(options.store).sync();
+      const journal = new ReadsWhatIsNotDurable(withByteStore(options));
       await journal.clearDeleted();
       return journal;
     },

@@ -4,6 +4,7 @@
  * prints the results.
  */
 
+import { byteStore, withByteStore } from '@ds/internal';
 import type { KeyValueStore } from '@ds/storage';
 import { raftRules } from '../src/core/safety-rules.ts';
 import type { KvStateMachineOptions } from '../src/index.ts';
@@ -46,8 +47,8 @@ class SessionOrderMachine extends KeyValueMachine {
   readonly #store: KeyValueStore;
 
   constructor(options: KvStateMachineOptions) {
-    super(options);
-    this.#store = options.store;
+    super(withByteStore(options));
+    this.#store = byteStore(options.store);
   }
 
   override async recover(): Promise<void> {

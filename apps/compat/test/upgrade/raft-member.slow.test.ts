@@ -8,6 +8,15 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { ROOT } from '../api/releases.ts';
 import { freeAddresses } from './addresses.ts';
 import { bundle, extractRelease, hasRelease } from './bundle.ts';
+import type { Line } from './raft-process.ts';
+
+interface Message {
+  readonly id: string;
+  readonly at: number;
+  readonly isIdle: true;
+  readonly state: { readonly lines: Line[] };
+  readonly problem: string;
+}
 
 const RELEASE = '0.7.0';
 const MEMBERS = ['a', 'b', 'c'];
@@ -18,7 +27,7 @@ test.skipIf(!hasRelease(RELEASE) && process.env.CI !== 'true')(
   { timeout: 300_000 },
   async () => {
     const work = mkdtempSync(join(tmpdir(), 'ds-raft-member-'));
-    const running = new Map<string, { child: ChildProcess; messages: object[] }>();
+    const running = new Map<string, { child: ChildProcess; messages: Message[] }>();
     const kill = async (self: string) => {
       const child = running.get(self)?.child;
       if (child?.kill('SIGKILL')) await once(child, 'exit');
@@ -33,12 +42,12 @@ test.skipIf(!hasRelease(RELEASE) && process.env.CI !== 'true')(
     await bundle(source, ROOT, join(work, 'new.mjs'));
     const peers = await freeAddresses(MEMBERS);
 
-    const all: object[] = [];
+    const all: Message[] = [];
     const start = (self: string, program: string, forms: string[]) => {
       const settings = JSON.stringify({ self, peers, directory: join(work, self), forms });
       const child = fork(join(work, `${program}.mjs`), [settings], { execArgv: [] });
-      const messages: object[] = [];
-      child.on('message', (message) => all.push(message) && messages.push(message));
+      const messages: Message[] = [];
+      child.on('message', (message: Message) => all.push(message) && messages.push(message));
       running.set(self, { child, messages });
     };
     const received = (self: string, field: string) =>
@@ -52,13 +61,13 @@ test.skipIf(!hasRelease(RELEASE) && process.env.CI !== 'true')(
         await busy(self);
       }
     };
-    const ask = async (field: string) => {
+    const ask = async <Field extends keyof Message>(field: Field) => {
       for (const { child } of running.values()) child.send(field);
       await vi.waitFor(
         () => expect(MEMBERS.flatMap((id) => received(id, field))).toHaveLength(3),
         WAIT,
       );
-      return MEMBERS.map((id) => received(id, field)[0][field]);
+      return MEMBERS.map((id) => received(id, field)[0]![field]);
     };
 
     for (const self of MEMBERS) start(self, 'old', ['apply']);
@@ -71,11 +80,11 @@ test.skipIf(!hasRelease(RELEASE) && process.env.CI !== 'true')(
     const states = await ask('state');
 
     expect(states).toEqual([states[0], states[0], states[0]]);
-    const { lines } = states[0];
+    const { lines } = states[0]!;
     expect(new Set(lines.map(([id]) => id)).size).toBe(lines.length);
     for (const { id, at } of all.filter((message) => 'at' in message))
-      expect(lines[at][0]).toBe(id);
-    expect([lines[0][1], lines.at(-1)[1]]).toEqual(['apply', expect.stringContaining('execute')]);
+      expect(lines[at]![0]).toBe(id);
+    expect([lines[0]![1], lines.at(-1)![1]]).toEqual(['apply', expect.stringContaining('execute')]);
     expect(all.filter(({ problem }) => /diverged|deterministic/.test(problem))).toEqual([]);
   },
 );

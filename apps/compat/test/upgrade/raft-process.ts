@@ -3,20 +3,24 @@ import { openRaftMember } from '@ds/raft';
 import { nodeFileSystem } from '@ds/storage/node';
 import { openWebSocketTransport } from '@ds/transport-ws';
 
+export type Line = [id: string, outcome: string];
+type State = { lines: Line[] };
+
 const { self, peers, directory, forms } = JSON.parse(process.argv[2]!);
 const transport = await openWebSocketTransport({
   ...{ self, peers, key: Buffer.alloc(32, 1) },
   listen: { port: Number(new URL(peers[self]).port) },
 });
 const rules = {
-  apply: (state, id) => state.lines.push([id, 'apply']) - 1,
-  execute: (state, id) => state.lines.push([id, `execute ${Math.random()}`]) - 1,
+  apply: (state: State, id: string) => state.lines.push([id, 'apply']) - 1,
+  execute: (state: State, id: string) => state.lines.push([id, `execute ${Math.random()}`]) - 1,
 };
 const member = await openRaftMember({
-  ...{ members: Object.keys(peers), transport, directory, initial: { lines: [] } },
+  ...{ members: Object.keys(peers), transport, directory, initial: { lines: [] } as State },
   fileSystem: nodeFileSystem(),
   ...{ snapshotEveryEntries: 200, compactionTailEntries: 20, segmentBytes: 2 ** 16 },
-  ...Object.fromEntries(forms.map((form) => [form, rules[form]])),
+  apply: rules.apply,
+  ...(forms.includes('execute') && { execute: rules.execute }),
   onProblem: (problem) => process.send!({ problem }),
 });
 

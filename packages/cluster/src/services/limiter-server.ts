@@ -8,7 +8,7 @@
  *     call: [limiter, operation, key, amount, reservation?]      limiter: the JSON of [name, policy]
  *
  * A `decide` marked `'reserve'` may yet be refunded, so the key starts no block until a `refund` of 0
- * marked `'release'`. A leader of 0.7.0 ignores both marks.
+ * marked `'release'`. A leader of an earlier release ignores both marks.
  */
 import { Cache } from '@ds/cache';
 import type { Timer } from '@ds/clock';

@@ -121,6 +121,7 @@ export function settingsOf(options: RoomsOptions | JournalRoomsOptions): RoomsSe
   if ((given.store === undefined) === (given.journal === undefined)) {
     throw new TypeError('Rooms: pass either store, for one server, or journal, for several');
   }
+  const { random = Math.random } = given;
   return {
     onFailure: (error, room) => console.warn(`@ds/crdt: room '${room}' failed:`, error),
     maxDocumentBytes: 2 ** 28,
@@ -129,9 +130,9 @@ export function settingsOf(options: RoomsOptions | JournalRoomsOptions): RoomsSe
     lingerMs: 10_000,
     exchangeMs: 10_000,
     clock: recoveringClock(),
-    random: Math.random,
     sharePresence: true,
     ...given,
+    random,
     store: given.store && byteStore(given.store),
   };
 }

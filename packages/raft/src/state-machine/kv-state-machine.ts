@@ -462,7 +462,10 @@ export class KeyValueMachine implements KvStateMachine {
       const { answer } = admission;
       if (!isRefusal(answer)) return { ok: true, result: ownCopy(answer) };
       if (answer === 'refused') return REFUSED;
-      return { ...REFUSED, cause: refusalFrom(new TextDecoder().decode(answer.refusal)) };
+      return {
+        ...REFUSED,
+        cause: refusalFrom(new TextDecoder('utf-8', { ignoreBOM: true }).decode(answer.refusal)),
+      };
     }
     const result = this.#settled(entry, changes);
     if (result && this.isRemembered(result)) this.table.answer(tag, answerOf(result), changes);

@@ -72,7 +72,7 @@ const PAUSED = Uint8Array.of(0xfe);
 const SKIPPED: ApplyResult = { ok: false, code: 'RAFT_SESSION_STALE' };
 const NO_RESULT: ApplyResult = { ok: true, result: NOTHING };
 const READ_BYTES = 2 ** 20;
-const decoder = /* @__PURE__ */ new TextDecoder();
+const decoder = /* @__PURE__ */ new TextDecoder('utf-8', { ignoreBOM: true });
 
 export class MemberMachine extends KeyValueMachine {
   lineage!: Lineage;

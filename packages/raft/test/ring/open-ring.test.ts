@@ -73,7 +73,7 @@ describe('a stale ring is never used', () => {
 
   it('by a node that is closed', async () => {
     const { on, ownersOn, settle } = await simulate('a');
-    const closing = on('a')[Symbol.asyncDispose]();
+    const closing = Promise.resolve(on('a')[Symbol.asyncDispose]());
     expect(ownersOn('a')).toBeUndefined();
     await settle(closing);
     expect(on('a').status().raft.state).toBe('closed');

@@ -119,7 +119,8 @@ export async function runDeploy(seed: number, accident: Accident): Promise<{ que
     );
     const other = accident === 'clock' ? /no member has/ : /apply is not deterministic, so/;
     assert.ok(!problems.some((text) => other.test(text)), `an alert matches ${other}`);
-    const isRepaired = () => members.every((id) => on(id).machine.state.balance === balance);
+    const isRepaired = () =>
+      members.every((id) => Object(on(id).machine).state.balance === balance);
     await world.runUntil(isRepaired, { withinMs: 60_000 });
     return { queries };
   } finally {

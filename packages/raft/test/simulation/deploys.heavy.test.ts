@@ -10,7 +10,7 @@ simulation(
   {
     seeds: 18,
     evidence(runs: readonly ExecuteRun[]) {
-      for (const name of Object.keys(runs[0]!)) {
+      for (const name of Object.keys(runs[0]!) as (keyof ExecuteRun)[]) {
         expect(
           runs.some((run) => run[name] > 0),
           name,
@@ -37,7 +37,7 @@ describe('a planted bug is caught', () => {
   }
 
   it('a retried command is executed again', async () => {
-    vi.spyOn(MemberMachine.prototype, 'isRemembered').mockReturnValue(false);
+    vi.spyOn(Object(MemberMachine.prototype), 'isRemembered').mockReturnValue(false);
     await expectFailure(runExecute, /took effect twice|refused command had an effect/);
   });
 

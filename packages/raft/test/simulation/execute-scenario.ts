@@ -15,7 +15,16 @@ import assert from 'node:assert/strict';
 import { sleep } from '@ds/clock';
 import { chaos, drawFaults, type NodeEnvironment, seededRandom, World } from '@ds/sim';
 import { openLsm } from '@ds/storage-lsm';
-import { CommandRefusal, openRaftMember } from '../../src/index.ts';
+import {
+  CommandRefusal,
+  type LocalRaftMember,
+  type ObjectChange,
+  openRaftMember,
+  type RaftError,
+  type StoreChange,
+  type StoreLocation,
+  type TypedTransaction,
+} from '../../src/index.ts';
 
 const FOUNDERS = ['a', 'b', 'c'];
 const NODES = [...FOUNDERS, 'd'];
@@ -45,12 +54,15 @@ function book(ledger: Ledger, command: number, stamp: number, isRefused: boolean
   return line;
 }
 
+type State = { lines: Line[] };
+type Change = ObjectChange | StoreChange;
+type Member = LocalRaftMember<number, Line, void, State, Change>;
 type Rule = (ledger: Ledger, command: number) => Line;
 
 function inObject(rules: Record<string, Rule>, release: number) {
   const wrapped = Object.entries(rules).map(([name, rule]) => [
     name,
-    (state, command) =>
+    (state: State, command: number) =>
       rule({ last: () => state.lines.at(-1), add: (line) => state.lines.push(line) }, command),
   ]);
   return {
@@ -60,23 +72,25 @@ function inObject(rules: Record<string, Rule>, release: number) {
 }
 
 function inStore(rules: Record<string, Rule>) {
-  const ledgerOf = (tx): Ledger => ({
+  const ledgerOf = (tx: TypedTransaction<Line>): Ledger => ({
     last: () => [...tx.range({ reverse: true, limit: 1 })][0]?.value,
     add: (line) => tx.put(line.at, line),
   });
   const wrapped = Object.entries(rules).map(([name, rule]) => [
     name,
-    (tx, command) => rule(ledgerOf(tx), command),
+    (tx: TypedTransaction<Line>, command: number) => rule(ledgerOf(tx), command),
   ]);
   return {
-    openStore: ({ directory, fileSystem }) => openLsm(directory, { fileSystem }),
-    query: (tx) => ({ lines: Array.from(tx.range(), ({ value }) => value) }),
+    openStore: ({ directory, fileSystem }: StoreLocation) => openLsm(directory, { fileSystem }),
+    query: (tx: TypedTransaction<Line>) => ({
+      lines: Array.from(tx.range(), ({ value }) => value),
+    }),
     ...Object.fromEntries(wrapped),
   };
 }
 
-function linesOf(change): Line[] {
-  return change.type === 'splice' ? change.items : [change.value];
+function linesOf(change: Change): Line[] {
+  return (change.type === 'splice' ? change.items : [Object(change).value]) as Line[];
 }
 
 export interface ExecuteRun {
@@ -114,20 +128,20 @@ export async function runExecute(seed: number): Promise<ExecuteRun> {
     const execute: Rule = (ledger, command) =>
       book(ledger, command, release * 1_000 + draw(1_000), command % refusesEvery === 0);
     const rules = { ...(beginsWithApply && { apply }), ...(hasDeployed && { execute }) };
-    const member = await openRaftMember({
+    const member = (await openRaftMember({
       ...{ members: self === 'd' ? [] : FOUNDERS, transport, fileSystem, clock, random },
       ...{ directory: 'data', segmentBytes: 4_096 },
       ...{ snapshotEveryEntries: 16, compactionTailEntries: 4 },
       ...(seed % 2 === 1 ? inObject(rules, release) : inStore(rules)),
-      onProblem(problem) {
+      onProblem(problem: string) {
         if (/diverged|deterministic/.test(problem)) violation ??= new Error(problem);
       },
-    });
+    } as never)) as unknown as Member;
     if (member.status().firstIndex > 1) counts.startsFromSnapshot += 1;
     let expected: number | undefined;
     member.subscribe((event) => {
       if (event.type === 'reset') expected = undefined;
-      for (const line of event.changes?.flatMap(linesOf) ?? []) {
+      for (const line of event.type === 'changes' ? event.changes.flatMap(linesOf) : []) {
         if (line.at !== (expected ?? line.at)) violation ??= new Error('a change was skipped');
         expected = line.at + 1;
         announced.push(line);
@@ -142,8 +156,9 @@ export async function runExecute(seed: number): Promise<ExecuteRun> {
           acknowledged.push(line);
           highest = Math.max(highest, line.at);
         } catch (error) {
-          if (error.refusalCode === 'refused') refused.set(command, error.refusalData);
-          else if (error.code !== 'RAFT_DISK_FULL') throw error;
+          const { refusalCode, refusalData } = error as RaftError;
+          if (refusalCode === 'refused') refused.set(command, refusalData as Line | null);
+          else throw error;
         }
         const known = highest;
         if (random() < 0.3) {

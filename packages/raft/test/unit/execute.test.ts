@@ -2,10 +2,20 @@ import { readFileSync } from 'node:fs';
 import { type NodeEnvironment, seededRandom, World } from '@ds/sim';
 import { MemoryStore } from '@ds/storage/memory';
 import { describe, expect, expectTypeOf, it, onTestFinished } from 'vitest';
-import { CommandRefusal, connectRaftGroup, openRaftMember, RaftError } from '../../src/index.ts';
+import {
+  CommandRefusal,
+  connectRaftGroup,
+  type LocalRaftMember,
+  openRaftMember,
+  RaftError,
+  type TypedTransaction,
+} from '../../src/index.ts';
 import { openMemoryGroup } from '../../src/member/memory-group.ts';
 import { refusalFrom, refusalText } from '../../src/refusal.ts';
 import { decodeEffect, encodeEffect } from '../../src/state-machine/effect.ts';
+
+type Account = { balance: number };
+type Member = LocalRaftMember<unknown, unknown, string | void>;
 
 const members = ['a', 'b', 'c'];
 
@@ -19,8 +29,8 @@ async function simulate(options: object) {
     ({ transport, fileSystem, clock, random }: NodeEnvironment) =>
       openRaftMember({
         ...{ members, transport, fileSystem, clock, random, directory: 'data' },
-        ...{ segmentBytes: 4_096, onProblem: (text) => problems.push(text), ...state },
-      }).then((member) => ({ ...member, stop: member.close }));
+        ...{ segmentBytes: 4_096, onProblem: (text: string) => problems.push(text), ...state },
+      } as never).then((member) => ({ ...member, stop: member.close }));
   for (const id of members) world.addNode(id, start(options));
   await world.runFor(3_000);
   const settle = async <T>(call: Promise<T>): Promise<T> => {
@@ -29,7 +39,7 @@ async function simulate(options: object) {
     await world.runUntil(() => isSettled, { withinMs: 30_000 });
     return call;
   };
-  const on = (id: string) => world.node(id).handle;
+  const on = (id: string) => world.node<Member>(id).handle;
   return {
     ...{ world, problems, settle, on },
     propose: (id: string, command: unknown) => settle(on(id).propose(command)),
@@ -51,14 +61,14 @@ async function simulate(options: object) {
 const thrice = (value: unknown) => [value, value, value];
 const initial = { balance: 100 };
 
-function strict(state, change: number) {
+function strict(state: Account, change: number) {
   if (state.balance + change < 0) {
     throw new CommandRefusal('overdrawn', { data: { balance: state.balance } });
   }
   return (state.balance += change);
 }
 
-const lenient = (state, change: number) => (state.balance += change);
+const lenient = (state: Account, change: number) => (state.balance += change);
 
 describe('execute', () => {
   it('runs each command once, with inferred types', async () => {
@@ -98,7 +108,8 @@ describe('execute', () => {
   it('warns once about an effect that is far larger than its command', async () => {
     const { propose, problems } = await simulate({
       initial: { text: '' },
-      execute: (state, letter: string) => void (state.text = letter.repeat(100_000)),
+      execute: (state: { text: string }, letter: string) =>
+        void (state.text = letter.repeat(100_000)),
     });
     for (const letter of 'xy') await propose('a', letter);
     expect(problems).toEqual([expect.stringContaining('change a large array or object in place')]);
@@ -107,7 +118,8 @@ describe('execute', () => {
   it('refuses a command whose effect does not fit an entry, and goes on', async () => {
     const { propose } = await simulate({
       initial: { text: '' },
-      execute: (state, length: number) => (state.text = 'x'.repeat(length)).length,
+      execute: (state: { text: string }, length: number) =>
+        (state.text = 'x'.repeat(length)).length,
     });
     await expect(propose('a', 2 ** 25)).rejects.toThrow(/change less in one command/);
     expect(await propose('a', 1)).toBe(1);
@@ -131,16 +143,17 @@ describe('execute', () => {
 
 describe.each(['execute', 'apply'])('with %s', (form) => {
   it('a refusal brings its code and data to any caller, and a bug brings none', async () => {
-    const rule = (state, change) => (change === 'bug' ? state.no.such : strict(state, change));
+    const rule = (state: Account, change: number | 'bug') =>
+      change === 'bug' ? Object(state).no.such : strict(state, change);
     const { world, settle, on } = await simulate({ initial, [form]: rule });
     const client = world.addNode('client', ({ transport, clock, random }) =>
-      connectRaftGroup({ members, transport, clock, random }),
+      connectRaftGroup<Member>({ members, transport, clock, random }),
     );
     await world.runFor(100);
     for (const caller of [...members.map(on), client.handle]) {
       const refused = { code: 'RAFT_REFUSED', refusalCode: 'overdrawn', refusalData: initial };
       await expect(settle(caller.propose(-500))).rejects.toMatchObject(refused);
-      const bug = await settle(caller.propose('bug')).catch((error) => error);
+      const bug = await settle(caller.propose('bug')).then(undefined, (error) => error);
       expect(bug).toBeInstanceOf(RaftError);
       expect([bug.code, bug.refusalCode]).toEqual(['RAFT_REFUSED', undefined]);
     }
@@ -148,8 +161,8 @@ describe.each(['execute', 'apply'])('with %s', (form) => {
 
   it('every member announces the changes of an object', async () => {
     const { on, propose, queryAll } = await simulate({ initial, [form]: strict });
-    const seen = members.map(() => []);
-    for (const [i, id] of members.entries()) on(id).subscribe((event) => seen[i].push(event));
+    const seen = members.map((): unknown[] => []);
+    for (const [i, id] of members.entries()) on(id).subscribe((event) => seen[i]!.push(event));
     await expect(propose('a', -500)).rejects.toThrow('overdrawn');
     await propose('a', 5);
     await queryAll();
@@ -160,13 +173,13 @@ describe.each(['execute', 'apply'])('with %s', (form) => {
   it('every member announces the changes of a store', async () => {
     const { on, settle, propose } = await simulate({
       openStore: async () => new MemoryStore(),
-      [form](tx, [from, to]) {
+      [form](tx: TypedTransaction<string>, [from, to]: [string, string]) {
         tx.put(to, tx.get(from) ?? 'new');
         tx.delete(from);
       },
     });
-    const seen = [];
-    on('c').subscribe(({ changes }) => seen.push(...changes));
+    const seen: unknown[] = [];
+    on('c').subscribe((event) => seen.push(...Object(event).changes));
     await propose('a', ['x', 'y']);
     expect(await settle(on('c').query('y'))).toBe('new');
     expect(seen).toEqual([
@@ -208,7 +221,7 @@ it('an apply that draws random numbers gets an alert, and keeps running after a 
   const draw = seededRandom(1);
   const state = {
     initial: { count: 0, drawn: 0 },
-    apply(state) {
+    apply(state: { count: number; drawn: number }) {
       state.drawn = draw();
       return ++state.count;
     },

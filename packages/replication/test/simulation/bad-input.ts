@@ -1,5 +1,7 @@
 /** Misconfigured nodes and malformed messages. Each is rejected, and the stored data stays intact. */
+
 import assert from 'node:assert/strict';
+import { byteStore } from '@ds/internal';
 import type { Transport } from '@ds/transport';
 import { type LeaderlessOptions, openLeaderless } from '../../src/index.ts';
 import type { ClusterOptions } from './cluster.ts';
@@ -93,7 +95,7 @@ export const BAD_INPUT: Readonly<Record<string, () => Promise<void>>> = {
     await script.put('a', 'k', 'ours', { ack: 'all' });
     await script.run(script.node('a').close());
     const options = opened[0]!;
-    const before = [...options.store.range()];
+    const before = [...byteStore(options.store).range()];
     for (const quorums of [
       { readQuorum: 1, writeQuorum: 2 },
       { readQuorum: 4 },
@@ -104,7 +106,7 @@ export const BAD_INPUT: Readonly<Record<string, () => Promise<void>>> = {
       await assert.rejects(openLeaderless({ ...options, ...quorums }), RangeError);
     }
     await assert.rejects(openLeaderless({ ...options, cluster: 'other' }), { code: 'KV_REJECTED' });
-    assert.deepEqual([...options.store.range()], before);
+    assert.deepEqual([...byteStore(options.store).range()], before);
     await assert.rejects(script.node('b').setView({ epoch: 2, nodes: ['b', 'c'] }), RangeError);
     assert.deepEqual(await script.values('b', 'k'), ['ours']);
   },

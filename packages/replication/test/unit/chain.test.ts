@@ -1,4 +1,5 @@
 import { readFileSync } from 'node:fs';
+import { byteStore } from '@ds/internal';
 import { openKv } from '@ds/kv';
 import { MemoryStore } from '@ds/storage/memory';
 import { MemoryNetwork } from '@ds/transport/memory';
@@ -39,8 +40,8 @@ it('leaves the engine of another cluster unchanged', async () => {
   const chain = await openChain(given);
   await chain.put('k', 'v');
   await chain.close();
-  const before = [...given.store.range()];
+  const before = [...byteStore(given.store).range()];
   const reopened = openChain({ ...given, cluster: 'other' });
   await expect(reopened).rejects.toMatchObject({ code: 'KV_REJECTED' });
-  expect([...given.store.range()]).toEqual(before);
+  expect([...byteStore(given.store).range()]).toEqual(before);
 });

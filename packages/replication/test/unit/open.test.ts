@@ -1,3 +1,4 @@
+import { byteStore } from '@ds/internal';
 import { openKv } from '@ds/kv';
 import { MemoryStore } from '@ds/storage/memory';
 import { MemoryNetwork } from '@ds/transport/memory';
@@ -24,7 +25,7 @@ describe.each(Object.entries(OPENERS))('opening: %s', (_, open) => {
   it('rejects small messages before it modifies the engine', async () => {
     const given = common(4096);
     await expect(open(given)).rejects.toThrow(RangeError);
-    expect([...given.store.range()]).toEqual([]);
+    expect([...byteStore(given.store).range()]).toEqual([]);
   });
 
   it('releases the engine when the channel is taken', async () => {

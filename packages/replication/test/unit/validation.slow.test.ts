@@ -1,5 +1,6 @@
 import { systemClock } from '@ds/clock';
 import { gCounter } from '@ds/crdt';
+import { byteStore } from '@ds/internal';
 import { sweepValidation } from '@ds/internal/sweep';
 import { openJournal } from '@ds/journal';
 import { openKv } from '@ds/kv';
@@ -157,7 +158,7 @@ it.each([
 it('leaves an engine with other data unchanged', async () => {
   const given = options();
   const entry = { key: Uint8Array.of(1), value: Uint8Array.of(2) };
-  await given.store.write([{ type: 'put', ...entry }]);
+  await byteStore(given.store).write([{ type: 'put', ...entry }]);
   await expect(exported.openLeaderless(given)).rejects.toMatchObject({ code: 'KV_REJECTED' });
-  expect([...given.store.range()]).toEqual([entry]);
+  expect([...byteStore(given.store).range()]).toEqual([entry]);
 });

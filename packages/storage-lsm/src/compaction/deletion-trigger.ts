@@ -15,7 +15,6 @@
 import type { Timer } from '@ds/clock';
 import { type Batch, type FileSystem, StorageError } from '@ds/storage';
 import { BlockCursor } from '../block/block-cursor.ts';
-import { BlockSpace } from '../block/block-space.ts';
 import { hasAt, type Layers } from '../read/read-view.ts';
 import type { Table } from '../table/table.ts';
 
@@ -154,7 +153,7 @@ class BlockSampler extends BlockCursor {
     let index = 0;
     while (index + 1 < table.blockCount && table.blockOffset(index + 1) <= offset) index += 1;
     const [start, end] = [table.blockOffset(index), table.blockOffset(index + 1)];
-    const block = table.copyOfBlock(index, new BlockSpace(false));
+    const block = table.sharedBlock(index);
     this.enter(block, table.file.path, start);
     this.blockLast();
     const target = block.start + ((offset - start) / (end - start)) * (this.valueEnd - block.start);

@@ -193,6 +193,11 @@ export class Table {
     return cached;
   }
 
+  /** Returns a private copy of the contents of block `index`, which stays valid. */
+  sharedBlock(index: number): BlockBytes {
+    return this.copyOfBlock(index, new BlockSpace(false));
+  }
+
   /** Copies or decompresses block `index`, which it reads through the cache, into `space`. */
   copyOfBlock(index: number, space: BlockSpace): BlockBytes {
     const block = this.block(index);

@@ -33,7 +33,8 @@ export interface Receipt {
 }
 
 const encode = (value: unknown): Uint8Array => new TextEncoder().encode(JSON.stringify(value));
-const decode = <T>(bytes: Uint8Array): T => JSON.parse(new TextDecoder().decode(bytes));
+const decode = <T>(bytes: Uint8Array): T =>
+  JSON.parse(new TextDecoder('utf-8', { ignoreBOM: true }).decode(bytes));
 
 export function receiptKey(client: string): Uint8Array {
   return concat(TABS_KEY, new TextEncoder().encode(client));

@@ -24,7 +24,7 @@ const MAX_STRUCTURE_BYTES = 4096;
 const NAME = 'msgpack';
 
 const encoder = /* @__PURE__ */ new TextEncoder();
-const decoder = /* @__PURE__ */ new TextDecoder();
+const decoder = /* @__PURE__ */ new TextDecoder('utf-8', { ignoreBOM: true });
 
 type Put = Extract<Operation, { type: 'put' }>;
 

@@ -14,7 +14,7 @@ const KIND: StoreKind = { version: PROTOCOL_VERSION, engine: 'memory', encoding:
 const settle = () => new Promise((resolve) => setImmediate(resolve));
 
 export class World {
-  readonly clock = new ManualClock();
+  readonly clock: ManualClock = new ManualClock();
   /** One queue for each direction of each tab. */
   readonly queues: (() => void)[][] = [];
   readonly clients: StoreClient[] = [];

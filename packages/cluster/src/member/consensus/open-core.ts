@@ -40,9 +40,9 @@ export interface CoreParts {
   readonly machine: CoordinationMachine;
   /** The storage engine beneath `machine`. */
   readonly store: Pick<KeyValueStore, 'status' | 'close'>;
-  readonly log: Pick<RaftLog, 'bytes' | 'isLowOnSpace'>;
+  readonly log?: Pick<RaftLog, 'bytes' | 'isLowOnSpace'> | undefined;
   /** Discards the entries that are applied. */
-  readonly compactLog: () => Promise<unknown>;
+  readonly compactLog?: (() => Promise<unknown>) | undefined;
   readonly transport: Transport;
   readonly clock: Clock;
   readonly random: () => number;

@@ -46,10 +46,10 @@ export class OwnDisk {
     const { headroom, directory, machine, store, log } = this.#parts;
     const space = headroom.spaceOf(directory);
     const { freeBytes = Infinity, volumeBytes = Infinity, headroomBytes = 0 } = space ?? {};
-    const usesReserve = machine.isLowOnSpace === true || log.isLowOnSpace === true;
+    const usesReserve = machine.isLowOnSpace === true || log?.isLowOnSpace === true;
     const isLow = usesReserve || freeBytes < headroomBytes / 2;
     if (isLow) this.#compact();
-    const ownBytes = isLow ? log.bytes + store.status().bytes : 0;
+    const ownBytes = isLow ? (log?.bytes ?? 0) + store.status().bytes : 0;
     return {
       roomBytes: space && Math.max(0, freeBytes - headroomBytes),
       isFull: isLow || freeBytes <= headroomBytes || headroom.isRefusing,
@@ -61,6 +61,7 @@ export class OwnDisk {
   #compact(): void {
     const { clock, log, compactLog } = this.#parts;
     const nowMs = clock.monotonic();
+    if (!log || !compactLog) return;
     if (log.bytes < MIN_OWN_BYTES || nowMs - this.#compactedMs < COMPACT_EVERY_MS) return;
     this.#compactedMs = nowMs;
     // The node reports a failure that matters, and the next check tries again after any other.
