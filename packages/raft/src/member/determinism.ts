@@ -4,23 +4,25 @@
  * Both make outcomes differ. But a changed one has a right and a wrong state, and the other has not: its
  * members have always differed, and no repair would last. The rule is that `apply` is not deterministic if
  *
- * - its own source text reads the clock or draws random numbers, and has not changed, or
+ * - its own source text reads the date or draws random numbers, and has not changed, or
  * - running the same commands on the same state again, a second later, gives other outcomes.
  *
  * Commands are run again only after a difference has been found, on a copy of the state.
  */
 import { type Clock, sleep } from '@ds/clock';
 import type { CommittedEntry } from '../log/entry.ts';
-import { hashJson } from '../state-machine/lineage.ts';
 import type { MemberMachine, ScratchState } from '../state-machine/member-machine.ts';
+import { hashJson } from '../state-machine/outcome-hash.ts';
 
 /** Long enough for a time in seconds to change. */
 const RERUN_AFTER_MS = 1_100;
 /** After a repair, this many commands are kept for a rerun, for at most this long. */
 const WATCHED_COMMANDS = 1_000;
 const WATCH_MS = 600_000;
+const COMMENTS = /\/\*[\s\S]*?\*\/|(?<=^|\s)\/\/.*/g;
+/** What a rerun can miss: a date that changes once a day, or a rare draw. It does see a timer. */
 const READS_CLOCK_OR_RANDOM =
-  /\b(Date\.now|Math\.random|performance\.now|hrtime|randomUUID|randomBytes|getRandomValues)\b|new Date\b(?!\s*\(\s*[^\s)])/;
+  /\b(Date\.now|Math\.random|randomUUID|randomBytes|getRandomValues)\b|new Date\b(?!\s*\(\s*[^\s)])/;
 
 /** Never 0. It does not see the functions that `apply` calls. */
 export function fingerprintOf(apply: unknown): number {
@@ -28,7 +30,7 @@ export function fingerprintOf(apply: unknown): number {
 }
 
 export function readsClockOrRandom(apply: unknown): boolean {
-  return READS_CLOCK_OR_RANDOM.test(String(apply));
+  return READS_CLOCK_OR_RANDOM.test(String(apply).replace(COMMENTS, ''));
 }
 
 interface Watch {

@@ -123,9 +123,9 @@ export class DivergenceGuard {
   /** Whether the state after the command at `index` may be used for an answer. */
   isConfirmed(index: number = this.#parts.machine.lineage.lastCommand): boolean {
     const { isAnswering, lineage } = this.#parts.machine;
-    const hasOnlyEffects = lineage.isExecuting && lineage.lastCommand === 0;
     return (
-      this.isSound && (isAnswering || hasOnlyEffects || this.isVariable || this.#confirmed >= index)
+      this.isSound &&
+      (isAnswering || lineage.hasOnlyEffects || this.isVariable || this.#confirmed >= index)
     );
   }
 

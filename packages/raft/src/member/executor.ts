@@ -15,7 +15,13 @@ import { diskFullError, messageOf, overloaded, RaftError } from '../errors.ts';
 import { ENTRY_OVERHEAD_BYTES, type SessionTag } from '../log/entry.ts';
 import { RaftNodeHandle } from '../node/open-node.ts';
 import { refusalText } from '../refusal.ts';
-import { type Effect, type EffectId, encodeEffect, NO_EFFECT } from '../state-machine/effect.ts';
+import {
+  EFFECT_OVERHEAD_BYTES,
+  type Effect,
+  type EffectId,
+  encodeEffect,
+  NO_EFFECT,
+} from '../state-machine/effect.ts';
 import { type MemberMachine, VOID } from '../state-machine/member-machine.ts';
 import type { MemberState } from './member-state.ts';
 import type { Evaluated, Tip } from './tip.ts';
@@ -129,18 +135,20 @@ export class Executor {
   }
 
   #fork(): void {
-    const { machine, state } = this.#options;
+    const { machine, node, state } = this.#options;
     const { head, isExecuting, lastCommand } = machine.lineage;
     // Commands go first only if it has landed, because its state is what they run on.
     if (!isExecuting) {
-      this.#proposeFirst(lastCommand === 0 ? state.initial : undefined);
+      const whole = lastCommand === 0 ? state.initial : state.encode?.(machine);
+      const fits = whole && whole.length <= node.maxCommandBytes - EFFECT_OVERHEAD_BYTES;
+      this.#proposeFirst(fits || lastCommand === 0 ? whole : undefined);
       return;
     }
     [this.#tip, this.#tipId] = [state.tip(machine), head];
     for (const call of this.#voided.length > 0 ? this.#takeAll() : []) this.#waiting.push(call);
   }
 
-  /** Moves the group to `execute`. Unless `apply` has run a command, it also gives all members `initial`. */
+  /** Moves the group to `execute`. With the leader's whole state, it also ends any difference between members. */
   #proposeFirst(initial: Uint8Array | undefined): void {
     const id = { term: this.#term, serial: ++this.#serial };
     const effect = {
@@ -157,7 +165,7 @@ export class Executor {
       this.#isFirstRefused = isRefused;
       this.#pump(true);
     };
-    this.#options.node.propose(encodeEffect(effect)).then(
+    RaftNodeHandle.append(this.#options.node, encodeEffect(effect)).then(
       () => settle(!this.#options.machine.lineage.isExecuting),
       (error: unknown) => {
         if (!(error instanceof RaftError))
@@ -240,7 +248,7 @@ export class Executor {
       this.#pump();
     };
     const term = this.#term;
-    this.#options.node.propose(entry, { tag: call.tag }).then(
+    RaftNodeHandle.append(this.#options.node, entry, { tag: call.tag }).then(
       (result) => {
         if (result !== VOID) call.resolve(result);
         else if (term === this.#term) this.#voided.push(call);

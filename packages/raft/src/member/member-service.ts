@@ -103,6 +103,9 @@ export class MemberService {
       onChange: () => isBuilt && this.#update(),
     });
     isBuilt = true;
+    RaftNodeHandle.route(node, (command, given) =>
+      orAborted(this.propose(command, given), given.signal),
+    );
     node.onChange(() => this.#update());
     machine.onApplied(
       () => (this.#role === 'preparing' || this.#changed.size > 0) && this.#update(),
@@ -206,7 +209,7 @@ export class MemberService {
     );
   }
 
-  /** As `node.propose`, for the server of the clients. */
+  /** Every command passes here, also one that is given to the node. */
   propose(command: Uint8Array, options: ProposeOptions = {}): Promise<Uint8Array> {
     const { node, state } = this.#options;
     if (state.hasEffects && isEffect(command))
@@ -219,7 +222,7 @@ export class MemberService {
       case 'applying':
         return state.hasExecute
           ? this.#proposeCounted(command, options)
-          : node.propose(command, options);
+          : RaftNodeHandle.append(node, command, options);
       case 'following': {
         const { leader, transferringTo } = node.core;
         const isOpen = RaftNodeHandle.driverOf(node).isOpen;
@@ -244,7 +247,7 @@ export class MemberService {
   async #proposeCounted(command: Uint8Array, options: ProposeOptions): Promise<Uint8Array> {
     this.#commandsInFlight += 1;
     try {
-      return await this.#options.node.propose(command, options);
+      return await RaftNodeHandle.append(this.#options.node, command, options);
     } finally {
       this.#commandsInFlight -= 1;
       if (this.#role === 'preparing') this.#update();

@@ -47,6 +47,8 @@ export interface MemberState {
   readonly acceptsNewOutcomes: boolean;
   /** The JSON text of an object's `initial`. */
   readonly initial: Uint8Array | undefined;
+  /** The whole of an object, as `initial` is encoded. */
+  readonly encode?: (machine: MemberMachine) => Uint8Array;
   readonly openStore: (location: StoreLocation) => Promise<KeyValueStore | TypedView>;
   readonly openMachine: (store: KeyValueStore, location: StoreLocation) => Promise<MemberMachine>;
   /** Answers an encoded query from the local state. */
@@ -128,6 +130,7 @@ export function memberState(who: string, options: StateOptions): MemberState {
     return {
       ...common,
       initial: pooledText(text),
+      encode: (machine) => encodeState(objectOf(machine)),
       // An object's machine has its own store, so this one stays empty.
       openStore: async () => new MemoryStore(),
       // It gets a copy, because the members of one process may have been given the same object.

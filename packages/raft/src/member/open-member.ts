@@ -33,6 +33,7 @@ import type {
 import { openWithRules } from '../node/open-node.ts';
 import { checkMembers, NODE_FIELDS } from '../node/options.ts';
 import { openReplicaWith } from '../server/replica.ts';
+import { EFFECT_OVERHEAD_BYTES } from '../state-machine/effect.ts';
 import { CLOSE, fileSystem as fileSystemKind, nodeId } from '../validators.ts';
 import { windowed } from './call-window.ts';
 import type { ObjectChange, StoreChange } from './changes.ts';
@@ -265,9 +266,6 @@ export async function openRaftMember(
     throw error;
   }
 }
-
-/** More than the fields of an effect take, beside its changes. */
-const EFFECT_OVERHEAD_BYTES = 64;
 
 function initialTooLarge(bytes: number, maxBytes: number): RangeError {
   return new RangeError(

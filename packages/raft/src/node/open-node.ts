@@ -59,7 +59,10 @@ export async function openWithRules(
   return node;
 }
 
+type Route = (command: Uint8Array, options: ProposeOptions) => Promise<Uint8Array>;
+
 export class RaftNodeHandle implements LocalRaftNode {
+  #route: Route | undefined;
   readonly self: NodeId;
   /** Exposed for tests that check invariants. */
   readonly core: RaftCore;
@@ -100,6 +103,31 @@ export class RaftNodeHandle implements LocalRaftNode {
   }
 
   propose(bytes: Uint8Array, options?: ProposeOptions): Promise<Uint8Array> {
+    const route = this.#route;
+    if (route === undefined) return this.#append(bytes, options);
+    return new Promise((resolve) => {
+      const command = checkedCommand(bytes, this.maxCommandBytes);
+      const checked = checkedProposeOptions(options);
+      checked.signal?.throwIfAborted();
+      resolve(route(command, checked));
+    });
+  }
+
+  /** Makes `propose` hand its commands to a member, which decides what goes into the log. */
+  static route(node: RaftNodeHandle, route: Route): void {
+    node.#route = route;
+  }
+
+  /** As `propose` without a route. */
+  static append(
+    node: RaftNodeHandle,
+    bytes: Uint8Array,
+    options?: ProposeOptions,
+  ): Promise<Uint8Array> {
+    return node.#append(bytes, options);
+  }
+
+  #append(bytes: Uint8Array, options: ProposeOptions | undefined): Promise<Uint8Array> {
     return new Promise((resolve, reject) => {
       const command = checkedCommand(bytes, this.maxCommandBytes);
       const { tag: given, signal } = checkedProposeOptions(options);

@@ -27,13 +27,16 @@ export interface Effect {
   /** For an object, its patches as JSON. For a store, keys and values in turn; no bytes delete. */
   readonly changes: readonly Uint8Array[];
   readonly isRefusal?: boolean;
-  /** `changes` is the whole object: the option `initial` of the group's first leader. */
+  /** `changes` is the whole object: the state of the leader that began to execute. */
   readonly isInitial?: boolean;
   /** It only frees space, and so is admitted on a full disk. */
   readonly isDeletion?: boolean;
 }
 
 export const NO_EFFECT: EffectId = { term: 0, serial: 0 };
+
+/** More than the fields of an effect take, beside its changes. */
+export const EFFECT_OVERHEAD_BYTES = 64;
 
 const MARK = 0xff;
 const FORMAT = 1;

@@ -12,10 +12,10 @@
  *
  *     format u8, then as float64: index, origin, last command, checksum, head term, head serial
  */
-import { crc32 } from '@ds/internal';
 import type { Reader } from '@ds/storage';
 import { RaftError } from '../errors.ts';
 import { type EffectId, NO_EFFECT } from './effect.ts';
+import { mix } from './outcome-hash.ts';
 import { SPACE, u64Key, u64Pair } from './store-keys.ts';
 import type { WriteSet } from './write-set.ts';
 
@@ -79,6 +79,7 @@ export class Lineage {
 
   /** The checksum after an entry that has been applied; undefined if that was too long ago. */
   sumAt(index: number): number | undefined {
+    if (this.hasOnlyEffects) return undefined;
     if (index >= this.#last) return this.#sum;
     // Nothing has changed the sum since the last command.
     if (index < this.#first) return index >= this.lastCommand ? this.#sum : undefined;
@@ -92,9 +93,14 @@ export class Lineage {
     this.#sum = (this.#sum + difference) >>> 0;
   }
 
-  /** The state has been replaced by the group's first effect, so this member's `initial` is irrelevant. */
-  forgetSeed(): void {
-    this.#sum = 0;
+  /** The group's first effect has replaced the state, so it no longer matters how that came about. */
+  forgetCommands(): void {
+    this.origin = this.lastCommand = this.#sum = 0;
+  }
+
+  /** Whether the state follows from effects alone, and so needs no comparison. */
+  get hasOnlyEffects(): boolean {
+    return this.isExecuting && this.lastCommand === 0;
   }
 
   write(index: number, changes: WriteSet): void {
@@ -113,45 +119,3 @@ export class Lineage {
 
 const SCRATCH = /* @__PURE__ */ new Uint8Array(BYTES);
 const SCRATCH_VIEW = /* @__PURE__ */ new DataView(SCRATCH.buffer);
-
-/** The hashes of the outcomes of a command without changes, and of one that was refused. */
-export const NO_CHANGES: number = 0x811c9dc5 | 0;
-export const REFUSED_HASH = 1;
-
-/** One round of MurmurHash3. */
-function mix(hash: number, value: number): number {
-  const spread = Math.imul(value, 0xcc9e2d51);
-  const mixed = hash ^ Math.imul((spread << 15) | (spread >>> 17), 0x1b873593);
-  return (Math.imul((mixed << 13) | (mixed >>> 19), 5) + 0xe6546b64) | 0;
-}
-
-/** Adds a put, or without `value` a delete, to the hash of a command's changes. */
-export function hashWrite(hash: number, key: Uint8Array, value: Uint8Array | undefined): number {
-  const ofKey = mix(hash, crc32(key));
-  return value === undefined ? ofKey : mix(ofKey, crc32(value));
-}
-
-/** Adds JSON data to a hash. Serializing it first would cost more than a small command does. */
-export function hashJson(hash: number, value: unknown): number {
-  switch (typeof value) {
-    case 'string': {
-      let next = mix(hash, value.length);
-      for (let at = 0; at < value.length; at += 1)
-        next = Math.imul(next ^ value.charCodeAt(at), 0x01000193);
-      return next;
-    }
-    case 'number':
-      return (value | 0) === value ? mix(hash ^ 2, value) : hashJson(hash ^ 3, String(value));
-    case 'object': {
-      if (value === null) return mix(hash, -1);
-      let next = hash ^ 4;
-      if (Array.isArray(value)) for (const item of value) next = hashJson(next, item);
-      else
-        for (const [key, field] of Object.entries(value))
-          next = hashJson(hashJson(next ^ 5, key), field);
-      return mix(next, -2);
-    }
-    default:
-      return mix(hash, value ? -3 : -4);
-  }
-}

@@ -30,7 +30,8 @@ import {
 } from './effect.ts';
 import type { FirstRuns } from './first-runs.ts';
 import { KeyValueMachine, type KvStateMachineOptions } from './kv-state-machine.ts';
-import { hashWrite, Lineage, NO_CHANGES, REFUSED_HASH } from './lineage.ts';
+import { Lineage } from './lineage.ts';
+import { NetChanges, NO_CHANGES, REFUSED_HASH } from './outcome-hash.ts';
 import type { ApplyResult } from './state-machine.ts';
 import { SPACE } from './store-keys.ts';
 import { ownCopy, type WriteSet } from './write-set.ts';
@@ -179,14 +180,16 @@ export class MemberMachine extends KeyValueMachine {
   protected performCommand(entry: CommittedEntry, changes: WriteSet): Uint8Array {
     const changed: Uint8Array[] | undefined = this.changeListeners.size > 0 ? [] : undefined;
     this.changed = changed;
+    const net = new NetChanges();
     changes.onWrite = (key, value) => {
-      this.hash = hashWrite(this.hash, key, value);
+      net.write(key, value);
       changed?.push(key.slice(1), value?.slice() ?? DELETED);
     };
     try {
       return super.perform(entry, changes);
     } finally {
       changes.onWrite = undefined;
+      this.hash = net.hash;
     }
   }
 
@@ -194,7 +197,8 @@ export class MemberMachine extends KeyValueMachine {
   protected commitCommand(): void {}
 
   #performEffect(entry: CommittedEntry, changes: WriteSet): Uint8Array {
-    const effect = decodeOrStop(entry.command);
+    // Before the move to `execute`, it can only be the malformed command of an earlier release's client.
+    const effect = (this.lineage.isExecuting ? decodeOrStop : decodeEffect)(entry.command);
     if (!isSameEffect(effect.base, this.lineage.head)) return VOID;
     if (effect.isRefusal) throw refusalFrom(decoder.decode(effect.outcome));
     if (isSameEffect(effect.id, NO_EFFECT)) return effect.outcome;
@@ -222,7 +226,7 @@ export class MemberMachine extends KeyValueMachine {
     const effect = this.#effect;
     if (effect !== undefined) {
       this.lineage.head = effect.id;
-      if (effect.isInitial) this.lineage.forgetSeed();
+      if (effect.isInitial) this.lineage.forgetCommands();
       if (this.changeListeners.size === 0 || effect.changes.length === 0) return result;
       this.#unannounced.push({
         index,
@@ -358,9 +362,9 @@ export class MemberMachine extends KeyValueMachine {
     const writes = new PendingWrites(snapshot);
     return {
       run: (entry, isKept) => {
-        let hash = NO_CHANGES;
+        const net = new NetChanges();
         const write = (key: Uint8Array, value: Uint8Array | undefined): void => {
-          hash = hashWrite(hash, prefixedKey(SPACE.user, key), value);
+          net.write(prefixedKey(SPACE.user, key), value);
           writes.set(key.slice(), value?.slice());
         };
         const transaction: Transaction = {
@@ -374,7 +378,7 @@ export class MemberMachine extends KeyValueMachine {
           this.options.apply!(transaction as never, ownCopy(entry.command), entry),
         );
         if (!isOk || !isKept) writes.rollBack();
-        return isOk ? hash : REFUSED_HASH;
+        return isOk ? net.hash : REFUSED_HASH;
       },
       release: () => snapshot.release(),
     };

@@ -19,10 +19,10 @@ import type { CommittedEntry } from '../log/entry.ts';
 import type { Effect } from './effect.ts';
 import type { FirstRuns } from './first-runs.ts';
 import type { KvStateMachineSnapshot } from './kv-state-machine.ts';
-import { hashJson, NO_CHANGES, REFUSED_HASH } from './lineage.ts';
 import { readSnapshot, type SnapshotRecord, writeSnapshot } from './machine-snapshot.ts';
 import { MemberMachine, type ScratchState, succeeds } from './member-machine.ts';
 import { applyPatches, type Patch, plainCopy, recordChanges } from './object-state.ts';
+import { hashPatches, REFUSED_HASH } from './outcome-hash.ts';
 import { decodePatches, decodeState, encodeState } from './state-json.ts';
 import { encodePosition, POSITION_KEY, SPACE, u64Key } from './store-keys.ts';
 import type { WriteSet } from './write-set.ts';
@@ -153,7 +153,7 @@ export class ObjectMachine<State extends object> extends MemberMachine {
       return this.callApply(entry, changes);
     });
     this.#patches = patches;
-    this.hash = hashJson(NO_CHANGES, patches);
+    this.hash = hashPatches(this.state, patches);
     const isWanted = patches.length > 0 && this.changeListeners.size > 0;
     if (isWanted) this.changed = [pooledText(JSON.stringify(patches))];
     return result;
@@ -180,7 +180,7 @@ export class ObjectMachine<State extends object> extends MemberMachine {
           this.#options.apply!(draft, command, entry),
         ));
       });
-      const hash = isOk ? hashJson(NO_CHANGES, patches) : REFUSED_HASH;
+      const hash = isOk ? hashPatches(state, patches) : REFUSED_HASH;
       if (isKept) applyPatches(state, patches);
       return hash;
     };

@@ -272,3 +272,25 @@ describe('the encodings', () => {
     expect(forged).not.toBeInstanceOf(CommandRefusal);
   });
 });
+
+describe.each(['execute', 'apply'])('the node of a member with %s', (form) => {
+  it('takes commands as the member does, and none that passes for an effect', async () => {
+    const { on, settle, queryAll } = await simulate({ initial, [form]: strict });
+    const { node } = members.map(on).find((member) => member.status().role === 'leader')!;
+    await expect(settle(node.propose(Uint8Array.of(0xff, 0xfe, 0x31, 0)))).rejects.toThrow('JSON');
+    const result = await settle(node.propose(new TextEncoder().encode('5')));
+    expect(new TextDecoder('utf-8', { ignoreBOM: true }).decode(result)).toBe('105');
+    expect(await queryAll()).toEqual(thrice({ balance: 105 }));
+  });
+});
+
+it('the move to execute ends a difference that no checksum has seen', async () => {
+  const { on, propose, queryAll, stopAndDeploy } = await simulate({ initial, apply: strict });
+  await propose('a', 1);
+  await queryAll();
+  Object(on('b').machine).state.balance = 7;
+  await expect(propose('a', -500)).rejects.toThrow('overdrawn');
+  await stopAndDeploy({ initial, apply: strict, execute: strict });
+  const states = await queryAll();
+  expect(states).toEqual(thrice(states[0]));
+});
