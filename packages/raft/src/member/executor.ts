@@ -8,8 +8,12 @@
  * void commands again, in order. So this bookkeeping only keeps void entries rare; safety does not
  * depend on it.
  *
+ * The leader sends no heartbeat while a command runs, so the executor pauses during a long burst. One command
+ * that outlasts the election timeout deposes each leader that runs it; a member refuses it the second time.
+ *
  * A refusal or a read goes through the log too, because it may rest on effects that never commit.
  */
+import type { Clock, Timer } from '@ds/clock';
 import { LinkedQueue, pooledText } from '@ds/internal';
 import { diskFullError, messageOf, overloaded, RaftError } from '../errors.ts';
 import { ENTRY_OVERHEAD_BYTES, type SessionTag } from '../log/entry.ts';
@@ -30,6 +34,7 @@ export interface ExecutorOptions {
   readonly node: RaftNodeHandle;
   readonly machine: MemberMachine;
   readonly state: MemberState;
+  readonly clock: Clock;
   /** At most this many bytes of effects are in flight, so that the log does not refuse one. */
   readonly maxInFlightBytes: number;
   readonly warn: (problem: string) => void;
@@ -51,6 +56,7 @@ const MAX_WAITING = 65_536;
 /** An effect is reported if it has this many bytes, and this many times those of its command. */
 const LARGE_BYTES = 2 ** 16;
 const LARGE_FACTOR = 100;
+const MAX_REMEMBERED_SLOW = 64;
 
 export class Executor {
   readonly #options: ExecutorOptions;
@@ -68,6 +74,11 @@ export class Executor {
   readonly #underWay = new Map<number, Map<number, Promise<Uint8Array>>>();
   #isFirstRefused = false;
   #hasWarned = false;
+  /** The time in `execute` since the last pause. */
+  #busyMs = 0;
+  #pause: Timer | undefined;
+  /** The latest commands that have outlasted the election timeout here. */
+  #slow: SessionTag[] = [];
 
   constructor(options: ExecutorOptions) {
     this.#options = options;
@@ -81,6 +92,8 @@ export class Executor {
     this.#isFirstRefused = false;
     if (term !== this.#term) {
       [this.#term, this.#serial, this.#tip] = [term, 0, undefined];
+      this.#pause?.cancel();
+      this.#pause = undefined;
       for (const { reject } of this.#takeAll()) reject(this.#notLeader());
     }
     if (!this.#options.machine.lineage.isExecuting) this.#pump(true);
@@ -127,6 +140,7 @@ export class Executor {
       this.#fork();
     while (
       this.#tip &&
+      this.#pause === undefined &&
       this.#waiting.length > 0 &&
       this.#inFlightBytes < this.#options.maxInFlightBytes
     ) {
@@ -189,7 +203,7 @@ export class Executor {
     let id = NO_EFFECT;
     let entry: Uint8Array;
     try {
-      evaluated = tip.run(call.command);
+      evaluated = this.#run(tip, call);
       if (evaluated.changes.length > 0) id = { term: this.#term, serial: ++this.#serial };
       entry = this.#encode({ ...evaluated, base: this.#tipId, id }, call.command);
     } catch (error) {
@@ -213,6 +227,33 @@ export class Executor {
       this.#tipId = id;
     }
     this.#send(call, entry, id);
+  }
+
+  #run(tip: Tip, { command, tag }: Call): Evaluated {
+    const { clock, node, warn } = this.#options;
+    const { electionTimeoutMs, heartbeatIntervalMs } = node.options;
+    const remedy = 'do less in one command, or raise electionTimeoutMs';
+    if (this.#slow.some(({ session, sequence }) => session === tag?.session && sequence === tag.sequence)) {
+      throw new RangeError(`execute takes so long that the followers elect another leader; ${remedy}`);
+    }
+    const startedAtMs = clock.monotonic();
+    try {
+      return tip.run(command);
+    } finally {
+      const tookMs = clock.monotonic() - startedAtMs;
+      if (tag && tookMs >= electionTimeoutMs - heartbeatIntervalMs && node.status().members.length > 1) {
+        this.#slow = [tag, ...this.#slow].slice(0, MAX_REMEMBERED_SLOW);
+        warn(`execute has blocked the leader for ${Math.round(tookMs)} ms; ${remedy}`);
+      }
+      this.#busyMs += tookMs;
+      if (this.#busyMs >= heartbeatIntervalMs / 2) {
+        this.#busyMs = 0;
+        this.#pause = clock.setTimer(1, () => {
+          this.#pause = undefined;
+          this.#pump();
+        });
+      }
+    }
   }
 
   #encode(effect: Effect, command: Uint8Array): Uint8Array {

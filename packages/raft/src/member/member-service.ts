@@ -82,7 +82,7 @@ export class MemberService {
     const parts = { node, machine, log, clock };
     this.#snapshots = new SnapshotSource(parts);
     this.#executor = new Executor({
-      ...{ node, machine, state, fail, maxInFlightBytes: maxUncommittedBytes / 2 },
+      ...{ node, machine, state, clock, fail, maxInFlightBytes: maxUncommittedBytes / 2 },
       warn: (problem) => {
         alerts.raise(' effect', problem);
         alerts.clear(' effect');
