@@ -233,15 +233,25 @@ export class Executor {
     const { clock, node, warn } = this.#options;
     const { electionTimeoutMs, heartbeatIntervalMs } = node.options;
     const remedy = 'do less in one command, or raise electionTimeoutMs';
-    if (this.#slow.some(({ session, sequence }) => session === tag?.session && sequence === tag.sequence)) {
-      throw new RangeError(`execute takes so long that the followers elect another leader; ${remedy}`);
+    if (
+      this.#slow.some(
+        ({ session, sequence }) => session === tag?.session && sequence === tag.sequence,
+      )
+    ) {
+      throw new RangeError(
+        `execute takes so long that the followers elect another leader; ${remedy}`,
+      );
     }
     const startedAtMs = clock.monotonic();
     try {
       return tip.run(command);
     } finally {
       const tookMs = clock.monotonic() - startedAtMs;
-      if (tag && tookMs >= electionTimeoutMs - heartbeatIntervalMs && node.status().members.length > 1) {
+      if (
+        tag &&
+        tookMs >= electionTimeoutMs - heartbeatIntervalMs &&
+        node.status().members.length > 1
+      ) {
         this.#slow = [tag, ...this.#slow].slice(0, MAX_REMEMBERED_SLOW);
         warn(`execute has blocked the leader for ${Math.round(tookMs)} ms; ${remedy}`);
       }

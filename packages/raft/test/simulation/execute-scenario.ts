@@ -22,9 +22,9 @@ import {
   openRaftMember,
   type RaftError,
   type StoreChange,
-  type StoreLocation,
   type TypedTransaction,
 } from '../../src/index.ts';
+import type { StoreLocation } from '../../src/server/replica.ts';
 
 const FOUNDERS = ['a', 'b', 'c'];
 const NODES = [...FOUNDERS, 'd'];

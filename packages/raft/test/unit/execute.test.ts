@@ -294,3 +294,33 @@ it('the move to execute ends a difference that no checksum has seen', async () =
   const states = await queryAll();
   expect(states).toEqual(thrice(states[0]));
 });
+
+it('refuses a command that is so slow that each leader is deposed', async () => {
+  const world = new World({ seed: 1 });
+  onTestFinished(() => world.close());
+  let runs = 0;
+  for (const id of members) {
+    world.addNode(id, ({ transport, fileSystem, clock, random }) => {
+      let blockedMs = 0;
+      const monotonic = () => clock.monotonic() + blockedMs;
+      return openRaftMember({
+        ...{ members, transport, fileSystem, random, directory: 'data', segmentBytes: 4_096 },
+        clock: { now: () => clock.now(), setTimer: clock.setTimer.bind(clock), monotonic },
+        onProblem() {},
+        initial,
+        execute() {
+          [runs, blockedMs] = [runs + 1, blockedMs + 1_500];
+          world.partition([[id], members.filter((other) => other !== id)]);
+          world.after(4_000, () => world.heal());
+        },
+      });
+    });
+  }
+  await world.runFor(3_000);
+  const outcome = Promise.allSettled([world.node<Member>('a').handle.propose(1)]);
+  await world.runFor(60_000);
+  expect(await outcome).toMatchObject([
+    { reason: { message: expect.stringContaining('do less') } },
+  ]);
+  expect(runs).toBeLessThanOrEqual(members.length);
+});

@@ -431,7 +431,7 @@ it('a function that returns nothing has a result after its id was reused', async
 
 describe('ordinary JavaScript', () => {
   const slowly = (run: () => unknown, place: () => Fixture) => async () => {
-    await new Promise((resolve) => place().clock.setTimer(1_000, resolve));
+    await new Promise<void>((resolve) => place().clock.setTimer(1_000, resolve));
     return run();
   };
 
@@ -520,7 +520,7 @@ describe('ordinary JavaScript', () => {
       await ctx.sleep(DAY);
       return ctx.continueAsNew();
     });
-    const account = saga('account', (ctx) => ctx.child('billing', billing, null));
+    const account = saga('account', (ctx) => ctx.child('billing', billing, undefined));
     const run = await started(account, undefined, billing);
     await run.place.clock.run(100);
     await run.place.until(run.sagas.cancel('s'));
