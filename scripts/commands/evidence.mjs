@@ -3,11 +3,12 @@
 // the one that `--scenario` selects, as the second argument.
 //
 // The file is loaded from source, so no build is needed. `--dist` uses the built packages instead.
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
+import { EVIDENCE_PAGE, sourcesHash, withMarks, withSoak } from '../reference/soaks.mjs';
 import { build } from '../setup/build.mjs';
 import { Progress } from '../setup/progress.mjs';
 import { Stop } from '../setup/stop.mjs';
@@ -28,12 +29,13 @@ const INTERRUPTED = 130;
  * @returns {Promise<number>} the exit code
  */
 export async function evidence({ name, defaultSeeds, defaultFirstSeed, args, report, passed }) {
-  const { member, json, dist, seeds, firstSeed, scenario } = parse(
+  const { member, json, dist, record, seeds, firstSeed, scenario } = parse(
     name,
     defaultSeeds,
     defaultFirstSeed,
     args,
   );
+  const sources = sourcesHash(member.name);
   if (dist) await build([member.manifest.name]);
   const module = await load(join(member.dir, 'test', `${name}.ts`), dist);
   if (scenario !== undefined && !module.scenarios.includes(scenario)) {
@@ -58,20 +60,36 @@ export async function evidence({ name, defaultSeeds, defaultFirstSeed, args, rep
     date: new Date().toISOString(),
     seconds: (performance.now() - startMs) / 1_000,
     firstSeed,
+    sources,
     ...outcome,
   };
   progress.end(passed(result));
   if (json) console.log(JSON.stringify(result));
   else report(result);
   if (interrupt.signal.aborted) return INTERRUPTED;
+  if (record && name === 'soak' && passed(result)) {
+    recordSoak({ name: member.name, scenario, seeds, hash: sources });
+  }
   return passed(result) ? 0 : 1;
+}
+
+/** @param {Parameters<typeof withSoak>[1]} soak */
+function recordSoak(soak) {
+  const file = join(ROOT, EVIDENCE_PAGE);
+  const before = readFileSync(file, 'utf8');
+  const after = withSoak(before, soak);
+  if (after === before)
+    console.error(
+      `${EVIDENCE_PAGE} is unchanged: it has this result, or no row for exactly this scenario.`,
+    );
+  writeFileSync(file, withMarks(after));
 }
 
 function parse(name, defaultSeeds, defaultFirstSeed, args) {
   const known = [...members('packages'), ...members('apps')].filter(({ dir }) =>
     existsSync(join(dir, 'test', `${name}.ts`)),
   );
-  const usage = `usage: npm run ${name} -- PACKAGE [--seeds N] [--first-seed N] [--scenario NAME] [--dist] [--json]`;
+  const usage = `usage: npm run ${name} -- PACKAGE [--seeds N] [--first-seed N] [--scenario NAME] [--dist] [--json]${name === 'soak' ? ' [--record]' : ''}`;
   const list = `Packages with a test/${name}.ts: ${known.map((m) => m.name).join(', ') || 'none'}.`;
   if (args.length === 0 || args.includes('--help')) throw new Stop(`${usage}\n${list}`);
   let parsed;
@@ -85,7 +103,6 @@ function parse(name, defaultSeeds, defaultFirstSeed, args) {
         scenario: { type: 'string' },
         dist: { type: 'boolean', default: false },
         json: { type: 'boolean', default: false },
-        // Accepted for compatibility. Nothing reads recorded soaks any more.
         record: { type: 'boolean' },
       },
     });
@@ -108,6 +125,7 @@ function parse(name, defaultSeeds, defaultFirstSeed, args) {
     member,
     json: values.json,
     dist: values.dist,
+    record: values.record,
     seeds,
     firstSeed,
     scenario: values.scenario,

@@ -12,20 +12,21 @@ export type Kind = (typeof KINDS)[number];
 
 type Callable = ts.SignatureDeclaration & { readonly body?: ts.Node | undefined };
 
-export function kindOf({ comment, declarations }: Exported): Kind {
+export function kindOf({ comment, declarations, isTypeOnly }: Exported): Kind {
   // An export is current if only one of its overloads is deprecated.
   if (/@deprecated\b/.test(comment.split('*/')[0]!)) return 'Deprecated';
+  if (isTypeOnly) return 'Types';
   if (declarations.some(ts.isFunctionDeclaration)) return 'Functions';
   if (declarations.some(ts.isClassDeclaration)) return 'Classes';
   return declarations.some(ts.isVariableStatement) ? 'Constants' : 'Types';
 }
 
 /** What follows the name, on one line: a function's first overload, a constructor, or an interface's bases. */
-export function shortSignature({ declarations }: Exported): string | undefined {
+export function shortSignature({ declarations, isTypeOnly }: Exported): string | undefined {
   const call =
     declarations.find(ts.isFunctionDeclaration) ??
     publicMembers(declarations).find(ts.isConstructorDeclaration);
-  if (call) return oneLine(signature('', call, ''));
+  if (call && !isTypeOnly) return oneLine(signature('', call, ''));
   const bases = declarations.find(ts.isInterfaceDeclaration)?.heritageClauses?.[0];
   return bases && oneLine(bases.getText());
 }

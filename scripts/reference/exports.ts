@@ -11,6 +11,8 @@ export interface Exported {
   readonly file: string;
   /** The doc comments of its declarations and re-exports, joined. Empty if it has none. */
   readonly comment: string;
+  /** Whether only its type can be imported, although it may be a class. */
+  readonly isTypeOnly?: boolean;
   /** Several for overloads, and for a type and a value of one name. */
   readonly declarations: readonly ts.Statement[];
 }
@@ -65,9 +67,15 @@ export class ExportReader {
           // Unless it has a tag, the comment that opens a file of re-exports describes the file.
           const isOfFile = statement.pos === 0 && !/@(private|deprecated)\b/.test(above);
           const own = (isOfFile ? '' : above) + commentOf(element);
+          const typeOnly = (statement.isTypeOnly || element.isTypeOnly) && { isTypeOnly: true };
           found.set(
             name,
-            targets.map((target) => ({ ...target, name, comment: own + target.comment })),
+            targets.map((target) => ({
+              ...target,
+              ...typeOnly,
+              name,
+              comment: own + target.comment,
+            })),
           );
         }
       }

@@ -6,12 +6,16 @@ import { ROOT } from '../setup/workspace.mjs';
 import { type Package, read } from './api.ts';
 import { indexFile, indexPage } from './index-page.ts';
 import { withApiLinks } from './links.ts';
+import { EVIDENCE_PAGE, withMarks } from './soaks.mjs';
 
 /** The new text of each index and each page of the manual that is out of date, by file. */
 export function outdatedPages(packages: readonly Package[]): Map<string, string> {
   const pages = [
     ...packages.map((each) => [indexFile(each), indexPage(each)] as const),
-    ...markdownFiles(ROOT).map((file) => [file, withApiLinks(file, read(file), packages)] as const),
+    ...markdownFiles(ROOT).map((file) => {
+      const text = withApiLinks(file, read(file), packages);
+      return [file, file === EVIDENCE_PAGE ? withMarks(text) : text] as const;
+    }),
   ];
   return new Map(
     pages.filter(([file, text]) => !existsSync(join(ROOT, file)) || read(file) !== text),
