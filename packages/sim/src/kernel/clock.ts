@@ -110,7 +110,11 @@ export class SimClock implements Clock {
     // Compute the deadline on the machine's clock, and not relative to this boot. Converting a
     // boot-relative deadline could round it down. The timer would then always seem early, and be
     // rescheduled indefinitely.
-    const deadline = this.#machineClock.elapsedMs + checkDelay(delayMs);
+    const { elapsedMs } = this.#machineClock;
+    let deadline = elapsedMs + checkDelay(delayMs);
+    // After months, the machine's clock is less precise than that of a recent boot, and the sum can
+    // absorb a tiny delay. A caller that waits for the remainder would then never see time advance.
+    if (delayMs > 0 && deadline === elapsedMs) deadline += elapsedMs * Number.EPSILON;
     let event: SimEvent;
     const wait = (): void => {
       const at = this.#machineClock.virtualTime(deadline);

@@ -92,6 +92,23 @@ describe('time', () => {
     expect(node.handle.monotonic()).toBeCloseTo(2_200, 6);
     expect(node.handle.now()).toBeCloseTo(1_000_000 - 500 + 2_200, 6);
   });
+
+  it.each([0, -300_003])(
+    'advances before the shortest timer fires, also after a year with a drift of %d ppm',
+    async (partsPerMillion) => {
+      const world = new World({ seed: 1 });
+      const node = world.addNode('a', ({ clock }) => clock);
+      node.clock.setDrift(partsPerMillion);
+      await world.runFor(365 * 86_400_000);
+      world.crash('a');
+      world.restart('a');
+      const clock = node.handle;
+      let firedAt = 0;
+      clock.setTimer(1e-6, () => (firedAt = clock.monotonic()));
+      await world.runFor(1);
+      expect(firedAt).toBeGreaterThanOrEqual(1e-6);
+    },
+  );
 });
 
 describe('a crashed node', () => {
