@@ -8,6 +8,9 @@
  *    compared yet, and twice a second while there are any. It then *vouches* for its state up to there.
  * 2. A new leader compares its checksum with the others before it answers anybody. Of two members that
  *    differ, the one that vouches for more is right. On a tie the majority is, and then the leader.
+ *    The leader may have no first run of an acknowledged command, because it lagged or its disk was full.
+ *    So a member that has not replayed its own first runs, or cannot, reports the checksum that they
+ *    had. That *recorded* checksum is right unless the leader's is vouched for up to the same entry.
  * 3. A member that is wrong, or whose replay differs from its own first run, has *diverged*. It raises an
  *    alert, hands over leadership, passes its queries on, and takes another member's snapshot. It goes
  *    on voting and storing the log.
@@ -24,6 +27,7 @@ import type { OperatorAlerts } from '../driver/monitoring/alerts.ts';
 import { RaftError } from '../errors.ts';
 import type { CommittedEntry } from '../log/entry.ts';
 import { isEffect } from '../state-machine/effect.ts';
+import { sumWith } from '../state-machine/lineage.ts';
 import type { Pause } from '../state-machine/member-machine.ts';
 import { DeterminismProbe, readsClockOrRandom } from './determinism.ts';
 import type { Checked, Report } from './peer-protocol.ts';
@@ -131,10 +135,18 @@ export class DivergenceGuard {
 
   /** Answers another member's check. */
   checked(asked: number): Checked {
-    const { appliedIndex, lineage, isRestoring } = this.#parts.machine;
-    const index = Math.min(asked, appliedIndex);
-    const sum = isRestoring ? null : (lineage.sumAt(index) ?? null);
-    return { kind: 'checked', report: this.report, index, origin: lineage.origin, sum };
+    const { appliedIndex, lineage, isRestoring, firstRuns, pause } = this.#parts.machine;
+    let index = Math.min(asked, appliedIndex);
+    let sum = isRestoring ? null : (lineage.sumAt(index) ?? null);
+    // A paused member has stopped before its state went wrong.
+    if (sum !== null && (!this.hasDiverged || pause !== undefined)) {
+      for (const [command, hash] of firstRuns.between(appliedIndex, asked)) {
+        sum = sumWith(sum, command, hash);
+        index = command;
+      }
+    }
+    const isRecorded = index > appliedIndex;
+    return { kind: 'checked', report: this.report, index, origin: lineage.origin, sum, isRecorded };
   }
 
   /** Another member has found that the same code is not deterministic. */
@@ -224,9 +236,9 @@ export class DivergenceGuard {
     if (!this.isSound || this.isVariable) return this.isSound;
     const vouched = machine.firstRuns.vouched ?? 0;
     const compared = [...responses].flatMap(([peer, response]) =>
-      response.report.standing === 'diverged'
-        ? []
-        : { peer, response, result: this.#compare(response), vouched: response.report.vouched },
+      this.#isEvidence(response)
+        ? { peer, response, result: this.#compare(response), vouched: response.report.vouched }
+        : [],
     );
     const allies = compared.filter(({ result }) => result === 'same');
     const rivals = compared.filter(
@@ -240,11 +252,31 @@ export class DivergenceGuard {
       rivals.filter(({ response }) => response.sum === rival.response.sum).length >
       allies.length + 1;
     const right = rivals.find(
-      (rival) => rival.vouched > best || (rival.vouched === best && isOutvoted(rival)),
+      (rival) =>
+        rival.vouched > best ||
+        (rival.vouched === best && isOutvoted(rival)) ||
+        // A follower vouches for a command only after it has recorded it. One that vouches for
+        // nothing may have been found wrong, below.
+        (rival.response.isRecorded && rival.response.index > best && rival.vouched > 0),
     );
-    if (right) this.#differFrom(right.peer, right.response, right.result);
-    else this.#confirmed = machine.appliedIndex;
+    if (right === undefined) {
+      this.#confirmed = machine.appliedIndex;
+      return this.isSound;
+    }
+    if (right.result === 'different') {
+      // There may be nobody to repair from. After a restart, the wrong outcomes must not count.
+      machine.firstRuns.vouched = 0;
+      this.#flushFirstRuns(true);
+    }
+    this.#differFrom(right.peer, right.response, right.result);
     return this.isSound;
+  }
+
+  /** Whether a peer's checksum says anything about the acknowledged outcomes. */
+  #isEvidence({ report, origin, isRecorded }: Checked): boolean {
+    const { acceptsNewOutcomes, lineage } = this.#parts.machine;
+    if (isRecorded && acceptsNewOutcomes) return false;
+    return report.standing !== 'diverged' || (isRecorded && origin === lineage.origin);
   }
 
   #differFrom(peer: NodeId, { index, report }: Checked, comparison: Comparison): void {
@@ -388,6 +420,8 @@ export class DivergenceGuard {
   tick(): void {
     const { node, machine } = this.#parts;
     this.#probe.expire();
+    // A full disk may have refused the last outcomes, and no further command may come.
+    this.#flushFirstRuns(false);
     if (this.hasDiverged) {
       this.#repairing ??= this.#recover()
         .catch((error: unknown) => this.#failUnlessClosed(error))
@@ -429,6 +463,15 @@ export class DivergenceGuard {
     if (apply !== undefined && !this.isVariable && !machine.lineage.isExecuting)
       this.#probe.watch();
     this.#reset();
+  }
+
+  #flushFirstRuns(isForced: boolean): void {
+    const { machine, signal } = this.#parts;
+    try {
+      if (!signal.aborted) machine.firstRuns.flush(isForced);
+    } catch (error) {
+      this.#failUnlessClosed(error);
+    }
   }
 
   /** A full disk only delays a repair. */

@@ -29,6 +29,8 @@ export interface Checked {
   readonly origin: number;
   /** Null if the peer no longer knows it, or has not applied all up to there. */
   readonly sum: number | null;
+  /** Whether `sum` is the one from before the peer's restart, for commands that it has not replayed. */
+  readonly isRecorded: boolean;
 }
 
 export interface SnapshotPart {
@@ -66,7 +68,8 @@ export function decodePeerRequest(plain: unknown): PeerRequest {
 export function decodePeerResponse(plain: unknown): PeerResponse {
   const { kind, report, index, origin, sum, term, data, answer, reason } = fieldsOf(plain);
   if (kind === 'checked' && isCount(index) && isCount(origin) && (sum === null || isCount(sum))) {
-    return { kind, report: decodeReport(report), index, origin, sum };
+    const isRecorded = Object(plain).isRecorded === true;
+    return { kind, report: decodeReport(report), index, origin, sum, isRecorded };
   }
   if (kind === 'part' && isCount(index) && isCount(term) && data instanceof Uint8Array) {
     return { kind, index, term, data };

@@ -79,6 +79,12 @@ export class FirstRuns {
     return this.#runs[this.#replayed] === index ? this.#runs[this.#replayed + 1] : undefined;
   }
 
+  /** The commands after `after`, up to `last`, that an earlier process has recorded. */
+  *between(after: number, last: number): Generator<readonly [index: number, hash: number]> {
+    for (let at = 0; at < this.#inherited && this.#runs[at]! <= last; at += 2)
+      if (this.#runs[at]! > after) yield [this.#runs[at]!, this.#runs[at + 1]!];
+  }
+
   /** Notes a command's outcome, unless it has run before. */
   add(index: number, hash: number): void {
     if (index > (this.#runs[this.#runs.length - 2] ?? 0)) this.#runs.push(index, hash);

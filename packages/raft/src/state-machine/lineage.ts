@@ -72,7 +72,7 @@ export class Lineage {
     const before = this.#sum - this.#offset;
     for (let at = Math.max(this.#last, index - RECENT_SUMS); at < index; at += 1)
       recent[at % RECENT_SUMS] = before;
-    this.#sum = (this.#sum + mix(hash, index | 0)) >>> 0;
+    this.#sum = sumWith(this.#sum, index, hash);
     this.#last = this.lastCommand = index;
     this.#first = Math.max(this.#first, index - RECENT_SUMS);
   }
@@ -119,3 +119,8 @@ export class Lineage {
 
 const SCRATCH = /* @__PURE__ */ new Uint8Array(BYTES);
 const SCRATCH_VIEW = /* @__PURE__ */ new DataView(SCRATCH.buffer);
+
+/** The checksum after one more command. */
+export function sumWith(sum: number, index: number, hash: number): number {
+  return (sum + mix(hash, index | 0)) >>> 0;
+}

@@ -41,7 +41,7 @@ async function simulate(options: object) {
   };
   const on = (id: string) => world.node<Member>(id).handle;
   return {
-    ...{ world, problems, settle, on },
+    ...{ world, problems, settle, on, start },
     propose: (id: string, command: unknown) => settle(on(id).propose(command)),
     queryAll: () => settle(Promise.all(members.map((id) => on(id).query()))),
     /** Kills members, and starts them with `state`. */
@@ -215,6 +215,64 @@ describe('when every member replays under a changed apply', () => {
     await redeploy(members, { initial, apply: lenient, acceptNewOutcomes: true });
     expect(await queryAll()).toEqual(thrice({ balance: -411 }));
   });
+});
+
+describe.each(members)('when %s has no first run of an acknowledged command', (lagging) => {
+  /** All members are killed while one lags, and those in `changed` come back with another rule. */
+  async function killed(changed: string[]) {
+    const group = await simulate({ initial, apply: strict });
+    const { world, propose, queryAll } = group;
+    await propose('a', -11);
+    await queryAll();
+    world.pause(lagging);
+    const other = members.find((id) => id !== lagging)!;
+    await expect(propose(other, -500)).rejects.toThrow('overdrawn');
+    await world.runFor(1_000);
+    for (const id of members) world.crash(id, { disk: 'process' });
+    for (const id of members)
+      world.restart(id, group.start({ initial, apply: changed.includes(id) ? lenient : strict }));
+    await world.runFor(8_000);
+    return group;
+  }
+
+  it.each(['killed', 'closed'])(
+    'nobody answers with its new outcome, and the old code recovers once all are %s',
+    async (how) => {
+      const { on, settle, redeploy, stopAndDeploy, queryAll } = await killed(members);
+      for (const id of members)
+        await expect(settle(on(id).query())).rejects.toMatchObject({ code: 'RAFT_DIVERGED' });
+      if (how === 'killed') await redeploy(members, { initial, apply: strict });
+      else await stopAndDeploy({ initial, apply: strict });
+      expect(await queryAll()).toEqual(thrice({ balance: 89 }));
+    },
+  );
+
+  it('it repairs the others if it still has the old code', async () => {
+    const { queryAll } = await killed(members.filter((id) => id !== lagging));
+    expect(await queryAll()).toEqual(thrice({ balance: 89 }));
+  });
+
+  it('it can accept the new outcomes for all', async () => {
+    const { redeploy, queryAll } = await killed(members);
+    await redeploy([lagging], { initial, apply: lenient, acceptNewOutcomes: true });
+    expect(await queryAll()).toEqual(thrice({ balance: -411 }));
+  });
+});
+
+it('first runs that full disks have refused are recorded once there is space', async () => {
+  const { world, propose, queryAll, redeploy } = await simulate({ initial, apply: strict });
+  await propose('a', -11);
+  await queryAll();
+  const disks = members.map((id) => world.node(id).disk);
+  const { capacityBytes } = disks[0]!.status();
+  // The log's segment is preallocated.
+  for (const disk of disks) disk.configure({ capacityBytes: disk.status().bytes });
+  await expect(propose('a', -500)).rejects.toThrow('overdrawn');
+  await queryAll();
+  for (const disk of disks) disk.configure({ capacityBytes });
+  await world.runFor(1_000);
+  await redeploy(members, { initial, apply: lenient });
+  await expect(queryAll()).rejects.toMatchObject({ code: 'RAFT_DIVERGED' });
 });
 
 it('an apply that draws random numbers gets an alert, and keeps running after a crash', async () => {
