@@ -96,7 +96,12 @@ export class PresenceClient<P extends Presence> {
 
   #sendNow(): void {
     this.#isSoon = false;
-    this.#send({ kind: 'here', presence: this.#own, seen: this.#seen });
+    // A name that was cut in the middle of an emoji has a lone surrogate, which transports reject.
+    const fields = Object.entries(this.#own).map(([name, field]) => [
+      name,
+      typeof field === 'string' ? field.toWellFormed() : field,
+    ]);
+    this.#send({ kind: 'here', presence: Object.fromEntries(fields), seen: this.#seen });
     this.#sendWithin(this.#heartbeatIntervalMs);
   }
 

@@ -82,6 +82,8 @@ export class Rooms {
   readonly #loading: Map<string, Promise<void>> = new Map();
   /** Runs the server-side changes of a room in a journal one at a time, and keeps it loaded. */
   readonly #changing: Map<string, Semaphore> = new Map();
+  /** The number of the application's callbacks that are running for a room. They keep it loaded. */
+  readonly #callbacks: Map<string, number> = new Map();
   readonly #stopListening: () => void;
   readonly #closing: AbortController = new AbortController();
   #isClosed = false;
@@ -122,10 +124,15 @@ export class Rooms {
     await Promise.all([this.#recheckHere(room), this.#link?.signal(signal)]);
   }
 
-  async #recheckHere(room: string | undefined): Promise<void> {
+  /** Makes the pending joins of a room, or of all rooms, call `access` again. */
+  #invalidateAccess(room: string | undefined): void {
     for (const connection of this.#connections.values()) {
       if (room === undefined || connection.rooms.has(room)) connection.rechecks += 1;
     }
+  }
+
+  async #recheckHere(room: string | undefined): Promise<void> {
+    this.#invalidateAccess(room);
     const names = room === undefined ? [...this.#rooms.keys()] : [room];
     const asked = names.flatMap((name) =>
       [...(this.#rooms.get(name)?.members.keys() ?? [])].map(async (peer) => {
@@ -138,8 +145,8 @@ export class Rooms {
   }
 
   /**
-   * Loads a room for `lingerMs`, and brings it up to date with all servers. With a journal, call it
-   * right before {@link read} or {@link value}.
+   * Loads a room, and brings it up to date with all servers. With a journal, call it right before
+   * {@link read} or {@link value}, because a room without clients may soon be unloaded.
    * @throws {CrdtError} if the stored document is corrupt, `CRDT_CLOSED` after `close`.
    */
   async load(room: string): Promise<void> {
@@ -234,6 +241,7 @@ export class Rooms {
    */
   async delete(room: string): Promise<void> {
     argument('delete: the room', room, ROOM_NAME);
+    this.#invalidateAccess(room);
     // Loop, because a client may reopen the room while its last changes are being written.
     while (this.#rooms.has(room)) await this.#end(room, 'no-access');
     await (this.#link?.delete(room) ??
@@ -262,7 +270,8 @@ export class Rooms {
     const { room, kind } = message;
     let connection = this.#connections.get(from);
     if (connection === undefined) {
-      connection = { rooms: new Set(), limit: new RateLimit(this.#options), rechecks: 0 };
+      const limit = new RateLimit(this.#options);
+      connection = { rooms: new Set(), awaitingJournal: new Set(), limit, rechecks: 0 };
       this.#connections.set(from, connection);
     }
     // A client does not repeat `leave`. Rejecting it would count the room as open for good.
@@ -270,8 +279,8 @@ export class Rooms {
       this.#refuse(from, room, 'too-much');
     } else if (kind === 'join') {
       // A client repeats `join` until it is answered, and each one would read the journal.
-      const isPending = connection.rooms.has(room) && !this.#isMember(from, room);
-      if (!isPending || this.#link === undefined) void this.#join(from, connection, room, message);
+      const isPending = connection.rooms.has(room) && connection.awaitingJournal.has(room);
+      if (!isPending) void this.#join(from, connection, room, message);
     } else if (kind === 'leave') {
       connection.rooms.delete(room);
       this.#leave(from, room);
@@ -292,7 +301,7 @@ export class Rooms {
     isRejoin = false,
   ): Promise<void> {
     const { maxRoomsPerPeer, onFailure } = this.#options;
-    const { rooms } = connection;
+    const { rooms, awaitingJournal } = connection;
     if (rooms.size >= maxRoomsPerPeer && !rooms.has(name)) {
       this.#refuse(from, name, 'too-much', 'rooms');
       return;
@@ -301,19 +310,29 @@ export class Rooms {
     // The client may leave, or reconnect under the same name, while the join is pending.
     const isGone = (): boolean =>
       this.#isClosed || this.#connections.get(from) !== connection || !rooms.has(name);
+    const awaitJournal = (reading: Promise<void>): Promise<void> => {
+      awaitingJournal.add(name);
+      return reading.finally(() => awaitingJournal.delete(name));
+    };
     let refusal: RefusalReason | undefined;
+    let hasSeenDeletion = false;
     try {
       // Otherwise another server's `recheck` could come after `access` and go unnoticed.
-      if (this.#link !== undefined) await this.#link.start();
+      if (this.#link !== undefined) await awaitJournal(this.#link.start());
       for (;;) {
         const { rechecks } = connection;
         const result = await this.#options.access(name, from);
         // A new member waits for the latest content, so that its `isLoaded` covers all saved edits.
         const mustLoad = this.#link && result !== 'none' && !this.#isMember(from, name);
-        if (mustLoad && !isGone()) await this.#catchUp(name);
+        if (mustLoad && !isGone()) await awaitJournal(this.#catchUp(name));
         if (isGone()) return;
         // A result that was requested before a `recheck` may be stale, so call `access` again.
         if (rechecks !== connection.rechecks || (mustLoad && !this.#rooms.has(name))) continue;
+        // So may one that preceded another server's `delete`. The client would restore the room.
+        if (mustLoad && !hasSeenDeletion && this.#isDeleted(name)) {
+          hasSeenDeletion = true;
+          continue;
+        }
         const access = argument('the result of access', result, ACCESS);
         const isDenied = access === 'none' || (isRejoin && this.#isDeleted(name));
         refusal = isDenied ? 'no-access' : this.#open(name).admit(from, access, request);
@@ -350,7 +369,20 @@ export class Rooms {
       do await this.#catchUp(name);
       while (!this.#rooms.has(name));
     }
-    return await use(this.#openBriefly(name));
+    const room = this.#openBriefly(name);
+    return await this.#keepLoaded(name, () => use(room));
+  }
+
+  /** Keeps a room from being unloaded until `callback` has settled. */
+  async #keepLoaded<Result>(name: string, callback: () => Result): Promise<Awaited<Result>> {
+    this.#callbacks.set(name, (this.#callbacks.get(name) ?? 0) + 1);
+    try {
+      return await callback();
+    } finally {
+      const left = (this.#callbacks.get(name) ?? 0) - 1;
+      if (left > 0) this.#callbacks.set(name, left);
+      else this.#callbacks.delete(name);
+    }
   }
 
   /** Loads a room from the journal, or reads on. It may go stale before the caller resumes. */
@@ -433,7 +465,8 @@ export class Rooms {
     if (onChange === undefined) return;
     try {
       // The hook may call `value`, and a room in a journal may have gone stale since the write.
-      if (this.#link === undefined || this.#rooms.has(name)) await onChange(name);
+      if (this.#link === undefined) await onChange(name);
+      else if (this.#rooms.has(name)) await this.#keepLoaded(name, () => onChange(name));
       else if (!this.#isClosed) await this.#withRoom(name, () => onChange(name));
     } catch (error) {
       this.#options.onFailure(error, name);
@@ -461,7 +494,8 @@ export class Rooms {
     const ms = isCrowded ? Math.min(lingerMs, CROWDED_LINGER_MS) : lingerMs;
     const timer = clock.setTimer(ms, () => {
       this.#lingering.delete(name);
-      if (!room.isSaved || this.#changing.has(name)) this.#unloadLater(name, room);
+      const isInUse = this.#changing.has(name) || this.#callbacks.has(name);
+      if (!room.isSaved || isInUse) this.#unloadLater(name, room);
       else {
         this.#rooms.delete(name);
         void this.#close(room);
@@ -532,7 +566,9 @@ const SERVER_MESSAGES: ReadonlySet<string> = new Set(['joined', 'refused', 'save
 interface Connection {
   /** The rooms that it has joined or is joining. */
   readonly rooms: Set<string>;
+  /** The rooms whose join waits for the journal. A join that waits for `access` may be repeated. */
+  readonly awaitingJournal: Set<string>;
   readonly limit: RateLimit;
-  /** Incremented by `recheck`, to detect stale results of `access`. */
+  /** Incremented by `recheck` and `delete`, to detect stale results of `access`. */
   rechecks: number;
 }

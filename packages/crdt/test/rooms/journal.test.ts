@@ -181,6 +181,68 @@ describe('servers that share a journal', () => {
     expect([await one.titles('a'), site.failures]).toEqual([['new'], []]);
   });
 
+  it.each(['one server with a store', 'two servers'])(
+    'keep a room deleted although a join was granted just before, on %s',
+    async (kind) => {
+      const site = new Site();
+      let level: 'write' | 'none' = 'write';
+      const access = () => {
+        const result = level;
+        return new Promise<typeof level>((resolve) =>
+          site.clock.setTimer(200, () => resolve(result)),
+        );
+      };
+      const stored = { access, journal: undefined, store: new MemoryStore() } as never;
+      const one = site.server(kind === 'two servers' ? { access } : stored);
+      const two = kind === 'two servers' ? site.server({ access }) : one;
+      const document = new Document({ replica: 7, schema });
+      await one.add('a', 'secret');
+      await one.rooms.load('a');
+      document.apply(Document.load(one.rooms.read('a')!, { replica: 0, schema }).updateSince());
+      const ben = two.page('a', document);
+      await site.pass(100);
+      level = 'none';
+      await one.rooms.delete('a');
+      await site.pass(1_000);
+      expect([ben.room.status.problem?.reason, await one.titles('a')]).toEqual(['no-access', []]);
+    },
+  );
+
+  it('admit a client whose first call of access never settles', async () => {
+    const site = new Site();
+    let calls = 0;
+    const access = () => (++calls > 1 ? 'write' : new Promise<never>(() => {}));
+    const alice = site.server({ access }).page('a');
+    await site.pass(1_000);
+    expect(alice.room.status.isLoaded).toBe(true);
+  });
+
+  it('write one watermark per period, although the live reader lags', async () => {
+    const site = new Site();
+    const { journal, clock } = site;
+    journal.now = () => clock.now();
+    const read = journal.read.bind(journal);
+    journal.read = async function* (options) {
+      for await (const page of read(options)) {
+        if (options.follow) await new Promise<void>((resolve) => clock.setTimer(200, resolve));
+        yield page;
+      }
+    };
+    const alice = site.server({ pruneAfterMs: 60_000 }).page('a');
+    await site.pass(100);
+    alice.add('milk');
+    await site.pass(1_000);
+    expect(site.types().filter((type) => type === 'snapshot')).toHaveLength(2);
+  });
+
+  it('share a presence that was cut in the middle of an emoji', async () => {
+    const site = new Site();
+    const [alice, ben] = [site.server().page('a'), site.server().page('a')];
+    alice.room.setPresence({ name: 'Alice😀'.slice(0, 6) });
+    await site.pass(700);
+    expect(ben.room.status.others).toMatchObject([{ name: 'Alice\ufffd' }]);
+  });
+
   it('serialize changes, with one replica id per server', async () => {
     const site = new Site();
     const servers = [site.server(), site.server(), site.server()];
@@ -313,6 +375,40 @@ describe('follow', () => {
     await rooms.close();
     await ended;
     expect(seen).toEqual(['b', 'c']);
+  });
+
+  it('keeps a room loaded while handle or onChange runs', async () => {
+    const site = new Site();
+    const seen: string[][] = [];
+    const readLater = async (room: string) => {
+      await new Promise<void>((resolve) => site.clock.setTimer(100, resolve));
+      seen.push(titlesOf(rooms.value(room, schema)));
+    };
+    const { rooms, add } = site.server({ lingerMs: 20, onChange: readLater });
+    await add('a', 'milk');
+    await site.pass(200);
+    const ended = expect(rooms.follow({ name: 'index', handle: readLater })).rejects.toThrow(
+      'closed',
+    );
+    await site.pass(300);
+    expect([seen, rooms.status().rooms]).toEqual([[['milk'], ['milk']], {}]);
+    await rooms.close();
+    await ended;
+  });
+
+  it('does not keep presence in the journal', async () => {
+    const site = new Site();
+    const { rooms, add, page } = site.server();
+    await add('a', 'milk');
+    const ended = expect(rooms.follow({ name: 'index', handle() {} })).rejects.toThrow('closed');
+    const alice = page('a');
+    alice.room.setPresence({ name: 'Alice' });
+    await site.pass(500);
+    alice.room.leave();
+    await site.pass(35_000, 500);
+    expect(JSON.stringify(site.journal.records)).not.toContain('Alice');
+    await rooms.close();
+    await ended;
   });
 
   it('needs a journal and valid options', async () => {

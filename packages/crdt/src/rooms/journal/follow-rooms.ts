@@ -19,7 +19,7 @@ export interface FollowRoomsOptions {
   readonly name: string;
   /**
    * Called with the name of a room that was changed or deleted. The room is loaded and up to date, so
-   * the function may begin with `value` or `read`. Calls are sequential, and one may cover many
+   * the function may call `value` or `read`. Calls are sequential, and one may cover many
    * changes.
    */
   readonly handle: (room: string) => unknown;
@@ -33,9 +33,6 @@ export const FOLLOW_FIELDS: Fields<FollowRoomsOptions> = {
   signal,
 };
 
-/** Signals and unfinished entries move the checkpoint only this often, to spare the database. */
-const MAX_SKIPPED_RECORDS = 100;
-
 export async function followRooms(
   journal: RoomJournal,
   name: string,
@@ -43,20 +40,17 @@ export async function followRooms(
   ending: AbortSignal,
 ): Promise<never> {
   let from = await journal.checkpoint(name);
-  let skipped = 0;
   for await (const page of pagesAfter(journal, from, ending)) {
     const rooms = new Set<string>();
     for (const record of page) {
       const room = record.type === 'part' || record.type === 'turn' ? undefined : roomOf(record);
       if (room !== undefined) rooms.add(room);
     }
-    skipped += page.length;
-    if (rooms.size === 0 && skipped < MAX_SKIPPED_RECORDS) continue;
-    skipped = 0;
     for (const room of rooms) {
       ending.throwIfAborted();
       await handle(room);
     }
+    // Also after a page of signals only, or the checkpoint would keep presence from being removed.
     const to = page.at(-1)?.position ?? from;
     await journal.moveCheckpoint(name, { from, to, category: CATEGORY });
     from = to;

@@ -89,6 +89,14 @@ export class JournalLog extends RoomLog {
     return this.events > this.#durableEvents || !this.isMarkWritten;
   }
 
+  /**
+   * The journal's time never goes back. A watermark that seems to lie in the future was read from the
+   * stream before the feed reached it, and restarting its period would write the next such snapshot.
+   */
+  override get isDue(): boolean {
+    return this.#ports.journalTime.now() >= (this.mark?.atMs ?? 0) && super.isDue;
+  }
+
   /** Returns the number of a replica's events in the stream. */
   durableOf(replica: number): number {
     return this.#durable.get(replica) ?? 0;
