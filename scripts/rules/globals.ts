@@ -59,6 +59,8 @@ const ALLOWED = [
   /^packages\/internal\/src\/encoding\/base64\.ts$/,
   // The same for the text of typed keys and values.
   /^packages\/storage\/src\/typed\/text\.ts$/,
+  // The rerun of a Raft command at a later date, which shows whether it reads the clock.
+  /^packages\/raft\/src\/member\/determinism\.ts$/,
   // A subclass of `Date`, which is always given its time.
   /^packages\/internal\/src\/encoding\/nanosecond-date\.ts$/,
   // The function of Node that keeps a pool of bytes from being transferred.

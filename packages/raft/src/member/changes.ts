@@ -24,11 +24,14 @@ export type StoreChange<Value = unknown, StoreKey = Key> =
 export type StateChange = ObjectChange | StoreChange<unknown, unknown>;
 
 /** What a member has applied. */
-export type CommittedChanges<Change> =
+export type CommittedChanges<Change, Query = never, Answer = unknown> =
   /** The changes of one command, in the order in which they take effect. */
   | { readonly type: 'changes'; readonly index: number; readonly changes: readonly Change[] }
-  /** The whole state has been replaced, as by a snapshot. Query it again. */
-  | { readonly type: 'reset'; readonly index: number };
+  /**
+   * The whole state has been replaced, as by a snapshot. Call `query` before the listener returns: it
+   * answers from the state on which the next changes build.
+   */
+  | { readonly type: 'reset'; readonly index: number; readonly query: (query: Query) => Answer };
 
 export function objectChanges([json]: readonly Uint8Array[]): ObjectChange[] {
   return decodePatches(json!).map((patch): ObjectChange => {

@@ -5,7 +5,7 @@
  * members have always differed, and no repair would last. The rule is that `apply` is not deterministic if
  *
  * - its own source text reads the date or draws random numbers, and has not changed, or
- * - running the same commands on the same state again, a second later, gives other outcomes.
+ * - running the same commands on the same state again, a second later or with `Date` set ahead, gives other outcomes.
  *
  * Commands are run again only after a difference has been found, on a copy of the state.
  */
@@ -31,6 +31,26 @@ export function fingerprintOf(apply: unknown): number {
 
 export function readsClockOrRandom(apply: unknown): boolean {
   return READS_CLOCK_OR_RANDOM.test(String(apply).replace(COMMENTS, ''));
+}
+
+/** Changes every unit of a date, from the millisecond to the year. */
+const DATE_SHIFT_MS = 400 * 86_400_000 + 3_661_001;
+
+/** Calls `work` with the global `Date` set ahead. No other code runs meanwhile. */
+function atLaterDate(work: () => boolean): boolean {
+  const real = globalThis.Date;
+  const now = (): number => real.now() + DATE_SHIFT_MS;
+  const shifted = new Proxy(real, {
+    get: (target, name) => (name === 'now' ? now : Reflect.get(target, name)),
+    construct: (target, args, derived) =>
+      Reflect.construct(target, args.length > 0 ? args : [now()], derived),
+  });
+  Reflect.set(globalThis, 'Date', shifted);
+  try {
+    return work();
+  } finally {
+    Reflect.set(globalThis, 'Date', real);
+  }
 }
 
 interface Watch {
@@ -88,7 +108,7 @@ export class DeterminismProbe {
       const hashes = suspects.map((entry) => now.run(entry, false));
       const differs = (): boolean =>
         suspects.some((entry, at) => now.run(entry, false) !== hashes[at]);
-      if (differs()) return true;
+      if (differs() || atLaterDate(differs)) return true;
       await sleep(this.#clock, RERUN_AFTER_MS, signal);
       return (
         differs() ||

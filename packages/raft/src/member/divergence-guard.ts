@@ -5,7 +5,8 @@
  * The acknowledged outcomes are those of the leader, because it answers the callers. So:
  *
  * 1. A follower compares its checksum with the leader's: before it answers from commands that it has not
- *    compared yet, and twice a second while there are any. It then *vouches* for its state up to there.
+ *    compared yet, twice a second while there are any, and when the leader closes.
+ *    It then *vouches* for its state up to there.
  * 2. A new leader compares its checksum with the others before it answers anybody. Of two members that
  *    differ, the one that vouches for more is right. On a tie the majority is, and then the leader.
  *    The leader may have no first run of an acknowledged command, because it lagged or its disk was full.
@@ -97,7 +98,10 @@ export class DivergenceGuard {
     };
     machine.onPause = () => this.#paused();
     machine.onRestored = () => this.#reset();
+    firstRuns.isWrong &&= !machine.acceptsNewOutcomes;
     if (machine.pause) this.#paused();
+    // Members that are wrong in the same way would otherwise confirm each other.
+    else if (firstRuns.isWrong) this.#diverge('it had diverged before its restart');
   }
 
   get isVariable(): boolean {
@@ -339,6 +343,7 @@ export class DivergenceGuard {
     const { machine, log, signal } = this.#parts;
     if (signal.aborted) return;
     machine.firstRuns.isVariable = true;
+    machine.firstRuns.isWrong = false;
     machine.firstRuns.flush(true);
     this.#reportVariable();
     this.#probe.stop();
@@ -365,6 +370,12 @@ export class DivergenceGuard {
   /** Step 3. */
   #diverge(why: string): void {
     const { alerts, node } = this.#parts;
+    const { firstRuns, pause } = this.#parts.machine;
+    // A machine that has paused has kept the right state.
+    if (pause === undefined && !this.#isCopying) {
+      firstRuns.isWrong = true;
+      firstRuns.flush(true);
+    }
     this.#set({ is: 'diverged', why });
     const problem = `member '${node.self}' has diverged: ${why}. It passes its queries to the other members, and repairs itself from one that has the acknowledged state`;
     if (!this.#isCopying) alerts.raise(ALERT, problem, { kind: 'diverged' });

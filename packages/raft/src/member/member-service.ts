@@ -11,7 +11,7 @@ import { orAborted, Waiters } from '@ds/internal';
 import type { NodeId, Transport } from '@ds/transport';
 import { failed, notLeader, overloaded, RaftError } from '../errors.ts';
 import type { RaftLog } from '../log/raft-log.ts';
-import type { ProposeOptions, ReadOptions } from '../node/node.ts';
+import type { CloseOptions, ProposeOptions, ReadOptions } from '../node/node.ts';
 import { RaftNodeHandle } from '../node/open-node.ts';
 import { refusalFrom, refusalText } from '../refusal.ts';
 import { isEffect } from '../state-machine/effect.ts';
@@ -71,7 +71,7 @@ export class MemberService {
     const fail = (cause: unknown): void => driver.fail(cause);
     this.#options = options;
     this.#peers = new Peers({
-      ...{ transport, clock, random, name: `${name}-state`, timeoutMs: 2 * electionTimeoutMs },
+      ...{ transport, clock, random, name: `${name}.state`, timeoutMs: 2 * electionTimeoutMs },
       isOlder: options.isOlder,
       serve: (from, request, signal) => this.#serve(from, request, signal),
       onReport: (report) => {
@@ -193,8 +193,7 @@ export class MemberService {
       state.hasExecute || isExecuting ? this.#others.filter((id) => !this.#peers.reportOf(id)) : [];
     for (const peer of unheard) void this.#guard.check(peer);
     const older = unheard.filter((id) => this.#peers.isOlder(id));
-    const isStopped = this.#role === 'preparing' && machine.isAnswering;
-    const lacking = isExecuting ? older : isStopped ? unheard : [];
+    const lacking = isExecuting ? older : machine.isAnswering ? unheard : [];
     this.#unsupportedTicks = lacking.length > 0 ? this.#unsupportedTicks + 1 : 0;
     if (this.#unsupportedTicks < SUPPORT_ALERT_TICKS) {
       alerts.clear(SUPPORT_ALERT);
@@ -202,7 +201,9 @@ export class MemberService {
     }
     const remedy = isExecuting
       ? 'A release before 0.8.0 skips its effects, so upgrade or remove them'
-      : 'Commands wait until they have. Pass both apply and execute until every member runs 0.8.0';
+      : this.#role === 'applying'
+        ? 'The group keeps using apply until they have, so do not remove that yet'
+        : 'Commands wait until they have. Pass both apply and execute until every member runs 0.8.0';
     alerts.raise(
       SUPPORT_ALERT,
       `the members ${lacking.join(', ')} have not reported that they support execute. ${remedy}`,
@@ -338,6 +339,11 @@ export class MemberService {
     if (request.kind === 'snapshot')
       return this.#snapshots.part(from, request.index, request.offset);
     try {
+      if (request.kind === 'compare') {
+        await this.#options.node.readIndex({ signal });
+        await this.#isConfirmed({ signal });
+        return { kind: 'unable' };
+      }
       const answer = await this.#answerIfSound(request.query, { signal });
       return answer ? { kind: 'answer', answer } : { kind: 'unable' };
     } catch (error) {
@@ -347,8 +353,26 @@ export class MemberService {
     }
   }
 
+  /** So that a leader's last outcomes are not known to it alone. Peers that are down do not delay it for long. */
+  async #haveCompared(): Promise<void> {
+    const { machine, node, clock } = this.#options;
+    const { isAnswering, lineage } = machine;
+    if (!isAnswering || lineage.lastCommand === 0 || this.#guard.isVariable) return;
+    const peers = this.#others.filter((peer) => this.#peers.reportOf(peer));
+    let timer: Timer | undefined;
+    await new Promise((resolve, reject) => {
+      timer = clock.setTimer(2 * node.options.heartbeatIntervalMs, () => resolve(undefined));
+      Promise.all(peers.map((peer) => this.#peers.ask(peer, { kind: 'compare' }))).then(
+        resolve,
+        reject,
+      );
+    });
+    timer?.cancel();
+  }
+
   /** Ends a repair, which uses the log. Call it before the node closes. */
-  async stopRepairs(): Promise<void> {
+  async prepareToClose(options: CloseOptions | undefined): Promise<void> {
+    if (options?.transfer !== false) await this.#haveCompared();
     this.#closed.abort(new RaftError('RAFT_CLOSED', 'the member was closed'));
     this.#timer?.cancel();
     this.#snapshots.release(true);

@@ -81,16 +81,16 @@ export function memberState(who: string, options: StateOptions): MemberState {
     // The state machine rejects a promise with the remedy.
     return isPromise(result) ? (result as never) : encode('apply: the result', result);
   };
-  /** After a rollback of the application, `apply` stands in for `execute`. It gets the next index as a guess. */
+  /** `apply` may be given as `execute` too, and stands in for it after a rollback. It gets the next index as a guess. */
   const runner = (machine: MemberMachine): Run => {
     let index = machine.appliedIndex;
     return (state, command) => {
-      const entry = execute
-        ? undefined
-        : ({ index: ++index, term: machine.appliedTerm, kind: 'command', command } as const);
-      const result = execute
-        ? execute(state, decode(command))
-        : apply!(state, decode(command), entry!);
+      const run = (execute ?? apply) as NonNullable<typeof apply>;
+      const term = machine.appliedTerm;
+      const result =
+        run === apply
+          ? run(state, decode(command), { index: ++index, term, kind: 'command', command })
+          : execute!(state, decode(command));
       if (!isPromise(result)) return encode('execute: the result', result);
       // The command is refused below; an unhandled rejection would also terminate the process.
       result.catch(() => {});

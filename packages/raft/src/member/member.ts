@@ -163,5 +163,7 @@ export interface LocalRaftMember<
    * Calls `listener` with what each committed command has changed, in the order of the log, once this
    * member has applied it. After a restart it may see changes again; their `index` tells.
    */
-  readonly subscribe: (listener: (committed: CommittedChanges<Change>) => void) => Unsubscribe;
+  readonly subscribe: (
+    listener: (committed: CommittedChanges<Change, Query, Answer>) => void,
+  ) => Unsubscribe;
 }

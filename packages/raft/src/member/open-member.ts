@@ -80,7 +80,7 @@ export const STATE_FIELDS: Fields<Omit<StateOptions, 'acceptNewOutcomes'>> = {
  * `directory`. `propose` and `query` work on any member, and wait for a leader. The state is an object
  * in memory (`initial`), or keys in a storage engine (`openStore`).
  *
- * The member uses the transport's channels `name`, `<name>-client` and `<name>-state`. Every peer of the
+ * The member uses the transport's channels `name`, `<name>-client` and `<name>.state`. Every peer of the
  * transport may send it commands and queries, as {@link connectRaftGroup} does.
  *
  * @example
@@ -180,8 +180,8 @@ export async function openRaftMember(
       state.initial &&
       state.initial.length > node.maxCommandBytes - EFFECT_OVERHEAD_BYTES
     ) {
-      // A group that has a state ignores `initial`.
-      if (machine.appliedIndex === 0)
+      // A group that has a state ignores `initial`, as does a member that will be added.
+      if (machine.appliedIndex === 0 && members.length > 0)
         throw initialTooLarge(state.initial.length, node.maxCommandBytes);
     }
     const client: RaftClient = new RaftClient({
@@ -208,7 +208,7 @@ export async function openRaftMember(
       () => client.close(),
       () => service.close(),
     );
-    opened.push(() => service.stopRepairs());
+    opened.push((options) => service.prepareToClose(options));
     const follow = serverFollower(client);
     node.onChange(follow);
     // Other members take the proposals of one that has failed. A sole member has none.
@@ -246,12 +246,14 @@ export async function openRaftMember(
         return decode(await service.query(encode('query: the query', asked), options));
       },
       subscribe(listener) {
+        const answerNow = (asked: unknown): unknown =>
+          decode(state.answer(machine, encode('query: the query', asked)));
         argument('subscribe: the listener', listener, callable);
         return machine.changeListeners.add(({ index, changes }) =>
           listener(
             changes
               ? { type: 'changes', index, changes: state.changesOf(changes) }
-              : { type: 'reset', index },
+              : { type: 'reset', index, query: answerNow },
           ),
         );
       },

@@ -1,5 +1,5 @@
 /**
- * What the members of a group ask each other about their states, on the channel `<name>-state`. A member
+ * What the members of a group ask each other about their states, on the channel `<name>.state`. A member
  * of 0.7.0 does not answer. Each message is an object with `protocol: 1`, validated field by field.
  */
 import { isCount } from '../counts.ts';
@@ -18,6 +18,8 @@ export interface Report {
 export type PeerRequest =
   /** Asks for the checksum after `index`, or after the peer's last entry if that is earlier. */
   | { readonly kind: 'check'; readonly report: Report; readonly index: number }
+  /** A leader that closes asks the peer to compare now. Any response means that it has. */
+  | { readonly kind: 'compare' }
   | { readonly kind: 'query'; readonly query: Uint8Array }
   /** Asks for a snapshot that includes `index`, or with `offset` above 0 for more of it. */
   | { readonly kind: 'snapshot'; readonly index: number; readonly offset: number };
@@ -59,6 +61,7 @@ export function encodeMessage(message: PeerRequest | PeerResponse): unknown {
 export function decodePeerRequest(plain: unknown): PeerRequest {
   const { kind, report, index, query, offset } = fieldsOf(plain);
   if (kind === 'check' && isCount(index)) return { kind, report: decodeReport(report), index };
+  if (kind === 'compare') return { kind };
   if (kind === 'query' && query instanceof Uint8Array) return { kind, query };
   if (kind === 'snapshot' && isCount(index) && isCount(offset)) return { kind, index, offset };
   throw malformed();

@@ -8,7 +8,7 @@
  *
  * The file is a sequence of records, of which those up to the first damaged one count:
  *
- *     "DSFR"  format u8  count u32  vouched f64  code u32  is variable u8  { index f64, hash u32 }...  crc u32
+ *     "DSFR"  format u8  count u32  vouched f64  code u32  flags u8  { index f64, hash u32 }...  crc u32
  *
  * It is rewritten whenever the state has become durable, with only the commands after that.
  */
@@ -20,6 +20,8 @@ const MAGIC = 0x44534652;
 const FORMAT = 1;
 const HEAD_BYTES = 22;
 const RUN_BYTES = 12;
+const VARIABLE = 1;
+const WRONG = 2;
 
 export class FirstRuns {
   /** This member's state is known to be the acknowledged one up to this index. */
@@ -29,6 +31,8 @@ export class FirstRuns {
   isSameCode = false;
   /** Whether this code has been found not to be deterministic. */
   isVariable = false;
+  /** Whether the state has been found to be wrong, and has not been repaired. */
+  isWrong = false;
   readonly #open: () => File;
   #file: File | undefined;
   #size = 0;
@@ -64,7 +68,8 @@ export class FirstRuns {
         return;
       this.vouched = view.getFloat64(at + 9);
       this.isSameCode = view.getUint32(at + 17) === this.code;
-      this.isVariable = this.isSameCode && bytes[at + 21] === 1;
+      this.isVariable = this.isSameCode && (bytes[at + 21]! & VARIABLE) !== 0;
+      this.isWrong = (bytes[at + 21]! & WRONG) !== 0;
       for (let run = at + HEAD_BYTES; run < end; run += RUN_BYTES)
         this.#runs.push(view.getFloat64(run), view.getInt32(run + 8));
       this.#size = end + 4;
@@ -105,7 +110,7 @@ export class FirstRuns {
     view.setUint32(5, count);
     view.setFloat64(9, this.vouched ?? 0);
     view.setUint32(17, this.code);
-    view.setUint8(21, Number(this.isVariable));
+    view.setUint8(21, (this.isVariable ? VARIABLE : 0) | (this.isWrong ? WRONG : 0));
     for (let i = 0; i < count; i += 1) {
       view.setFloat64(HEAD_BYTES + RUN_BYTES * i, this.#runs[this.#written + 2 * i]!);
       view.setInt32(HEAD_BYTES + RUN_BYTES * i + 8, this.#runs[this.#written + 2 * i + 1]!);

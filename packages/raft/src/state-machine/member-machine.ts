@@ -278,7 +278,10 @@ export class MemberMachine extends KeyValueMachine {
     if (this.#unannounced.length === 0) return;
     const all = this.#unannounced;
     this.#unannounced = [];
-    for (const each of all) this.changeListeners.emit(each);
+    // A listener reads the state on a reset, and that has the later changes too.
+    if (all.some(({ changes }) => changes === undefined)) {
+      this.changeListeners.emit({ index: this.appliedIndex, changes: undefined });
+    } else for (const each of all) this.changeListeners.emit(each);
   }
 
   override async sync(): Promise<number> {
@@ -311,6 +314,7 @@ export class MemberMachine extends KeyValueMachine {
       this.changeListeners.size > 0 ? [{ index: meta.index, changes: undefined }] : [];
     // They were computed on the state that is being replaced.
     this.firstRuns.vouched = 0;
+    this.firstRuns.isWrong = false;
     this.firstRuns.keep(0, 0);
     await super.restore(meta, chunks);
   }

@@ -1,7 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { type NodeEnvironment, seededRandom, World } from '@ds/sim';
-import { MemoryStore } from '@ds/storage/memory';
-import { describe, expect, expectTypeOf, it, onTestFinished } from 'vitest';
+import { MemoryFileSystem, MemoryStore } from '@ds/storage/memory';
+import { MemoryNetwork } from '@ds/transport/memory';
+import { describe, expect, expectTypeOf, it, onTestFinished, vi } from 'vitest';
 import {
   CommandRefusal,
   connectRaftGroup,
@@ -381,4 +382,87 @@ it('refuses a command that is so slow that each leader is deposed', async () => 
     { reason: { message: expect.stringContaining('do less') } },
   ]);
   expect(runs).toBeLessThanOrEqual(members.length);
+});
+
+describe('a rolling deploy of a changed apply', () => {
+  const withFee = (state: Account, change: number) => (state.balance += change - 1);
+
+  async function followersChanged() {
+    const group = await simulate({ initial, apply: lenient });
+    const leader = members.find((id) => group.on(id).status().role === 'leader')!;
+    const followers = members.filter((id) => id !== leader);
+    for (const id of followers) await group.redeploy([id], { initial, apply: withFee });
+    return { ...group, leader, followers };
+  }
+
+  it('keeps what the leader acknowledged just before it closed', async () => {
+    const { world, leader, propose, redeploy, queryAll } = await followersChanged();
+    expect(await propose(leader, 10)).toBe(110);
+    await world.stop(leader);
+    await world.runFor(3_000);
+    await redeploy([leader], { initial, apply: withFee });
+    expect(await queryAll()).toEqual(thrice({ balance: 110 }));
+  });
+
+  it('does not let members that had diverged confirm each other after a restart', async () => {
+    const { world, leader, followers, propose, redeploy, queryAll } = await followersChanged();
+    await propose(leader, 10);
+    for (const id of [leader, ...followers]) await world.stop(id);
+    await redeploy(followers, { initial, apply: lenient });
+    await redeploy([leader], { initial, apply: lenient });
+    expect(await queryAll()).toEqual(thrice({ balance: 110 }));
+  });
+});
+
+it('a subscriber rebuilds its view from a reset', async () => {
+  const compact = { snapshotEveryEntries: 4, compactionTailEntries: 1 };
+  const { world, on, propose, queryAll } = await simulate({ initial, execute: strict, ...compact });
+  const events: unknown[] = [];
+  on('c').subscribe((event) => events.push(event.type === 'reset' && event.query()));
+  world.partition([['a', 'b'], ['c']]);
+  for (let i = 0; i < 200; i += 1) await propose('a', 1);
+  world.heal();
+  await queryAll();
+  const [state, ...later] = events.slice(events.findLastIndex(Boolean));
+  expect((state as Account).balance + later.length).toBe(300);
+});
+
+it('an apply that is passed as execute still gets its entry', async () => {
+  const apply = (_: Account, __: null, { index }: { index: number }) => index;
+  const { propose } = await simulate({ initial, apply, execute: apply });
+  expect(await propose('a', null)).toBeLessThan((await propose('a', null)) as number);
+});
+
+it('an apply that reads the date through a helper keeps running after a crash', async () => {
+  const today = () => new Date().toDateString();
+  const disk = new MemoryFileSystem();
+  const open = (fileSystem: MemoryFileSystem) =>
+    openRaftMember({
+      ...{
+        members: ['a'],
+        transport: new MemoryNetwork().join('a'),
+        fileSystem,
+        directory: 'data',
+      },
+      ...{ electionTimeoutMs: 20, heartbeatIntervalMs: 5, segmentBytes: 4_096, onProblem() {} },
+      initial: { days: [] as string[] },
+      apply: (state) => state.days.push(today()),
+    });
+  await using first = await open(disk);
+  await first.propose(null);
+  // The files as `kill -9` would leave them.
+  const left = new MemoryFileSystem();
+  for (const directory of ['data', 'data/log']) {
+    left.mkdir(directory);
+    for (const name of disk.list(directory).filter((each) => !/^log$|lock/i.test(each))) {
+      const file = disk.open(`${directory}/${name}`, { mode: 'read' });
+      const bytes = new Uint8Array(file.size());
+      file.read(0, bytes);
+      left.open(`${directory}/${name}`, { mode: 'create' }).write(0, bytes);
+    }
+  }
+  vi.useFakeTimers({ toFake: ['Date'], now: Date.now() + 86_400_000 });
+  onTestFinished(() => void vi.useRealTimers());
+  await using second = await open(left);
+  expect(await second.propose(null)).toBe(2);
 });
