@@ -58,7 +58,7 @@ const ALLOWED = [
   // Base64, which uses `Buffer` where the host has it, with the same results.
   /^packages\/internal\/src\/encoding\/base64\.ts$/,
   // The same for the text of typed keys and values.
-  /^packages\/storage\/src\/typed\/text\.ts$/,
+  /^packages\/internal\/src\/encoding\/utf8-slice\.ts$/,
   // The rerun of a Raft command at a later date, which shows whether it reads the clock.
   /^packages\/raft\/src\/member\/determinism\.ts$/,
   // A subclass of `Date`, which is always given its time.

@@ -120,6 +120,7 @@ export {
   encodePartPrefix,
 } from './encoding/ordered-key.ts';
 export { pooledText } from './encoding/pooled-text.ts';
+export { findUtf8Slice } from './encoding/utf8-slice.ts';
 export { encodeVarint, varintBytes, writeVarint } from './encoding/varint.ts';
 export { copyWireData, measureWireData, WireDataError } from './encoding/wire-data.ts';
 export { xxh32 } from './encoding/xxh32.ts';

@@ -1,9 +1,8 @@
 /** Decodes UTF-8 within a larger buffer. */
-
-type Slice = (this: Uint8Array, start: number, end: number) => string;
+import { findUtf8Slice } from '@ds/internal';
 
 const decoder = /* @__PURE__ */ new TextDecoder('utf-8', { ignoreBOM: true, fatal: true });
-const nativeSlice = /* @__PURE__ */ findNativeSlice();
+const nativeSlice = /* @__PURE__ */ findUtf8Slice();
 
 /** Up to this length, as in most keys, a loop is faster than a call of a native decoder. */
 const SHORT_BYTES = 24;
@@ -33,19 +32,4 @@ function shortAscii(bytes: Uint8Array, start: number, length: number): string | 
     bits |= code;
   }
   return bits < 0x80 ? String.fromCharCode.apply(null, codes) : undefined;
-}
-
-/**
- * Node's `Buffer` decodes a part of any `Uint8Array` without the view of that part
- * that a `TextDecoder` needs. The method is not documented, so it is used only if it passes a trial.
- */
-function findNativeSlice(): Slice | undefined {
-  const host = globalThis as { Buffer?: { prototype?: { utf8Slice?: Slice } } };
-  const slice = host.Buffer?.prototype?.utf8Slice;
-  try {
-    const sample = Uint8Array.of(0, 0, 0xef, 0xbb, 0xbf, 0xff, 0x61, 0).subarray(1);
-    return slice?.call(sample, 1, 6) === '\ufeff\ufffda' ? slice : undefined;
-  } catch {
-    return undefined;
-  }
 }
