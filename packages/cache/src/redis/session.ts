@@ -69,6 +69,8 @@ export class Session {
   readonly #loading = new Map<string, { readonly claim: string; renewAtMs: number }>();
   /** This process's recent writes, by Redis key. */
   readonly #writes = new Map<string, Write>();
+  /** The calls of `set` in flight, by key. A deletion removes them, which cancels their writes. */
+  readonly #sets = new Map<string, Set<object>>();
   /** Reads that an invalidation caused. */
   readonly #checks = new Set<Promise<unknown>>();
   #pings = 0;
@@ -192,20 +194,26 @@ export class Session {
     const keepMs = Math.ceil(ttlMs + staleMs);
     const write = async (): Promise<void> => {
       const { versions } = await this.stamp(tags, keepMs);
+      // A later deletion has been sent during that round trip, and this write must not undo it.
+      if (!this.#sets.get(key)?.has(write)) return;
       const name = this.#nameOf(key);
       const expiresAtMs = this.redis.ownerOf(name).now() + ttlMs;
       const entry = encodeEntry(key, { expiresAtMs, versions, text });
       this.#wrote(name, entry);
       await this.redis.send(name, ['set', name, entry, 'PX', `${keepMs}`]);
     };
+    this.#sets.set(key, (this.#sets.get(key) ?? new Set()).add(write));
     try {
       await this.#inCurrentNamespace(write);
       return undefined;
     } catch (error) {
       if (!isOutOfMemory(error)) throw error;
       // A full server still deletes, so the old value does not outlive the refused write.
-      await this.delete(key);
+      await this.#delete(key);
       return error as Error;
+    } finally {
+      const sets = this.#sets.get(key);
+      if (sets?.delete(write) && sets.size === 0) this.#sets.delete(key);
     }
   }
 
@@ -223,6 +231,11 @@ export class Session {
   }
 
   delete(key: string): Promise<void> {
+    this.#sets.delete(key);
+    return this.#delete(key);
+  }
+
+  #delete(key: string): Promise<void> {
     return this.#inCurrentNamespace(() => {
       const name = this.#nameOf(key);
       this.#wrote(name, null);
