@@ -33,6 +33,7 @@ const FIELDS: Fields<WorkerCacheOptions<never>> = {
   ...{ name, maxEntries, maxWeight, weigh, policy, maxTrackedKeys },
   ...{ ttlMs, ttlJitter, missingTtlMs, loadTimeoutMs },
 };
+const OF_LOADS = ['ttlMs', 'missingTtlMs', 'loadTimeoutMs'] as const;
 
 const OWNER = { node: PRIMARY };
 const view: ClusterView = { epoch: 1, nodes: [PRIMARY], ownerOf: () => OWNER };
@@ -41,6 +42,7 @@ const view: ClusterView = { epoch: 1, nodes: [PRIMARY], ownerOf: () => OWNER };
  * Holds the cache that the workers open with {@link connectCache}. Call it in the primary of
  * `node:cluster`, before it forks.
  *
+ * @throws {TypeError} for `ttlMs`, `missingTtlMs` or `loadTimeoutMs`, which the workers set
  * @example
  * ```ts
  * if (cluster.isPrimary) await serveCache({ maxEntries: 100_000 });
@@ -49,6 +51,12 @@ const view: ClusterView = { epoch: 1, nodes: [PRIMARY], ownerOf: () => OWNER };
  */
 export async function serveCache<V>(options: WorkerCacheOptions<V>): Promise<CacheService> {
   const given = checkOptions('serveCache', options, FIELDS as Fields<WorkerCacheOptions<V>>);
+  const misplaced = OF_LOADS.find((option) => given[option] !== undefined);
+  if (misplaced !== undefined) {
+    throw new TypeError(
+      `serveCache: ${misplaced} has no effect in the primary, which loads nothing: pass it to connectCache`,
+    );
+  }
   const {
     transport,
     clock,

@@ -8,6 +8,9 @@
  *    rendering began. This covers the entries that step 1 cannot know: a page that was still being
  *    rendered, and data under `revalidatePath`, whose path Next.js names only when it reads them.
  *
+ * If the record cannot be written, all data is deleted instead. The tier repeats a failed deletion
+ * when Redis is back, whereas a failed write leaves no record, not even the previous one.
+ *
  * A server hears of a revalidation up to `maxStaleMs` late, and may meanwhile render a page from
  * data that is no longer valid. So a page also carries the revalidation times that were known when
  * its data was read, and is not served once there are later ones.
@@ -73,6 +76,8 @@ interface Stored {
 
 const TIERED = object<TieredCache<unknown>>('a TieredCache', 'getShared', 'set', 'deleteTag');
 const TAGS_HEADER = 'x-next-cache-tags';
+/** All data carries this tag, and no page does. */
+const DATA_TAG = 'next1:data';
 /** Bounds the memory of a handler that Next.js keeps for longer than a request, as in a build. */
 const MAX_NOTES = 10_000;
 
@@ -100,8 +105,8 @@ export function nextCacheHandler(
     if (isData) return `next1:data:${key}`;
     const { fs, serverDistDir = '' } = server;
     if (fs !== undefined && !buildIds.has(serverDistDir)) {
-      const id = await fs.readFile(`${serverDistDir}/../BUILD_ID`, 'utf8').catch(unlessAbsent);
-      if (id !== undefined) buildIds.set(serverDistDir, String(id).trim());
+      const id = await readBuildId(fs, serverDistDir);
+      if (id !== undefined) buildIds.set(serverDistDir, id);
     }
     return `next1:page:${buildIds.get(serverDistDir) ?? ''}:${key}`;
   }
@@ -121,7 +126,7 @@ export function nextCacheHandler(
     readonly #server: NextServerContext;
     /** When each key was looked up, which Next.js does before it renders. */
     readonly #askedAtMs = new Map<string, number>();
-    /** The latest known revalidation of each tag, at the time when data with that tag was served. */
+    /** The latest known revalidation of each tag, when data with that tag was first served. */
     readonly #knownMs = new Map<string, number>();
 
     constructor(server: NextServerContext = {}) {
@@ -139,7 +144,9 @@ export function nextCacheHandler(
       const tags = [...own, ...named.map((tag) => [tag, startedAtMs] as const)];
       const times = await validate(tags);
       if (times === undefined) return null;
-      if (isData) for (const [at, [tag]] of tags.entries()) this.#knownMs.set(tag, times[at]!);
+      for (const [at, [tag]] of tags.entries()) {
+        if (isData && !this.#knownMs.has(tag)) this.#knownMs.set(tag, times[at]!);
+      }
       return unpack(entry) as NextCacheEntry;
     }
 
@@ -157,7 +164,9 @@ export function nextCacheHandler(
       if ((await validate(tags)) === undefined) return;
       const isData = context.fetchCache === true || Object(value).kind === 'FETCH';
       const stored: Stored = { entry, startedAtMs, tags };
-      await cache.set(await keyOf(key, isData, this.#server), stored, { tags: names });
+      await cache.set(await keyOf(key, isData, this.#server), stored, {
+        tags: isData ? [...names, DATA_TAG] : names,
+      });
     }
 
     async revalidateTag(tags: string | readonly string[]): Promise<void> {
@@ -166,7 +175,12 @@ export function nextCacheHandler(
         this.#knownMs.delete(tag);
         return [cache.set(`next1:tag:${tag}`, nowMs), cache.deleteTag(tag)];
       };
-      await Promise.all([tags].flat().flatMap(revalidate));
+      try {
+        await Promise.all([tags].flat().flatMap(revalidate));
+      } catch (error) {
+        await cache.deleteTag(DATA_TAG);
+        throw error;
+      }
     }
 
     resetRequestCache(): void {
@@ -174,6 +188,24 @@ export function nextCacheHandler(
       this.#knownMs.clear();
     }
   };
+}
+
+/** Next.js gives all builds that have a `deploymentId` the same `BUILD_ID`, so that id is added. */
+async function readBuildId(
+  fs: NonNullable<NextServerContext['fs']>,
+  serverDistDir: string,
+): Promise<string | undefined> {
+  const read = (name: string): Promise<unknown> =>
+    fs.readFile(`${serverDistDir}/../${name}`, 'utf8').catch(unlessAbsent);
+  const [id, files = '{}'] = await Promise.all([
+    read('BUILD_ID'),
+    read('required-server-files.json'),
+  ]);
+  if (id === undefined) return undefined;
+  // Next.js sets the variable from its settings, except under `useSkewCookie`.
+  const deploymentId: unknown =
+    process.env.NEXT_DEPLOYMENT_ID || JSON.parse(String(files)).config?.deploymentId;
+  return String(id).trim() + (deploymentId ? `/${deploymentId}` : '');
 }
 
 /** The file does not exist under the dev server, nor early in a build. */

@@ -1,5 +1,5 @@
 /** Converts the values that Next.js caches, which contain buffers and maps, to JSON and back. */
-import { fromBase64, isMap, toBase64 } from '@ds/internal';
+import { fromBase64, hasMethods, isMap, toBase64 } from '@ds/internal';
 
 /** Each container names its kind, so no data of the application can be mistaken for one. */
 export type Packed =
@@ -14,6 +14,7 @@ export type Packed =
 export function pack(value: unknown): Packed {
   if (typeof value !== 'object' || value === null) return (value ?? null) as Packed;
   if (value instanceof Uint8Array) return ['bytes', toBase64(value)];
+  if (hasMethods(value, 'toJSON')) return pack((value as Date).toJSON());
   if (Array.isArray(value)) return ['array', value.map(pack)];
   const entries = isMap(value) ? ([...value] as [string, unknown][]) : Object.entries(value);
   const defined = entries.filter(([, each]) => each !== undefined);

@@ -7,7 +7,7 @@ import { nextCacheHandler } from '../../src/next.ts';
 import { type Deployment, hasRedis, startStandalone } from './deployments.ts';
 import { eventually, useCaches } from './fixture.ts';
 
-const { afterAll, beforeAll, describe, expect, it } = vitest;
+const { afterAll, beforeAll, describe, expect, it, vi } = vitest;
 
 describe.skipIf(!hasRedis)('on a TieredCache', { timeout: 60_000 }, () => {
   let server: Deployment;
@@ -23,6 +23,14 @@ describe.skipIf(!hasRedis)('on a TieredCache', { timeout: 60_000 }, () => {
       for (const suite of [keyvApiTests, keyvValueTests, keyvNamespaceTest]) {
         suite(vitest, Keyv, () => new KeyvStore(open()));
       }
+    });
+
+    it('applies a set and a deletion of one key in the order of their calls', async () => {
+      const store = new KeyvStore(open());
+      store.namespace = 'users';
+      await Promise.all([store.set('a', 1), store.delete('a')]);
+      await Promise.all([store.set('b', 1), store.delete('b'), store.set('b', 2)]);
+      expect(await store.getMany(['a', 'b'])).toEqual([undefined, 2]);
     });
 
     it('gets what another server has set, and clears only its namespace there', async () => {
@@ -45,7 +53,50 @@ describe.skipIf(!hasRedis)('on a TieredCache', { timeout: 60_000 }, () => {
     });
     const DATA = { kind: 'FETCH', data: { body: 'old' } };
     const servers = () => [nextCacheHandler(open()), nextCacheHandler(open())] as const;
-    const buildOf = (id: string) => ({ serverDistDir: id, fs: { readFile: async () => id } });
+    const buildOf = (id: string, deploymentId?: string) => {
+      const readFile = async (path: string) =>
+        path.endsWith('BUILD_ID') ? id : JSON.stringify({ config: { deploymentId } });
+      return { serverDistDir: id, fs: { readFile } };
+    };
+
+    it('keeps apart the pages of deployments that have the same build id', async () => {
+      vitest.onTestFinished(() => void vi.unstubAllEnvs());
+      const start = (id?: string) => new (nextCacheHandler(open()))(buildOf('constant', id));
+      await start('one').set('/', page('a'));
+      expect(await start('one').get('/')).not.toBeNull();
+      expect(await start('two').get('/')).toBeNull();
+      vi.stubEnv('NEXT_DEPLOYMENT_ID', 'two');
+      expect(await start('one').get('/')).toBeNull();
+    });
+
+    it('stores a date as JSON does', async () => {
+      const handler = new (nextCacheHandler(open()))();
+      await handler.set('/', { pageData: { at: new Date(0) } });
+      expect((await handler.get('/'))?.value).toEqual({ pageData: { at: new Date(0).toJSON() } });
+    });
+
+    it('drops data when the revalidation of its path cannot be recorded', async () => {
+      const handler = new (nextCacheHandler(open()))();
+      await handler.set('hash', DATA, { fetchCache: true });
+      const limit = (bytes: number) => server.nodes[0]!.call('CONFIG', 'SET', 'maxmemory', bytes);
+      await limit(1);
+      const revalidating = handler.revalidateTag('_N_T_/a').finally(() => limit(0));
+      await expect(revalidating).rejects.toMatchObject({ code: 'CACHE_TIER_AWAY' });
+      expect(await handler.get('hash', { kind: 'FETCH', softTags: ['_N_T_/a'] })).toBeNull();
+    });
+
+    it('does not keep a page that read old data before new data with the same tag', async () => {
+      const cache = open<unknown>();
+      const One = nextCacheHandler(cache);
+      const rendering = new One();
+      for (const key of ['old', 'new']) {
+        await new One().set(key, DATA, { fetchCache: true, tags: ['a'] });
+        expect(await rendering.get(key, { kind: 'FETCH', tags: ['a'] })).not.toBeNull();
+        await cache.set('next1:tag:a', 1_000);
+      }
+      await rendering.set('/', page('a'));
+      expect(await new One().get('/')).toBeNull();
+    });
 
     it('shares a page with its lifetime within a build, and data between builds', async () => {
       const [One, Other] = servers();
