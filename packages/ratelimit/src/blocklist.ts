@@ -47,12 +47,17 @@ export class Blocklist {
   }
 }
 
+interface Group {
+  count: number;
+  end: number;
+}
+
 /** Counts the open reservations of each key; see reservations.ts. */
 export class OpenReservations {
-  /** Holds the time at which each key's reservations expire, and bounds the number of keys. */
+  /** Holds the time at which each key's last group expires, and bounds the number of keys. */
   readonly #slots: Slots;
   readonly #ends = new Ends();
-  readonly #counts: number[] = [];
+  readonly #groups: (Map<number, Group> | undefined)[] = [];
 
   constructor(maxKeys: number) {
     this.#slots = new Slots(this.#ends, maxKeys);
@@ -62,15 +67,27 @@ export class OpenReservations {
     return this.#ends.used(this.#slots.find(key), now) > 0;
   }
 
-  add(key: string, now: number, ticks: number): void {
+  add(key: string, group: number, now: number, ticks: number): void {
     const slot = this.#slots.claim(key, now);
-    this.#counts[slot] = this.#ends.used(slot, now) > 0 ? this.#counts[slot]! + 1 : 1;
+    const groups = this.#ends.used(slot, now) > 0 ? this.#groups[slot]! : new Map<number, Group>();
+    for (const [label, { end }] of groups) if (end <= now) groups.delete(label);
+    groups.set(group, { count: (groups.get(group)?.count ?? 0) + 1, end: now + ticks });
+    this.#groups[slot] = groups;
     this.#ends.set(slot, now + ticks);
   }
 
-  release(key: string): void {
+  release(key: string, group: number): void {
     const slot = this.#slots.find(key);
-    if (slot !== NO_SLOT && --this.#counts[slot]! === 0) this.#slots.release(slot);
+    const groups = this.#groups[slot];
+    const open = groups?.get(group);
+    if (groups === undefined || open === undefined || --open.count > 0) return;
+    groups.delete(group);
+    if (groups.size > 0) {
+      this.#ends.set(slot, Math.max(...Array.from(groups.values(), ({ end }) => end)));
+    } else {
+      this.#groups[slot] = undefined;
+      this.#slots.release(slot);
+    }
   }
 }
 

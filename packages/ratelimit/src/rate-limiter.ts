@@ -17,7 +17,7 @@ import { NO_SLOT, Slots } from './key-table.ts';
 import type { Decision, Limiter } from './limiter.ts';
 import { provideNextQuota } from './next-quota.ts';
 import { type Policy, type RateLimiterOptions, readPolicy } from './policy.ts';
-import { provideReserve, RESERVED_MS, type Reserve } from './reservations.ts';
+import { groupAt, provideReserve, RESERVED_MS, type Reserve } from './reservations.ts';
 
 /** The result of {@link RateLimiter.status}. */
 export interface RateLimiterStatus {
@@ -78,12 +78,13 @@ export class RateLimiter implements Limiter {
     if (this.#blockMs === undefined) return;
     const reserved = new OpenReservations(maxKeys);
     this.#reserved = reserved;
-    const release = (key: string): void => reserved.release(key);
+    const release = (key: string, group: number): void => reserved.release(key, group);
     const reserve: Reserve = (key, cost) => {
       const decision = this.decide(key, cost);
       if (!decision.allowed) return decision;
-      reserved.add(key, this.#now(), RESERVED_MS * policy.ticksPerMs);
-      return { ...decision, release: () => release(key) };
+      const group = groupAt(clock.monotonic());
+      reserved.add(key, group, this.#now(), RESERVED_MS * policy.ticksPerMs);
+      return { ...decision, group, release: () => release(key, group) };
     };
     provideReserve(this, Object.assign(reserve, { release }));
   }

@@ -6,17 +6,25 @@
  * a request *reserves* its cost, and a denial starts no block while the key has an open
  * reservation. The denial itself stands, so the limit is never exceeded.
  *
- * A crashed process never releases its reservations, so those of a key expire {@link RESERVED_MS}
- * after the latest change.
+ * A crashed process never releases its reservations, so they expire. To bound their memory, those
+ * of a key that begin within one second are counted as a *group*, which expires {@link RESERVED_MS}
+ * after its latest one began. Later requests join other groups, and so cannot keep it alive.
  */
 import type { AsyncLimiter, Decision } from './limiter.ts';
 
 export const RESERVED_MS = 60_000;
 
+/** The group of a reservation that begins now. It is only a label, so clocks may disagree. */
+export function groupAt(nowMs: number): number {
+  return Math.floor(nowMs / 1_000);
+}
+
 /** A decision that, if it allowed the request, may hold a reservation. @private */
 export interface Reservation extends Decision {
   /** Call it once, when the request has ended and after any refund. */
   readonly release?: () => void | Promise<void>;
+  /** Set by a `RateLimiter`, for {@link release}. */
+  readonly group?: number;
 }
 
 /** @private */
@@ -31,8 +39,11 @@ export function provideReserve(limiter: AsyncLimiter, reserve: Reserve): void {
 }
 
 /** Releases a reservation of a `RateLimiter` by its key, for a request of another process. @private */
-export function release(limiter: AsyncLimiter, key: string): void {
-  (limiter as { [RESERVE]?: { release?(key: string): void } })[RESERVE]?.release?.(key);
+export function release(limiter: AsyncLimiter, key: string, group: number): void {
+  (limiter as { [RESERVE]?: { release?(key: string, group: number): void } })[RESERVE]?.release?.(
+    key,
+    group,
+  );
 }
 
 /** Like `limiter.decide`, for a request that may be refunded. @private */

@@ -51,7 +51,9 @@ const FIELDS: Fields<NestThrottlerStorageOptions> = {
   maxKeys: integer(1, 2 ** 24),
   clock: CLOCK,
 };
-const [LIMIT, DURATION] = [number(0, Number.POSITIVE_INFINITY), anyNumber];
+const [LIMIT, TTL, DURATION] = [number(0, Number.POSITIVE_INFINITY), number(0), anyNumber];
+/** A century stands for a `blockDuration` of `Infinity`. */
+const MAX_BLOCK_MS = 100 * 365 * 86_400_000;
 
 /** Evicting a limiter would reset its counts, so a further policy is an error instead. */
 const MAX_POLICIES = 1_000;
@@ -83,16 +85,17 @@ export class NestThrottlerStorage {
     throttlerName: string,
   ): Promise<ThrottlerRecord> {
     argument('NestThrottlerStorage: the key', key, text);
-    argument('NestThrottlerStorage: ttl', ttlMs, positive);
+    argument('NestThrottlerStorage: ttl', ttlMs, TTL);
     argument('NestThrottlerStorage: limit', limit, LIMIT);
     argument('NestThrottlerStorage: blockDuration', blockMs, DURATION);
     argument("NestThrottlerStorage: the throttler's name", throttlerName, text);
-    // Nest's own storage accepts both ends: a limit of 0 closes a route, and Infinity opens it.
-    if (limit < 1 || limit * ttlMs >= 2 ** 52) {
+    // Nest's own storage accepts both ends: a limit of 0 closes a route, and Infinity opens it,
+    // as does a ttl of 0.
+    if (limit < 1 || ttlMs === 0 || limit * ttlMs >= 2 ** 52) {
       const timeToExpire = seconds(ttlMs);
       return { totalHits: 1, timeToExpire, isBlocked: limit < 1, timeToBlockExpire: timeToExpire };
     }
-    const limiter = this.#limiterOf(Math.floor(limit), ttlMs, blockMs);
+    const limiter = this.#limiterOf(Math.floor(limit), ttlMs, Math.min(blockMs, MAX_BLOCK_MS));
     // A custom `generateKey` may leave the name out, and may return a key of any length.
     const decision = await limiter.decide(`${throttlerName}:${key}`.slice(0, 1_024));
     return {

@@ -32,6 +32,8 @@ export type Answer =
       retryAfterMs: number,
       resetAfterMs: number,
       nextQuotaMs: number,
+      /** Of a reservation, and the amount of its `release`. Otherwise 0. */
+      group: number,
     ]
   | null;
 

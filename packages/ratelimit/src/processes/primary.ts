@@ -55,7 +55,7 @@ function apply(limiter: RateLimiter, [operation, key, amount]: Call): Answer {
     case 'reserve':
       return answerOf(limiter, key, reserve(limiter, key, amount) as Reservation);
     case 'release':
-      release(limiter, key);
+      release(limiter, key, amount);
       return null;
     case 'reset':
       limiter.reset(key);
@@ -75,5 +75,6 @@ function answerOf(limiter: RateLimiter, key: string, decision: Reservation): Ans
     retryMs,
     resetAfterMs,
     allowed ? nextQuotaMs(limiter, key, decision) : 0,
+    decision.group ?? 0,
   ];
 }

@@ -206,12 +206,12 @@ class PrimaryLimiter implements WorkerLimiter {
     } catch (cause) {
       return this.#fallback[operation](key, cost, UNAVAILABLE, cause);
     }
-    const [allowed, remaining, retryMs, resetAfterMs, nextQuotaMs] = answer!;
+    const [allowed, remaining, retryMs, resetAfterMs, nextQuotaMs, group] = answer!;
     const retryAfterMs = retryMs < 0 ? Number.POSITIVE_INFINITY : retryMs;
     const decision = { allowed, remaining, retryAfterMs, resetAfterMs };
     if (allowed && nextQuotaMs < resetAfterMs) NEXT_QUOTA_MS.set(decision, nextQuotaMs);
     if (operation !== 'reserve' || !allowed) return decision;
-    return Object.assign(decision, { release: () => this.#update('release', key, 0) });
+    return Object.assign(decision, { release: () => this.#update('release', key, group) });
   }
 
   async #update(operation: Call[0], key: string, amount: number): Promise<void> {

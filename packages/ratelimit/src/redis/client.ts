@@ -37,7 +37,7 @@ export type RedisClient = IoredisClient | NodeRedisClient;
 export interface Step {
   readonly key: string;
   readonly change: number;
-  readonly how: 'take' | 'look' | 'force' | 'reset' | 'block' | 'reserve' | 'release';
+  readonly how: 'take' | 'look' | 'force' | 'reset' | 'block' | `reserve:${number}` | 'release';
 }
 
 interface Call {

@@ -32,7 +32,7 @@ import {
   readPolicy,
 } from '../policy.ts';
 import { checkKeyAndCost } from '../rate-limiter.ts';
-import { provideReserve, type Reservation } from '../reservations.ts';
+import { groupAt, provideReserve, type Reservation } from '../reservations.ts';
 import { type RedisAlgorithm, slidingWindow, tokenBucket } from './algorithms.ts';
 import { type RedisClient, type Reply, ScriptRunner, type Step } from './client.ts';
 import { ServerHealth } from './server-health.ts';
@@ -104,7 +104,7 @@ const FIELDS: Fields<Omit<RedisLimiterOptions, 'whenAway'>> = {
   whenUnavailable: WHEN_UNAVAILABLE,
 };
 
-const MODES = { decide: 'take', peek: 'look', reserve: 'reserve' } as const;
+const MODES = { decide: 'take', peek: 'look' } as const;
 const UNAVAILABLE = 'the Redis server is unreachable or rejected the command';
 
 /**
@@ -233,7 +233,11 @@ export class RedisLimiter implements AsyncLimiter {
     };
   }
 
-  async #ask(key: string, cost: number, call: keyof typeof MODES): Promise<Reservation> {
+  async #ask(
+    key: string,
+    cost: number,
+    call: keyof typeof MODES | 'reserve',
+  ): Promise<Reservation> {
     checkKeyAndCost(key, cost);
     const isTaking = call !== 'peek';
     const algorithm = this.#algorithm;
@@ -245,9 +249,11 @@ export class RedisLimiter implements AsyncLimiter {
       this.#refusedHere += 1;
       return cached;
     }
+    const group = groupAt(request.askedAtMs);
+    const mode: Step['how'] = call === 'reserve' ? `reserve:${group}` : MODES[call];
     let reply: Reply;
     try {
-      reply = await this.#run(key, cost * algorithm.unit, MODES[call]);
+      reply = await this.#run(key, cost * algorithm.unit, mode);
     } catch (cause) {
       return this.#fallback[call](key, cost, UNAVAILABLE, cause);
     }
@@ -255,7 +261,7 @@ export class RedisLimiter implements AsyncLimiter {
     if (isTaking && !decision.allowed) this.#refusedByServer += 1;
     if (call !== 'reserve' || !decision.allowed) return decision;
     // The same object, because the time of the next quota is looked up by it.
-    return Object.assign(decision, { release: () => this.#update(key, 0, 'release') });
+    return Object.assign(decision, { release: () => this.#update(key, group, 'release') });
   }
 
   async #update(key: string, amount: number, how: Step['how']): Promise<void> {

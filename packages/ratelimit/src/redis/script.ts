@@ -11,8 +11,9 @@
  * ARGV: an amount and a mode, either once for all keys or once per key. The modes are `take`,
  * `look` (dry run), `force` (apply regardless of the limit), `reset` and `block` (the amount is a
  * duration in ticks). A denied `take` starts the limiter's block in the same call, unless the key
- * has open reservations, which `reserve` (a `take`) and `release` count in a key of the same hash
- * slot; see ../reservations.ts. One extra argument appends the server's eviction policy to the reply.
+ * has open reservations, which `reserve:GROUP` (a `take`) and `release` (the amount is the group)
+ * count in a key of the same hash slot; see ../reservations.ts.
+ * One extra argument appends the server's eviction policy to the reply.
  * Reply, per key: the algorithm's numbers, described below. If the server rejects the write, for
  * example when out of memory, the reply is the error text and nothing is consumed. `READONLY` fails
  * the whole call instead, because clients only fail over on an error reply.
@@ -134,28 +135,42 @@ end`;
 }
 
 /** Wraps `decide` for a limiter with `blockMs`. A block that cannot be written leaves the denial. */
-function blocking(blockTicks: number): string {
+function blocking(blockTicks: number, ticksPerMs: number): string {
   return `
 local decideOnly = decide
-local function countOf(open)
-  return tonumber(pcall('MGET', open)[1]) or 0
+local function groupsOf(open, changed, change)
+  local stored, kept = pcall('MGET', open)[1] or '', {}
+  local total, ends = change, now + ${RESERVED_MS * ticksPerMs}
+  for at = 1, #stored - 23, 24 do
+    local group, count, expiry = unpackTo('>ddd', stored, at)
+    if expiry > now and group ~= changed then
+      kept[#kept + 1] = sub(stored, at, at + 23)
+    elseif expiry > now then
+      total = total + count
+      if change < 0 then ends = expiry end
+    end
+  end
+  if total > 0 then kept[#kept + 1] = pack('>ddd', changed, total, ends) end
+  return table.concat(kept)
 end
-local function setOpen(open, count)
-  if count > 0 then pcall('PSETEX', open, '${RESERVED_MS}', count) else pcall('DEL', open) end
+local function changeOpen(open, group, change)
+  local groups = groupsOf(open, group, change)
+  if groups ~= '' then pcall('PSETEX', open, '${RESERVED_MS}', groups) else pcall('DEL', open) end
 end
 local function decide(key, state, amount, how, i)
   local open = key .. ':open'
   if how == 'release' then
-    setOpen(open, countOf(open) - 1)
+    changeOpen(open, amount, -1)
     return 0
   end
-  if how ~= 'take' and how ~= 'reserve' then return decideOnly(key, state, amount, how, i) end
+  local group = string.match(how, '^reserve:(.+)')
+  if how ~= 'take' and not group then return decideOnly(key, state, amount, how, i) end
   local reply = decideOnly(key, state, amount, 'take', i)
   if type(reply) == 'string' then return reply end
   local outcome = outcomeOf(reply)
-  if outcome == 'allowed' and how == 'reserve' then
-    setOpen(open, countOf(open) + 1)
-  elseif outcome == 'denied' and countOf(open) == 0 then
+  if outcome == 'allowed' and group then
+    changeOpen(open, tonumber(group), 1)
+  elseif outcome == 'denied' and groupsOf(open, nil, 0) == '' then
     if type(decideOnly(key, state, ${blockTicks}, 'block', i)) ~= 'string' then
       return decideOnly(key, states[key], amount, 'look', i)
     end
@@ -199,7 +214,7 @@ local function write(key, state, ttlMs, blocked)
     return reply.err
   end
   states[key] = state
-end${algorithm}${blockTicks > 0 ? blocking(blockTicks) : ''}
+end${algorithm}${blockTicks > 0 ? blocking(blockTicks, ticksPerMs) : ''}
 local replies = redis.call('MGET', unpack(KEYS))
 local amount, how, isMixed = tonumber(ARGV[1]), ARGV[2], #ARGV > 3
 for i = 1, #keys do

@@ -1,6 +1,7 @@
 import { Redis } from 'ioredis';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { RedisLimiter } from '../../src/redis.ts';
+import { reserve } from '../../src/reservations.ts';
 import { BLOCKING, testReservations } from '../conformance/reservation-suite.ts';
 import { describeWithRedis, type RedisServer, startRedis } from './server.ts';
 
@@ -30,6 +31,26 @@ describeWithRedis('blockMs on Redis', () => {
         });
 
       testReservations(async () => [open(), open()]);
+
+      it('later requests do not keep the request of a crashed process open', async () => {
+        const limiter = open();
+        const request = await reserve(limiter, 'eve', 3);
+        const [name] = await client.keys(
+          `*{eve}:${algorithm === 'token-bucket' ? 'b' : 'w'}*:open`,
+        );
+        // Another process's group of one request, which expires in 30 s.
+        const group = Buffer.alloc(24);
+        for (const [at, field] of [-1, 1, (Date.now() + 30_000) * 1_000].entries())
+          group.writeDoubleBE(field, 8 * at);
+        await client.append(name!, group);
+        await request.release!();
+        await (await reserve(limiter, 'eve', 0)).release!();
+        expect(await client.getBuffer(name!)).toEqual(group);
+        expect((await limiter.decide('eve')).retryAfterMs).toBeLessThan(BLOCKING.blockMs);
+        group.writeDoubleBE(1, 16);
+        await client.set(name!, group);
+        expect((await limiter.decide('eve')).retryAfterMs).toBe(BLOCKING.blockMs);
+      });
 
       it('a denial and its block are one step, which no later call overtakes', async () => {
         const limiter = open();
