@@ -17,13 +17,18 @@ export interface PackerOptions {
   onShared(structures: readonly (readonly string[])[]): void;
 }
 
+type Packed = Uint8Array & { readonly start: number; readonly end: number };
+
 /** @private */
 export interface Packer {
-  /** The content is from `start` to `end`, or else the whole result. Valid until the next call. */
-  pack(value: unknown): Uint8Array & { readonly start?: number; readonly end?: number };
+  /** The content is from `start` to `end`. Valid until the next call. */
+  pack(value: unknown): Packed;
   /** Decodes `bytes[0, end)`. The result shares nothing with them. */
   unpack(bytes: Uint8Array, end: number): unknown;
 }
+
+/** The structures that the first byte of a reference can select. */
+const FIRST_BYTE_STRUCTURES = 64;
 
 /** @private */
 export function createPacker(options: PackerOptions): Packer {
@@ -33,17 +38,44 @@ export function createPacker(options: PackerOptions): Packer {
     copyBuffers: true,
     useToJSON: false,
     maxSharedStructures: options.maxStructures,
+  };
+  // Copies, because msgpackr attaches its own state to these arrays.
+  const copies = (length: number): string[][] =>
+    Array.from({ length }, (_, number) => [...(structures[number] ?? [])]);
+
+  // A value refers to its own inline structures with two bytes. msgpackr reads the second only if
+  // the first selects a shared structure, so the decoder gets empty ones for the unused numbers.
+  const newDecoder = (): Packr =>
+    new Packr({
+      ...settings,
+      getStructures: () => copies(Math.max(structures.length, FIRST_BYTE_STRUCTURES)),
+    });
+  let decoder: Packr | undefined;
+
+  const encoder = new Packr({
+    ...settings,
     shouldShareStructure: options.mayShare,
-    // Copies, because msgpackr attaches its own state to these arrays.
-    getStructures: () => structures.map((fields) => [...fields]),
+    getStructures: () => copies(structures.length),
     saveStructures: (all: object): void => {
       structures = Array.from(all as string[][], (fields) => [...fields]);
+      decoder = undefined;
       options.onShared(structures);
     },
-  };
-  const packr = new Packr(settings);
+  });
+  const pack = (value: unknown): Packed =>
+    encoder.pack(value, REUSE_BUFFER_MODE | RESET_BUFFER_MODE) as never;
+
   return {
-    pack: (value) => packr.pack(value, REUSE_BUFFER_MODE | RESET_BUFFER_MODE) as never,
-    unpack: (bytes, end) => packr.unpack(bytes, end),
+    pack: (value) => {
+      const before = structures;
+      const packed = pack(value);
+      // In the value that takes the last shared number, msgpackr can give one inline number to two
+      // structures. A second pass adds no shared structure, and so cannot.
+      return structures === before ? packed : pack(value);
+    },
+    unpack: (bytes, end) => {
+      decoder ??= newDecoder();
+      return decoder.unpack(bytes, end);
+    },
   };
 }

@@ -112,8 +112,7 @@ function sealed(
   packed: ReturnType<Packer['pack']>,
   structures: SharedStructures | undefined,
 ): Uint8Array {
-  // With a new structure, msgpackr returns a view of exactly the content.
-  const { start = 0, end = packed.length } = packed;
+  const { start, end } = packed;
   const length = end - start;
   const stored = privateBytes(length + TRAILER_BYTES);
   copyInto(stored, packed, start, end);

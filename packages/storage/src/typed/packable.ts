@@ -43,8 +43,11 @@ function check(value: unknown, depth: number): boolean {
       return isLocal;
     }
     if (isPlainObject(value)) {
+      // Without Object's methods, msgpackr would write the values of inherited fields, but not their names.
+      isLocal = value.constructor === Object;
       for (place in value) {
-        if (place === '__proto__')
+        // msgpackr renames the first, and keeps its own state under the second.
+        if (place === '__proto__' || place === '__keys__')
           throw new Unpackable('is a field name that cannot be stored; use a Map');
         checkText(place);
         isLocal = check(value[place], depth + 1) && isLocal;

@@ -122,7 +122,8 @@ describe('MessagePack', () => {
       '\ufeffa',
       cycle,
     ];
-    for (const value of [...invalid, JSON.parse('{"__proto__":1}'), new Set([() => {}])]) {
+    const fields = [JSON.parse('{"__proto__":1}'), { __keys__: 1 }];
+    for (const value of [...invalid, ...fields, new Set([() => {}])]) {
       await expect(db.put('k', { list: [value] })).rejects.toMatchObject({
         code: 'STORAGE_INVALID_VALUE',
         message: expect.stringContaining('the value.list[0]'),
@@ -143,6 +144,13 @@ describe('MessagePack', () => {
     ]);
   });
 
+  it('keeps only the own fields of an object', async () => {
+    const db = typedStore(new MemoryStore(), MSGPACK);
+    const defaults = Object.assign(Object.create(null), { inherited: 1 });
+    await db.put('k', Object.assign(Object.create(defaults), { own: 2 }));
+    expect(db.get('k')).toStrictEqual({ own: 2 });
+  });
+
   it('keeps its stored bytes', async () => {
     const store = new MemoryStore();
     await typedStore(store, MSGPACK).put('k', { a: 1, b: new Set([new Date(1000), 2n]) });
@@ -156,6 +164,35 @@ describe('MessagePack', () => {
         "7f6d73677061636b00 5b2261222c2262225d",
       ]
     `);
+  });
+});
+
+describe('inline structures', () => {
+  /** It has too many fields to be shared. */
+  const wide = (name: string) =>
+    Object.fromEntries(Array.from({ length: 129 }, (_, i) => [`${name}${i}`, i]));
+  const shapes = (name: string, length: number) =>
+    Array.from({ length }, (_, i) => ({ [`${name}${i}`]: i }));
+
+  it.each([0, 1, 40, 64, 254, 255])('recur in a value, beside %i shared ones', async (count) => {
+    const store = new MemoryStore();
+    const db = typedStore(store, MSGPACK);
+    const values = [
+      shapes('shared', count),
+      // After 254, the first small object takes the last shared number.
+      [wide('a'), { b: 1 }, wide('c'), wide('a'), wide('c')],
+      shapes('own', 40).flatMap((each) => [each, { list: [each, each] }]),
+    ];
+    await db.put(0, values[0]);
+    await db.put(1, values[1]);
+    const writes = new WriteSet(store);
+    typedTransaction(writes, MSGPACK).put(2, values[2]);
+    await store.write(writes.operations());
+    for (const reader of [db, typedReader(store, MSGPACK)]) {
+      // msgpackr changes its way of reading a structure after a few uses.
+      for (let round = 0; round < 5; round += 1)
+        expect(reader.getMany([2, 1, 0, 2])).toEqual([2, 1, 0, 2].map((key) => values[key]));
+    }
   });
 });
 
