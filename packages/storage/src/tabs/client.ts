@@ -2,10 +2,11 @@
  * A tab's side of protocol.ts: numbers its calls, and resends them to each new host. It knows
  * nothing of the browser; page.ts connects it to the channels.
  *
- * Cost: one message for all calls of a microtask.
+ * Cost: one message for all calls of a microtask, up to {@link MAX_IN_FLIGHT}.
  */
 import type { Clock } from '@ds/clock';
 import { invokeSafely, SharedTimer } from '@ds/internal';
+import { FifoQueue } from '../engine/fifo-queue.ts';
 import { StorageError } from '../errors.ts';
 import { cleared } from '../opfs/opfs-errors.ts';
 import type { TypedKeyRange } from '../typed/keys.ts';
@@ -22,6 +23,13 @@ import { RESEND_LIMIT_MS } from './receipts.ts';
 
 /** Silence is counted in ticks, so that the time in which a page was frozen is no timeout. */
 const TICK_MS = 1_000;
+
+/**
+ * The most calls that a client has sent and that are unanswered. The host serves one message at a
+ * time, so an unlimited burst would keep it silent until all tabs time out. This also bounds the
+ * refused writes that a receipt lists.
+ */
+const MAX_IN_FLIGHT = 256;
 
 export interface ClientOptions {
   readonly name: string;
@@ -55,7 +63,7 @@ export class StoreClient {
   readonly #pending = new Map<number, Pending>();
   readonly #watchers = new Map<number, Watcher>();
   /** The calls that the current session has not been sent yet. */
-  #unsent: Call[] = [];
+  readonly #unsent = new FifoQueue<Call>();
   #lastNumber = 0;
   #session: string | undefined;
   #storeId: string | undefined;
@@ -104,6 +112,7 @@ export class StoreClient {
         if (error === undefined) pending?.resolve(result);
         else pending?.reject(new StorageError(...error, { path: this.#options.name }));
       }
+      this.#flush();
     }
   }
 
@@ -121,6 +130,7 @@ export class StoreClient {
     this.#watchers.clear();
     for (const { reject } of this.#pending.values()) reject(error);
     this.#pending.clear();
+    this.#unsent.takeAll();
     this.#options.onEnd();
   }
 
@@ -145,13 +155,11 @@ export class StoreClient {
       ({ call, calledAtMs }) => call[1].type === 'write' && calledAtMs < oldestMs,
       'this page was suspended for hours before it got an answer',
     );
-    this.#unsent = [
-      ...Array.from(
-        this.#watchers,
-        ([number, { range }]): Call => [number, { type: 'watch', range }],
-      ),
-      ...Array.from(this.#pending.values(), ({ call }) => call),
-    ];
+    this.#unsent.takeAll();
+    for (const [number, { range }] of this.#watchers) {
+      this.#unsent.push([number, { type: 'watch', range }]);
+    }
+    for (const { call } of this.#pending.values()) this.#unsent.push(call);
     this.#flush();
   }
 
@@ -168,15 +176,29 @@ export class StoreClient {
   }
 
   #send(call: Call): void {
-    if (this.#unsent.push(call) === 1) void Promise.resolve().then(() => this.#flush());
+    this.#unsent.push(call);
+    if (this.#unsent.length === 1) void Promise.resolve().then(() => this.#flush());
   }
 
   #flush(): void {
-    const calls = this.#unsent;
-    this.#unsent = [];
-    if (this.#session === undefined || calls.length === 0) return;
+    const unsent = this.#unsent;
+    if (unsent.length === 0) return;
+    if (this.#session === undefined) {
+      // The next welcome queues them again.
+      unsent.takeAll();
+      return;
+    }
     const [oldestPending = this.#lastNumber + 1] = this.#pending.keys();
-    this.#options.post({ session: this.#session, oldestPending, calls });
+    const calls: Call[] = [];
+    for (let call = unsent.at(0); call !== undefined; call = unsent.at(0)) {
+      const [number, { type }] = call;
+      const isPending = this.#pending.has(number);
+      if (isPending && number >= oldestPending + MAX_IN_FLIGHT) break;
+      unsent.shift();
+      // Any other call has timed out.
+      if (isPending || type === 'watch' || type === 'unwatch') calls.push(call);
+    }
+    if (calls.length > 0) this.#options.post({ session: this.#session, oldestPending, calls });
   }
 
   #keepTicking(): void {
@@ -194,6 +216,7 @@ export class StoreClient {
     if (this.#silentMs >= timeoutMs) {
       const problem = `its host has not answered for ${timeoutMs} ms; check that no other worker has the store open, and that no tab is paused in a debugger`;
       this.#giveUp(() => true, problem);
+      this.#flush();
       return;
     }
     // A hello or its welcome may have been lost in a handover.

@@ -6,7 +6,7 @@
  * client has given up on it.
  */
 import { concat, prefixEnd } from '@ds/internal';
-import { StorageError } from '../errors.ts';
+import { ignoreResourceExhaustion, StorageError } from '../errors.ts';
 import type { KeyValueStore, Operation } from '../key-value-store.ts';
 import { LOW } from '../typed/reserved-keys.ts';
 import type { WireError } from './protocol.ts';
@@ -69,6 +69,8 @@ export async function prepareReceipts(
     if (nowMs - atMs > RETENTION_MS) batch.push({ type: 'delete', key });
   }
   // Not durable: a power loss also ends every client that knew the id.
-  if (batch.length > 0) await store.write(batch, { useReserve: true });
+  const written = batch.length > 0 ? store.write(batch, { useReserve: true }) : undefined;
+  // A full store must still open. A later host then deletes the receipts.
+  await (stored ? written?.catch(ignoreResourceExhaustion) : written);
   return header.id;
 }

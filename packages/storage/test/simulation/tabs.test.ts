@@ -94,6 +94,7 @@ describe('under handovers', () => {
 it.for([
   ['json', { text: 'é', list: [1, null] }],
   ['msgpack', { at: new Date(5), ids: new Set([2n]), bytes: Uint8Array.of(1) }],
+  ['msgpack', { items: [{ sku: 'a' }, { sku: 'b' }] }],
   ['text', '"quoted"'],
   ['bytes', Uint8Array.of(0, 255)],
 ] as const)('another tab and a typed view read the same %s values', async ([encoding, value]) => {
@@ -190,6 +191,62 @@ it('a full store can be emptied, and deleting every key keeps its identity', asy
   expect(await world.finish(db.deleteRange({ all: true }))).toBe(undefined);
   await world.handOver();
   expect(await world.finish(db.range())).toEqual([]);
+});
+
+it('a store without room to delete its old receipts still opens', async () => {
+  const world = await started();
+  const db = world.connect();
+  await world.finish(db.put('a', 1));
+  world.store.write = () => Promise.reject(new StorageError('STORAGE_FULL', 'full'));
+  await world.clock.advance(25 * HOUR_MS);
+  await world.handOver();
+  expect(await world.finish(db.get('a'))).toBe(1);
+});
+
+describe('a burst of calls', () => {
+  const keys = Array.from({ length: 1_000 }, (_, key) => key);
+
+  it('lets other tabs take turns, and keeps its order and its watch through a handover', async () => {
+    const store = recordingStore();
+    const world = await started(store);
+    const [busy, other] = [world.connect(), world.connect()];
+    await world.deliverAll();
+    const puts = Promise.all(keys.map((key) => busy.put(key, 1)));
+    const events: string[] = [];
+    busy.watch({ gte: 999 }, ({ type }) => events.push(type));
+    const seen = other.keys();
+    for (const queue of [0, 2, 3, 1, 0]) await world.deliver(queue);
+    expect((await seen).length).toBeLessThan(keys.length / 2);
+    await world.handOver();
+    await world.finish(puts);
+    expect(store.applied).toEqual(keys.map(String));
+    expect(events).toEqual(['reset', 'change']);
+  });
+
+  it('that a full store refuses leaves a receipt of bounded size', async () => {
+    const store = recordingStore();
+    const world = await started(store);
+    const db = world.connect();
+    store.isFull = true;
+    await world.finish(Promise.allSettled([...keys.map((key) => db.put(key, 1)), db.delete(0)]));
+    const [receipt] = store.range({ reverse: true });
+    const { last, refused } = JSON.parse(new TextDecoder().decode(receipt!.value));
+    expect(last).toBe(keys.length + 1);
+    expect(refused.length).toBeLessThan(256);
+  });
+
+  it('that times out holds no later call back', async () => {
+    const world = await started();
+    const db = world.connect();
+    await world.deliverAll();
+    const puts = Promise.allSettled(keys.map((key) => db.put(key, 1)));
+    const events: string[] = [];
+    db.watch({ prefix: 'a' }, ({ type }) => events.push(type));
+    await world.clock.advance(TIMEOUT_MS + 1_000);
+    await puts;
+    expect(await world.finish(db.put('a', 1))).toBe(undefined);
+    expect(events).toEqual(['change']);
+  });
 });
 
 it('a tab of a cleared store sends nothing into its successor', async () => {
