@@ -14,6 +14,7 @@
  *  4. Once compensation has begun, the function gets no more turns. Running steps and children end
  *     first, and then all are compensated one by one, in the reverse order of their outcomes.
  *  5. No `receive` ends while a step runs, because that step's failure could make the function drop the signal.
+ *     One that a step or child has outrun may have lost a race, so it also waits for the running children.
  */
 import type { AgainNode, Sequence, StepNode } from '../definition/steps.ts';
 import type { FunctionEnd, Operation, RecordedError, SagaEvent } from './history.ts';
@@ -51,6 +52,8 @@ export interface Asked extends Operation {
   readonly start: UnboundNode | undefined;
   /** The number of earlier operations of this round that have functions. */
   readonly ordinal: number;
+  /** The number of steps and children that had an outcome when it was asked for. */
+  readonly endedBefore: number;
   /** Whether a child has been told to cancel, so that its reply will come. */
   isCancelled: boolean;
 }
@@ -76,6 +79,7 @@ export class FunctionState {
   hasReadSignal = false;
   /** The steps and children that have an outcome, in the order of these outcomes. */
   readonly #closed: StepNode[] = [];
+  #ended = 0;
   /** All that may need a compensation. It is fixed once nothing is running any more. */
   #toUndo: Sequence | undefined;
 
@@ -94,7 +98,14 @@ export class FunctionState {
       const isWait = kind === 'sleep' || kind === 'receive';
       const node = isWait ? undefined : unbound(step, operation);
       const start = kind === 'child' ? unbound(step + START, { kind, hasUndo: true }) : undefined;
-      const asked = { ...operation, node, start, ordinal: this.effects.size, isCancelled: false };
+      const asked = {
+        ...operation,
+        node,
+        start,
+        ordinal: this.effects.size,
+        endedBefore: this.#ended,
+        isCancelled: false,
+      };
       this.open.set(step, asked);
       if (!isWait) this.effects.set(step, asked);
     }
@@ -126,6 +137,7 @@ export class FunctionState {
   #close(asked: Asked, outcome: Omit<Outcome, 'type' | 'step'>): void {
     const { step, node } = asked;
     this.open.delete(step);
+    if (node) this.#ended += 1;
     if (node?.compensate) this.#closed.push(node);
     if (outcome.name !== undefined) this.hasReadSignal = true;
     if (this.end !== undefined) return;
@@ -153,8 +165,11 @@ export class FunctionState {
     if (this.isTurnDue) actions.push(TURN);
     else if (pivot && isQuiet) forwardNode(pivot, scope, progress, actions);
     else if (this.end === undefined) {
-      for (const wait of waits)
-        if (steps === 0 || !this.open.get(wait.step)!.names) actions.push(wait);
+      for (const wait of waits) {
+        const { kind, endedBefore } = this.open.get(wait.step)!;
+        const isHeld = steps > 0 || (children > 0 && endedBefore < this.#ended);
+        if (kind === 'sleep' || !isHeld) actions.push(wait);
+      }
     } else if (isQuiet && this.end.type === 'continued') {
       const { input } = this.end;
       const again: AgainNode = { kind: 'again', name: 'continue as new', input: () => input };

@@ -462,6 +462,7 @@ export class ActiveRun<Tx> implements AttemptListener {
     if (events.length > 0) {
       if (batch.core.ending && this.isOwn) batch.core = this.#startSuccessor(batch.core, events);
       this.#recordQueued(batch.core, batch.dueBefore, events);
+      if (batch.core.stranded && batch.core.function) this.#recordUnstarted(batch.core, events);
     }
     if (events.length > 0 || this.#inbox?.hasWrites) return void this.#write(batch);
     this.#state = 'idle';
@@ -608,6 +609,23 @@ export class ActiveRun<Tx> implements AttemptListener {
       .filter(isStepCall)
       .map(({ step }) => step);
     const event = { type: 'queued', steps: steps.filter((step) => !earlier.has(step)) } as const;
+    if (event.steps.length === 0) return;
+    core.apply(event);
+    events.push(event);
+  }
+
+  /** The steps that a parked function has not started must not count as interrupted by a takeover. */
+  #recordUnstarted(core: RunCore, events: SagaEvent[]): void {
+    // A pending event may be the result of a step.
+    if (!events.some(({ type }) => type === 'stranded') || this.#pending.length > 0) return;
+    const isUnstarted = (step: string): boolean =>
+      !this.#inherited.includes(step) &&
+      !this.#attempts.has(keyOf(core.round, { do: 'run', step }));
+    const due = core.inProgress().filter(isStepCall);
+    const event = {
+      type: 'queued',
+      steps: due.map(({ step }) => step).filter(isUnstarted),
+    } as const;
     if (event.steps.length === 0) return;
     core.apply(event);
     events.push(event);

@@ -105,7 +105,7 @@ export class FunctionReplay implements Ask {
     const end = this.#end;
     if (end === undefined) return this.#pending.size === 0 ? FOREIGN : undefined;
     if (end.type !== 'threw' || !this.#core.isPastPivot) return undefined;
-    return `its function has thrown after the pivot: ${end.error.message}`;
+    return `its function has thrown after the pivot: ${end.error.message}; deploy code that handles this and retry, or abandon the saga`;
   }
 
   #record(nowMs: number): Turn {
@@ -215,7 +215,12 @@ export class FunctionReplay implements Ask {
   }
 
   /** Checks what the function has asked for against a recorded turn, and binds its steps. */
-  #compare({ asked: stored = [], withdrawn = [], end }: Turn): void {
+  #compare({ asked: stored = [], withdrawn = [], patches = [], end }: Turn): void {
+    // Older code may ask for the same steps, and yet mean something else by their results.
+    const unknown = patches.find((name) => !this.#patches.has(name));
+    if (unknown !== undefined) {
+      this.#fault ??= `its history has the patch '${unknown}', which its code lacks; deploy code that calls ctx.patched for it, and retry`;
+    }
     this.#withdraw(withdrawn);
     this.#restoreIfIdle();
     const asked = new Map(this.#asked.map((request) => [request.operation.step, request]));

@@ -70,8 +70,12 @@ export interface TogetherWith<Tx> {
 
 const IDLE = 'saga-idle';
 
-/** The cache holds up to this many sagas, each with a history of at least `MIN_CACHED_EVENTS`. */
+/**
+ * The cache holds sagas with histories of at least `MIN_CACHED_EVENTS`: this many, and more while they have
+ * at most `MAX_CACHED_EVENTS` together.
+ */
 const MAX_CACHED = 100;
+const MAX_CACHED_EVENTS = 100_000;
 const MIN_CACHED_EVENTS = 50;
 
 /** A saga's state as of a version of its history. */
@@ -96,7 +100,8 @@ export class HistoryStore<Tx> {
   #isClosed = false;
   readonly #options: HistoryStoreOptions<Tx>;
   /** Recently unloaded long sagas, oldest first. */
-  readonly #cached = new Map<string, Replayed>();
+  readonly #cached = new Map<string, Replayed & { readonly length: number }>();
+  #cachedEvents = 0;
   /** Undefined for an embedded journal, which has its own group commit. */
   readonly #commits: GroupCommit<Tx> | undefined;
 
@@ -356,15 +361,28 @@ export class HistoryStore<Tx> {
   cache(core: RunCore, version: number): void {
     const length = core.function ? core.function.script.length : core.round > 1 ? 0 : version;
     if (core.ending !== undefined || length < MIN_CACHED_EVENTS) return;
-    this.#cached.set(core.id, { core, version });
-    if (this.#cached.size > MAX_CACHED) this.#cached.delete(this.#cached.keys().next().value!);
+    this.#uncache(core.id);
+    this.#cached.set(core.id, { core, version, length });
+    this.#cachedEvents += length;
+    while (this.#cached.size > MAX_CACHED && this.#cachedEvents > MAX_CACHED_EVENTS) {
+      this.#uncache(this.#cached.keys().next().value!);
+    }
+  }
+
+  #uncache(id: string): void {
+    this.#cachedEvents -= this.#cached.get(id)?.length ?? 0;
+    this.#cached.delete(id);
   }
 
   /** Like `replay`, but continues from the cached state if there is one. */
   async resume(id: string): Promise<Replayed> {
     const cached = this.#cached.get(id);
     if (cached === undefined) return this.replay(id);
-    this.#cached.delete(id);
+    this.#uncache(id);
+    // A module reload may have replaced the code.
+    const { name, version } = cached.core.definition;
+    if ((await this.definition(name, version, id)) !== cached.core.definition)
+      return this.replay(id);
     // Another worker may have ended the saga, and its id may have been reused.
     const { atMs, round = 1 } = Object((await this.#first(id))?.data);
     const isSame = atMs === cached.core.startedAtMs && round === cached.core.keyRound;

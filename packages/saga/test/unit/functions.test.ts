@@ -531,3 +531,32 @@ describe('ordinary JavaScript', () => {
     expect(charges).toBe(1);
   });
 });
+
+it('parks a history with a patch that the code lacks', async () => {
+  const code = (isNew: boolean) =>
+    saga('order', async (ctx) => {
+      const unit = isNew && ctx.patched('cents') ? 100 : 1;
+      const price = await ctx.step('price', { run: () => 12 * unit });
+      await ctx.receive('confirm');
+      return price / unit;
+    });
+  const run = await started(code(true));
+  await run.restart(code(false));
+  await run.signal('confirm');
+  expect((await run.failure()).message).toContain("the patch 'cents'");
+});
+
+it('gives no signal to a receive that has lost a race while a child runs', async () => {
+  const parcel = saga('parcel', (ctx) => ctx.sleep(5_000));
+  const order = saga('order', async (ctx) => {
+    const shipping = ctx.child('parcel', parcel, undefined);
+    await Promise.race([ctx.receive('note'), ctx.step('label', { run() {} })]);
+    await shipping;
+    return ctx.receive('note');
+  });
+  const run = await started(order, undefined, parcel);
+  await run.place.clock.run(100);
+  await run.signal('note', 'hello');
+  expect((await run.failure()).message).toContain('could be lost');
+  expect((await run.status()).unreadSignals).toEqual([{ name: 'note', count: 1 }]);
+});
