@@ -71,7 +71,9 @@ const toleratedErrors = /* @__PURE__ */ new Set<unknown>();
 export function tolerated(error: Error): Error {
   const host = builtinModule<Rejections>('node:process');
   const later = builtinModule<{ readonly setImmediate?: Schedule }>('node:timers')?.setImmediate;
-  if (!host?.on || !later || toleratedErrors.add(error).size > 1) return error;
+  // With a listener of the application, that one decides.
+  const isNeeded = toleratedErrors.size > 0 || host?.listenerCount?.('unhandledRejection') === 0;
+  if (!host || !later || !isNeeded || toleratedErrors.add(error).size > 1) return error;
   const listener = (reason: unknown): void => {
     const isAlone = host.listenerCount('unhandledRejection') === 1;
     if (isAlone && !toleratedErrors.has(reason)) throw reason;
