@@ -12,7 +12,7 @@ import {
   applyPatches,
   type Patch,
   plainCopy,
-  recordChanges,
+  recordApplied,
 } from '../state-machine/object-state.ts';
 import { MonitoredReader } from '../state-machine/write-set.ts';
 
@@ -53,7 +53,7 @@ export class ObjectTip implements Tip {
   }
 
   run(command: Uint8Array): Evaluated {
-    const { result: outcome, patches } = recordChanges(this.#state, (draft) =>
+    const { result: outcome, patches } = recordApplied(this.#state, (draft) =>
       this.#run(draft, command),
     );
     if (patches.length === 0) return { outcome, changes: NO_CHANGES, isDeletion: false };

@@ -21,7 +21,7 @@ import type { FirstRuns } from './first-runs.ts';
 import type { KvStateMachineSnapshot } from './kv-state-machine.ts';
 import { readSnapshot, type SnapshotRecord, writeSnapshot } from './machine-snapshot.ts';
 import { MemberMachine, type ScratchState, succeeds } from './member-machine.ts';
-import { applyPatches, type Patch, plainCopy, recordChanges } from './object-state.ts';
+import { applyPatches, type Patch, plainCopy, recordApplied } from './object-state.ts';
 import { hashPatches, REFUSED_HASH } from './outcome-hash.ts';
 import { decodePatches, decodeState, encodeState } from './state-json.ts';
 import { encodePosition, POSITION_KEY, SPACE, u64Key } from './store-keys.ts';
@@ -148,7 +148,7 @@ export class ObjectMachine<State extends object> extends MemberMachine {
   }
 
   protected override performCommand(entry: CommittedEntry, changes: WriteSet): Uint8Array {
-    const { result, patches } = recordChanges(this.state, (draft) => {
+    const { result, patches } = recordApplied(this.state, (draft) => {
       this.#draft = draft;
       return this.callApply(entry, changes);
     });
@@ -176,7 +176,7 @@ export class ObjectMachine<State extends object> extends MemberMachine {
       let patches: readonly Patch[] = [];
       const command = entry.command.slice();
       const isOk = succeeds(() => {
-        ({ patches } = recordChanges(state, (draft) =>
+        ({ patches } = recordApplied(state, (draft) =>
           this.#options.apply!(draft, command, entry),
         ));
       });

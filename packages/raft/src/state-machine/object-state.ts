@@ -17,7 +17,7 @@
  */
 import { isPlainObject } from '@ds/internal';
 import { ArrayDraft } from './draft/array-draft.ts';
-import { AssignedObjects } from './draft/assigned-objects.ts';
+import { AssignedObjects, withMethodsIfMissed } from './draft/assigned-objects.ts';
 import { type Draft, type DraftScope, draftOf } from './draft/draft.ts';
 import { ObjectDraft } from './draft/object-draft.ts';
 import { type Patch, setField } from './draft/patches.ts';
@@ -52,6 +52,10 @@ export function recordChanges<State extends object, Result>(
     for (const draft of scope.changed) draft.discardWrites();
   }
 }
+
+/** As {@link recordChanges}, for a user's command. It may call `change` twice. */
+export const recordApplied: typeof recordChanges = (state, change) =>
+  withMethodsIfMissed(() => recordChanges(state, change));
 
 /** Returns a view of `state` that rejects writes, which would reach only this member. */
 export function readOnlyState<State extends object>(state: State): State {

@@ -466,3 +466,19 @@ it('an apply that reads the date through a helper keeps running after a crash', 
   await using second = await open(left);
   expect(await second.propose(null)).toBe(2);
 });
+
+it.each(['execute', 'apply'])(
+  '%s may call a method of an object that it has assigned',
+  async (form) => {
+    const { propose, queryAll } = await simulate({
+      initial: { orders: [] },
+      [form](state: { orders: object[] }, order: object) {
+        state.orders.push(order);
+        // biome-ignore lint/suspicious/noPrototypeBuiltins: as a program of 0.7.0 may
+        return order.hasOwnProperty('status');
+      },
+    });
+    expect(await propose('a', { id: 1 })).toBe(false);
+    expect(await queryAll()).toEqual(thrice({ orders: [{ id: 1 }] }));
+  },
+);

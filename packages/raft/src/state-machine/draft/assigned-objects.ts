@@ -117,18 +117,49 @@ function addField(_: object, key: string | symbol, value: unknown, heir: object)
   return owner.watch(heir, key, value);
 }
 
+const METHODS: readonly (string | symbol)[] = [
+  ...['hasOwnProperty', 'isPrototypeOf', 'propertyIsEnumerable'],
+  ...['toString', 'toLocaleString', 'valueOf'],
+];
+/** `missed`: they are hidden, and the command has looked one up. */
+let methods: 'hidden' | 'missed' | 'shown' = 'hidden';
+
+function inherited(key: string | symbol): unknown {
+  if (!METHODS.includes(key)) return undefined;
+  if (methods === 'shown') return Reflect.get(Object.prototype, key);
+  methods = 'missed';
+  return undefined;
+}
+
+/**
+ * Runs a command, whose assigned objects had methods such as `hasOwnProperty` in 0.7.0. If it fails
+ * for want of one, it runs again with them, so that its log replays as it first ran.
+ */
+export function withMethodsIfMissed<Result>(run: () => Result): Result {
+  methods = 'hidden';
+  try {
+    return run();
+  } catch (error) {
+    if (methods === 'hidden' || !(error instanceof TypeError)) throw error;
+    methods = 'shown';
+    return run();
+  } finally {
+    methods = 'hidden';
+  }
+}
+
 /** It hides the names of `Object.prototype`, but stays its heir, so that `instanceof Object` holds. */
 const OBJECT: object = /* @__PURE__ */ new Proxy(
   {},
   {
-    get: (_, key) => (key === Symbol.toPrimitive ? objectToPrimitive : undefined),
+    get: (_, key) => (key === Symbol.toPrimitive ? objectToPrimitive : inherited(key)),
     has: (_, key) => key === PLAIN_PROTOTYPE,
     set: addField,
   },
 );
 
 const ARRAY: object = /* @__PURE__ */ new Proxy([], {
-  get: (methods, key) => (key === '__proto__' ? undefined : Reflect.get(methods, key)),
-  has: (methods, key) => key !== '__proto__' && key in methods,
+  get: (array, key) => (key === '__proto__' ? undefined : Reflect.get(array, key)),
+  has: (array, key) => key !== '__proto__' && key in array,
   set: addField,
 });
