@@ -168,7 +168,9 @@ function compareErrorClasses(name: string, code: string): string {
     const required = createRequire(import.meta.url)('${name}');
     for (const [name, OurError] of Object.entries(imported)) {
       if (!(OurError.prototype instanceof Error)) continue;
-      const error = new required[name]('${code}', 'from the other copy', {});
+      // A refusal takes the application's own code, and has no message as its second argument.
+      const rest = name === 'CommandRefusal' ? [] : ['from the other copy', {}];
+      const error = new required[name]('${code}', ...rest);
       if (!(error instanceof OurError)) throw new Error(name + ' is of one copy only');
       console.log(name);
     }`;
