@@ -55,6 +55,28 @@ it('a delay and a TTL that begin right after a suspend last as long as they shou
   expect([runs, await network.run(store.get('k'))]).toEqual([1, undefined]);
 });
 
+it('jobs that wait for the time keep the data of their call, and close commits them', async () => {
+  await using network = new Network(THREE);
+  const { world } = network;
+  await network.started();
+  const queue = await network.run(openQueue<unknown>(network.at('a'), 'q'));
+  const other = await network.run(openQueue<unknown>(network.at('b'), 'q'));
+  await world.runFor(2_000);
+  world.node('a').clock.step(10_000);
+  const mail = { to: 'ada' };
+  const options = { priority: 1 };
+  const jobs = [{ data: mail }];
+  const first = queue.add(mail, options);
+  [mail.to, options.priority] = ['bob', 2];
+  const second = queue.addMany(jobs);
+  [mail.to, jobs.length] = ['cy', 0];
+  const invalid = expect(queue.add(undefined)).rejects.toThrow('add: the data is undefined');
+  const [id, ids] = await network.run(Promise.all([first, second, invalid, queue.close()]));
+  expect(await network.run(Promise.all([id, ...ids].map((each) => other.get(each))))).toMatchObject(
+    [{ data: { to: 'ada' }, priority: 1 }, { data: { to: 'bob' } }],
+  );
+});
+
 it.each([
   { voters: 'only voter', nonVoters: ['b'] },
   { voters: 'one of two voters', nonVoters: [] },
