@@ -6,6 +6,7 @@
  * A pool gives a client one request at a time, so a response starts with the first bytes that are
  * read after `dispatch`.
  */
+import { writeSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import { InterimResponses } from './interim-responses.ts';
 import { type buildConnector, Client, type Dispatcher, withReadableEnvironment } from './undici.ts';
@@ -13,6 +14,20 @@ import { type buildConnector, Client, type Dispatcher, withReadableEnvironment }
 type WriteCallback = (error?: NodeJS.ErrnoException | null) => void;
 
 const NO_BYTES = Buffer.alloc(0);
+
+/** Node's TLS layer discards the result of an empty write, so this one goes to the descriptor. */
+function writeNothingBelowTls(socket: Socket, done: WriteCallback): void {
+  const { fd = -1 } = (socket as Socket & { _handle?: { fd?: number } | null })._handle ?? {};
+  let failure: NodeJS.ErrnoException | undefined;
+  try {
+    // A socket has no descriptor on Windows.
+    if (fd >= 0) writeSync(fd, NO_BYTES);
+  } catch (error) {
+    failure = error as NodeJS.ErrnoException;
+  }
+  // The TLS layer is still inside its read.
+  process.nextTick(done, failure);
+}
 
 /** The receiver of a response, which may have paused it for a slow caller. */
 export interface ResponseReader {
@@ -104,10 +119,12 @@ export class BackendConnection extends Client {
     socket.push = (chunk, encoding) => {
       const mayWrite = socket.writable && socket.writableLength === 0;
       if (chunk !== null || this.#socket !== socket || !mayWrite) return push(chunk, encoding);
-      write(NO_BYTES, 'buffer' as BufferEncoding, (error?: NodeJS.ErrnoException | null) => {
+      const end: WriteCallback = (error) => {
         if (error?.code === 'ECONNRESET') socket.destroy(Object.assign(error, { syscall: 'read' }));
         else push(null);
-      });
+      };
+      if ('encrypted' in socket) writeNothingBelowTls(socket, end);
+      else write(NO_BYTES, 'buffer' as BufferEncoding, end);
       return false;
     };
   }

@@ -4,9 +4,11 @@ import { createServer, type Socket } from 'node:net';
 import type { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import { TLSSocket } from 'node:tls';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { BackendClient } from '../../src/backends/backend.ts';
 import { NO_BODY } from '../../src/http/exchange.ts';
+import { CERTIFICATE, CERTIFICATE_KEY } from '../support/certificate.ts';
 import { listen } from '../support/fixtures.ts';
 
 /** The first part fills the response's buffer exactly, which pauses the parser. */
@@ -15,15 +17,23 @@ const chunk = (text: string): string => `${text.length.toString(16)}\r\n${text}\
 const chunked = (parts: string[]): string[] => parts.map(chunk);
 
 /** Sends the parts one by one and closes, and only then reads the body. */
-async function download(field: string, parts: string[], close: 'end' | 'resetAndDestroy') {
+async function download(
+  field: string,
+  parts: string[],
+  close: 'end' | 'resetAndDestroy',
+  scheme = 'http',
+) {
   const server = createServer({ noDelay: true });
-  const address = `http://127.0.0.1:${await listen(server)}`;
+  const address = `${scheme}://127.0.0.1:${await listen(server)}`;
   const client = new BackendClient();
+  if (scheme === 'https') client.useTls({ ca: CERTIFICATE });
   onTestFinished(() => client.close());
   const request = { method: 'GET', path: '/', headers: {}, body: NO_BODY };
   const options = { priority: 'normal', signal: new AbortController().signal } as const;
   const answer = client.ask({ address }, request, options, 60_000);
-  const [socket] = (await once(server, 'connection')) as [Socket];
+  const [tcp] = (await once(server, 'connection')) as [Socket];
+  const identity = { isServer: true, cert: CERTIFICATE, key: CERTIFICATE_KEY };
+  const socket = scheme === 'https' ? new TLSSocket(tcp, identity) : tcp;
   await once(socket, 'data');
   socket.write(`HTTP/1.1 200 OK\r\n${field}\r\n\r\n`);
   const { body } = await answer;
@@ -34,7 +44,7 @@ async function download(field: string, parts: string[], close: 'end' | 'resetAnd
     socket.write(part);
     await deliver();
   }
-  socket[close]();
+  (close === 'end' ? socket : tcp)[close]();
   await deliver();
   return (await buffer(body as Readable)).length;
 }
@@ -53,10 +63,15 @@ describe.each(['end', 'resetAndDestroy'] as const)('after %s', (close) => {
   });
 });
 
-it('a body without a length ends with the connection, unless that is reset', async () => {
-  const parts = [FIRST, FIRST, 'bb'];
-  expect(await download('connection: close', parts, 'end')).toBe(parts.join('').length);
-  // The last part waits in the kernel, behind the full buffers, when the reset arrives.
-  const waiting = [FIRST, FIRST, FIRST, 'bb'];
-  await expect(download('connection: close', waiting, 'resetAndDestroy')).rejects.toThrow();
-});
+it.each(['http', 'https'])(
+  'a body without a length ends with the connection, unless that is reset: %s',
+  async (scheme) => {
+    const parts = [FIRST, FIRST, 'bb'];
+    expect(await download('connection: close', parts, 'end', scheme)).toBe(parts.join('').length);
+    // The last part waits in the kernel, behind the full buffers, when the reset arrives.
+    const waiting = [FIRST, FIRST, FIRST, 'bb'];
+    await expect(
+      download('connection: close', waiting, 'resetAndDestroy', scheme),
+    ).rejects.toThrow();
+  },
+);
