@@ -12,7 +12,6 @@ type Local = Cache<string, unknown>;
 type Shared = TieredCache<unknown>;
 
 const KEYS = arrayOf(text);
-const ENTRIES = arrayOf(object<KeyvEntry>('{ key, value, ttl }'));
 const CACHE = anyOf<Local | Shared>(
   'a Cache or a TieredCache',
   object<Local>('a Cache', 'get', 'set', 'has', 'delete', 'entries'),
@@ -20,16 +19,6 @@ const CACHE = anyOf<Local | Shared>(
 );
 /** A century stands for a TTL of `Infinity`, because Redis needs a time that it can represent. */
 const MAX_TTL_MS = 100 * 365 * 86_400_000;
-
-/** An item of {@link KeyvStore.setMany}. */
-export interface KeyvEntry {
-  /** The key. */
-  readonly key: string;
-  /** The serialized value. */
-  readonly value: unknown;
-  /** The TTL in ms. */
-  readonly ttl?: number | undefined;
-}
 
 /**
  * A store for Keyv, and so for cache-manager and NestJS, on a {@link Cache} or a `TieredCache`.
@@ -102,12 +91,8 @@ export class KeyvStore {
     return true;
   }
 
-  /** Like {@link set}, for each entry. Resolves to a list of booleans. */
-  // biome-ignore lint/suspicious/noExplicitAny: Keyv 5 returns this list, but declares it as void
-  async setMany(entries: readonly KeyvEntry[]): Promise<any> {
-    argument('KeyvStore.setMany: the entries', entries, ENTRIES);
-    return Promise.all(entries.map(({ key, value, ttl }) => this.set(key, value, ttl)));
-  }
+  // There is no `setMany`, so that Keyv calls `set` for each entry. Most versions from 5.3.0 to 5.5.0
+  // would pass it keys without their prefix, which no `get` finds.
 
   /** Whether the key has an unexpired value. */
   async has(key: string): Promise<boolean> {

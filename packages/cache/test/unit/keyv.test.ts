@@ -40,6 +40,14 @@ vitest.describe('a cache behind Keyv', () => {
     vitest.expect(await keyv.get('a')).toBeUndefined();
   });
 
+  vitest.it('leaves setMany to Keyv, of which some versions omit the prefix there', async () => {
+    const keyv = open('many');
+    vitest.expect('setMany' in keyv.store).toBe(false);
+    await keyv.set('a', 'old');
+    await keyv.setMany([{ key: 'a', value: 'new' }]);
+    vitest.expect(await keyv.get('a')).toBe('new');
+  });
+
   vitest.it('drops the old value when the TTL is negative', async () => {
     const keyv = open('ttl');
     await keyv.set('a', 'old', Infinity);
@@ -70,7 +78,6 @@ sweepValidation(entry, {
       delete: key,
       getMany: { args: () => [['a']] },
       hasMany: { args: () => [['a']] },
-      setMany: { args: () => [[{ key: 'a', value: 1 }]], anyKey: ['0.0'] },
       deleteMany: { args: () => [['a']] },
       set: { args: () => ['a', 1, 5] },
       clear: { args: () => [] },
