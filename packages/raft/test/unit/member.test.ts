@@ -52,6 +52,38 @@ function alone(fileSystem = new MemoryFileSystem()): RaftMemberOptions {
 }
 
 describe('a member with an object', () => {
+  it('lets apply call a method of Object on what it has just stored, and keeps keys safe', async () => {
+    type Fields = Record<string, unknown>;
+    const member = await openRaftMember({
+      ...alone(),
+      initial: { users: [] as Fields[] },
+      apply(state, user: Fields) {
+        state.users.push(user);
+        if (user.scores) return ((user[user.scores as string] as Fields).score = 1);
+        if (user.key) return typeof user[user.key as string];
+        // biome-ignore lint/suspicious/noPrototypeBuiltins: programs of 0.7.0 do this
+        const hasEmail = user.hasOwnProperty('email');
+        if (user.pollutes) Object.assign(user.hasOwnProperty, { admin: true });
+        return `${hasEmail} ${user.toString()} ${typeof user.constructor}`;
+      },
+    });
+    onTestFinished(() => member.close());
+    expect(await member.propose({ email: 'a' })).toBe('true [object Object] undefined');
+    expect(await member.propose({ key: 'hasOwnProperty' })).toBe('undefined');
+    await expect(member.propose({ scores: 'toString' })).rejects.toThrow('undefined');
+    await expect(member.propose({ pollutes: true })).rejects.toThrow('not extensible');
+    expect(await member.query()).toEqual({ users: [{ email: 'a' }, { key: 'hasOwnProperty' }] });
+  });
+
+  it("shares a transport with a group whose name adds '-state' to its own", async () => {
+    const { transport } = alone();
+    for (const name of ['order', 'order-state']) {
+      const member = await openCounter({ ...alone(), transport, name });
+      onTestFinished(() => member.close());
+      expect(await member.propose(1)).toBe(1);
+    }
+  });
+
   it('takes commands and queries on every member and from a client, with inferred types', async () => {
     const { world, settle, on } = await simulate(openCounter);
     for (const [i, id] of members.entries()) expect(await settle(on(id).propose(1))).toBe(i + 1);

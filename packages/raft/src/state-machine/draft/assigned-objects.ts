@@ -124,9 +124,19 @@ const METHODS: readonly (string | symbol)[] = [
 /** `missed`: they are hidden, and the command has looked one up. */
 let methods: 'hidden' | 'missed' | 'shown' = 'hidden';
 
+/** It takes no field and inherits none, so its name as a key leads to nothing that the process shares. */
+function sealed(original: () => unknown): unknown {
+  const { method } = {
+    method(this: unknown, ...args: unknown[]): unknown {
+      return Reflect.apply(original, this, args);
+    },
+  };
+  return Object.freeze(Object.setPrototypeOf(method, null));
+}
+
 function inherited(key: string | symbol): unknown {
   if (!METHODS.includes(key)) return undefined;
-  if (methods === 'shown') return Reflect.get(Object.prototype, key);
+  if (methods === 'shown') return sealed(Reflect.get(Object.prototype, key));
   methods = 'missed';
   return undefined;
 }
@@ -141,6 +151,8 @@ export function withMethodsIfMissed<Result>(run: () => Result): Result {
     return run();
   } catch (error) {
     if (methods === 'hidden' || !(error instanceof TypeError)) throw error;
+    // Any other failure may come from a client's key that has such a name, and must stand.
+    if (!error.message.includes('is not a function')) throw error;
     methods = 'shown';
     return run();
   } finally {
