@@ -124,7 +124,7 @@ export class Comparison {
     const isClass = was.symbol?.flags & SymbolFlags.Class && this.#isNominal(was);
     // An input may widen to a union, whose matching variant is then compared as sealed.
     const isSealed = !is.isUnion() && SEALED.has(this.#names.get(was.symbol) ?? '');
-    const flow = isClass || isSealed ? 'out' : direction;
+    const flow = (isClass && !is.isUnion()) || isSealed ? 'out' : direction;
     // An unexported class is public only where the package hands out its instances.
     const isHidden = isClass && !this.#names.has(was.symbol) && direction === 'in';
     if (isHidden && is.symbol?.flags & SymbolFlags.Class && !this.#isForeign(was)) return;
