@@ -82,12 +82,12 @@ describe.each(['member', 'client'] as const)('on a %s', (kind) => {
         await products.put('tea', { price: 2, name: 'Tea', stamp: 0 });
         const change = (fields: object) =>
           update(products, 'tea', (product) => ({ ...product!, ...fields }), ports);
-        for (const fields of name === 'any' ? [{ name: 'x' }, { price: 250 }] : [{ name: 'x' }]) {
-          await expect(change(fields)).rejects.toMatchObject({
-            code: 'KV_INVALID_VALUE',
-            cause: [{ path: ['price'] }],
-          });
-        }
+        await expect(change({ name: 'x' })).rejects.toMatchObject({
+          code: 'KV_INVALID_VALUE',
+          cause: [{ path: ['price'] }],
+        });
+        await change({ price: 3 });
+        expect((await products.get('tea'))!.value.price).toBe(300);
         await change({ name: 'Green', price: 2 });
         const { value } = (await products.get('tea'))!;
         expect(value).toEqual({ price: 200, name: 'green', stamp: stamps });

@@ -43,7 +43,8 @@ function search(versions: Versions, isRejected: boolean): string[] | undefined {
   const { stored, given, once, twice, again } = versions;
   if (isSame(once, given) || isSame(once, stored)) return undefined;
   if (!haveSameShape(once, given)) {
-    const isRepeated = isRejected ? isSame(given, stored) : !isSame(once, twice);
+    // A field that the callback has changed may be a new input, which the schema must transform.
+    const isRepeated = isSame(given, stored) && (isRejected || !isSame(once, twice));
     return isRepeated && isSame(once, again) ? [] : undefined;
   }
   for (const name of Object.keys(once as object)) {
