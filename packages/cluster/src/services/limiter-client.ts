@@ -184,9 +184,10 @@ class LeaderLimiter implements SharedLimiter {
         : this.#ask(operation, key, cost));
       const decision = argument("the leader's answer", answer, DECISION);
       if (operation !== 'reserve' || !decision.allowed) return decision;
+      const { group = 0 } = answer as Reservation;
       return {
         ...decision,
-        release: async () => void (await this.#ask('refund', key, 0, 'release')),
+        release: async () => void (await this.#ask('refund', key, 0, 'release', group)),
       };
     } catch (error) {
       if (!(error instanceof RateLimitError) || this.#whenUnavailable === 'deny') throw error;
@@ -205,7 +206,7 @@ class LeaderLimiter implements SharedLimiter {
     operation: LimiterOperation,
     key: string,
     amount: number,
-    ...reservation: [] | ['reserve' | 'release']
+    ...reservation: [] | ['reserve'] | [mark: 'release', group: number]
   ): Promise<unknown> {
     const { clock, closed, leader, onProblem } = this.#context;
     closed.throwIfAborted();

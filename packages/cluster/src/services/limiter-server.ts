@@ -5,10 +5,10 @@
  * It replicates what it has counted asynchronously, so a failover forgets only the last moment's
  * requests, and those from before the new leader started.
  *
- *     call: [limiter, operation, key, amount, reservation?]      limiter: the JSON of [name, policy]
+ *     call: [limiter, operation, key, amount, reservation?, group?]      limiter: the JSON of [name, policy]
  *
  * A `decide` marked `'reserve'` may yet be refunded, so the key starts no block until a `refund` of 0
- * marked `'release'`. A leader of an earlier release ignores both marks.
+ * marked `'release'`, with the `group` of that decision. A leader of an earlier release ignores both marks.
  */
 import { Cache } from '@ds/cache';
 import type { Timer } from '@ds/clock';
@@ -59,7 +59,7 @@ export class LimiterServer {
   }
 
   /** The limiter validates its policy, the key and the amount. */
-  #apply([id, given, key, amount, reservation]: LeaderCall): Decision | null {
+  #apply([id, given, key, amount, reservation, group]: LeaderCall): Decision | null {
     const operation = argument('the operation', given, OPERATION);
     const limiter = this.#limiterOf(argument('the limiter', id, text));
     if (operation === 'decide' && reservation === 'reserve') {
@@ -70,7 +70,8 @@ export class LimiterServer {
       ) as Reservation;
       return decision;
     }
-    if (operation === 'refund' && reservation === 'release') release(limiter, key as string);
+    if (operation === 'refund' && reservation === 'release')
+      release(limiter, key as string, group as number);
     if (operation === 'reset') limiter.reset(key as string);
     else return limiter[operation](key as string, amount as number) ?? null;
     return null;
