@@ -42,6 +42,7 @@ export type LimiterRequest = readonly [
   key: string,
   amount: number,
   reservation?: 'reserve' | 'release',
+  group?: number,
 ];
 export type LimiterOperation = keyof typeof LIMITER_ACCESS;
 
