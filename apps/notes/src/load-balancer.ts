@@ -80,7 +80,9 @@ export class LoadBalancer {
     const upstream = request(
       { host: HOST, port, method, path, headers, agent: false },
       (answer) => {
-        response.writeHead(answer.statusCode ?? 502, answer.headers).flushHeaders();
+        // These two belong to one hop. A proxy that asks with HTTP/1.0 must get no chunks.
+        const { connection: _, 'transfer-encoding': __, ...endToEnd } = answer.headers;
+        response.writeHead(answer.statusCode ?? 502, endToEnd).flushHeaders();
         pipeline(answer, response, () => upstream.destroy());
       },
     );
