@@ -9,6 +9,7 @@ simulation(
   'members whose execute differs keep one serial order, and end equal',
   {
     seeds: 18,
+    minSeeds: 6,
     evidence(runs: readonly ExecuteRun[]) {
       for (const name of Object.keys(runs[0]!) as (keyof ExecuteRun)[]) {
         expect(
