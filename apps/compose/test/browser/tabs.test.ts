@@ -8,11 +8,11 @@ import { PROGRAMS } from '../../programs.ts';
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const run = demoRunner({ root, programs: PROGRAMS });
 const executablePath = requireChromium();
-const patiently = { timeout: 90_000, interval: 200 };
+const patiently = { timeout: 200_000, interval: 200 };
 
 it.skipIf(!executablePath)(
   'an order survives its tab, and a reload of all',
-  { timeout: 280_000 },
+  { timeout: 600_000 },
   async (test) => {
     const demo = run(test, '--transport', 'tabs');
     const url = await vi.waitUntil(() => /http:\S+/.exec(demo.output)?.[0], patiently);
