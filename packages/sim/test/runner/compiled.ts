@@ -2,7 +2,16 @@
  * Compiles the simulator and its ports to JavaScript in a temporary folder, because Node 20 cannot
  * load TypeScript in workers or child processes. It only strips types and needs no bundler.
  */
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -45,6 +54,8 @@ export function compile(): Compiled {
     };
     write(join(home, 'package.json'), JSON.stringify(published));
   }
+  const msgpackr = realpathSync(join(PACKAGES, 'storage/node_modules/msgpackr'));
+  symlinkSync(msgpackr, join(folder, 'node_modules/msgpackr'), 'junction');
   write(join(folder, 'package.json'), '{ "type": "module" }');
   return {
     folder,
