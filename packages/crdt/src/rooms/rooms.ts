@@ -274,7 +274,7 @@ export class Rooms {
       connection = { rooms: new Set(), awaitingJournal: new Set(), limit, rechecks: 0 };
       this.#connections.set(from, connection);
     }
-    // A client does not repeat `leave`. Rejecting it would count the room as open for good.
+    // A client does not repeat `leave`. Rejecting it would leave the room open permanently.
     if (!connection.limit.take(message) && kind !== 'leave') {
       this.#refuse(from, room, 'too-much');
     } else if (kind === 'join') {

@@ -13,7 +13,7 @@ import { validator } from '../arguments/validators.ts';
 /** Stops the recursion before the stack overflows, and so also detects cycles. */
 const MAX_DEPTH = 100;
 
-/** Marks a prototype that stands in for `Object.prototype`, as in the drafts of `@ds/raft`. */
+/** Marks a prototype that substitutes for `Object.prototype`, as in the drafts of `@ds/raft`. */
 export const PLAIN_PROTOTYPE: symbol = /* @__PURE__ */ Symbol.for('ds.plainPrototype');
 
 /** True for object literals, including those of another realm, and `Object.create(null)`. */

@@ -175,7 +175,7 @@ export class Executor {
     this.#inFlight += 1;
     const settle = (isRefused: boolean): void => {
       this.#inFlight -= 1;
-      // A leader that is handing over refuses at once, so an immediate retry would never end.
+      // A leadership transfer rejects proposals immediately, so retrying here would loop.
       this.#isFirstRefused = isRefused;
       this.#pump(true);
     };
