@@ -16,7 +16,7 @@ import {
   word,
 } from '@ds/internal';
 import type { Journal, JournalRecord } from '@ds/journal';
-import type { KeyValueStore, Transaction, TypedView } from '@ds/storage';
+import type { KeyValueStore, Transaction, WithTypedView } from '@ds/storage';
 import { BrokerError } from './errors.ts';
 import { GroupMember, type PartitionHandler, partitionCount } from './group/member.ts';
 import { deleteQueue, isDeleted } from './queue/deletion.ts';
@@ -51,7 +51,7 @@ export interface BrokerOptions<Tx = Transaction> {
   /** Holds all state. Any number of brokers may share it. The broker does not close it. */
   readonly journal: Journal<Tx>;
   /** Holds the rebuildable index of the queues' backlogs. @default up to 1 GiB per queue in memory */
-  readonly store?: KeyValueStore | TypedView | undefined;
+  readonly store?: KeyValueStore | undefined;
   /**
    * The timeout of a journal call for topics and groups.
    * @default 30000
@@ -124,14 +124,14 @@ interface OpenQueue {
  * ```
  */
 export async function openBroker<Tx = Transaction>(
-  options: BrokerOptions<Tx>,
+  options: WithTypedView<BrokerOptions<Tx>>,
 ): Promise<Broker<Tx>> {
   return openOwning(options, undefined);
 }
 
 /** @param release closes what was opened for this broker alone, after the broker has closed */
 export async function openOwning<Tx>(
-  options: BrokerOptions<Tx>,
+  options: WithTypedView<BrokerOptions<Tx>>,
   release: (() => Promise<void>) | undefined,
 ): Promise<Broker<Tx>> {
   const {

@@ -1,4 +1,5 @@
 /** Opens a pool, a journal and a broker together, and closes them together. */
+
 import { anything, checkOptions, type Fields, name } from '@ds/internal';
 import {
   openPostgresJournal,
@@ -6,6 +7,7 @@ import {
   type PostgresJournalOptions,
   type PostgresPool,
 } from '@ds/journal/postgres';
+import type { WithTypedView } from '@ds/storage';
 import { type Broker, type BrokerOptions, openOwning } from './broker.ts';
 
 /** Requires either `connectionString` or `pool`. */
@@ -48,7 +50,7 @@ const FIELDS: Fields<PostgresBrokerOptions> = {
  * ```
  */
 export async function openPostgresBroker<Client extends PostgresClient = PostgresClient>(
-  options: PostgresBrokerOptions<Client>,
+  options: WithTypedView<PostgresBrokerOptions<Client>>,
 ): Promise<Broker<Client>> {
   const given = checkOptions('openPostgresBroker', options as PostgresBrokerOptions, FIELDS);
   const { connectionString, pool: givenPool, schema, onHistoryLost, ...rest } = given;

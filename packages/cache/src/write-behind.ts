@@ -39,7 +39,6 @@ import {
   signal,
   type Validator,
   validator,
-  type WithByteStore,
   withByteStore,
 } from '@ds/internal';
 import type { Cache, EntryOptions, FetchOptions, Loader } from './cache.ts';
@@ -77,7 +76,7 @@ export interface WriteBehindOptions<K, V> {
    * is durable. Keys must be strings or finite numbers, and values must be JSON.
    * @default memory only
    */
-  readonly store?: ChangeStore | { handOver(): ChangeStore };
+  readonly store?: ChangeStore;
   /** Distinguishes queues that share a store. @default 'write-behind' */
   readonly name?: string;
   /** How long changes are collected before a write, in ms. @default 100 */
@@ -150,7 +149,10 @@ export type WriteBehind<K, V> = WriteBehindQueue<K, V>;
  * ```
  */
 export async function openWriteBehind<K, V>(
-  options: WriteBehindOptions<K, V>,
+  options: Omit<WriteBehindOptions<K, V>, 'store'> & {
+    /** Also the result of `openLsm` or `openBtree`. */
+    readonly store?: ChangeStore | { handOver(): ChangeStore };
+  },
 ): Promise<WriteBehind<K, V>> {
   const given = withByteStore(
     checkOptions('openWriteBehind', options, FIELDS as Fields<typeof options>),
@@ -159,7 +161,7 @@ export async function openWriteBehind<K, V>(
 }
 
 class WriteBehindQueue<K, V> {
-  readonly #options: WithByteStore<WriteBehindOptions<K, V>>;
+  readonly #options: WriteBehindOptions<K, V>;
   readonly #clock: Clock;
   readonly #queue = new WriteQueue<K, V>();
   readonly #log: ChangeLog<K, V> | undefined;
@@ -184,7 +186,7 @@ class WriteBehindQueue<K, V> {
   #failures = 0;
   #lastError: unknown;
 
-  constructor(options: WithByteStore<WriteBehindOptions<K, V>>) {
+  constructor(options: WriteBehindOptions<K, V>) {
     const { store, name = 'write-behind', clock = recoveringClock() } = options;
     this.#options = options;
     this.#clock = clock;

@@ -16,7 +16,7 @@ import {
   withByteStore,
 } from '@ds/internal';
 import { type Journal, openJournal } from '@ds/journal';
-import type { KeyValueStore, TypedView } from '@ds/storage';
+import type { KeyValueStore, WithTypedView } from '@ds/storage';
 import { AggregateLoader } from './aggregate-loader.ts';
 import { warn } from './errors.ts';
 import { EventStore } from './event-store.ts';
@@ -32,7 +32,7 @@ export interface EventStoreOptions {
    * Holds the events, snapshots and read models, and optionally your own data. Keys that start with
    * the byte `ff` or with `00 6a` are reserved. The store stays open when the event store closes.
    */
-  readonly store: KeyValueStore | TypedView;
+  readonly store: KeyValueStore;
   /** The projections to keep up to date. @default none */
   readonly projections?: readonly Projection<unknown>[] | undefined;
   /**
@@ -93,12 +93,15 @@ const inUse = /* @__PURE__ */ sharedByCopies('eventstore/stores', () => new Weak
  * const model = await events.model(balances, { after: position });
  * ```
  */
-export function openEventStore(options: EventStoreOptions): Promise<EventStore> {
+export function openEventStore(options: WithTypedView<EventStoreOptions>): Promise<EventStore> {
   return openWith(options, eventRules);
 }
 
 /** Like `openEventStore`, with safety rules that mutation tests can replace. */
-export async function openWith(options: EventStoreOptions, rules: EventRules): Promise<EventStore> {
+export async function openWith(
+  options: WithTypedView<EventStoreOptions>,
+  rules: EventRules,
+): Promise<EventStore> {
   const given = withByteStore(checkOptions('openEventStore', options, FIELDS));
   const { store, projections = [], cachedStates = 1_000, clock = recoveringClock() } = given;
   const onProblem = guarded(given.onProblem ?? warn);

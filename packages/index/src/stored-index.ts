@@ -15,11 +15,10 @@ import {
   sharedByCopies,
   show,
   unknownKey,
-  type WithByteStore,
   withByteStore,
   word,
 } from '@ds/internal';
-import type { KeyValueStore, Transaction, TypedView } from '@ds/storage';
+import type { KeyValueStore, Transaction, WithTypedView } from '@ds/storage';
 import { asRemoval, borrow, type CommitOptions, commitWrites, inTurn, STORE } from './commit.ts';
 import { decodeJson, encodeJson, Keys, SPACE } from './encoding.ts';
 import { IndexError, invalidValue } from './errors.ts';
@@ -34,7 +33,7 @@ const DELETE_FIELDS = { type: true, id: true } as const;
 /** The options that every kind of index takes. */
 export interface IndexOptions {
   /** Holds the index, under keys that start with the bytes `00 69`. It may hold other data too. */
-  readonly store: KeyValueStore | TypedView;
+  readonly store: KeyValueStore;
   /** 1 to 64 bytes, unique in the store. */
   readonly name: string;
 }
@@ -92,7 +91,7 @@ const lifetimes = /* @__PURE__ */ sharedByCopies(
   () => new WeakMap<KeyValueStore, Map<string, Lifetime>>(),
 );
 
-function lifetimeOf({ store, name }: WithByteStore<IndexOptions>): Lifetime {
+function lifetimeOf({ store, name }: IndexOptions): Lifetime {
   const byName = lifetimes.get(store) ?? new Map<string, Lifetime>();
   const lifetime = byName.get(name) ?? { isDropped: false, isFollowing: false };
   lifetimes.set(store, byName.set(name, lifetime));
@@ -105,7 +104,7 @@ export abstract class StoredIndex<Value, Id, Entry> implements Index<Value, Id> 
   readonly keys: Keys;
   #lifetime: Lifetime | undefined;
 
-  constructor({ store, name }: IndexOptions) {
+  constructor({ store, name }: WithTypedView<IndexOptions>) {
     this.store = byteStore(store);
     this.name = name;
     this.keys = new Keys(name);
@@ -254,7 +253,7 @@ function busy(name: string): IndexError {
 }
 
 /** Durably deletes an index of any kind, with its checkpoints. Does nothing if there is none. */
-export async function dropIndex(options: IndexOptions): Promise<void> {
+export async function dropIndex(options: WithTypedView<IndexOptions>): Promise<void> {
   const { store, name } = withByteStore(checkOptions('dropIndex', options, INDEX_FIELDS));
   await inTurn(store, async () => {
     const lifetime = lifetimeOf({ store, name });

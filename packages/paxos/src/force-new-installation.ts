@@ -1,6 +1,6 @@
 /** Disaster recovery: starts a new installation from the data of one member. */
 import { callable, checkOptions, withByteStore } from '@ds/internal';
-import type { KeyValueStore, TypedView } from '@ds/storage';
+import type { KeyValueStore, WithTypedView } from '@ds/storage';
 import {
   encodeIdentity,
   IDENTITY_KEY,
@@ -15,7 +15,7 @@ import { voteForLearnedValues } from './registers/acceptors.ts';
 /** The options of {@link forceNewInstallation}. */
 export interface ForceNewInstallationOptions {
   /** The engine of the member whose data is to survive. That member must be closed. */
-  readonly store: KeyValueStore | TypedView;
+  readonly store: KeyValueStore;
   /** Returns a number in [0, 1), for the new id. @default Math.random */
   readonly random?: (() => number) | undefined;
 }
@@ -31,7 +31,9 @@ export interface ForceNewInstallationOptions {
  * await forceNewInstallation({ store });
  * await store.close(); // then copy its directory to every member
  */
-export async function forceNewInstallation(options: ForceNewInstallationOptions): Promise<string> {
+export async function forceNewInstallation(
+  options: WithTypedView<ForceNewInstallationOptions>,
+): Promise<string> {
   const fields = { ...STORE, random: callable };
   const { store, random = Math.random } = withByteStore(
     checkOptions('forceNewInstallation', options, fields),

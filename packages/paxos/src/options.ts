@@ -11,7 +11,7 @@ import {
   TRANSPORT,
   word,
 } from '@ds/internal';
-import type { KeyValueStore, TypedView } from '@ds/storage';
+import type { KeyValueStore } from '@ds/storage';
 import type { NodeId, Transport } from '@ds/transport';
 
 /** A fixed group of nodes, and this node's connection to it. */
@@ -33,7 +33,7 @@ export interface GroupOptions {
 /** The options of a member that keeps an acceptor's state. */
 export interface PaxosOptions extends GroupOptions {
   /** An engine that is empty or belongs to this member. It stays open after `close`. */
-  readonly store: KeyValueStore | TypedView;
+  readonly store: KeyValueStore;
   /** The timeout of a call, including its retries. @default 5000 */
   readonly timeoutMs?: number | undefined;
   /** Returns a number in [0, 1), for ids and backoff. @default Math.random */

@@ -60,6 +60,7 @@ export {
   type RaftGroupClient,
 } from './member/connect-group.ts';
 export type {
+  ApplyingRaftMember,
   ExecutedObjectOptions,
   ExecutedStoreOptions,
   LocalRaftMember,

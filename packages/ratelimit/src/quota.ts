@@ -25,7 +25,7 @@ import {
   sharedByCopies,
   withByteStore,
 } from '@ds/internal';
-import type { KeyValueStore, Operation, TypedView } from '@ds/storage';
+import type { KeyValueStore, Operation, WithTypedView } from '@ds/storage';
 import { saveFailed } from './diagnostics.ts';
 import { RateLimitError } from './errors.ts';
 import type { Decision, Limiter } from './limiter.ts';
@@ -35,7 +35,7 @@ import { checkKeyAndCost } from './rate-limiter.ts';
 /** The options of `new Quota`. */
 export interface QuotaOptions extends Omit<BucketOptions, 'burst' | 'maxKeys'> {
   /** The caller must close the store, after closing the quota. */
-  readonly store: KeyValueStore | TypedView;
+  readonly store: KeyValueStore;
   /** Distinguishes quotas that share a store, and must be unique in it. @default 'default' */
   readonly name?: string;
   /** Maximum delay before usage is saved. @default 1_000 */
@@ -112,7 +112,7 @@ export class Quota implements Limiter, AsyncDisposable {
   #refused = 0;
   #closed = false;
 
-  constructor(options: QuotaOptions) {
+  constructor(options: WithTypedView<QuotaOptions>) {
     const checked = withByteStore(checkOptions('Quota', options, FIELDS));
     const { limit, per, windowMs, store, clock = recoveringClock() } = checked;
     // A quota stores plain counts, so the range check of `readPolicy` does not apply.

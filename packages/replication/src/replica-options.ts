@@ -13,7 +13,7 @@ import {
   withByteStore,
   word,
 } from '@ds/internal';
-import type { KeyValueStore, TypedView } from '@ds/storage';
+import type { KeyValueStore, WithTypedView } from '@ds/storage';
 import type { NodeId, Transport } from '@ds/transport';
 
 export interface ReplicaOptions {
@@ -22,7 +22,7 @@ export interface ReplicaOptions {
   /** This node's transport, whose `self` is its id. It is not closed with the store. */
   readonly transport: Transport;
   /** An engine for this replica alone. It is not closed with the store. */
-  readonly store: KeyValueStore | TypedView;
+  readonly store: KeyValueStore;
   /** Returns a number in [0, 1), for ids. Must not repeat after a restart. @default Math.random */
   readonly random?: () => number;
 }
@@ -40,7 +40,7 @@ export const REPLICA_FIELDS: Fields<Common> = {
 };
 
 /** Validates the options, and adds the node's id and the default ports. */
-export function checkReplicaOptions<Options extends Common>(
+export function checkReplicaOptions<Options extends WithTypedView<Common>>(
   who: string,
   options: Options,
   fields: Fields<Options>,

@@ -39,7 +39,7 @@ import {
   validator,
   withByteStore,
 } from '@ds/internal';
-import type { KeyValueStore, Operation, TypedView } from '@ds/storage';
+import type { KeyValueStore, Operation, WithTypedView } from '@ds/storage';
 import { classifyError } from './classify-error.ts';
 import { ResilienceError } from './errors.ts';
 import { isUncertainError } from './uncertain-error.ts';
@@ -50,7 +50,7 @@ export interface IdempotentCallsOptions {
    * Stores keys and results. It may hold other data outside `prefix`. Only one process may use it.
    * A persistent store keeps results across restarts.
    */
-  readonly store: KeyValueStore | TypedView;
+  readonly store: KeyValueStore;
   /** Prefix of all store keys. @default 'idempotency/' */
   readonly prefix?: string | undefined;
   /** How long a result is retained, in ms. @default 24 hours */
@@ -87,7 +87,7 @@ export interface IdempotentOptions<T> {
   readonly isUncertain?: ((error: unknown) => boolean) | undefined;
 }
 
-const FIELDS: Fields<Omit<IdempotentCallsOptions, 'keepMs'>> = {
+const FIELDS: Fields<Omit<WithTypedView<IdempotentCallsOptions>, 'keepMs'>> = {
   store: required(keyValueStore()),
   prefix: name,
   retentionMs: positive,
@@ -150,7 +150,7 @@ export class IdempotentCalls {
   /** Keyed by store key. */
   readonly #running: Map<string, Running>;
 
-  constructor(options: IdempotentCallsOptions) {
+  constructor(options: WithTypedView<IdempotentCallsOptions>) {
     const renamed = renameOptions('IdempotentCalls', options, { keepMs: 'retentionMs' });
     const given = withByteStore(checkOptions('IdempotentCalls', renamed, FIELDS));
     this.#store = given.store;

@@ -76,10 +76,7 @@ class StoreSnapshot extends AbstractSnapshot {
  * An open store, which the caller closes, or a function that opens a store, which the database
  * closes.
  */
-export type StoreSource =
-  | KeyValueStore
-  | TypedView
-  | (() => KeyValueStore | TypedView | Promise<KeyValueStore | TypedView>);
+export type StoreSource<Store = KeyValueStore> = Store | (() => Store | Promise<Store>);
 
 /** A `Reader` with the optional fast paths that some engines provide. */
 export interface LevelReader extends Reader {
@@ -116,7 +113,7 @@ const KEYS_PER_CLEAR = 1_000;
  * ```
  */
 export class StoreLevel<K = string, V = string> extends AbstractLevel<Uint8Array, K, V> {
-  readonly #source: StoreSource;
+  readonly #source: StoreSource<KeyValueStore | TypedView>;
   readonly #exists: StoreLevelOptions['exists'];
   readonly #sync: boolean;
   readonly #yielder: Yielder;
@@ -124,7 +121,10 @@ export class StoreLevel<K = string, V = string> extends AbstractLevel<Uint8Array
   /** What the source function returned, which closes with the database. */
   #owned: KeyValueStore | TypedView | undefined;
 
-  constructor(source: StoreSource, options: StoreLevelOptions<K, V> = {}) {
+  constructor(
+    source: StoreSource<KeyValueStore | TypedView>,
+    options: StoreLevelOptions<K, V> = {},
+  ) {
     // Unknown options may belong to abstract-level hooks, so they are forwarded unchecked.
     const others = Object.fromEntries(Object.keys(Object(options)).map((name) => [name, anything]));
     checkOptions<object>('StoreLevel', options, { ...others, ...DATABASE_OPTIONS });

@@ -25,5 +25,4 @@ export type { CompactionStatus, LsmStatus } from './status.ts';
 export type { LsmStore } from './store.ts';
 export type { ReadStatistics } from './table/read-statistics.ts';
 export type { TableFacts } from './table/table-file.ts';
-export type { TypedLsm } from './typed.ts';
 export type { Pressure, PressureDegree } from './write/back-pressure.ts';

@@ -1,7 +1,7 @@
 /** Opens a store of ordinary keys and values in one call. */
 import type { Validator } from '@ds/internal';
 import type { Encoding, Key, OpenerOptions, ValueOf } from '@ds/storage';
-import { openTyped } from '@ds/storage/engine';
+import { openTyped, TypedStore } from '@ds/storage/engine';
 import { openPlatformFileSystem } from '@ds/storage/platform';
 // @boundaries-ignore this package's own entry, of which the export conditions choose the version
 import { defaultCompactor, defaultFlusher } from '@ds/storage-lsm/platform';
@@ -11,7 +11,6 @@ import { openWithSettings } from './open.ts';
 import { FIELDS, type LsmStoreOptions, resolveOptions } from './options.ts';
 import { openReadOnly, type ReadOnlyLsmStore } from './read-only-store.ts';
 import type { LsmStore } from './store.ts';
-import { TypedLsm } from './typed.ts';
 
 /** Twice that of `openLsmStore`, which halves the number of compactions of level 0. */
 const MEMTABLE_BYTES = 16 * 1024 * 1024;
@@ -51,7 +50,7 @@ type Given = Omit<LsmStoreOptions, Fast | 'readOnly'> & Pick<LsmOptions, Fast | 
 export function openLsm<V = unknown, K extends Key = Key, E extends Encoding = 'json'>(
   directory: string,
   options: LsmOptions<E> & { readonly readOnly: true },
-): Promise<TypedLsm<ValueOf<E, V>, K, ReadOnlyLsmStore>>;
+): Promise<TypedStore<ValueOf<E, V>, K, ReadOnlyLsmStore>>;
 /**
  * Opens or creates the store in `directory`, with keys of type `K` and values of type `V`.
  * A write that has resolved survives a crash of the process. With `durable: true`, it also survives
@@ -70,11 +69,11 @@ export function openLsm<V = unknown, K extends Key = Key, E extends Encoding = '
 export function openLsm<V = unknown, K extends Key = Key, E extends Encoding = 'json'>(
   directory: string,
   options?: LsmOptions<E>,
-): Promise<TypedLsm<ValueOf<E, V>, K>>;
+): Promise<TypedStore<ValueOf<E, V>, K, LsmStore>>;
 export function openLsm(
   directory: string,
   options?: LsmOptions,
-): Promise<TypedLsm<unknown, Key, LsmStore | ReadOnlyLsmStore>> {
+): Promise<TypedStore<unknown, Key, LsmStore | ReadOnlyLsmStore>> {
   return openTyped(directory, options, {
     who: 'openLsm',
     fields: {
@@ -84,7 +83,7 @@ export function openLsm(
     },
     openPlatformFileSystem,
     open: openWithFastDefaults,
-    View: TypedLsm<unknown, Key, LsmStore | ReadOnlyLsmStore>,
+    View: TypedStore<unknown, Key, LsmStore | ReadOnlyLsmStore>,
   });
 }
 

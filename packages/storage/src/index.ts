@@ -43,6 +43,7 @@ export {
   type TypedStore,
   type TypedView,
   typedStore,
+  type WithTypedView,
 } from './typed/store.ts';
 export type { Encoding, TypedOptions, ValueOf } from './typed/values.ts';
 export { checkBatch, checkBounds, checkKey, checkKeys, checkValue, isDurable } from './validate.ts';

@@ -1,3 +1,4 @@
+import type { WithTypedView } from '@ds/storage';
 import { openDistributed } from './distributed/open.ts';
 import { openLocal } from './local/open.ts';
 import type {
@@ -21,7 +22,7 @@ import type {
  * ```
  */
 export function openTransactions<E extends Encoding = 'bytes'>(
-  options: LocalOptions<E>,
+  options: WithTypedView<LocalOptions<E>>,
 ): Promise<LocalTransactions<E>>;
 /**
  * Opens transactions across the shards of a `Kv`.
@@ -37,7 +38,7 @@ export function openTransactions<E extends Encoding = 'bytes'>(
   options: DistributedOptions<E>,
 ): Promise<DistributedTransactions<E>>;
 export async function openTransactions<E extends Encoding>(
-  options: LocalOptions<E> | DistributedOptions<E>,
+  options: WithTypedView<LocalOptions<E>> | DistributedOptions<E>,
 ): Promise<LocalTransactions<E> | DistributedTransactions<E>> {
   const { store, kv } = (options ?? {}) as Partial<LocalOptions<E> & DistributedOptions<E>>;
   if (kv === undefined) return openLocal(options as LocalOptions<E>);

@@ -1,7 +1,7 @@
 /** The public interfaces. */
 import type { Clock } from '@ds/clock';
 import type { Kv, KvProblem } from '@ds/kv';
-import type { KeyValueStore, TypedView } from '@ds/storage';
+import type { KeyValueStore } from '@ds/storage';
 
 /** The [isolation level](../docs/isolation.md) of a transaction on one store. */
 export type Isolation = 'serializable' | 'snapshot' | 'read-committed' | 'two-phase-locking';
@@ -204,7 +204,7 @@ export interface LocalOptions<E extends Encoding = 'bytes'> extends CommonOption
    * The engine, which is synced at open. It must have no other writer until `close`, which leaves
    * it open.
    */
-  readonly store: KeyValueStore | TypedView;
+  readonly store: KeyValueStore;
 }
 
 /** Options of {@link openTransactions} across shards. */

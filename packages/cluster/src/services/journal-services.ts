@@ -1,4 +1,5 @@
 /** The services whose state is in the cluster's journal. */
+
 import {
   type Broker,
   openBroker,
@@ -14,6 +15,7 @@ import {
 } from '@ds/eventstore';
 import { argument, isPlainObject, sharedByCopies, validator } from '@ds/internal';
 import type { Sagas, SagasOptions } from '@ds/saga';
+import type { WithTypedView } from '@ds/storage';
 import { MemoryStore } from '@ds/storage/memory';
 import type { ClusterClient } from '../interfaces/cluster.ts';
 import { awaitingTime } from './delayed-adds.ts';
@@ -103,7 +105,7 @@ export async function openSagas(
  */
 export async function openEventStore(
   cluster: ClusterClient,
-  options: ClusterEventStoreOptions = {},
+  options: WithTypedView<ClusterEventStoreOptions> = {},
 ): Promise<EventStore> {
   const context = contextOf('openEventStore', cluster);
   argument('openEventStore: the options', options, OPTIONS);

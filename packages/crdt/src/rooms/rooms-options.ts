@@ -23,7 +23,7 @@ export interface RoomsOptions {
   /** The client listener, such as `openClientListener` of `@ds/transport-ws`. */
   readonly transport: RoomTransport;
   /** Stores the documents under the key prefix `rooms/`. Any store of `@ds/storage` works. */
-  readonly store: RoomStore | { handOver(): RoomStore };
+  readonly store: RoomStore;
   /**
    * Returns the access level of `peer` in `room`: `'write'`, `'read'` or `'none'`. Called on every
    * join. With `openClientListener`, `listener.identityOf(peer)` returns the authenticated
@@ -86,7 +86,13 @@ export interface JournalRoomsOptions extends Omit<RoomsOptions, 'store'> {
   readonly sharePresence?: boolean;
 }
 
-type Given = Omit<RoomsOptions & JournalRoomsOptions, 'forgetAfterMs'>;
+/** The options of `new Rooms` with the result of `openLsm` or `openBtree` as the store. */
+export interface ViewRoomsOptions extends Omit<RoomsOptions, 'store'> {
+  /** As in {@link RoomsOptions}. */
+  readonly store: RoomStore | { handOver(): RoomStore };
+}
+
+type Given = Omit<ViewRoomsOptions & JournalRoomsOptions, 'forgetAfterMs'>;
 type WithoutDefault = 'store' | 'journal' | 'pruneAfterMs' | 'onChange';
 
 /** The options after validation. Exactly one of `store` and `journal` is set. */
@@ -115,7 +121,7 @@ const FIELDS: Fields<Omit<Given, 'store' | 'journal'> & Partial<Pick<Given, 'sto
     random: callable,
   };
 
-export function settingsOf(options: RoomsOptions | JournalRoomsOptions): RoomsSettings {
+export function settingsOf(options: ViewRoomsOptions | JournalRoomsOptions): RoomsSettings {
   const renamed = renameOptions('Rooms', options, { forgetAfterMs: 'pruneAfterMs' });
   const given = checkOptions('Rooms', renamed, FIELDS);
   if ((given.store === undefined) === (given.journal === undefined)) {

@@ -38,6 +38,7 @@ import {
   type RoomsOptions,
   type RoomsSettings,
   settingsOf,
+  type ViewRoomsOptions,
 } from './rooms-options.ts';
 import { replicaOf } from './server-document.ts';
 import { deletionOf, StoreLog } from './store-log.ts';
@@ -88,7 +89,10 @@ export class Rooms {
   readonly #closing: AbortController = new AbortController();
   #isClosed = false;
 
-  constructor(options: RoomsOptions | JournalRoomsOptions) {
+  constructor(options: ViewRoomsOptions | JournalRoomsOptions);
+  // The last overload is the one that `ConstructorParameters` returns.
+  constructor(options: RoomsOptions);
+  constructor(options: ViewRoomsOptions | JournalRoomsOptions) {
     this.#options = settingsOf(options);
     const { transport, journal } = this.#options;
     this.#link =

@@ -5,7 +5,13 @@
  * Invariant: a row's number is in exactly one bitmap per column, that of the value in its record.
  */
 import { arrayOf, checkOptions, integer, required, show, validator, word } from '@ds/internal';
-import { compareBytes, type Entry, type KeyRange, type Transaction } from '@ds/storage';
+import {
+  compareBytes,
+  type Entry,
+  type KeyRange,
+  type Transaction,
+  type WithTypedView,
+} from '@ds/storage';
 import { NUMBER_BYTES, RecordReader, RecordWriter } from '../encoding.ts';
 import { IndexError, invalidQuery, invalidValue } from '../errors.ts';
 import {
@@ -105,7 +111,9 @@ export interface BitmapIndex extends Index<object> {
  * flights.count({ delay: { gte: 15 } }); // 1
  * ```
  */
-export async function openBitmapIndex(options: BitmapIndexOptions): Promise<BitmapIndex> {
+export async function openBitmapIndex(
+  options: WithTypedView<BitmapIndexOptions>,
+): Promise<BitmapIndex> {
   const given = checkOptions('openBitmapIndex', options, {
     ...INDEX_FIELDS,
     columns: required(COLUMNS),
@@ -125,7 +133,7 @@ class RoaringIndex extends StoredIndex<object, string, ColumnValue[]> implements
   readonly #columns: readonly string[];
   readonly #roaring: Roaring;
 
-  constructor(options: IndexOptions, columns: readonly string[], roaring: Roaring) {
+  constructor(options: WithTypedView<IndexOptions>, columns: readonly string[], roaring: Roaring) {
     super(options);
     this.#columns = columns;
     this.#roaring = roaring;

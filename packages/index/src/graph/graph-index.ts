@@ -5,7 +5,7 @@
  * therefore keeps its edges, and the order of changes does not matter.
  */
 import { checkOptions, flag, integer } from '@ds/internal';
-import type { Transaction } from '@ds/storage';
+import type { Transaction, WithTypedView } from '@ds/storage';
 import {
   compareText,
   decodeJson,
@@ -76,7 +76,7 @@ export interface GraphIndex extends Index<GraphElement> {
  * graph.shortestPath('SFO', 'ORD', { weighted: true });
  * ```
  */
-export async function openGraphIndex(options: IndexOptions): Promise<GraphIndex> {
+export async function openGraphIndex(options: WithTypedView<IndexOptions>): Promise<GraphIndex> {
   return new PropertyGraph(checkOptions('openGraphIndex', options, INDEX_FIELDS)).open('graph', {});
 }
 

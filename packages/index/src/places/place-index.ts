@@ -7,7 +7,7 @@
  * queued cell, whose distance is a lower bound, so points leave the queue in order of distance.
  */
 import { checkOptions, integer, MinHeap, number } from '@ds/internal';
-import type { Entry, Transaction } from '@ds/storage';
+import type { Entry, Transaction, WithTypedView } from '@ds/storage';
 import {
   compareText,
   NUMBER_BYTES,
@@ -95,7 +95,7 @@ interface Unread {
  * places.near({ lat: 37.77, lon: -122.42 }, { km: 25 });
  * ```
  */
-export async function openPlaceIndex(options: IndexOptions): Promise<PlaceIndex> {
+export async function openPlaceIndex(options: WithTypedView<IndexOptions>): Promise<PlaceIndex> {
   return new ZOrderIndex(checkOptions('openPlaceIndex', options, INDEX_FIELDS)).open('places', {});
 }
 

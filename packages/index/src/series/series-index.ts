@@ -17,7 +17,7 @@ import {
   text,
   type Validator,
 } from '@ds/internal';
-import type { Entry, Operation, Reader, Transaction } from '@ds/storage';
+import type { Entry, Operation, Reader, Transaction, WithTypedView } from '@ds/storage';
 import { type CommitOptions, inTurn } from '../commit.ts';
 import { NUMBER_BYTES, numberAt, RecordReader, textOf } from '../encoding.ts';
 import { invalidValue } from '../errors.ts';
@@ -161,7 +161,9 @@ type Change = Prepared<SampleId, number>;
  * series.aggregate('cpu', { everyMs: 60_000 });
  * ```
  */
-export async function openSeriesIndex(options: SeriesIndexOptions): Promise<CalendarSeriesIndex> {
+export async function openSeriesIndex(
+  options: WithTypedView<SeriesIndexOptions>,
+): Promise<CalendarSeriesIndex> {
   const given = checkOptions('openSeriesIndex', options, {
     ...INDEX_FIELDS,
     partitionMs: DURATION,
@@ -173,7 +175,7 @@ export async function openSeriesIndex(options: SeriesIndexOptions): Promise<Cale
 class ChunkedSeries extends StoredIndex<number, SampleId, number> implements CalendarSeriesIndex {
   readonly #partitionMs: number;
 
-  constructor(options: IndexOptions, partitionMs: number) {
+  constructor(options: WithTypedView<IndexOptions>, partitionMs: number) {
     super(options);
     this.#partitionMs = partitionMs;
   }

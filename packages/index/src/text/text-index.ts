@@ -21,7 +21,7 @@ import {
   validator,
   word,
 } from '@ds/internal';
-import type { Transaction } from '@ds/storage';
+import type { Transaction, WithTypedView } from '@ds/storage';
 import { RecordReader, RecordWriter } from '../encoding.ts';
 import { corrupt, IndexError, invalidQuery, invalidValue } from '../errors.ts';
 import { IdTable } from '../id-table.ts';
@@ -201,7 +201,9 @@ const FILTERS = validator(
  * text.search('green app*').hits; // [{ id: 'pie', score }]
  * ```
  */
-export async function openTextIndex(options: TextIndexOptions): Promise<HighlightingTextIndex> {
+export async function openTextIndex(
+  options: WithTypedView<TextIndexOptions>,
+): Promise<HighlightingTextIndex> {
   const given = checkOptions('openTextIndex', options, {
     ...INDEX_FIELDS,
     fields: required(FIELDS),
@@ -226,7 +228,7 @@ class InvertedIndex
   extends StoredIndex<TextDocument, string, AnalyzedDocument>
   implements HighlightingTextIndex
 {
-  readonly #options: TextIndexOptions;
+  readonly #options: Omit<TextIndexOptions, 'store'>;
   readonly #fields: readonly string[];
   /** These depend on the stored format, and so are set by `openText`. */
   #analyzer!: Analyzer;
@@ -235,7 +237,7 @@ class InvertedIndex
   readonly #manifestKey = this.keys.of(TEXT.manifest);
   #lastRead: Segments | undefined;
 
-  constructor(options: TextIndexOptions) {
+  constructor(options: WithTypedView<TextIndexOptions>) {
     super(options);
     const { fields, filters = [] } = options;
     this.#options = { ...options, fields: { ...fields }, filters: [...new Set(filters)].sort() };

@@ -15,10 +15,9 @@ import {
   keyValueStore,
   required,
   sharedByCopies,
-  type WithByteStore,
   withByteStore,
 } from '@ds/internal';
-import type { KeyValueStore, TypedView } from '@ds/storage';
+import type { KeyValueStore, WithTypedView } from '@ds/storage';
 import { nameKey, SPACE } from '../embedded/keys.ts';
 import { JournalError } from '../errors.ts';
 import { shortWord } from '../validate.ts';
@@ -26,7 +25,7 @@ import { shortWord } from '../validate.ts';
 /** Options of {@link openKeyVault}. */
 export interface KeyVaultOptions {
   /** Holds the keys; may be the journal's store. Back the keys up separately from the journal. */
-  readonly store: KeyValueStore | TypedView;
+  readonly store: KeyValueStore;
   /** `randomBytes` of `node:crypto`. */
   readonly randomBytes: (length: number) => Uint8Array;
 }
@@ -78,7 +77,7 @@ const TAG_BYTES = 16;
  * vault.open(data); // { buyer: null }
  * ```
  */
-export function openKeyVault(options: KeyVaultOptions): KeyVault {
+export function openKeyVault(options: WithTypedView<KeyVaultOptions>): KeyVault {
   const given = withByteStore(
     checkOptions('openKeyVault', options, {
       store: required(keyValueStore('sync')),
@@ -92,7 +91,7 @@ class StoreKeyVault implements KeyVault {
   readonly #store: KeyValueStore;
   readonly #randomBytes: (length: number) => Uint8Array;
 
-  constructor({ store, randomBytes }: WithByteStore<KeyVaultOptions>) {
+  constructor({ store, randomBytes }: KeyVaultOptions) {
     this.#store = store;
     this.#randomBytes = randomBytes;
   }

@@ -10,10 +10,9 @@ import {
   orAborted,
   required,
   sharedByCopies,
-  type WithByteStore,
   withByteStore,
 } from '@ds/internal';
-import type { KeyValueStore, TypedView, WriteSet } from '@ds/storage';
+import type { KeyValueStore, WithTypedView, WriteSet } from '@ds/storage';
 import { Yielder } from '@ds/storage/engine';
 import { checkpointConflict, closed, type JournalError } from '../errors.ts';
 import type {
@@ -62,7 +61,7 @@ export interface JournalOptions {
    * reserved. The store stays open when the journal closes. It must allow keys of at least 259
    * bytes.
    */
-  readonly store: KeyValueStore | TypedView;
+  readonly store: KeyValueStore;
   /**
    * Timestamps the records. Long reads yield to timers only with the system clock, because a test
    * clock may never advance.
@@ -94,7 +93,7 @@ const inUse = /* @__PURE__ */ sharedByCopies('journal/stores', () => new WeakSet
  * await journal.append([{ stream: 'order/17', records, expectedVersion: 0 }]);
  * ```
  */
-export async function openJournal(options: JournalOptions): Promise<Journal> {
+export async function openJournal(options: WithTypedView<JournalOptions>): Promise<Journal> {
   const fields = { store: required(keyValueStore('sync')), clock: CLOCK, blockingSync: flag };
   const given = withByteStore(checkOptions('openJournal', options, fields));
   // Writes of a previous process may be visible in the store but not yet durable.
@@ -132,7 +131,7 @@ export class EmbeddedJournal implements Journal {
   #tombstoneCursor = 0;
   #closed = false;
 
-  constructor({ store, clock = systemClock, blockingSync }: WithByteStore<JournalOptions>) {
+  constructor({ store, clock = systemClock, blockingSync }: JournalOptions) {
     if (store.maxKeyBytes < MAX_KEY_BYTES) {
       throw new RangeError(
         `openJournal: the store allows keys of up to ${store.maxKeyBytes} bytes, but a journal needs ${MAX_KEY_BYTES}; raise its maxKeyBytes`,

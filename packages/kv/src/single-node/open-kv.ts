@@ -15,7 +15,7 @@ import {
   sharedByCopies,
   withByteStore,
 } from '@ds/internal';
-import type { KeyValueStore, Snapshot, TypedView } from '@ds/storage';
+import type { KeyValueStore, Snapshot, WithTypedView } from '@ds/storage';
 import type { ReadCall } from '../backend.ts';
 import type { Bookmark } from '../bookmark.ts';
 import { createKv } from '../create-kv.ts';
@@ -43,7 +43,7 @@ export interface OpenKvOptions {
    * An engine that is empty or was written by `openKv`. Closing the `Kv` leaves it open. Nothing
    * else may write to it.
    */
-  readonly store: KeyValueStore | TypedView;
+  readonly store: KeyValueStore;
   /** How long one sync may take before the waiting writes are rejected. @default 30000 */
   readonly timeoutMs?: number | undefined;
   /** Times `timeoutMs`. @default systemClock */
@@ -109,7 +109,7 @@ const enginesInUse = /* @__PURE__ */ sharedByCopies(
  * (await kv.get('greeting'))?.value; // 'hello'
  * ```
  */
-export async function openKv(options: OpenKvOptions): Promise<SingleNodeKv> {
+export async function openKv(options: WithTypedView<OpenKvOptions>): Promise<SingleNodeKv> {
   const {
     store,
     timeoutMs = 30_000,

@@ -6,7 +6,7 @@
  * process that it was meant for. A member whose engine fails stops, as if it had crashed.
  */
 import { type Clock, recoveringClock, type Timer } from '@ds/clock';
-import { Waiters, type WithByteStore } from '@ds/internal';
+import { Waiters } from '@ds/internal';
 import { among, checked, positive, record, type Shape } from '@ds/internal/calls';
 import { engineProblems, type KvProblem } from '@ds/kv';
 import type { Channel, NodeId, Transport } from '@ds/transport';
@@ -76,7 +76,7 @@ export class Member<Message extends { readonly type: string }> {
   #stopped: PaxosError | undefined;
   #closing: Promise<void> | undefined;
 
-  constructor(protocol: Protocol, options: WithByteStore<PaxosOptions>) {
+  constructor(protocol: Protocol, options: PaxosOptions) {
     const { transport, store, clock = recoveringClock(), random = Math.random } = options;
     const { self } = transport;
     const members = sortedMembers(protocol.who, options);
@@ -312,7 +312,7 @@ export class Member<Message extends { readonly type: string }> {
   }
 }
 
-function valueLimit(who: string, { transport, store }: WithByteStore<PaxosOptions>): number {
+function valueLimit(who: string, { transport, store }: PaxosOptions): number {
   const bytes = Math.min(Math.floor(transport.maxMessageBytes), store.maxValueBytes, 2 ** 20);
   if (bytes >= MIN_MESSAGE_BYTES && store.maxKeyBytes >= MAX_KEY_BYTES + 2) {
     return bytes - HEADER_BYTES;

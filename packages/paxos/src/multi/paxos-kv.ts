@@ -24,6 +24,7 @@ import {
   type Version,
   type WriteCall,
 } from '@ds/kv';
+import type { WithTypedView } from '@ds/storage';
 import type { NodeId } from '@ds/transport';
 import { PaxosError } from '../errors.ts';
 import { type Deadline, MAX_KEY_BYTES, Member, type PaxosStatus } from '../member/member.ts';
@@ -85,7 +86,7 @@ const WRITE_BYTES = 48;
  * const kv = await openPaxosKv({ transport, store, members: ['a', 'b', 'c'] });
  * await kv.put('owner', 'a', { if: 'absent' });
  */
-export async function openPaxosKv(options: PaxosKvOptions): Promise<PaxosKv> {
+export async function openPaxosKv(options: WithTypedView<PaxosKvOptions>): Promise<PaxosKv> {
   const checked = withByteStore(checkOptions('openPaxosKv', options, FIELDS));
   const { retainedLogBytes = 16 * 2 ** 20 } = checked;
   const timing = timingOf('openPaxosKv', checked);

@@ -1,4 +1,5 @@
 /** Write-once registers: one instance of single-decree Paxos for each name, without a leader. */
+
 import {
   argument,
   checkOptions,
@@ -6,6 +7,7 @@ import {
   wellFormedTextOrBytes,
   withByteStore,
 } from '@ds/internal';
+import type { WithTypedView } from '@ds/storage';
 import type { NodeId } from '@ds/transport';
 import { PaxosError } from '../errors.ts';
 import { Member, type PaxosStatus } from '../member/member.ts';
@@ -55,7 +57,7 @@ export interface Paxos extends AsyncDisposable {
  * const paxos = await openPaxos({ transport, store, members: ['a', 'b', 'c'] });
  * const outcome = await paxos.propose('order-17', 'shipped');
  */
-export async function openPaxos(options: PaxosOptions): Promise<Paxos> {
+export async function openPaxos(options: WithTypedView<PaxosOptions>): Promise<Paxos> {
   const member = new Member<Message>(
     PROTOCOL,
     withByteStore(checkOptions('openPaxos', options, PAXOS_FIELDS)),

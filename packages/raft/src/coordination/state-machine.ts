@@ -30,7 +30,7 @@ import {
   object,
   required,
 } from '@ds/internal';
-import type { KeyValueStore, Transaction, TypedView } from '@ds/storage';
+import type { KeyValueStore, Transaction, WithTypedView } from '@ds/storage';
 import { Listeners, type Unsubscribe } from '@ds/transport';
 import type { CommittedEntry } from '../log/entry.ts';
 import type { Configuration } from '../members/configuration.ts';
@@ -71,7 +71,7 @@ import { WatchIndex } from './watch-index.ts';
 /** Options of {@link openCoordinationMachine}. */
 export interface CoordinationMachineOptions {
   /** Must be used by this state machine only. */
-  readonly store: KeyValueStore | TypedView;
+  readonly store: KeyValueStore;
   /** Maximum client sessions. Must be equal on all members. @default 10000 */
   readonly maxSessions?: number;
   /** Maximum live leases. Must be equal on all members. @default 10000 */
@@ -140,7 +140,7 @@ const NOTHING = new Uint8Array(0);
  * the log index of its last write. Closing the machine leaves the store open.
  */
 export async function openCoordinationMachine(
-  options: CoordinationMachineOptions,
+  options: WithTypedView<CoordinationMachineOptions>,
 ): Promise<CoordinationMachine> {
   checkOptions('openCoordinationMachine', options, FIELDS);
   const machine = new Coordinator(options);
@@ -170,7 +170,7 @@ class Coordinator extends KeyValueMachine implements CoordinationMachine {
   readonly #isCostly: CoordinationMachineOptions['isCostly'];
   #leaseClock: LeaseClock | undefined;
 
-  constructor(options: CoordinationMachineOptions) {
+  constructor(options: WithTypedView<CoordinationMachineOptions>) {
     const { store, maxSessions = 10_000, maxKeyBytes = MAX_KEY_BYTES, apply } = options;
     const { maxLeases = 10_000, maxLeasedKeys = 10_000, countsBytes = false } = options;
     super({

@@ -19,7 +19,7 @@ import {
   required,
 } from '@ds/internal';
 import type { Kv } from '@ds/kv';
-import type { KeyValueStore } from '@ds/storage';
+import type { KeyValueStore, WithTypedView } from '@ds/storage';
 import type { NodeId, Transport } from '@ds/transport';
 import {
   type CoordinationMachine,
@@ -191,13 +191,13 @@ const GROUP_NAME = matching("1 to 48 lower-case letters, digits, '-' or '_'", /^
  * const { kv } = await groups.open('orders', { members: ['a', 'b', 'c'] });
  * ```
  */
-export function createRaftGroups(options: RaftGroupsOptions): RaftGroups {
+export function createRaftGroups(options: WithTypedView<RaftGroupsOptions>): RaftGroups {
   return createGroupsWith(options, NodeHeartbeats);
 }
 
 /** Like {@link createRaftGroups}, with a part replaced for mutation tests. */
 export function createGroupsWith(
-  options: RaftGroupsOptions,
+  options: WithTypedView<RaftGroupsOptions>,
   Heartbeats: typeof NodeHeartbeats,
 ): RaftGroups {
   checkOptions('createRaftGroups', options, FIELDS);
@@ -261,7 +261,7 @@ export function createGroupsWith(
       maxReplayEntries: MAX_REPLAY_ENTRIES,
       electionJitter: ELECTION_JITTER,
     };
-    const replica: OpenReplicaOptions<Machine> = {
+    const replica: WithTypedView<OpenReplicaOptions<Machine>> = {
       self,
       segmentBytes,
       random,

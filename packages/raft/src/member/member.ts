@@ -99,7 +99,7 @@ export interface ObjectStateOptions<State, Command, Result, Query, Answer> {
 /** A state of keys and JSON values in a storage engine, on which every member runs every command. */
 export interface StoreStateOptions<Value, Command, Result, Query, Answer> {
   /** Opens the engine in the subdirectory `store`, such as `openLsmStore`. */
-  readonly openStore: (location: StoreLocation) => Promise<KeyValueStore | TypedView>;
+  readonly openStore: (location: StoreLocation) => Promise<KeyValueStore>;
   /** As for an object, with a transaction of the store. */
   readonly apply: (
     store: TypedTransaction<Value>,
@@ -115,7 +115,7 @@ export interface StoreStateOptions<Value, Command, Result, Query, Answer> {
 /** A store for an `apply` that works on bytes, such as `applyJournal` of `@ds/journal/machine`. */
 export interface RawStateOptions {
   /** Opens the engine in the subdirectory `store`, such as `openLsmStore`. */
-  readonly openStore: (location: StoreLocation) => Promise<KeyValueStore | TypedView>;
+  readonly openStore: (location: StoreLocation) => Promise<KeyValueStore>;
   /** As in `openKvStateMachine`. */
   readonly apply: (store: Transaction, command: Uint8Array, entry: CommittedEntry) => Uint8Array;
   /** Answers a query synchronously. @default the value of the key `query`, or no bytes */
@@ -167,3 +167,16 @@ export interface LocalRaftMember<
     listener: (committed: CommittedChanges<Change, Query, Answer>) => void,
   ) => Unsubscribe;
 }
+
+/**
+ * A member with `apply`. It always has `subscribe`, which is optional here so that a variable of this
+ * type still takes a mock of `RaftMember`.
+ */
+export interface ApplyingRaftMember<
+  Command = unknown,
+  Result = unknown,
+  Query = Key,
+  Answer = unknown,
+  Change = unknown,
+> extends RaftMember<Command, Result, Query, Answer>,
+    Partial<Pick<LocalRaftMember<Command, Result, Query, Answer, Change>, 'subscribe'>> {}

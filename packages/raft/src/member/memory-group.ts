@@ -8,7 +8,12 @@ import { findLeader } from '../node/memory-cluster.ts';
 import type { WaitOptions } from '../node/node.ts';
 import { clock as clockKind, nodeId } from '../validators.ts';
 import type { ObjectChange } from './changes.ts';
-import type { ExecutedObjectOptions, LocalRaftMember, ObjectStateOptions } from './member.ts';
+import type {
+  ApplyingRaftMember,
+  ExecutedObjectOptions,
+  LocalRaftMember,
+  ObjectStateOptions,
+} from './member.ts';
 import { openRaftMember, STATE_FIELDS } from './open-member.ts';
 
 /** Options of {@link openMemoryGroup} beside the state. */
@@ -45,6 +50,25 @@ export interface MemoryGroup<Member> extends AsyncDisposable {
  * await group.member('b').propose(1);
  * ```
  */
+export function openMemoryGroup<
+  State extends object,
+  Command,
+  Result,
+  Query = void,
+  Answer = State,
+>(
+  options: MemoryGroupOptions & ExecutedObjectOptions<State, Command, Result, Query, Answer>,
+): Promise<MemoryGroup<LocalRaftMember<Command, Result, Query, Answer, ObjectChange>>>;
+/** Opens a group whose members run `apply`. */
+export function openMemoryGroup<
+  State extends object,
+  Command,
+  Result,
+  Query = void,
+  Answer = State,
+>(
+  options: MemoryGroupOptions & ObjectStateOptions<State, Command, Result, Query, Answer>,
+): Promise<MemoryGroup<ApplyingRaftMember<Command, Result, Query, Answer, ObjectChange>>>;
 export async function openMemoryGroup<
   State extends object,
   Command,

@@ -15,7 +15,7 @@ import {
   required,
   validator,
 } from '@ds/internal';
-import type { Key } from '@ds/storage';
+import type { Key, WithTypedView } from '@ds/storage';
 import { completeFileSystem } from '@ds/storage/engine';
 import { openPlatformFileSystem } from '@ds/storage/platform';
 import { RaftClient } from '../clients/client.ts';
@@ -39,6 +39,7 @@ import { windowed } from './call-window.ts';
 import type { ObjectChange, StoreChange } from './changes.ts';
 import { CODECS, ENCODING } from './codec.ts';
 import type {
+  ApplyingRaftMember,
   ExecutedObjectOptions,
   ExecutedStoreOptions,
   LocalRaftMember,
@@ -97,17 +98,21 @@ export const STATE_FIELDS: Fields<Omit<StateOptions, 'acceptNewOutcomes'>> = {
  * ```
  */
 export function openRaftMember<State extends object, Command, Result, Query = void, Answer = State>(
-  options: RaftMemberOptions &
-    (
-      | ExecutedObjectOptions<State, Command, Result, Query, Answer>
-      | ObjectStateOptions<State, Command, Result, Query, Answer>
-    ),
+  options: RaftMemberOptions & ExecutedObjectOptions<State, Command, Result, Query, Answer>,
 ): Promise<LocalRaftMember<Command, Result, Query, Answer, ObjectChange>>;
+/** Opens a member whose state is keys and values in a storage engine. */
+export function openRaftMember<Value, Command, Result, Query = Key, Answer = Value | undefined>(
+  options: RaftMemberOptions & ExecutedStoreOptions<Value, Command, Result, Query, Answer>,
+): Promise<LocalRaftMember<Command, Result, Query, Answer, StoreChange<Value>>>;
+/** Opens a member that runs `apply` on an object. */
+export function openRaftMember<State extends object, Command, Result, Query = void, Answer = State>(
+  options: RaftMemberOptions & ObjectStateOptions<State, Command, Result, Query, Answer>,
+): Promise<ApplyingRaftMember<Command, Result, Query, Answer, ObjectChange>>;
 /** Opens a member whose `apply` works on bytes. */
 export function openRaftMember(
-  options: RaftMemberOptions & RawStateOptions,
+  options: RaftMemberOptions & WithTypedView<RawStateOptions>,
 ): Promise<
-  LocalRaftMember<
+  ApplyingRaftMember<
     Uint8Array,
     Uint8Array,
     Uint8Array,
@@ -115,17 +120,14 @@ export function openRaftMember(
     StoreChange<Uint8Array, Uint8Array>
   >
 >;
-/** Opens a member whose state is keys and values in a storage engine. */
+/** Opens a member that runs `apply` on keys and values in a storage engine. */
 export function openRaftMember<Value, Command, Result, Query = Key, Answer = Value | undefined>(
   options: RaftMemberOptions &
-    (
-      | ExecutedStoreOptions<Value, Command, Result, Query, Answer>
-      | StoreStateOptions<Value, Command, Result, Query, Answer>
-    ),
-): Promise<LocalRaftMember<Command, Result, Query, Answer, StoreChange<Value>>>;
+    WithTypedView<StoreStateOptions<Value, Command, Result, Query, Answer>>,
+): Promise<ApplyingRaftMember<Command, Result, Query, Answer, StoreChange<Value>>>;
 export async function openRaftMember(
   options: RaftMemberOptions,
-): Promise<LocalRaftMember<never, unknown, never>> {
+): Promise<ApplyingRaftMember<never, unknown, never>> {
   const who = 'openRaftMember';
   const { initial, openStore, apply, execute, query, encoding, acceptNewOutcomes, ...own } =
     checkOptions(who, options as RaftMemberOptions & StateOptions, {

@@ -157,10 +157,11 @@ export interface RaftNodeOptions {
   readonly onProblem?: (problem: string) => void;
   /**
    * Asked on the leader before it adds an empty node of `members` automatically. Return false for
-   * one that was removed on purpose; `changeMembers` can still add it. A promise is awaited.
+   * one that was removed on purpose; `changeMembers` can still add it.
+   * A promise, which plain JavaScript may return, is awaited.
    * @default every such node joins
    */
-  readonly mayJoin?: (node: NodeId) => boolean | Promise<boolean>;
+  readonly mayJoin?: (node: NodeId) => boolean;
 }
 
 /** A transport that may accept peer addresses (`setPeer`) and report them (`status().links`). */

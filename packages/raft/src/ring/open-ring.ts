@@ -31,10 +31,11 @@ export interface RingOptions extends Omit<RaftMemberOptions, 'acceptNewOutcomes'
   /** The ring uses the transport channels `name`, `<name>-client` and `<name>.id`. @default 'ring' */
   readonly name?: string;
   /**
-   * Asked on the leader before it admits a new node. A promise is awaited.
+   * Asked on the leader before it admits a new node. A promise, which plain JavaScript may return, is
+   * awaited.
    * @default every peer of the transport joins
    */
-  readonly mayJoin?: (node: NodeId) => boolean | Promise<boolean>;
+  readonly mayJoin?: (node: NodeId) => boolean;
 }
 
 /** The `view` of a `ClusterCache` or a `DistributedLimiter`. */

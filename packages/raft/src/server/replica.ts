@@ -18,7 +18,7 @@ import {
   object,
   required,
 } from '@ds/internal';
-import type { FileSystem, KeyValueStore, TypedView } from '@ds/storage';
+import type { FileSystem, KeyValueStore, WithTypedView } from '@ds/storage';
 import type { NodeId } from '@ds/transport';
 import {
   type ForceNewClusterResult,
@@ -48,7 +48,7 @@ export interface ReplicaOptions extends StoreLocation {
   /** The cluster's name. */
   readonly clusterId: string;
   /** Opens the storage engine in `<directory>/store`, for example `openLsmStore`. */
-  readonly openStore: (location: StoreLocation) => Promise<KeyValueStore | TypedView>;
+  readonly openStore: (location: StoreLocation) => Promise<KeyValueStore>;
   /** The log's subdirectory. @default 'log' */
   readonly logDirectoryName?: string | undefined;
   /** Size of a log segment. @default 8 MiB */
@@ -99,16 +99,20 @@ const OPEN_FIELDS: Fields<OpenReplicaOptions<StateMachine>> = {
  * initializes. A failure leaves nothing open.
  */
 export async function openReplica<Machine extends StateMachine>(
-  options: OpenReplicaOptions<Machine>,
+  options: WithTypedView<OpenReplicaOptions<Machine>>,
 ): Promise<Replica<Machine>> {
-  checkOptions<OpenReplicaOptions<StateMachine>>('openReplica', options, OPEN_FIELDS);
+  checkOptions<WithTypedView<OpenReplicaOptions<StateMachine>>>(
+    'openReplica',
+    options,
+    OPEN_FIELDS,
+  );
   await replaySharedLog(options);
   return openReplicaWith(options, openRaftNode);
 }
 
 /** Like {@link openReplica}, for valid options and a node from `openNode`. */
 export async function openReplicaWith<Machine extends StateMachine, Node extends RaftNode>(
-  options: OpenReplicaOptions<Machine>,
+  options: WithTypedView<OpenReplicaOptions<Machine>>,
   openNode: (options: RaftNodeOptions) => Promise<Node>,
 ): Promise<Replica<Machine> & { readonly node: Node }> {
   const { self, clusterId, random } = options;
@@ -137,7 +141,9 @@ export async function openReplicaWith<Machine extends StateMachine, Node extends
  * @throws {StorageError} `STORAGE_NOT_FOUND` if the directory holds no log
  * @throws {RaftError} `RAFT_UNSAFE_CHANGE` if `self` was not a voter
  */
-export async function forceNewReplica(options: ReplicaOptions): Promise<ForceNewClusterResult> {
+export async function forceNewReplica(
+  options: WithTypedView<ReplicaOptions>,
+): Promise<ForceNewClusterResult> {
   checkOptions('forceNewReplica', options, FIELDS);
   const { self, random } = options;
   // Throws if the log is missing, before opening the store would create files.
@@ -159,7 +165,7 @@ export async function forceNewReplica(options: ReplicaOptions): Promise<ForceNew
  * If the replica is a group of `createRaftGroups` whose process crashed, its last entries are only in
  * the node's shared log. Groups that are running hold that log's lock, and have already replayed it.
  */
-async function replaySharedLog(options: ReplicaOptions): Promise<void> {
+async function replaySharedLog(options: WithTypedView<ReplicaOptions>): Promise<void> {
   const { fileSystem, self, segmentBytes = 2 ** 20 } = options;
   const [, clusterId, group] = /^(.+)\/([^/]+)$/.exec(options.clusterId) ?? [];
   if (clusterId === undefined || !options.directory.endsWith(`/${group}`)) return;
@@ -181,7 +187,7 @@ interface Storage {
   readonly close: () => Promise<void>;
 }
 
-async function openStorage(options: ReplicaOptions): Promise<Storage> {
+async function openStorage(options: WithTypedView<ReplicaOptions>): Promise<Storage> {
   const { fileSystem, directory, self, clusterId, segmentBytes } = options;
   const opened = await options.openStore({ fileSystem, directory: `${directory}/store` });
   argument('openStore: the result', opened, storeKind);
@@ -208,6 +214,9 @@ async function openStorage(options: ReplicaOptions): Promise<Storage> {
   }
 }
 
-function logDirectoryOf({ directory, logDirectoryName = 'log' }: ReplicaOptions): string {
+function logDirectoryOf({
+  directory,
+  logDirectoryName = 'log',
+}: WithTypedView<ReplicaOptions>): string {
   return `${directory}/${logDirectoryName}`;
 }

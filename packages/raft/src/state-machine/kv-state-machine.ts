@@ -36,7 +36,6 @@ import {
   prefixedKey,
   required,
   syncFunction,
-  type WithByteStore,
   withByteStore,
 } from '@ds/internal';
 import { DiskSpace, type KvHealth } from '@ds/kv';
@@ -49,7 +48,7 @@ import {
   type Operation,
   type Reader,
   type Transaction,
-  type TypedView,
+  type WithTypedView,
 } from '@ds/storage';
 import { Listeners, type Unsubscribe } from '@ds/transport';
 import { readU64 } from '../big-endian.ts';
@@ -68,7 +67,7 @@ import { type KeyChange, ownCopy, type RecordLimits, userBounds, WriteSet } from
 /** Options of {@link openKvStateMachine}. */
 export interface KvStateMachineOptions {
   /** Holds the user's keys, the sessions and the applied index. Must have no other writer. */
-  readonly store: KeyValueStore | TypedView;
+  readonly store: KeyValueStore;
   /**
    * Executes one command synchronously, and returns its result; for none, `new Uint8Array()`. If it
    * throws or returns anything but bytes, the command is rolled back and the proposer gets
@@ -169,7 +168,9 @@ const NO_TIMERS = { setTimer: () => ({ cancel() {} }) };
  * });
  * ```
  */
-export async function openKvStateMachine(options: KvStateMachineOptions): Promise<KvStateMachine> {
+export async function openKvStateMachine(
+  options: WithTypedView<KvStateMachineOptions>,
+): Promise<KvStateMachine> {
   checkOptions('openKvStateMachine', options, FIELDS);
   const machine = new KeyValueMachine(withByteStore(options));
   await machine.recover();
@@ -217,7 +218,7 @@ export class KeyValueMachine implements KvStateMachine {
   #restoring = false;
   #closed = false;
 
-  constructor(options: WithByteStore<KvStateMachineOptions>) {
+  constructor(options: KvStateMachineOptions) {
     const { store, apply, maxSessions = 10_000, maxAnswerBytes = 64 * MIB } = options;
     const { maxKeyBytes = DEFAULT_RECORD_LIMITS.maxKeyBytes } = options;
     const { maxValueBytes = DEFAULT_RECORD_LIMITS.maxValueBytes } = options;

@@ -97,7 +97,7 @@ it.each([
   ['at once', (id: string) => id === 'b'],
   ['in a promise', async (id: string) => id === 'b'],
 ])('only the nodes that mayJoin admits %s join', async (_, mayJoin) => {
-  const { world, start, on, ownersOn, until } = await simulate('a', { mayJoin });
+  const { world, start, on, ownersOn, until } = await simulate('a', { mayJoin: mayJoin as never });
   for (const id of ['stranger', 'b']) start(id);
   await until(() => ownersOn('a') === 'ab');
   await world.runFor(1_000);
@@ -105,7 +105,9 @@ it.each([
 });
 
 it('a founder that was removed needs the promise of mayJoin to return', async () => {
-  const { world, start, on, settle } = await simulate('ab', { mayJoin: async () => false });
+  const { world, start, on, settle } = await simulate('ab', {
+    mayJoin: (async () => false) as never,
+  });
   await settle(on('a').remove('b'));
   world.crash('b');
   start('b', { directory: 'empty' });
@@ -115,7 +117,7 @@ it('a founder that was removed needs the promise of mayJoin to return', async ()
 
 it('a failure of mayJoin admits no node, and is reported once', async () => {
   const mayJoin = () => Promise.reject(new Error('no list'));
-  const { world, problems, start, on } = await simulate('a', { mayJoin });
+  const { world, problems, start, on } = await simulate('a', { mayJoin: mayJoin as never });
   start('b');
   await world.runFor(3_000);
   expect(problems).toEqual(["the ring cannot add 'b' yet: no list"]);

@@ -87,7 +87,10 @@ it('an asynchronous mayJoin decides whether an empty member is added', async () 
   const world = newWorld();
   const problems: string[] = [];
   let verdict = async () => false;
-  const options = { mayJoin: () => verdict(), onProblem: (text: string) => problems.push(text) };
+  const options = {
+    mayJoin: () => verdict() as never,
+    onProblem: (text: string) => problems.push(text),
+  };
   for (const id of members) addMember(world, id, options);
   await world.runFor(2_000);
   const { leader, follower } = rolesIn(world);
@@ -110,7 +113,7 @@ it('an asynchronous mayJoin decides whether an empty member is added', async () 
 
 it('an asynchronous mayJoin decides who joins a ring', async () => {
   const world = newWorld();
-  const mayJoin = async (id: string) => id === 'friend';
+  const mayJoin = (id: string) => Promise.resolve(id === 'friend') as never;
   for (const id of ['a', 'friend', 'stranger']) {
     world.addNode(id, ({ transport, fileSystem, clock, random }) => {
       const ports = { transport, fileSystem, clock, random, onProblem() {} };

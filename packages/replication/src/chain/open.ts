@@ -2,6 +2,7 @@
 
 import { argument, checkOptions, flag, signal as signalKind, word } from '@ds/internal';
 import { createKv } from '@ds/kv';
+import type { WithTypedView } from '@ds/storage';
 import type { NodeId } from '@ds/transport';
 import { checkMessageSize, limitsOf } from '../log/limits.ts';
 import { logMethods } from '../log/log-store.ts';
@@ -28,7 +29,7 @@ interface ChangeOptions {
  * await kv.put('stock', '7');
  * ```
  */
-export async function openChain(options: ChainOptions): Promise<Chain> {
+export async function openChain(options: WithTypedView<ChainOptions>): Promise<Chain> {
   const settings = settingsOf(options);
   const { store, transport } = settings;
   // Rejects a transport with small messages before the store is modified.

@@ -9,11 +9,11 @@ import {
   object,
   positive,
   required,
-  type WithByteStore,
   withDefaults,
   word,
 } from '@ds/internal';
 import { type Guarantees, type Kv, KvError } from '@ds/kv';
+import type { WithTypedView } from '@ds/storage';
 import type { NodeId } from '@ds/transport';
 import { checkReplicaOptions, REPLICA_FIELDS, type ReplicaOptions } from '../replica-options.ts';
 
@@ -72,7 +72,7 @@ export interface ChainOptions extends ReplicaOptions {
   readonly clock?: Clock;
 }
 
-export interface Settings extends Required<WithByteStore<ChainOptions>> {
+export interface Settings extends Required<ChainOptions> {
   readonly self: NodeId;
   /** The interval of heartbeats and lease renewals. */
   readonly tickMs: number;
@@ -93,7 +93,7 @@ const FIELDS: Fields<ChainOptions> = {
   name: word(48),
 };
 
-export function settingsOf(options: ChainOptions): Settings {
+export function settingsOf(options: WithTypedView<ChainOptions>): Settings {
   const given = checkReplicaOptions('openChain', options, FIELDS);
   const { cluster, authority, nodes, leaseMs = 1000 } = given;
   const settings = withDefaults(given, {

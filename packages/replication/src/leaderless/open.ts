@@ -5,6 +5,7 @@
  *
  * Source: G. DeCandia et al., "Dynamo: Amazon's Highly Available Key-value Store", SOSP 2007.
  */
+
 import { checkOptions, flag, required, signal as signalKind, text } from '@ds/internal';
 import {
   createKv,
@@ -14,6 +15,7 @@ import {
   KvError,
   type KvProblem,
 } from '@ds/kv';
+import type { WithTypedView } from '@ds/storage';
 import { contextOf, EMPTY } from '../conflicts/key-state.ts';
 import { parseVersion } from '../conflicts/version.ts';
 import { storageFailure } from '../recovery/storage-failure.ts';
@@ -159,7 +161,9 @@ export interface Leaderless extends Kv {
  * await update(textKv(kv), 'cart', (_, values) => [...values, 'eggs'].join());
  * ```
  */
-export async function openLeaderless(options: LeaderlessOptions): Promise<Leaderless> {
+export async function openLeaderless(
+  options: WithTypedView<LeaderlessOptions>,
+): Promise<Leaderless> {
   const settings = settingsOf(options);
   let node: LocalNode;
   try {

@@ -9,11 +9,11 @@ import {
   positive,
   required,
   syncFunction,
-  type WithByteStore,
   withDefaults,
   word,
 } from '@ds/internal';
 import { KvError } from '@ds/kv';
+import type { WithTypedView } from '@ds/storage';
 import type { Transport } from '@ds/transport';
 import { CONFLICTS, type Conflicts } from '../conflicts/resolution.ts';
 import { checkReplicaOptions, REPLICA_FIELDS, type ReplicaOptions } from '../replica-options.ts';
@@ -94,7 +94,7 @@ export interface LeaderlessOptions extends ReplicaOptions {
   readonly maxClockOffsetMs?: number;
 }
 
-export interface Settings extends Required<WithByteStore<LeaderlessOptions>> {
+export interface Settings extends Required<LeaderlessOptions> {
   readonly self: string;
   /** The largest state that a write may produce, and the payload of one batch. */
   readonly maxStateBytes: number;
@@ -141,7 +141,7 @@ export function checkCapacity(view: ClusterView, node: string, maxViewReplicas: 
   );
 }
 
-export function settingsOf(options: LeaderlessOptions): Settings {
+export function settingsOf(options: WithTypedView<LeaderlessOptions>): Settings {
   const checked = checkReplicaOptions('openLeaderless', options, FIELDS);
   const given = withDefaults(checked, {
     bootstrap: true,

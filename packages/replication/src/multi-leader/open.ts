@@ -1,4 +1,5 @@
 /** A multi-leader store: connects the replica, its links and client calls to the ports. */
+
 import { argument, checkOptions, prefixedKey, signal as signalKind } from '@ds/internal';
 import {
   type Bookmark,
@@ -9,6 +10,7 @@ import {
   type KvProblem,
   type ReadCall,
 } from '@ds/kv';
+import type { WithTypedView } from '@ds/storage';
 import type { NodeId } from '@ds/transport';
 import type { Dot } from '../conflicts/key-state.ts';
 import { parseVersion } from '../conflicts/version.ts';
@@ -121,7 +123,9 @@ export interface MultiLeader extends Kv {
  * await kv.sync();
  * ```
  */
-export async function openMultiLeader(options: MultiLeaderOptions): Promise<MultiLeader> {
+export async function openMultiLeader(
+  options: WithTypedView<MultiLeaderOptions>,
+): Promise<MultiLeader> {
   const settings = settingsOf(options);
   const release = claimEngine(settings.store);
   try {

@@ -9,10 +9,10 @@ import {
   required,
   syncFunction,
   type Validator,
-  type WithByteStore,
   withDefaults,
   word,
 } from '@ds/internal';
+import type { WithTypedView } from '@ds/storage';
 import type { NodeId } from '@ds/transport';
 import { CONFLICTS, type Conflicts } from '../conflicts/resolution.ts';
 import { checkReplicaOptions, REPLICA_FIELDS, type ReplicaOptions } from '../replica-options.ts';
@@ -64,7 +64,7 @@ export interface MultiLeaderOptions extends ReplicaOptions {
   readonly clock?: Clock;
 }
 
-export interface Settings extends Required<WithByteStore<MultiLeaderOptions>> {
+export interface Settings extends Required<MultiLeaderOptions> {
   readonly self: NodeId;
   /** The settings that all leaders must share, as JSON. */
   readonly configuration: string;
@@ -92,7 +92,7 @@ const FIELDS: Fields<MultiLeaderOptions> = {
   name: word(64),
 };
 
-export function settingsOf(options: MultiLeaderOptions): Settings {
+export function settingsOf(options: WithTypedView<MultiLeaderOptions>): Settings {
   const checked = checkReplicaOptions('openMultiLeader', options, FIELDS);
   const given = withDefaults(checked, {
     conflicts: 'siblings',

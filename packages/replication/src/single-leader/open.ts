@@ -11,6 +11,7 @@ import {
   word,
 } from '@ds/internal';
 import { createKv, type Guarantees, KvError } from '@ds/kv';
+import type { WithTypedView } from '@ds/storage';
 import type { NodeId } from '@ds/transport';
 import { checkMessageSize, limitsOf } from '../log/limits.ts';
 import { logMethods } from '../log/log-store.ts';
@@ -49,7 +50,9 @@ const SIGNAL = { signal: signalKind };
  * await db.put('cart', 'milk'); // on any node
  * ```
  */
-export async function openSingleLeader(options: SingleLeaderOptions): Promise<SingleLeader> {
+export async function openSingleLeader(
+  options: WithTypedView<SingleLeaderOptions>,
+): Promise<SingleLeader> {
   const settings = settingsOf(options);
   const { cluster, transport, store, clock, quorums, tickMs } = settings;
   // Rejects a transport with small messages before the store is modified.

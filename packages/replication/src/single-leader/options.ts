@@ -7,17 +7,17 @@ import {
   integer,
   oneOf,
   required,
-  type WithByteStore,
   withDefaults,
   word,
 } from '@ds/internal';
+import type { WithTypedView } from '@ds/storage';
 import type { NodeId } from '@ds/transport';
 import { checkReplicaOptions, REPLICA_FIELDS } from '../replica-options.ts';
 import type { SingleLeaderOptions } from './api.ts';
 import { Quorums } from './quorums.ts';
 
 export interface Settings
-  extends Required<Omit<WithByteStore<SingleLeaderOptions>, 'leader' | 'mode' | 'writeQuorum'>> {
+  extends Required<Omit<SingleLeaderOptions, 'leader' | 'mode' | 'writeQuorum'>> {
   readonly self: NodeId;
   readonly leader: NodeId | undefined;
   readonly quorums: Quorums;
@@ -40,7 +40,7 @@ const FIELDS: Fields<SingleLeaderOptions> = {
   name: word(48),
 };
 
-export function settingsOf(options: SingleLeaderOptions): Settings {
+export function settingsOf(options: WithTypedView<SingleLeaderOptions>): Settings {
   const checked = checkReplicaOptions('openSingleLeader', options, FIELDS);
   const given = withDefaults(checked, {
     mode: 'semi-synchronous',

@@ -17,7 +17,7 @@ import {
   withByteStore,
 } from '@ds/internal';
 import { type Journal, openJournal } from '@ds/journal';
-import type { KeyValueStore, Transaction, TypedView } from '@ds/storage';
+import type { KeyValueStore, Transaction, WithTypedView } from '@ds/storage';
 import { MemoryStore } from '@ds/storage/memory';
 import { isChoreography } from '../choreography/choreography.ts';
 import { Events } from '../choreography/events.ts';
@@ -45,7 +45,7 @@ export interface SagasOptions<Tx = Transaction> {
    * Holds the sagas and, optionally, your own data, which transactions change atomically with them.
    * Keys that start with the byte `ff` or with `00 6a` are reserved. The store stays open on close.
    */
-  readonly store?: KeyValueStore | TypedView | undefined;
+  readonly store?: KeyValueStore | undefined;
   /**
    * All definitions that this worker runs, including old versions with unfinished sagas. Empty for
    * a client.
@@ -122,7 +122,9 @@ const redefiners = /* @__PURE__ */ sharedByCopies(
  * const results = await run.result();
  * ```
  */
-export function openSagas<Tx = Transaction>(options: SagasOptions<Tx>): Promise<Sagas<Tx>> {
+export function openSagas<Tx = Transaction>(
+  options: WithTypedView<SagasOptions<Tx>>,
+): Promise<Sagas<Tx>> {
   return openWith(options, sagaRules);
 }
 
@@ -149,12 +151,14 @@ export async function openMemorySagas(
  * @param release called after the sagas have closed
  */
 export async function openWith<Tx>(
-  options: SagasOptions<Tx>,
+  options: WithTypedView<SagasOptions<Tx>>,
   rules: SagaRules,
   release?: () => Promise<void>,
 ): Promise<Sagas<Tx>> {
   const renamed = renameOptions('openSagas', options, { keepEndedMs: 'retentionMs' });
-  const given = withByteStore(checkOptions('openSagas', renamed as SagasOptions, SAGAS_FIELDS));
+  const given = withByteStore(
+    checkOptions('openSagas', renamed as WithTypedView<SagasOptions>, SAGAS_FIELDS),
+  );
   let { sagas } = given;
   const { store, clock = recoveringClock(), random = Math.random } = given;
   const { maxRunning = 1_000, retentionMs = 30 * 86_400_000, leaseMs = 15_000 } = given;

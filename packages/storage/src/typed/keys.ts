@@ -52,8 +52,8 @@ export interface TypedBounds extends TypedKeyRange {
 }
 
 /**
- * The keys to delete: at least one bound, or `all: true` alone. A bound must not be `undefined` or
- * `[]`, and an empty string or empty bytes must not be the only one.
+ * The keys to delete: at least one bound, or `all: true` alone. A bound must not be `undefined`, a
+ * prefix must not be empty, and a lower bound must not be `[]`.
  */
 export interface TypedDeleteRange extends TypedKeyRange {
   /** Deletes every key. */
@@ -168,15 +168,14 @@ export function encodeBounds(bounds: TypedBounds = {}): Bounds {
  * @private
  */
 export function encodeDeleteRange(range: TypedDeleteRange): DeleteRange {
-  const sides = Object.entries(checkRange(range)).filter(([side]) => side in SIDES);
-  for (const [side, bound] of sides) {
+  for (const [side, bound] of Object.entries(checkRange(range))) {
+    if (!(side in SIDES)) continue;
     if (bound === undefined) {
       throw invalidRange(`${side} of a deleteRange must be a key, got undefined; leave it out`);
     }
     if (bound?.length !== 0) continue;
-    // An empty string or empty bytes are keys, so they may be one end of a range that has two.
-    const isOpenEnded = sides.length === 1 && (side === 'gt' || side === 'gte');
-    if (side === 'prefix' || Array.isArray(bound) || isOpenEnded) {
+    // An empty string or empty bytes are keys. `[]` is none, and as a lower bound excludes nothing.
+    if (side === 'prefix' || (Array.isArray(bound) && (side === 'gt' || side === 'gte'))) {
       throw invalidRange(
         `the ${side} of a deleteRange is empty; to delete every key use all: true`,
       );

@@ -1,10 +1,18 @@
 /** The typed view of a whole store. It only translates: every guarantee is the store's own. */
-import { argument, isTypedView, keyValueStore } from '@ds/internal';
+import { argument, isTypedView, keyValueStore, object } from '@ds/internal';
 import { StorageError } from '../errors.ts';
-import type { KeyValueStore, Operation, Snapshot, WriteOptions } from '../key-value-store.ts';
+import { halfOpen } from '../key-range.ts';
+import type {
+  KeyRange,
+  KeyValueStore,
+  Operation,
+  Snapshot,
+  WriteOptions,
+} from '../key-value-store.ts';
+import { checkBounds } from '../validate.ts';
 import { Codec } from './codec.ts';
 import { checkContents, holdsOnlyTypedEntries } from './contents.ts';
-import type { Key, TypedDeleteRange } from './keys.ts';
+import type { Key, TypedDeleteRange, TypedKeyRange } from './keys.ts';
 import { TypedReader } from './reader.ts';
 import { type Encoding, encodingOf, type TypedOptions, type ValueOf } from './values.ts';
 
@@ -18,6 +26,30 @@ export interface TypedView {
   /** Closes the store. */
   close(): Promise<void>;
 }
+
+/**
+ * The options of a package as its functions accept them: a {@link TypedView} may take the place of
+ * the store. The option types themselves name a `KeyValueStore`, so that a caller can read it.
+ */
+export type WithTypedView<Options> = {
+  [Name in keyof Options]: Name extends 'store' | 'scratch'
+    ? Options[Name] | TypedView
+    : Name extends 'openStore'
+      ? OpeningView<Options[Name]>
+      : Options[Name];
+};
+
+type OpeningView<Open> = Open extends (location: infer Location) => Promise<infer Store>
+  ? (location: Location) => Promise<Store | TypedView>
+  : Open;
+
+/** What only an LSM tree has. A read-only one cannot compact. */
+interface Tables {
+  approximateSize(range?: KeyRange): number;
+  compactRange?(range?: KeyRange, options?: object): Promise<void>;
+}
+
+const TABLES = /* @__PURE__ */ object<Tables>('an LSM tree', 'approximateSize');
 
 /** One change in a batch: a put, a delete, or the deletion of a range. */
 export type TypedOperation<V = unknown, K extends Key = Key> =
@@ -126,6 +158,38 @@ export class TypedStore<
   /** Resolves once all earlier writes are durable. */
   sync(): Promise<void> {
     return this.store.sync();
+  }
+
+  /**
+   * For an LSM tree: frees the space of the overwritten and deleted entries within `range`, or in
+   * the whole store. Reads and writes continue meanwhile. `rewrite` is as in `LsmStore.compactRange`.
+   * @throws {StorageError} `STORAGE_INVALID_RANGE`, `STORAGE_READ_ONLY`, `STORAGE_CLOSED`,
+   *   `STORAGE_FAILED`
+   */
+  async compactRange(
+    this: TypedStore<V, K, KeyValueStore & Tables>,
+    range?: TypedKeyRange,
+    options?: { readonly rewrite?: boolean | undefined },
+  ): Promise<void> {
+    const store = argument('compactRange: the store', this.store, TABLES);
+    const bounds = this.codec.bounds(range);
+    checkBounds(bounds);
+    if (store.compactRange === undefined) {
+      const message = 'a store opened with readOnly cannot be compacted';
+      throw new StorageError('STORAGE_READ_ONLY', message);
+    }
+    const { lower: gte, upper: lt } = halfOpen(bounds);
+    await store.compactRange({ gte, lt }, options);
+  }
+
+  /**
+   * For an LSM tree: estimates the bytes that `range` takes on disk. It includes overwritten and
+   * deleted entries, and excludes recent writes that are only in the log.
+   * @throws {StorageError} `STORAGE_INVALID_RANGE`
+   */
+  approximateSize(this: TypedStore<V, K, KeyValueStore & Tables>, range?: TypedKeyRange): number {
+    const store = argument('approximateSize: the store', this.store, TABLES);
+    return store.approximateSize(this.codec.bounds(range));
   }
 
   /** Waits for pending writes, syncs them and closes the store. Idempotent. */

@@ -175,8 +175,6 @@ describe('a typed store', () => {
         { prefix: [] },
         { gt: [] },
         { gte: [], lt: 'b' },
-        { gte: '' },
-        { gt: new Uint8Array(0) },
         { gte: 'a', lt: undefined },
         { prefx: 'a' },
       ].map((range) => ({ type: 'deleteRange', ...range })),
@@ -210,11 +208,14 @@ describe('a typed store', () => {
     expect(() => [...db.range()]).toThrow("pass { encoding: 'text' }");
   });
 
-  it('deletes from an empty string only up to another bound', async () => {
+  it('takes an empty string as a bound like any other key', async () => {
     const db = typedStore(new MemoryStore());
     await db.write([1, '', 'a', 'z'].map((key) => ({ type: 'put', key, value: 0 })));
     await db.deleteRange({ gte: '', lt: 'm' });
+    await db.deleteRange({ lt: [] });
     expect([...db.keys()]).toEqual([1, 'z']);
+    await db.deleteRange({ gte: '' });
+    expect([...db.keys()]).toEqual([1]);
   });
 
   it('hides and keeps its reserved keys', async () => {

@@ -1,4 +1,5 @@
 /** Runs a job: on this machine's threads, or on workers that a transport reaches. */
+
 import { systemClock } from '@ds/clock';
 import {
   anyOf,
@@ -17,6 +18,7 @@ import {
   TRANSPORT,
   validator,
 } from '@ds/internal';
+import type { WithTypedView } from '@ds/storage';
 import type { Transport } from '@ds/transport';
 import {
   type BatchResult,
@@ -119,7 +121,7 @@ export const OUTPUT_FIELDS: Fields<OutputOptions & { readonly output: string }> 
  * await runDataset({ job: 'job.mjs', inputs: { sales: 'sales/' }, output: 'totals.jsonl' });
  * ```
  */
-export async function runDataset(given: RunDatasetOptions): Promise<BatchResult> {
+export async function runDataset(given: WithTypedView<RunDatasetOptions>): Promise<BatchResult> {
   const options = checkOptions('runDataset', given, { ...COLLECT_FIELDS, ...OUTPUT_FIELDS });
   const { output, objects = localFiles } = options;
   const encode = await outputEncoder(output, options);
@@ -131,7 +133,10 @@ export async function runDataset(given: RunDatasetOptions): Promise<BatchResult>
  * Checks the output's name before the job starts. Rejects a name that the next run would read as
  * input, or one that would otherwise fail only after all the work is done.
  */
-export async function checkOutput(output: string, options: CollectOptions): Promise<void> {
+export async function checkOutput(
+  output: string,
+  options: WithTypedView<CollectOptions>,
+): Promise<void> {
   const { inputs, objects = localFiles } = options;
   const isLocal = objects === localFiles;
   if (isLocal && (await isFolder(output))) {
@@ -159,9 +164,13 @@ export async function checkOutput(output: string, options: CollectOptions): Prom
  * ```
  */
 export async function collectDataset<Row = unknown>(
-  given: CollectOptions<Row>,
+  given: WithTypedView<CollectOptions<Row>>,
 ): Promise<BatchResult & { readonly rows: Row[] }> {
-  const options = checkOptions('collectDataset', given as CollectOptions, COLLECT_FIELDS);
+  const options = checkOptions(
+    'collectDataset',
+    given as WithTypedView<CollectOptions>,
+    COLLECT_FIELDS,
+  );
   let rows: Row[] = [];
   const result = await run(options, async (bytes) => {
     rows = [];
@@ -173,7 +182,7 @@ export async function collectDataset<Row = unknown>(
 }
 
 async function run(
-  options: CollectOptions,
+  options: WithTypedView<CollectOptions>,
   deliver: CoordinatorOptions['deliver'],
 ): Promise<BatchResult> {
   const { transport, workers, onProgress, signal } = options;
@@ -190,7 +199,10 @@ async function run(
 }
 
 /** Checks the inputs against the job, and divides them into splits. */
-export async function specOf({ plans }: LoadedJob, options: CollectOptions): Promise<JobSpec> {
+export async function specOf(
+  { plans }: LoadedJob,
+  options: WithTypedView<CollectOptions>,
+): Promise<JobSpec> {
   const { inputs, objects = localFiles, exportName = 'default', maxAttempts = 4 } = options;
   const { partitions = 16, memoryBytes = 32 * 2 ** 20, splitBytes = 16 * 2 ** 20 } = options;
   const plan = plans.get(exportName);
@@ -219,7 +231,7 @@ export async function specOf({ plans }: LoadedJob, options: CollectOptions): Pro
   return { plan, exportName, splits, partitions, memoryBytes, maxAttempts };
 }
 
-function poolOf(job: LoadedJob, options: CollectOptions): Pool {
+function poolOf(job: LoadedJob, options: WithTypedView<CollectOptions>): Pool {
   const { transport, workers, name = 'batch', timeoutMs = 10_000 } = options;
   const { clock = systemClock, random = Math.random } = options;
   if (transport && workers) {

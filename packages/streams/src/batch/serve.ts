@@ -4,6 +4,7 @@
  * Invariant: an attempt starts at most once in a session. A session's tasks and data last until its
  * coordinator closes it or stops renewing it, so a crashed coordinator leaves nothing behind.
  */
+
 import { type Clock, systemClock, type Timer } from '@ds/clock';
 import {
   byteStore,
@@ -13,6 +14,7 @@ import {
   required,
   TRANSPORT,
 } from '@ds/internal';
+import type { WithTypedView } from '@ds/storage';
 import type { Transport } from '@ds/transport';
 import { type Host, newSessionId } from './host.ts';
 import { loadJob } from './node/job-file.ts';
@@ -53,7 +55,7 @@ const FIELDS: Fields<ServeBatchOptions> = { ...WORKER_FIELDS, transport: require
 const ENVELOPE_BYTES = 1_024;
 
 /** Offers this node as a worker for the jobs that `job` exports. */
-export async function serveBatch(given: ServeBatchOptions): Promise<BatchServer> {
+export async function serveBatch(given: WithTypedView<ServeBatchOptions>): Promise<BatchServer> {
   const options = checkOptions('serveBatch', given, FIELDS);
   const { transport, name = 'batch', clock = systemClock, random = Math.random } = options;
   const job = await loadJob(options.job);

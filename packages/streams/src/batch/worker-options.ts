@@ -10,7 +10,7 @@ import {
   validator,
   word,
 } from '@ds/internal';
-import type { KeyValueStore, TypedView } from '@ds/storage';
+import type { KeyValueStore, WithTypedView } from '@ds/storage';
 import { DATASET, type Dataset } from './dataset.ts';
 import { type BatchObjects, OBJECTS } from './formats/objects.ts';
 import { Host, inlineExecutor } from './host.ts';
@@ -34,7 +34,7 @@ export interface WorkerOptions<Row = unknown> {
    * a file in `TMPDIR`, which disappears even if the process is killed.
    * @default a temporary file
    */
-  readonly scratch?: KeyValueStore | TypedView | undefined;
+  readonly scratch?: KeyValueStore | undefined;
   /**
    * The number of worker threads. With 0, or a dataset as `job`, tasks run in the calling thread
    * and block it for up to a row group or a spill at a time.
@@ -74,7 +74,11 @@ export const WORKER_FIELDS: Fields<WorkerOptions> = {
   random: callable,
 };
 
-export function hostOf(job: LoadedJob, options: WorkerOptions, scratch: Scratch | undefined): Host {
+export function hostOf(
+  job: LoadedJob,
+  options: WithTypedView<WorkerOptions>,
+  scratch: Scratch | undefined,
+): Host {
   const { objects = localFiles, threads, clock = systemClock } = options;
   if (job.url === undefined && threads) {
     throw new TypeError(

@@ -17,7 +17,7 @@ import {
   word,
 } from '@ds/internal';
 import type { Journal } from '@ds/journal';
-import type { KeyValueStore, TypedView } from '@ds/storage';
+import type { KeyValueStore, WithTypedView } from '@ds/storage';
 import { MemoryStore } from '@ds/storage/memory';
 import { StreamsError } from '../errors.ts';
 import { sinksOf } from '../graph.ts';
@@ -70,7 +70,7 @@ export interface JobOptions {
    * and each worker of a job needs its own.
    * @default a store in memory
    */
-  readonly store?: KeyValueStore | TypedView | undefined;
+  readonly store?: KeyValueStore | undefined;
   /**
    * The estimated size of the state in memory, divided among all stateful tasks. The rest is read
    * from `store`.
@@ -146,7 +146,7 @@ const SOURCE = validator<Source | readonly Input[]>(
  * await job.query('views', '/');
  * ```
  */
-export async function openJob(options: JobOptions): Promise<Job> {
+export async function openJob(options: WithTypedView<JobOptions>): Promise<Job> {
   const given = withByteStore(
     checkOptions('openJob', options, {
       name: required(word(100)),

@@ -1,6 +1,6 @@
 /** Transactions on one `KeyValueStore`. */
 import { checkOptions, keyValueStore, required, withByteStore } from '@ds/internal';
-import type { KeyValueStore } from '@ds/storage';
+import type { KeyValueStore, WithTypedView } from '@ds/storage';
 import type { Backend } from '../attempt.ts';
 import { TxnError } from '../errors.ts';
 import { LockWaits } from '../locks/lock-waits.ts';
@@ -28,10 +28,10 @@ function newEngine(store: KeyValueStore, queue: StartQueue): Engine {
 }
 
 export async function openLocal<E extends Encoding>(
-  given: LocalOptions<E>,
+  given: WithTypedView<LocalOptions<E>>,
 ): Promise<LocalTransactions<E>> {
   const options = withByteStore(
-    checkOptions<LocalOptions<Encoding>>('openTransactions', given, {
+    checkOptions<WithTypedView<LocalOptions<Encoding>>>('openTransactions', given, {
       store: required(keyValueStore('sync')),
       ...COMMON_FIELDS,
     }),
