@@ -38,6 +38,10 @@ function copy(project: string, file: string): string {
 
 const NEXT_FILES = {
   'cache-handler.mjs': `
+export default process.env.NEXT_RUNTIME === 'edge'
+  ? undefined
+  : (await import('./shared-cache.mjs')).default;`,
+  'shared-cache.mjs': `
 import { nextCacheHandler } from '@ds/cache/next';
 import { RedisTier, TieredCache } from '@ds/cache/redis';
 import redis from './redis.mjs';
