@@ -26,6 +26,7 @@
  *     0.7.0  `hasSlowDisk` in a report         omits it
  *            the request `relayed`             refuses it
  *     0.8.0  the channel `cluster-health`      ignores it, and is taken to have space
+ *            `release` in the release probe    omits it, and is asked back
  */
 
 /** Releases are numbered by their minor version, so 8 is 0.8.0. */

@@ -5,6 +5,9 @@
  *    on a shared transport send nothing on the cluster's channels, and are never asked.
  * 2. A member that is further apart counts as disconnected until it reconnects, as it does when it
  *    is upgraded. The refusal is reported with the upgrade path.
+ * 3. Both sides must be able to report it, but a member before 0.8.0 answers no question of a peer
+ *    that it has refused. So a member learns the asker's release before it answers: from the
+ *    question, or else by asking back. Its own refusal leaves the channel of the questions open.
  *
  * Messages pass while the question is open, so that compatible members connect without a delay.
  * Silence is never taken for an old release: the question is repeated with the next message.
@@ -13,6 +16,9 @@ import { invokeSafely } from '@ds/internal';
 import type { Channel, PeerEvent, Transport, Unsubscribe } from '@ds/transport';
 import { warn } from '../errors.ts';
 import { isCompatible, RELEASE, versionOf } from './features.ts';
+
+/** Carries the questions and their answers, besides the changes of membership. */
+export const MEMBERS_CHANNEL = 'cluster-members';
 
 /** The newest release that cannot be told from its predecessors. */
 const RELEASE_3_OR_EARLIER = 3;
@@ -81,6 +87,20 @@ export class ReleaseGate {
     });
   }
 
+  refusalOf(member: string): Error | undefined {
+    return this.#refusals.get(member);
+  }
+
+  /**
+   * Answers the question of `member`. Null makes it ask again with its next message.
+   * @param stated its release, if the question names it
+   */
+  async answer(member: string, stated: number | undefined): Promise<number | null> {
+    if (stated !== undefined) this.#judge(member, stated);
+    const isKnown = stated !== undefined || this.#refusals.has(member);
+    return isKnown || (await this.#check(member)) ? RELEASE : null;
+  }
+
   close(): void {
     this.#ask = undefined;
     this.#asked.clear();
@@ -105,12 +125,14 @@ export class ReleaseGate {
   }
 
   #guard<M>(channel: Channel<M>): Channel<M> {
+    const isBlocked = (peer: string): boolean =>
+      this.#refusals.has(peer) && channel.name !== MEMBERS_CHANNEL;
     return {
       name: channel.name,
-      send: (to, message) => (this.#refusals.has(to) ? 'unreachable' : channel.send(to, message)),
+      send: (to, message) => (isBlocked(to) ? 'unreachable' : channel.send(to, message)),
       onMessage: (handle) =>
         channel.onMessage((from, message) => {
-          if (this.#refusals.has(from)) return;
+          if (isBlocked(from)) return;
           if (!this.#asked.has(from)) void this.#check(from);
           handle(from, message);
         }),
@@ -121,18 +143,21 @@ export class ReleaseGate {
     };
   }
 
-  async #check(member: string): Promise<void> {
-    if (this.#ask === undefined) return;
+  /** Resolves with whether the member has answered on its current connection. */
+  async #check(member: string): Promise<boolean> {
+    if (this.#ask === undefined) return false;
     const connection = Symbol(member);
     this.#asked.set(member, connection);
-    if (member === this.ungated.self) return;
+    if (member === this.ungated.self) return true;
     const release = await this.#ask(member);
-    if (this.#asked.get(member) !== connection) return;
+    if (this.#asked.get(member) !== connection) return false;
     if (release === undefined) this.#asked.delete(member);
-    else if (!isCompatible(release)) this.#refuse(member, release);
+    else this.#judge(member, release);
+    return release !== undefined;
   }
 
-  #refuse(member: string, release: number): void {
+  #judge(member: string, release: number): void {
+    if (isCompatible(release) || this.#refusals.has(member)) return;
     const [older, newer] = [Math.min(release, RELEASE), Math.max(release, RELEASE)];
     const earlier = release === RELEASE_3_OR_EARLIER ? ' or earlier' : '';
     const message =

@@ -2,7 +2,7 @@ import { ManualClock } from '@ds/clock/memory';
 import { MemoryNetwork } from '@ds/transport/memory';
 import { expect, it } from 'vitest';
 import { RELEASE } from '../../src/releases/features.ts';
-import { ReleaseGate } from '../../src/releases/release-gate.ts';
+import { MEMBERS_CHANNEL, ReleaseGate } from '../../src/releases/release-gate.ts';
 
 /** The gate of 'here', whose peer gives `answers` in turn when it is asked for its release. */
 async function connect(...answers: (number | undefined)[]) {
@@ -64,4 +64,19 @@ it('admits a refused member that reconnects with a later release', async () => {
   await clock.run(10);
   await receive(3, 4);
   expect([received, events, gate.problem]).toEqual([[1, 3, 4], ['down', 'up'], undefined]);
+});
+
+it('answers an older member only once it knows its release, since a refusal silences that one', async () => {
+  const { gate, problems } = await connect(undefined, RELEASE - 2);
+  expect([await gate.answer('there', undefined), gate.problem]).toEqual([null, undefined]);
+  expect(await gate.answer('there', undefined)).toBe(RELEASE);
+  expect(await gate.answer('there', undefined)).toBe(RELEASE);
+  expect(problems).toEqual([expect.stringContaining("'there' is refused")]);
+});
+
+it('learns the release from a question, and answers it despite the refusal', async () => {
+  const { gate } = await connect();
+  expect(await gate.answer('there', RELEASE + 2)).toBe(RELEASE);
+  expect(gate.problem).toContain("'there' is refused");
+  expect(gate.gated.channel(MEMBERS_CHANNEL, Number).send('there', 1)).not.toBe('unreachable');
 });

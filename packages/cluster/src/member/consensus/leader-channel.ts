@@ -14,7 +14,11 @@ import type { CoreParts } from './open-core.ts';
 export interface LeaderProtocol<Request, Response>
   extends Omit<RequestsOptions<Request, Response>, 'transport' | 'clock' | 'random'> {
   /** Answers a forwarded request. It must not forward it again, even if this member is deposed. */
-  readonly respond: (request: Request, context: RequestContext) => Response | Promise<Response>;
+  readonly respond: (
+    request: Request,
+    context: RequestContext,
+    from: string,
+  ) => Response | Promise<Response>;
   /** Only for idempotent calls: whether to retry after `error`, even if the outcome is unknown. */
   readonly isTransient?: ((error: unknown) => boolean) | undefined;
   /** Converts the error that rejects a call. @default the error itself */
@@ -50,7 +54,7 @@ export class LeaderChannel<Request, Response> {
     this.#isIdempotent = isTransient !== undefined;
     this.router = new LeaderRouter({ node, clock, isRetryable: isTransient, translateError });
     this.requests = new Requests({ ...channel, transport, clock, random });
-    this.requests.serve((_from, request, context) => respond(request, context));
+    this.requests.serve((from, request, context) => respond(request, context, from));
   }
 
   /**

@@ -10,7 +10,11 @@ import { type MemberChange, RaftError, type RaftNode } from '@ds/raft';
 import type { CoordinationMachine } from '@ds/raft/coordination';
 import { TransportError } from '@ds/transport';
 import { RELEASE } from '../../releases/features.ts';
-import { releaseOfRefusal } from '../../releases/release-gate.ts';
+import {
+  MEMBERS_CHANNEL,
+  type ReleaseGate,
+  releaseOfRefusal,
+} from '../../releases/release-gate.ts';
 import { LeaderChannel } from '../consensus/leader-channel.ts';
 import type { CoreParts } from '../consensus/open-core.ts';
 import { Membership } from '../consensus/reconfiguration.ts';
@@ -19,7 +23,11 @@ import { mayJoin } from './removed-members.ts';
 export interface MemberChangesOptions extends CoreParts {
   /** The members that the leader admits without a vote when they ask to join. */
   readonly nonVoters: readonly string[];
+  readonly gate?: ReleaseGate | undefined;
 }
+
+/** Only a probe has `release`, which is the sender's. */
+type MemberRequest = MemberChange & { readonly release?: number };
 
 const ADMISSION_INTERVAL_MS = 200;
 
@@ -29,26 +37,31 @@ const TYPES = ['voter', 'learner', 'remove'] as const;
  * Asks for a member's release. No node has this id, so no release changes anything: a member
  * answers with its number, or refuses in a way that `releaseOfRefusal` recognizes.
  */
-const RELEASE_PROBE: MemberChange = { type: 'learner', id: '' };
+const RELEASE_PROBE: MemberRequest = { type: 'learner', id: '', release: RELEASE };
 const PROBE_MS = 2_000;
 
 export class MemberChanges {
   readonly #node: RaftNode;
   readonly #machine: CoordinationMachine;
   readonly #membership: Membership;
-  readonly #channel: LeaderChannel<MemberChange, number | null>;
+  readonly #channel: LeaderChannel<MemberRequest, number | null>;
   #admission: Timer | undefined;
 
   constructor(options: MemberChangesOptions) {
+    const { gate } = options;
     this.#node = options.node;
     this.#machine = options.machine;
     this.#membership = new Membership(options);
-    this.#channel = new LeaderChannel<MemberChange, number | null>(options, {
-      name: 'cluster-members',
+    this.#channel = new LeaderChannel<MemberRequest, number | null>(options, {
+      name: MEMBERS_CHANNEL,
       decodeRequest,
       decodeResponse: (plain) => (Number.isSafeInteger(plain) ? (plain as number) : null),
-      respond: (change, { signal }) =>
-        change.id === RELEASE_PROBE.id ? RELEASE : this.#changeForPeer(change, signal),
+      respond: ({ release, ...change }, { signal }, from) => {
+        if (change.id === RELEASE_PROBE.id) return gate ? gate.answer(from, release) : RELEASE;
+        const refusal = gate?.refusalOf(from);
+        if (refusal) throw refusal;
+        return this.#changeForPeer(change, signal);
+      },
       isTransient,
     });
     this.#admit(options.nonVoters, options.clock);
@@ -136,10 +149,10 @@ function isTransient(error: unknown): boolean {
   );
 }
 
-function decodeRequest(plain: unknown): MemberChange {
-  const { type, id } = (plain ?? {}) as Partial<MemberChange>;
+function decodeRequest(plain: unknown): MemberRequest {
+  const { type, id, release } = (plain ?? {}) as Partial<MemberRequest>;
   if (!TYPES.some((known) => known === type) || typeof id !== 'string') {
     throw new TypeError('malformed membership change');
   }
-  return { type, id } as MemberChange;
+  return { type, id, ...(Number.isSafeInteger(release) && { release }) } as MemberRequest;
 }
