@@ -11,13 +11,23 @@
  * Cost: one read per call with `maxAgeMs`, and a few numbers for each stream that is misdated.
  */
 import type { Clock } from '@ds/clock';
-import type { Journal, JournalRecord, Retention } from './journal.ts';
+import type { Journal, Retention } from './journal.ts';
 
 /** The newest record of a stream, and when it was seen. */
 interface Observation {
   readonly version: number;
   readonly position: number;
   readonly seenMs: number;
+}
+
+/** Finds a stream's newest record, or the newest with a version below `before`. */
+export type FindNewest = (before?: number) => Promise<DatedRecord | undefined>;
+
+interface DatedRecord {
+  readonly version: number;
+  readonly position: number;
+  /** How far its date is ahead of the clock that dates the journal's records. */
+  readonly aheadMs: number;
 }
 
 /** Records that are ahead by less than this only stay that much longer. */
@@ -27,25 +37,21 @@ const OBSERVATIONS_PER_AGE = 16;
 const MAX_STREAMS = 10_000;
 
 export class MisdatedRecords {
-  readonly #journal: Pick<Journal, 'read'>;
   readonly #clock: Clock;
   /** By stream, oldest first. */
   readonly #observations = new Map<string, readonly Observation[]>();
 
-  constructor(journal: Pick<Journal, 'read'>, clock: Clock) {
-    this.#journal = journal;
+  constructor(clock: Clock) {
     this.#clock = clock;
   }
 
   /** Returns `retention` with a `fromVersion` that also removes the misdated records that are too old. */
-  async limit(stream: string, retention: Retention): Promise<Retention> {
+  async limit(stream: string, retention: Retention, find: FindNewest): Promise<Retention> {
     const { maxAgeMs = Number.POSITIVE_INFINITY, fromVersion = 1 } = retention;
-    const newest = await this.#lastBefore(stream, undefined);
+    const newest = await find();
     const known = this.#observations.get(stream) ?? [];
     this.#observations.delete(stream);
-    if (newest === undefined || newest.recordedAt <= this.#clock.now() + MAX_SKEW_MS) {
-      return retention;
-    }
+    if (newest === undefined || newest.aheadMs <= MAX_SKEW_MS) return retention;
     const nowMs = this.#clock.monotonic();
     const old = known.findLast(({ seenMs }) => nowMs - seenMs >= maxAgeMs);
     const kept = known.filter((each) => each === old || nowMs - each.seenMs < maxAgeMs);
@@ -55,19 +61,25 @@ export class MisdatedRecords {
     if (this.#observations.size < MAX_STREAMS) this.#observations.set(stream, kept);
     if (old === undefined) return retention;
     // The stream may have been deleted since, and its versions used again.
-    const same = await this.#lastBefore(stream, old.version + 1);
+    const same = await find(old.version + 1);
     if (same?.position !== old.position) return retention;
     return { ...retention, fromVersion: Math.max(fromVersion, old.version + 1) };
   }
+}
 
-  async #lastBefore(
-    stream: string,
-    before: number | undefined,
-  ): Promise<JournalRecord | undefined> {
+/** For a journal whose records are dated by `clock`. */
+export function findByReading(
+  journal: Pick<Journal, 'read'>,
+  clock: Clock,
+  stream: string,
+): FindNewest {
+  return async (before) => {
     const bound = before === undefined ? {} : { before };
-    for await (const page of this.#journal.read({ stream, reverse: true, limit: 1, ...bound })) {
-      return page[0];
+    for await (const [record] of journal.read({ stream, reverse: true, limit: 1, ...bound })) {
+      if (record === undefined) break;
+      const { version, position, recordedAt } = record;
+      return { version, position, aheadMs: recordedAt - clock.now() };
     }
     return undefined;
-  }
+  };
 }

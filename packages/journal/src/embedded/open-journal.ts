@@ -25,7 +25,7 @@ import type {
   Retention,
   StreamWrite,
 } from '../journal.ts';
-import { MisdatedRecords } from '../misdated-records.ts';
+import { findByReading, MisdatedRecords } from '../misdated-records.ts';
 import {
   checkAppendOptions,
   checkCheckpointUpdate,
@@ -144,7 +144,7 @@ export class EmbeddedJournal implements Journal {
     }
     this.store = store;
     this.#clock = clock;
-    this.#misdated = new MisdatedRecords(this, clock);
+    this.#misdated = new MisdatedRecords(clock);
     const announce = (changed: Changed): void => {
       for (const { stream, position } of changed.deletions) this.#deleted.set(stream, position);
       this.#notifier.announce(changed);
@@ -271,7 +271,8 @@ export class EmbeddedJournal implements Journal {
     argument('retain: the stream', stream, streamName);
     const given = checkRetention(retention);
     this.#checkOpen();
-    const limits = given.maxAgeMs ? await this.#misdated.limit(stream, given) : given;
+    const find = findByReading(this, this.#clock, stream);
+    const limits = given.maxAgeMs ? await this.#misdated.limit(stream, given, find) : given;
     const step = (): Promise<number> =>
       this.#writer.commit(({ appender, operations }) => {
         const removal = removeOldest(this.store, stream, limits, this.#clock.now());

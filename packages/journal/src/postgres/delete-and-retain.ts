@@ -6,11 +6,14 @@
 
 import { stage } from '@ds/internal/postgres';
 import { DELETED, DELETED_KEPT_MS, type Retention } from '../journal.ts';
+import type { FindNewest, MisdatedRecords } from '../misdated-records.ts';
 import { categoryOf } from '../validate.ts';
 import { lockEnd } from './append.ts';
 import { type PostgresClient, unquoted } from './client.ts';
 import type { History, Point } from './rollback-detection.ts';
 import { stateRow, streamRow } from './row-versions.ts';
+
+const NOW_MS = 'floor(extract(epoch FROM clock_timestamp()) * 1000)';
 
 /** @returns the point of the tombstone, unless the stream does not exist */
 export async function deleteStream(
@@ -77,16 +80,19 @@ export async function retain(
   client: PostgresClient,
   schema: string,
   history: History,
+  misdated: MisdatedRecords,
   name: string,
-  retention: Retention,
+  given: Retention,
 ): Promise<number> {
+  const { stream, category } = await lockStream(client, name);
+  const find = findNewest(client, schema, stream);
+  const retention = given.maxAgeMs ? await misdated.limit(name, given, find) : given;
   const unlimited = Number.MAX_SAFE_INTEGER;
   const { maxRecords = unlimited, maxBytes = unlimited, fromVersion = 1 } = retention;
   const maxAgeMs = Math.min(retention.maxAgeMs ?? unlimited, unlimited);
   // If `fromVersion` is the only limit, the scan can end at the first record that is kept. The
   // other limits depend on later records too.
   const isByVersion = Math.min(maxRecords, maxBytes, maxAgeMs) === unlimited;
-  const { stream, category } = await lockStream(client, name);
   await lockCheckpoints(client, schema);
   // Start above the highest version that retention has already removed. The removed rows stay in
   // the index while any transaction is open, and scanning them again would be slow.
@@ -105,7 +111,7 @@ export async function retain(
      ) AS sized
      WHERE place > 1
        AND (place > ${maxRecords} OR total > ${maxBytes} OR version < ${fromVersion}
-         OR recorded_at < floor(extract(epoch FROM clock_timestamp()) * 1000) - ${maxAgeMs}::float8)
+         OR recorded_at < ${NOW_MS} - ${maxAgeMs}::float8)
        AND position <= ALL (
          SELECT position FROM ${schema}.followers WHERE category IS NULL OR category = ${category}
        ))
@@ -141,6 +147,21 @@ export async function retain(
      WHERE ctid = ${stateRow(schema, 'ctid')}`,
   );
   return Number(count);
+}
+
+/** The server's clock dates the records, so it also decides whether they are ahead. */
+function findNewest(client: PostgresClient, schema: string, stream: string): FindNewest {
+  return async (before = Number.MAX_SAFE_INTEGER) => {
+    const { rows } = await client.query(
+      `SELECT version, position, recorded_at - ${NOW_MS} AS ahead FROM ${schema}.records
+       WHERE stream = ${stream} AND type <> '${DELETED}' AND version < ${before}
+       ORDER BY version DESC LIMIT 1`,
+    );
+    const [row] = rows as readonly Readonly<Record<'version' | 'position' | 'ahead', string>>[];
+    if (row === undefined) return undefined;
+    const { version, position, ahead } = row;
+    return { version: Number(version), position: Number(position), aheadMs: Number(ahead) };
+  };
 }
 
 /**

@@ -25,6 +25,7 @@ import type {
   Retention,
   StreamWrite,
 } from '../journal.ts';
+import { MisdatedRecords } from '../misdated-records.ts';
 import { type NextPage, Pages } from '../pages.ts';
 import {
   checkAppendOptions,
@@ -166,6 +167,7 @@ class PostgresJournal<Client extends PostgresClient> implements Journal<Client> 
   readonly #history: History;
   readonly #outbox: Outbox;
   readonly #source: SnapshotSource;
+  readonly #misdated: MisdatedRecords;
   readonly #readers = new Set<Pages>();
   /** In-flight transactions outside the group commit. */
   readonly #inFlight = new Set<Promise<unknown>>();
@@ -189,6 +191,7 @@ class PostgresJournal<Client extends PostgresClient> implements Journal<Client> 
     this.#history = history;
     this.#outbox = outbox;
     this.#source = source;
+    this.#misdated = new MisdatedRecords(clock);
   }
 
   async append(writes: readonly StreamWrite[], options?: AppendOptions<Client>): Promise<Appended> {
@@ -289,7 +292,9 @@ class PostgresJournal<Client extends PostgresClient> implements Journal<Client> 
     argument('retain: the stream', stream, streamName);
     const limits = checkRetention(retention);
     this.#checkOpen();
-    return this.#transact((client) => retain(client, this.#schema, this.#history, stream, limits));
+    return this.#transact((client) =>
+      retain(client, this.#schema, this.#history, this.#misdated, stream, limits),
+    );
   }
 
   async checkpoint(consumer: string): Promise<number> {

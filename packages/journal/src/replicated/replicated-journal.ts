@@ -31,7 +31,7 @@ import type {
   Retention,
   StreamWrite,
 } from '../journal.ts';
-import { MisdatedRecords } from '../misdated-records.ts';
+import { findByReading, MisdatedRecords } from '../misdated-records.ts';
 import { type Page, Pages } from '../pages.ts';
 import {
   checkCheckpointUpdate,
@@ -162,7 +162,7 @@ class ClusterJournal implements ReplicatedJournal {
     const further = (options.conditions ?? []).map((name) => [name, anything]);
     this.#fields = { with: callable, signal, ...Object.fromEntries(further) };
     this.#clock = clock;
-    this.#misdated = new MisdatedRecords(this, clock);
+    this.#misdated = new MisdatedRecords(clock);
     // With a manual clock, a deletion that yields to a timer would never resume.
     this.#yielder = new Yielder(hostClock === systemClock ? hostClock : undefined);
   }
@@ -207,7 +207,8 @@ class ClusterJournal implements ReplicatedJournal {
   async retain(stream: string, retention: Retention): Promise<number> {
     argument('retain: the stream', stream, streamName);
     const given = checkRetention(retention);
-    const limits = given.maxAgeMs ? await this.#misdated.limit(stream, given) : given;
+    const find = findByReading(this, this.#clock, stream);
+    const limits = given.maxAgeMs ? await this.#misdated.limit(stream, given, find) : given;
     let removed = 0;
     for (let count = 1; count > 0 && !this.#closed; removed += count) {
       [count = 0] = await this.#operate(['retain', stream, limits]);
