@@ -48,6 +48,8 @@ const session = connect(gateway.url, tls);
 const stream = session.request({ ':method': 'PUT' });
 stream.end(sent);
 await expectEcho((await once(stream, 'response'))[0][':status'], stream);
+// Bun's native server would close the connection after 10 to 12 s.
+if (globalThis.Bun) await sleep(13_000);
 const oversized = session.request({ cookie: `a=${'x'.repeat(20_000)}` }).resume();
 assert.equal((await once(oversized, 'response'))[0][':status'], 431);
 session.close();

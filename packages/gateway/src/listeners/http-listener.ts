@@ -157,8 +157,10 @@ export class HttpListener extends Listening {
     const server = this.#server;
     const [serveHttp1] = server.listeners(event) as [(socket: Socket) => void];
     server.off(event, serveHttp1).on(event, (socket: TLSSocket) => {
-      if (socket.alpnProtocol === 'h2') this.#http2!.add(socket);
-      else {
+      if (socket.alpnProtocol === 'h2') {
+        if (process.versions.bun) detachBunParser(socket);
+        this.#http2!.add(socket);
+      } else {
         this.#http1.add(socket);
         serveHttp1.call(server, socket);
       }
@@ -185,6 +187,15 @@ export class HttpListener extends Listening {
       if (!this.#http1.isFlushing) closeIdle();
     };
   }
+}
+
+/**
+ * Bun's native server closes a connection that has sent no HTTP/1 request after ten seconds. No
+ * public call stops that timer, so this makes the call with which Bun 1.5 itself hands a socket over.
+ */
+function detachBunParser(socket: TLSSocket): void {
+  const key = Object.getOwnPropertySymbols(socket).find((each) => each.description === 'handle');
+  if (key) Reflect.get(socket, key)?.detachParser?.(false);
 }
 
 function timeoutsOf(settings: ConnectionSettings): Http2Timeouts {
