@@ -6,7 +6,7 @@
  *
  * Invariant: it runs the operator's `rebuild`, which refuses unless other replicas have the data.
  */
-import { scan } from '@ds/kv';
+import { type Kv, scan } from '@ds/kv';
 import type { ReplicaStatus } from '../../interfaces/store.ts';
 import { isTransient, messageOf } from '../../member/polling.ts';
 import { shardKey } from '../control-plane/move-progress.ts';
@@ -24,8 +24,8 @@ export class FullReplicas {
   readonly #host: StoreHost;
   /** The shards that were due at the last check. A replica that still applies deletions shrinks by the next. */
   #due: ReadonlySet<string> = new Set();
-  /** By shard: the most data that a scan has found since the replica became full. */
-  #peaks: ReadonlyMap<string, number> = new Map();
+  /** By shard: the most data that a scan has found, in the replica or since then at its leader. */
+  #peaks = new Map<string, number>();
   #checkDueMs = Number.NEGATIVE_INFINITY;
   #reportedFailure = '';
 
@@ -59,8 +59,10 @@ export class FullReplicas {
     this.#due = new Set(outgrown.map(({ store, shard }) => shardKey(store, shard)));
     if (confirmed === undefined) return;
     const { store, shard, member } = confirmed;
-    [this.#peaks, this.#due] = [new Map(), new Set()];
+    this.#due = new Set();
+    // It is refused while another replica of the shard is rebuilt, and must then stay due.
     await administration.rebuild(store, member, { shard, signal });
+    this.#peaks.delete(shardKey(store, shard));
     parts.access.parts.audit.changed(`rebuild shard ${shard} of store '${store}' on a full disk`);
   }
 
@@ -88,8 +90,12 @@ export class FullReplicas {
       const leader = others.find(
         ({ store, shard, role }) => store === own.store && shard === own.shard && role === 'leader',
       );
-      const liveBytes = leader && (await this.#liveBytes(own));
-      peaks.set(key, Math.max(this.#peaks.get(key) ?? 0, liveBytes ?? 0));
+      const hosted = this.#host.hosted(catalog.stores.get(own.store)?.id ?? '');
+      const liveBytes = leader && (await this.#measure(hosted?.routes[own.shard]));
+      // The keys may have been deleted before the first check, or before a restart.
+      const local = hosted?.replicas[own.shard]?.replica?.kv;
+      const peak = this.#peaks.get(key) || (await this.#measure(local, 'stale'));
+      peaks.set(key, Math.max(peak ?? 0, liveBytes ?? 0));
       if (leader === undefined || liveBytes === undefined) continue;
       const hasShrunk = liveBytes * MIN_SHRINKAGE < peaks.get(key)!;
       if (hasShrunk || leader.bytes * MIN_SHRINKAGE < own.bytes) outgrown.push(own);
@@ -98,14 +104,12 @@ export class FullReplicas {
     return outgrown;
   }
 
-  /** The size of the shard's data, up to `MAX_SCAN_BYTES`. Undefined while it cannot be read. */
-  async #liveBytes({ store, shard }: ReplicaStatus): Promise<number | undefined> {
-    const host = this.#host;
-    const route = host.hosted(host.catalog.stores.get(store)?.id ?? '')?.routes[shard];
-    if (route === undefined) return undefined;
+  /** The size of a shard's data, up to `MAX_SCAN_BYTES`. Undefined while it cannot be read. */
+  async #measure(kv: Kv | undefined, consistency?: 'stale'): Promise<number | undefined> {
+    if (kv === undefined) return undefined;
     let bytes = 0;
     try {
-      for await (const { key, value } of scan(route, {}, { signal: host.closed })) {
+      for await (const { key, value } of scan(kv, {}, { consistency, signal: this.#host.closed })) {
         bytes += key.length + value.length;
         if (bytes >= MAX_SCAN_BYTES) return MAX_SCAN_BYTES;
       }
