@@ -1,6 +1,7 @@
 /** For a server of the journal that enforces grants. It loads none of the broker's other code. */
 export {
   type BrokerNeed,
+  isStepOfConsumer,
   isStepOfQueueDeletion,
   needOfAppend,
   needOfRegistration,

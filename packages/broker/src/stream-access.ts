@@ -2,6 +2,7 @@
  * Says which queue or topic a use of the journal concerns, and which right it needs. Queues and
  * topics run in their clients, so a server that enforces grants sees only streams and records.
  */
+import { type Changes, storeOfJob } from './queue/records.ts';
 import {
   CATALOG,
   GROUP_STREAMS,
@@ -115,6 +116,40 @@ export function isStepOfQueueDeletion(write: ReceivedWrite): boolean {
     default:
       return false;
   }
+}
+
+/**
+ * Whether this write belongs to the workers of a queue or to the consumers of a topic. A server that
+ * holds back producers for lack of space admits it, because retention frees only what is consumed.
+ * @private
+ */
+export function isStepOfConsumer({ stream, records }: ReceivedWrite): boolean {
+  const [kind = ''] = stream.split('/', 1);
+  switch (kind) {
+    case QUEUE_STREAMS.inbox:
+      // A request for a turn, or the completion of a job by a transaction.
+      return records.every((record) => !dataOf(record).jobs?.length);
+    case QUEUE_STREAMS.log:
+      return !isOnlyDeduplicatedAdd(records.map(dataOf));
+    case QUEUE_STREAMS.archive:
+    case QUEUE_STREAMS.index:
+      return true;
+    default:
+      return Object.values<string>(GROUP_STREAMS).includes(kind);
+  }
+}
+
+/**
+ * A producer appends to the log only to deduplicate. Other new jobs there come from the inbox, as
+ * those of transactions do, or from a process whose workers share its appends.
+ */
+function isOnlyDeduplicatedAdd(commit: readonly Partial<Changes>[]): boolean {
+  if (commit.some(({ update, remove }) => update?.length || remove?.length)) return false;
+  return commit.some(({ put, counters }) => {
+    // Earlier jobs may be copies that compaction has made.
+    const job = put?.find(({ sequence }) => sequence === counters?.sequence)?.job;
+    return job?.deduplicationId !== undefined && storeOfJob(job.id) === undefined;
+  });
 }
 
 function dataOf({ text }: ReceivedWrite['records'][number]) {

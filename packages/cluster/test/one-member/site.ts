@@ -121,7 +121,7 @@ export class OneMemberSite implements AsyncDisposable {
       const key = `load/${i}`;
       const signal = this.#timeout();
       this.#deletions.push(() => target.delete(key));
-      const put = target.put(key, this.#incompressible(MIB / 5), { signal });
+      const put = target.put(key, this.incompressible(MIB / 5), { signal });
       await network.run(Promise.allSettled([put]));
       if (fault === 'keys' && signal.aborted) break;
       await network.world.runFor(25);
@@ -198,7 +198,7 @@ export class OneMemberSite implements AsyncDisposable {
     return controller.signal;
   }
 
-  #incompressible(bytes: number): Uint8Array {
+  incompressible(bytes: number): Uint8Array {
     const words = new Uint32Array(Math.floor(bytes / 4));
     let state = drawInteger(this.#random, 1, 2 ** 30);
     for (let i = 0; i < words.length; i += 1) {

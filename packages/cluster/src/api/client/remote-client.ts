@@ -33,6 +33,7 @@ import type { AnyStore } from '../../stores/client/store-handle.ts';
 import type { StoreRequest } from '../../stores/definition.ts';
 import { ClusterApi } from '../cluster-api.ts';
 import { openClientJournal } from '../cluster-journal.ts';
+import { oncePerWait } from '../waiting-alert.ts';
 
 export interface RemoteClientOptions {
   /**
@@ -104,10 +105,11 @@ export class RemoteClient extends ClusterApi {
     ...options
   }: RemoteClientOptions) {
     const { transport, clock, random = Math.random } = options;
+    const alertWait = oncePerWait(clock, onProblem);
     const client = new RaftClient({
       ...options,
       random,
-      onProblem: () => onProblem(whyWaiting(transport)),
+      onProblem: () => alertWait(whyWaiting(transport)),
     });
     if (admission) {
       const [propose, query] = [client.propose, client.query.bind(client)];
@@ -357,6 +359,7 @@ function whyWaiting(transport: Transport): string {
       ? 'this client has lost the connection to every member that it knows. Check that they are ' +
         'running and reachable; if they were replaced, connect again with the current members'
       : `no leader responds through ${connected}. Check that a majority of the members is up and ` +
-        'has free disk space, and that those named were not removed from the cluster';
+        'has free disk space, and that those named were not removed from the cluster. If only ' +
+        'writes wait, `ds-cluster status` names the member whose disk is full';
   return `calls have waited for 10 seconds: ${cause}`;
 }

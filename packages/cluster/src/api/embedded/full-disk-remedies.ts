@@ -4,7 +4,7 @@
  * record before any space is freed. All use up the members' reserves, so nothing that an application
  * repeats belongs here.
  */
-import { isStepOfQueueDeletion } from '@ds/broker/access';
+import { isStepOfConsumer, isStepOfQueueDeletion } from '@ds/broker/access';
 import { byteString } from '@ds/internal';
 import { decodeJournalCommand } from '@ds/journal/machine';
 import { RaftError, type RaftNode } from '@ds/raft';
@@ -37,11 +37,22 @@ export function pausingData(node: RaftNode, pausedBy: () => string | undefined):
 /** Whether a command stores an application's data, unlike those of locks, leases and the catalog. */
 function addsData(bytes: Uint8Array): boolean {
   const command = decodeCommand(bytes);
-  if (command?.kind === 'apply') return !freesJournal(command.command);
+  if (command?.kind === 'apply') return growsJournal(command.command);
   if (command?.kind !== 'batch' || command.operations.every(isAdministrative)) return false;
   const isData = (name: string): boolean =>
     [keyOf(''), KV_PREFIX, OBJECTS].some((prefix) => name.startsWith(prefix));
   return command.operations.some(({ type, key }) => type === 'put' && isData(byteString(key)));
+}
+
+/** Consumers go on, or the backlog that has filled the disk would never shrink. */
+function growsJournal(bytes: Uint8Array): boolean {
+  try {
+    const command = decodeJournalCommand(bytes);
+    return 'writes' in command && !command.writes.every(isStepOfConsumer);
+  } catch {
+    // It is malformed, and would only take space in the log.
+    return true;
+  }
 }
 
 export function isRemedy(bytes: Uint8Array): boolean {

@@ -78,6 +78,7 @@ import type { StoreRequest } from '../../stores/definition.ts';
 import { LazyStores, type StoreSettings } from '../../stores/lazy-stores.ts';
 import { ClusterApi, WAIT } from '../cluster-api.ts';
 import { openMemberJournal } from '../cluster-journal.ts';
+import { oncePerWait } from '../waiting-alert.ts';
 import { pausingData } from './full-disk-remedies.ts';
 
 export interface MemberParts extends CoreParts {
@@ -138,6 +139,7 @@ export class ClusterMember extends ClusterApi implements MemberHandle {
       onProblem: alert,
     });
     const admitting = pausingData(node, () => health.pausedBy);
+    const alertWait = oncePerWait(clock, alert);
     const client: RaftClient = new RaftClient({
       servers: [node.self, ...others],
       member: deferringJoins(limitingJournalTime(admitting, agreedClock), queues, clock),
@@ -156,7 +158,7 @@ export class ClusterMember extends ClusterApi implements MemberHandle {
       transport,
       clock,
       random,
-      ...(onProblem && { onProblem }),
+      onProblem: (problem) => alertWait(health.whyCallsWait() ?? problem),
     });
     super({ self: node.self, client, clock, agreedClock, random, leaseMs, onProblem });
     accessControls.set(this, access);

@@ -19,7 +19,7 @@ export function fullOfOwnData(node: string): ClusterProblem {
     kind: 'disk-full',
     node,
     message: `the cluster's own keys and journal have filled the disk of '${node}', so writes that add to them wait`,
-    remedy: `delete keys, queues or streams, free space on that disk, or stop '${node}' and replace it`,
+    remedy: `delete keys, queues or streams, run the workers of a long queue, free space on that disk, or stop '${node}' and replace it`,
   };
 }
 

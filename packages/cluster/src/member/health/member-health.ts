@@ -130,6 +130,14 @@ export class MemberHealth {
     return problems;
   }
 
+  /** The alert for calls that wait during a pause. The leader's refusal does not name the full member. */
+  whyCallsWait(): string | undefined {
+    const hasLeader = this.#parts.node.status().leader !== undefined;
+    if (this.pausedBy === undefined || !hasLeader) return undefined;
+    const { message, remedy } = fullOfOwnData(this.pausedBy);
+    return `calls have waited for 10 seconds: ${message}; ${remedy}`;
+  }
+
   close(): void {
     this.#timer?.cancel();
     this.#unsubscribe?.();

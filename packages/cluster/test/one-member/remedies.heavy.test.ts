@@ -1,0 +1,73 @@
+/** Ways out of a full disk that the scenarios of simulation.heavy.test.ts do not take. */
+import { expect, it } from 'vitest';
+import { openQueue } from '../../src/services.ts';
+import { THREE } from '../networks/network.ts';
+import { OneMemberSite } from './site.ts';
+
+const MIB = 2 ** 20;
+const OPTIONS = { timeout: 300_000 };
+
+function limit({ network }: OneMemberSite, member: string, roomBytes: number): void {
+  const { disk } = network.world.node(member);
+  disk.configure({ capacityBytes: disk.status().bytes + roomBytes });
+}
+
+it('workers drain a backlog that has filled one disk, while producers wait', OPTIONS, async () => {
+  await using site = new OneMemberSite(1, 'keys', false);
+  const { network, victim } = site;
+  await site.start();
+  const queue = await network.run(openQueue<string>(site.other, 'mail'));
+  limit(site, victim, 3 * MIB);
+  const isPaused = () => site.other.status().problems!.some(({ message }) => /wait$/.test(message));
+  let [added, done, written] = [0, 0, 0];
+  for (; !isPaused(); added += 1) {
+    await network.run(queue.add(Buffer.from(site.incompressible(40_000)).toString('base64')));
+    await network.world.runFor(100);
+  }
+
+  const count = () => void (written += 1);
+  const deduplicating = await network.run(openQueue(network.at(victim), 'mail'));
+  const waiting = Promise.allSettled([
+    site.other.put('key', 1).then(count),
+    deduplicating.add('last', { deduplicationId: 'once' }).then(count),
+  ]);
+  // Each renewal of this lock's lease is a call that succeeds.
+  await network.run(
+    site.other.lock('held', () => new Promise<void>((end) => network.world.after(18_000, end))),
+  );
+  const alerts = network.alerts.filter((each) => each.includes('calls have waited'));
+  const own = alerts.filter((each) => each.startsWith(`${site.other.status().self}:`));
+  expect(own).toEqual([expect.stringContaining(`have filled the disk of '${victim}'`)]);
+  expect(written).toBe(0);
+
+  queue.work(({ data }) => void (done += Number(data !== 'last')), { concurrency: 4 });
+  await network.until(() => done === added);
+  limit(site, victim, 2 ** 30);
+  await network.run(waiting);
+  expect(written).toBeGreaterThan(0);
+});
+
+it(
+  'two full followers of a small shard are both rebuilt after its keys are deleted',
+  OPTIONS,
+  async () => {
+    await using site = new OneMemberSite(1, 'store', false);
+    await site.start();
+    const { network, other } = site;
+    const store = await network.run(other.store('s'));
+    await network.run(store.put('kept', 'yes'));
+    for (const id of THREE) if (id !== other.status().self) limit(site, id, 2 * MIB);
+    const keys: string[] = [];
+    for (let failures = 0; failures < 2; ) {
+      keys.push(`load/${keys.length}`);
+      const put = store.put(keys.at(-1)!, site.incompressible(20_000));
+      await network.run(put.catch(() => (failures += 1)));
+    }
+    for (const key of keys) await network.run(store.delete(key));
+
+    await network.world.runFor(40_000);
+    expect(await site.problems()).toEqual([]);
+    await network.run(store.put('afterwards', site.incompressible(20_000)));
+    expect(await network.run(store.get('kept'))).toBeDefined();
+  },
+);
