@@ -44,8 +44,10 @@ export interface Outcome {
 /** A node whose functions are missing until a replay of the saga's function has supplied them. */
 export type UnboundNode = { -readonly [Field in keyof StepNode]: StepNode[Field] };
 
+type Explicit<Fields> = { readonly [Name in keyof Required<Fields>]: Fields[Name] };
+
 /** An operation that the function has asked for. */
-export interface Asked extends Operation {
+export interface Asked extends Explicit<Operation> {
   /** Undefined for a wait. That of a child has only the user's compensation. */
   readonly node: UnboundNode | undefined;
   /** The step that starts a child. Its compensation cancels the child. */
@@ -77,6 +79,8 @@ export class FunctionState {
   /** The last argument of `ctx.progress`. */
   progress: unknown;
   hasReadSignal = false;
+  /** The driver's run of the function, which no decision depends on. */
+  replay: object | undefined;
   /** The steps and children that have an outcome, in the order of these outcomes. */
   readonly #closed: StepNode[] = [];
   #ended = 0;
@@ -94,12 +98,18 @@ export class FunctionState {
   applyTurn(turn: Turn): void {
     for (const step of turn.withdrawn ?? []) this.open.delete(step);
     for (const operation of turn.asked ?? []) {
-      const { step, kind } = operation;
+      const { step, kind, hasUndo, names, untilMs, id } = operation;
       const isWait = kind === 'sleep' || kind === 'receive';
       const node = isWait ? undefined : unbound(step, operation);
       const start = kind === 'child' ? unbound(step + START, { kind, hasUndo: true }) : undefined;
+      // A spread would cost a tenth of the step.
       const asked = {
-        ...operation,
+        step,
+        kind,
+        hasUndo,
+        names,
+        untilMs,
+        id,
         node,
         start,
         ordinal: this.effects.size,

@@ -69,16 +69,14 @@ export function startEvents(
 ): SagaEvent[] {
   const { definition, input, atMs, by, parent } = start;
   const { name: saga, version } = definition;
-  let started: SagaEvent = { type: 'started', saga, version, input, atMs, by };
-  if (key !== undefined && signal === undefined) started = { ...started, key };
   // The keys of a builder's plain start recur, so that a service ignores a late duplicate of it.
-  if (start.reuseId || definition.body || parent) {
-    started = {
-      ...started,
-      keyRound: freshKeyRound(atMs, ended?.keyRound),
-      ...(parent && { parent }),
-    };
-  }
+  const hasFreshKeys = start.reuseId || definition.body || parent;
+  const keyRound = hasFreshKeys && freshKeyRound(atMs, ended?.keyRound);
+  let started: SagaEvent = keyRound
+    ? { type: 'started', saga, version, input, atMs, by, keyRound }
+    : { type: 'started', saga, version, input, atMs, by };
+  if (key !== undefined && signal === undefined) started = { ...started, key };
+  if (parent) started = { ...started, parent };
   const inherited = ended ? rebased(inheritedSignals(ended, definition), ended, input) : [];
   if (ended) started = { ...started, round: ended.round + 1, ...ended.carriedKeys(inherited) };
   // Behind inherited signals, this one may remain unread in turn.

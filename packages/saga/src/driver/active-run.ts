@@ -313,7 +313,7 @@ export class ActiveRun<Tx> implements AttemptListener {
     const mustReplay =
       this.#wasLoaded && core.function && this.isOwn && !core.ending && !core.stranded;
     const replay = mustReplay ? FunctionReplay.of(core, context) : undefined;
-    return replay === undefined || replay.isCurrent
+    return replay === undefined || replay.isCurrent()
       ? reading
       : Promise.all([reading, replay.catchUp()]);
   }

@@ -39,8 +39,16 @@ export function microtasksDrained(): Promise<void> {
   return nextTick ? afterTick(nextTick) : hop(MICROTASK_HOPS);
 }
 
+/** Callers share a tick until it has been requested. */
+let unrequested: Promise<void> | undefined;
+
 function afterTick(schedule: Schedule): Promise<void> {
-  return new Promise((resolve) => void Promise.resolve().then(() => schedule(resolve)));
+  return (unrequested ??= new Promise((resolve) => {
+    void Promise.resolve().then(() => {
+      unrequested = undefined;
+      schedule(resolve);
+    });
+  }));
 }
 
 async function hop(count: number): Promise<void> {

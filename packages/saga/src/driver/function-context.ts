@@ -170,12 +170,19 @@ function timeLeft(who: string, given: unknown): number {
 }
 
 function bind({ node, hasUndo }: Asked, calls: Calls): void {
-  Object.assign(node!, calls, hasUndo ? undefined : { compensate: undefined });
+  node!.run = calls.run;
+  node!.compensate = hasUndo ? calls.compensate : undefined;
+  node!.fallback = calls.fallback;
+  node!.retry = calls.retry;
+  node!.timeoutMs = calls.timeoutMs;
 }
 
 /** Hides the characters that structure a step's name, and the names that every object has. */
 function escaped(name: string): string {
-  const encode = (each: string): string => `%${each.charCodeAt(0).toString(16)}`;
-  if (name in {} || name === 'continue as new') return name.replace(/^./, encode);
-  return name.replace(/[%#/|]/g, encode);
+  if (name in Object.prototype || name === 'continue as new') return name.replace(/^./, encoded);
+  return /[%#/|]/.test(name) ? name.replace(/[%#/|]/g, encoded) : name;
+}
+
+function encoded(character: string): string {
+  return `%${character.charCodeAt(0).toString(16)}`;
 }

@@ -33,8 +33,6 @@ const FOREIGN =
 const USE_RECEIVE =
   'use ctx.receive(name, { timeoutMs }) for a timeout, ctx.receive([first, second]) for the first of several signals, and ctx.child for a branch that waits by itself';
 
-const replays = new WeakMap<FunctionState, FunctionReplay>();
-
 export class FunctionReplay implements Ask {
   readonly #core: RunCore;
   readonly #state: FunctionState;
@@ -61,10 +59,7 @@ export class FunctionReplay implements Ask {
 
   /** The replay that belongs to the current round of `core`, which must be a function's. */
   static of(core: RunCore, parts: ContextParts): FunctionReplay {
-    const state = core.function!;
-    let replay = replays.get(state);
-    if (replay === undefined) replays.set(state, (replay = new FunctionReplay(core, parts)));
-    return replay;
+    return (core.function!.replay ??= new FunctionReplay(core, parts)) as FunctionReplay;
   }
 
   private constructor(core: RunCore, parts: ContextParts) {
@@ -73,9 +68,16 @@ export class FunctionReplay implements Ask {
     this.#parts = parts;
   }
 
-  /** Whether every recorded operation has its functions, and nothing is wrong. */
-  get isCurrent(): boolean {
-    return this.#position >= this.#state.answered && this.#fault === undefined;
+  /** Returns whether every recorded operation has its functions, and nothing is wrong. */
+  isCurrent(): boolean {
+    const { answered, script } = this.#state;
+    // The turn that has just been recorded needs no run of the function.
+    const isAtLastTurn = answered > 0 && this.#position === answered - 1 && !this.#isInTurn;
+    if (isAtLastTurn && this.#fault === undefined) {
+      this.#position = answered;
+      this.#compare(script[answered - 1] as Turn);
+    }
+    return this.#position >= answered && this.#fault === undefined;
   }
 
   get fault(): string | undefined {
@@ -97,7 +99,7 @@ export class FunctionReplay implements Ask {
     if (isDue) this.#fault ??= this.#faultOfTurn();
     if (this.#fault === undefined) return isDue ? this.#record(nowMs) : undefined;
     // An operator's retry begins a new replay, perhaps of other code.
-    replays.delete(this.#state);
+    this.#state.replay = undefined;
     return { type: 'stranded', reason: this.#fault };
   }
 
@@ -116,14 +118,13 @@ export class FunctionReplay implements Ask {
           ? operation
           : { ...operation, untilMs: Math.ceil(nowMs + durationMs) },
     );
-    return {
-      type: 'turn',
-      ...(asked.length > 0 && { asked }),
-      ...(this.#withdrawn.length > 0 && { withdrawn: this.#withdrawn }),
-      ...(this.#newPatches.length > 0 && { patches: this.#newPatches }),
-      ...(this.#progress !== undefined && { progress: this.#progress }),
-      ...(end && { end }),
-    };
+    const turn: { -readonly [Field in keyof Turn]: Turn[Field] } = { type: 'turn' };
+    if (asked.length > 0) turn.asked = asked;
+    if (this.#withdrawn.length > 0) turn.withdrawn = this.#withdrawn;
+    if (this.#newPatches.length > 0) turn.patches = this.#newPatches;
+    if (this.#progress !== undefined) turn.progress = this.#progress;
+    if (end) turn.end = end;
+    return turn;
   }
 
   async #playTo(length: number): Promise<void> {
@@ -131,7 +132,13 @@ export class FunctionReplay implements Ask {
       const entry = this.#state.script[this.#position];
       this.#position += 1;
       if (entry?.type === 'turn') this.#compare(entry);
-      else if (this.#end === undefined) await this.#give(entry);
+      else if (this.#end === undefined) {
+        const askedBefore = this.#asked.length;
+        const earlier = this.#give(entry);
+        await microtasksDrained();
+        this.#isInTurn = false;
+        if (this.#receives.size > 0) this.#checkRaces(entry, earlier, askedBefore);
+      }
     }
   }
 
@@ -140,16 +147,22 @@ export class FunctionReplay implements Ask {
     return this.#position > this.#state.answered || this.#state.answered === 0;
   }
 
-  /** Calls the function, or settles one of its promises, and waits until it waits again. */
-  async #give(outcome: Outcome | undefined): Promise<void> {
-    const askedBefore = this.#asked.length;
+  /** Calls the function, or settles one of its promises. Returns the waits for signals that stay open. */
+  #give(outcome: Outcome | undefined): string[] | undefined {
     if (outcome) this.#receives.delete(outcome.step);
     const earlier = this.#receives.size === 0 ? undefined : [...this.#receives];
     this.#isInTurn = true;
     if (outcome) this.#settle(outcome);
     else void this.#call();
-    await microtasksDrained();
-    this.#isInTurn = false;
+    return earlier;
+  }
+
+  /** Looks at what the function has asked for since it was given `outcome`. */
+  #checkRaces(
+    outcome: Outcome | undefined,
+    earlier: readonly string[] | undefined,
+    askedBefore: number,
+  ): void {
     if (!this.#isLive || this.#asked.length === askedBefore || this.#end) return;
     const asked = this.#asked.slice(askedBefore).map(({ operation }) => operation);
     const [first] = asked;
@@ -221,10 +234,14 @@ export class FunctionReplay implements Ask {
     if (unknown !== undefined) {
       this.#fault ??= `its history has the patch '${unknown}', which its code lacks; deploy code that calls ctx.patched for it, and retry`;
     }
-    this.#withdraw(withdrawn);
+    if (withdrawn.length > 0) this.#withdraw(withdrawn);
     this.#restoreIfIdle();
-    const asked = new Map(this.#asked.map((request) => [request.operation.step, request]));
-    [this.#asked, this.#withdrawn, this.#newPatches, this.#progress] = [[], [], [], undefined];
+    const asked = new Map<string, Request>();
+    for (const request of this.#asked) asked.set(request.operation.step, request);
+    this.#asked = [];
+    this.#withdrawn = [];
+    this.#newPatches = [];
+    this.#progress = undefined;
     // Compensation needs nothing of the turn that began it.
     if (end?.type === 'threw') return;
     const lacking = stored.find((each) => !isSame(each, asked.get(each.step)?.operation));

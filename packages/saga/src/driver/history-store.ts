@@ -497,18 +497,22 @@ function recordOf(event: SagaEvent, trace: TraceContext | undefined): NewRecord 
   if (event.type === 'ended' && event.result !== undefined && !event.kept) {
     return { type: 'ended', data: { step: event.step, result: event.result } };
   }
-  const { type, ...data } =
-    event.type === 'started' && event.keyRound ? withStoredRound(event) : event;
+  const { type } = event;
+  const data = dataOf(event);
   return trace && type === 'started' ? { type, data, metadata: { trace } } : { type, data };
 }
 
-/** Releases before 0.8.0 compute the idempotency keys from the stored `round`. See `freshKeyRound`. */
-function withStoredRound({
-  keyRound,
-  round = 1,
-  ...rest
-}: SagaEvent & { readonly type: 'started' }): SagaEvent {
-  return { ...rest, round: keyRound, shownRound: round } as SagaEvent;
+function dataOf(event: SagaEvent): Record<string, unknown> {
+  const data: Record<string, unknown> = {};
+  for (const name in event) {
+    if (name !== 'type' && name !== 'keyRound') data[name] = event[name as keyof SagaEvent];
+  }
+  // Releases before 0.8.0 compute the idempotency keys from the stored `round`. See `freshKeyRound`.
+  if (event.type === 'started' && event.keyRound) {
+    data.round = event.keyRound;
+    data.shownRound = event.round ?? 1;
+  }
+  return data;
 }
 
 function eventOf({ type, data }: JournalRecord): SagaEvent {

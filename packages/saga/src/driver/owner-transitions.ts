@@ -95,5 +95,5 @@ export async function makeTransitions<Tx>(
 export function wantsTurn(core: RunCore, context: ContextParts): boolean {
   if (core.function === undefined || core.ending !== undefined || core.stranded) return false;
   if (core.function.isTurnDue && core.direction === 'forward') return true;
-  return !FunctionReplay.of(core, context).isCurrent;
+  return !FunctionReplay.of(core, context).isCurrent();
 }
