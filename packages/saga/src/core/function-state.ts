@@ -14,7 +14,6 @@
  *  4. Once compensation has begun, the function gets no more turns. Running steps and children end
  *     first, and then all are compensated one by one, in the reverse order of their outcomes.
  *  5. No `receive` ends while a step runs, because that step's failure could make the function drop the signal.
- *     One that a step or child has outrun may have lost a race, so it also waits for the running children.
  */
 import type { AgainNode, Sequence, StepNode } from '../definition/steps.ts';
 import type { FunctionEnd, Operation, RecordedError, SagaEvent } from './history.ts';
@@ -54,8 +53,6 @@ export interface Asked extends Explicit<Operation> {
   readonly start: UnboundNode | undefined;
   /** The number of earlier operations of this round that have functions. */
   readonly ordinal: number;
-  /** The number of steps and children that had an outcome when it was asked for. */
-  readonly endedBefore: number;
   /** Whether a child has been told to cancel, so that its reply will come. */
   isCancelled: boolean;
 }
@@ -83,7 +80,6 @@ export class FunctionState {
   replay: object | undefined;
   /** The steps and children that have an outcome, in the order of these outcomes. */
   readonly #closed: StepNode[] = [];
-  #ended = 0;
   /** All that may need a compensation. It is fixed once nothing is running any more. */
   #toUndo: Sequence | undefined;
 
@@ -98,7 +94,7 @@ export class FunctionState {
   applyTurn(turn: Turn): void {
     for (const step of turn.withdrawn ?? []) this.open.delete(step);
     for (const operation of turn.asked ?? []) {
-      const { step, kind, hasUndo, names, untilMs, id } = operation;
+      const { step, kind, hasUndo, names, untilMs, id, saga } = operation;
       const isWait = kind === 'sleep' || kind === 'receive';
       const node = isWait ? undefined : unbound(step, operation);
       const start = kind === 'child' ? unbound(step + START, { kind, hasUndo: true }) : undefined;
@@ -110,10 +106,10 @@ export class FunctionState {
         names,
         untilMs,
         id,
+        saga,
         node,
         start,
         ordinal: this.effects.size,
-        endedBefore: this.#ended,
         isCancelled: false,
       };
       this.open.set(step, asked);
@@ -147,12 +143,22 @@ export class FunctionState {
   #close(asked: Asked, outcome: Omit<Outcome, 'type' | 'step'>): void {
     const { step, node } = asked;
     this.open.delete(step);
-    if (node) this.#ended += 1;
     if (node?.compensate) this.#closed.push(node);
     if (outcome.name !== undefined) this.hasReadSignal = true;
     if (this.end !== undefined) return;
     this.script.push({ type: 'outcome', step, ...outcome });
     this.isTurnDue = true;
+  }
+
+  /** The forward action of one step, unless that depends on the others. Cost: O(1). */
+  actionOf(step: string, scope: Scope, progress: Progress): Action | undefined {
+    const isStart = step.endsWith(START);
+    const asked = this.open.get(isStart ? step.slice(0, -START.length) : step);
+    const isPlain = asked?.kind === 'step' || asked?.kind === 'transaction';
+    const node = isStart ? asked?.start : isPlain ? asked.node : undefined;
+    const actions: Action[] = [];
+    if (node) forwardNode(node, scope, progress, actions);
+    return actions[0];
   }
 
   /** Adds the available forward actions. Returns true if the saga is complete. */
@@ -176,9 +182,7 @@ export class FunctionState {
     else if (pivot && isQuiet) forwardNode(pivot, scope, progress, actions);
     else if (this.end === undefined) {
       for (const wait of waits) {
-        const { kind, endedBefore } = this.open.get(wait.step)!;
-        const isHeld = steps > 0 || (children > 0 && endedBefore < this.#ended);
-        if (kind === 'sleep' || !isHeld) actions.push(wait);
+        if (steps === 0 || this.open.get(wait.step)!.kind === 'sleep') actions.push(wait);
       }
     } else if (isQuiet && this.end.type === 'continued') {
       const { input } = this.end;

@@ -47,8 +47,9 @@ export interface Operation {
   readonly names?: readonly string[];
   /** The wall-clock time at which a sleep ends or a `receive` times out. */
   readonly untilMs?: number;
-  /** The id of a child saga. */
+  /** The id of a child saga, and the name of its definition. */
   readonly id?: string;
+  readonly saga?: string;
 }
 
 /** How a saga's function has ended. */
@@ -294,8 +295,12 @@ export type SagaEvent =
       readonly steps: readonly string[];
     }
   | { readonly type: 'admitted' }
-  /** The parent is being undone, but this child is past its pivot. It completes where it would continue as new. */
-  | { readonly type: 'last-round' }
+  /** The parent is being undone, but this child is past its pivot. It is cancelled if it continues as new. */
+  | {
+      readonly type: 'cancel-requested';
+      /** The explanation, for operators. */
+      readonly reason: string;
+    }
   /** The saga cannot run here: its definition is missing or does not match the history. */
   | {
       readonly type: 'stranded';

@@ -60,6 +60,7 @@ const ENDS_ATTEMPT: ReadonlySet<SagaEvent['type']> = new Set([
   'caught',
   'compensated',
   'compensation-failed',
+  'turn',
 ]);
 
 export class RunCore {
@@ -85,8 +86,8 @@ export class RunCore {
   ending: Ending | undefined;
   endedAtMs = 0;
   isPastPivot = false;
-  /** Whether it completes where it would continue as new. */
-  isLastRound = false;
+  /** The cancellation that ends it where it would continue as new. */
+  cancelRequest: RecordedError | undefined;
   /** Why no worker could run it. Cleared when an operator retries. */
   stranded: RecordedError | undefined;
   /** The trace context of the start. The driver sets it, and no decision depends on it. */
@@ -114,7 +115,9 @@ export class RunCore {
   readonly queued: Set<string> = new Set();
   /** Whether the owner has recorded that it runs this saga's steps in quarantine. */
   isQuarantined = false;
-  /** Interruptions since an attempt last finished. */
+  /** Whether its worker has crashed while it ran without any other suspect. */
+  hasCrashedAlone = false;
+  /** Interruptions since an attempt or a turn last finished. */
   #interruptions = 0;
   /** Interrupted attempts that may have been another saga's fault, by effect. */
   readonly #excused = new Map<string, number>();
@@ -197,6 +200,12 @@ export class RunCore {
     return this.function ? this.nextUnlessStranded() : this.next();
   }
 
+  /** The one of `inProgress` that belongs to a step. The outcomes of a fan-out need no walk of it. */
+  actionOf(step: string): Action | undefined {
+    const state = this.direction === 'forward' && !this.ending ? this.function : undefined;
+    return state?.actionOf(step, this.scopes.get(ROOT)!, this) ?? findStep(this.inProgress(), step);
+  }
+
   #decide(stranded: RecordedError | undefined): readonly Action[] {
     const scope = this.scopes.get(ROOT);
     if (scope === undefined || this.ending !== undefined) return [];
@@ -206,8 +215,9 @@ export class RunCore {
     if (this.#walk(scope, isForward, actions)) {
       actions.push({ do: 'finish', ending: isForward ? 'completed' : 'compensated' });
     }
-    if (this.isLastRound && actions.some(isContinueAsNew))
-      return [{ do: 'finish', ending: 'completed' }];
+    // Like a new round that is cancelled before its first step, it has nothing to compensate.
+    if (this.cancelRequest && actions.some(isContinueAsNew))
+      return [{ do: 'finish', ending: 'compensated' }];
     return actions;
   }
 
@@ -232,11 +242,14 @@ export class RunCore {
       this.queued.delete(event.step);
       this.function?.observe(event, this.scopes.get(ROOT)!, this);
     }
-    if (ENDS_ATTEMPT.has(event.type)) {
-      this.#interruptions = 0;
-      this.isQuarantined = false;
-    }
+    if (ENDS_ATTEMPT.has(event.type)) this.#acquit();
     this.#next = undefined;
+  }
+
+  #acquit(): void {
+    this.#interruptions = 0;
+    this.isQuarantined = false;
+    this.hasCrashedAlone = false;
   }
 
   /** Whether the saga has reached `continueAsNew`. */
@@ -311,11 +324,15 @@ export class RunCore {
       case 'admitted':
         this.queued.clear();
         return;
-      case 'last-round':
-        this.isLastRound = true;
+      case 'cancel-requested':
+        this.cancelRequest = { name: 'Cancelled', message: event.reason };
         return;
       case 'stranded':
         this.stranded = { name: 'Stranded', message: event.reason };
+        if (this.function === undefined) return;
+        // An operator's retry begins a new replay, perhaps of other code.
+        this.function.replay = undefined;
+        if (this.hasCrashedAlone) this.#acquit();
         return;
       case 'retried':
       case 'skipped':
@@ -326,6 +343,7 @@ export class RunCore {
         const [action] = this.next();
         const isOver = action?.do === 'finish' && action.ending === event.ending;
         if (!isOver) this.#reject(event, 'it has unfinished steps');
+        if (event.ending === 'compensated') this.cause ??= this.cancelRequest;
         this.ending = event.ending;
         this.endedAtMs = event.atMs;
         return;
@@ -493,18 +511,23 @@ export class RunCore {
         else this.steps.set(action.step, { status: 'failed', isUnclear, ...lost });
       }
     }
-    this.#suspect(interrupted);
+    const hadTurn = atMs >= 0 && this.next().some((action) => action.do === 'turn');
+    this.#suspect(interrupted, hadTurn);
   }
 
   /** Interrupted attempts count towards their limit only once the saga has crashed in isolation. */
-  #suspect(interrupted: readonly Effect[]): void {
+  #suspect(interrupted: readonly Effect[], hadTurn: boolean): void {
     const isCulprit = this.isQuarantined && this.suspectLimit === 1;
+    // A function is parked instead, because it may be the cause itself.
+    const counts = isCulprit && this.function === undefined;
     for (const effect of interrupted) {
-      this.#excused.set(`${effect.do} ${effect.step}`, isCulprit ? 0 : this.excused(effect) + 1);
+      this.#excused.set(`${effect.do} ${effect.step}`, counts ? 0 : this.excused(effect) + 1);
     }
     // A suspect that was still waiting for its turn cannot have caused the crash.
     const mayHaveRun = this.suspectLimit === undefined || this.isQuarantined;
-    if (interrupted.length > 0 && mayHaveRun) this.#interruptions += 1;
+    if ((interrupted.length === 0 && !hadTurn) || !mayHaveRun) return;
+    this.#interruptions += 1;
+    this.hasCrashedAlone = isCulprit;
   }
 
   /** Applies an operator's resolution of parked steps. */
@@ -586,8 +609,8 @@ export class RunCore {
     event: SagaEvent & { readonly step: string },
     ...does: readonly Does[]
   ): Found<Does> {
-    const actions = event.type === 'skipped' ? this.next() : this.inProgress();
-    const action = actions.find((each) => 'step' in each && each.step === event.step);
+    const action =
+      event.type === 'skipped' ? findStep(this.next(), event.step) : this.actionOf(event.step);
     if (action === undefined || !(does as readonly string[]).includes(action.do)) {
       this.#reject(event, `step '${event.step}' does not expect this event`);
     }
@@ -599,6 +622,10 @@ export class RunCore {
     const what = `saga '${this.id}' cannot accept '${event.type}': ${why}`;
     throw new SagaError('SAGA_HISTORY_MISMATCH', what, { id: this.id, step });
   }
+}
+
+function findStep(actions: readonly Action[], step: string): Action | undefined {
+  return actions.find((each) => 'step' in each && each.step === step);
 }
 
 function isContinueAsNew(action: Action): boolean {

@@ -63,7 +63,7 @@ import type { Ownership } from './heartbeats-and-takeover.ts';
 import { type HistoryStore, isTransient, streamOf, type TogetherWith } from './history-store.ts';
 import { Inbox } from './inbox.ts';
 import { checkResultSize, JournalIndex } from './journal-index.ts';
-import { makeTransitions, wantsTurn } from './owner-transitions.ts';
+import { crashLoopEvent, makeTransitions, mayRunFunction, wantsTurn } from './owner-transitions.ts';
 import { type ReplacedRun, replacedRun } from './replaced-runs.ts';
 import type { RunIndex } from './run-index.ts';
 import { faultOf, transacting } from './transaction.ts';
@@ -101,7 +101,13 @@ export type RunOutcome =
       readonly replaced: readonly ReplacedRun[];
     } & Committed)
   /** All events are durable: `start` the due effects that are admitted, then call `suspend`. */
-  | { readonly type: 'runnable'; readonly due: readonly Effect[]; readonly wakeAtMs: number }
+  | {
+      readonly type: 'runnable';
+      readonly due: readonly Effect[];
+      /** Whether its function has a turn, and waits for the quarantine. */
+      readonly hasTurn: boolean;
+      readonly wakeAtMs: number;
+    }
   /** The run is finished. The saga must be resumed at `wakeAtMs`, if that is finite. */
   | { readonly type: 'unloaded'; readonly wakeAtMs: number }
   /** The run is finished because its history could not be read or written. */
@@ -311,7 +317,11 @@ export class ActiveRun<Tx> implements AttemptListener {
     else if (isWanted) reading = prepareAll(this.#inbox!);
     // The result of a step needs that step's retry policy, which a reload has lost.
     const mustReplay =
-      this.#wasLoaded && core.function && this.isOwn && !core.ending && !core.stranded;
+      this.#wasLoaded &&
+      this.isOwn &&
+      !core.ending &&
+      !core.stranded &&
+      mayRunFunction(core, NOTHING);
     const replay = mustReplay ? FunctionReplay.of(core, context) : undefined;
     return replay === undefined || replay.isCurrent()
       ? reading
@@ -424,11 +434,16 @@ export class ActiveRun<Tx> implements AttemptListener {
     const hasMessages = this.#inbox?.isEmpty === false;
     const mayDecide = core.ending ? hasMessages && !core.successor.isOutline : this.isOwn;
     if (!mayDecide) return undefined;
-    if (!hasMessages && !wantsTurn(core, context)) {
+    const parking = crashLoopEvent(core);
+    if (parking) {
+      core.apply(parking);
+      events.push(parking);
+    }
+    if (!hasMessages && !wantsTurn(core, events, context)) {
       const made = advance(core, Math.floor(clock.now()), this.#stepwise);
       events.push(...made);
       const mayGoOn = made.length > 0 && !this.#isStepwise && made.at(-1)!.type !== 'started';
-      if (!mayGoOn || !wantsTurn(core, context)) return undefined;
+      if (!mayGoOn || !wantsTurn(core, events, context)) return undefined;
     }
     return this.#awaitTransitions(batch);
   }
@@ -799,8 +814,10 @@ export class ActiveRun<Tx> implements AttemptListener {
     const due: Effect[] = [];
     let wakeAtMs = NEVER;
     let transaction: Effect | undefined;
+    let hasTurn = false;
     for (const action of core.next()) {
       if (action.do === 'settle') this.#settle(action);
+      else if (action.do === 'turn') hasTurn = true;
       else if (action.do === 'wait') wakeAtMs = Math.min(wakeAtMs, action.atMs ?? wakeAtMs);
       else if (action.do === 'run' || action.do === 'compensate') {
         if (action.atMs > 0 && action.atMs > this.#deps.clock.now())
@@ -811,7 +828,7 @@ export class ActiveRun<Tx> implements AttemptListener {
     }
     // A transaction is an append, so there is at most one, and it starts last.
     if (transaction) due.push(transaction);
-    return { type: 'runnable', due, wakeAtMs };
+    return { type: 'runnable', due, hasTurn, wakeAtMs };
   }
 
   #unload(wakeAtMs: number): RunOutcome {
@@ -904,7 +921,7 @@ export class ActiveRun<Tx> implements AttemptListener {
         indexState = indexStateOf(core);
         const moved = index.move(tx, this.id, this.#indexState, indexState);
         // Also overwrites the result of an earlier round.
-        const isKept = result !== undefined || core.round > 1;
+        const isKept = what === 'run' && (result !== undefined || core.round > 1);
         return isKept ? [moved, index.keepResult(tx, this.id, keptAs ?? step, result)] : [moved];
       },
     );
@@ -932,7 +949,7 @@ export class ActiveRun<Tx> implements AttemptListener {
 
   /** Builds the event for a failed attempt from the current state. */
   #failure(step: string, error: unknown): SagaEvent | undefined {
-    const action = this.#core!.inProgress().find((each) => 'step' in each && each.step === step);
+    const action = this.#core!.actionOf(step);
     if (action?.do !== 'run' && action?.do !== 'compensate' && action?.do !== 'settle') {
       return undefined;
     }

@@ -73,8 +73,9 @@ const toleratedErrors = /* @__PURE__ */ new Set<unknown>();
 
 /**
  * Keeps Node from exiting if `error` rejects a promise that has no handler yet, as when a function has
- * started two helpers and awaits the other one first. Every restart would replay that, and exit again.
- * The listener stays only until the rejections of this turn of the event loop have been reported.
+ * started two helpers and awaits the other one first. The listener stays only until the rejections of
+ * this turn of the event loop have been reported. A function that ends the process with another error is
+ * found by the quarantine, and parked.
  */
 export function tolerated(error: Error): Error {
   const host = builtinModule<Rejections>('node:process');
@@ -84,7 +85,8 @@ export function tolerated(error: Error): Error {
   if (!host || !later || !isNeeded || toleratedErrors.add(error).size > 1) return error;
   const listener = (reason: unknown): void => {
     const isAlone = host.listenerCount('unhandledRejection') === 1;
-    if (isAlone && !toleratedErrors.has(reason)) throw reason;
+    const isOurs = toleratedErrors.has(reason) || toleratedErrors.has(Object(reason).cause);
+    if (isAlone && !isOurs) throw reason;
   };
   host.on('unhandledRejection', listener);
   later(() => {

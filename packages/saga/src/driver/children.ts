@@ -6,7 +6,8 @@
  * 2. The parent waits without a slot. The append that ends the child also puts a *reply* into the
  *    parent's inbox, so no crash separates the two.
  * 3. If the parent compensates meanwhile, the compensation of that step cancels the child, and the
- *    parent waits for the reply. A child that is past its pivot completes instead, at the end of its round.
+ *    parent waits for the reply. A child that is past its pivot finishes its round first: it completes, or
+ *    is cancelled where it would continue as new.
  */
 import { crc32, type Validator, word } from '@ds/internal';
 import type { StreamWrite } from '@ds/journal';
@@ -98,9 +99,11 @@ export class ChildSagas {
         // A reply that is already in the parent's inbox comes first, and this one is then ignored.
         if (!isChildOf(child, parent)) reply = absent;
         else reply = child.ending === undefined ? undefined : replyOf(child);
-        if (reply || child.direction === 'backward' || child.isLastRound) return undefined;
-        if (!mayCancel(child)) return { type: 'last-round' };
-        return cancellation(child, `its parent '${parent.id}' is being undone`);
+        if (reply || child.direction === 'backward' || child.cancelRequest) return undefined;
+        const reason = `its parent '${parent.id}' is being undone`;
+        return mayCancel(child)
+          ? cancellation(child, reason)
+          : { type: 'cancel-requested', reason };
       });
     } catch (failure) {
       if (!(failure instanceof SagaError && failure.code === 'SAGA_NOT_FOUND')) throw failure;

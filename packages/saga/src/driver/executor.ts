@@ -152,7 +152,11 @@ export class SagaExecutor<Tx> {
       deadlines: new Deadlines(clock),
       reserve: (run) => this.#admit(run) && ownership.holdsLease(),
       isShared: shared !== undefined,
-      context: { children: this.#childSagas(), hasTransactions: !(index instanceof JournalIndex) },
+      context: {
+        children: this.#childSagas(),
+        hasTransactions: !(index instanceof JournalIndex),
+        park: (core, reason) => this.#parkFunction(core, reason),
+      },
       onMessage: (id) => {
         this.#noticeMail(id);
         if (shared === undefined) this.#wakeUps.noteWritten();
@@ -505,11 +509,11 @@ export class SagaExecutor<Tx> {
 
   #startDue(
     run: ActiveRun<Tx>,
-    { due, wakeAtMs }: RunOutcome & { readonly type: 'runnable' },
+    { due, hasTurn, wakeAtMs }: RunOutcome & { readonly type: 'runnable' },
   ): RunOutcome | undefined {
     const { suspectLimit } = run;
     if (suspectLimit === undefined) this.#quarantine.leave(run);
-    if (due.length === 0 || !this.#admit(run)) return run.suspend(wakeAtMs);
+    if ((due.length === 0 && !hasTurn) || !this.#admit(run)) return run.suspend(wakeAtMs);
     // The next heartbeat drives all runs again.
     if (!this.#ownership.holdsLease()) return run.suspend(wakeAtMs, true);
     if (suspectLimit !== undefined) {
@@ -767,6 +771,15 @@ export class SagaExecutor<Tx> {
       if (!(error instanceof SagaError)) throw error;
       await this.#parkUnrunnable(entry, error);
     }
+  }
+
+  /** Parks the round that the function ran in, if this worker still runs it. */
+  #parkFunction({ id, keyRound }: RunCore, reason: string): void {
+    if (this.#isClosing) return;
+    this.#submitTo(this.find(id) ?? this.#load(id), (core) => {
+      const isOwn = core.owner === this.name && core.keyRound === keyRound;
+      return isOwn && !core.ending && !core.stranded ? [{ type: 'stranded', reason }] : [];
+    }).catch(this.histories.recordError);
   }
 
   /** Parks a saga that this worker cannot run, with the reason for the operator. */

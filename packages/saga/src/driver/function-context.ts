@@ -45,7 +45,7 @@ export interface Request {
 /** What the context needs of the replay. */
 export interface Ask {
   ask(request: Request): Promise<unknown>;
-  continueAsNew(input: unknown): Promise<never>;
+  continueAsNew(input: unknown): void;
   /** Parks the saga. */
   fail(reason: string): Promise<never>;
   progress(value: unknown): void;
@@ -55,7 +55,10 @@ export interface Ask {
 export interface ContextParts {
   /** Undefined for a replay that calls no step. */
   readonly children?: ChildSagas;
+  /** False for the journal of a cluster or another process, which also limits the size of results. */
   readonly hasTransactions: boolean;
+  /** Parks a saga whose function has broken a rule while nothing else would look at it. */
+  readonly park?: (core: RunCore, reason: string) => void;
 }
 
 type GivenChild = Pick<GivenStep, 'compensate'> & { readonly id?: string };
@@ -131,7 +134,13 @@ export function contextFor(core: RunCore, replay: Ask, parts: ContextParts): Sag
     const copy = recordable(`${who}: the input`, input) ?? null;
     const step = nameFor(escaped(name));
     const id = ownId ?? defaultChildId(core.id, step);
-    const operation: Operation = { step, kind: 'child', id, ...(compensate && { hasUndo: true }) };
+    const operation: Operation = {
+      step,
+      kind: 'child',
+      id,
+      saga: saga.name,
+      ...(compensate && { hasUndo: true }),
+    };
     const bindChild = (asked: Asked): void => {
       bind(asked, callsOf(who, { run: asked.node!.run, compensate } as GivenStep));
       // The recorded id counts, because a child may be running under it.
@@ -156,7 +165,7 @@ export function contextFor(core: RunCore, replay: Ask, parts: ContextParts): Sag
     receive,
     child,
     continueAsNew(input?: unknown) {
-      return replay.continueAsNew(recordable('ctx.continueAsNew: the input', input));
+      replay.continueAsNew(recordable('ctx.continueAsNew: the input', input));
     },
     progress: (value: unknown) => replay.progress(value),
     patched: (name: string) =>

@@ -9,9 +9,13 @@
  * asks for something else parks the saga. So does a function that awaits a foreign promise.
  *
  * A promise cannot be cancelled, so a `receive` that has lost a race would take the next signal and
- * drop it. No library can tell that from a `receive` in a parallel branch. So the function must begin
- * no operation while an earlier `receive` is open, and parks if it does. If a failure made it go on, as
- * when `Promise.all` rejects, the `receive` is withdrawn instead, until the function waits for nothing else.
+ * drop it. No library can tell that from a `receive` in a parallel branch. Three rules keep it visible:
+ *  1. The function must begin no operation while an earlier `receive` is open, and parks if it does.
+ *  2. If a failure made it go on, as when `Promise.all` rejects, the `receive` is withdrawn instead. It is
+ *     restored once everything that the function has begun since then has ended.
+ *  3. A `receive` that another outcome has outrun may get a signal to which the function does not react.
+ *     When the function next goes on, it is run again without that signal. If it goes on just the same,
+ *     it has dropped the signal, and parks.
  */
 import { recorded } from '../core/failure-policy.ts';
 import type { FunctionState, Outcome, Turn } from '../core/function-state.ts';
@@ -21,15 +25,35 @@ import { SagaError, type SagaErrorCode } from '../errors.ts';
 import { NonRetryableError } from '../non-retryable-error.ts';
 import { microtasksDrained, tolerated } from './async-context.ts';
 import { type Ask, type ContextParts, contextFor, type Request } from './function-context.ts';
+import { checkResultSize } from './journal-index.ts';
 
 interface Pending {
   readonly request: Request;
   readonly resolve: (value: unknown) => void;
   readonly reject: (error: unknown) => void;
+  /** The number of the turn that first asked for it. */
+  readonly turn: number;
+  /** For a `receive`: the number of outcomes that the function had been given by then. */
+  readonly outcomes: number;
+  wasWithdrawn: boolean;
+}
+
+/** The waits for signals that one turn has withdrawn. */
+interface Withdrawal {
+  readonly turn: number;
+  readonly receives: readonly Pending[];
+}
+
+/** Positions in the script: of a signal that may have been dropped, and just after the next reaction. */
+interface Doubt {
+  readonly signalAt: number;
+  readonly reactedBy: number;
 }
 
 const FOREIGN =
   'its function has awaited something other than its context, or has called the context from a step; move that into the run of a step';
+const NOT_RETURNED =
+  'its function has called ctx.continueAsNew twice in one round; return after the first call';
 const USE_RECEIVE =
   'use ctx.receive(name, { timeoutMs }) for a timeout, ctx.receive([first, second]) for the first of several signals, and ctx.child for a branch that waits by itself';
 
@@ -39,6 +63,9 @@ export class FunctionReplay implements Ask {
   readonly #parts: ContextParts;
   /** The number of entries of the script that have been handled; -1 before the call. */
   #position = -1;
+  /** The numbers of turns and outcomes among them. */
+  #turns = 0;
+  #outcomes = 0;
   #isInTurn = false;
   /** The operations without an outcome. */
   readonly #pending = new Map<string, Pending>();
@@ -51,8 +78,13 @@ export class FunctionReplay implements Ask {
   #progress: unknown;
   #end: FunctionEnd | undefined;
   #continuation: FunctionEnd | undefined;
-  /** The waits for signals that have been withdrawn, in groups, the latest last. */
-  readonly #abandoned: Pending[][] = [];
+  /** The latest is last. */
+  readonly #withdrawals: Withdrawal[] = [];
+  /** The position of the first signal since the last reaction that an outrun `receive` has taken. */
+  #unusedSignalAt: number | undefined;
+  #doubt: Doubt | undefined;
+  /** Set in the second run of rule 3: the position of the outcome that it is not given. */
+  #omitted: number | undefined;
   readonly #patches = new Map<string, boolean>();
   /** Why the saga must be parked. */
   #fault: string | undefined;
@@ -95,11 +127,10 @@ export class FunctionReplay implements Ask {
     await (isDue ? this.#playTo(this.#state.script.length) : this.catchUp());
     if (isDue && tooLarge)
       this.#fault ??= `its function has returned too much: ${tooLarge.message}`;
-    if (isDue) this.#restoreIfIdle();
+    if (this.#doubt) await this.#checkSignalWasUsed(this.#doubt);
+    if (isDue) this.#restore();
     if (isDue) this.#fault ??= this.#faultOfTurn();
     if (this.#fault === undefined) return isDue ? this.#record(nowMs) : undefined;
-    // An operator's retry begins a new replay, perhaps of other code.
-    this.#state.replay = undefined;
     return { type: 'stranded', reason: this.#fault };
   }
 
@@ -132,11 +163,13 @@ export class FunctionReplay implements Ask {
       const entry = this.#state.script[this.#position];
       this.#position += 1;
       if (entry?.type === 'turn') this.#compare(entry);
-      else if (this.#end === undefined) {
+      else if (this.#end === undefined && this.#position - 1 !== this.#omitted) {
         const askedBefore = this.#asked.length;
+        if (entry?.name !== undefined) this.#noteSignal(entry);
         const earlier = this.#give(entry);
         await microtasksDrained();
         this.#isInTurn = false;
+        if (this.#unusedSignalAt !== undefined) this.#noteReaction(entry!, askedBefore);
         if (this.#receives.size > 0) this.#checkRaces(entry, earlier, askedBefore);
       }
     }
@@ -167,10 +200,10 @@ export class FunctionReplay implements Ask {
     const asked = this.#asked.slice(askedBefore).map(({ operation }) => operation);
     const [first] = asked;
     const receive = asked.find(({ kind }) => kind === 'receive');
-    if (earlier && outcome?.error) this.#withdraw(earlier);
-    else if (earlier) {
-      this.#fault ??= `its function has gone on to '${first!.step}' while it still waits for the signal '${earlier[0]}', which could be lost; ${USE_RECEIVE}`;
-    }
+    const open = earlier?.find((step) => !this.#pending.get(step)!.wasWithdrawn);
+    if (open !== undefined && !outcome?.error) {
+      this.#fault ??= `its function has gone on to '${first!.step}' while it still waits for the signal '${open}', which could be lost; ${USE_RECEIVE}`;
+    } else if (earlier) this.#withdraw(earlier);
     // This race is the most common one. It would otherwise fail only on the day that the timer wins.
     if (receive && asked.some(({ kind }) => kind === 'sleep')) {
       this.#fault ??= `its function waits for the signal '${receive.step}' and a sleep at the same time; ${USE_RECEIVE}`;
@@ -183,13 +216,16 @@ export class FunctionReplay implements Ask {
       this.#receives.delete(step);
       if (this.#pending.delete(step)) this.#withdrawn.push(step);
     }
-    if (group.length > 0) this.#abandoned.push(group);
+    for (const pending of group) pending.wasWithdrawn = true;
+    if (group.length > 0) this.#withdrawals.push({ turn: this.#turns, receives: group });
   }
 
-  /** A function that waits for nothing else must still want the signals that were withdrawn last. */
-  #restoreIfIdle(): void {
-    if (this.#end || this.#pending.size > 0) return;
-    for (const pending of this.#abandoned.pop() ?? []) {
+  /** Rule 2. */
+  #restore(): void {
+    const last = this.#withdrawals.at(-1);
+    if (last === undefined || this.#end) return;
+    for (const { turn } of this.#pending.values()) if (turn >= last.turn) return;
+    for (const pending of this.#withdrawals.pop()!.receives) {
       const { step } = pending.request.operation;
       const turns = this.#state.script.flatMap(
         (each) => (each.type === 'turn' && each.asked) || [],
@@ -199,6 +235,32 @@ export class FunctionReplay implements Ask {
       this.#pending.set(step, pending);
       this.#receives.add(step);
     }
+  }
+
+  /** Rule 3. A function that waits only for signals cannot go on without one. */
+  #noteSignal({ step }: Outcome): void {
+    const isOutrun = this.#pending.get(step)!.outcomes < this.#outcomes;
+    if (isOutrun && this.#pending.size > this.#receives.size)
+      this.#unusedSignalAt ??= this.#position - 1;
+  }
+
+  /** After a failure, the function may come back to the signal later, or be compensated. */
+  #noteReaction(outcome: Outcome, askedBefore: number): void {
+    if (this.#asked.length === askedBefore && this.#end === undefined) return;
+    const [signalAt, reactedBy] = [this.#unusedSignalAt!, this.#position];
+    this.#unusedSignalAt = undefined;
+    const isExcused = signalAt === reactedBy - 1 || outcome.error || this.#end?.type === 'threw';
+    if (this.#isLive && !isExcused) this.#doubt ??= { signalAt, reactedBy };
+  }
+
+  async #checkSignalWasUsed({ signalAt, reactedBy }: Doubt): Promise<void> {
+    this.#doubt = undefined;
+    const second = new FunctionReplay(this.#core, { hasTransactions: true });
+    second.#omitted = signalAt;
+    await second.#playTo(reactedBy);
+    if (second.#asked.length === 0 && second.#end === undefined) return;
+    const { name } = this.#state.script[signalAt] as Outcome;
+    this.#fault ??= `its function has gone on without the signal '${name}', which a receive that had lost a race has taken; ${USE_RECEIVE}`;
   }
 
   async #call(): Promise<void> {
@@ -212,7 +274,10 @@ export class FunctionReplay implements Ask {
     }
     if (this.#continuation) return this.#finish(this.#continuation);
     try {
-      this.#finish({ type: 'returned', value: recordable('what its function returned', value) });
+      const copy = recordable('what its function returned', value);
+      // It must also fit beside the end of the saga, as the reply to a parent.
+      if (!this.#parts.hasTransactions) checkResultSize(copy);
+      this.#finish({ type: 'returned', value: copy });
     } catch (error) {
       this.fail(recorded(error).message);
     }
@@ -221,6 +286,7 @@ export class FunctionReplay implements Ask {
   #settle({ step, value, name, error, isRefused }: Outcome): void {
     const { request, resolve, reject } = this.#pending.get(step)!;
     this.#pending.delete(step);
+    this.#outcomes += 1;
     if (error) reject(tolerated(revived(error.name, error.message, isRefused, request.operation)));
     else if (name === undefined) resolve(thawed(value));
     else if (request.isSeveral) resolve({ name, payload: thawed(value) ?? null });
@@ -235,7 +301,8 @@ export class FunctionReplay implements Ask {
       this.#fault ??= `its history has the patch '${unknown}', which its code lacks; deploy code that calls ctx.patched for it, and retry`;
     }
     if (withdrawn.length > 0) this.#withdraw(withdrawn);
-    this.#restoreIfIdle();
+    this.#restore();
+    this.#turns += 1;
     const asked = new Map<string, Request>();
     for (const request of this.#asked) asked.set(request.operation.step, request);
     this.#asked = [];
@@ -256,36 +323,39 @@ export class FunctionReplay implements Ask {
 
   #bind(asked: Map<string, Request>, step: string): void {
     const effect = this.#state.effects.get(step);
-    if (effect) asked.get(step)?.bind?.(effect);
+    if (effect && this.#omitted === undefined) asked.get(step)?.bind?.(effect);
     asked.delete(step);
   }
 
   ask(request: Request): Promise<unknown> {
-    if (!this.#isInTurn) return this.fail(FOREIGN);
+    if (!this.#isInTurn) return this.#failOutsideTurn();
     const { step, kind } = request.operation;
     this.#asked.push(request);
     if (kind === 'receive') this.#receives.add(step);
     const promise = new Promise((resolve, reject) => {
-      this.#pending.set(step, { request, resolve, reject });
+      const [turn, outcomes] = [this.#turns, this.#outcomes];
+      this.#pending.set(step, { request, resolve, reject, turn, outcomes, wasWithdrawn: false });
     });
     // The function may await it later, or never. Its failure is in the history either way.
     promise.catch(ignore);
     return promise;
   }
 
-  /** The round ends when the result is awaited or returned, so that a `finally` block runs first. */
-  continueAsNew(input: unknown): Promise<never> {
-    const end = (this.#continuation = { type: 'continued', input } as const);
-    const then = (): Promise<never> => {
-      this.#finish(end);
-      return new Promise(ignore);
-    };
-    return Object.assign(Object.create(Promise.prototype), { then });
+  /** The round ends when the function returns, so that all `finally` blocks run first. */
+  continueAsNew(input: unknown): void {
+    if (this.#continuation) this.fail(NOT_RETURNED);
+    this.#continuation = { type: 'continued', input };
   }
 
   #finish(end: FunctionEnd): void {
     if (this.#isInTurn) this.#end ??= end;
-    else this.fail(FOREIGN);
+    else this.#failOutsideTurn();
+  }
+
+  /** The saga may be asleep, and so not look at its function for a long time. */
+  #failOutsideTurn(): Promise<never> {
+    if (this.#fault === undefined) this.#parts.park?.(this.#core, FOREIGN);
+    return this.fail(FOREIGN);
   }
 
   fail(reason: string): Promise<never> {
@@ -315,11 +385,12 @@ function ignore(): void {}
 
 /** A compensation may be added, but then applies only to later runs of the step. */
 function isSame(stored: Operation, asked: Operation | undefined): boolean {
-  return asked?.kind === stored.kind && (asked.hasUndo || !stored.hasUndo) === true;
+  const isSameKind = asked?.kind === stored.kind && asked.saga === stored.saga;
+  return isSameKind && (asked.hasUndo || !stored.hasUndo) === true;
 }
 
-function titleOf({ kind, step, hasUndo }: Operation): string {
-  return `the ${kind} '${step}'${hasUndo ? ' with a compensation' : ''}`;
+function titleOf({ kind, step, saga, hasUndo }: Operation): string {
+  return `the ${kind} '${step}'${saga ? ` of saga '${saga}'` : ''}${hasUndo ? ' with a compensation' : ''}`;
 }
 
 /** The function owns what it is given, like any other async function. */

@@ -68,7 +68,7 @@ export async function makeTransitions<Tx>(
       await decisions.applyRefusals(core, inbox);
     }
     if (core.ending !== undefined) break;
-    if (core.function && wantsTurn(core, host.context)) {
+    if (wantsTurn(core, events, host.context)) {
       if (add(await FunctionReplay.of(core, host.context).turn(nowMs, stepwise?.failure))) continue;
     }
     if (inbox?.isEmpty === false && add(await decisions.deliver(core, inbox))) continue;
@@ -92,8 +92,32 @@ export async function makeTransitions<Tx>(
 }
 
 /** Whether a function has a turn to take, or must be replayed before its steps can be called. */
-export function wantsTurn(core: RunCore, context: ContextParts): boolean {
-  if (core.function === undefined || core.ending !== undefined || core.stranded) return false;
-  if (core.function.isTurnDue && core.direction === 'forward') return true;
+export function wantsTurn(
+  core: RunCore,
+  events: readonly SagaEvent[],
+  context: ContextParts,
+): boolean {
+  if (core.ending !== undefined || core.stranded || !mayRunFunction(core, events)) return false;
+  if (core.function!.isTurnDue && core.direction === 'forward') return true;
   return !FunctionReplay.of(core, context).isCurrent();
+}
+
+/**
+ * A function can end the process, as by an unhandled rejection, and would do so again at every start.
+ * So like a step, it runs only once the record of an earlier crash is durable, and a suspect's only in
+ * quarantine.
+ * @param events those that are not durable yet
+ */
+export function mayRunFunction(core: RunCore, events: readonly SagaEvent[]): boolean {
+  if (core.function === undefined) return false;
+  if (core.suspectLimit !== undefined && !core.isQuarantined) return false;
+  return !events.some((each) => each.type === 'resumed' && (each.atMs >= 0 || each.quarantined));
+}
+
+/** A builder's step fails once it has crashed too often. Here the function may be the cause. */
+export function crashLoopEvent(core: RunCore): SagaEvent | undefined {
+  if (!core.function || !core.hasCrashedAlone || core.ending || core.stranded) return undefined;
+  const reason =
+    'its function or a running step has ended the process five times in a row; if a promise was rejected before the function awaited it, use Promise.all; then retry';
+  return { type: 'stranded', reason };
 }

@@ -764,14 +764,20 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
     });
   }
 
-  /** Operator action: ends a saga that is parked or that no live worker can run, as it stands. */
+  /**
+   * Operator action: ends a saga as it stands. It must be parked, or have no live worker that can run
+   * it, or be a function that waits after its pivot, which may never end and cannot be cancelled.
+   */
   async abandon(id: string, reason = 'an operator gave it up'): Promise<void> {
     argument('abandon: the reason', reason, text);
     const atMs = Math.floor(this.#executor.clock.now());
     const event = { type: 'abandoned', reason, atMs } as const;
     try {
       await this.#submit('abandon', id, (core) => {
-        if (this.#executor.canRun(core.definition)) checkParked('abandon', core);
+        const isWaiting = core.next().every((action) => action.do === 'wait');
+        const isUncancellable = core.function && core.isPastPivot && isWaiting && !core.ending;
+        if (this.#executor.canRun(core.definition) && !isUncancellable)
+          checkParked('abandon', core);
         return event;
       });
     } catch (error) {

@@ -34,6 +34,11 @@ export class Fixture {
     return this.until(openSagas({ clock, store, random, ...this.#defaults, ...options }));
   }
 
+  /** Blocks the worker's writes and timers from now on. */
+  kill(): void {
+    this.#programs += 1;
+  }
+
   /** Starts an additional, concurrent worker. */
   openBeside(options: Partial<SagasOptions>): Promise<Sagas> {
     const { clock } = this;

@@ -290,6 +290,11 @@ describe('no signal is swallowed by a receive that lost a race', () => {
 
 it.each<[string, (ctx: SagaContext) => Promise<unknown>, RegExp]>([
   ['awaits a foreign promise', () => new Promise(() => {}), /something other than its context/],
+  [
+    'goes on after continueAsNew',
+    async (ctx) => [ctx.continueAsNew(), await ctx.sleep(1), ctx.continueAsNew()],
+    /return after the first call/,
+  ],
   ['returns what JSON cannot hold', async () => new Map(), /what its function returned/],
   [
     'throws after its pivot',
@@ -529,6 +534,70 @@ describe('ordinary JavaScript', () => {
     run.place.clock.advance(2 * DAY);
     await run.failure();
     expect(charges).toBe(1);
+    expect((await run.failure('s/billing')).message).toMatch(
+      /undone: its parent 's' is being undone/,
+    );
+  });
+
+  it('lets an operator end a function that waits after its pivot, and no other', async () => {
+    const billing = saga('billing', async (ctx) => {
+      await ctx.receive('go');
+      await ctx.pivot('charge', { run() {} });
+      await ctx.sleep(DAY);
+      return ctx.continueAsNew();
+    });
+    const { place, sagas, signal, failure } = await started(billing);
+    expect((await errorOf(place.until(sagas.abandon('s')))).code).toBe('SAGA_NOT_POSSIBLE');
+    await signal('go');
+    await place.clock.run(100);
+    await place.until(sagas.abandon('s'));
+    expect((await failure()).code).toBe('SAGA_ABANDONED');
+  });
+
+  it("runs a caller's finally block when a helper continues as new", async () => {
+    const log: string[] = [];
+    const pages = saga('pages', async (ctx, page: number) => {
+      const body = async () => (page < 2 ? ctx.continueAsNew(page + 1) : 'done');
+      try {
+        return await body();
+      } finally {
+        await ctx.step('unlock', logged(log, `unlock ${page}`));
+      }
+    });
+    expect(await (await started(pages, 1)).result()).toBe('done');
+    expect(log).toEqual(['unlock 1', 'unlock 2']);
+  });
+
+  it('keeps the result of a compensated transaction in a later round', async () => {
+    const refunds: unknown[] = [];
+    const order = saga('order', async (ctx, isLater?: boolean) => {
+      if (!isLater) return ctx.continueAsNew(true);
+      let price = 0;
+      const compensate = ({ attempt }: { attempt: number }) => {
+        if (attempt === 1) throw new Error('down');
+        refunds.push(price);
+      };
+      await ctx.step('hold', { run() {}, compensate });
+      price = await ctx.transaction('price', { run: () => 12, compensate() {} });
+      throw new Error('no stock');
+    });
+    expect((await (await started(order)).failure()).code).toBe('SAGA_COMPENSATED');
+    expect(refunds).toEqual([12]);
+  });
+
+  it('parks a function that awaits a foreign promise beside a long sleep', async () => {
+    let resolve = () => {};
+    const run = await started(
+      saga('a', async (ctx) => {
+        await Promise.race([ctx.sleep(30 * DAY), ctx.step('quick', { run() {} })]);
+        await new Promise<void>((fulfil) => (resolve = fulfil));
+        await ctx.step('next', { run() {} });
+      }),
+    );
+    await run.place.clock.run(100);
+    resolve();
+    await run.place.clock.run(100);
+    expect((await run.status()).parked[0]?.error.message).toMatch(/other than its context/);
   });
 });
 
@@ -546,17 +615,100 @@ it('parks a history with a patch that the code lacks', async () => {
   expect((await run.failure()).message).toContain("the patch 'cents'");
 });
 
-it('gives no signal to a receive that has lost a race while a child runs', async () => {
-  const parcel = saga('parcel', (ctx) => ctx.sleep(5_000));
-  const order = saga('order', async (ctx) => {
-    const shipping = ctx.child('parcel', parcel, undefined);
-    await Promise.race([ctx.receive('note'), ctx.step('label', { run() {} })]);
-    await shipping;
-    return ctx.receive('note');
-  });
-  const run = await started(order, undefined, parcel);
+it('parks a history whose child is another saga than the code names', async () => {
+  const [cents, euros] = [saga('cents', () => 1200), saga('euros', () => 12)];
+  const code = (price: typeof cents) =>
+    saga('order', async (ctx) => [
+      await ctx.child('price', price, undefined),
+      await ctx.receive('go'),
+    ]);
+  const run = await started(code(cents), undefined, cents);
   await run.place.clock.run(100);
-  await run.signal('note', 'hello');
-  expect((await run.failure()).message).toContain('could be lost');
-  expect((await run.status()).unreadSignals).toEqual([{ name: 'note', count: 1 }]);
+  await run.restart(code(euros), cents, euros);
+  await run.signal('go');
+  expect((await run.failure()).message).toMatch(/of saga 'euros' where .* of saga 'cents'/);
+});
+
+describe('a receive beside a child that is still running', () => {
+  const parcel = saga('parcel', (ctx) => ctx.receive('release'));
+  const label = (ctx: SagaContext) => ctx.step('label', { run() {} });
+  const beside = async (body: (ctx: SagaContext, child: Promise<unknown>) => Promise<unknown>) => {
+    const order = saga('order', (ctx) => body(ctx, ctx.child('parcel', parcel, undefined)));
+    const run = await started(order, undefined, parcel);
+    await run.place.clock.run(100);
+    return { ...run, release: () => run.place.until(run.sagas.signal('s/parcel', 'release')) };
+  };
+  const fallback = (ctx: SagaContext) =>
+    ctx.step('mail', { run: refuse('no') }).catch(() => label(ctx));
+
+  it.each([
+    ['a step', label],
+    ['a failure that was caught', fallback],
+  ])('gets its signal, or times out, after %s', async (_, other) => {
+    const body = async (ctx: SagaContext) => {
+      const [note] = await Promise.all([ctx.receive('note', { timeoutMs: DAY }), other(ctx)]);
+      ctx.progress(note ?? 'none');
+    };
+    const [signalled, late] = [await beside(body), await beside(body)];
+    await signalled.restart();
+    await signalled.signal('note', 'hello');
+    await late.place.clock.run(DAY);
+    expect([(await signalled.status()).progress, (await late.status()).progress]).toEqual([
+      'hello',
+      'none',
+    ]);
+  });
+
+  it('keeps its signal for a Promise.all that also waits for the child', async () => {
+    const run = await beside((ctx, child) =>
+      Promise.all([ctx.receive('note'), label(ctx).then(() => null), child]),
+    );
+    await run.signal('note', 'hello');
+    await run.restart();
+    await run.release();
+    expect(await run.result()).toEqual(['hello', null, null]);
+  });
+
+  it.each([
+    ['a step', label],
+    ['another signal', (ctx: SagaContext) => ctx.receive('other')],
+  ])(
+    'parks the saga if it takes a signal after it has lost a race against %s',
+    async (_, rival) => {
+      const run = await beside(async (ctx, child) => {
+        await Promise.race([ctx.receive('note'), rival(ctx)]);
+        await child;
+      });
+      await run.signal('other');
+      await run.signal('note', 'hello');
+      await run.restart();
+      await run.release();
+      expect((await run.failure()).message).toContain("gone on without the signal 'note'");
+    },
+  );
+});
+
+it('parks a function that ends the process at every start, and no other', async () => {
+  let [isFixed, crashes] = [false, 0];
+  const booking = saga('booking', (ctx) => ctx.sleep(1_000));
+  const trip = saga('trip', async (ctx, isFaulty: boolean) => {
+    await ctx.child('car', booking, undefined);
+    if (isFaulty && !isFixed) {
+      crashes += 1;
+      run.place.kill();
+    }
+    return 'booked';
+  });
+  const run = await started(trip, true, booking);
+  await run.place.until(run.sagas.start(trip, 'other', false));
+  await run.place.clock.run(2_000);
+  for (let starts = 0; starts < Math.min(crashes, 10); starts++) {
+    await run.restart();
+    await run.place.clock.run(2_000);
+  }
+  expect((await run.failure()).message).toContain('has ended the process');
+  expect([crashes < 10, await run.result('other')]).toEqual([true, 'booked']);
+  isFixed = true;
+  await run.place.until(run.sagas.retry('s'));
+  expect(await run.result()).toBe('booked');
 });
