@@ -135,23 +135,37 @@ export class Peering {
     }
   }
 
-  /** A function that is not `async` passes validation, and may still return a promise. */
-  #accepts(id: NodeId): boolean {
-    const verdict = this.#options.accept(id);
-    return !isThenable(verdict) && verdict;
+  /**
+   * A function that is not `async` passes validation, and may still return a promise. The packet then
+   * waits for that, as if the network had delayed it.
+   */
+  #admit(id: NodeId, handshake: Handshake): void {
+    const verdict: unknown = this.#options.accept(id);
+    const decide = (isAccepted: unknown): void => {
+      if (isAccepted) this.#handshake(id, handshake, true);
+      else this.#problems.dropped(id, 'not-accepted');
+    };
+    if (!isThenable(verdict)) decide(verdict);
+    else {
+      void Promise.resolve(verdict).then(
+        (isAccepted) => this.#timer !== undefined && decide(isAccepted),
+        () => this.#timer !== undefined && decide(false),
+      );
+    }
   }
 
   /**
    * Handles an authentic handshake packet from node `id`. If `id` is this node's own id, the same
    * challenge and response prove that another running process uses it, which is then reported.
    */
-  #handshake(id: NodeId, { kind, instance, nonce, echo }: Handshake): void {
+  #handshake(id: NodeId, handshake: Handshake, isAccepted = false): void {
+    const { kind, instance, nonce, echo } = handshake;
     const peer = this.#peers.get(id);
     const isSelf = id === this.#options.self;
     if (peer !== undefined && !peer.instance.equals(instance)) {
       this.#problems.dropped(id, 'duplicate-id');
-    } else if (!isSelf && peer === undefined && !this.#accepts(id)) {
-      this.#problems.dropped(id, 'not-accepted');
+    } else if (!isSelf && peer === undefined && !isAccepted) {
+      this.#admit(id, handshake);
     } else if (kind === ANNOUNCE) {
       if (peer === undefined) this.#hello(id);
     } else if (kind === HELLO) {

@@ -10,7 +10,7 @@
  * next retry. Cost: one shared timer.
  */
 import type { Clock, Timer } from '@ds/clock';
-import { callable, checkOptions, type Fields, object, required, syncFunction } from '@ds/internal';
+import { callable, checkOptions, type Fields, object, required } from '@ds/internal';
 import { type NodeId, TransportError } from '@ds/transport';
 import { RaftError } from '../errors.ts';
 import type { RaftNode } from '../node/node.ts';
@@ -54,7 +54,7 @@ interface Waiting {
 const FIELDS: Fields<LeaderRouterOptions> = {
   node: required(object<LeaderRouterOptions['node']>('a RaftNode', 'status', 'onChange')),
   clock: required(clock),
-  isRetryable: syncFunction,
+  isRetryable: callable,
   translateError: callable,
 };
 

@@ -35,7 +35,6 @@ import {
   pooledText,
   prefixedKey,
   required,
-  syncFunction,
   withByteStore,
 } from '@ds/internal';
 import { DiskSpace, type KvHealth } from '@ds/kv';
@@ -181,7 +180,7 @@ const FIELDS: Fields<KvStateMachineOptions> = {
   store: required(storeKind),
   apply: required(callable),
   isDeletion: callable,
-  isFatal: syncFunction,
+  isFatal: callable,
   maxSessions: integer(1),
   maxAnswerBytes: integer(1),
   maxKeyBytes: integer(1),

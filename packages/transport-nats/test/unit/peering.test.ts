@@ -42,6 +42,18 @@ describe('a handshake', () => {
     expect([a.peering.ids(), b.peering.ids()]).toEqual([['c'], ['c']]);
     expect(a.reported).toMatchObject([{ peer: 'b', reason: 'not-accepted' }]);
   });
+
+  it('waits for a promise that accept returns', async () => {
+    const bus = new MemoryBus();
+    const accept = ((id: string) => Promise.resolve(id === 'c')) as never;
+    const [a] = [bus.join('a', { accept }), bus.join('b'), bus.join('c')];
+    for (let round = 0; round < 4; round += 1) {
+      bus.heartbeats(1);
+      await Promise.resolve();
+    }
+    expect(a.peering.ids()).toEqual(['c']);
+    expect(a.reported).toMatchObject([{ peer: 'b', reason: 'not-accepted' }]);
+  });
 });
 
 describe('a recorded packet', () => {

@@ -9,7 +9,6 @@ import {
   renameOptions,
   required,
   signal,
-  syncFunction,
   text,
   type Validator,
   validator,
@@ -57,7 +56,7 @@ export interface WebSocketTransportOptions {
   readonly acceptedKeys?: readonly Uint8Array[] | undefined;
   /**
    * Decides which authenticated nodes may connect. They need not be in `peers`, because a joining
-   * node is not listed anywhere yet. It must be synchronous. @default all
+   * node is not listed anywhere yet. If it returns a promise, the handshake waits for that. @default all
    */
   readonly accept?: (id: NodeId) => boolean;
   /**
@@ -143,7 +142,7 @@ const FIELDS: Fields<Omit<WebSocketTransportOptions, 'heartbeatMs'>> = {
     (value) => Array.isArray(value) && value.every(key.accepts),
     'object',
   ),
-  accept: syncFunction,
+  accept: callable,
   ca: pem,
   tls: callable,
   random: callable,

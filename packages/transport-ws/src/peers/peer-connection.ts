@@ -25,7 +25,9 @@ export interface ConnectionHost {
   readonly options: ResolvedOptions;
   /** Returns the session id of the last connection to `peer` that this node lost. */
   lostSession(peer: NodeId): string;
-  /** Decides whether to admit an authenticated dialer. Returns a reason to reject, or undefined. */
+  /** The verdict of the option `accept`. */
+  accepts(peer: NodeId): boolean | Promise<boolean>;
+  /** Decides whether to admit an accepted dialer. Returns a reason to reject, or undefined. */
   admit(connection: PeerConnection, proof: Authenticated): RefusalReason | undefined;
   established(connection: PeerConnection): void;
   ended(connection: PeerConnection, ending: Ending): void;
@@ -137,16 +139,27 @@ export class PeerConnection {
         this.#peer = authenticated.peer;
         this.#peerInstance = authenticated.peerInstance;
         this.#proof = authenticated.session;
-        const refusal = this.#host.admit(this, authenticated);
-        if (refusal !== undefined) throw new ProtocolError(refusal, refusal);
-        if (this.state === 'ended') return;
-        this.#session.authenticated();
-        this.#session.send(authenticated.accept);
-        this.#onFrame = (ready) => {
-          if (ready.length > 0) throw new ProtocolError('bad-hello', 'traffic before READY');
-          this.#up(authenticated.isNumbered);
+        // The dialer sends nothing until it has the answer. The handshake's timeout bounds the wait.
+        this.#onFrame = () => {
+          throw new ProtocolError('bad-hello', 'traffic before ACCEPT');
         };
+        const verdict = this.#host.accepts(authenticated.peer);
+        if (typeof verdict === 'boolean') this.#admit(authenticated, verdict);
+        else void verdict.then((isAccepted) => this.#admit(authenticated, isAccepted));
       };
+    };
+  }
+
+  #admit(authenticated: Authenticated, isAccepted: boolean): void {
+    if (this.#session.state === 'ended') return;
+    const refusal = isAccepted ? this.#host.admit(this, authenticated) : 'not-accepted';
+    if (refusal !== undefined) this.#session.refuse(refusal, refusal);
+    if (this.state === 'ended') return;
+    this.#session.authenticated();
+    this.#session.send(authenticated.accept);
+    this.#onFrame = (ready) => {
+      if (ready.length > 0) throw new ProtocolError('bad-hello', 'traffic before READY');
+      this.#up(authenticated.isNumbered);
     };
   }
 

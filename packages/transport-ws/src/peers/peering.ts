@@ -23,7 +23,7 @@
  */
 
 import type { Timer } from '@ds/clock';
-import { requireSync } from '@ds/internal';
+import { isThenable } from '@ds/internal';
 import type { Backoff } from '@ds/resilience';
 import type { NodeId, PeerEvent } from '@ds/transport';
 import {
@@ -182,7 +182,6 @@ export class Peering implements ConnectionHost {
 
   admit(connection: PeerConnection, proof: Authenticated): RefusalReason | undefined {
     const { maxConnections, self } = this.options;
-    if (!this.#accepts(proof.peer)) return 'not-accepted';
     const peer = this.#peers.get(proof.peer);
     for (const rival of [peer?.up, peer?.admitted]) {
       if (rival && rival.peerInstance !== proof.peerInstance) return 'duplicate-id';
@@ -264,15 +263,21 @@ export class Peering implements ConnectionHost {
     this.#events.drained(peer);
   }
 
-  #accepts(id: NodeId): boolean {
+  accepts(id: NodeId): boolean | Promise<boolean> {
     const { accept, onHandlerError } = this.options;
-    try {
-      return requireSync('accept', accept(id), 'look the nodes up in advance');
-    } catch (error) {
-      // An error in the user's `accept` is reported like a handler error.
+    // An error in the user's `accept` is reported like a handler error.
+    const report = (error: unknown): boolean => {
       if (onHandlerError) onHandlerError(error);
       else void Promise.reject(error);
       return false;
+    };
+    try {
+      const verdict: unknown = accept(id);
+      return isThenable(verdict)
+        ? Promise.resolve(verdict).then(Boolean, report)
+        : Boolean(verdict);
+    } catch (error) {
+      return report(error);
     }
   }
 

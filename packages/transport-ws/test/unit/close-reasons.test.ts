@@ -74,16 +74,18 @@ describe('a node rejects', () => {
     expect([...a.peers()]).toEqual([]);
   });
 
-  it('all peers while accept returns promises', async () => {
-    await expect(open('c', { accept: (async () => false) as never })).rejects.toThrow(
-      'synchronous',
-    );
+  it('the peers for which an asynchronous accept resolves with false, or rejects', async () => {
     const errors: unknown[] = [];
-    const accept = (() => Promise.resolve(false)) as never;
-    const a = await open('a', { accept, onHandlerError: (error) => errors.push(error) });
+    const accept = async (id: string) => (id === 'd' ? Promise.reject('no list') : id === 'c');
+    const a = await open('a', {
+      accept: accept as never,
+      onHandlerError: (error) => errors.push(error),
+    });
     await open('b', { peers: { a: url(a) } });
     await until(() => (refused(a)['not-accepted'] ?? 0) > 0);
-    expect(String(errors[0])).toContain('accept must be synchronous');
+    for (const id of ['c', 'd']) await open(id, { peers: { a: url(a) } });
+    await until(() => errors.length > 0 && [...a.peers()].length > 0);
+    expect([errors[0], [...a.peers()]]).toEqual(['no list', ['c']]);
   });
 
   it('all peers while accept throws, and reports the error', async () => {
