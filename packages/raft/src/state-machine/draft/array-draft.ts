@@ -2,29 +2,24 @@
  * The draft of an array, as a piece table, so that no insertion or removal moves or copies items.
  *
  * Every item has a slot, which it keeps. An item of the base has its index there as its slot, and an
- * inserted item gets an unused one. The array is a list of pieces, each a run of consecutive slots.
- * After `shift()` and `push(x)` on a base of 100 items, the pieces are 1..99 and 101..101.
+ * inserted item gets an unused one. Their order is kept in piece-table.ts.
  *
  * An array may have holes while the command runs, as after `length = 3` and before `fill(0)`.
  *
  * Invariant: the pieces of the base stay in ascending order, so the gaps between them are the patches.
- * Cost: a read or a splice is linear in the pieces, of which a splice adds at most two.
  */
+import { countWhile } from '@ds/internal';
 import { DRAFT, Draft, draftOf, invalidKey, storedValue } from './draft.ts';
 import { arrayIndex, arrayKeys } from './offset-array.ts';
 import type { Patch } from './patches.ts';
-
-interface Piece {
-  readonly slot: number;
-  length: number;
-}
+import { PieceTable } from './piece-table.ts';
 
 const HOLE = /* @__PURE__ */ Symbol('hole');
 const MAX_LENGTH = 2 ** 32 - 1;
 
 export class ArrayDraft extends Draft<readonly unknown[]> {
   /** Undefined until the first insertion or removal. */
-  #table: { readonly pieces: Piece[]; length: number; nextSlot: number } | undefined;
+  #table: PieceTable | undefined;
   /** The written items by slot. An inserted slot without an entry is a hole too. */
   #written: Map<number, unknown> | undefined;
 
@@ -91,6 +86,27 @@ export class ArrayDraft extends Draft<readonly unknown[]> {
     const slot = this.#replace(start, count, items.length);
     for (let i = 0; i < items.length; i += 1) this.#write(slot + i, items[i]);
     return removed;
+  }
+
+  /**
+   * As `Array.prototype.sort`, but leaves as many items in place as it can, so that only the others
+   * are in the patches. Returns false, and does nothing, in a case that needs the built-in method.
+   */
+  sort(compare: unknown = byText): boolean {
+    const items = Array.from({ length: this.length }, (_, index) => this.#item(index));
+    if (typeof compare !== 'function' || items.length < 2 || items.includes(undefined))
+      return false;
+    const order = [...items.keys()].sort((a, b) => compare(items[a], items[b]));
+    this.beforeWrite();
+    /** The next position in `order`, and the next of the old indexes. */
+    let [position, index] = [0, 0];
+    for (const kept of [...longestAscending(order), order.length]) {
+      const moved = order.slice(position, kept).map((from) => items[from]);
+      const end = order[kept] ?? items.length;
+      if (moved.length > 0 || end > index) this.splice(position, end - index, moved);
+      [position, index] = [kept + 1, end + 1];
+    }
+    return true;
   }
 
   addPatches(patches: Patch[]): void {
@@ -166,11 +182,7 @@ export class ArrayDraft extends Draft<readonly unknown[]> {
 
   /** `index` must be less than the length. */
   #slotAt(index: number): number {
-    if (this.#table === undefined) return index;
-    const { pieces } = this.#table;
-    let [at, offset] = [0, index];
-    while (offset >= pieces[at]!.length) offset -= pieces[at++]!.length;
-    return pieces[at]!.slot + offset;
+    return this.#table?.slotAt(index) ?? index;
   }
 
   #resize(length: number): void {
@@ -181,41 +193,31 @@ export class ArrayDraft extends Draft<readonly unknown[]> {
     this.#replace(start, this.length - start, length - start);
   }
 
-  /** Replaces `count` items at `start` with `added` unused slots, and returns the first of those. */
   #replace(start: number, count: number, added: number): number {
-    const { length } = this.base;
-    // One slot is skipped, so that no piece has both items of the base and inserted ones.
-    this.#table ??= {
-      pieces: length > 0 ? [{ slot: 0, length }] : [],
-      length,
-      nextSlot: length + 1,
-    };
-    const table = this.#table;
-    const { pieces, nextSlot: slot } = table;
-    const first = splitAt(pieces, start);
-    pieces.splice(first, splitAt(pieces, start + count) - first);
-    const previous = pieces[first - 1];
-    if (previous !== undefined && previous.slot + previous.length === slot)
-      previous.length += added;
-    else if (added > 0) pieces.splice(first, 0, { slot, length: added });
-    table.nextSlot += added;
-    table.length += added - count;
-    return slot;
+    return (this.#table ??= new PieceTable(this.base.length)).replace(start, count, added);
   }
 }
 
-/** Makes a piece begin at `index`, and returns its position among the pieces. */
-function splitAt(pieces: Piece[], index: number): number {
-  let [at, offset] = [0, index];
-  while (offset > 0 && offset >= pieces[at]!.length) offset -= pieces[at++]!.length;
-  if (offset === 0) return at;
-  const piece = pieces[at]!;
-  pieces.splice(at + 1, 0, { slot: piece.slot + offset, length: piece.length - offset });
-  piece.length = offset;
-  return at + 1;
+function byText(a: unknown, b: unknown): number {
+  const [one, other] = [`${a}`, `${b}`];
+  return one < other ? -1 : one > other ? 1 : 0;
 }
 
-/** Each of these is one splice, where the built-in method would write every item that it moves. */
+/** The positions of a longest ascending subsequence, by patience sorting. */
+function longestAscending(values: readonly number[]): number[] {
+  /** For each length, the position of the least value that ends a subsequence of that length. */
+  const ends: number[] = [];
+  const previous = values.map((value, position) => {
+    const length = countWhile(ends, (end) => values[end]! < value);
+    ends[length] = position;
+    return ends[length - 1];
+  });
+  const positions: number[] = [];
+  for (let at = ends.at(-1); at !== undefined; at = previous[at]) positions.push(at);
+  return positions.reverse();
+}
+
+/** These make few splices, where the built-in methods would write every item that they move. */
 const METHODS: ReadonlyMap<string | symbol, unknown> = /* @__PURE__ */ new Map([
   /* @__PURE__ */ method('shift', (draft) => draft.splice(0, 1, [])[0]),
   /* @__PURE__ */ method('unshift', (draft, items) => {
@@ -225,17 +227,20 @@ const METHODS: ReadonlyMap<string | symbol, unknown> = /* @__PURE__ */ new Map([
   /* @__PURE__ */ method('splice', (draft, args) =>
     draft.splice(args[0], args.length === 1 ? draft.length : args[1], args.slice(2)),
   ),
+  /* @__PURE__ */ method('sort', (draft, args, proxy) =>
+    draft.sort(args[0]) ? proxy : Reflect.apply(Array.prototype.sort, proxy, args),
+  ),
 ]);
 
 function method(
-  name: 'shift' | 'unshift' | 'splice',
-  call: (draft: ArrayDraft, args: unknown[]) => unknown,
+  name: 'shift' | 'unshift' | 'splice' | 'sort',
+  call: (draft: ArrayDraft, args: unknown[], proxy: unknown) => unknown,
 ): [name: string, method: unknown] {
   return [
     name,
     function (this: unknown, ...args: unknown[]): unknown {
       const draft = draftOf(this);
-      if (draft instanceof ArrayDraft) return call(draft, args);
+      if (draft instanceof ArrayDraft) return call(draft, args, this);
       return Reflect.apply(Array.prototype[name], this, args);
     },
   ];

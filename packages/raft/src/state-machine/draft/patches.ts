@@ -19,6 +19,11 @@ export type Patch =
   | readonly [path: Path, key: string]
   | readonly [path: Path, start: number, count: number, items: readonly unknown[]];
 
+type Splice = Extract<Patch, { length: 4 }>;
+
+/** Each splice moves the rest of its array, so more than these are joined into one. */
+const MAX_SINGLE_SPLICES = 16;
+
 type Container = Record<string | number, unknown>;
 
 /**
@@ -29,7 +34,8 @@ type Container = Record<string | number, unknown>;
  */
 export function applyPatches(state: object, patches: readonly Patch[]): void {
   checkPatches(state, patches);
-  for (const patch of patches) {
+  for (let at = 0; at < patches.length; at += 1) {
+    const patch = patches[at]!;
     const path = patch[0];
     let parent: Container | undefined;
     let target = state as Container;
@@ -40,13 +46,35 @@ export function applyPatches(state: object, patches: readonly Patch[]): void {
     if (patch.length === 2) delete target[patch[1]];
     else if (patch.length === 3) setField(target, patch[1], patch[2]);
     else {
-      const [, start, count, items] = patch;
       const array = target as unknown as unknown[];
+      let [, start, count, items] = patch;
+      if (hasPath(patches[at + MAX_SINGLE_SPLICES], path)) {
+        const splices: Splice[] = [patch];
+        while (hasPath(patches[at + 1], path)) splices.push(patches[++at] as Splice);
+        [, start, count, items] = joined(array, splices);
+      }
       // The state itself cannot be replaced.
       if (parent === undefined) spliceInPlace(array, start, count, items);
       else setField(parent, path.at(-1)!, spliceWithOffset(array, start, count, items));
     }
   }
+}
+
+function hasPath(patch: Patch | undefined, path: Path): boolean {
+  return patch?.[0].length === path.length && path.every((key, at) => key === patch[0][at]);
+}
+
+/** The one splice that has the effect of `splices`, which go from the end of `array` to its start. */
+function joined(array: readonly unknown[], splices: Splice[]): Splice {
+  const [path, first] = splices.at(-1)!;
+  const all: unknown[] = [];
+  let next = first;
+  for (const [, start, count, items] of splices.reverse()) {
+    while (next < start) all.push(array[next++]);
+    for (const item of items) all.push(item);
+    next += count;
+  }
+  return [path, first, next - first, all];
 }
 
 /** As in `JSON.parse`, `__proto__` is an ordinary field. */
