@@ -7,6 +7,9 @@ const MAX_MESSAGE_LENGTH = 1_000;
 /** Separates the message from the code and the data. A client before 0.8.0 shows all three. */
 const SEPARATOR = '\0';
 
+/** Ends the text of a refusal that stands for `RAFT_DIVERGED`. No other text ends in it. */
+export const DIVERGED_SUFFIX = '\0RAFT_DIVERGED';
+
 /** The options of a {@link CommandRefusal}. */
 export interface CommandRefusalOptions {
   /** JSON data of at most 1,024 characters, such as the number of items left. */

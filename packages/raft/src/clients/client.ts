@@ -43,7 +43,7 @@ import { MAX_COUNT } from '../counts.ts';
 import { OperatorAlerts } from '../driver/monitoring/alerts.ts';
 import { messageOf, RaftError } from '../errors.ts';
 import type { RaftNode } from '../node/node.ts';
-import { refusalFields, refusalFrom } from '../refusal.ts';
+import { DIVERGED_SUFFIX, refusalFields, refusalFrom } from '../refusal.ts';
 import { clock as clockKind, nodeId, transport as transportKind, WAIT } from '../validators.ts';
 import {
   type Addressed,
@@ -474,7 +474,10 @@ export class RaftClient implements Disposable {
       case 'expired':
         return undefined;
       case 'refused': {
-        const thrown = refusalFrom(response.reason);
+        const { reason } = response;
+        if (reason.endsWith(DIVERGED_SUFFIX))
+          throw new RaftError('RAFT_DIVERGED', reason.slice(0, -DIVERGED_SUFFIX.length));
+        const thrown = refusalFrom(reason);
         throw new RaftError('RAFT_REFUSED', thrown.message, refusalFields(thrown));
       }
       case 'too-large':

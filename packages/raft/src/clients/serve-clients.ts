@@ -20,7 +20,7 @@ import { MESSAGE_OVERHEAD_BYTES } from '../core/message.ts';
 import { MAX_COUNT } from '../counts.ts';
 import { RaftError } from '../errors.ts';
 import type { RaftNode, ReadOptions } from '../node/node.ts';
-import { refusalText } from '../refusal.ts';
+import { DIVERGED_SUFFIX, refusalText } from '../refusal.ts';
 import { clock as clockKind, transport as transportKind } from '../validators.ts';
 import {
   type Addressed,
@@ -268,8 +268,10 @@ function refusal(error: unknown): ClientResponse {
     case 'RAFT_SESSION_STALE':
       return { kind: 'expired' };
     case 'RAFT_REFUSED':
-    case 'RAFT_DIVERGED':
       return { kind: 'refused', reason: refusalText(error.cause ?? error) };
+    case 'RAFT_DIVERGED':
+      // A client before 0.8.0 would reject a new kind of response.
+      return { kind: 'refused', reason: refusalText(error) + DIVERGED_SUFFIX };
     default:
       throw error;
   }
