@@ -3,9 +3,8 @@
  *
  * Both make outcomes differ. But a changed one has a right and a wrong state, and the other has not: its
  * members have always differed, and no repair would last. The rule is that `apply` is not deterministic if
- *
- * - its own source text reads the date or draws random numbers, and has not changed, or
- * - running the same commands on the same state again, a second later or with `Date` set ahead, gives other outcomes.
+ * running the same commands on the same state again gives other outcomes: a second later, at other dates,
+ * or with extreme random numbers. Its source text proves nothing, because it may read the date for a log.
  *
  * Commands are run again only after a difference has been found, on a copy of the state.
  */
@@ -19,37 +18,47 @@ const RERUN_AFTER_MS = 1_100;
 /** After a repair, this many commands are kept for a rerun, for at most this long. */
 const WATCHED_COMMANDS = 1_000;
 const WATCH_MS = 600_000;
-const COMMENTS = /\/\*[\s\S]*?\*\/|(?<=^|\s)\/\/.*/g;
-/** What a rerun can miss: a date that changes once a day, or a rare draw. It does see a timer. */
-const READS_CLOCK_OR_RANDOM =
-  /\b(Date\.now|Math\.random|randomUUID|randomBytes|getRandomValues)\b|new Date\b(?!\s*\(\s*[^\s)])/;
 
 /** Never 0. It does not see the functions that `apply` calls. */
 export function fingerprintOf(apply: unknown): number {
   return hashJson(0, String(apply)) >>> 0 || 1;
 }
 
-export function readsClockOrRandom(apply: unknown): boolean {
-  return READS_CLOCK_OR_RANDOM.test(String(apply).replace(COMMENTS, ''));
-}
-
 /** Changes every unit of a date, from the millisecond to the year. */
-const DATE_SHIFT_MS = 400 * 86_400_000 + 3_661_001;
+const FAR_MS = 400 * 86_400_000 + 3_661_001;
+/** The first run was in the past, perhaps before a deadline or at another time of the day. */
+const NEAR_MS = [1_000, 60_000, 3_600_000, 6 * 3_600_000, 15 * 3_600_000, 3 * 86_400_000];
+/** Later draws are real, so that a loop which draws until it finds an unused id ends. */
+const MAX_FIXED_DRAWS = 64;
 
-/** Calls `work` with the global `Date` set ahead. No other code runs meanwhile. */
-function atLaterDate(work: () => boolean): boolean {
-  const real = globalThis.Date;
-  const now = (): number => real.now() + DATE_SHIFT_MS;
-  const shifted = new Proxy(real, {
+/** Whether `differs` holds at another date, or with a rare draw. No other code runs meanwhile. */
+function differsByChance(differs: () => boolean): boolean {
+  const [realDate, realRandom] = [globalThis.Date, Math.random];
+  let [shiftMs, draw, draws, hasReadDate] = [0, 0, 0, false];
+  const now = (): number => {
+    hasReadDate = true;
+    return realDate.now() + shiftMs;
+  };
+  const shifted = new Proxy(realDate, {
     get: (target, name) => (name === 'now' ? now : Reflect.get(target, name)),
     construct: (target, args, derived) =>
       Reflect.construct(target, args.length > 0 ? args : [now()], derived),
   });
+  const differsWith = (byMs: number, fixed: number): boolean => {
+    [shiftMs, draw, draws] = [byMs, fixed, 0];
+    return differs();
+  };
   Reflect.set(globalThis, 'Date', shifted);
+  Reflect.set(Math, 'random', () => (draws++ < MAX_FIXED_DRAWS ? draw : realRandom()));
   try {
-    return work();
+    return (
+      differsWith(FAR_MS, 0) ||
+      differsWith(-FAR_MS, 1 - Number.EPSILON) ||
+      (hasReadDate && NEAR_MS.some((agoMs) => differsWith(-agoMs, 0.5)))
+    );
   } finally {
-    Reflect.set(globalThis, 'Date', real);
+    Reflect.set(globalThis, 'Date', realDate);
+    Reflect.set(Math, 'random', realRandom);
   }
 }
 
@@ -108,7 +117,7 @@ export class DeterminismProbe {
       const hashes = suspects.map((entry) => now.run(entry, false));
       const differs = (): boolean =>
         suspects.some((entry, at) => now.run(entry, false) !== hashes[at]);
-      if (differs() || atLaterDate(differs)) return true;
+      if (differs() || differsByChance(differs)) return true;
       await sleep(this.#clock, RERUN_AFTER_MS, signal);
       return (
         differs() ||

@@ -5,7 +5,8 @@
  * The acknowledged outcomes are those of the leader, because it answers the callers. So:
  *
  * 1. A follower compares its checksum with the leader's: before it answers from commands that it has not
- *    compared yet, twice a second while there are any, and when the leader closes.
+ *    compared yet, twice a second while there are any, and when the leader asks. That does so when it
+ *    closes, and before each answer while the follower's `apply` has another source text.
  *    It then *vouches* for its state up to there.
  * 2. A new leader compares its checksum with the others before it answers anybody. Of two members that
  *    differ, the one that vouches for more is right. On a tie the majority is, and then the leader.
@@ -30,7 +31,7 @@ import type { CommittedEntry } from '../log/entry.ts';
 import { isEffect } from '../state-machine/effect.ts';
 import { sumWith } from '../state-machine/lineage.ts';
 import type { Pause } from '../state-machine/member-machine.ts';
-import { DeterminismProbe, readsClockOrRandom } from './determinism.ts';
+import { DeterminismProbe } from './determinism.ts';
 import type { Checked, Report } from './peer-protocol.ts';
 import type { Peers } from './peers.ts';
 import { repairFrom, type TransferParts } from './state-transfer.ts';
@@ -97,7 +98,11 @@ export class DivergenceGuard {
       );
     };
     machine.onPause = () => this.#paused();
-    machine.onRestored = () => this.#reset();
+    machine.onRestored = () => {
+      // The commands that follow do not run on the state that it has kept.
+      this.#probe.stop();
+      this.#reset();
+    };
     firstRuns.isWrong &&= !machine.acceptsNewOutcomes;
     if (machine.pause) this.#paused();
     // Members that are wrong in the same way would otherwise confirm each other.
@@ -126,6 +131,12 @@ export class DivergenceGuard {
       code: this.#code,
       isVariable: this.isVariable,
     };
+  }
+
+  /** Whether a peer follows with an `apply` of another source text, as during a rolling deploy. */
+  hasOtherCode(peer: NodeId): boolean {
+    const report = this.#parts.peers.reportOf(peer);
+    return report?.standing === 'following' && report.code !== this.#code;
   }
 
   /** Whether the state after the command at `index` may be used for an answer. */
@@ -283,7 +294,7 @@ export class DivergenceGuard {
     return report.standing !== 'diverged' || (isRecorded && origin === lineage.origin);
   }
 
-  #differFrom(peer: NodeId, { index, report }: Checked, comparison: Comparison): void {
+  #differFrom(peer: NodeId, { index }: Checked, comparison: Comparison): void {
     const { node, log, machine, apply } = this.#parts;
     this.#isCopying = comparison === 'incomparable';
     if (this.#isCopying) {
@@ -293,10 +304,6 @@ export class DivergenceGuard {
     const why = `its state after entry ${index} differs from that of '${peer}'. Its apply or initial is or was different, or apply is not deterministic`;
     if (apply === undefined) {
       this.#diverge(why);
-      return;
-    }
-    if (report.code === this.#code && readsClockOrRandom(apply)) {
-      this.#becomeVariable();
       return;
     }
     const first = Math.max(
@@ -322,11 +329,7 @@ export class DivergenceGuard {
       this.#diverge(reasonOf(pause));
       return;
     }
-    const { apply, machine } = this.#parts;
-    if (machine.firstRuns.isSameCode && readsClockOrRandom(apply)) {
-      this.#becomeVariable();
-      return;
-    }
+    const { machine } = this.#parts;
     this.#set({ is: 'unsure' });
     this.#examine([pause.entry], () => machine.pause === pause && this.#diverge(reasonOf(pause)));
   }

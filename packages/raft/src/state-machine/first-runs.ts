@@ -26,9 +26,8 @@ const WRONG = 2;
 export class FirstRuns {
   /** This member's state is known to be the acknowledged one up to this index. */
   vouched: number | undefined;
-  /** The fingerprint of this process's `apply`, and whether the last process had the same. */
+  /** The fingerprint of this process's `apply`. */
   readonly code: number;
-  isSameCode = false;
   /** Whether this code has been found not to be deterministic. */
   isVariable = false;
   /** Whether the state has been found to be wrong, and has not been repaired. */
@@ -67,8 +66,8 @@ export class FirstRuns {
       if (end > at + HEAD_BYTES && view.getFloat64(at + HEAD_BYTES) <= (this.#runs.at(-2) ?? 0))
         return;
       this.vouched = view.getFloat64(at + 9);
-      this.isSameCode = view.getUint32(at + 17) === this.code;
-      this.isVariable = this.isSameCode && (bytes[at + 21]! & VARIABLE) !== 0;
+      const isSameCode = view.getUint32(at + 17) === this.code;
+      this.isVariable = isSameCode && (bytes[at + 21]! & VARIABLE) !== 0;
       this.isWrong = (bytes[at + 21]! & WRONG) !== 0;
       for (let run = at + HEAD_BYTES; run < end; run += RUN_BYTES)
         this.#runs.push(view.getFloat64(run), view.getInt32(run + 8));
