@@ -66,6 +66,11 @@ export class Executor {
   /** Undefined until it is needed, and once an effect has failed to land. */
   #tip: Tip | undefined;
   #tipId: EffectId = NO_EFFECT;
+  /**
+   * The `entry.index` of the next command, for an `apply` that runs as `execute`. It counts only entries,
+   * so it is never ahead of the log, from whose index the next tip begins.
+   */
+  #nextIndex = 0;
   #inFlight = 0;
   #inFlightBytes = 0;
   readonly #voided: Call[] = [];
@@ -159,6 +164,7 @@ export class Executor {
       return;
     }
     [this.#tip, this.#tipId] = [state.tip(machine), head];
+    this.#nextIndex = machine.appliedIndex + 1;
     for (const call of this.#voided.length > 0 ? this.#takeAll() : []) this.#waiting.push(call);
   }
 
@@ -244,7 +250,13 @@ export class Executor {
     }
     const startedAtMs = clock.monotonic();
     try {
-      return tip.run(command);
+      return tip.run({
+        index: this.#nextIndex,
+        term: this.#term,
+        kind: 'command',
+        tag: tag && RaftNodeHandle.loggedTag(node, tag),
+        command,
+      });
     } finally {
       const tookMs = clock.monotonic() - startedAtMs;
       if (
@@ -286,6 +298,7 @@ export class Executor {
 
   #send(call: Call, entry: Uint8Array, id: EffectId): void {
     const tip = this.#tip;
+    this.#nextIndex += 1;
     this.#inFlight += 1;
     this.#inFlightBytes += entry.length + ENTRY_OVERHEAD_BYTES;
     const settle = (isVoid: boolean): void => {
@@ -308,7 +321,8 @@ export class Executor {
       },
       (error: unknown) => {
         call.reject(error);
-        settle(false);
+        // It may have got no entry, and `#nextIndex` has counted one.
+        settle(true);
       },
     );
   }

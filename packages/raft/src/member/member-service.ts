@@ -7,12 +7,13 @@
  * another member.
  */
 import { type Clock, sleep, type Timer } from '@ds/clock';
-import { orAborted, Waiters } from '@ds/internal';
+import { checkOptions, orAborted, Waiters } from '@ds/internal';
 import type { NodeId, Transport } from '@ds/transport';
 import { failed, notLeader, overloaded, RaftError } from '../errors.ts';
 import type { RaftLog } from '../log/raft-log.ts';
 import type { CloseOptions, ProposeOptions, ReadOptions } from '../node/node.ts';
 import { RaftNodeHandle } from '../node/open-node.ts';
+import { READ } from '../node/validate.ts';
 import { refusalFrom, refusalText } from '../refusal.ts';
 import { isEffect } from '../state-machine/effect.ts';
 import type { MemberMachine } from '../state-machine/member-machine.ts';
@@ -21,6 +22,7 @@ import { Executor } from './executor.ts';
 import type { MemberState } from './member-state.ts';
 import type { PeerRequest, PeerResponse } from './peer-protocol.ts';
 import { Peers, type PeersOptions } from './peers.ts';
+import { StalledReads } from './stalled-reads.ts';
 import { SnapshotSource } from './state-transfer.ts';
 
 export interface MemberServiceOptions {
@@ -51,6 +53,7 @@ export class MemberService {
   readonly #guard: DivergenceGuard;
   readonly #executor: Executor;
   readonly #snapshots: SnapshotSource;
+  readonly #stalled = new StalledReads();
   readonly #closed = new AbortController();
   /** Checked whenever the role, the standing or the state has changed. */
   readonly #changed = new Waiters();
@@ -60,6 +63,10 @@ export class MemberService {
   #verifyingTerm = 0;
   /** The commands of `apply` that this member has proposed, and that have no outcome yet. */
   #commandsInFlight = 0;
+  /** The comparison that the outcomes of one batch share, until it has begun. */
+  #nextComparison: Promise<void> | undefined;
+  /** Whether a follower has other code, so that outcomes wait for that comparison. */
+  #isMixed = false;
   #unsupportedTicks = 0;
   #timer: Timer | undefined;
 
@@ -76,6 +83,7 @@ export class MemberService {
       serve: (from, request, signal) => this.#serve(from, request, signal),
       onReport: (report) => {
         this.#guard.hear(report);
+        this.#noteCodes();
         this.#update();
       },
     });
@@ -121,11 +129,17 @@ export class MemberService {
     return node.status().members.filter((id) => id !== node.self);
   }
 
+  #noteCodes(): void {
+    this.#isMixed = this.#others.some((peer) => this.#guard.hasOtherCode(peer));
+  }
+
   #scheduleTick(): void {
     this.#timer = this.#options.clock.setTimer(TICK_MS, () => {
       if (this.#options.node.status().state !== 'open') return;
       this.#snapshots.release();
       this.#guard.tick();
+      this.#noteCodes();
+      this.#stalled.tick(this.#options.machine.appliedIndex);
       if (this.#role !== 'following') this.#checkSupport();
       this.#update();
       this.#scheduleTick();
@@ -135,7 +149,8 @@ export class MemberService {
   /** Brings the role up to date with the node, the guard and the reports. */
   #update(): void {
     const { node, machine } = this.#options;
-    const { role, term } = node.core;
+    const { role, term, leader } = node.core;
+    this.#stalled.follow(leader === node.self ? undefined : leader);
     const isOpen = RaftNodeHandle.driverOf(node).isOpen;
     const isLeader = role === 'leader' && isOpen;
     if (!isLeader || term !== this.#term || !this.#guard.isSound) machine.isAnswering = false;
@@ -221,7 +236,7 @@ export class MemberService {
       case 'preparing':
         return this.#proposeWhenReady(command, options);
       case 'applying':
-        return state.hasExecute
+        return state.hasExecute || this.#isMixed
           ? this.#proposeCounted(command, options)
           : RaftNodeHandle.append(node, command, options);
       case 'following': {
@@ -245,14 +260,25 @@ export class MemberService {
     return this.propose(command, options);
   }
 
-  async #proposeCounted(command: Uint8Array, options: ProposeOptions): Promise<Uint8Array> {
+  async #proposeCounted(command: Uint8Array, { tag }: ProposeOptions): Promise<Uint8Array> {
     this.#commandsInFlight += 1;
     try {
-      return await RaftNodeHandle.append(this.#options.node, command, options);
+      // Without the signal, because an abort does not withdraw the command.
+      return await RaftNodeHandle.append(this.#options.node, command, { tag });
     } finally {
       this.#commandsInFlight -= 1;
       if (this.#role === 'preparing') this.#update();
+      if (this.#isMixed) await this.#compareOtherCode();
     }
+  }
+
+  /** If this leader is killed after its answer, followers with other code already know that they differ. */
+  #compareOtherCode(): Promise<void> {
+    this.#nextComparison ??= Promise.resolve().then(() => {
+      this.#nextComparison = undefined;
+      return this.#haveCompared(this.#others.filter((peer) => this.#guard.hasOtherCode(peer)));
+    });
+    return this.#nextComparison;
   }
 
   /** The error for every call, if no member has the acknowledged state. */
@@ -264,17 +290,39 @@ export class MemberService {
   async query(query: Uint8Array, options: ReadOptions | undefined): Promise<Uint8Array> {
     const { clock, node } = this.#options;
     for (;;) {
-      const own = await this.#answerIfSound(query, options);
+      const own = await (node.core.role === 'leader'
+        ? this.#answerIfSound(query, options)
+        : this.#answerAsFollower(query, options));
       if (own) return own;
       const { hopeless, soundPeers } = this.#guard;
       if (hopeless) throw hopeless;
       for (const peer of soundPeers) {
-        const response = await this.#peers.ask(peer, { kind: 'query', query }, options?.signal);
-        if (response?.kind === 'answer') return response.answer;
-        if (response?.kind === 'threw') throw refusalFrom(response.reason);
+        const answer = await this.#ask(peer, query, options?.signal);
+        if (answer) return answer;
       }
       await sleep(clock, node.options.heartbeatIntervalMs, options?.signal);
     }
+  }
+
+  #answerAsFollower(
+    query: Uint8Array,
+    options: ReadOptions | undefined,
+  ): Promise<Uint8Array | undefined> {
+    return this.#stalled.answer(
+      (signal) => this.#answerIfSound(query, { ...options, signal }),
+      (leader, signal) => this.#ask(leader, query, signal),
+      checkOptions('readIndex', options, READ).signal,
+    );
+  }
+
+  async #ask(
+    peer: NodeId,
+    query: Uint8Array,
+    signal: AbortSignal | undefined,
+  ): Promise<Uint8Array | undefined> {
+    const response = await this.#peers.ask(peer, { kind: 'query', query }, signal);
+    if (response?.kind === 'threw') throw refusalFrom(response.reason);
+    return response?.kind === 'answer' ? response.answer : undefined;
   }
 
   /** Resolves with the read index once the local state is current and confirmed. */
@@ -354,11 +402,10 @@ export class MemberService {
   }
 
   /** So that a leader's last outcomes are not known to it alone. Peers that are down do not delay it for long. */
-  async #haveCompared(): Promise<void> {
+  async #haveCompared(peers: readonly NodeId[]): Promise<void> {
     const { machine, node, clock } = this.#options;
     const { isAnswering, lineage } = machine;
     if (!isAnswering || lineage.lastCommand === 0 || this.#guard.isVariable) return;
-    const peers = this.#others.filter((peer) => this.#peers.reportOf(peer));
     let timer: Timer | undefined;
     await new Promise((resolve, reject) => {
       timer = clock.setTimer(2 * node.options.heartbeatIntervalMs, () => resolve(undefined));
@@ -372,7 +419,8 @@ export class MemberService {
 
   /** Ends a repair, which uses the log. Call it before the node closes. */
   async prepareToClose(options: CloseOptions | undefined): Promise<void> {
-    if (options?.transfer !== false) await this.#haveCompared();
+    if (options?.transfer !== false)
+      await this.#haveCompared(this.#others.filter((peer) => this.#peers.reportOf(peer)));
     this.#closed.abort(new RaftError('RAFT_CLOSED', 'the member was closed'));
     this.#timer?.cancel();
     this.#snapshots.release(true);

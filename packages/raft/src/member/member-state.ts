@@ -81,23 +81,17 @@ export function memberState(who: string, options: StateOptions): MemberState {
     // The state machine rejects a promise with the remedy.
     return isPromise(result) ? (result as never) : encode('apply: the result', result);
   };
-  /** `apply` may be given as `execute` too, and stands in for it after a rollback. It gets the next index as a guess. */
-  const runner = (machine: MemberMachine): Run => {
-    let index = machine.appliedIndex;
-    return (state, command) => {
-      const run = (execute ?? apply) as NonNullable<typeof apply>;
-      const term = machine.appliedTerm;
-      const result =
-        run === apply
-          ? run(state, decode(command), { index: ++index, term, kind: 'command', command })
-          : execute!(state, decode(command));
-      if (!isPromise(result)) return encode('execute: the result', result);
-      // The command is refused below; an unhandled rejection would also terminate the process.
-      result.catch(() => {});
-      throw new TypeError(
-        'execute must be synchronous, got a promise: remove async and await from it',
-      );
-    };
+  /** `apply` may be given as `execute` too, and stands in for it after a rollback. */
+  const runsApply = (execute ?? apply) === apply;
+  const run: Run = (state, entry) => {
+    const command = decode(entry.command);
+    const result = runsApply ? apply!(state, command, entry) : execute!(state, command);
+    if (!isPromise(result)) return encode('execute: the result', result);
+    // The command is refused below; an unhandled rejection would also terminate the process.
+    result.catch(() => {});
+    throw new TypeError(
+      'execute must be synchronous, got a promise: remove async and await from it',
+    );
   };
   /** `read` answers, given the machine and the decoded query. */
   const answerWith =
@@ -147,7 +141,7 @@ export function memberState(who: string, options: StateOptions): MemberState {
         ? answerWith((machine, asked) => query(readOnlyState(objectOf(machine)), asked))
         : // The state may be deeper than a result of `query` may be.
           (machine) => encodeState(objectOf(machine)),
-      tip: (machine) => new ObjectTip(objectOf(machine), runner(machine)),
+      tip: (machine) => new ObjectTip(objectOf(machine), run, runsApply),
       changesOf: objectChanges,
     };
   }
@@ -176,7 +170,7 @@ export function memberState(who: string, options: StateOptions): MemberState {
         return machine;
       }),
     answer: answerWith(hasEffects ? readTyped : readBytes),
-    tip: (machine) => new StoreTip(machine, runner(machine)),
+    tip: (machine) => new StoreTip(machine, run),
     changesOf: (changes) => storeChanges(changes, hasEffects),
   };
 }

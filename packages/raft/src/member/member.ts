@@ -89,7 +89,8 @@ export interface ObjectStateOptions<State, Command, Result, Query, Answer> {
    * Executes one command by changing `state` in place, and returns its result. It must be synchronous
    * and deterministic, so put times and random numbers into the command. If it throws, or stores what
    * JSON cannot hold, its changes are undone and `propose` rejects with `RAFT_REFUSED`. The state's
-   * objects inherit nothing, so any name is a safe key; use `in` instead of `hasOwnProperty`.
+   * objects inherit nothing, so any name from the command or the state is a safe key; use `in` instead
+   * of `hasOwnProperty`.
    */
   readonly apply: (state: State, command: Command, entry: CommittedEntry) => Result;
   /** Answers a query synchronously, without changing `state`. @default returns the whole state */
@@ -161,10 +162,12 @@ export interface LocalRaftMember<
 > extends RaftMember<Command, Result, Query, Answer> {
   /**
    * Calls `listener` with what each committed command has changed, in the order of the log, once this
-   * member has applied it. After a restart it may see changes again; their `index` tells.
+   * member has applied it. After a restart it may see changes again; their `index` tells. With
+   * `reset`, it first gets a reset, from which a view of the state can start.
    */
   readonly subscribe: (
     listener: (committed: CommittedChanges<Change, Query, Answer>) => void,
+    options?: { readonly reset?: boolean | undefined },
   ) => Unsubscribe;
 }
 

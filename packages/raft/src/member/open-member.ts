@@ -34,6 +34,7 @@ import { openWithRules } from '../node/open-node.ts';
 import { checkMembers, NODE_FIELDS } from '../node/options.ts';
 import { openReplicaWith } from '../server/replica.ts';
 import { EFFECT_OVERHEAD_BYTES } from '../state-machine/effect.ts';
+import type { EntryChanges } from '../state-machine/member-machine.ts';
 import { CLOSE, fileSystem as fileSystemKind, nodeId } from '../validators.ts';
 import { windowed } from './call-window.ts';
 import type { ObjectChange, StoreChange } from './changes.ts';
@@ -236,8 +237,6 @@ export async function openRaftMember(
         try {
           return decode(await propose(encode('propose: the command', command), options));
         } catch (error) {
-          if (error instanceof RaftError && error.code === 'RAFT_REFUSED')
-            throw service.hopeless ?? error;
           const { failure } = node.status();
           const isClosed = error instanceof RaftError && error.code === 'RAFT_CLOSED';
           throw isClosed && failure !== undefined ? failed(failure) : error;
@@ -247,17 +246,18 @@ export async function openRaftMember(
         // Encoded as for a remote client, so that the caller gets no part of the state itself.
         return decode(await service.query(encode('query: the query', asked), options));
       },
-      subscribe(listener) {
+      subscribe(listener, options) {
         const answerNow = (asked: unknown): unknown =>
           decode(state.answer(machine, encode('query: the query', asked)));
         argument('subscribe: the listener', listener, callable);
-        return machine.changeListeners.add(({ index, changes }) =>
+        const { reset } = checkOptions('subscribe', options, { reset: flag });
+        const announce = ({ index, changes }: EntryChanges): void =>
           listener(
             changes
               ? { type: 'changes', index, changes: state.changesOf(changes) }
               : { type: 'reset', index, query: answerNow },
-          ),
-        );
+          );
+        return reset ? machine.listenFromReset(announce) : machine.changeListeners.add(announce);
       },
       readIndex: (options) => service.readIndex(options),
       takeSnapshot: (options) => node.takeSnapshot(options),

@@ -18,7 +18,7 @@ export interface Report {
 export type PeerRequest =
   /** Asks for the checksum after `index`, or after the peer's last entry if that is earlier. */
   | { readonly kind: 'check'; readonly report: Report; readonly index: number }
-  /** A leader that closes asks the peer to compare now. Any response means that it has. */
+  /** The leader asks the peer to compare now. Any response means that it has. */
   | { readonly kind: 'compare' }
   | { readonly kind: 'query'; readonly query: Uint8Array }
   /** Asks for a snapshot that includes `index`, or with `offset` above 0 for more of it. */

@@ -6,6 +6,7 @@ import {
   type Transaction,
   typedTransaction,
 } from '@ds/storage';
+import type { CommittedEntry } from '../log/entry.ts';
 import { DEFAULT_RECORD_LIMITS } from '../state-machine/kv-state-machine.ts';
 import { writeChanges } from '../state-machine/member-machine.ts';
 import {
@@ -17,7 +18,7 @@ import {
 import { MonitoredReader } from '../state-machine/write-set.ts';
 
 /** Runs a command on a draft or a typed transaction, and returns its encoded result. */
-export type Run = (state: unknown, command: Uint8Array) => Uint8Array;
+export type Run = (state: unknown, entry: CommittedEntry) => Uint8Array;
 
 /** What a command has done. See `Effect` for the fields. */
 export interface Evaluated {
@@ -30,7 +31,7 @@ export interface Evaluated {
 
 export interface Tip {
   /** Changes nothing. @throws what the command throws */
-  run(command: Uint8Array): Evaluated;
+  run(entry: CommittedEntry): Evaluated;
   /** Adds the changes of the command that has just run. */
   keep(evaluated: Evaluated): void;
   /** The oldest effect in flight has reached the committed state. */
@@ -39,6 +40,8 @@ export interface Tip {
   readonly failure?: { readonly cause: unknown } | undefined;
 }
 
+/** A deletion may also overwrite existing values with ones of this size. */
+const MAX_BOOKKEEPING_BYTES = 64;
 const NOTHING = new Uint8Array(0);
 const NO_CHANGES: readonly Uint8Array[] = [];
 
@@ -46,18 +49,24 @@ const NO_CHANGES: readonly Uint8Array[] = [];
 export class ObjectTip implements Tip {
   readonly #state: object;
   readonly #run: Run;
+  readonly #runsApply: boolean;
 
-  constructor(committed: object, run: Run) {
+  constructor(committed: object, run: Run, runsApply: boolean) {
     this.#state = plainCopy(committed);
     this.#run = run;
+    this.#runsApply = runsApply;
   }
 
-  run(command: Uint8Array): Evaluated {
-    const { result: outcome, patches } = recordApplied(this.#state, (draft) =>
-      this.#run(draft, command),
+  run(entry: CommittedEntry): Evaluated {
+    const { result: outcome, patches } = recordApplied(
+      this.#state,
+      (draft) => this.#run(draft, entry),
+      this.#runsApply ? entry.command : undefined,
     );
     if (patches.length === 0) return { outcome, changes: NO_CHANGES, isDeletion: false };
-    const isDeletion = patches.every((patch) => patch.length === 2 || patch[3]?.length === 0);
+    const isDeletion =
+      patches.some(isRemoval) &&
+      patches.every((patch) => isRemoval(patch) || isBookkeeping(this.#state, patch));
     return { outcome, changes: [pooledText(JSON.stringify(patches))], isDeletion, patches };
   }
 
@@ -66,6 +75,20 @@ export class ObjectTip implements Tip {
   }
 
   landed(): void {}
+}
+
+function isRemoval(patch: Patch): boolean {
+  return patch.length === 2 || patch[3]?.length === 0;
+}
+
+/** Whether it sets an existing field to a short value, such as a counter or a time. */
+function isBookkeeping(state: object, [path, key, value, items]: Patch): boolean {
+  const owner = path.reduce((part: object, step) => Reflect.get(part, step), state);
+  return (
+    items === undefined &&
+    Object.hasOwn(owner, key) &&
+    JSON.stringify(value).length <= MAX_BOOKKEEPING_BYTES
+  );
 }
 
 /** The writes in flight, over the store. */
@@ -87,7 +110,7 @@ export class StoreTip implements Tip {
     return this.#committed.failure;
   }
 
-  run(command: Uint8Array): Evaluated {
+  run(entry: CommittedEntry): Evaluated {
     const writes = new PendingWrites(this.#overlay);
     let isOpen = true;
     const checked = (key: Uint8Array): Uint8Array => {
@@ -103,17 +126,21 @@ export class StoreTip implements Tip {
     };
     let outcome: Uint8Array;
     try {
-      outcome = this.#run(typedTransaction(transaction), command);
+      outcome = this.#run(typedTransaction(transaction), entry);
     } finally {
       isOpen = false;
     }
     // The command may have caught the store's error, and gone on without a value.
     if (this.failure) throw this.failure.cause;
     const changes: Uint8Array[] = [];
-    let isDeletion = writes.size > 0;
-    for (const operation of writes.operations()) {
+    const operations = writes.operations();
+    let isDeletion = operations.some(({ type }) => type === 'delete');
+    for (const operation of operations) {
       changes.push(operation.key, operation.type === 'put' ? operation.value : NOTHING);
-      isDeletion &&= operation.type === 'delete';
+      isDeletion &&=
+        operation.type === 'delete' ||
+        (operation.value.length <= MAX_BOOKKEEPING_BYTES &&
+          this.#overlay.get(operation.key) !== undefined);
     }
     return { outcome, changes, isDeletion };
   }

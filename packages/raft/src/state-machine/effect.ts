@@ -29,7 +29,7 @@ export interface Effect {
   readonly isRefusal?: boolean;
   /** `changes` is the whole object: the state of the leader that began to execute. */
   readonly isInitial?: boolean;
-  /** It only frees space, and so is admitted on a full disk. */
+  /** It frees space, apart from short values that it overwrites, and so is admitted on a full disk. */
   readonly isDeletion?: boolean;
 }
 

@@ -13,9 +13,9 @@
  * accepts entries without applying them, so that its node goes on voting and replicating. `resume`
  * later takes them from the log.
  */
-import { prefixedKey } from '@ds/internal';
+import { invokeSafely, prefixedKey } from '@ds/internal';
 import { type KeyValueStore, WriteSet as PendingWrites, type Transaction } from '@ds/storage';
-import { Listeners } from '@ds/transport';
+import { Listeners, type Unsubscribe } from '@ds/transport';
 import { RaftError } from '../errors.ts';
 import type { CommittedEntry, SessionTag } from '../log/entry.ts';
 import type { RaftLog } from '../log/raft-log.ts';
@@ -100,6 +100,9 @@ export class MemberMachine extends KeyValueMachine {
   protected hash = 0;
   protected changed: readonly Uint8Array[] | undefined;
   #unannounced: EntryChanges[] = [];
+  /** Whether commands have run whose changes have not been announced, and who waits for that. */
+  #isMidBatch = false;
+  readonly #betweenBatches: (() => void)[] = [];
   #effect: Effect | undefined;
   /** Settles when no apply of the node, restore or catch-up is running. */
   #busy: Promise<unknown> = Promise.resolve();
@@ -116,7 +119,11 @@ export class MemberMachine extends KeyValueMachine {
     });
     this.options = options;
     this.firstRuns = options.firstRuns;
-    this.onApplied(() => this.#announce());
+    this.onApplied(() => {
+      this.#announce();
+      this.#isMidBatch = false;
+      for (const call of this.#betweenBatches.splice(0)) call();
+    });
   }
 
   /** The hash of the state before the first entry. */
@@ -268,10 +275,33 @@ export class MemberMachine extends KeyValueMachine {
   }
 
   protected override finishBatch(index: number, changes: WriteSet): void {
+    this.#isMidBatch = true;
     // The record would make the state look whole.
     if (!this.lineage.hasSkippedEffects) this.lineage.write(index, changes);
     if (this.isAnswering) this.firstRuns.vouched = index;
     this.firstRuns.flush();
+  }
+
+  /** Adds a listener, and first gives it a reset, once the state is the one that later changes build on. */
+  listenFromReset(listener: (changes: EntryChanges) => void): Unsubscribe {
+    let stop: Unsubscribe | undefined;
+    let isStopped = false;
+    const start = (): void => {
+      if (isStopped) return;
+      stop = this.changeListeners.add(listener);
+      invokeSafely('@ds/raft: a subscriber', listener, {
+        index: this.appliedIndex,
+        changes: undefined,
+      });
+    };
+    queueMicrotask(() => {
+      if (this.#isMidBatch || this.isRestoring) this.#betweenBatches.push(start);
+      else start();
+    });
+    return () => {
+      isStopped = true;
+      stop?.();
+    };
   }
 
   #announce(): void {

@@ -148,10 +148,14 @@ export class ObjectMachine<State extends object> extends MemberMachine {
   }
 
   protected override performCommand(entry: CommittedEntry, changes: WriteSet): Uint8Array {
-    const { result, patches } = recordApplied(this.state, (draft) => {
-      this.#draft = draft;
-      return this.callApply(entry, changes);
-    });
+    const { result, patches } = recordApplied(
+      this.state,
+      (draft) => {
+        this.#draft = draft;
+        return this.callApply(entry, changes);
+      },
+      entry.command,
+    );
     this.#patches = patches;
     this.hash = hashPatches(this.state, patches);
     const isWanted = patches.length > 0 && this.changeListeners.size > 0;
@@ -176,8 +180,10 @@ export class ObjectMachine<State extends object> extends MemberMachine {
       let patches: readonly Patch[] = [];
       const command = entry.command.slice();
       const isOk = succeeds(() => {
-        ({ patches } = recordApplied(state, (draft) =>
-          this.#options.apply!(draft, command, entry),
+        ({ patches } = recordApplied(
+          state,
+          (draft) => this.#options.apply!(draft, command, entry),
+          command,
         ));
       });
       const hash = isOk ? hashPatches(state, patches) : REFUSED_HASH;

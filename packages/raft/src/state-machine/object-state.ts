@@ -19,6 +19,7 @@ import { isPlainObject } from '@ds/internal';
 import { ArrayDraft } from './draft/array-draft.ts';
 import { AssignedObjects, withMethodsIfMissed } from './draft/assigned-objects.ts';
 import { type Draft, type DraftScope, draftOf } from './draft/draft.ts';
+import { NameWatch } from './draft/name-watch.ts';
 import { ObjectDraft } from './draft/object-draft.ts';
 import { type Patch, setField } from './draft/patches.ts';
 
@@ -29,13 +30,15 @@ export { applyPatches, type Patch } from './draft/patches.ts';
  * effect. `state` is not changed. The patches share no object with it, or with the assigned values.
  * The result is returned as it is, so `change` must encode or copy the parts of the draft in it.
  *
+ * @param applied the command, if `change` runs `apply`; see draft/name-watch.ts
  * @throws what `change` throws, or a `TypeError` if it stores what JSON cannot hold
  */
 export function recordChanges<State extends object, Result>(
   state: State,
   change: (draft: State) => Result,
+  applied?: Uint8Array,
 ): { readonly result: Result; readonly patches: Patch[] } {
-  const scope = new Scope(undefined);
+  const scope = new Scope(undefined, applied);
   try {
     let result: Result;
     try {
@@ -54,8 +57,8 @@ export function recordChanges<State extends object, Result>(
 }
 
 /** As {@link recordChanges}, for a user's command. It may call `change` twice. */
-export const recordApplied: typeof recordChanges = (state, change) =>
-  withMethodsIfMissed(() => recordChanges(state, change));
+export const recordApplied: typeof recordChanges = (state, change, applied) =>
+  withMethodsIfMissed(() => recordChanges(state, change, applied));
 
 /** Returns a view of `state` that rejects writes, which would reach only this member. */
 export function readOnlyState<State extends object>(state: State): State {
@@ -93,15 +96,18 @@ export function plainCopy<Value>(value: Value): Value {
 class Scope implements DraftScope {
   readonly changed: Draft[] = [];
   readonly #proxies = new Map<object, object>();
+  readonly #names: NameWatch | undefined;
   #assigned: AssignedObjects | undefined;
   /** Why writes are rejected, if they are. */
   #refusal: string | undefined;
 
-  constructor(refusal: string | undefined) {
+  constructor(refusal: string | undefined, applied?: Uint8Array) {
     this.#refusal = refusal;
+    this.#names = applied && new NameWatch(applied, (value) => this.#guard(value));
   }
 
   view(part: unknown, parent: Draft | undefined, key: string | number): unknown {
+    if (typeof part === 'string' && this.#refusal === undefined) this.#names?.read(part);
     if (typeof part !== 'object' || part === null) return part;
     let proxy = this.#proxies.get(part);
     if (proxy === undefined) {
@@ -112,12 +118,21 @@ class Scope implements DraftScope {
     return proxy;
   }
 
+  listed(keys: readonly string[]): void {
+    if (this.#names && this.#refusal === undefined) for (const key of keys) this.#names.read(key);
+  }
+
   checkWritable(): void {
     if (this.#refusal !== undefined) throw new TypeError(this.#refusal);
   }
 
   adopt(value: unknown): void {
     if (typeof value !== 'object' || value === null || draftOf(value) !== undefined) return;
+    if (this.#names) this.#names.assigned(value);
+    else this.#guard(value);
+  }
+
+  #guard(value: object): void {
     (this.#assigned ??= new AssignedObjects()).add(value);
   }
 

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import { jsonText } from '@ds/internal';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
@@ -63,6 +64,12 @@ const ARRAY_EDITS: readonly Edit[] = [
   (list, _, { other }) => list.indexOf(other),
   (list) => Object.keys(list).join(),
   (list) => Array.prototype.shift.call(list),
+  (list, n) =>
+    list.sort(
+      (a: Any, b: Any) =>
+        (Number(typeof a === 'number' && a) % (n + 1)) -
+        (Number(typeof b === 'number' && b) % (n + 1)),
+    ),
 ];
 
 const isPart = (value: unknown) => typeof value === 'object' && value !== null;
@@ -221,6 +228,61 @@ it("the caller's objects keep their identity, are restored, and are not shared",
   expect(Object.getOwnPropertyDescriptor(given.list, 1)).toHaveProperty('writable', true);
   expect(Object.getPrototypeOf(given.list)).toBe(Array.prototype);
   expect(state.given.list[0]).not.toBe(given.list[0]);
+});
+
+it('apply gets ordinary objects until a client mentions an inherited name', () => {
+  const record = (state: object, command: unknown, apply: (draft: Any) => unknown) =>
+    recordChanges(state, apply, new TextEncoder().encode(JSON.stringify(command))).result;
+  const isOrdinary = (draft: Any) => {
+    const order = (draft.order = { id: 1 });
+    return order.constructor === Object && isDeepStrictEqual(order, { id: 1 });
+  };
+  expect(record({ note: 'constructor' }, { valueOfGoods: 1 }, isOrdinary)).toBe(true);
+  for (const name of Object.getOwnPropertyNames(Object.prototype)) {
+    const [state, path] = [{ name, users: { [name]: 1 } }, `a.${name.toUpperCase()}`];
+    expect([
+      record({}, { path }, (draft) => (draft.team = {} as Any)[name]),
+      record(state, 0, (draft) => (draft.team = {} as Any)[draft.name]),
+      record(
+        state,
+        0,
+        (draft) => Object.keys(draft.users).map((key) => (draft.team ??= {})[key])[0],
+      ),
+    ]).toEqual([undefined, undefined, undefined]);
+  }
+});
+
+it('a sort logs only the items that have to move', () => {
+  const state = {
+    scores: Array.from({ length: 500 }, (_, n) => ({ n })),
+    names: [10, 9, 'b', 'a'],
+  };
+  const { patches } = recordChanges(state, ({ scores }) => {
+    scores.push({ n: 2.5 });
+    scores[0]!.n = 1_000;
+    scores.sort((a, b) => a.n - b.n);
+  });
+  expect(JSON.stringify(patches).length).toBeLessThan(150);
+  applyPatches(state, patches);
+  expect(state.scores.map(({ n }) => n).join()).toMatch(/^1,2,2.5,3,.*,499,1000$/);
+  expect(updateState(state, ({ names }) => names.sort().join())).toBe('10,9,a,b');
+});
+
+it.each(['forwards', 'backwards'])('a loop of splices %s takes linear time', (direction) => {
+  const cpuOf = (length: number) => {
+    const state = { list: Array.from({ length }, (_, n) => n) };
+    const start = process.cpuUsage();
+    updateState(state, ({ list }) => {
+      for (let i = 0; i < length / 2; i += 1)
+        list.splice(direction === 'forwards' ? i : length - 2 - 2 * i, 1);
+    });
+    const { user, system } = process.cpuUsage(start);
+    expect(state.list.join()).toBe(Array.from({ length: length / 2 }, (_, n) => 2 * n + 1).join());
+    return user + system;
+  };
+  const best = (length: number) => Math.min(cpuOf(length), cpuOf(length), cpuOf(length));
+  // Quadratic time would give 256.
+  expect(best(32_000) / Math.max(best(2_000), 1_000)).toBeLessThan(100);
 });
 
 it('a command that changes nothing has no patches', () => {

@@ -404,6 +404,15 @@ describe('a rolling deploy of a changed apply', () => {
     expect(await queryAll()).toEqual(thrice({ balance: 110 }));
   });
 
+  it('keeps what the leader acknowledged just before it was killed', async () => {
+    const { world, leader, propose, redeploy, queryAll } = await followersChanged();
+    expect(await propose(leader, 10)).toBe(110);
+    world.crash(leader, { disk: 'process' });
+    await world.runFor(3_000);
+    await redeploy([leader], { initial, apply: lenient });
+    expect(await queryAll()).toEqual(thrice({ balance: 110 }));
+  });
+
   it('does not let members that had diverged confirm each other after a restart', async () => {
     const { world, leader, followers, propose, redeploy, queryAll } = await followersChanged();
     await propose(leader, 10);
@@ -425,6 +434,121 @@ it('a subscriber rebuilds its view from a reset', async () => {
   await queryAll();
   const [state, ...later] = events.slice(events.findLastIndex(Boolean));
   expect((state as Account).balance + later.length).toBe(300);
+});
+
+it.each(['execute', 'apply'])('a subscriber starts its view under traffic of %s', async (form) => {
+  const { world, on, settle } = await simulate({ initial, [form]: strict });
+  const traffic = async () => {
+    for (let i = 0; i < 20; i += 1) await on('a').propose(1);
+  };
+  const done = Promise.all([traffic(), traffic(), traffic()]);
+  const views: number[] = [];
+  for (let view = 0; view < 30; view += 1) {
+    await world.runFor(1);
+    on(members[view % 3]!).subscribe(
+      (event) => {
+        views[view] =
+          event.type === 'reset' ? (event.query() as Account).balance : views[view]! + 1;
+      },
+      { reset: true },
+    );
+  }
+  await settle(done);
+  await world.runFor(1_000);
+  expect(views).toEqual(Array(30).fill(160));
+});
+
+it('an apply that is passed as execute never gets an index twice', async () => {
+  // The name in the command makes it run twice.
+  const apply = (state: Record<number, object>, order: object, { index }: { index: number }) =>
+    (state[index] = order).toString() && index;
+  const { propose, stopAndDeploy } = await simulate({ initial: {}, apply, execute: apply });
+  let last: unknown;
+  for (let i = 0; i < 10; i += 1) last = await propose('a', { note: 'valueOf' });
+  await stopAndDeploy({ initial: {}, apply, execute: apply });
+  expect(await propose('a', {})).toBeGreaterThan(last as number);
+});
+
+it('an apply that only logs the date and a random number stays guarded', async () => {
+  const logged = (handle: typeof strict) => (state: Account, change: number) => {
+    if (change === 0) console.log(Date.now(), Math.random());
+    return handle(state, change);
+  };
+  const { propose, queryAll, redeploy } = await simulate({ initial, apply: logged(strict) });
+  await expect(propose('a', -500)).rejects.toThrow('overdrawn');
+  await queryAll();
+  await redeploy(['b'], { initial, apply: logged(lenient) });
+  expect(await queryAll()).toEqual(thrice(initial));
+});
+
+it('a snapshot after a repair does not make apply seem to vary', async () => {
+  const compact = { snapshotEveryEntries: 4, compactionTailEntries: 1 };
+  const { world, on, propose, queryAll, problems } = await simulate({
+    initial,
+    apply: strict,
+    ...compact,
+  });
+  const leader = on('a').status().leader!;
+  const follower = members.find((id) => id !== leader)!;
+  const differ = async () => {
+    Object(on(follower).machine).state.balance = 7;
+    await propose(leader, 1);
+    await world.runFor(4_000);
+  };
+  await differ();
+  world.partition([[follower], members.filter((id) => id !== follower)]);
+  for (let i = 0; i < 200; i += 1) await propose(leader, 1);
+  world.heal();
+  await queryAll();
+  await differ();
+  expect(problems.join()).not.toContain('not deterministic, so');
+  expect(await queryAll()).toEqual(thrice({ balance: 302 }));
+});
+
+it('a client learns that all members have diverged', async () => {
+  const { world, propose, queryAll, redeploy, settle } = await simulate({ initial, apply: strict });
+  await expect(propose('a', -500)).rejects.toThrow('overdrawn');
+  await queryAll();
+  await redeploy(members, { initial, apply: lenient });
+  const client = world.addNode('client', ({ transport, clock, random }) =>
+    connectRaftGroup({ members, transport, clock, random }),
+  );
+  await world.runFor(2_000);
+  for (const call of [() => client.handle.query('a'), () => client.handle.propose(1)])
+    await expect(settle(call())).rejects.toMatchObject({ code: 'RAFT_DIVERGED' });
+});
+
+describe('full disks', () => {
+  const execute = (state: { count: number; texts: Record<number, string> }, key: number) => {
+    if (key < 0) delete state.texts[-key];
+    else state.texts[key] = 'x'.repeat(500);
+    return (state.count += Math.sign(key));
+  };
+  const options = { initial: { count: 0, texts: {} }, execute };
+
+  it('do not stop the queries of a follower', async () => {
+    const { world, on, propose, queryAll } = await simulate(options);
+    const { disk } = world.node(members.find((id) => on(id).status().role !== 'leader')!);
+    disk.configure({ capacityBytes: disk.status().bytes });
+    for (let key = 1; key <= 30; key += 1) await propose('a', key);
+    expect(await queryAll()).toMatchObject(thrice({ count: 30 }));
+  });
+
+  it('admit a deletion that also updates a counter', async () => {
+    const { world, on, propose } = await simulate({ ...options, segmentBytes: 65_536 });
+    await propose('a', 1);
+    for (const { disk } of world.nodes) disk.configure({ capacityBytes: disk.status().bytes });
+    const { node } = members.map(on).find((member) => member.status().role === 'leader')!;
+    let count = 1;
+    while (!node.isOutOfSpace) {
+      node.propose(new TextEncoder().encode(String(count + 1))).then(
+        () => (count += 1),
+        () => {},
+      );
+      await world.runFor(100);
+    }
+    expect(await propose('a', -1)).toBe(count - 1);
+  });
 });
 
 it('an apply that is passed as execute still gets its entry', async () => {

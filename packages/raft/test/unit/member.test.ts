@@ -68,11 +68,15 @@ describe('a member with an object', () => {
       },
     });
     onTestFinished(() => member.close());
-    expect(await member.propose({ email: 'a' })).toBe('true [object Object] undefined');
+    expect(await member.propose({ email: 'a' })).toBe('true [object Object] function');
+    // An inherited name in a command turns the guard on.
+    expect(await member.propose({ email: 'valueOf' })).toBe('true [object Object] undefined');
     expect(await member.propose({ key: 'hasOwnProperty' })).toBe('undefined');
     await expect(member.propose({ scores: 'toString' })).rejects.toThrow('undefined');
-    await expect(member.propose({ pollutes: true })).rejects.toThrow('not extensible');
-    expect(await member.query()).toEqual({ users: [{ email: 'a' }, { key: 'hasOwnProperty' }] });
+    await expect(member.propose({ pollutes: 'hasOwnProperty' })).rejects.toThrow('not extensible');
+    expect(await member.query()).toEqual({
+      users: [{ email: 'a' }, { email: 'valueOf' }, { key: 'hasOwnProperty' }],
+    });
   });
 
   it("shares a transport with a group whose name adds '-state' to its own", async () => {

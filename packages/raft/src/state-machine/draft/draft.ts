@@ -15,6 +15,8 @@ export interface DraftScope {
   readonly changed: Draft[];
   /** Returns the one proxy of a part of the state, or a primitive as it is. */
   view(part: unknown, parent: Draft, key: string | number): unknown;
+  /** The command has listed the keys of an object. */
+  listed(keys: readonly string[]): void;
   /** @throws {TypeError} in a query, and after the command has ended */
   checkWritable(): void;
   /** Makes every name a safe key of an assigned value; see assigned-objects.ts. */

@@ -28,6 +28,7 @@ export class ObjectDraft extends Draft<Readonly<Record<string | symbol, unknown>
 
   ownKeys(): string[] {
     const keys = Object.keys(this.base);
+    this.scope.listed(keys);
     if (this.#written === undefined && this.#deleted === undefined) return keys;
     // An object puts integer keys first, in ascending order.
     const ordered: Record<string | symbol, true> = Object.create(null);

@@ -1,0 +1,80 @@
+/**
+ * Passes a follower's queries to the leader while the follower applies nothing, as when its disk is full
+ * or hung. A linearizable read would otherwise wait for entries that the follower cannot store.
+ *
+ * A follower is *stalled* once queries have waited for two whole ticks under a known leader, and in that
+ * time none was answered and no entry applied. That ends with the next entry or leader, or when the leader
+ * gives no answer. Either way to answer is linearizable, so a wrong guess costs only a round trip.
+ */
+import { eitherSignal } from '@ds/internal';
+import type { NodeId } from '@ds/transport';
+
+/** Resolves with undefined if it has no answer. */
+type Attempt = Promise<Uint8Array | undefined>;
+
+const STALLED_AFTER_TICKS = 3;
+
+export class StalledReads {
+  /** Aborted, and replaced, to make the waiting queries choose again. */
+  #choice = new AbortController();
+  #leader: NodeId | undefined;
+  #waiting = 0;
+  #quietTicks = 0;
+  #indexAtTick = 0;
+  #isStalled = false;
+
+  /** @param leader undefined unless another member leads */
+  follow(leader: NodeId | undefined): void {
+    if (leader === this.#leader) return;
+    this.#leader = leader;
+    this.#quietTicks = 0;
+    if (this.#isStalled) this.#chooseAgain(false);
+  }
+
+  tick(appliedIndex: number): void {
+    const hasApplied = appliedIndex !== this.#indexAtTick;
+    this.#indexAtTick = appliedIndex;
+    if (hasApplied) this.#isStalled = false;
+    const isQuiet = !hasApplied && this.#waiting > 0 && this.#leader !== undefined;
+    this.#quietTicks = isQuiet ? this.#quietTicks + 1 : 0;
+    if (this.#quietTicks >= STALLED_AFTER_TICKS) this.#chooseAgain(true);
+  }
+
+  #chooseAgain(isStalled: boolean): void {
+    const choice = this.#choice;
+    [this.#choice, this.#isStalled, this.#quietTicks] = [new AbortController(), isStalled, 0];
+    choice.abort();
+  }
+
+  async answer(
+    locally: (signal: AbortSignal) => Attempt,
+    ask: (leader: NodeId, signal: AbortSignal) => Attempt,
+    given: AbortSignal | undefined,
+  ): Attempt {
+    for (;;) {
+      const choice = this.#choice.signal;
+      const signal = eitherSignal(given, choice);
+      try {
+        if (this.#isStalled) {
+          const answer = await ask(this.#leader!, signal);
+          if (answer) return answer;
+          this.#isStalled = false;
+        }
+        return await this.#counted(locally(signal));
+      } catch (error) {
+        if (!choice.aborted || error !== choice.reason) throw error;
+      }
+    }
+  }
+
+  async #counted(attempt: Attempt): Attempt {
+    this.#waiting += 1;
+    try {
+      const answer = await attempt;
+      this.#quietTicks = 0;
+      return answer;
+    } finally {
+      this.#waiting -= 1;
+    }
+  }
+}
