@@ -294,7 +294,7 @@ export class MemberMachine extends KeyValueMachine {
         changes: undefined,
       });
     };
-    queueMicrotask(() => {
+    void Promise.resolve().then(() => {
       if (this.#isMidBatch || this.isRestoring) this.#betweenBatches.push(start);
       else start();
     });
