@@ -11,7 +11,7 @@ import {
   required,
   sharedByCopies,
 } from '@ds/internal';
-import type { Transport } from '@ds/transport';
+import { type RequestOptions, type Transport, TransportError } from '@ds/transport';
 import { openWorkerTransport, PRIMARY } from '@ds/transport/processes';
 import { RateLimitError } from '../errors.ts';
 import { FallbackLimiter, WHEN_UNAVAILABLE, type WhenUnavailable } from '../fallback.ts';
@@ -26,7 +26,7 @@ import { type Answer, type Call, type Exchange, openExchange, SERVICE } from './
 export interface WorkerLimiterOptions extends Omit<RateLimiterOptions, 'clock'> {
   /** Limiters share their counts if they have the same name and policy. @default 'default' */
   readonly name?: string;
-  /** How long a call waits for the primary. @default 2_000 */
+  /** How long the primary may leave a message unanswered. @default 2_000 */
   readonly timeoutMs?: number;
   /** The fallback if the primary does not answer in time. @default 'local' */
   readonly whenUnavailable?: WhenUnavailable;
@@ -78,6 +78,10 @@ const FIELDS: Fields<WorkerLimiterOptions> = {
 
 /** Even with the longest keys, these fit a message. */
 const MAX_CALLS = 256;
+/** The rest of a burst waits in the worker, where it uses up neither a queue nor its timeout. */
+const MAX_MESSAGES_IN_FLIGHT = 8;
+/** The errors of a request that has waited for its whole timeout, sent or not. */
+const TIMEOUTS: readonly string[] = ['REQUEST_TIMED_OUT', 'REQUEST_SATURATED'];
 const UNAVAILABLE = 'the primary process does not answer';
 
 interface Connection {
@@ -100,8 +104,9 @@ export async function connectLimiter(options: WorkerLimiterOptions): Promise<Wor
   const id = JSON.stringify([name, { ...rate, algorithm, burst, blockMs, maxKeys }]);
   const fallback = new FallbackLimiter(whenUnavailable, policy, { source: 'processes', name });
   const connection = await connect();
+  const patience = waitingUpTo(10_000, connection);
   // An empty batch creates the limiter, so that the primary's refusal is not taken for an outage.
-  await connection.exchange.request(PRIMARY, { limiter: id, calls: [] }, { timeoutMs: 10_000 });
+  await connection.exchange.request(PRIMARY, { limiter: id, calls: [] }, patience);
   return new PrimaryLimiter(connection, id, rate, fallback, timeoutMs, blockMs !== undefined);
 }
 
@@ -121,9 +126,20 @@ function connect(): Promise<Connection> {
   return shared.opening;
 }
 
+/** A full send queue is no outage, so a request waits. A primary that has left does not return. */
+function waitingUpTo(timeoutMs: number, { transport }: Connection): RequestOptions {
+  return { timeoutMs, wait: [...transport.peers()].includes(PRIMARY) };
+}
+
 interface Waiter {
   resolve(answer: Answer): void;
   reject(cause: unknown): void;
+}
+
+/** The calls of one message, and their callers. */
+interface Unsent {
+  readonly calls: Call[];
+  readonly waiters: Waiter[];
 }
 
 /** The time until more quota is available, which only the middleware asks for. */
@@ -135,8 +151,8 @@ class PrimaryLimiter implements WorkerLimiter {
   readonly #id: string;
   readonly #fallback: FallbackLimiter;
   readonly #timeoutMs: number;
-  #calls: Call[] = [];
-  #waiters: Waiter[] = [];
+  readonly #unsent: Unsent[] = [];
+  #inFlight = 0;
   #problem: string | undefined;
 
   constructor(
@@ -224,29 +240,48 @@ class PrimaryLimiter implements WorkerLimiter {
 
   #ask(operation: Call[0], key: string, amount: number): Promise<Answer> {
     return new Promise((resolve, reject) => {
-      if (this.#calls.length === 0) systemClock.setTimer(0, () => void this.#send());
+      let last = this.#unsent.at(-1);
+      if (last === undefined) systemClock.setTimer(0, () => this.#sendUnsent());
+      if (last === undefined || last.calls.length === MAX_CALLS) {
+        last = { calls: [], waiters: [] };
+        this.#unsent.push(last);
+      }
       // A lone surrogate cannot be encoded, so the key is treated as having \uFFFD in its place.
-      this.#calls.push([operation, key.toWellFormed(), amount]);
-      this.#waiters.push({ resolve, reject });
-      if (this.#calls.length === MAX_CALLS) void this.#send();
+      last.calls.push([operation, key.toWellFormed(), amount]);
+      last.waiters.push({ resolve, reject });
     });
   }
 
-  async #send(): Promise<void> {
-    const [calls, waiters] = [this.#calls, this.#waiters];
-    if (calls.length === 0) return;
-    [this.#calls, this.#waiters] = [[], []];
-    const { exchange, transport } = this.#connection;
+  #sendUnsent(): void {
+    while (this.#unsent.length > 0 && this.#inFlight < MAX_MESSAGES_IN_FLIGHT) {
+      void this.#send(this.#unsent.shift()!);
+    }
+  }
+
+  async #send({ calls, waiters }: Unsent): Promise<void> {
+    this.#inFlight += 1;
     try {
-      const batch = { limiter: this.#id, calls };
-      const answering = exchange.request(PRIMARY, batch, { timeoutMs: this.#timeoutMs });
-      transport.flush?.();
-      const answers = await answering;
+      const answers = await this.#request(calls);
       this.#problem = undefined;
       for (const [at, { resolve }] of waiters.entries()) resolve(answers[at]!);
     } catch (cause) {
       this.#problem = (cause as Error).message;
       for (const { reject } of waiters) reject(cause);
+      // Otherwise the unsent calls would wait for a hung primary one timeout after another.
+      const hasTimedOut = cause instanceof TransportError && TIMEOUTS.includes(cause.code);
+      for (const unsent of hasTimedOut ? this.#unsent.splice(0) : []) {
+        for (const { reject } of unsent.waiters) reject(cause);
+      }
     }
+    this.#inFlight -= 1;
+    this.#sendUnsent();
+  }
+
+  async #request(calls: readonly Call[]): Promise<readonly Answer[]> {
+    const { exchange, transport } = this.#connection;
+    const options = waitingUpTo(this.#timeoutMs, this.#connection);
+    const answering = exchange.request(PRIMARY, { limiter: this.#id, calls }, options);
+    transport.flush?.();
+    return await answering;
   }
 }

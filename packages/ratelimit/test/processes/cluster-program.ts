@@ -17,6 +17,14 @@ async function worker(): Promise<void> {
       const decisions = await Promise.all(Array.from({ length: 300 }, () => api.decide('k')));
       return decisions.filter(({ allowed }) => allowed).length;
     },
+    // 12 MB of keys in one turn, which is three times the transport's send queue.
+    async flood() {
+      const policy = { ...patient, limit: 100, per: 'month' } as const;
+      const limiters = await Promise.all([1, 2, 3].map(() => connectLimiter(policy)));
+      const key = 'k'.repeat(1_000);
+      const calls = Array.from({ length: 12_000 }, (_, nth) => limiters[nth % 3]!.decide(key));
+      return (await Promise.all(calls)).filter(({ allowed }) => allowed).length;
+    },
     tooLarge: async () => String((await api.decide('\ud800', 1_001)).retryAfterMs),
     reserve: async () => void ({ release } = await reserve(logins, 'ada', 1)),
     release: () => release?.(),
@@ -57,6 +65,7 @@ async function primary(): Promise<void> {
   const [a, b] = await Promise.all([start(), start()]);
   const after = (await Promise.all([ask(a, 'burst'), ask(b, 'burst')])) as number[];
   const tooLarge = await ask(a, 'tooLarge');
+  const flood = await ask(a, 'flood');
   const blocks = [];
   for (const job of ['reserve', 'release', 'reset']) {
     await ask(a, job);
@@ -64,7 +73,7 @@ async function primary(): Promise<void> {
   }
   await service.close();
   const outage = await ask(a, 'outage');
-  const seen = { before, exitCode, after: after[0]! + after[1]!, tooLarge, blocks, outage };
+  const seen = { before, exitCode, after: after[0]! + after[1]!, tooLarge, flood, blocks, outage };
   console.log(JSON.stringify(seen));
   cluster.disconnect();
 }

@@ -8,6 +8,7 @@ it('a limit in the primary is exact through the reloads of its workers', async (
     exitCode: 0,
     after: 400,
     tooLarge: 'Infinity',
+    flood: 100,
     blocks: [false, true, false],
     outage: 'RATELIMIT_UNAVAILABLE',
   });
