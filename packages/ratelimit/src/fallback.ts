@@ -35,6 +35,7 @@ export const WHEN_UNAVAILABLE: Validator<WhenUnavailable> = /* @__PURE__ */ vali
 export class FallbackLimiter {
   readonly #limiter: CustomFallback | undefined;
   readonly #local: RateLimiter | undefined;
+  readonly #isLocal: boolean;
   readonly #allowsAll: boolean;
   readonly #reporter: Reporter;
   /** Total cost allowed by the fallback, outside the shared limit. */
@@ -42,17 +43,27 @@ export class FallbackLimiter {
   /** Requests that the fallback found to be over its limit. */
   refused = 0;
 
-  constructor(whenUnavailable: WhenUnavailable, options: RateLimiterOptions, reporter: Reporter) {
+  /** @param options of the `'local'` fallback. Without them, use {@link decideWith} */
+  constructor(
+    whenUnavailable: WhenUnavailable,
+    options: RateLimiterOptions | undefined,
+    reporter: Reporter,
+  ) {
     this.#reporter = reporter;
     this.#allowsAll = whenUnavailable === 'allow';
-    const isLocal = ['local', 'alone'].includes(whenUnavailable as string);
-    this.#local = isLocal ? new RateLimiter(options) : undefined;
+    this.#isLocal = ['local', 'alone'].includes(whenUnavailable as string);
+    this.#local = this.#isLocal && options ? new RateLimiter(options) : undefined;
     this.#limiter = typeof whenUnavailable === 'object' ? whenUnavailable : this.#local;
   }
 
   /** @throws {RateLimitError} `RATELIMIT_UNAVAILABLE` if the fallback is `'deny'` */
   decide(key: string, cost: number, why: string, cause?: unknown): Promise<Decision> {
     return this.#take(() => this.#limiter?.decide(key, cost), cost, why, cause);
+  }
+
+  /** Like `decide` with a cost of 1, for a caller that implements the `'local'` fallback itself. */
+  decideWith(local: () => Decision, key: string, why: string, cause: unknown): Promise<Decision> {
+    return this.#isLocal ? this.#take(local, 1, why, cause) : this.decide(key, 1, why, cause);
   }
 
   /** Like `decide`, for a request that may be refunded. */

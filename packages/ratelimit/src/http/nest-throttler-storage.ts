@@ -1,7 +1,8 @@
 /**
- * A `ThrottlerStorage` for `@nestjs/throttler`. Its guard passes the policy with every request, so
- * this keeps one limiter per policy. It reads only `isBlocked` to decide, and times in seconds.
+ * A `ThrottlerStorage` for `@nestjs/throttler`. Its guard passes the policy with every request, and
+ * a function may compute it. The guard reads only `isBlocked` to decide, and times in seconds.
  */
+import { systemClock } from '@ds/clock';
 import {
   anyNumber,
   argument,
@@ -14,11 +15,19 @@ import {
   positive,
   text,
 } from '@ds/internal';
-import { WHEN_UNAVAILABLE } from '../fallback.ts';
-import type { AsyncLimiter } from '../limiter.ts';
-import { MAX_LOG } from '../policy.ts';
-import { RateLimiter } from '../rate-limiter.ts';
-import { REDIS_CLIENT, RedisLimiter, type RedisLimiterOptions } from '../redis/redis-limiter.ts';
+import { FallbackLimiter, WHEN_UNAVAILABLE } from '../fallback.ts';
+import type { Decision } from '../limiter.ts';
+import { ScriptRunner } from '../redis/client.ts';
+import {
+  REDIS_CLIENT,
+  RETRY_MS,
+  type RedisLimiterOptions,
+  TIMEOUT_MS,
+  UNAVAILABLE,
+} from '../redis/redis-limiter.ts';
+import { ServerHealth } from '../redis/server-health.ts';
+import { TimeoutGuard } from '../redis/timeout-guard.ts';
+import { decisionOf, HIT_LOG_SCRIPT, HitLog, type HitPolicy, stepOf } from './hit-log.ts';
 
 /**
  * The options of `new NestThrottlerStorage`, as for `RedisLimiter`. Without a `client`, the counts
@@ -52,15 +61,14 @@ const FIELDS: Fields<NestThrottlerStorageOptions> = {
   clock: CLOCK,
 };
 const [LIMIT, TTL, DURATION] = [number(0, Number.POSITIVE_INFINITY), number(0), anyNumber];
-/** A century stands for a `blockDuration` of `Infinity`. */
-const MAX_BLOCK_MS = 100 * 365 * 86_400_000;
+/** A century stands for any longer time, such as a `blockDuration` of `Infinity`. */
+const MAX_MS = 100 * 365 * 86_400_000;
 
-/** Evicting a limiter would reset its counts, so a further policy is an error instead. */
-const MAX_POLICIES = 1_000;
+type Decide = (key: string, policy: HitPolicy) => Decision | Promise<Decision>;
 
 /**
- * A storage for `@nestjs/throttler`, with bounded memory or on Redis. In memory it is a sliding log,
- * like Nest's own. On Redis, and for limits above 10,000, it is a token bucket.
+ * A storage for `@nestjs/throttler`, with bounded memory or on Redis. Like Nest's own, it is a
+ * sliding log in which a key keeps its hits when its limit changes.
  *
  * @example
  * ```ts
@@ -69,11 +77,10 @@ const MAX_POLICIES = 1_000;
  * ```
  */
 export class NestThrottlerStorage {
-  readonly #options: NestThrottlerStorageOptions;
-  readonly #limiters = new Map<string, AsyncLimiter>();
+  readonly #decide: Decide;
 
   constructor(options: NestThrottlerStorageOptions = {}) {
-    this.#options = checkOptions('NestThrottlerStorage', options, FIELDS);
+    this.#decide = deciderOf(checkOptions('NestThrottlerStorage', options, FIELDS));
   }
 
   /** Called by Nest's guard for each request and throttler. A `blockMs` of 0 starts no block. */
@@ -91,38 +98,42 @@ export class NestThrottlerStorage {
     argument("NestThrottlerStorage: the throttler's name", throttlerName, text);
     // Nest's own storage accepts both ends: a limit of 0 closes a route, and Infinity opens it,
     // as does a ttl of 0.
-    if (limit < 1 || ttlMs === 0 || limit * ttlMs >= 2 ** 52) {
+    if (limit < 1 || ttlMs === 0 || limit >= 2 ** 52) {
       const timeToExpire = seconds(ttlMs);
       return { totalHits: 1, timeToExpire, isBlocked: limit < 1, timeToBlockExpire: timeToExpire };
     }
-    const limiter = this.#limiterOf(Math.floor(limit), ttlMs, Math.min(blockMs, MAX_BLOCK_MS));
+    const policy = { limit: Math.floor(limit), ttlMs: wholeMs(ttlMs), blockMs: wholeMs(blockMs) };
     // A custom `generateKey` may leave the name out, and may return a key of any length.
-    const decision = await limiter.decide(`${throttlerName}:${key}`.slice(0, 1_024));
+    const decision = await this.#decide(`${throttlerName}:${key}`.slice(0, 1_024), policy);
     return {
-      totalHits: decision.allowed ? limiter.policy.limit - decision.remaining : limit + 1,
+      totalHits: decision.allowed ? policy.limit - decision.remaining : limit + 1,
       timeToExpire: seconds(decision.resetAfterMs),
       isBlocked: !decision.allowed,
       timeToBlockExpire: seconds(decision.retryAfterMs),
     };
   }
+}
 
-  #limiterOf(limit: number, windowMs: number, blockMs: number): AsyncLimiter {
-    const id = `${limit} ${windowMs} ${blockMs}`;
-    const known = this.#limiters.get(id);
-    if (known !== undefined) return known;
-    if (this.#limiters.size === MAX_POLICIES) {
-      throw new RangeError(
-        `NestThrottlerStorage: the throttlers have more than ${MAX_POLICIES} different limits: use fewer`,
-      );
+function deciderOf(options: NestThrottlerStorageOptions): Decide {
+  const { client, name = 'nestjs', maxKeys = 1_000_000, clock = systemClock } = options;
+  const local = new HitLog(clock, maxKeys);
+  if (client === undefined) return (key, policy) => local.decide(key, policy);
+  const { timeoutMs = TIMEOUT_MS, whenUnavailable = 'local' } = options;
+  const guard = new TimeoutGuard(clock, timeoutMs, RETRY_MS);
+  const script = new ScriptRunner(client, HIT_LOG_SCRIPT, guard, new ServerHealth(clock));
+  const fallback = new FallbackLimiter(whenUnavailable, undefined, { source: 'redis', name });
+  return async (key, policy) => {
+    try {
+      guard.throwIfUnavailable();
+      return decisionOf(await script.run(stepOf(`ratelimit:${name}:{${key}}:h`, policy)));
+    } catch (cause) {
+      return fallback.decideWith(() => local.decide(key, policy), key, UNAVAILABLE, cause);
     }
-    const { client, name = 'nestjs', timeoutMs: _, whenUnavailable: __, ...common } = this.#options;
-    const policy = { ...common, limit, windowMs, ...(blockMs > 0 && { blockMs }) };
-    const limiter = client
-      ? new RedisLimiter({ ...this.#options, ...policy, client, name })
-      : new RateLimiter({ ...policy, algorithm: limit > MAX_LOG ? 'token-bucket' : 'sliding-log' });
-    this.#limiters.set(id, limiter);
-    return limiter;
-  }
+  };
+}
+
+function wholeMs(ms: number): number {
+  return ms > 0 ? Math.ceil(Math.min(ms, MAX_MS)) : 0;
 }
 
 function seconds(ms: number): number {

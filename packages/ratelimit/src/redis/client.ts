@@ -37,7 +37,10 @@ export type RedisClient = IoredisClient | NodeRedisClient;
 export interface Step {
   readonly key: string;
   readonly change: number;
-  readonly how: 'take' | 'look' | 'force' | 'reset' | 'block' | `reserve:${number}` | 'release';
+  readonly how:
+    | ('take' | 'look' | 'force' | 'reset' | 'block' | `reserve:${number}` | 'release')
+    /** See ../http/hit-log.ts. */
+    | `hit:${number}:${number}`;
 }
 
 interface Call {

@@ -105,7 +105,9 @@ const FIELDS: Fields<Omit<RedisLimiterOptions, 'whenAway'>> = {
 };
 
 const MODES = { decide: 'take', peek: 'look' } as const;
-const UNAVAILABLE = 'the Redis server is unreachable or rejected the command';
+export const TIMEOUT_MS = 250;
+export const RETRY_MS = 1_000;
+export const UNAVAILABLE = 'the Redis server is unreachable or rejected the command';
 
 /**
  * A rate limit that several processes share through Redis. Limiters share counts and blocks if they
@@ -166,7 +168,11 @@ export class RedisLimiter implements AsyncLimiter {
       source: 'redis',
       name: checked.name ?? 'default',
     });
-    this.#guard = new TimeoutGuard(clock, checked.timeoutMs ?? 250, checked.retryMs ?? 1_000);
+    this.#guard = new TimeoutGuard(
+      clock,
+      checked.timeoutMs ?? TIMEOUT_MS,
+      checked.retryMs ?? RETRY_MS,
+    );
     this.#script = new ScriptRunner(
       checked.client,
       this.#algorithm.script,

@@ -180,7 +180,11 @@ end`;
 }
 
 /** @param algorithm defines `decide(key, state, amount, mode, index)` and `outcomeOf(reply)` */
-function scriptOf({ ticksPerMs }: Policy, algorithm: string, blockTicks: number): string {
+export function scriptOf(
+  { ticksPerMs }: Pick<Policy, 'ticksPerMs'>,
+  algorithm: string,
+  blockTicks: number,
+): string {
   const now =
     ticksPerMs === 1
       ? 'time[1] * 1000 + math.floor(time[2] / 1000)'

@@ -1,8 +1,10 @@
 import { Redis } from 'ioredis';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { NestThrottlerStorage } from '../../src/nestjs.ts';
 import { RedisLimiter } from '../../src/redis.ts';
 import { reserve } from '../../src/reservations.ts';
 import { BLOCKING, testReservations } from '../conformance/reservation-suite.ts';
+import { testThrottlerStorage } from '../conformance/throttler-suite.ts';
 import { describeWithRedis, type RedisServer, startRedis } from './server.ts';
 
 describeWithRedis('blockMs on Redis', () => {
@@ -15,6 +17,32 @@ describeWithRedis('blockMs on Redis', () => {
   afterAll(async () => {
     client.disconnect();
     await server.kill();
+  });
+
+  describe('in NestThrottlerStorage', { timeout: 60_000 }, () => {
+    const open = () =>
+      new NestThrottlerStorage({ client, timeoutMs: 20_000, whenUnavailable: 'deny' });
+
+    testThrottlerStorage(open);
+
+    it('reads the stored format, and drops expired hits and blocks', async () => {
+      const store = (key: string, fields: number[]) => {
+        const value = Buffer.alloc(8 * fields.length);
+        for (const [at, field] of fields.entries()) value.writeDoubleBE(field, 8 * at);
+        return client.set(`ratelimit:nestjs:{old:${key}}:h`, value);
+      };
+      const [past, future] = [1_000, Date.now() + 3_600_000];
+      await Promise.all([
+        store('a', [5, past, 3, future, 2]),
+        store('b', [past]),
+        store('c', [future]),
+      ]);
+      const records = await Promise.all(
+        [...'aabc'].map((key) => open().increment(key, 60_000, 9, 0, 'old')),
+      );
+      expect(records.map(({ totalHits }) => totalHits)).toEqual([3, 4, 1, 10]);
+      expect(await client.pttl('ratelimit:nestjs:{old:a}:h')).toBeGreaterThan(60_000);
+    });
   });
 
   describe.each(['token-bucket', 'sliding-window'] as const)(

@@ -1,7 +1,6 @@
 import { ManualClock } from '@ds/clock/memory';
 import { expect, it } from 'vitest';
 import { RateLimiter } from '../../src/index.ts';
-import { NestThrottlerStorage } from '../../src/nestjs.ts';
 import { RESERVED_MS, reserve } from '../../src/reservations.ts';
 import { BLOCKING, testReservations } from '../conformance/reservation-suite.ts';
 
@@ -43,13 +42,4 @@ it('later requests of the key do not keep a request that never ends open', async
   expect(limiter.decide('ada').retryAfterMs).toBeLessThan(BLOCKING.blockMs);
   open.release!();
   expect(limiter.decide('ada').retryAfterMs).toBe(BLOCKING.blockMs);
-});
-
-it("takes a ttl of 0 and an endless block from NestJS, as Nest's own storage does", async () => {
-  const storage = new NestThrottlerStorage();
-  const isBlocked = async (ttlMs: number, blockMs: number) =>
-    (await storage.increment('ada', ttlMs, 1, blockMs, 'default')).isBlocked;
-  expect([await isBlocked(0, 0), await isBlocked(0, 0)]).toEqual([false, false]);
-  const endless = () => isBlocked(60_000, Number.POSITIVE_INFINITY);
-  expect([await endless(), await endless()]).toEqual([false, true]);
 });
