@@ -219,7 +219,8 @@ export class Rooms {
   /**
    * Calls `handle` for each room that changes on any server, at least once after each change, also
    * across crashes. A new `name` begins with all existing rooms. It runs until the signal aborts, the
-   * server closes or a call throws, and rejects with that reason. The next call resumes there.
+   * server closes or a call throws, and rejects with that reason. The next call resumes there. A
+   * corrupt room is reported to `onFailure`, and skipped.
    * @throws {TypeError} without a journal.
    * @example
    * ```ts
@@ -233,7 +234,17 @@ export class Rooms {
     }
     const ending = eitherSignal(signal, this.#closing.signal);
     const visit = async (room: string): Promise<void> => {
-      await this.#withRoom(room, () => handle(room));
+      let isLoaded = false;
+      try {
+        await this.#withRoom(room, () => {
+          isLoaded = true;
+          return handle(room);
+        });
+      } catch (error) {
+        // No retry could load this room. Deleting it appends a record, and so causes another visit.
+        if (isLoaded || !isCorruption(error)) throw error;
+        this.#options.onFailure(error, room);
+      }
     };
     ending.throwIfAborted();
     return followRooms(this.#link.journal, name, visit, ending);
@@ -561,6 +572,11 @@ export class Rooms {
 
 function closedError(): CrdtError {
   return new CrdtError('CRDT_CLOSED', 'the room server was closed');
+}
+
+/** A room of a later format is not corrupt: an upgraded server can read it. */
+function isCorruption(error: unknown): boolean {
+  return error instanceof CrdtError && error.code !== 'CRDT_CLOSED' && error.code !== 'CRDT_FORMAT';
 }
 
 /** The message kinds that only a server sends. They are ignored when a client sends them. */

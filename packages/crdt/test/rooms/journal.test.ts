@@ -168,6 +168,40 @@ describe('servers that share a journal', () => {
     expect(eve.room.status.problem?.reason).toBe('no-access');
   });
 
+  it('disturb no other room when a deletion removes records that a server has not read', async () => {
+    const site = new Site();
+    const { journal, clock } = site;
+    const read = journal.read.bind(journal);
+    const [readStreams, asked] = [new Set<string | undefined>(), new Set<string>()];
+    journal.read = async function* (options) {
+      readStreams.add(options.stream?.split('/').at(-1));
+      for await (const page of read(options)) {
+        yield page;
+        if (options.follow) await new Promise<void>((resolve) => clock.setTimer(200, resolve));
+      }
+    };
+    const one = site.server();
+    const access = (room: string) => {
+      asked.add(room);
+      return 'write' as const;
+    };
+    const two = site.server({ access });
+    await one.add('edited', 'milk');
+    const [ben, eve] = [two.page('edited'), two.page('deleted'), two.page('idle')];
+    await site.pass(1_000);
+    await one.add('edited', 'tea');
+    await site.pass(25);
+    await Promise.all([one.add('edited', 'jam'), one.add('deleted', 'secret'), site.pass(50)]);
+    await one.rooms.delete('deleted');
+    for (const set of [readStreams, asked]) set.clear();
+    await site.pass(1_000);
+    expect([ben.titles(), eve.room.status.problem?.reason]).toEqual([
+      ['milk', 'tea', 'jam'],
+      'no-access',
+    ]);
+    expect([[...asked], readStreams.has('idle'), site.failures]).toEqual([['deleted'], false, []]);
+  });
+
   it('delete a room everywhere, and let its name be used again', async () => {
     const site = new Site();
     const [one, two] = [site.server(), site.server()];
@@ -375,6 +409,28 @@ describe('follow', () => {
     await rooms.close();
     await ended;
     expect(seen).toEqual(['b', 'c']);
+  });
+
+  it('reports a corrupt room, goes on to the others, and sees its deletion', async () => {
+    const site = new Site();
+    const corrupt = (data: Uint8Array) =>
+      site.journal.append([{ stream: 'crdt-rooms/room/bad', records: [{ type: 'update', data }] }]);
+    await corrupt(Uint8Array.of(1));
+    const [seen, reported] = [[] as string[], [] as string[]];
+    const { rooms, add } = site.server({ onFailure: (_, room) => reported.push(room) });
+    await add('good', 'milk');
+    // Another consumer keeps the corrupt record from being removed.
+    await site.journal.moveCheckpoint('stopped', { from: 0, to: 0 });
+    const following = rooms.follow({ name: 'index', handle: (room) => seen.push(room) });
+    const ended = expect(following).rejects.toMatchObject({ code: 'CRDT_FORMAT' });
+    await site.pass(50);
+    expect([seen, reported]).toEqual([['good'], ['bad']]);
+    await rooms.delete('bad');
+    await site.pass(50);
+    expect([seen, reported]).toEqual([['good', 'bad'], ['bad']]);
+    // A record of a later release must wait for a server that can read it.
+    await corrupt(Uint8Array.of(2));
+    await Promise.all([ended, site.pass(50)]);
   });
 
   it('keeps a room loaded while handle or onChange runs', async () => {

@@ -15,12 +15,25 @@ const FIRST_RETRY_MS = 100;
 const MAX_RETRY_MS = 2_000;
 /** Longer than a journal's timeouts, so a read that lasted this long was working. */
 const STABLE_MS = 60_000;
+/** A reader that is further behind than this skips to the end, and leaves the reading to the rooms. */
+const MAX_BACKLOG_RECORDS = 2_000;
+const MAX_BACKLOG_BYTES = 2 ** 24;
+
+/** Says that records were removed before the feed had read them. */
+export interface Gap {
+  /** Whether records that were read before are gone too. */
+  readonly isHistoryLost: boolean;
+  /**
+   * The unread records that the journal still has, oldest first, or undefined if they are too many.
+   * Removal keeps a stream's newest record, so every stream that was extended is among them.
+   */
+  readonly backlog: readonly RoomJournalRecord[] | undefined;
+}
 
 export interface FeedListener {
   /** Must not throw. */
   record(record: RoomJournalRecord): void;
-  /** Records were removed before they were read. With `isHistoryLost`, earlier ones are gone too. */
-  skipped(isHistoryLost: boolean): void;
+  skipped(gap: Gap): void;
   /** Called once per outage. */
   failed(error: unknown): void;
 }
@@ -77,6 +90,35 @@ export class Feed {
     this.#recordedAt = newest?.recordedAt ?? 0;
   }
 
+  /** Moves past a gap. A forward read cannot cross it, so this reads backwards from the end. */
+  async #skip(isHistoryLost: boolean): Promise<Gap> {
+    const backlog = isHistoryLost ? undefined : await this.#readBacklog();
+    const newest = backlog?.at(-1);
+    if (newest === undefined) {
+      await this.#seekEnd();
+      return { isHistoryLost, backlog: undefined };
+    }
+    this.#position = newest.position;
+    this.#recordedAt = newest.recordedAt;
+    return { isHistoryLost, backlog };
+  }
+
+  async #readBacklog(): Promise<RoomJournalRecord[] | undefined> {
+    const records: RoomJournalRecord[] = [];
+    let bytes = 0;
+    const range = { category: CATEGORY, reverse: true, limit: MAX_BACKLOG_RECORDS };
+    for await (const page of this.#journal.read(range)) {
+      for (const record of page) {
+        if (record.position <= this.#position) return records.reverse();
+        const { data } = record;
+        bytes += data instanceof Uint8Array ? data.length : JSON.stringify(data ?? null).length;
+        if (records.push(record) === MAX_BACKLOG_RECORDS || bytes > MAX_BACKLOG_BYTES)
+          return undefined;
+      }
+    }
+    return records.reverse();
+  }
+
   async #follow(): Promise<void> {
     const { signal } = this.#ending;
     let gap: { readonly isHistoryLost: boolean } | undefined;
@@ -84,8 +126,7 @@ export class Feed {
       const startMs = this.#clock.monotonic();
       try {
         if (gap !== undefined) {
-          await this.#seekEnd();
-          this.#listener.skipped(gap.isHistoryLost);
+          this.#listener.skipped(await this.#skip(gap.isHistoryLost));
           gap = undefined;
         }
         const live = { category: CATEGORY, after: this.#position, follow: true, signal };

@@ -2,7 +2,8 @@
  * A checkpointed consumer of the rooms' changes.
  *
  * Invariant: the checkpoint passes a record only after `handle` has completed a call for its room
- * that began after the record was durable. The journal keeps the records after the checkpoint.
+ * that began after the record was durable, or the room was reported as corrupt. The journal keeps
+ * the records after the checkpoint.
  */
 import { callable, type Fields, required, signal, word } from '@ds/internal';
 import {

@@ -43,7 +43,8 @@ export interface ImportedRooms {
  * idempotent: a second call adds only what the journal lacks.
  *
  * @throws {CrdtError} `CRDT_DIVERGED` if some rooms are corrupt, or the journal has other documents
- *   under their names. All other rooms have then been imported.
+ *   under their names. All other rooms have then been imported, and the `cause` is a `Map` from the
+ *   name of each failed room to its error.
  * @example
  * ```ts
  * const { imported } = await importRooms({ store, journal });

@@ -5,7 +5,7 @@
  */
 import { Semaphore } from '@ds/internal';
 import type { RoomsSettings } from '../rooms-options.ts';
-import { Feed } from './feed.ts';
+import { Feed, type Gap } from './feed.ts';
 import { JournalLog, type JournalLogPorts } from './journal-log.ts';
 import { Pacer } from './pacer.ts';
 import { PresenceRelay } from './presence-relay.ts';
@@ -44,6 +44,8 @@ export class JournalLink {
   readonly #ports: JournalLogPorts;
   /** The rooms that are loaded or loading, by stream. */
   readonly #logs: Map<string, JournalLog> = new Map();
+  /** The version of the last signal that the feed has read, or 0 before the first. */
+  #signalVersion = 0;
 
   constructor(journal: RoomJournal, settings: RoomsSettings, listener: JournalLinkListener) {
     const { clock, random, pruneAfterMs, exchangeMs, sharePresence, onFailure } = settings;
@@ -56,7 +58,7 @@ export class JournalLink {
     this.#trimmer = new Trimmer(journal, clock, failed);
     this.#feed = new Feed(journal, clock, {
       record: (record) => this.#route(record),
-      skipped: (isHistoryLost) => this.#recover(isHistoryLost),
+      skipped: (gap) => this.#recover(gap),
       failed,
     });
     this.#ports = {
@@ -147,6 +149,7 @@ export class JournalLink {
   }
 
   #receive(record: RoomJournalRecord): void {
+    this.#signalVersion = record.version;
     try {
       const signal = decodeSignal(record);
       if (signal === undefined || signal.server === this.#self) return;
@@ -157,8 +160,20 @@ export class JournalLink {
     }
   }
 
-  /** Any room may have changed in the records that the feed missed, and any user's access too. */
-  #recover(isHistoryLost: boolean): void {
+  #recover({ isHistoryLost, backlog }: Gap): void {
+    if (backlog === undefined) {
+      this.#recoverAll(isHistoryLost);
+      return;
+    }
+    // A room notices the versions that it lacks. A missing signal may have been a `recheck`.
+    const signal = backlog.find(({ stream }) => stream === SIGNALS);
+    const lacksSignal = signal !== undefined && signal.version !== this.#signalVersion + 1;
+    for (const record of backlog) this.#route(record);
+    if (lacksSignal) this.#listener.recheck(undefined);
+  }
+
+  /** Any room may have changed in the records that the feed skipped, and any user's access too. */
+  #recoverAll(isHistoryLost: boolean): void {
     for (const log of [...this.#logs.values()]) {
       if (isHistoryLost) log.cursor.invalidate('the journal has lost records');
       else this.#catchUp(log);

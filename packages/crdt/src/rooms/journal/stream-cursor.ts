@@ -16,7 +16,7 @@
  */
 import type { Clock } from '@ds/clock';
 import { backoffMs, type Semaphore, Waiters } from '@ds/internal';
-import { malformed } from '../../errors.ts';
+import { CrdtError, malformed } from '../../errors.ts';
 import {
   EMPTY_PIECE,
   type Entry,
@@ -192,6 +192,7 @@ export class StreamCursor {
     for (let attempt = 1; ; attempt += 1) {
       let entries: Entry[] = [];
       let [first, last] = [0, 0];
+      let corruption: CrdtError | undefined;
       this.#assembler = new EntryAssembler();
       try {
         for await (const page of this.#ports.journal.read({ stream: this.stream })) {
@@ -199,11 +200,19 @@ export class StreamCursor {
             assertOwner(this.#room, record);
             first ||= record.version;
             last = record.version;
-            const entry = this.#assemble(record);
-            if (entry !== undefined && isCheckpoint(entry)) entries = [];
-            if (entry !== undefined) entries.push(entry);
+            try {
+              const entry = this.#assemble(record);
+              if (entry !== undefined && isCheckpoint(entry))
+                [entries, corruption] = [[], undefined];
+              if (entry !== undefined) entries.push(entry);
+            } catch (error) {
+              // A later snapshot or deletion makes this record obsolete.
+              if (!(error instanceof CrdtError)) throw error;
+              corruption ??= error;
+            }
           }
         }
+        if (corruption !== undefined) throw corruption;
         return { entries, first, last };
       } catch (error) {
         // Another server trimmed the stream during the read, so it has a newer snapshot.

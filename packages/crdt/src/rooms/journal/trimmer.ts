@@ -1,6 +1,7 @@
 /**
  * Removes obsolete records from the journal, 15 to 30 seconds after they became obsolete. The delay
- * lets the other servers read them first: a server that misses records must check all its rooms.
+ * lets the other servers read them first: a server that misses a room's record must load the room
+ * again, and one that misses a signal must call `access` for all its clients.
  *
  * A removal that fails or is lost in a crash costs only space. The next one in that stream covers it.
  */
