@@ -5,7 +5,7 @@
 import { randomBytes } from 'node:crypto';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { type Access, importRooms, Rooms } from '@ds/crdt/rooms';
+import { Rooms } from '@ds/crdt/rooms';
 import { PageServer } from '@ds/demo';
 import { openJournal } from '@ds/journal';
 import { serveJournal } from '@ds/journal/remote';
@@ -17,7 +17,8 @@ import { DeletedNotes } from './deleted-notes.ts';
 import { PAGE, SERVERS_PATH, type ServersStatus } from './endpoints.ts';
 import { LoadBalancer } from './load-balancer.ts';
 import { NOTEBOOK_ROOM } from './notebook.ts';
-import { DATABASE } from './server-messages.ts';
+import { moveOldRooms, removalOf } from './old-rooms.ts';
+import { DATABASE, type Verdict } from './server-messages.ts';
 import { ServerProcess } from './server-process.ts';
 
 export interface NotesOptions {
@@ -87,9 +88,7 @@ export async function openNotes(options: NotesOptions): Promise<Notes> {
     const store = opens(await openLsmStore({ directory: join(directory, 'store'), fileSystem }));
     rejectOldNote(store, directory);
     const journal = opens(await openJournal({ store }));
-    // Earlier releases had one server, which kept its rooms in the store itself.
-    await importRooms({ store, journal });
-    await store.write([{ type: 'deleteRange', prefix: utf8.encode('rooms/') }], { durable: true });
+    const corrupt = await moveOldRooms(store, journal, onFailure);
 
     const key = randomBytes(32);
     const listen = { host: '127.0.0.1', port: 0 };
@@ -97,12 +96,19 @@ export async function openNotes(options: NotesOptions): Promise<Notes> {
     opens(serveJournal({ journal, transport }));
 
     const deleted = new DeletedNotes({ store, keepMs: keepDeletedMs, nowMs: Date.now });
-    const access = (room: string): Access => (deleted.has(room) ? 'none' : 'write');
+    const access = (room: string): Verdict => {
+      if (deleted.has(room)) return 'none';
+      return corrupt.has(room) ? 'corrupt' : 'write';
+    };
     // This instance has no clients. It reads the notebook, and deletes notes on all servers.
     const rooms = opens(new Rooms({ transport, journal, access: () => 'none', onFailure }));
+    const purge = async (room: string): Promise<void> => {
+      await store.write([removalOf(room)]);
+      await rooms.delete(room);
+    };
     const sweep = async (): Promise<void> => {
       await rooms.load(NOTEBOOK_ROOM);
-      await deleted.sweep(rooms);
+      await deleted.sweep({ read: (room) => rooms.read(room), delete: purge });
     };
     opens(every(SWEEP_MS, () => sweep().catch(onFailure)));
 

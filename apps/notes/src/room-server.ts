@@ -5,7 +5,7 @@
  * Security: any client that can load the page may write. The listener requires the cookie that the
  * page sets, which a page of another origin does not have.
  */
-import { type Access, Rooms } from '@ds/crdt/rooms';
+import { Rooms } from '@ds/crdt/rooms';
 import { connectJournal } from '@ds/journal/remote';
 import { openClientListener, openWebSocketTransport } from '@ds/transport-ws';
 import { SERVER, VISITOR } from './endpoints.ts';
@@ -14,6 +14,7 @@ import {
   type FromServer,
   type ServerSettings,
   type ToServer,
+  type Verdict,
 } from './server-messages.ts';
 
 const tell = (message: FromServer): void => void (process.connected && process.send?.(message));
@@ -34,16 +35,20 @@ const listener = await openClientListener({
   },
 });
 
-/** The supervisor knows which notes are purged, and answers in the order of the questions. */
-const questions: ((access: Access) => void)[] = [];
+/** The supervisor knows which notes are purged or corrupt, and answers in the order of the questions. */
+const questions: ((access: Verdict) => void)[] = [];
 const rooms = new Rooms({
   transport: listener,
   journal,
-  access: (room) =>
-    new Promise((resolve) => {
+  async access(room) {
+    const verdict = await new Promise<Verdict>((resolve) => {
       questions.push(resolve);
       tell({ type: 'access', room });
-    }),
+    });
+    // The page then says that the note is unavailable, and keeps its own copy.
+    if (verdict === 'corrupt') throw new Error('the stored note is corrupt, and was not imported');
+    return verdict;
+  },
   onFailure: (error, room) => tell({ type: 'failure', text: `${self}, room '${room}': ${error}` }),
 });
 process.on('message', (message: ToServer) => {

@@ -17,6 +17,9 @@ export type FromServer =
   | { readonly type: 'access'; readonly room: string }
   | { readonly type: 'failure'; readonly text: string };
 
+/** The supervisor's answer to a question of access. */
+export type Verdict = Access | 'corrupt';
+
 export type ToServer =
-  | { readonly type: 'access'; readonly access: Access }
+  | { readonly type: 'access'; readonly access: Verdict }
   | { readonly type: 'stop' };

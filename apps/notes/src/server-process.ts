@@ -1,8 +1,7 @@
 /** Supervises one server's process, and starts it again a few seconds after it was killed. */
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
-import type { Access } from '@ds/crdt/rooms';
-import type { FromServer, ServerSettings, ToServer } from './server-messages.ts';
+import type { FromServer, ServerSettings, ToServer, Verdict } from './server-messages.ts';
 
 const RESTART_MS = 5_000;
 
@@ -10,7 +9,7 @@ export interface ServerProcessOptions {
   /** The built room-server.ts. */
   readonly program: string;
   readonly settings: ServerSettings;
-  readonly access: (room: string) => Access;
+  readonly access: (room: string) => Verdict;
   readonly onFailure: (error: unknown) => void;
 }
 
