@@ -226,7 +226,7 @@ function render({ id, events, status, spans }) {
     (cause ? '. ' + cause.message : '');
   const { progress, unreadSignals, refusedSignals, parentId, children } = status;
   draw('facts', [progress, unreadSignals, refusedSignals, parentId, children], () => facts(status));
-  draw('lanes', [id, last.number, parked], () => lanes(events, spans, parked));
+  draw('lanes', [id, last.number, parked], () => lanes(events, spans, status));
   draw('problems', [id, parked], () =>
     parked.map(({ step, error }) =>
       el(
@@ -285,7 +285,7 @@ function facts({ progress, unreadSignals = [], refusedSignals = [], parentId, ch
 }
 
 /** One timeline row per step, with a bar for each attempt and the total duration. */
-function lanes(events, spans, parked) {
+function lanes(events, spans, { parked, steps = {} }) {
   const first = events[0].recordedAt;
   const all = Math.max(1, events.at(-1).recordedAt - first);
   const starts = new Map(spans.map(({ number, startMs }) => [number, startMs]));
@@ -308,13 +308,15 @@ function lanes(events, spans, parked) {
     rowOf(step).ms += recordedAt - start;
   }
   for (const { step } of parked) if (step) rowOf(step);
+  const isOpen = (step) => steps[step] === 'running' || steps[step] === 'waiting';
+  for (const step of Object.keys(steps).filter(isOpen).slice(0, 50)) rowOf(step);
   return [...rows].map(([step, { track, ms }]) =>
     el(
       'div',
       { className: 'lane' },
       el('span', { textContent: step, title: step }),
       track,
-      el('small', { textContent: starts.size > 0 ? span(ms) : '' }),
+      el('small', { textContent: isOpen(step) ? steps[step] : starts.size > 0 ? span(ms) : '' }),
     ),
   );
 }
