@@ -66,6 +66,9 @@ const LATE_OPTIMIZATION = [
   ...(process.version.startsWith('v20.') ? ['--interrupt-budget=500000'] : []),
 ];
 
+/** Lets scripts/testing/in-thread-hooks.mjs halve the time that a test file takes to load. */
+const FAST_IMPORTS = process.version.startsWith('v20.') ? ['--expose-internals'] : [];
+
 /** Node imports the modules itself, which loads and runs them faster than Vite's module runner. */
 const nativeImports = {
   experimental: { viteModuleRunner: false, nodeLoader: false },
@@ -117,7 +120,7 @@ export default defineConfig({
           ...background,
           name: 'shared',
           isolate: false,
-          execArgv: [LARGE_NURSERY, ...(tier ? LATE_OPTIMIZATION : [])],
+          execArgv: [...FAST_IMPORTS, LARGE_NURSERY, ...(tier ? LATE_OPTIMIZATION : [])],
           include: shared,
           exclude: [...exclude, ...isolated, ...MOCKING],
         },
@@ -127,6 +130,7 @@ export default defineConfig({
         test: {
           ...nativeImports,
           name: 'isolated',
+          execArgv: FAST_IMPORTS,
           // The programs that release tests start would inherit `execArgv`. The setup file sets these.
           env: { DS_V8_FLAGS: tier ? LATE_OPTIMIZATION.join(' ') : '' },
           include: isolated,
@@ -139,7 +143,7 @@ export default defineConfig({
           ...nativeImports,
           ...background,
           name: 'computing',
-          execArgv: [LARGE_NURSERY, ...LATE_OPTIMIZATION],
+          execArgv: [...FAST_IMPORTS, LARGE_NURSERY, ...LATE_OPTIMIZATION],
           include: computing,
           exclude,
         },

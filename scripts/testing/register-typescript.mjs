@@ -2,6 +2,7 @@
 import { register } from 'node:module';
 import { getPriority, setPriority } from 'node:os';
 import { setFlagsFromString } from 'node:v8';
+import { shortenImports } from './in-thread-hooks.mjs';
 
 const REGISTERED = Symbol.for('@ds/typescript-hooks');
 /** On Linux, such a process gets a third of the share of a normal one. */
@@ -14,4 +15,5 @@ if (!(REGISTERED in globalThis)) {
   if (process.env.DS_BACKGROUND) setPriority(Math.max(getPriority(), BACKGROUND_NICENESS));
   const isWatching = process.env.VITEST_MODE === 'WATCH';
   register('./typescript-hooks.mjs', import.meta.url, { data: { isWatching } });
+  if (!isWatching) shortenImports();
 }

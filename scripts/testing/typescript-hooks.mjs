@@ -5,13 +5,15 @@
 import { createHash, randomUUID } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 const require = createRequire(import.meta.url);
-const CACHE = new URL('../../node_modules/.cache/ds-typescript/', import.meta.url);
+const CACHE = fileURLToPath(new URL('../../node_modules/.cache/ds-typescript', import.meta.url));
 const ROOT_URL = new URL('../../', import.meta.url).href;
 const MEMBER_FOLDER = /^(packages|apps)\/[^/]+\/(?=src\/|test\/)/;
 const COMMON_IMPORT = /^(@ds\/|node:|vitest$|fast-check$)/;
+const TYPESCRIPT_URL = /^file:[^?]*\.ts(\?|$)/;
 const ESBUILD_VERSION = require('esbuild/package.json').version;
 
 /** @type {import('esbuild').TransformOptions} */
@@ -53,8 +55,26 @@ export async function resolve(specifier, context, nextResolve) {
 
 /** @type {import('node:module').LoadHook} */
 export async function load(url, context, nextLoad) {
-  if (!/^file:[^?]*\.ts(\?|$)/.test(url)) return nextLoad(url, context);
+  if (!TYPESCRIPT_URL.test(url)) return nextLoad(url, context);
   return { format: 'module', source: await compile(fileURLToPath(url)), shortCircuit: true };
+}
+
+/**
+ * @param {string} url
+ * @returns {string | undefined} its JavaScript, if it is TypeScript that a process has compiled
+ */
+export function readCompiled(url) {
+  if (!TYPESCRIPT_URL.test(url)) return undefined;
+  const { cached } = inputOf(fileURLToPath(url));
+  return existsSync(cached) ? readFileSync(cached, 'utf8') : undefined;
+}
+
+/** @param {string} file */
+function inputOf(file) {
+  const source = readFileSync(file);
+  const options = { ...OPTIONS, sourcefile: file };
+  const key = createHash('sha256').update(JSON.stringify([ESBUILD_VERSION, options]));
+  return { source, options, cached: join(CACHE, key.update(source).digest('hex')) };
 }
 
 /**
@@ -63,15 +83,12 @@ export async function load(url, context, nextLoad) {
  * @returns {Promise<string>}
  */
 async function compile(file) {
-  const source = readFileSync(file, 'utf8');
-  const options = { ...OPTIONS, sourcefile: file };
-  const key = createHash('sha256').update(JSON.stringify([ESBUILD_VERSION, options]));
-  const cached = new URL(key.update(source).digest('hex'), CACHE);
+  const { source, options, cached } = inputOf(file);
   if (existsSync(cached)) return readFileSync(cached, 'utf8');
 
-  const { code } = await require('esbuild').transform(source, options);
+  const { code } = await require('esbuild').transform(source.toString(), options);
   // Renamed into place, so that another process never reads half a file.
-  const partial = new URL(randomUUID(), CACHE);
+  const partial = join(CACHE, randomUUID());
   writeFileSync(partial, code);
   try {
     renameSync(partial, cached);
