@@ -17,6 +17,24 @@ export function toolEnvironment(extra = {}) {
 }
 
 /**
+ * With NODE_EXTRA_CA_CERTS, Node 20 parses all root certificates when it starts, which takes twice as
+ * long as the rest of its start. After this call only {@link capture} passes the variable on, and
+ * only to programs other than Node, such as npm.
+ */
+export function keepCertificatesForDownloads() {
+  const { NODE_EXTRA_CA_CERTS: file } = process.env;
+  if (file === undefined) return;
+  process.env.DOWNLOAD_CA_CERTS = file;
+  delete process.env.NODE_EXTRA_CA_CERTS;
+}
+
+/** @param {string} command */
+function certificatesFor(command) {
+  const { DOWNLOAD_CA_CERTS: file } = process.env;
+  return file === undefined || command === process.execPath ? {} : { NODE_EXTRA_CA_CERTS: file };
+}
+
+/**
  * Runs a tool to completion and captures its output, with both streams interleaved.
  * @param {string} command
  * @param {string[]} args
@@ -28,7 +46,12 @@ export function capture(command, args, { cwd, env, timeoutMs, onText } = {}) {
   return new Promise((resolve) => {
     const child = spawn(...spawnable(command, args), {
       cwd,
-      env: toolEnvironment({ NO_COLOR: '1', FORCE_COLOR: '0', ...env }),
+      env: toolEnvironment({
+        NO_COLOR: '1',
+        FORCE_COLOR: '0',
+        ...certificatesFor(command),
+        ...env,
+      }),
       stdio: ['ignore', 'pipe', 'pipe'],
       timeout: timeoutMs,
       killSignal: 'SIGKILL',

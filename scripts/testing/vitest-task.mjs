@@ -7,6 +7,7 @@ import { availableParallelism } from 'node:os';
 import { join, relative, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { startVitest } from 'vitest/node';
+import { keepCertificatesForDownloads } from '../setup/child.mjs';
 import { ROOT } from '../setup/workspace.mjs';
 import { MemberReporter, MemberResults } from './member-reporter.mjs';
 
@@ -35,6 +36,8 @@ const dirs = (folders.length > 0 ? folders : ['.']).map((folder) => resolve(fold
 // Tests resolve paths such as DS_DATA against the repository root.
 process.chdir(ROOT);
 process.env.DS_TIER = tier;
+// The tests start thousands of Node processes.
+keepCertificatesForDownloads();
 const results = new MemberResults(dirs, tier, LANES[tier].length);
 // Without the trailing separator, packages/storage would also match packages/storage-lsm.
 const filters = dirs.map((dir) => join(relative(ROOT, dir), '/'));
