@@ -57,12 +57,15 @@ const SETUP = 'scripts/testing/setup.ts';
 /** Simulations allocate fast, and most of it is garbage by the next collection. */
 const LARGE_NURSERY = '--max-semi-space-size=32';
 
+const LESS_INLINING = '--max-inlined-bytecode-size-cumulative=200';
+
 /**
  * Most code in a test ends before optimizing it has paid off, and no core is idle for the compiler.
  * With its defaults, V8 spends a quarter of a quick worker's time there. The budget is a flag of Node 20.
+ * It is a loss for a simulation that runs for more than about ten seconds.
  */
 const LATE_OPTIMIZATION = [
-  '--max-inlined-bytecode-size-cumulative=200',
+  LESS_INLINING,
   ...(process.version.startsWith('v20.') ? ['--interrupt-budget=500000'] : []),
 ];
 
@@ -143,7 +146,7 @@ export default defineConfig({
           ...nativeImports,
           ...background,
           name: 'computing',
-          execArgv: [...FAST_IMPORTS, LARGE_NURSERY, ...LATE_OPTIMIZATION],
+          execArgv: [...FAST_IMPORTS, LARGE_NURSERY, LESS_INLINING],
           include: computing,
           exclude,
         },
