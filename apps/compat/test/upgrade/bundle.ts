@@ -40,9 +40,13 @@ function privateEntry(checkout: string, id: string): string {
 /** Bundles `input` into `file`, resolving every `@ds/*` import inside `checkout`. */
 export async function bundle(input: string, checkout: string, file: string): Promise<void> {
   const entries = new Map(publicPackages(checkout).flatMap(({ entries }) => [...entries]));
-  const resolveId = (id: string): string | undefined => {
-    if (!id.startsWith('@ds/')) return undefined;
-    return entries.get(id) ?? privateEntry(checkout, id);
+  const resolveId = {
+    // Without a filter, rolldown would call into JavaScript for each of thousands of imports.
+    filter: { id: /^@ds\// },
+    handler(id: string): string {
+      if (!entries.has(id)) entries.set(id, privateEntry(checkout, id));
+      return entries.get(id)!;
+    },
   };
   const build = await rolldown({
     input,
