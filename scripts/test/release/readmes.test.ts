@@ -9,7 +9,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync }
 import { basename, join, relative } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { asEsm, runnableExamples } from '../../checks/example.mjs';
-import { members, ROOT, tool } from '../../setup/workspace.mjs';
+import { members, ROOT } from '../../setup/workspace.mjs';
 import { node, TIMEOUT_MS, write } from './project.ts';
 
 const folders = [ROOT, ...[...members('packages'), ...members('apps')].map(({ dir }) => dir)];
@@ -39,7 +39,7 @@ it('the examples of all docs type-check', { timeout: TIMEOUT_MS }, async () => {
     files,
   };
   const project = write(scratchOf(ROOT), 'tsconfig.json', JSON.stringify(config));
-  expect(await node(ROOT, tool('typescript-native', 'bin/tsc'), '-p', project)).toBe('');
+  expect(await node(ROOT, 'scripts/testing/typecheck.mjs', project)).toBe('');
 });
 
 for (const { folder, scratch, examples } of manuals) {

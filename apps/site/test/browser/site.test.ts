@@ -24,7 +24,7 @@ it('the site builds without a broken link', { timeout: BUILD_TIMEOUT_MS }, () =>
 });
 
 it('the generator type-checks, now that its dependencies are installed', () => {
-  node('node_modules/typescript-native/bin/tsc', '-p', 'apps/site/generator');
+  node('scripts/testing/typecheck.mjs', 'apps/site/generator');
 });
 
 it.each([
