@@ -35,6 +35,9 @@ const FIELDS: Fields<WorkerCacheOptions<never>> = {
 };
 const OF_LOADS = ['ttlMs', 'missingTtlMs', 'loadTimeoutMs'] as const;
 
+/** A value travels in one message, which blocks the primary while it is encoded. */
+const LIMITS = { maxMessageBytes: 2 ** 24, maxQueuedBytes: 2 ** 26 };
+
 const OWNER = { node: PRIMARY };
 const view: ClusterView = { epoch: 1, nodes: [PRIMARY], ownerOf: () => OWNER };
 
@@ -61,7 +64,7 @@ export async function serveCache<V>(options: WorkerCacheOptions<V>): Promise<Cac
     transport,
     clock,
     close: leave,
-  } = await openPrimaryTransport('serveCache', serviceOf(given));
+  } = await openPrimaryTransport('serveCache', serviceOf(given), LIMITS);
   const cache = await openOn(transport, leave, { ...given, clock });
   return { close: () => cache.close(), [Symbol.asyncDispose]: () => cache.close() };
 }
@@ -74,7 +77,12 @@ export async function serveCache<V>(options: WorkerCacheOptions<V>): Promise<Cac
  */
 export async function connectCache<V>(options: WorkerCacheOptions<V>): Promise<ClusterCache<V>> {
   const given = checkOptions('connectCache', options, FIELDS as Fields<WorkerCacheOptions<V>>);
-  const transport = await openWorkerTransport('connectCache', serviceOf(given), 'serveCache');
+  const transport = await openWorkerTransport(
+    'connectCache',
+    serviceOf(given),
+    'serveCache',
+    LIMITS,
+  );
   return openOn(transport, () => transport.close(), given);
 }
 

@@ -7,6 +7,7 @@ async function worker(): Promise<void> {
   const cache = await connectCache<string>({ maxEntries: 10 });
   const jobs = {
     fetch: () => cache.fetch('price', () => `loaded by ${cluster.worker!.id}`, { tags: ['shop'] }),
+    large: async () => (await cache.fetch('large', () => `${cluster.worker!.id}`.repeat(5e6)))![0],
     get: () => cache.get('price'),
     delete: () => cache.delete('price', { timeoutMs: 50_000 }),
     deleteTag: () => cache.deleteTag('shop', { timeoutMs: 50_000 }),
@@ -33,6 +34,7 @@ async function primary(): Promise<void> {
   const [first, second] = [cluster.fork(), cluster.fork()];
   await Promise.all([ask(first), ask(second)]);
   const shared = [await ask(first, 'fetch'), await ask(second, 'fetch')];
+  const large = [await ask(first, 'large'), await ask(second, 'large')];
   const [exitCode] = await once(first.disconnect(), 'exit');
   const third = cluster.fork();
   await ask(third);
@@ -41,7 +43,14 @@ async function primary(): Promise<void> {
   const deleted = [await ask(second, 'get'), await ask(second, 'fetch')];
   await ask(third, 'deleteTag');
   console.log(
-    JSON.stringify({ shared, exitCode, reloaded, deleted, tagged: await ask(second, 'get') }),
+    JSON.stringify({
+      shared,
+      large,
+      exitCode,
+      reloaded,
+      deleted,
+      tagged: await ask(second, 'get'),
+    }),
   );
   // The primary must end with its workers, although it has not closed the cache.
   cluster.disconnect();

@@ -147,6 +147,9 @@ function closedOnDisconnect<Opened extends Transport>(
 /** @private The id of the primary on the transports of {@link openPrimaryTransport}. */
 export const PRIMARY = 'primary';
 
+/** The limits of a service's messages, which both of its ends must pass. */
+type ServiceLimits = Pick<LocalTransportOptions, 'maxMessageBytes' | 'maxQueuedBytes'>;
+
 /** @private The primary's end of a service for its workers. */
 export interface PrimaryTransport extends AsyncDisposable {
   readonly transport: Transport;
@@ -164,6 +167,7 @@ export interface PrimaryTransport extends AsyncDisposable {
 export async function openPrimaryTransport(
   who: string,
   service: string,
+  limits: ServiceLimits = {},
 ): Promise<PrimaryTransport> {
   const cluster = builtinModule<Cluster>('node:cluster');
   if (cluster?.isWorker !== false) {
@@ -184,7 +188,7 @@ export async function openPrimaryTransport(
   cluster.on('fork', adopt);
   const [near, far] = pipePair();
   relay.serve(far);
-  const transport = await openLocalTransport({ self: PRIMARY }, mediumOn(near));
+  const transport = await openLocalTransport({ ...limits, self: PRIMARY }, mediumOn(near));
   let closing: Promise<void> | undefined;
   const leave = async (): Promise<void> => {
     cluster.off('fork', adopt);
@@ -204,6 +208,7 @@ export async function openWorkerTransport(
   who: string,
   service: string,
   serve: string,
+  limits: ServiceLimits = {},
 ): Promise<Transport> {
   if (builtinModule<Cluster>('node:cluster')?.isWorker !== true) {
     throw new TypeError(
@@ -212,7 +217,7 @@ export async function openWorkerTransport(
   }
   const remedy = `the primary must call ${serve} before it forks. PM2 owns its primary, so use Redis there`;
   const medium = mediumOn(pipeOf(process as IpcChannel, service), remedy);
-  const transport = await openLocalTransport({ self: crypto.randomUUID() }, medium);
+  const transport = await openLocalTransport({ ...limits, self: crypto.randomUUID() }, medium);
   return closedOnDisconnect(process as IpcChannel, transport);
 }
 
