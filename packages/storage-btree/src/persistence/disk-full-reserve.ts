@@ -30,6 +30,13 @@ const TEMPORARY_PAGES = 48;
 /** Puts are no longer rationed once the reserve has been restored this many times in a row. */
 const ROUNDS_AFTER_DISK_FULL = 16;
 
+/**
+ * A put is refused only if the disk cannot hold the reserve of a store this many times larger. More
+ * headroom would refuse it after half of the data was deleted, because buffered writes can take nearly
+ * twice their size as pages. With none, every further put would reclaim space again.
+ */
+const LEAST_HEADROOM = 1.0625;
+
 /** Sizes the reserve for one checkpoint of the buffered writes and the following log segment. */
 function reserveFor(options: ResolvedOptions, context: DeleteReserveContext): SpaceReserve {
   const { fileSystem, directory, bufferBytes, logPreallocateBytes } = options;
@@ -146,6 +153,6 @@ export class DeleteReserve {
     }
     // A snapshot pins the freed pages, so a later attempt may succeed without another write.
     if (!this.#context.hasSnapshots()) this.#triedSequence = sequence;
-    await reserve.take();
+    await reserve.take(LEAST_HEADROOM);
   }
 }

@@ -45,3 +45,21 @@ it('the reserve is proportional to a small store', async () => {
   await idle();
   expect(usedBytes() - emptyBytes).toBeLessThan(2 ** 20);
 });
+
+it.each([1.5, 3.5, 5])(
+  'a put follows the deletion of half of a store that filled %d MiB',
+  async (mib) => {
+    const fileSystem = new MemoryFileSystem({ maxBytes: mib * 2 ** 20 });
+    await using store = await openBtreeStore({ directory: 'd', fileSystem });
+    let count = 0;
+    const fill = async (): Promise<void> => {
+      // Each value takes two pages, and so far more than it does in the write buffer.
+      for (; ; count += 1)
+        await store.write([{ type: 'put', key: key(count), value: new Uint8Array(10_000) }]);
+    };
+    await expect(fill()).rejects.toMatchObject({ code: 'STORAGE_FULL' });
+    for (let i = 0; i < count / 2; i += 1) await store.write([{ type: 'delete', key: key(i) }]);
+    await store.write(put(0));
+    expect(store.countRange()).toBe(Math.floor(count / 2) + 1);
+  },
+);

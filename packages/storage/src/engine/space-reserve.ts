@@ -104,11 +104,12 @@ export class SpaceReserve {
 
   /**
    * Allocates or extends the reserve, unless it is large enough.
+   * @param headroom how many times larger the store may become before the reserve is short again
    * @throws {StorageError} `STORAGE_FULL`, which also sets `isMissing`
    */
-  async take(): Promise<void> {
+  async take(headroom: number = HEADROOM): Promise<void> {
     if (this.#file !== undefined && !this.isShort) return;
-    const bytes = this.#neededBytes(HEADROOM);
+    const bytes = this.#neededBytes(headroom);
     if (bytes === 0) {
       this.isMissing = false;
       return;
