@@ -37,7 +37,7 @@ function check(value: unknown, depth: number): boolean {
   let isLocal = true;
   let place: string | number | undefined;
   try {
-    if (Array.isArray(value)) {
+    if (Array.isArray(value) && isOfBuiltInClass(value)) {
       for (place = 0; place < value.length; place += 1)
         isLocal = check(value[place], depth + 1) && isLocal;
       return isLocal;
@@ -60,11 +60,24 @@ function check(value: unknown, depth: number): boolean {
     }
     throw error;
   }
-  if (isDate(value)) return value.constructor === Date;
+  // A `Buffer` counts as bytes, as it does everywhere in a store.
   if (value instanceof Uint8Array) return value.constructor === Uint8Array;
-  if (!isMap(value) && !isSet(value)) throw unsupported(value);
+  if (!Array.isArray(value) && !isDate(value) && !isMap(value) && !isSet(value))
+    throw unsupported(value);
+  if (!isOfBuiltInClass(value)) {
+    throw new Unpackable(
+      `is an instance of the subclass ${value.constructor?.name}, whose class and fields would be lost; copy it into a plain Array, Date, Map or Set`,
+    );
+  }
+  if (isDate(value)) return value.constructor === Date;
   for (const item of value) isLocal = check(item, depth + 1) && isLocal;
   return isLocal && (value.constructor === Map || value.constructor === Set);
+}
+
+/** Whether the class of `value` extends `Object` directly, in any realm, as no subclass does. */
+function isOfBuiltInClass(value: object): boolean {
+  const parent: unknown = Object.getPrototypeOf(Object.getPrototypeOf(value) ?? Object.prototype);
+  return parent === Object.prototype || parent === null || Object.getPrototypeOf(parent) === null;
 }
 
 function checkText(text: string): true {

@@ -123,7 +123,10 @@ describe('MessagePack', () => {
       cycle,
     ];
     const fields = [JSON.parse('{"__proto__":1}'), { __keys__: 1 }];
-    for (const value of [...invalid, ...fields, new Set([() => {}])]) {
+    const subclassed = [Array, Date, Map, Set].map(
+      (Base) => new (class extends (Base as ObjectConstructor) {})(),
+    );
+    for (const value of [...invalid, ...fields, ...subclassed, new Set([() => {}])]) {
       await expect(db.put('k', { list: [value] })).rejects.toMatchObject({
         code: 'STORAGE_INVALID_VALUE',
         message: expect.stringContaining('the value.list[0]'),
