@@ -18,7 +18,7 @@ if ('document' in globalThis) {
   const add = () => codeOf(guest.put(count++, crypto.getRandomValues(new Uint8Array(10_000))));
   let refusal = await add();
   while (refusal === 'ok') refusal = await add();
-  for (let key = 0; key < count * 0.75; key += 1) await host.delete(key);
+  for (let key = 0; key < count / 2; key += 1) await host.delete(key);
   const afterDeleting = await add();
 
   const lastEvent = new Promise((resolve) => guest.watch({}, resolve));
@@ -30,7 +30,11 @@ if ('document' in globalThis) {
     await codeOf(guest.get(count - 1)),
   ];
   await Promise.all([host.close(), guest.close()]);
-  const keys = await (await connect()).keys();
+  const fresh = await connect();
+  const keys = await fresh.keys();
+  await fresh.close();
+  const root = await navigator.storage.getDirectory();
+  const removal = await codeOf(root.removeEntry('ds-%2Fphotos', { recursive: true }));
   const missing = () => new Worker('/missing.js');
   const withoutWorker = await codeOf(connectBtree('other', { worker: missing }));
   await report({
@@ -38,6 +42,7 @@ if ('document' in globalThis) {
     afterDeleting,
     afterClearing,
     keys,
+    removal,
     withoutWorker,
     ...((await lastEvent) as object),
   });

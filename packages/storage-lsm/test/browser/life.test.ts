@@ -17,6 +17,7 @@ it.for(BROWSERS)(
       afterClearing: ['STORAGE_CLEARED', 'STORAGE_CLEARED', 'STORAGE_CLEARED'],
       type: 'reset',
       keys: [],
+      removal: 'ok',
       withoutWorker: 'STORAGE_UNSUPPORTED',
     });
   },

@@ -15,6 +15,7 @@ import {
   lobbyName,
   PROTOCOL_VERSION,
   type StartMessage,
+  type StopMessage,
   toWireError,
   type WorkerMessage,
 } from './protocol.ts';
@@ -64,9 +65,17 @@ async function serve(start: StartMessage, engine: string, open: OpenTabEngine): 
     onFailure: () => tellPage({ type: 'restart' }),
   });
   onCleared = () => host.stopAsCleared();
-  globalThis.addEventListener('message', ({ data }: MessageEvent<ClientMessage>) =>
-    host.receive(page, data),
-  );
+  const stop = async (): Promise<void> => {
+    host.stop();
+    // As when the worker is ended, the next host recovers the store from its log.
+    await fileSystem.close();
+  };
+  const onStopped = (): void => tellPage({ type: 'stopped' });
+  globalThis.addEventListener('message', ({ data }: MessageEvent<ClientMessage | StopMessage>) => {
+    // The page has synced, and ending the worker closes whatever a failure has left open.
+    if ('type' in data) stop().then(onStopped, onStopped);
+    else host.receive(page, data);
+  });
   host.admit(page, tellPage);
 
   const channels = new Map<string, BroadcastChannel>();

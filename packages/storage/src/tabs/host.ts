@@ -110,6 +110,11 @@ export class StoreHost {
     });
   }
 
+  /** Answers no more calls. The clients resend them to the next host. */
+  stop(): void {
+    this.#isStopped = true;
+  }
+
   /** Tells all clients that the site's data was cleared, and serves no more. */
   stopAsCleared(): void {
     if (this.#isStopped) return;

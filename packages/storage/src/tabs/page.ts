@@ -31,6 +31,7 @@ import {
   lobbyName,
   PROTOCOL_VERSION,
   type StartMessage,
+  type StopMessage,
   type StoreKind,
   type WorkerMessage,
 } from './protocol.ts';
@@ -100,14 +101,15 @@ export async function connectTabStore<V, K extends Key, E extends Encoding>(
   }
   const kind = { version: PROTOCOL_VERSION, engine, encoding };
   const startWorker = given.worker ?? (() => workerFrom(workerSource()));
-  const { client } = new PageLink(directory, kind, timeoutMs, startWorker);
+  const link = new PageLink(directory, kind, timeoutMs, startWorker);
+  const { client } = link;
   try {
     await orAborted(client.call({ type: 'getMany', keys: [] }), given.signal);
   } catch (error) {
     client.end(error);
     throw error;
   }
-  return new TabStore(client, directory, encoding, readOnly);
+  return new TabStore(client, directory, encoding, readOnly, () => link.stopHost());
 }
 
 /** The URL of each script. It is never revoked, because a page may become the host again. */
@@ -121,6 +123,9 @@ function workerFrom(source: string): TabWorker {
   return new Worker(url);
 }
 
+/** The other tabs wait while a host stops, so a worker that takes longer is ended. */
+const MAX_STOP_MS = 5_000;
+
 /** What a page holds from joining until it leaves. */
 interface Presence {
   readonly left: AbortController;
@@ -130,17 +135,23 @@ interface Presence {
   isAlive: boolean;
   /** Set while this page is the host. It then talks to the worker directly, which is faster. */
   worker: TabWorker | undefined;
+  /** Whether that worker has opened the store, and so listens. */
+  isServing: boolean;
 }
 
 class PageLink {
   readonly client: StoreClient;
   readonly #start: StartMessage;
   readonly #startWorker: () => TabWorker;
+  readonly #timeoutMs: number;
+  /** Set once the connection closes, after which the page never joins again. */
+  #isClosing = false;
   #presence: Presence | undefined;
 
   constructor(name: string, kind: StoreKind, timeoutMs: number, startWorker: () => TabWorker) {
     this.#start = { name, client: crypto.randomUUID(), encoding: kind.encoding };
     this.#startWorker = startWorker;
+    this.#timeoutMs = timeoutMs;
     const ended = new AbortController();
     this.client = new StoreClient({
       name,
@@ -162,8 +173,20 @@ class PageLink {
     document.addEventListener('resume', () => this.#join(), { signal });
   }
 
+  /** If this page is the host, resolves once its worker has closed the files. Never rejects. */
+  async stopHost(): Promise<void> {
+    this.#isClosing = true;
+    const presence = this.#presence;
+    if (!presence?.isServing) return;
+    const left = new Promise((resolve) => presence.left.signal.addEventListener('abort', resolve));
+    const timer = systemClock.setTimer(Math.min(this.#timeoutMs, MAX_STOP_MS), () => this.#leave());
+    presence.worker!.postMessage({ type: 'stop' } satisfies StopMessage);
+    await left;
+    timer.cancel();
+  }
+
   #join(): void {
-    if (this.#presence !== undefined) return;
+    if (this.#presence !== undefined || this.#isClosing) return;
     const store = lobbyName(fileSystemNameOf(this.#start.name));
     const own = clientName(this.#start.client);
     const presence: Presence = {
@@ -172,6 +195,7 @@ class PageLink {
       channel: new BroadcastChannel(own),
       isAlive: false,
       worker: undefined,
+      isServing: false,
     };
     this.#presence = presence;
     presence.channel.onmessage = ({ data }: MessageEvent<HostMessage>) => {
@@ -217,7 +241,7 @@ class PageLink {
     try {
       presence.worker = this.#startWorker();
       presence.worker.addEventListener('message', (event) => {
-        if (this.#presence === presence) this.#hearWorker((event as MessageEvent).data);
+        if (this.#presence === presence) this.#hearWorker(presence, (event as MessageEvent).data);
       });
       presence.worker.addEventListener('error', (event) => {
         const { message = 'it could not be loaded' } = event as Partial<ErrorEvent>;
@@ -229,8 +253,9 @@ class PageLink {
     }
   }
 
-  #hearWorker(message: HostMessage | WorkerMessage): void {
-    if (message.type === 'restart') {
+  #hearWorker(presence: Presence, message: HostMessage | WorkerMessage): void {
+    if (message.type === 'welcome') presence.isServing = true;
+    if (message.type === 'restart' || message.type === 'stopped') {
       this.#leave();
       this.#join();
     } else if (message.type === 'failed') {

@@ -103,8 +103,14 @@ export interface StartMessage {
   readonly encoding: Encoding;
 }
 
-/** From a worker to its own page. After either, the page ends the worker. */
+/** From a page that closes its connection. The files of a worker that is ended stay open a while. */
+export interface StopMessage {
+  readonly type: 'stop';
+}
+
+/** From a worker to its own page. After any of them, the page ends the worker. */
 export type WorkerMessage =
+  | { readonly type: 'stopped' }
   | { readonly type: 'restart' }
   | { readonly type: 'failed'; readonly error: WireError };
 

@@ -31,14 +31,22 @@ export class TabStore<V = unknown, K extends Key = Key> implements AsyncDisposab
   readonly #client: StoreClient;
   readonly #name: string;
   readonly #isReadOnly: boolean;
+  readonly #stopHost: (() => Promise<void>) | undefined;
   #closing: Promise<void> | undefined;
 
   /** @internal Use `connectBtree` or `connectLsm`. */
-  constructor(client: StoreClient, name: string, encoding: Encoding, isReadOnly: boolean) {
+  constructor(
+    client: StoreClient,
+    name: string,
+    encoding: Encoding,
+    isReadOnly: boolean,
+    stopHost?: () => Promise<void>,
+  ) {
     this.#client = client;
     this.#name = name;
     this.encoding = encoding;
     this.#isReadOnly = isReadOnly;
+    this.#stopHost = stopHost;
   }
 
   /** Resolves with the key's value, or `undefined`. */
@@ -123,11 +131,12 @@ export class TabStore<V = unknown, K extends Key = Key> implements AsyncDisposab
   }
 
   /**
-   * Waits for pending calls, syncs the store and ends this connection. Other tabs continue.
-   * Idempotent. A page need not call it before it unloads.
+   * Waits for pending calls, syncs the store and ends this connection. Other tabs continue;
+   * if there are none, the store's files are closed by then. Idempotent. A page need not call it before it unloads.
    */
   close(): Promise<void> {
     this.#closing ??= this.sync()
+      .then(this.#stopHost)
       .catch((error: unknown) => {
         // Nothing is left to sync.
         if ((error as StorageError).code !== 'STORAGE_CLEARED') throw error;
