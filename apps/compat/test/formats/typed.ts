@@ -1,6 +1,6 @@
 /** The typed views of the engines: every type of key, and each encoding. */
 import { join } from 'node:path';
-import type { Key, TypedStore } from '@ds/storage';
+import type { Encoding, Key, TypedStore } from '@ds/storage';
 import { openBtree } from '@ds/storage-btree';
 import { openHash } from '@ds/storage-hash';
 import { openLsm } from '@ds/storage-lsm';
@@ -18,7 +18,7 @@ const VALUES = {
 const ENCODINGS = ['json', 'text', 'bytes'] as const;
 
 type Store = Pick<TypedStore<unknown>, 'put' | 'delete' | 'range' | 'close'>;
-type Open = (directory: string, options: { encoding: keyof typeof VALUES }) => Promise<Store>;
+type Open = (directory: string, options: { encoding: Encoding }) => Promise<Store>;
 
 /** With the type of each part, which JSON would lose. */
 function nameOf(key: Key): string {
@@ -59,8 +59,47 @@ function typed(name: string, open: Open): Format {
   });
 }
 
+/** The second order shares the structures of the first, and the third adds one. */
+const ORDERS = [
+  { at: new Date(EPOCH_MS), total: 2n ** 70n, items: [{ sku: 'größe' }, { sku: '' }] },
+  { at: new Date(-1), total: -7n, items: [] },
+  {
+    tags: new Set(['温度', null]),
+    stock: new Map([[1.5, Uint8Array.of(0, 255)]]),
+    note: undefined,
+  },
+];
+
+/** With the class of each value, which JSON would lose. */
+function described(value: unknown): unknown {
+  if (typeof value !== 'object' || value === null) return `${typeof value} ${value}`;
+  if (value instanceof Date || value instanceof Uint8Array) return nameOf(value);
+  const parts =
+    Symbol.iterator in value ? [...(value as Iterable<unknown>)] : Object.entries(value);
+  return [value.constructor.name, ...parts.map(described)];
+}
+
+function msgpack(name: string, open: Open): Format {
+  return defineFormat({
+    name,
+    open: (directory) => open(directory, { encoding: 'msgpack' }),
+    async fill(store) {
+      for (const [n, order] of ORDERS.entries()) await store.put(['order', n], order);
+    },
+    read: (store) => Array.from(store.range(), ({ key, value }) => [nameOf(key), described(value)]),
+    async update(store, before) {
+      // It uses stored structures and adds one.
+      const added = { replaces: ORDERS[0] };
+      await store.put('return', added);
+      return [...before, [nameOf('return'), described(added)]];
+    },
+  });
+}
+
 export const TYPED_FORMATS: readonly Format[] = [
   typed('typed-lsm', openLsm),
   typed('typed-btree', openBtree),
   typed('typed-hash', openHash),
+  msgpack('typed-msgpack-lsm', openLsm),
+  msgpack('typed-msgpack-btree', openBtree),
 ];

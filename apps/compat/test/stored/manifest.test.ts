@@ -42,6 +42,10 @@ const SEALED: Record<string, { readonly lines: number; readonly sha256: string }
     lines: 546,
     sha256: '2d7be3ff7a3fa8ab0e423f24e5076b356033f98c7174985bfd641744b13de510',
   },
+  '0.8.0-pre': {
+    lines: 13,
+    sha256: 'e3703c257bdea7f7234508377b66f5aed55d14621fa689221c2aa063c9a924cd',
+  },
 };
 
 const manifestOf = (release: string): string[] =>
