@@ -76,7 +76,13 @@ class StoreSnapshot extends AbstractSnapshot {
  * An open store, which the caller closes, or a function that opens a store, which the database
  * closes.
  */
-export type StoreSource<Store = KeyValueStore> = Store | (() => Store | Promise<Store>);
+export type StoreSource = KeyValueStore | (() => KeyValueStore | Promise<KeyValueStore>);
+
+/** A {@link StoreSource} whose store may be the result of `openLsm` or `openBtree`. */
+export type ViewSource =
+  | KeyValueStore
+  | TypedView
+  | (() => KeyValueStore | TypedView | Promise<KeyValueStore | TypedView>);
 
 /** A `Reader` with the optional fast paths that some engines provide. */
 export interface LevelReader extends Reader {
@@ -113,7 +119,7 @@ const KEYS_PER_CLEAR = 1_000;
  * ```
  */
 export class StoreLevel<K = string, V = string> extends AbstractLevel<Uint8Array, K, V> {
-  readonly #source: StoreSource<KeyValueStore | TypedView>;
+  readonly #source: ViewSource;
   readonly #exists: StoreLevelOptions['exists'];
   readonly #sync: boolean;
   readonly #yielder: Yielder;
@@ -121,10 +127,7 @@ export class StoreLevel<K = string, V = string> extends AbstractLevel<Uint8Array
   /** What the source function returned, which closes with the database. */
   #owned: KeyValueStore | TypedView | undefined;
 
-  constructor(
-    source: StoreSource<KeyValueStore | TypedView>,
-    options: StoreLevelOptions<K, V> = {},
-  ) {
+  constructor(source: ViewSource, options: StoreLevelOptions<K, V> = {}) {
     // Unknown options may belong to abstract-level hooks, so they are forwarded unchecked.
     const others = Object.fromEntries(Object.keys(Object(options)).map((name) => [name, anything]));
     checkOptions<object>('StoreLevel', options, { ...others, ...DATABASE_OPTIONS });

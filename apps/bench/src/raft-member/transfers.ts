@@ -19,9 +19,10 @@ function transfer(
 export async function measureTransfers(form: 'execute' | 'apply'): Promise<void> {
   const names = Array.from({ length: ACCOUNTS }, (_, at) => `account-${at}`);
   const initial = { balances: Object.fromEntries(names.map((name) => [name, 1_000])) };
-  const group = await openMemoryGroup(
-    form === 'execute' ? { initial, execute: transfer } : { initial, apply: transfer },
-  );
+  const group =
+    form === 'execute'
+      ? await openMemoryGroup({ initial, execute: transfer })
+      : await openMemoryGroup({ initial, apply: transfer });
   const leader = await group.leader();
   let count = 0;
   const cpu = (inFlight: number) => async (durationMs: number) => {

@@ -158,6 +158,9 @@ export class Comparison {
   #compareInstantiations(was: ts.Type, is: ts.Type, flow: Flow, at: string): boolean {
     const [before, after] = [this.#instantiationOf(was), this.#instantiationOf(is)];
     if (before === undefined || after === undefined) return false;
+    // This alias maps the options that are its argument, so only its members can be compared.
+    const isWidened = ({ aliasSymbol }: ts.Type): boolean => aliasSymbol?.name === 'WithTypedView';
+    if (isWidened(was) !== isWidened(is)) return false;
     const isOurs = !this.#isForeign(before.generic) && !this.#isForeign(after.generic);
     if (before.generic !== after.generic && !isOurs) return false;
     // An output may narrow to a subclass, whose type parameters may have tighter constraints.

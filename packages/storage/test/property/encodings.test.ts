@@ -124,7 +124,7 @@ describe('MessagePack', () => {
     ];
     const fields = [JSON.parse('{"__proto__":1}'), { __keys__: 1 }];
     const subclassed = [Array, Date, Map, Set].map(
-      (Base) => new (class extends (Base as ObjectConstructor) {})(),
+      (Base) => new (class extends (Base as new () => object) {})(),
     );
     for (const value of [...invalid, ...fields, ...subclassed, new Set([() => {}])]) {
       await expect(db.put('k', { list: [value] })).rejects.toMatchObject({
