@@ -73,7 +73,9 @@ export async function startPostgres(): Promise<PostgresServer> {
   if (user !== undefined) chownSync(folder, user.uid, user.gid);
   const data = join(folder, 'data');
   const options = { ...user, cwd: folder, stdio: 'ignore' } as const;
-  execFileSync(join(programs, 'initdb'), ['-D', data, '-U', 'postgres', '--auth=trust'], options);
+  // Tests crash the server but not the machine, so the initial files need no sync.
+  const initial = ['-D', data, '-U', 'postgres', '--auth=trust', '--no-sync'];
+  execFileSync(join(programs, 'initdb'), initial, options);
   const start = async (on: string, sockets: string): Promise<End> => {
     const settings = ['-D', on, '-k', sockets, '-c', 'listen_addresses='];
     const server = spawn(join(programs, 'postgres'), settings, options);
