@@ -4,6 +4,7 @@ import { readFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { chromium } from 'playwright-core';
 import { build } from 'vite';
+import { CHROMIUM_ARGS } from '../testing/chromium.ts';
 
 const CHROMIUM = '/usr/bin/chromium';
 const ORIGIN = 'http://localhost';
@@ -17,7 +18,7 @@ export async function openBrowser() {
   if (!existsSync(CHROMIUM)) return undefined;
   return chromium.launch({
     executablePath: CHROMIUM,
-    args: ['--no-sandbox', '--disable-background-networking'],
+    args: CHROMIUM_ARGS,
     // Playwright turns this cache off, but every user's browser has it.
     ignoreDefaultArgs: ['--disable-back-forward-cache'],
   });

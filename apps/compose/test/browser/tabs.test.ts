@@ -3,6 +3,8 @@ import { fileURLToPath } from 'node:url';
 import { demoRunner, requireChromium } from '@ds/demo/built';
 import { chromium, type Page } from 'playwright-core';
 import { expect, it, vi } from 'vitest';
+// @boundaries-ignore how tests start Chromium is decided once, at the root
+import { CHROMIUM_ARGS } from '../../../../scripts/testing/chromium.ts';
 import { PROGRAMS } from '../../programs.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
@@ -16,11 +18,7 @@ it.skipIf(!executablePath)(
   async (test) => {
     const demo = run(test, '--transport', 'tabs');
     const url = await vi.waitUntil(() => /http:\S+/.exec(demo.output)?.[0], patiently);
-    const args = [
-      '--no-sandbox',
-      '--disable-background-networking',
-      '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1',
-    ];
+    const args = [...CHROMIUM_ARGS, '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1'];
     const ignoreDefaultArgs = ['--disable-back-forward-cache'];
     const browser = await chromium.launch({
       executablePath: executablePath!,

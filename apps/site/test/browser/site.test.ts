@@ -4,6 +4,8 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { type Browser, chromium, type Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+// @boundaries-ignore how tests start Chromium is decided once, at the root
+import { CHROMIUM_ARGS } from '../../../../scripts/testing/chromium.ts';
 import { escapeHtml } from '../../src/html.ts';
 import { serve } from '../../src/serve.ts';
 
@@ -44,8 +46,7 @@ describe.skipIf(!existsSync(CHROMIUM))('in Chromium', () => {
 
   beforeAll(async () => {
     site = await serve(join(ROOT, 'apps/site/dist'), 0);
-    const args = ['--no-sandbox', '--disable-background-networking'];
-    browser = await chromium.launch({ executablePath: CHROMIUM, args });
+    browser = await chromium.launch({ executablePath: CHROMIUM, args: CHROMIUM_ARGS });
   });
   afterAll(async () => {
     await browser?.close();

@@ -6,6 +6,8 @@ import { fileURLToPath } from 'node:url';
 import { type Browser, type BrowserContext, chromium, type Page } from 'playwright-core';
 // @boundaries-ignore how pages are bundled is decided once, at the root
 import { bundleOf } from '../../../../scripts/checks/packed-bytes.ts';
+// @boundaries-ignore how tests start Chromium is decided once, at the root
+import { CHROMIUM_ARGS } from '../../../../scripts/testing/chromium.ts';
 
 const CANDIDATES = [process.env.CHROMIUM_PATH, '/usr/bin/chromium', '/usr/bin/chromium-browser'];
 const executablePath = CANDIDATES.find((path) => path !== undefined && existsSync(path));
@@ -54,7 +56,7 @@ export class Pages {
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
     const browser = await chromium.launch({
       executablePath: executablePath as string,
-      args: ['--no-sandbox', '--disable-background-networking'],
+      args: CHROMIUM_ARGS,
     });
     const address = `http://127.0.0.1:${(server.address() as AddressInfo).port}/`;
     return new Pages(browser, address, () => server.close());

@@ -14,6 +14,8 @@ import { build } from 'tsup';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 // @boundaries-ignore how programs are built for tests is decided once, at the root
 import program from '../../../../scripts/build/program.ts';
+// @boundaries-ignore how tests start Chromium is decided once, at the root
+import { CHROMIUM_ARGS } from '../../../../scripts/testing/chromium.ts';
 import { openSagas, type Sagas, saga } from '../../src/index.ts';
 import * as operators from '../../src/operators.ts';
 
@@ -159,8 +161,7 @@ describe('the command line', () => {
 describe.skipIf(executablePath === undefined)('the page', () => {
   let browser: Browser;
   beforeAll(async () => {
-    const args = ['--no-sandbox', '--disable-background-networking'];
-    browser = await chromium.launch({ executablePath: executablePath!, args });
+    browser = await chromium.launch({ executablePath: executablePath!, args: CHROMIUM_ARGS });
   });
   afterAll(() => browser.close());
 
