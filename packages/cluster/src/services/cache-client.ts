@@ -172,7 +172,9 @@ export class LeaderTier implements Tier {
 
   async #invalidate(call: CacheCall, repeat: CacheCall = call): Promise<void> {
     try {
-      if (this.problem !== undefined && !this.#isAnswering) throw this.problem;
+      // Revoking a token ends its connection, which looks like an outage until the next poll.
+      const isAway = !this.#isAnswering && this.#context.leader().refusal?.() === undefined;
+      if (this.problem !== undefined && isAway) throw this.problem;
       await this.#send(call, this.#timeoutMs);
     } catch (error) {
       if (isDenied(error)) throw error;

@@ -16,6 +16,8 @@ import type { SharedState } from './leader-call-server.ts';
 export interface LeaderCaller {
   /** Retries only while the call has had no effect. */
   ask(call: LeaderRequest, timeoutMs: number, signal?: AbortSignal): Promise<unknown>;
+  /** The error of every call, while the members refuse this client's token. */
+  readonly refusal?: (() => Error | undefined) | undefined;
   close(): void;
 }
 
@@ -134,6 +136,7 @@ export function connectToLeader(
         }
       });
     },
+    refusal,
     close: () => requests.close(),
   };
 }

@@ -372,6 +372,16 @@ describe('on one member', () => {
     await expectRefusal('CLUSTER_UNAUTHENTICATED');
   });
 
+  it('a cache reports a revoked token as soon as its client does', async () => {
+    const { client, tokens } = await start('write:cache:c');
+    const cache = await openCache(client, 'c', { timeoutMs: 60_000 });
+    await tokens.revoke('app');
+    const code = 'CLUSTER_UNAUTHENTICATED';
+    const codeOfGet = () => client.get('k').catch((error) => error.code);
+    await expect.poll(codeOfGet, { ...POLL, interval: 1 }).toBe(code);
+    await expect(cache.delete('k')).rejects.toMatchObject({ code });
+  });
+
   it('a channel that does not check grants is closed to a named token', async () => {
     const { members, member, token } = await start('write:key:*');
     const received = vi.fn();
