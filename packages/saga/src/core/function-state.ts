@@ -92,7 +92,6 @@ export class FunctionState {
 
   /** Applies a turn that is due. */
   applyTurn(turn: Turn): void {
-    for (const step of turn.withdrawn ?? []) this.open.delete(step);
     for (const operation of turn.asked ?? []) {
       const { step, kind, hasUndo, names, untilMs, id, saga } = operation;
       const isWait = kind === 'sleep' || kind === 'receive';

@@ -247,8 +247,6 @@ export type SagaEvent =
       readonly type: 'turn';
       /** What it has asked for meanwhile. */
       readonly asked?: readonly Operation[];
-      /** The waits for signals that it has left behind, because something else failed. */
-      readonly withdrawn?: readonly string[];
       /** The names for which `patched` has returned true for the first time. */
       readonly patches?: readonly string[];
       /** The last argument of `progress` in this turn. */
@@ -295,7 +293,7 @@ export type SagaEvent =
       readonly steps: readonly string[];
     }
   | { readonly type: 'admitted' }
-  /** The parent is being undone, but this child is past its pivot. It is cancelled if it continues as new. */
+  /** The parent is being undone, but this child is past its pivot. It stops as soon as it can. */
   | {
       readonly type: 'cancel-requested';
       /** The explanation, for operators. */
@@ -304,6 +302,8 @@ export type SagaEvent =
   /** The saga cannot run here: its definition is missing or does not match the history. */
   | {
       readonly type: 'stranded';
+      /** Its function has crashed the worker, so no worker retries it without an operator. */
+      readonly hasCrashed?: true;
       /** The explanation, for operators. */
       readonly reason: string;
     }

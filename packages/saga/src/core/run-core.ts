@@ -45,6 +45,9 @@ import {
 type Event<Type extends SagaEvent['type']> = Extract<SagaEvent, { readonly type: Type }>;
 type Found<Does extends Action['do']> = Extract<Action, { readonly do: Does }>;
 
+/** The name of the error of a function that is parked because it has crashed its worker. */
+export const CRASHED = 'Crashed';
+
 /** The scope key of the top-level saga. Sub-sagas use their step name. */
 const ROOT = '';
 
@@ -86,7 +89,7 @@ export class RunCore {
   ending: Ending | undefined;
   endedAtMs = 0;
   isPastPivot = false;
-  /** The cancellation that ends it where it would continue as new. */
+  /** A cancellation that came while its pivot was running, or had run. */
   cancelRequest: RecordedError | undefined;
   /** Why no worker could run it. Cleared when an operator retries. */
   stranded: RecordedError | undefined;
@@ -215,9 +218,9 @@ export class RunCore {
     if (this.#walk(scope, isForward, actions)) {
       actions.push({ do: 'finish', ending: isForward ? 'completed' : 'compensated' });
     }
-    // Like a new round that is cancelled before its first step, it has nothing to compensate.
+    // It has neither completed, nor can the steps of this round be compensated.
     if (this.cancelRequest && actions.some(isContinueAsNew))
-      return [{ do: 'finish', ending: 'compensated' }];
+      return [{ do: 'finish', ending: 'abandoned' }];
     return actions;
   }
 
@@ -328,7 +331,7 @@ export class RunCore {
         this.cancelRequest = { name: 'Cancelled', message: event.reason };
         return;
       case 'stranded':
-        this.stranded = { name: 'Stranded', message: event.reason };
+        this.stranded = { name: event.hasCrashed ? CRASHED : 'Stranded', message: event.reason };
         if (this.function === undefined) return;
         // An operator's retry begins a new replay, perhaps of other code.
         this.function.replay = undefined;
@@ -343,7 +346,7 @@ export class RunCore {
         const [action] = this.next();
         const isOver = action?.do === 'finish' && action.ending === event.ending;
         if (!isOver) this.#reject(event, 'it has unfinished steps');
-        if (event.ending === 'compensated') this.cause ??= this.cancelRequest;
+        if (event.ending === 'abandoned') this.cause = this.cancelRequest;
         this.ending = event.ending;
         this.endedAtMs = event.atMs;
         return;

@@ -119,8 +119,8 @@ export interface SagaContext<Tx = Transaction, Signals = AnySignals> extends Sag
   /** Waits on a durable timer, which survives restarts. */
   sleep(durationMs: number): Promise<void>;
   /**
-   * Takes the oldest unread signal with this name, or waits for one. Until it has resolved, the
-   * function must begin no further operation, so do not pass it to `Promise.race`.
+   * Takes the oldest unread signal with this name, or waits for one. Await it alone, and not in
+   * `Promise.race` or `Promise.all`.
    */
   receive<Name extends keyof Signals & string>(
     name: Name,

@@ -54,6 +54,7 @@ import { type Definition, isEndless } from '../definition/steps.ts';
 import { hasEventSubscribers, publishEvents, startAttempt } from '../diagnostics.ts';
 import { isConflict } from '../journal-errors.ts';
 import { NonRetryableError } from '../non-retryable-error.ts';
+import { requestedCancellation } from './children.ts';
 import { companionWrites, type Notifier, type RunEvents } from './companion-writes.ts';
 import { MAX_TIMER_MS } from './constants.ts';
 import type { Deadlines } from './deadlines.ts';
@@ -434,10 +435,12 @@ export class ActiveRun<Tx> implements AttemptListener {
     const hasMessages = this.#inbox?.isEmpty === false;
     const mayDecide = core.ending ? hasMessages && !core.successor.isOutline : this.isOwn;
     if (!mayDecide) return undefined;
-    const parking = crashLoopEvent(core);
-    if (parking) {
-      core.apply(parking);
-      events.push(parking);
+    // A stored request would be applied again at every start, if the function's first turn crashed.
+    if (core.function && batch.others.length > 0 && events.some(isStart)) return undefined;
+    const stop = crashLoopEvent(core) ?? requestedCancellation(core);
+    if (stop) {
+      core.apply(stop);
+      events.push(stop);
     }
     if (!hasMessages && !wantsTurn(core, events, context)) {
       const made = advance(core, Math.floor(clock.now()), this.#stepwise);
@@ -1018,6 +1021,10 @@ function eventsByRun(
   return [...earlier, { ended: last, at: events.length }].map(({ ended: core, at }, i) => {
     return { core, events: events.slice(earlier[i - 1]?.at ?? 0, at) };
   });
+}
+
+function isStart({ type }: SagaEvent): boolean {
+  return type === 'started';
 }
 
 /** Whether the action has an external effect that its compensation would reverse. */

@@ -7,7 +7,7 @@
  *    parent's inbox, so no crash separates the two.
  * 3. If the parent compensates meanwhile, the compensation of that step cancels the child, and the
  *    parent waits for the reply. A child that is past its pivot finishes its round first: it completes, or
- *    is cancelled where it would continue as new.
+ *    is abandoned where it would continue as new. One whose running pivot is refused is cancelled then.
  */
 import { crc32, type Validator, word } from '@ds/internal';
 import type { StreamWrite } from '@ds/journal';
@@ -115,6 +115,13 @@ export class ChildSagas {
 
 function isChildOf({ parent }: RunCore, { id, keyRound, step }: Parent): boolean {
   return parent?.id === id && parent.keyRound === keyRound && parent.step === step;
+}
+
+/** The cancellation that a parent has requested, once the child's pivot is out of the way. */
+export function requestedCancellation(child: RunCore): SagaEvent | undefined {
+  const { cancelRequest, direction, ending, stranded } = child;
+  if (!cancelRequest || direction === 'backward' || ending || stranded) return undefined;
+  return mayCancel(child) ? cancellation(child, cancelRequest.message) : undefined;
 }
 
 function mayCancel(child: RunCore): boolean {

@@ -10,7 +10,7 @@ import { InFlightMap, startOperation } from '@ds/internal';
 import type { StreamWrite } from '@ds/journal';
 import type { Parent, SagaEvent } from '../core/history.ts';
 import { type IndexState, indexStateOf, STATES } from '../core/index-entry.ts';
-import { isPivotInDoubt, type RunCore } from '../core/run-core.ts';
+import { CRASHED, isPivotInDoubt, type RunCore } from '../core/run-core.ts';
 import { hasInbox, readsOnce } from '../core/signal-rules.ts';
 import type { Start } from '../core/start-or-signal.ts';
 import { titleOf } from '../definition/outline.ts';
@@ -368,7 +368,9 @@ export class SagaExecutor<Tx> {
         if (this.#isClosing) return;
         try {
           await this.#submitTo(this.find(id) ?? this.#load(id), (core) => {
-            const isResumable = core.stranded && !core.ending && !core.definition.isOutline;
+            const { stranded, ending, definition } = core;
+            const isResumable =
+              stranded && stranded.name !== CRASHED && !ending && !definition.isOutline;
             return isResumable ? this.#withTakeover(core, { type: 'retried' }) : [];
           });
         } catch (error) {

@@ -45,7 +45,7 @@ export interface Request {
 /** What the context needs of the replay. */
 export interface Ask {
   ask(request: Request): Promise<unknown>;
-  continueAsNew(input: unknown): void;
+  continueAsNew(input: unknown): object;
   /** Parks the saga. */
   fail(reason: string): Promise<never>;
   progress(value: unknown): void;
@@ -165,7 +165,7 @@ export function contextFor(core: RunCore, replay: Ask, parts: ContextParts): Sag
     receive,
     child,
     continueAsNew(input?: unknown) {
-      replay.continueAsNew(recordable('ctx.continueAsNew: the input', input));
+      return replay.continueAsNew(recordable('ctx.continueAsNew: the input', input));
     },
     progress: (value: unknown) => replay.progress(value),
     patched: (name: string) =>

@@ -9,13 +9,9 @@
  * asks for something else parks the saga. So does a function that awaits a foreign promise.
  *
  * A promise cannot be cancelled, so a `receive` that has lost a race would take the next signal and
- * drop it. No library can tell that from a `receive` in a parallel branch. Three rules keep it visible:
- *  1. The function must begin no operation while an earlier `receive` is open, and parks if it does.
- *  2. If a failure made it go on, as when `Promise.all` rejects, the `receive` is withdrawn instead. It is
- *     restored once everything that the function has begun since then has ended.
- *  3. A `receive` that another outcome has outrun may get a signal to which the function does not react.
- *     When the function next goes on, it is run again without that signal. If it goes on just the same,
- *     it has dropped the signal, and parks.
+ * drop it. No library can tell a race from `Promise.all`. So a `receive` waits alone: while one is open,
+ * the function parks if it begins another operation, or begins to await a child or a sleep. It may start
+ * a child or a sleep just before, and await that afterwards.
  */
 import { recorded } from '../core/failure-policy.ts';
 import type { FunctionState, Outcome, Turn } from '../core/function-state.ts';
@@ -26,36 +22,28 @@ import { NonRetryableError } from '../non-retryable-error.ts';
 import { microtasksDrained, tolerated } from './async-context.ts';
 import { type Ask, type ContextParts, contextFor, type Request } from './function-context.ts';
 import { checkResultSize } from './journal-index.ts';
+import { WatchedPromise } from './watched-promise.ts';
 
 interface Pending {
   readonly request: Request;
   readonly resolve: (value: unknown) => void;
   readonly reject: (error: unknown) => void;
-  /** The number of the turn that first asked for it. */
-  readonly turn: number;
-  /** For a `receive`: the number of outcomes that the function had been given by then. */
-  readonly outcomes: number;
-  wasWithdrawn: boolean;
 }
 
-/** The waits for signals that one turn has withdrawn. */
-interface Withdrawal {
-  readonly turn: number;
-  readonly receives: readonly Pending[];
-}
+/** What `ctx.continueAsNew` returns. */
+class Continuation {
+  readonly input: unknown;
 
-/** Positions in the script: of a signal that may have been dropped, and just after the next reaction. */
-interface Doubt {
-  readonly signalAt: number;
-  readonly reactedBy: number;
+  constructor(input: unknown) {
+    this.input = input;
+  }
 }
 
 const FOREIGN =
   'its function has awaited something other than its context, or has called the context from a step; move that into the run of a step';
-const NOT_RETURNED =
-  'its function has called ctx.continueAsNew twice in one round; return after the first call';
+const NOT_RETURNED = 'its function has called ctx.continueAsNew, but has not returned the result';
 const USE_RECEIVE =
-  'use ctx.receive(name, { timeoutMs }) for a timeout, ctx.receive([first, second]) for the first of several signals, and ctx.child for a branch that waits by itself';
+  'await the receive alone, since signals wait in the inbox: use ctx.receive(name, { timeoutMs }) for a timeout, and ctx.receive([first, second]) for the first of several signals';
 
 export class FunctionReplay implements Ask {
   readonly #core: RunCore;
@@ -63,28 +51,19 @@ export class FunctionReplay implements Ask {
   readonly #parts: ContextParts;
   /** The number of entries of the script that have been handled; -1 before the call. */
   #position = -1;
-  /** The numbers of turns and outcomes among them. */
-  #turns = 0;
-  #outcomes = 0;
   #isInTurn = false;
   /** The operations without an outcome. */
   readonly #pending = new Map<string, Pending>();
-  /** Those of them that are waits for signals. */
-  readonly #receives = new Set<string>();
+  /** The one of them that waits for a signal. */
+  #receive: string | undefined;
+  /** The children and sleeps that the function has begun to await since it was last given an outcome. */
+  #awaited: string[] = [];
   /** The rest is what the function has done since the last recorded turn. */
   #asked: Request[] = [];
-  #withdrawn: string[] = [];
   #newPatches: string[] = [];
   #progress: unknown;
   #end: FunctionEnd | undefined;
-  #continuation: FunctionEnd | undefined;
-  /** The latest is last. */
-  readonly #withdrawals: Withdrawal[] = [];
-  /** The position of the first signal since the last reaction that an outrun `receive` has taken. */
-  #unusedSignalAt: number | undefined;
-  #doubt: Doubt | undefined;
-  /** Set in the second run of rule 3: the position of the outcome that it is not given. */
-  #omitted: number | undefined;
+  #hasContinuation = false;
   readonly #patches = new Map<string, boolean>();
   /** Why the saga must be parked. */
   #fault: string | undefined;
@@ -127,8 +106,6 @@ export class FunctionReplay implements Ask {
     await (isDue ? this.#playTo(this.#state.script.length) : this.catchUp());
     if (isDue && tooLarge)
       this.#fault ??= `its function has returned too much: ${tooLarge.message}`;
-    if (this.#doubt) await this.#checkSignalWasUsed(this.#doubt);
-    if (isDue) this.#restore();
     if (isDue) this.#fault ??= this.#faultOfTurn();
     if (this.#fault === undefined) return isDue ? this.#record(nowMs) : undefined;
     return { type: 'stranded', reason: this.#fault };
@@ -151,7 +128,6 @@ export class FunctionReplay implements Ask {
     );
     const turn: { -readonly [Field in keyof Turn]: Turn[Field] } = { type: 'turn' };
     if (asked.length > 0) turn.asked = asked;
-    if (this.#withdrawn.length > 0) turn.withdrawn = this.#withdrawn;
     if (this.#newPatches.length > 0) turn.patches = this.#newPatches;
     if (this.#progress !== undefined) turn.progress = this.#progress;
     if (end) turn.end = end;
@@ -163,14 +139,12 @@ export class FunctionReplay implements Ask {
       const entry = this.#state.script[this.#position];
       this.#position += 1;
       if (entry?.type === 'turn') this.#compare(entry);
-      else if (this.#end === undefined && this.#position - 1 !== this.#omitted) {
+      else if (this.#end === undefined) {
         const askedBefore = this.#asked.length;
-        if (entry?.name !== undefined) this.#noteSignal(entry);
         const earlier = this.#give(entry);
         await microtasksDrained();
         this.#isInTurn = false;
-        if (this.#unusedSignalAt !== undefined) this.#noteReaction(entry!, askedBefore);
-        if (this.#receives.size > 0) this.#checkRaces(entry, earlier, askedBefore);
+        if (this.#receive !== undefined) this.#checkReceiveIsAlone(earlier, askedBefore);
       }
     }
   }
@@ -180,87 +154,26 @@ export class FunctionReplay implements Ask {
     return this.#position > this.#state.answered || this.#state.answered === 0;
   }
 
-  /** Calls the function, or settles one of its promises. Returns the waits for signals that stay open. */
-  #give(outcome: Outcome | undefined): string[] | undefined {
-    if (outcome) this.#receives.delete(outcome.step);
-    const earlier = this.#receives.size === 0 ? undefined : [...this.#receives];
+  /** Calls the function, or settles one of its promises. Returns the `receive` that stays open. */
+  #give(outcome: Outcome | undefined): string | undefined {
+    if (outcome?.step === this.#receive) this.#receive = undefined;
+    if (this.#awaited.length > 0) this.#awaited = [];
+    const earlier = this.#receive;
     this.#isInTurn = true;
     if (outcome) this.#settle(outcome);
     else void this.#call();
     return earlier;
   }
 
-  /** Looks at what the function has asked for since it was given `outcome`. */
-  #checkRaces(
-    outcome: Outcome | undefined,
-    earlier: readonly string[] | undefined,
-    askedBefore: number,
-  ): void {
-    if (!this.#isLive || this.#asked.length === askedBefore || this.#end) return;
+  /** Looks at what the function has done since it was last given an outcome. */
+  #checkReceiveIsAlone(earlier: string | undefined, askedBefore: number): void {
+    if (!this.#isLive || this.#end) return;
     const asked = this.#asked.slice(askedBefore).map(({ operation }) => operation);
-    const [first] = asked;
-    const receive = asked.find(({ kind }) => kind === 'receive');
-    const open = earlier?.find((step) => !this.#pending.get(step)!.wasWithdrawn);
-    if (open !== undefined && !outcome?.error) {
-      this.#fault ??= `its function has gone on to '${first!.step}' while it still waits for the signal '${open}', which could be lost; ${USE_RECEIVE}`;
-    } else if (earlier) this.#withdraw(earlier);
-    // This race is the most common one. It would otherwise fail only on the day that the timer wins.
-    if (receive && asked.some(({ kind }) => kind === 'sleep')) {
-      this.#fault ??= `its function waits for the signal '${receive.step}' and a sleep at the same time; ${USE_RECEIVE}`;
-    }
-  }
-
-  #withdraw(steps: readonly string[]): void {
-    const group = steps.flatMap((step) => this.#pending.get(step) ?? []);
-    for (const step of steps) {
-      this.#receives.delete(step);
-      if (this.#pending.delete(step)) this.#withdrawn.push(step);
-    }
-    for (const pending of group) pending.wasWithdrawn = true;
-    if (group.length > 0) this.#withdrawals.push({ turn: this.#turns, receives: group });
-  }
-
-  /** Rule 2. */
-  #restore(): void {
-    const last = this.#withdrawals.at(-1);
-    if (last === undefined || this.#end) return;
-    for (const { turn } of this.#pending.values()) if (turn >= last.turn) return;
-    for (const pending of this.#withdrawals.pop()!.receives) {
-      const { step } = pending.request.operation;
-      const turns = this.#state.script.flatMap(
-        (each) => (each.type === 'turn' && each.asked) || [],
-      );
-      // As it was first recorded, so that it keeps its deadline.
-      this.#asked.push({ operation: turns.find((each) => each.step === step)! });
-      this.#pending.set(step, pending);
-      this.#receives.add(step);
-    }
-  }
-
-  /** Rule 3. A function that waits only for signals cannot go on without one. */
-  #noteSignal({ step }: Outcome): void {
-    const isOutrun = this.#pending.get(step)!.outcomes < this.#outcomes;
-    if (isOutrun && this.#pending.size > this.#receives.size)
-      this.#unusedSignalAt ??= this.#position - 1;
-  }
-
-  /** After a failure, the function may come back to the signal later, or be compensated. */
-  #noteReaction(outcome: Outcome, askedBefore: number): void {
-    if (this.#asked.length === askedBefore && this.#end === undefined) return;
-    const [signalAt, reactedBy] = [this.#unusedSignalAt!, this.#position];
-    this.#unusedSignalAt = undefined;
-    const isExcused = signalAt === reactedBy - 1 || outcome.error || this.#end?.type === 'threw';
-    if (this.#isLive && !isExcused) this.#doubt ??= { signalAt, reactedBy };
-  }
-
-  async #checkSignalWasUsed({ signalAt, reactedBy }: Doubt): Promise<void> {
-    this.#doubt = undefined;
-    const second = new FunctionReplay(this.#core, { hasTransactions: true });
-    second.#omitted = signalAt;
-    await second.#playTo(reactedBy);
-    if (second.#asked.length === 0 && second.#end === undefined) return;
-    const { name } = this.#state.script[signalAt] as Outcome;
-    this.#fault ??= `its function has gone on without the signal '${name}', which a receive that had lost a race has taken; ${USE_RECEIVE}`;
+    const other =
+      asked.find((each) => each.step !== this.#receive && (earlier || !isLongWait(each)))?.step ??
+      this.#awaited.find((step) => this.#pending.has(step));
+    if (other === undefined) return;
+    this.#fault ??= `its function waits for the signal '${this.#receive}' and for '${other}' at the same time, so the signal could be lost; ${USE_RECEIVE}`;
   }
 
   async #call(): Promise<void> {
@@ -272,7 +185,9 @@ export class FunctionReplay implements Ask {
     } catch (error) {
       return this.#finish({ type: 'threw', error: recorded(error) });
     }
-    if (this.#continuation) return this.#finish(this.#continuation);
+    if (value instanceof Continuation)
+      return this.#finish({ type: 'continued', input: value.input });
+    if (this.#hasContinuation && value === undefined) return void this.fail(NOT_RETURNED);
     try {
       const copy = recordable('what its function returned', value);
       // It must also fit beside the end of the saga, as the reply to a parent.
@@ -286,7 +201,6 @@ export class FunctionReplay implements Ask {
   #settle({ step, value, name, error, isRefused }: Outcome): void {
     const { request, resolve, reject } = this.#pending.get(step)!;
     this.#pending.delete(step);
-    this.#outcomes += 1;
     if (error) reject(tolerated(revived(error.name, error.message, isRefused, request.operation)));
     else if (name === undefined) resolve(thawed(value));
     else if (request.isSeveral) resolve({ name, payload: thawed(value) ?? null });
@@ -294,19 +208,15 @@ export class FunctionReplay implements Ask {
   }
 
   /** Checks what the function has asked for against a recorded turn, and binds its steps. */
-  #compare({ asked: stored = [], withdrawn = [], patches = [], end }: Turn): void {
+  #compare({ asked: stored = [], patches = [], end }: Turn): void {
     // Older code may ask for the same steps, and yet mean something else by their results.
     const unknown = patches.find((name) => !this.#patches.has(name));
     if (unknown !== undefined) {
       this.#fault ??= `its history has the patch '${unknown}', which its code lacks; deploy code that calls ctx.patched for it, and retry`;
     }
-    if (withdrawn.length > 0) this.#withdraw(withdrawn);
-    this.#restore();
-    this.#turns += 1;
     const asked = new Map<string, Request>();
     for (const request of this.#asked) asked.set(request.operation.step, request);
     this.#asked = [];
-    this.#withdrawn = [];
     this.#newPatches = [];
     this.#progress = undefined;
     // Compensation needs nothing of the turn that began it.
@@ -323,7 +233,7 @@ export class FunctionReplay implements Ask {
 
   #bind(asked: Map<string, Request>, step: string): void {
     const effect = this.#state.effects.get(step);
-    if (effect && this.#omitted === undefined) asked.get(step)?.bind?.(effect);
+    if (effect) asked.get(step)?.bind?.(effect);
     asked.delete(step);
   }
 
@@ -331,20 +241,22 @@ export class FunctionReplay implements Ask {
     if (!this.#isInTurn) return this.#failOutsideTurn();
     const { step, kind } = request.operation;
     this.#asked.push(request);
-    if (kind === 'receive') this.#receives.add(step);
-    const promise = new Promise((resolve, reject) => {
-      const [turn, outcomes] = [this.#turns, this.#outcomes];
-      this.#pending.set(step, { request, resolve, reject, turn, outcomes, wasWithdrawn: false });
+    if (kind === 'receive') this.#receive ??= step;
+    const Kind = isLongWait(request.operation) ? WatchedPromise : Promise<unknown>;
+    const promise = new Kind((resolve, reject) => {
+      this.#pending.set(step, { request, resolve, reject });
     });
     // The function may await it later, or never. Its failure is in the history either way.
     promise.catch(ignore);
+    if (promise instanceof WatchedPromise) promise.onAwaited = () => this.#awaited.push(step);
     return promise;
   }
 
-  /** The round ends when the function returns, so that all `finally` blocks run first. */
-  continueAsNew(input: unknown): void {
-    if (this.#continuation) this.fail(NOT_RETURNED);
-    this.#continuation = { type: 'continued', input };
+  /** The round ends when the function returns the result, so that all `finally` blocks run first. */
+  continueAsNew(input: unknown): object {
+    if (this.#hasContinuation) this.fail(NOT_RETURNED);
+    this.#hasContinuation = true;
+    return new Continuation(input);
   }
 
   #finish(end: FunctionEnd): void {
@@ -382,6 +294,10 @@ export class FunctionReplay implements Ask {
 }
 
 function ignore(): void {}
+
+function isLongWait({ kind }: Operation): boolean {
+  return kind === 'child' || kind === 'sleep';
+}
 
 /** A compensation may be added, but then applies only to later runs of the step. */
 function isSame(stored: Operation, asked: Operation | undefined): boolean {

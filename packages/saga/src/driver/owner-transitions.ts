@@ -119,5 +119,5 @@ export function crashLoopEvent(core: RunCore): SagaEvent | undefined {
   if (!core.function || !core.hasCrashedAlone || core.ending || core.stranded) return undefined;
   const reason =
     'its function or a running step has ended the process five times in a row; if a promise was rejected before the function awaited it, use Promise.all; then retry';
-  return { type: 'stranded', reason };
+  return { type: 'stranded', reason, hasCrashed: true };
 }

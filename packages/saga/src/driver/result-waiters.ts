@@ -251,7 +251,8 @@ function settle({ id, resolve, reject }: Waiter, outcome: Outcome): void {
 /** The error for a run that was compensated or abandoned. */
 export function failureOf(id: string, { ending, cause }: Outcome): SagaError {
   const isUndone = ending === 'compensated';
-  const what = isUndone ? 'was undone' : 'was abandoned by an operator';
+  const by = cause?.name === 'Cancelled' ? 'after its pivot' : 'by an operator';
+  const what = isUndone ? 'was undone' : `was abandoned ${by}`;
   const message = `saga '${id}' ${what}: ${cause?.message ?? 'unknown cause'}`;
   return new SagaError(isUndone ? 'SAGA_COMPENSATED' : 'SAGA_ABANDONED', message, { id });
 }

@@ -774,10 +774,7 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
     const event = { type: 'abandoned', reason, atMs } as const;
     try {
       await this.#submit('abandon', id, (core) => {
-        const isWaiting = core.next().every((action) => action.do === 'wait');
-        const isUncancellable = core.function && core.isPastPivot && isWaiting && !core.ending;
-        if (this.#executor.canRun(core.definition) && !isUncancellable)
-          checkParked('abandon', core);
+        if (this.#executor.canRun(core.definition)) checkMayAbandon(core);
         return event;
       });
     } catch (error) {
@@ -887,6 +884,16 @@ function checkParked(who: string, core: RunCore): void {
   if (core.next().some((action) => action.do === 'ask')) return;
   const { id } = core;
   throw new SagaError('SAGA_NOT_POSSIBLE', `${who}: saga '${id}' is not parked`, { id });
+}
+
+function checkMayAbandon(core: RunCore): void {
+  const { id, function: state, isPastPivot, ending } = core;
+  const isWaiting = !ending && core.next().every((action) => action.do === 'wait');
+  if (state === undefined || !isPastPivot || !isWaiting) checkParked('abandon', core);
+  const child = isWaiting && [...state!.open.values()].find(({ kind }) => kind === 'child');
+  if (!child) return;
+  const message = `abandon: saga '${id}' waits for its child '${child.id}'; cancel or abandon that first`;
+  throw new SagaError('SAGA_NOT_POSSIBLE', message, { id });
 }
 
 /** Rejects cancelling a service that has acted: only its choreography knows the right order. */

@@ -249,42 +249,68 @@ it('users choose the names of steps', async () => {
   expect(Object.keys((await run.status()).results)).toHaveLength(names.length);
 });
 
-describe('no signal is swallowed by a receive that lost a race', () => {
+describe('no signal is swallowed, because a receive waits alone', () => {
   type Body = (ctx: SagaContext) => Promise<unknown>;
   const wrapped = async (promise: () => Promise<unknown>) => await promise();
-  it.each<[string, Body]>([
-    ['a sleep', (ctx) => Promise.race([ctx.receive('a'), ctx.sleep(DAY)])],
+  const parcel = saga('parcel', (ctx) => ctx.receive('release'));
+  const others: [string, Body][] = [
+    ['a sleep', (ctx) => ctx.sleep(DAY)],
+    ['a step', (ctx) => ctx.step('quick', { run: () => 1 })],
+    ['a child', (ctx) => ctx.child('parcel', parcel, undefined)],
+    ['another receive', (ctx) => ctx.receive('b')],
+  ];
+  const ways: [string, (ctx: SagaContext, other: Body) => Promise<unknown>][] = [
+    ['a race', (ctx, other) => Promise.race([ctx.receive('a'), other(ctx)])],
+    ['Promise.all', (ctx, other) => Promise.all([other(ctx), ctx.receive('a')])],
     [
-      'a wrapped sleep',
-      (ctx) => Promise.race([wrapped(() => ctx.receive('a')), wrapped(() => ctx.sleep(DAY))]),
+      'a race of helpers',
+      (ctx, other) => Promise.race([wrapped(() => ctx.receive('a')), wrapped(() => other(ctx))]),
     ],
-    ['a step', (ctx) => Promise.race([ctx.receive('a'), ctx.step('quick', { run: () => 1 })])],
-  ])('against %s: the saga parks and names the right call', async (_, race) => {
-    const run = await started(
-      saga('a', async (ctx) => {
-        await race(ctx);
-        return ctx.receive('a');
-      }),
-    );
+  ];
+  const expectParked = async (body: Body) => {
+    const run = await started(saga('a', body), undefined, parcel);
     expect((await run.failure()).message).toMatch(/ctx\.receive\(name, \{ timeoutMs \}\)/);
     await run.signal('a', 1);
     expect((await run.status()).unreadSignals).toEqual([{ name: 'a', count: 1 }]);
+  };
+
+  describe.each(ways)('%s', (_, combine) => {
+    it.each(others)('with %s parks at its first run, and names the right call', (_, other) =>
+      expectParked((ctx) => combine(ctx, other)),
+    );
   });
 
-  it('while Promise.all may wait for several, and its rejection withdraws them', async () => {
-    const run = await started(
-      saga('a', async (ctx) => {
-        const both = await Promise.all([ctx.receive('a'), ctx.receive('b')]);
-        await Promise.all([ctx.receive('a'), ctx.step('x', { run: refuse('no') })]).catch(() => {});
-        return [...both, await ctx.receive('a')];
-      }),
-    );
-    await run.signal('b', 2);
-    await run.signal('a', 1);
-    await run.place.clock.run(0);
+  it('a race with a child that began earlier parks too', () =>
+    expectParked(async (ctx) => {
+      const child = ctx.child('parcel', parcel, undefined);
+      await ctx.step('label', { run() {} });
+      return Promise.race([child, ctx.receive('a')]);
+    }));
+
+  it('so does a helper that continues beside a receive', () =>
+    expectParked(async (ctx) => {
+      const helper = wrapped(() => ctx.sleep(10).then(() => ctx.sleep(10)));
+      await ctx.step('label', { run() {} });
+      return Promise.race([helper, ctx.receive('a')]);
+    }));
+
+  it.each([
+    ['a signal', 'hello'],
+    ['its timeout', 'none'],
+  ])('beside a child and a sleep that nothing awaits, it ends with %s', async (_, expected) => {
+    const order = saga('order', async (ctx) => {
+      await Promise.race([ctx.sleep(30 * DAY), ctx.step('label', { run() {} })]);
+      const child = ctx.child('parcel', parcel, undefined);
+      ctx.progress((await ctx.receive('note', { timeoutMs: DAY })) ?? 'none');
+      return child;
+    });
+    const run = await started(order, undefined, parcel);
+    await run.place.clock.run(100);
     await run.restart();
-    await run.signal('a', 3);
-    expect(await run.result()).toEqual([1, 2, 3]);
+    await (expected === 'none' ? run.place.clock.run(DAY) : run.signal('note', expected));
+    expect((await run.status()).progress).toBe(expected);
+    await run.place.until(run.sagas.signal('s/parcel', 'release', 7));
+    expect(await run.result()).toBe(7);
   });
 });
 
@@ -293,7 +319,12 @@ it.each<[string, (ctx: SagaContext) => Promise<unknown>, RegExp]>([
   [
     'goes on after continueAsNew',
     async (ctx) => [ctx.continueAsNew(), await ctx.sleep(1), ctx.continueAsNew()],
-    /return after the first call/,
+    /has not returned the result/,
+  ],
+  [
+    'drops the result of continueAsNew',
+    async (ctx) => void ctx.continueAsNew(),
+    /has not returned the result/,
   ],
   ['returns what JSON cannot hold', async () => new Map(), /what its function returned/],
   [
@@ -440,35 +471,49 @@ describe('ordinary JavaScript', () => {
     return run();
   };
 
-  it('keeps a signal that arrives while a step beside its receive is failing', async () => {
+  it('keeps a signal that arrives while an earlier step is failing', async () => {
     let place: Fixture | undefined;
     const order = saga('order', async (ctx) => {
       await ctx.sleep(1);
-      const remind = { run: slowly(refuse('bounced'), () => place!) };
-      try {
-        return (await Promise.all([ctx.receive('paid'), ctx.step('remind', remind)]))[0];
-      } catch {
-        return ctx.receive('paid', { timeoutMs: 5_000 });
-      }
+      const reminded = ctx.step('remind', { run: slowly(refuse('bounced'), () => place!) });
+      await ctx.sleep(1);
+      return Promise.all([ctx.receive('paid'), reminded]);
     });
     const run = await started(order);
     place = run.place;
     await place.clock.run(10);
     await run.signal('paid', 7);
-    expect(await run.result()).toBe(7);
+    await run.failure();
+    expect((await run.status()).refusedSignals).toMatchObject([{ name: 'paid' }]);
   });
 
-  it('keeps a receive that is still awaited after a failure beside it was caught', async () => {
-    const ask = saga('ask', async (ctx) => {
-      const mail = ctx.step('mail', { run: refuse('bounced') });
-      const sms = mail.catch(() => ctx.step('sms', { run() {} }));
-      return (await Promise.all([ctx.receive('approve'), sms]))[0];
+  it('returns what it returns after it has caught a failure behind continueAsNew', async () => {
+    const pages = saga('pages', async (ctx) => {
+      const round = async () => {
+        try {
+          return ctx.continueAsNew();
+        } finally {
+          await ctx.step('unlock', { run: refuse('no') });
+        }
+      };
+      return round().catch(() => 'stopped');
     });
-    const run = await started(ask);
-    await run.place.clock.run(100);
-    await run.restart();
-    await run.signal('approve', 'yes');
-    expect(await run.result()).toBe('yes');
+    expect(await (await started(pages)).result()).toBe('stopped');
+  });
+
+  it("cancels a child whose pivot was running at its parent's cancellation, and is refused", async () => {
+    let [place, charges] = [undefined as Fixture | undefined, 0];
+    const payment = saga('payment', async (ctx) => {
+      await ctx.sleep(1);
+      await ctx.pivot('charge', { run: slowly(refuse('declined'), () => place!) }).catch(() => {});
+      await ctx.pivot('charge', { run: () => ++charges });
+    });
+    const order = saga('order', (ctx) => ctx.child('payment', payment, undefined));
+    const run = await started(order, undefined, payment);
+    place = run.place;
+    await place.clock.run(100);
+    await place.until(run.sagas.cancel('s'));
+    expect([(await run.failure('s/payment')).code, charges]).toEqual(['SAGA_COMPENSATED', 0]);
   });
 
   it('runs a finally block before it continues as new, and passes null on', async () => {
@@ -535,7 +580,7 @@ describe('ordinary JavaScript', () => {
     await run.failure();
     expect(charges).toBe(1);
     expect((await run.failure('s/billing')).message).toMatch(
-      /undone: its parent 's' is being undone/,
+      /abandoned after its pivot: its parent 's' is being undone/,
     );
   });
 
@@ -629,65 +674,6 @@ it('parks a history whose child is another saga than the code names', async () =
   expect((await run.failure()).message).toMatch(/of saga 'euros' where .* of saga 'cents'/);
 });
 
-describe('a receive beside a child that is still running', () => {
-  const parcel = saga('parcel', (ctx) => ctx.receive('release'));
-  const label = (ctx: SagaContext) => ctx.step('label', { run() {} });
-  const beside = async (body: (ctx: SagaContext, child: Promise<unknown>) => Promise<unknown>) => {
-    const order = saga('order', (ctx) => body(ctx, ctx.child('parcel', parcel, undefined)));
-    const run = await started(order, undefined, parcel);
-    await run.place.clock.run(100);
-    return { ...run, release: () => run.place.until(run.sagas.signal('s/parcel', 'release')) };
-  };
-  const fallback = (ctx: SagaContext) =>
-    ctx.step('mail', { run: refuse('no') }).catch(() => label(ctx));
-
-  it.each([
-    ['a step', label],
-    ['a failure that was caught', fallback],
-  ])('gets its signal, or times out, after %s', async (_, other) => {
-    const body = async (ctx: SagaContext) => {
-      const [note] = await Promise.all([ctx.receive('note', { timeoutMs: DAY }), other(ctx)]);
-      ctx.progress(note ?? 'none');
-    };
-    const [signalled, late] = [await beside(body), await beside(body)];
-    await signalled.restart();
-    await signalled.signal('note', 'hello');
-    await late.place.clock.run(DAY);
-    expect([(await signalled.status()).progress, (await late.status()).progress]).toEqual([
-      'hello',
-      'none',
-    ]);
-  });
-
-  it('keeps its signal for a Promise.all that also waits for the child', async () => {
-    const run = await beside((ctx, child) =>
-      Promise.all([ctx.receive('note'), label(ctx).then(() => null), child]),
-    );
-    await run.signal('note', 'hello');
-    await run.restart();
-    await run.release();
-    expect(await run.result()).toEqual(['hello', null, null]);
-  });
-
-  it.each([
-    ['a step', label],
-    ['another signal', (ctx: SagaContext) => ctx.receive('other')],
-  ])(
-    'parks the saga if it takes a signal after it has lost a race against %s',
-    async (_, rival) => {
-      const run = await beside(async (ctx, child) => {
-        await Promise.race([ctx.receive('note'), rival(ctx)]);
-        await child;
-      });
-      await run.signal('other');
-      await run.signal('note', 'hello');
-      await run.restart();
-      await run.release();
-      expect((await run.failure()).message).toContain("gone on without the signal 'note'");
-    },
-  );
-});
-
 it('parks a function that ends the process at every start, and no other', async () => {
   let [isFixed, crashes] = [false, 0];
   const booking = saga('booking', (ctx) => ctx.sleep(1_000));
@@ -711,4 +697,28 @@ it('parks a function that ends the process at every start, and no other', async 
   isFixed = true;
   await run.place.until(run.sagas.retry('s'));
   expect(await run.result()).toBe('booked');
+});
+
+it('parks a scheduled function whose first turn crashes, until an operator retries it', async () => {
+  const { join, pass, until } = await sharedJournal();
+  let [crashes, kill] = [0, () => {}];
+  const report = saga('report', () => {
+    crashes += 1;
+    kill();
+  });
+  const atMs = Date.UTC(2030, 0) + 500;
+  for (let starts = 0; starts < 8; starts++) {
+    let [worker, isKilled] = [undefined as Awaited<ReturnType<typeof join>> | undefined, false];
+    kill = () => {
+      isKilled = true;
+      worker?.kill();
+    };
+    worker = await join([report]);
+    if (isKilled) worker.kill();
+    else void worker.schedule(report, 'report', (after) => (after < atMs ? atMs : atMs + DAY));
+    await pass(8);
+    worker.kill();
+  }
+  const [entry] = await until((await join([])).list({ state: 'parked' }));
+  expect([entry?.id, crashes]).toEqual([`report/${new Date(atMs).toISOString()}`, 5]);
 });
