@@ -18,6 +18,7 @@ import type { SyncMessage } from '../sync/sync-message.ts';
 import { undecodableWarning } from '../sync/sync-message.ts';
 import { encodeVersion, type VersionVector } from '../sync/version-vector.ts';
 import { documentIdOf } from './document-identity.ts';
+import { MAX_HELD_BYTES, Outbox, sizeOf } from './outbox.ts';
 import type { Presence } from './presence.ts';
 import { PresenceServer } from './presence-server.ts';
 import type { RoomLog } from './room-log.ts';
@@ -67,6 +68,7 @@ export class HostedRoom {
   readonly #dependencies: RoomDependencies;
   readonly #replicator: Replicator;
   readonly #presence: PresenceServer;
+  readonly #outbox: Outbox;
   /** Outgoing messages that wait until the current changes are durable. */
   #held: Held[] = [];
   #heldBytes = 0;
@@ -88,6 +90,7 @@ export class HostedRoom {
 
   constructor(dependencies: RoomDependencies) {
     this.#dependencies = dependencies;
+    this.#outbox = new Outbox(dependencies);
     const { log, clock, exchangeMs, name } = dependencies;
     const members = (): Iterable<string> => this.members.keys();
     this.#presence = new PresenceServer(
@@ -184,6 +187,7 @@ export class HostedRoom {
     this.members.set(peer, access);
     const known = origin.length > 0 ? origin : (this.#requests.get(peer)?.origin ?? origin);
     this.#requests.set(peer, { origin: known, replica });
+    this.#outbox.resume(peer);
     this.#sendJoined(peer);
     // A repeated join from a member is a request for anti-entropy.
     if (isMember) this.#replicator.exchange([peer]);
@@ -191,10 +195,16 @@ export class HostedRoom {
     return undefined;
   }
 
+  /** Sends nothing to the present members until each is admitted again. */
+  pauseMembers(): void {
+    for (const peer of this.members.keys()) this.#outbox.pause(peer);
+  }
+
   remove(peer: string): void {
     if (!this.members.delete(peer)) return;
     this.#requests.delete(peer);
     this.#settled.delete(peer);
+    this.#outbox.discard(peer);
     this.#emitPeer({ kind: 'down', peer });
     this.#presence.gone(peer);
   }
@@ -337,7 +347,7 @@ export class HostedRoom {
 
   #send(to: string, message: RoomMessage): unknown {
     const isHeld = this.#held.length > 0 || !this.isSaved;
-    if (!isHeld) return this.#dependencies.send(to, message);
+    if (!isHeld) return this.#outbox.send(to, message);
     // Dropping is safe: the client retries, and anti-entropy resends the missing updates.
     if (this.#heldBytes > MAX_HELD_BYTES) return 'saturated';
     this.#heldBytes += sizeOf(message);
@@ -395,16 +405,9 @@ export class HostedRoom {
     for (const { to, message } of held) {
       this.#heldBytes -= sizeOf(message);
       // If the channel is saturated, the next anti-entropy round resends the content.
-      if (this.members.has(to) && !this.#isClosed) this.#dependencies.send(to, message);
+      if (this.members.has(to) && !this.#isClosed) this.#outbox.send(to, message);
     }
   }
-}
-
-/** Bounds the memory of the messages that wait for a slow disk. */
-const MAX_HELD_BYTES = 2 ** 22;
-
-function sizeOf(message: RoomMessage): number {
-  return 256 + ('bytes' in message ? message.bytes.length : 0);
 }
 
 const FULL = /* @__PURE__ */ new CrdtError('CRDT_LIMIT', 'the document is full');

@@ -98,7 +98,7 @@ export class Rooms {
     this.#link =
       journal &&
       new JournalLink(journal, this.#options, {
-        recheck: (room) => void this.#recheckHere(room),
+        recheck: (room) => this.#recheckOnRequest(room),
         presenceChanged: (room) => this.#showRemotePeople(room),
       });
     this.#channel = transport.channel(CHANNEL, decodeRoomMessage);
@@ -133,6 +133,13 @@ export class Rooms {
     for (const connection of this.#connections.values()) {
       if (room === undefined || connection.rooms.has(room)) connection.rechecks += 1;
     }
+  }
+
+  /** Nobody awaits this check, so the members get no further changes until they have passed it. */
+  #recheckOnRequest(room: string | undefined): void {
+    const rooms = room === undefined ? this.#rooms.values() : [this.#rooms.get(room)];
+    for (const each of rooms) each?.pauseMembers();
+    void this.#recheckHere(room);
   }
 
   async #recheckHere(room: string | undefined): Promise<void> {

@@ -153,6 +153,31 @@ describe('servers that share a journal', () => {
     ]);
   });
 
+  it('send no later change to a client while its access is checked again', async () => {
+    const site = new Site();
+    const answers = new Map<string, (access: 'write' | 'none') => void>();
+    let isSlow = false;
+    const one = site.server();
+    const two = site.server({
+      access: (_, peer) => (isSlow ? new Promise((answer) => answers.set(peer, answer)) : 'write'),
+    });
+    await one.add('a', 'public');
+    const [eve, ben, unanswered] = [two.page('a'), two.page('a'), two.page('a')];
+    await site.pass(700);
+    isSlow = true;
+    await one.rooms.recheck('a');
+    await one.add('a', 'secret');
+    await site.pass(100);
+    isSlow = false;
+    answers.get(eve.self)!('none');
+    answers.get(ben.self)!('write');
+    await site.pass(100);
+    expect([eve.titles(), eve.room.status.access]).toEqual([['public'], 'none']);
+    expect([ben.titles(), unanswered.titles()]).toEqual([['public', 'secret'], ['public']]);
+    await site.pass(25_000, 250);
+    expect([eve.titles(), unanswered.titles()]).toEqual([['public'], ['public', 'secret']]);
+  });
+
   it('withdraw access on a server that missed the request', async () => {
     const site = new Site();
     let access: 'write' | 'none' = 'write';
