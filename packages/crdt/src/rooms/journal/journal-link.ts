@@ -168,8 +168,9 @@ export class JournalLink {
     // A room notices the versions that it lacks. A missing signal may have been a `recheck`.
     const signal = backlog.find(({ stream }) => stream === SIGNALS);
     const lacksSignal = signal !== undefined && signal.version !== this.#signalVersion + 1;
-    for (const record of backlog) this.#route(record);
+    // The check comes first, or the backlog's changes would reach clients who have lost access.
     if (lacksSignal) this.#listener.recheck(undefined);
+    for (const record of backlog) this.#route(record);
   }
 
   /** Any room may have changed in the records that the feed skipped, and any user's access too. */
