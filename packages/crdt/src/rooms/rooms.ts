@@ -40,7 +40,7 @@ import {
   settingsOf,
   type ViewRoomsOptions,
 } from './rooms-options.ts';
-import { replicaOf } from './server-document.ts';
+import { openServerDocument, replicaOf, type ServerDocument } from './server-document.ts';
 import { deletionOf, StoreLog } from './store-log.ts';
 
 /** The result of {@link Rooms.status}. */
@@ -83,8 +83,8 @@ export class Rooms {
   readonly #loading: Map<string, Promise<void>> = new Map();
   /** Runs the server-side changes of a room in a journal one at a time, and keeps it loaded. */
   readonly #changing: Map<string, Semaphore> = new Map();
-  /** The number of the application's callbacks that are running for a room. They keep it loaded. */
-  readonly #callbacks: Map<string, number> = new Map();
+  /** The application's callbacks that are running for a room. They keep it loaded. */
+  readonly #callbacks: Map<string, Callbacks> = new Map();
   readonly #stopListening: () => void;
   readonly #closing: AbortController = new AbortController();
   #isClosed = false;
@@ -173,8 +173,8 @@ export class Rooms {
    */
   read(room: string): Uint8Array | undefined {
     argument('read: the room', room, ROOM_NAME);
-    const log = this.#rooms.get(room)?.log ?? this.#logOf(room);
-    return log.isEmpty ? undefined : log.document.save();
+    const document = this.#documentOf(room);
+    return document.version().size === 0 ? undefined : document.save();
   }
 
   /**
@@ -187,7 +187,7 @@ export class Rooms {
     argument('value: the room', room, ROOM_NAME);
     argument('value: the schema', schema, record);
     const loaded = this.#rooms.get(room)?.view(schema);
-    return (loaded ?? replicaOf(this.#logOf(room).document, schema, this.#options.random)).value;
+    return (loaded ?? replicaOf(this.#documentOf(room), schema, this.#options.random)).value;
   }
 
   /**
@@ -268,6 +268,7 @@ export class Rooms {
     while (this.#rooms.has(room)) await this.#end(room, 'no-access');
     await (this.#link?.delete(room) ??
       this.#options.store?.write([deletionOf(room)], { durable: true }));
+    this.#leaveToCallbacks(room, undefined);
   }
 
   /** Stops accepting messages. Resolves when the writes in flight have finished. */
@@ -280,6 +281,7 @@ export class Rooms {
     this.#channel.close();
     for (const timer of this.#lingering.values()) timer.cancel();
     await Promise.all([...this.#rooms.values()].map((room) => this.#close(room)));
+    for (const [name, { log }] of this.#rooms) this.#leaveToCallbacks(name, log);
     this.#rooms.clear();
     await this.#link?.close();
   }
@@ -397,14 +399,32 @@ export class Rooms {
 
   /** Keeps a room from being unloaded until `callback` has settled. */
   async #keepLoaded<Result>(name: string, callback: () => Result): Promise<Awaited<Result>> {
-    this.#callbacks.set(name, (this.#callbacks.get(name) ?? 0) + 1);
+    const callbacks = this.#callbacks.get(name) ?? { running: 0, last: undefined };
+    this.#callbacks.set(name, callbacks);
+    callbacks.running += 1;
     try {
       return await callback();
     } finally {
-      const left = (this.#callbacks.get(name) ?? 0) - 1;
-      if (left > 0) this.#callbacks.set(name, left);
-      else this.#callbacks.delete(name);
+      callbacks.running -= 1;
+      if (callbacks.running === 0) this.#callbacks.delete(name);
     }
+  }
+
+  /**
+   * Lets running callbacks read a room that had to be closed, as when another server pruned it. The
+   * document has the changes that they were called for, and `follow` calls again for later ones.
+   * @param log undefined if the room was deleted
+   */
+  #leaveToCallbacks(name: string, log: RoomLog | undefined): void {
+    const callbacks = this.#callbacks.get(name);
+    if (callbacks === undefined || this.#link === undefined) return;
+    const isDeleted = log === undefined || (log as JournalLog).isEndedByDeletion;
+    callbacks.last = isDeleted ? openServerDocument() : log.document;
+  }
+
+  #documentOf(name: string): ServerDocument {
+    const loaded = this.#rooms.get(name)?.log.document;
+    return loaded ?? this.#callbacks.get(name)?.last ?? this.#logOf(name).document;
   }
 
   /** Loads a room from the journal, or reads on. It may go stale before the caller resumes. */
@@ -555,6 +575,7 @@ export class Rooms {
   /** Closes a room and sends `reason` to its clients. */
   async #end(name: string, reason: RefusalReason): Promise<void> {
     const room = this.#rooms.get(name);
+    if (room !== undefined) this.#leaveToCallbacks(name, room.log);
     this.#rooms.delete(name);
     this.#lingering.get(name)?.cancel();
     this.#lingering.delete(name);
@@ -588,6 +609,13 @@ function isCorruption(error: unknown): boolean {
 
 /** The message kinds that only a server sends. They are ignored when a client sends them. */
 const SERVER_MESSAGES: ReadonlySet<string> = new Set(['joined', 'refused', 'saved', 'people']);
+
+/** The running callbacks of one room. */
+interface Callbacks {
+  running: number;
+  /** What they read if the room was closed meanwhile. */
+  last: ServerDocument | undefined;
+}
 
 /** The state of one client connection. */
 interface Connection {

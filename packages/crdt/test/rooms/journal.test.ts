@@ -477,6 +477,41 @@ describe('follow', () => {
     await ended;
   });
 
+  it.each([
+    ['another server prunes it', ['milk']],
+    ['another server deletes it', []],
+    ['this server deletes it', []],
+    ['this server closes', ['milk']],
+  ])('lets handle read its room after %s', async (event, expected) => {
+    const site = new Site();
+    site.journal.now = () => 1 + site.clock.monotonic();
+    const [one, two] = [site.server({ pruneAfterMs: 60_000 }), site.server()];
+    await one.add('a', 'milk');
+    let proceed = () => {};
+    const gate = new Promise<void>((resolve) => (proceed = resolve));
+    const seen: unknown[] = [];
+    const handle = async (room: string) => {
+      await gate;
+      seen.push([titlesOf(two.rooms.value(room, schema)), two.rooms.read(room) !== undefined]);
+    };
+    const stopped = two.rooms.follow({ name: 'index', handle }).catch((error) => error);
+    await site.pass(100);
+    if (event.includes('deletes')) await (event.startsWith('this') ? two : one).rooms.delete('a');
+    else if (event.includes('closes')) await two.rooms.close();
+    for (let i = 0; i < 8 && 'a' in two.rooms.status().rooms; i++) {
+      if (event.includes('prunes')) await one.add('a', 'later');
+      await site.pass(100, 5);
+      await site.pass(61_000, 15_250);
+    }
+    expect(two.rooms.status().rooms).toEqual({});
+    proceed();
+    await site.pass(100);
+    const [titles, hasContent] = seen[0] as [string[], boolean];
+    expect([titles.slice(0, 1), hasContent]).toEqual([expected, expected.length > 0]);
+    await two.rooms.close();
+    expect(await stopped).toMatchObject({ code: 'CRDT_CLOSED' });
+  });
+
   it('does not keep presence in the journal', async () => {
     const site = new Site();
     const { rooms, add, page } = site.server();

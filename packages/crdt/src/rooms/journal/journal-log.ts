@@ -50,6 +50,8 @@ export class JournalLog extends RoomLog {
   listener: JournalLogListener | undefined;
   /** The number of `change` entries merged so far. */
   changes = 0;
+  /** Whether a deletion has made this log stale. Its document is the deleted one. */
+  isEndedByDeletion = false;
   readonly #ports: JournalLogPorts;
   readonly #writer: Semaphore = new Semaphore(1);
   readonly #durable: Map<number, number> = new Map();
@@ -190,7 +192,8 @@ export class JournalLog extends RoomLog {
     if (body === undefined) throw malformed(`an entry of '${this.cursor.stream}' lacks a part`);
     const unsaved = this.events - this.#durableEvents;
     if (type === 'deleted') {
-      if (this.cursor.isLoaded) throw new Error('the room was deleted');
+      this.isEndedByDeletion = this.cursor.isLoaded;
+      if (this.isEndedByDeletion) throw new Error('the room was deleted');
       this.#hasDeletion = true;
     } else if (type === 'snapshot') this.#mergeSnapshot(body, entry);
     else this.#mergeUpdate(body);
