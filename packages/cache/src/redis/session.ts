@@ -69,7 +69,7 @@ export class Session {
   readonly #loading = new Map<string, { readonly claim: string; renewAtMs: number }>();
   /** This process's recent writes, by Redis key. */
   readonly #writes = new Map<string, Write>();
-  /** The calls of `set` in flight, by key. A deletion removes them, which cancels their writes. */
+  /** The calls of `set` in flight, by key and in order. Removing one cancels its write. */
   readonly #sets = new Map<string, Set<object>>();
   /** Reads that an invalidation caused. */
   readonly #checks = new Set<Promise<unknown>>();
@@ -194,8 +194,13 @@ export class Session {
     const keepMs = Math.ceil(ttlMs + staleMs);
     const write = async (): Promise<void> => {
       const { versions } = await this.stamp(tags, keepMs);
-      // A later deletion has been sent during that round trip, and this write must not undo it.
-      if (!this.#sets.get(key)?.has(write)) return;
+      const sets = this.#sets.get(key);
+      // A later write or deletion has been sent during that round trip, and must not be undone.
+      if (!sets?.has(write)) return;
+      for (const earlier of sets) {
+        if (earlier === write) break;
+        sets.delete(earlier);
+      }
       const name = this.#nameOf(key);
       const expiresAtMs = this.redis.ownerOf(name).now() + ttlMs;
       const entry = encodeEntry(key, { expiresAtMs, versions, text });
@@ -253,6 +258,7 @@ export class Session {
   }
 
   clear(): Promise<void> {
+    this.#sets.clear();
     return this.#namespace.clear();
   }
 
