@@ -20,6 +20,8 @@
 import { systemClock } from '@ds/clock';
 import { argument, object } from '@ds/internal';
 import type { TieredCache } from '../redis/tiered-cache.ts';
+import { type Build, readBuild } from './build.ts';
+import { ServedTags } from './served-tags.ts';
 import { type Packed, pack, unpack } from './values.ts';
 
 /** The part of its context that Next.js passes to a handler's constructor. */
@@ -54,7 +56,7 @@ export interface NextCacheEntry {
   readonly cacheControl?: object | undefined;
 }
 
-/** The methods that Next.js calls. It creates a handler for each request. */
+/** The methods that Next.js calls. It creates one or more handlers for each request. */
 export interface NextCacheHandler {
   /** Returns the entry, or null if it is absent or was revalidated. */
   get(key: string, context?: NextEntryContext): Promise<NextCacheEntry | null>;
@@ -98,17 +100,23 @@ export function nextCacheHandler(
   context?: NextServerContext,
 ) => NextCacheHandler {
   argument('nextCacheHandler: the cache', cache, TIERED);
-  const buildIds = new Map<string, string>();
+  const builds = new Map<string, Build>();
+  const served = new ServedTags();
+
+  async function buildOf({
+    fs,
+    serverDistDir = '',
+  }: NextServerContext): Promise<Build | undefined> {
+    if (fs !== undefined && !builds.has(serverDistDir)) {
+      const build = await readBuild(fs, serverDistDir);
+      if (build !== undefined) builds.set(serverDistDir, build);
+    }
+    return builds.get(serverDistDir);
+  }
 
   /** A page refers to the scripts of its build, so only data is shared between builds. */
   async function keyOf(key: string, isData: boolean, server: NextServerContext): Promise<string> {
-    if (isData) return `next1:data:${key}`;
-    const { fs, serverDistDir = '' } = server;
-    if (fs !== undefined && !buildIds.has(serverDistDir)) {
-      const id = await readBuildId(fs, serverDistDir);
-      if (id !== undefined) buildIds.set(serverDistDir, id);
-    }
-    return `next1:page:${buildIds.get(serverDistDir) ?? ''}:${key}`;
+    return isData ? `next1:data:${key}` : `next1:page:${(await buildOf(server))?.id ?? ''}:${key}`;
   }
 
   /** 0 if it never was. That is stored too, so that the next read stays in memory. */
@@ -126,26 +134,36 @@ export function nextCacheHandler(
     readonly #server: NextServerContext;
     /** When each key was looked up, which Next.js does before it renders. */
     readonly #askedAtMs = new Map<string, number>();
-    /** The latest known revalidation of each tag, when data with that tag was first served. */
-    readonly #knownMs = new Map<string, number>();
 
     constructor(server: NextServerContext = {}) {
       this.#server = server;
     }
 
     async get(key: string, context: NextEntryContext = {}): Promise<NextCacheEntry | null> {
-      if (this.#askedAtMs.size + this.#knownMs.size > MAX_NOTES) this.resetRequestCache();
+      if (this.#askedAtMs.size > MAX_NOTES) this.resetRequestCache();
       this.#askedAtMs.set(key, systemClock.now());
+      const entry = await this.#find(key, context);
+      if (entry !== null || context.kind === 'FETCH') return entry;
+      // After a miss, Next.js would repeat the build's 404, although the page may exist by now.
+      // An expired entry makes it render.
+      const wasNotFound = (await buildOf(this.#server))?.wasNotFound(key);
+      return wasNotFound ? { lastModified: -1, value: null } : null;
+    }
+
+    async #find(key: string, context: NextEntryContext): Promise<NextCacheEntry | null> {
       const isData = context.kind === 'FETCH';
       const found = await cache.getShared(await keyOf(key, isData, this.#server));
       if (found === undefined) return null;
       const { entry, startedAtMs, tags: own } = found as Stored;
+      // It may have been stored with a longer `ttlMs`, and have outlived a revalidation's record.
+      if (systemClock.now() - startedAtMs >= cache.ttlMs) return null;
       const named = [...(context.tags ?? []), ...(context.softTags ?? [])];
       const tags = [...own, ...named.map((tag) => [tag, startedAtMs] as const)];
       const times = await validate(tags);
       if (times === undefined) return null;
-      for (const [at, [tag]] of tags.entries()) {
-        if (isData && !this.#knownMs.has(tag)) this.#knownMs.set(tag, times[at]!);
+      if (isData) {
+        const nowMs = systemClock.now();
+        for (const [at, [tag]] of tags.entries()) served.note(tag, times[at]!, nowMs);
       }
       return unpack(entry) as NextCacheEntry;
     }
@@ -156,13 +174,13 @@ export function nextCacheHandler(
       const header: unknown = Object(Object(value).headers)[TAGS_HEADER];
       const ofPage = typeof header === 'string' ? header.split(',') : [];
       const names = [...new Set([...(context.tags ?? []), ...ofPage])];
+      const isData = context.fetchCache === true || Object(value).kind === 'FETCH';
       const tags = names.map(
-        (tag) => [tag, Math.min(startedAtMs, (this.#knownMs.get(tag) ?? startedAtMs) + 1)] as const,
+        (tag) => [tag, isData ? startedAtMs : served.invalidFromMs(tag, startedAtMs)] as const,
       );
       const entry = pack({ lastModified, value, cacheControl: context.cacheControl });
       // An entry that is invalid already must not outlive the record that says so.
       if ((await validate(tags)) === undefined) return;
-      const isData = context.fetchCache === true || Object(value).kind === 'FETCH';
       const stored: Stored = { entry, startedAtMs, tags };
       await cache.set(await keyOf(key, isData, this.#server), stored, {
         tags: isData ? [...names, DATA_TAG] : names,
@@ -171,10 +189,10 @@ export function nextCacheHandler(
 
     async revalidateTag(tags: string | readonly string[]): Promise<void> {
       const nowMs = systemClock.now();
-      const revalidate = (tag: string): Promise<void>[] => {
-        this.#knownMs.delete(tag);
-        return [cache.set(`next1:tag:${tag}`, nowMs), cache.deleteTag(tag)];
-      };
+      const revalidate = (tag: string): Promise<void>[] => [
+        cache.set(`next1:tag:${tag}`, nowMs),
+        cache.deleteTag(tag),
+      ];
       try {
         await Promise.all([tags].flat().flatMap(revalidate));
       } catch (error) {
@@ -185,30 +203,6 @@ export function nextCacheHandler(
 
     resetRequestCache(): void {
       this.#askedAtMs.clear();
-      this.#knownMs.clear();
     }
   };
-}
-
-/** Next.js gives all builds that have a `deploymentId` the same `BUILD_ID`, so that id is added. */
-async function readBuildId(
-  fs: NonNullable<NextServerContext['fs']>,
-  serverDistDir: string,
-): Promise<string | undefined> {
-  const read = (name: string): Promise<unknown> =>
-    fs.readFile(`${serverDistDir}/../${name}`, 'utf8').catch(unlessAbsent);
-  const [id, files = '{}'] = await Promise.all([
-    read('BUILD_ID'),
-    read('required-server-files.json'),
-  ]);
-  if (id === undefined) return undefined;
-  // Next.js sets the variable from its settings, except under `useSkewCookie`.
-  const deploymentId: unknown =
-    process.env.NEXT_DEPLOYMENT_ID || JSON.parse(String(files)).config?.deploymentId;
-  return String(id).trim() + (deploymentId ? `/${deploymentId}` : '');
-}
-
-/** The file does not exist under the dev server, nor early in a build. */
-function unlessAbsent(error: unknown): undefined {
-  if (Object(error).code !== 'ENOENT') throw error;
 }

@@ -12,6 +12,8 @@ export type Packed =
   | readonly ['map' | 'object', readonly (readonly [string, Packed])[]];
 
 export function pack(value: unknown): Packed {
+  // As in JSON, which is how Next.js itself stores a page's props.
+  if (typeof value === 'number' && !Number.isFinite(value)) return null;
   if (typeof value !== 'object' || value === null) return (value ?? null) as Packed;
   if (value instanceof Uint8Array) return ['bytes', toBase64(value)];
   if (hasMethods(value, 'toJSON')) return pack((value as Date).toJSON());

@@ -201,6 +201,11 @@ export class TieredCache<V> implements Disposable {
     tier.onChange((key) => this.#changed(key));
   }
 
+  /** The default time to live, for the handler of Next.js. @private */
+  get ttlMs(): number {
+    return this.#ttlMs;
+  }
+
   /** Returns the value from memory if it is valid. Unlike {@link getShared}, it does not contact the store. */
   get(key: string): V | undefined {
     const held = this.#cache.get(key);

@@ -17,6 +17,15 @@ describe.skipIf(!hasRedis)('on a TieredCache', { timeout: 60_000 }, () => {
   }, 60_000);
   afterAll(() => server?.close());
 
+  it('does not let a set with tags overtake a later set or clear', async () => {
+    const cache = open<number>();
+    await cache.getShared('a');
+    await Promise.all([cache.set('a', 1, { tags: ['t'] }), cache.set('a', 2)]);
+    expect(await cache.getShared('a')).toBe(2);
+    await Promise.all([cache.set('b', 1, { tags: ['t'] }), cache.clear(), cache.set('c', 3)]);
+    expect([await cache.getShared('b'), await cache.getShared('c')]).toEqual([undefined, 3]);
+  });
+
   describe('Keyv', () => {
     // Some of these tests give a value 100 ms to be stored and read, which a busy machine may exceed.
     describe("'s own suite, without iteration", { retry: 5 }, () => {
@@ -53,9 +62,11 @@ describe.skipIf(!hasRedis)('on a TieredCache', { timeout: 60_000 }, () => {
     });
     const DATA = { kind: 'FETCH', data: { body: 'old' } };
     const servers = () => [nextCacheHandler(open()), nextCacheHandler(open())] as const;
-    const buildOf = (id: string, deploymentId?: string) => {
+    const buildOf = (id: string, deploymentId?: string, notFoundRoutes?: string[]) => {
       const readFile = async (path: string) =>
-        path.endsWith('BUILD_ID') ? id : JSON.stringify({ config: { deploymentId } });
+        path.endsWith('BUILD_ID')
+          ? id
+          : JSON.stringify({ config: { deploymentId }, notFoundRoutes });
       return { serverDistDir: id, fs: { readFile } };
     };
 
@@ -69,10 +80,33 @@ describe.skipIf(!hasRedis)('on a TieredCache', { timeout: 60_000 }, () => {
       expect(await start('one').get('/')).toBeNull();
     });
 
-    it('stores a date as JSON does', async () => {
+    it('stores a date and NaN as JSON does', async () => {
       const handler = new (nextCacheHandler(open()))();
-      await handler.set('/', { pageData: { at: new Date(0) } });
-      expect((await handler.get('/'))?.value).toEqual({ pageData: { at: new Date(0).toJSON() } });
+      await handler.set('/', { pageData: { at: new Date(0), mean: Number.NaN } });
+      expect((await handler.get('/'))?.value).toEqual({
+        pageData: { at: new Date(0).toJSON(), mean: null },
+      });
+    });
+
+    it('has a page rendered that the build did not find', async () => {
+      const handler = new (nextCacheHandler(open()))(buildOf('1', undefined, ['/', '/draft']));
+      const scoped = (path: string) => `/route-cache/PAGES/0a1b/$${path}`;
+      for (const key of ['/index', '/draft', scoped('/draft')]) {
+        expect(await handler.get(key)).toEqual({ lastModified: -1, value: null });
+      }
+      expect(await handler.get(scoped('/other'))).toBeNull();
+      await handler.set('/draft', page('a'));
+      expect((await handler.get('/draft'))?.value).toEqual(page('a'));
+    });
+
+    it('does not serve data that was stored with a longer ttlMs than its own', async () => {
+      const Before = nextCacheHandler(open());
+      await new Before().set('hash', DATA, { fetchCache: true });
+      const After = nextCacheHandler(open({ cache: { ttlMs: 1 } }));
+      await eventually(async () =>
+        expect(await new After().get('hash', { kind: 'FETCH' })).toBeNull(),
+      );
+      expect(await new Before().get('hash', { kind: 'FETCH' })).not.toBeNull();
     });
 
     it('drops data when the revalidation of its path cannot be recorded', async () => {
@@ -89,9 +123,10 @@ describe.skipIf(!hasRedis)('on a TieredCache', { timeout: 60_000 }, () => {
       const cache = open<unknown>();
       const One = nextCacheHandler(cache);
       const rendering = new One();
+      await rendering.get('/');
       for (const key of ['old', 'new']) {
         await new One().set(key, DATA, { fetchCache: true, tags: ['a'] });
-        expect(await rendering.get(key, { kind: 'FETCH', tags: ['a'] })).not.toBeNull();
+        expect(await new One().get(key, { kind: 'FETCH', tags: ['a'] })).not.toBeNull();
         await cache.set('next1:tag:a', 1_000);
       }
       await rendering.set('/', page('a'));
@@ -114,7 +149,7 @@ describe.skipIf(!hasRedis)('on a TieredCache', { timeout: 60_000 }, () => {
     });
 
     it('reads an entry of format 1', async () => {
-      const cache = open<unknown>();
+      const cache = open<unknown>({ cache: { ttlMs: 2 * Date.now() } });
       const value = ['map', [['a', ['array', [['bytes', 'AP8='], null]]]]];
       const entry = [
         'object',
@@ -156,7 +191,8 @@ describe.skipIf(!hasRedis)('on a TieredCache', { timeout: 60_000 }, () => {
       await new One().set('hash', DATA, { fetchCache: true, tags: ['a'] });
       const rendering = new One();
       await rendering.get('/');
-      expect(await rendering.get('hash', { kind: 'FETCH', tags: ['a'] })).not.toBeNull();
+      // Next.js reads the data through another handler than the page.
+      expect(await new One().get('hash', { kind: 'FETCH', tags: ['a'] })).not.toBeNull();
       await rendering.set('/', page('a'));
       expect(await new One().get('/')).not.toBeNull();
       // The news of a revalidation that took place before the rendering began.
