@@ -271,7 +271,9 @@ class Step {
     const { members, isPinned } = this.#shard;
     const load = this.#load;
     let best: { readonly gain: readonly number[]; readonly members: string[] } | undefined;
-    for (const from of members.slice(isPinned ? 1 : 0).reverse()) {
+    // A promoted member that is full cannot lead anyway.
+    const keepsLeader = isPinned && this.#layout.spaceOf?.(members[0]!)?.isFull !== true;
+    for (const from of members.slice(keepsLeader ? 1 : 0).reverse()) {
       const others = members.filter((other) => other !== from);
       const to = load.best(this.#roomy, members, others);
       if (to === undefined) break;
