@@ -2,15 +2,16 @@
  * Prints declarations without their implementation. `isolatedDeclarations` requires every public type
  * to be written out, so the source text has them all.
  */
-import ts from 'typescript';
+import type TypeScript from 'typescript';
 import { commentOf, type Exported, isPrivate } from './exports.ts';
+import { ts } from './typescript.ts';
 
 const MAX_COLUMNS = 100;
 
 export const KINDS = ['Functions', 'Classes', 'Constants', 'Types', 'Deprecated'] as const;
 export type Kind = (typeof KINDS)[number];
 
-type Callable = ts.SignatureDeclaration & { readonly body?: ts.Node | undefined };
+type Callable = TypeScript.SignatureDeclaration & { readonly body?: TypeScript.Node | undefined };
 
 export function kindOf({ comment, declarations, isTypeOnly }: Exported): Kind {
   // An export is current if only one of its overloads is deprecated.
@@ -55,30 +56,34 @@ export function declarationText({ name, declarations }: Exported): string {
   return texts.join('\n');
 }
 
-function blockText(node: ts.ClassDeclaration | ts.InterfaceDeclaration): string {
+function blockText(node: TypeScript.ClassDeclaration | TypeScript.InterfaceDeclaration): string {
   const head = node.getSourceFile().text.slice(node.getStart(), node.members.pos);
   const lines = publicMembers([node]).flatMap((member) => [commentOf(member), memberText(member)]);
   const body = lines.filter(Boolean).map((line) => `\n  ${line}`);
   return `${head}${body.join('')}${body.length > 0 ? '\n' : ''}}`;
 }
 
-function memberText(member: ts.ClassElement | ts.TypeElement): string {
+function memberText(member: TypeScript.ClassElement | TypeScript.TypeElement): string {
   if (!ts.isClassElement(member)) return member.getText();
   const modifiers = (ts.canHaveModifiers(member) ? (ts.getModifiers(member) ?? []) : [])
     .map((each) => each.getText())
     .filter((word) => !['async', 'override', 'declare'].includes(word));
   const accessor = ts.isGetAccessor(member) ? ['get'] : ts.isSetAccessor(member) ? ['set'] : [];
-  const mark = (member as ts.PropertyDeclaration).questionToken ? '?' : '';
+  const mark = (member as TypeScript.PropertyDeclaration).questionToken ? '?' : '';
   const name = (member.name?.getText() ?? 'constructor') + mark;
   const head = [...modifiers, ...accessor, name].join(' ');
   if (ts.isPropertyDeclaration(member)) return `${head}${typeOrValue(member)};`;
   return `${signature(head, member as Callable, '  ')};`;
 }
 
-function publicMembers(nodes: readonly ts.Statement[]): (ts.ClassElement | ts.TypeElement)[] {
+function publicMembers(
+  nodes: readonly TypeScript.Statement[],
+): (TypeScript.ClassElement | TypeScript.TypeElement)[] {
   return nodes.flatMap((node) => {
     if (!ts.isClassDeclaration(node) && !ts.isInterfaceDeclaration(node)) return [];
-    return withoutImplementations<ts.ClassElement | ts.TypeElement>(node.members).filter(
+    return withoutImplementations<TypeScript.ClassElement | TypeScript.TypeElement>(
+      node.members,
+    ).filter(
       (member) =>
         !ts.isClassStaticBlockDeclaration(member) &&
         !ts.isSemicolonClassElement(member) &&
@@ -90,8 +95,8 @@ function publicMembers(nodes: readonly ts.Statement[]): (ts.ClassElement | ts.Ty
 }
 
 /** The signature that implements overloads is not one that a caller can use. */
-function withoutImplementations<Node extends ts.Node>(nodes: readonly Node[]): Node[] {
-  const nameOf = (node: ts.Node): string | undefined => (node as Callable).name?.getText();
+function withoutImplementations<Node extends TypeScript.Node>(nodes: readonly Node[]): Node[] {
+  const nameOf = (node: TypeScript.Node): string | undefined => (node as Callable).name?.getText();
   return nodes.filter((node, index) => {
     const previous = nodes[index - 1];
     const followsOverload =
@@ -100,7 +105,7 @@ function withoutImplementations<Node extends ts.Node>(nodes: readonly Node[]): N
   });
 }
 
-function hasBody(node: ts.Node): boolean {
+function hasBody(node: TypeScript.Node): boolean {
   return (node as Callable).body !== undefined;
 }
 
@@ -114,7 +119,7 @@ function signature(head: string, call: Callable, indent: string): string {
   return [start, ...parameters.map((each) => `  ${each},`), end].join(`\n${indent}`);
 }
 
-function parameterText(parameter: ts.ParameterDeclaration): string {
+function parameterText(parameter: TypeScript.ParameterDeclaration): string {
   const { dotDotDotToken, name, questionToken, initializer, type } = parameter;
   const shown = (dotDotDotToken ? '...' : '') + (ts.isIdentifier(name) ? name.text : 'options');
   if (type === undefined) return shown + typeOrValue(parameter);
@@ -122,7 +127,10 @@ function parameterText(parameter: ts.ParameterDeclaration): string {
 }
 
 /** Only a literal may lack a type. */
-function typeOrValue(node: { readonly type?: ts.Node; readonly initializer?: ts.Node }): string {
+function typeOrValue(node: {
+  readonly type?: TypeScript.Node;
+  readonly initializer?: TypeScript.Node;
+}): string {
   return node.type ? `: ${node.type.getText()}` : ` = ${node.initializer!.getText()}`;
 }
 

@@ -3,7 +3,8 @@
  * follows re-exports, so it needs no type checker.
  */
 import { posix } from 'node:path';
-import ts from 'typescript';
+import type TypeScript from 'typescript';
+import { ts } from './typescript.ts';
 
 export interface Exported {
   readonly name: string;
@@ -14,7 +15,7 @@ export interface Exported {
   /** Whether only its type can be imported, although it may be a class. */
   readonly isTypeOnly?: boolean;
   /** Several for overloads, and for a type and a value of one name. */
-  readonly declarations: readonly ts.Statement[];
+  readonly declarations: readonly TypeScript.Statement[];
 }
 
 export function isPrivate({ comment }: Pick<Exported, 'comment'>): boolean {
@@ -25,7 +26,7 @@ export function isPrivate({ comment }: Pick<Exported, 'comment'>): boolean {
 export class ExportReader {
   readonly #read: (file: string) => string;
   readonly #entryPoints: ReadonlyMap<string, string>;
-  readonly #modules = new Map<string, ts.SourceFile>();
+  readonly #modules = new Map<string, TypeScript.SourceFile>();
 
   /** `entryPoints` has the source file of each specifier, such as `@ds/kv/postgres`. */
   constructor(read: (file: string) => string, entryPoints: ReadonlyMap<string, string>) {
@@ -103,15 +104,15 @@ export class ExportReader {
       });
   }
 
-  #imported(file: string, from: ts.Expression, name: string | undefined): Exported[] {
-    const specifier = (from as ts.StringLiteral).text;
+  #imported(file: string, from: TypeScript.Expression, name: string | undefined): Exported[] {
+    const specifier = (from as TypeScript.StringLiteral).text;
     const target = specifier.startsWith('.')
       ? posix.join(posix.dirname(file), specifier)
       : this.#entryPoints.get(specifier);
     return target === undefined ? [] : this.exportsOf(target, name);
   }
 
-  #parse(file: string): ts.SourceFile {
+  #parse(file: string): TypeScript.SourceFile {
     const module =
       this.#modules.get(file) ??
       ts.createSourceFile(
@@ -128,15 +129,15 @@ export class ExportReader {
   }
 }
 
-function namesOf(statement: ts.Statement): string[] {
+function namesOf(statement: TypeScript.Statement): string[] {
   const declarations = ts.isVariableStatement(statement)
     ? statement.declarationList.declarations
-    : [statement as ts.DeclarationStatement];
+    : [statement as TypeScript.DeclarationStatement];
   return declarations.flatMap(({ name }) => (name && ts.isIdentifier(name) ? name.text : []));
 }
 
 /** The doc comment directly above a node. One that a blank line follows describes the file. */
-export function commentOf(node: ts.Node): string {
+export function commentOf(node: TypeScript.Node): string {
   const { text } = node.getSourceFile();
   const ranges = ts.getLeadingCommentRanges(text, node.pos) ?? [];
   const last = ranges.findLast(({ pos }) => text.startsWith('/**', pos));
