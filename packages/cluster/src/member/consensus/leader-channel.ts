@@ -17,7 +17,7 @@ export interface LeaderProtocol<Request, Response>
   readonly respond: (
     request: Request,
     context: RequestContext,
-    from: string,
+    from?: string,
   ) => Response | Promise<Response>;
   /** Only for idempotent calls: whether to retry after `error`, even if the outcome is unknown. */
   readonly isTransient?: ((error: unknown) => boolean) | undefined;

@@ -57,8 +57,8 @@ export class MemberChanges {
       decodeRequest,
       decodeResponse: (plain) => (Number.isSafeInteger(plain) ? (plain as number) : null),
       respond: ({ release, ...change }, { signal }, from) => {
-        if (change.id === RELEASE_PROBE.id) return gate ? gate.answer(from, release) : RELEASE;
-        const refusal = gate?.refusalOf(from);
+        if (change.id === RELEASE_PROBE.id) return gate ? gate.answer(from!, release) : RELEASE;
+        const refusal = gate?.refusalOf(from!);
         if (refusal) throw refusal;
         return this.#changeForPeer(change, signal);
       },
