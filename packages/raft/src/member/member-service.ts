@@ -19,6 +19,7 @@ import { isEffect } from '../state-machine/effect.ts';
 import type { MemberMachine } from '../state-machine/member-machine.ts';
 import { DivergenceGuard } from './divergence-guard.ts';
 import { Executor } from './executor.ts';
+import { fetchAnswer, LargeAnswers } from './large-answers.ts';
 import type { MemberState } from './member-state.ts';
 import type { PeerRequest, PeerResponse } from './peer-protocol.ts';
 import { Peers, type PeersOptions } from './peers.ts';
@@ -53,6 +54,7 @@ export class MemberService {
   readonly #guard: DivergenceGuard;
   readonly #executor: Executor;
   readonly #snapshots: SnapshotSource;
+  readonly #answers: LargeAnswers;
   readonly #stalled = new StalledReads();
   readonly #closed = new AbortController();
   /** Checked whenever the role, the standing or the state has changed. */
@@ -89,6 +91,7 @@ export class MemberService {
     });
     const parts = { node, machine, log, clock };
     this.#snapshots = new SnapshotSource(parts);
+    this.#answers = new LargeAnswers(clock, node);
     this.#executor = new Executor({
       ...{ node, machine, state, clock, fail, maxInFlightBytes: maxUncommittedBytes / 2 },
       warn: (problem) => {
@@ -137,6 +140,7 @@ export class MemberService {
     this.#timer = this.#options.clock.setTimer(TICK_MS, () => {
       if (this.#options.node.status().state !== 'open') return;
       this.#snapshots.release();
+      this.#answers.release();
       this.#guard.tick();
       this.#noteCodes();
       this.#stalled.tick(this.#options.machine.appliedIndex);
@@ -322,6 +326,8 @@ export class MemberService {
   ): Promise<Uint8Array | undefined> {
     const response = await this.#peers.ask(peer, { kind: 'query', query }, signal);
     if (response?.kind === 'threw') throw refusalFrom(response.reason);
+    if (response?.kind === 'first')
+      return fetchAnswer(response, (request) => this.#peers.ask(peer, request, signal));
     return response?.kind === 'answer' ? response.answer : undefined;
   }
 
@@ -383,6 +389,7 @@ export class MemberService {
 
   async #serve(from: NodeId, request: PeerRequest, signal: AbortSignal): Promise<PeerResponse> {
     if (request.kind === 'check') return this.#guard.checked(request.index);
+    if (request.kind === 'more') return this.#answers.part(request.id, request.offset);
     if (!this.#guard.isSound) return { kind: 'unable' };
     if (request.kind === 'snapshot')
       return this.#snapshots.part(from, request.index, request.offset);
@@ -393,7 +400,7 @@ export class MemberService {
         return { kind: 'unable' };
       }
       const answer = await this.#answerIfSound(request.query, { signal });
-      return answer ? { kind: 'answer', answer } : { kind: 'unable' };
+      return answer ? this.#answers.begin(answer) : { kind: 'unable' };
     } catch (error) {
       return error instanceof RaftError
         ? { kind: 'unable' }
@@ -430,6 +437,7 @@ export class MemberService {
   /** Call it after the node has closed. */
   close(): void {
     this.#peers.close();
+    this.#answers.release(true);
     this.#snapshots.release(true);
     this.#update();
   }

@@ -33,7 +33,9 @@ export interface StateOptions {
   readonly apply?:
     | ((state: unknown, command: unknown, entry: CommittedEntry) => unknown)
     | undefined;
-  readonly execute?: ((state: unknown, command: unknown) => unknown) | undefined;
+  readonly execute?:
+    | ((state: unknown, command: unknown, entry?: CommittedEntry) => unknown)
+    | undefined;
   readonly query?: ((state: unknown, query: unknown) => unknown) | undefined;
   readonly encoding?: RaftEncoding | undefined;
   readonly acceptNewOutcomes?: boolean | undefined;
@@ -83,9 +85,13 @@ export function memberState(who: string, options: StateOptions): MemberState {
   };
   /** `apply` may be given as `execute` too, and stands in for it after a rollback. */
   const runsApply = (execute ?? apply) === apply;
+  /** A former `apply` keeps its entry. A third parameter with a default, such as the time, does not count. */
+  const takesEntry = runsApply || execute!.length > 2;
   const run: Run = (state, entry) => {
     const command = decode(entry.command);
-    const result = runsApply ? apply!(state, command, entry) : execute!(state, command);
+    const result = takesEntry
+      ? (execute ?? apply)!(state, command, entry)
+      : execute!(state, command);
     if (!isPromise(result)) return encode('execute: the result', result);
     // The command is refused below; an unhandled rejection would also terminate the process.
     result.catch(() => {});

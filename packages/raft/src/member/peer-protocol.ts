@@ -21,6 +21,8 @@ export type PeerRequest =
   /** The leader asks the peer to compare now. Any response means that it has. */
   | { readonly kind: 'compare' }
   | { readonly kind: 'query'; readonly query: Uint8Array }
+  /** Asks for the next part of a large answer, which comes as an `answer`. */
+  | { readonly kind: 'more'; readonly id: number; readonly offset: number }
   /** Asks for a snapshot that includes `index`, or with `offset` above 0 for more of it. */
   | { readonly kind: 'snapshot'; readonly index: number; readonly offset: number };
 
@@ -43,8 +45,18 @@ export interface SnapshotPart {
   readonly data: Uint8Array;
 }
 
+/** The first part of an answer of `length` bytes, whose CRC is `sum`. */
+export interface FirstOfAnswer {
+  readonly kind: 'first';
+  readonly id: number;
+  readonly length: number;
+  readonly sum: number;
+  readonly data: Uint8Array;
+}
+
 export type PeerResponse =
   | Checked
+  | FirstOfAnswer
   | SnapshotPart
   | { readonly kind: 'answer'; readonly answer: Uint8Array }
   /** The user's `query` has thrown. */
@@ -59,23 +71,34 @@ export function encodeMessage(message: PeerRequest | PeerResponse): unknown {
 
 /** @throws {TypeError} for a malformed request */
 export function decodePeerRequest(plain: unknown): PeerRequest {
-  const { kind, report, index, query, offset } = fieldsOf(plain);
+  const { kind, report, index, query, id, offset } = fieldsOf(plain);
   if (kind === 'check' && isCount(index)) return { kind, report: decodeReport(report), index };
   if (kind === 'compare') return { kind };
   if (kind === 'query' && query instanceof Uint8Array) return { kind, query };
+  if (kind === 'more' && isCount(id) && isCount(offset)) return { kind, id, offset };
   if (kind === 'snapshot' && isCount(index) && isCount(offset)) return { kind, index, offset };
   throw malformed();
 }
 
 /** @throws {TypeError} for a malformed response */
 export function decodePeerResponse(plain: unknown): PeerResponse {
-  const { kind, report, index, origin, sum, term, data, answer, reason } = fieldsOf(plain);
+  const { kind, report, index, origin, sum, term, data, answer, reason, id, length } =
+    fieldsOf(plain);
   if (kind === 'checked' && isCount(index) && isCount(origin) && (sum === null || isCount(sum))) {
     const isRecorded = Object(plain).isRecorded === true;
     return { kind, report: decodeReport(report), index, origin, sum, isRecorded };
   }
   if (kind === 'part' && isCount(index) && isCount(term) && data instanceof Uint8Array) {
     return { kind, index, term, data };
+  }
+  if (
+    kind === 'first' &&
+    isCount(id) &&
+    isCount(length) &&
+    isCount(sum) &&
+    data instanceof Uint8Array
+  ) {
+    return { kind, id, length, sum, data };
   }
   if (kind === 'answer' && answer instanceof Uint8Array) return { kind, answer };
   if (kind === 'threw' && typeof reason === 'string') return { kind, reason };

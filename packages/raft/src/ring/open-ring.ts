@@ -178,8 +178,10 @@ class RingNode implements Ring {
   async remove(id: NodeId, options?: WaitOptions): Promise<void> {
     argument('remove: the id', id, nodeId);
     const signal = this.#signalOf('remove', options);
-    // Only a roster that has its founders can tell whether this is the last node.
-    while (this.#roster.epoch === 0) await sleep(this.#clock, REFRESH_MS, signal);
+    // Only a roster that has its founders can tell whether this is the last node. A node that was
+    // removed while it was down may never get one again, but its peers have shown that they do.
+    while (this.#roster.epoch === 0 && this.#member.status().removedBy === undefined)
+      await sleep(this.#clock, REFRESH_MS, signal);
     let leaving = await this.#member.propose({ type: 'leave', id }, { signal });
     while (leaving.includes(id)) {
       await sleep(this.#clock, REFRESH_MS, signal);

@@ -518,7 +518,34 @@ it('a client learns that all members have diverged', async () => {
     await expect(settle(call())).rejects.toMatchObject({ code: 'RAFT_DIVERGED' });
 });
 
+it('a former apply keeps its entry as execute alone, and a default parameter gets none', async () => {
+  const byIndex = (ids: number[], _: unknown, entry: { index: number }) => ids.push(entry.index);
+  const group = await simulate({ initial: [], apply: byIndex, execute: byIndex });
+  await group.propose('a', 0);
+  await group.stopAndDeploy({ initial: [], execute: byIndex });
+  expect(await group.propose('a', 0)).toBe(2);
+  const [[first, second]] = (await group.queryAll()) as [[number, number]];
+  expect(second).toBeGreaterThan(first);
+  await group.stopAndDeploy({ initial: [], execute: (_: unknown, __: unknown, now = 7) => now });
+  expect(await group.propose('a', 0)).toBe(7);
+});
+
 describe('full disks', () => {
+  it('a follower passes on queries whose answers exceed a message', async () => {
+    const query = (_: unknown, text: string) => text.repeat(400_000);
+    const execute = (list: string[], text: string) => list.push(text);
+    const { world, on, propose, settle } = await simulate({ initial: [], execute, query });
+    const { leader } = on('a').status();
+    const follower = members.find((id) => id !== leader)!;
+    const { disk } = world.node(follower);
+    disk.configure({ capacityBytes: disk.status().bytes });
+    await propose(leader!, 'x'.repeat(40_000));
+    const texts = ['abc', 'def', 'g'];
+    const answers = await settle(Promise.all(texts.map((text) => on(follower).query(text))));
+    expect(answers.map((answer, at) => answer === query([], texts[at]!))).toEqual(thrice(true));
+    expect(on(follower).status().appliedIndex).toBeLessThan(on(leader!).status().appliedIndex);
+  });
+
   const execute = (state: { count: number; texts: Record<number, string> }, key: number) => {
     if (key < 0) delete state.texts[-key];
     else state.texts[key] = 'x'.repeat(500);

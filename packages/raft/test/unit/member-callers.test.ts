@@ -124,6 +124,31 @@ it('an asynchronous mayJoin decides who joins a ring', async () => {
   expect(world.node<Ring>('a').handle.status().nodes).toEqual(['a', 'friend']);
 });
 
+it('a node of a ring that was removed while it was down can remove itself again', async () => {
+  const world = newWorld();
+  for (const id of members) {
+    world.addNode(id, ({ transport, fileSystem, clock, random }) => {
+      const ports = { transport, fileSystem, clock, random, onProblem() {} };
+      return openRing({ ...ports, members, directory: 'ring' });
+    });
+  }
+  const removeOn = async (id: string) => {
+    let isRemoved = false;
+    void world
+      .node<Ring>(id)
+      .handle.remove('b')
+      .then(() => (isRemoved = true));
+    return world.reaches(() => isRemoved, { withinMs: 15_000 });
+  };
+  await world.runFor(4_000);
+  world.crash('b', { disk: 'process' });
+  expect(await removeOn('a')).toBe(true);
+  world.restart('b');
+  await world.runFor(1_000);
+  expect(await removeOn('b')).toBe(true);
+  expect(world.node<Ring>('a').handle.status().nodes).toEqual(['a', 'c']);
+});
+
 it('an asynchronous authorize refuses a command', async () => {
   await using cluster = await openMemoryCluster({ members: ['a'], apply: (_, command) => command });
   const network = new MemoryNetwork();
