@@ -76,6 +76,17 @@ export class ChildSagas {
     };
   }
 
+  /** Cancels the running children of a saga that has been abandoned, and does not wait for them. */
+  async cancelAll({ id, keyRound, function: state }: RunCore): Promise<void> {
+    const reason = `its parent '${id}' was abandoned`;
+    for (const { step, id: childId } of state?.open.values() ?? []) {
+      if (childId === undefined) continue;
+      const event = (child: RunCore): SagaEvent | undefined =>
+        isChildOf(child, { id, keyRound, step }) ? stopping(child, reason) : undefined;
+      await this.#parts.submit(childId, event).catch(unlessNotFound);
+    }
+  }
+
   async #start(child: ChildStart, parent: Parent, idempotencyKey: string): Promise<void> {
     try {
       await this.#parts.start(child, parent, idempotencyKey);
@@ -99,21 +110,29 @@ export class ChildSagas {
         // A reply that is already in the parent's inbox comes first, and this one is then ignored.
         if (!isChildOf(child, parent)) reply = absent;
         else reply = child.ending === undefined ? undefined : replyOf(child);
-        if (reply || child.direction === 'backward' || child.cancelRequest) return undefined;
-        const reason = `its parent '${parent.id}' is being undone`;
-        return mayCancel(child)
-          ? cancellation(child, reason)
-          : { type: 'cancel-requested', reason };
+        return reply ? undefined : stopping(child, `its parent '${parent.id}' is being undone`);
       });
     } catch (failure) {
-      if (!(failure instanceof SagaError && failure.code === 'SAGA_NOT_FOUND')) throw failure;
+      unlessNotFound(failure);
       reply = absent;
     }
     if (reply) await this.#parts.reply(parent, reply);
   }
 }
 
-function isChildOf({ parent }: RunCore, { id, keyRound, step }: Parent): boolean {
+function unlessNotFound(failure: unknown): void {
+  if (!(failure instanceof SagaError && failure.code === 'SAGA_NOT_FOUND')) throw failure;
+}
+
+function stopping(child: RunCore, reason: string): SagaEvent | undefined {
+  if (child.ending || child.direction === 'backward' || child.cancelRequest) return undefined;
+  return mayCancel(child) ? cancellation(child, reason) : { type: 'cancel-requested', reason };
+}
+
+function isChildOf(
+  { parent }: RunCore,
+  { id, keyRound, step }: Pick<Parent, 'id' | 'keyRound' | 'step'>,
+): boolean {
   return parent?.id === id && parent.keyRound === keyRound && parent.step === step;
 }
 

@@ -97,6 +97,7 @@ export class SagaExecutor<Tx> {
   /** Undefined if the worker has only one definition. */
   readonly #fairShare: FairShare | undefined;
   readonly #startsAndSignals: StartsAndSignals<Tx>;
+  readonly children: ChildSagas = this.#childSagas();
   readonly #quarantine = new Quarantine<ActiveRun<Tx>>((run) => this.#drive(run));
   readonly #definitions: Definitions;
   readonly #waiters: ResultWaiters<Tx>;
@@ -153,7 +154,7 @@ export class SagaExecutor<Tx> {
       reserve: (run) => this.#admit(run) && ownership.holdsLease(),
       isShared: shared !== undefined,
       context: {
-        children: this.#childSagas(),
+        children: this.children,
         hasTransactions: !(index instanceof JournalIndex),
         park: (core, reason) => this.#parkFunction(core, reason),
       },

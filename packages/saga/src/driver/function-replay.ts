@@ -9,9 +9,9 @@
  * asks for something else parks the saga. So does a function that awaits a foreign promise.
  *
  * A promise cannot be cancelled, so a `receive` that has lost a race would take the next signal and
- * drop it. No library can tell a race from `Promise.all`. So a `receive` waits alone: while one is open,
- * the function parks if it begins another operation, or begins to await a child or a sleep. It may start
- * a child or a sleep just before, and await that afterwards.
+ * drop it. No library can tell a race from `Promise.all`. So a `receive` waits alone: the function
+ * parks if it begins a step or another `receive` together with it, begins anything while it is open, or
+ * awaits a child or a sleep meanwhile. It may start a child or a sleep before, and await that afterwards.
  */
 import { recorded } from '../core/failure-policy.ts';
 import type { FunctionState, Outcome, Turn } from '../core/function-state.ts';
@@ -56,8 +56,8 @@ export class FunctionReplay implements Ask {
   readonly #pending = new Map<string, Pending>();
   /** The one of them that waits for a signal. */
   #receive: string | undefined;
-  /** The children and sleeps that the function has begun to await since it was last given an outcome. */
-  #awaited: string[] = [];
+  /** Those that are children or sleeps. */
+  readonly #longWaits = new Map<string, WatchedPromise>();
   /** The rest is what the function has done since the last recorded turn. */
   #asked: Request[] = [];
   #newPatches: string[] = [];
@@ -157,7 +157,6 @@ export class FunctionReplay implements Ask {
   /** Calls the function, or settles one of its promises. Returns the `receive` that stays open. */
   #give(outcome: Outcome | undefined): string | undefined {
     if (outcome?.step === this.#receive) this.#receive = undefined;
-    if (this.#awaited.length > 0) this.#awaited = [];
     const earlier = this.#receive;
     this.#isInTurn = true;
     if (outcome) this.#settle(outcome);
@@ -171,7 +170,7 @@ export class FunctionReplay implements Ask {
     const asked = this.#asked.slice(askedBefore).map(({ operation }) => operation);
     const other =
       asked.find((each) => each.step !== this.#receive && (earlier || !isLongWait(each)))?.step ??
-      this.#awaited.find((step) => this.#pending.has(step));
+      [...this.#longWaits].find(([, promise]) => promise.isAwaited)?.[0];
     if (other === undefined) return;
     this.#fault ??= `its function waits for the signal '${this.#receive}' and for '${other}' at the same time, so the signal could be lost; ${USE_RECEIVE}`;
   }
@@ -187,7 +186,7 @@ export class FunctionReplay implements Ask {
     }
     if (value instanceof Continuation)
       return this.#finish({ type: 'continued', input: value.input });
-    if (this.#hasContinuation && value === undefined) return void this.fail(NOT_RETURNED);
+    if (this.#hasContinuation) return void this.fail(NOT_RETURNED);
     try {
       const copy = recordable('what its function returned', value);
       // It must also fit beside the end of the saga, as the reply to a parent.
@@ -201,6 +200,9 @@ export class FunctionReplay implements Ask {
   #settle({ step, value, name, error, isRefused }: Outcome): void {
     const { request, resolve, reject } = this.#pending.get(step)!;
     this.#pending.delete(step);
+    this.#longWaits.delete(step);
+    // A failure in a `finally` block discards what the function was about to return.
+    if (error) this.#hasContinuation = false;
     if (error) reject(tolerated(revived(error.name, error.message, isRefused, request.operation)));
     else if (name === undefined) resolve(thawed(value));
     else if (request.isSeveral) resolve({ name, payload: thawed(value) ?? null });
@@ -247,8 +249,10 @@ export class FunctionReplay implements Ask {
       this.#pending.set(step, { request, resolve, reject });
     });
     // The function may await it later, or never. Its failure is in the history either way.
-    promise.catch(ignore);
-    if (promise instanceof WatchedPromise) promise.onAwaited = () => this.#awaited.push(step);
+    if (promise instanceof WatchedPromise) {
+      promise.markHandled();
+      this.#longWaits.set(step, promise);
+    } else promise.catch(ignore);
     return promise;
   }
 

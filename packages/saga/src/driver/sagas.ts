@@ -765,15 +765,17 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
   }
 
   /**
-   * Operator action: ends a saga as it stands. It must be parked, or have no live worker that can run
-   * it, or be a function that waits after its pivot, which may never end and cannot be cancelled.
+   * Operator action: ends a saga as it stands, and cancels its children. It must be parked, or have no
+   * live worker that can run it, or be a function or a child that waits after its pivot.
    */
   async abandon(id: string, reason = 'an operator gave it up'): Promise<void> {
     argument('abandon: the reason', reason, text);
     const atMs = Math.floor(this.#executor.clock.now());
     const event = { type: 'abandoned', reason, atMs } as const;
+    let abandoned: RunCore | undefined;
     try {
       await this.#submit('abandon', id, (core) => {
+        abandoned = core;
         if (this.#executor.canRun(core.definition)) checkMayAbandon(core);
         return event;
       });
@@ -782,6 +784,7 @@ export class Sagas<Tx = Transaction> implements AsyncDisposable {
         error instanceof SagaError && (await this.#executor.abandonStranded(id, event));
       if (!isLeft) throw error;
     }
+    if (abandoned) await this.#executor.children.cancelAll(abandoned);
   }
 
   /** Returns the status of a saga. Read-only. */
@@ -887,13 +890,9 @@ function checkParked(who: string, core: RunCore): void {
 }
 
 function checkMayAbandon(core: RunCore): void {
-  const { id, function: state, isPastPivot, ending } = core;
-  const isWaiting = !ending && core.next().every((action) => action.do === 'wait');
-  if (state === undefined || !isPastPivot || !isWaiting) checkParked('abandon', core);
-  const child = isWaiting && [...state!.open.values()].find(({ kind }) => kind === 'child');
-  if (!child) return;
-  const message = `abandon: saga '${id}' waits for its child '${child.id}'; cancel or abandon that first`;
-  throw new SagaError('SAGA_NOT_POSSIBLE', message, { id });
+  const isWaiting = !core.ending && core.next().every((action) => action.do === 'wait');
+  const isUncancellable = (core.function ?? core.parent) && core.isPastPivot && isWaiting;
+  if (!isUncancellable) checkParked('abandon', core);
 }
 
 /** Rejects cancelling a service that has acted: only its choreography knows the right order. */

@@ -287,19 +287,24 @@ describe('no signal is swallowed, because a receive waits alone', () => {
       return Promise.race([child, ctx.receive('a')]);
     }));
 
-  it('so does a helper that continues beside a receive', () =>
+  it.each(others.slice(0, 3))('so does one with a helper that awaits %s', (_, other) =>
     expectParked(async (ctx) => {
-      const helper = wrapped(() => ctx.sleep(10).then(() => ctx.sleep(10)));
+      const helper = wrapped(() =>
+        other(ctx)
+          .then(() => other(ctx))
+          .then(() => other(ctx)),
+      );
       await ctx.step('label', { run() {} });
       return Promise.race([helper, ctx.receive('a')]);
-    }));
+    }),
+  );
 
   it.each([
     ['a signal', 'hello'],
     ['its timeout', 'none'],
   ])('beside a child and a sleep that nothing awaits, it ends with %s', async (_, expected) => {
     const order = saga('order', async (ctx) => {
-      await Promise.race([ctx.sleep(30 * DAY), ctx.step('label', { run() {} })]);
+      await Promise.race([ctx.sleep(30 * DAY), ctx.sleep(1)]);
       const child = ctx.child('parcel', parcel, undefined);
       ctx.progress((await ctx.receive('note', { timeoutMs: DAY })) ?? 'none');
       return child;
@@ -323,7 +328,7 @@ it.each<[string, (ctx: SagaContext) => Promise<unknown>, RegExp]>([
   ],
   [
     'drops the result of continueAsNew',
-    async (ctx) => void ctx.continueAsNew(),
+    async (ctx) => ctx.continueAsNew() && 'done',
     /has not returned the result/,
   ],
   ['returns what JSON cannot hold', async () => new Map(), /what its function returned/],
@@ -596,6 +601,20 @@ describe('ordinary JavaScript', () => {
     await signal('go');
     await place.clock.run(100);
     await place.until(sagas.abandon('s'));
+    expect((await failure()).code).toBe('SAGA_ABANDONED');
+  });
+
+  it('cancels the children of a saga that an operator abandons', async () => {
+    const parcel = saga('parcel').signal('van');
+    const billing = saga('billing', async (ctx) => {
+      await ctx.pivot('charge', { run() {} });
+      await ctx.child('parcel', parcel, undefined).catch(() => {});
+      return ctx.continueAsNew();
+    });
+    const { place, sagas, failure } = await started(billing, undefined, parcel);
+    await place.clock.run(100);
+    await place.until(sagas.abandon('s'));
+    expect((await failure('s/parcel')).message).toMatch(/undone: its parent 's' was abandoned/);
     expect((await failure()).code).toBe('SAGA_ABANDONED');
   });
 
