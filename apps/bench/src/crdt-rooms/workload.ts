@@ -39,7 +39,7 @@ const KEYSTROKE_MS = 100;
 /** Edits per room that a saturating writer may be ahead of its reader. */
 const WINDOW = 8;
 const ROOMS_PER_CONNECTION = 50;
-const PATIENCE_MS = 120_000;
+const TIMEOUT_MS = 120_000;
 
 /** A writer and a reader of one room. */
 class Pair {
@@ -223,7 +223,7 @@ function answerOf(server: ChildProcess): Promise<number> {
 }
 
 async function untilIdle(pairs: readonly Pair[]): Promise<void> {
-  const deadline = performance.now() + PATIENCE_MS;
+  const deadline = performance.now() + TIMEOUT_MS;
   while (!pairs.every(({ isIdle }) => isIdle)) {
     if (performance.now() > deadline) throw new Error('a reader has not received all edits');
     await setTimeout(5);

@@ -17,7 +17,7 @@ import { bundle, extractRelease, hasRelease } from '../upgrade/bundle.ts';
 import type { Call, Effect, SagaWorkerSettings } from './saga-worker.ts';
 
 const RELEASE = '0.7.0';
-const PATIENCE = { timeout: 120_000, interval: 100 };
+const WAIT = { timeout: 120_000, interval: 100 };
 const SOURCE = join(import.meta.dirname, 'saga-worker.ts');
 const work = mkdtempSync(join(tmpdir(), 'ds-sagas-'));
 const [CURRENT, RELEASED] = [join(work, 'current.mjs'), join(work, 'released.mjs')];
@@ -101,20 +101,20 @@ async function functionsSurviveKills(
   };
 
   const place = async ({ id, fatal, cards }: (typeof ORDERS)[number]): Promise<void> => {
-    await vi.waitFor(() => anyWorker('start', 'order', id, fatal), PATIENCE);
+    await vi.waitFor(() => anyWorker('start', 'order', id, fatal), WAIT);
     const answers: unknown[] = [];
     for (const card of cards) {
       const send = () => anyWorker('signal', id, 'card', card).catch(refusal);
-      answers.push(await vi.waitFor(send, PATIENCE));
+      answers.push(await vi.waitFor(send, WAIT));
     }
     const isPaid = cards.includes('good');
     await expect
-      .poll(() => anyWorker('ending', id), PATIENCE)
+      .poll(() => anyWorker('ending', id), WAIT)
       .toBe(isPaid ? 'completed' : 'compensated');
     for (const [at, card] of cards.entries()) {
       if (at === 3 && answers[at] === 'rejected') continue;
       await expect
-        .poll(() => anyWorker('receipt', id, card), PATIENCE)
+        .poll(() => anyWorker('receipt', id, card), WAIT)
         .toBe(at < 3 ? 'applied' : 'refused');
     }
 
@@ -122,7 +122,7 @@ async function functionsSurviveKills(
     const rest = isPaid ? ['ship'] : ['unpack', 'release'];
     expect([...new Set(fleet.actionsOf(id))]).toEqual(['reserve', ...charges, ...rest]);
     expect([...new Set(fleet.actionsOf(`${id}/parcel`))]).toEqual(['pack']);
-    const recorded = (await vi.waitFor(() => anyWorker('endedSteps', id), PATIENCE)) as string[];
+    const recorded = (await vi.waitFor(() => anyWorker('endedSteps', id), WAIT)) as string[];
     expect(recorded).toEqual([...new Set(recorded)]);
     expect(recorded.filter((step) => step.startsWith('charge'))).toHaveLength(charges.length);
   };
@@ -196,11 +196,11 @@ describeWithPostgres('saga workers on PostgreSQL', () => {
         await load();
       };
       const awaitEntries = () =>
-        expect.poll(() => fleet.actionsOf('account'), PATIENCE).toEqual(entries);
+        expect.poll(() => fleet.actionsOf('account'), WAIT).toEqual(entries);
       const awaitOrders = async (): Promise<void> => {
         await pay();
         for (const id of orders)
-          await expect.poll(() => fleet.call(0, 'ending', id), PATIENCE).toBe('completed');
+          await expect.poll(() => fleet.call(0, 'ending', id), WAIT).toBe('completed');
       };
 
       await load();

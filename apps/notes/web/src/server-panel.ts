@@ -12,7 +12,7 @@ export class ServerPanel {
   #status = UNKNOWN;
 
   constructor() {
-    // The editor keeps the focus, so that the user can go on typing.
+    // The editor keeps the focus, so that the user can keep typing.
     this.#kill.addEventListener('mousedown', (event) => event.preventDefault());
     this.#kill.addEventListener('click', () => {
       const { areUp, own } = this.#status;

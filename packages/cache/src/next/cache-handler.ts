@@ -11,7 +11,7 @@
  * If the record cannot be written, all data is deleted instead. The tier repeats a failed deletion
  * when Redis is back, whereas a failed write leaves no record, not even the previous one.
  *
- * A server hears of a revalidation up to `maxStaleMs` late, and may meanwhile render a page from
+ * A server learns of a revalidation up to `maxStaleMs` late, and may meanwhile render a page from
  * data that is no longer valid. So a page also carries the revalidation times that were known when
  * its data was read, and is not served once there are later ones.
  *

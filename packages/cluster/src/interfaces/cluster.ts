@@ -235,7 +235,7 @@ export interface ClusterStatus {
   /** Why this member stopped, or else its latest open operator alert. */
   readonly problem: string | undefined;
   /**
-   * What is wrong with the disks, links, clocks and event loops of the members that this one hears from.
+   * What is wrong with the disks, links, clocks and event loops of the members that this one can reach.
    * A member always sets it; it is optional so that existing test doubles compile.
    */
   readonly problems?: readonly ClusterProblem[];

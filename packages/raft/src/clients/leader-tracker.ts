@@ -1,7 +1,7 @@
 /**
  * What a client has been told about the leader through `setLeader`, and when it returns to that
  * leader after a failover. A proxy gives no leader hints, so without a return one lost response would
- * add a hop for good.
+ * add a permanent hop.
  *
  *     unknown --name--> following --failed--> detour --probe answered--> following
  *                           |                    |

@@ -165,7 +165,7 @@ export class DivergenceGuard {
   }
 
   /** Another member has found that the same code is not deterministic. */
-  hear({ code, isVariable }: Report): void {
+  receiveReport({ code, isVariable }: Report): void {
     if (isVariable && code === this.#code && !this.isVariable) this.#becomeVariable();
   }
 
@@ -279,7 +279,7 @@ export class DivergenceGuard {
       return this.isSound;
     }
     if (right.result === 'different') {
-      // There may be nobody to repair from. After a restart, the wrong outcomes must not count.
+      // There may be no member to repair from. After a restart, the wrong outcomes must not count.
       machine.firstRuns.vouched = 0;
       this.#flushFirstRuns(true);
     }

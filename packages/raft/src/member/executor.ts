@@ -75,7 +75,7 @@ export class Executor {
   #inFlightBytes = 0;
   readonly #voided: Call[] = [];
   readonly #waiting = new LinkedQueue<Call>();
-  /** The outcomes of the commands that are under way, by session and sequence. */
+  /** The outcomes of the commands that are in flight, by session and sequence. */
   readonly #underWay = new Map<number, Map<number, Promise<Uint8Array>>>();
   #isFirstRefused = false;
   #hasWarned = false;
@@ -104,7 +104,7 @@ export class Executor {
     if (!this.#options.machine.lineage.isExecuting) this.#pump(true);
   }
 
-  /** As `node.propose`. A retry of a command that is still under way shares its outcome. */
+  /** As `node.propose`. A retry of a command that is still in flight shares its outcome. */
   propose(command: Uint8Array, tag: SessionTag | undefined): Promise<Uint8Array> {
     let ofSession = tag && this.#underWay.get(tag.session);
     const earlier = ofSession?.get(tag!.sequence);

@@ -84,7 +84,7 @@ export class MemberService {
       isOlder: options.isOlder,
       serve: (from, request, signal) => this.#serve(from, request, signal),
       onReport: (report) => {
-        this.#guard.hear(report);
+        this.#guard.receiveReport(report);
         this.#noteCodes();
         this.#update();
       },
@@ -203,7 +203,7 @@ export class MemberService {
     return this.#commandsInFlight > 0 ? 'preparing' : 'executing';
   }
 
-  /** Asks the members that have not reported, and says so if that stops the group or loses them. */
+  /** Asks the members that have not reported, and raises an alert if that stops the group or loses them. */
   #checkSupport(): void {
     const { node, machine, state } = this.#options;
     const { alerts } = RaftNodeHandle.driverOf(node);

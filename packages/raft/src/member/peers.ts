@@ -1,4 +1,4 @@
-/** A member's requests to the others about their states, and what it has heard from each. */
+/** A member's requests to the others about their states, and the last report of each. */
 import type { Clock } from '@ds/clock';
 import {
   type NodeId,
@@ -39,7 +39,7 @@ export class Peers {
   readonly #requests: Requests<unknown, unknown>;
   readonly #unsubscribe: Unsubscribe;
   /** The last report of each peer since it connected. One that is `older` sends none. */
-  readonly #heard = new Map<NodeId, Report | 'older'>();
+  readonly #reports = new Map<NodeId, Report | 'older'>();
 
   constructor(options: PeersOptions) {
     const { transport, clock, random, name, serve } = options;
@@ -54,21 +54,21 @@ export class Peers {
     });
     this.#requests.serve(async (from, body, { signal }) => {
       const request = body as PeerRequest;
-      if (request.kind === 'check') this.#hear(from, request.report);
+      if (request.kind === 'check') this.#receiveReport(from, request.report);
       return encodeMessage(await serve(from, request, signal));
     });
     // It may return with other code, or another release.
-    this.#unsubscribe = transport.onPeer(({ peer }) => void this.#heard.delete(peer));
+    this.#unsubscribe = transport.onPeer(({ peer }) => void this.#reports.delete(peer));
   }
 
   reportOf(peer: NodeId): Report | undefined {
-    const heard = this.#heard.get(peer);
-    return heard === 'older' ? undefined : heard;
+    const report = this.#reports.get(peer);
+    return report === 'older' ? undefined : report;
   }
 
   /** Whether a connected peer runs a release that does not check its state. */
   isOlder(peer: NodeId): boolean {
-    return this.#heard.get(peer) === 'older';
+    return this.#reports.get(peer) === 'older';
   }
 
   /** Resolves with undefined if the peer does not answer. */
@@ -82,7 +82,7 @@ export class Peers {
     // A timeout proves nothing, because a message may have been lost.
     const probing = this.#options.isOlder(peer, this.#options.timeoutMs).then((isOlder) => {
       if (!isOlder || this.reportOf(peer)) return asking;
-      this.#heard.set(peer, 'older');
+      this.#reports.set(peer, 'older');
       return undefined;
     });
     return Promise.race([asking, probing]);
@@ -97,7 +97,7 @@ export class Peers {
     try {
       const answer = await this.#requests.request(peer, encodeMessage(request), options);
       const response = answer as PeerResponse;
-      if (response.kind === 'checked') this.#hear(peer, response.report);
+      if (response.kind === 'checked') this.#receiveReport(peer, response.report);
       return response;
     } catch (error) {
       if (!(error instanceof TransportError)) throw error;
@@ -105,8 +105,8 @@ export class Peers {
     }
   }
 
-  #hear(peer: NodeId, report: Report): void {
-    this.#heard.set(peer, report);
+  #receiveReport(peer: NodeId, report: Report): void {
+    this.#reports.set(peer, report);
     this.#options.onReport(report);
   }
 

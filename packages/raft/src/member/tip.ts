@@ -130,7 +130,7 @@ export class StoreTip implements Tip {
     } finally {
       isOpen = false;
     }
-    // The command may have caught the store's error, and gone on without a value.
+    // The command may have caught the store's error, and continued without a value.
     if (this.failure) throw this.failure.cause;
     const changes: Uint8Array[] = [];
     const operations = writes.operations();

@@ -6,7 +6,7 @@
  * each batch appends a hash per command to a file, before any of them is answered. The file is never
  * synced. It survives `kill -9`; after a power loss, the comparison with the other members remains.
  *
- * The file is a sequence of records, of which those up to the first damaged one count:
+ * The file is a sequence of records, of which those up to the first corrupt one count:
  *
  *     "DSFR"  format u8  count u32  vouched f64  code u32  flags u8  { index f64, hash u32 }...  crc u32
  *

@@ -10,7 +10,7 @@
  * **Commands.** Their outcomes are summed up (lineage.ts), and compared with this member's first run of
  * them (first-runs.ts). If a replay differs, the machine *pauses* before that command: it keeps the
  * state and the log as they were, so that the old code can still continue from there. A paused machine
- * accepts entries without applying them, so that its node goes on voting and replicating. `resume`
+ * accepts entries without applying them, so that its node keeps voting and replicating. `resume`
  * later takes them from the log.
  */
 import { invokeSafely, prefixedKey } from '@ds/internal';

@@ -11,7 +11,7 @@
  * A saga may end before it has read all its signals. These pass to its *successor*, the next run under
  * the same id. If one of them was sent with `reuseId`, the append that ends the run also starts the
  * successor. Once it is first in line, a signal starts at most one run, as if it had arrived after the
- * end, so a saga that never reads it does not start for ever.
+ * end, so a saga that never reads it does not start indefinitely.
  */
 import { jsonEqual } from '@ds/internal';
 import { type Definition, isEndless } from '../definition/steps.ts';

@@ -95,7 +95,7 @@ interface Committed {
 export type RunOutcome =
   /** Something has changed: call `advance`. */
   | { readonly type: 'ready' }
-  /** An append is durable: call `advance`, or `yield` if the saga could otherwise go on for ever. */
+  /** An append is durable: call `advance`, or `yield` if the saga could otherwise run indefinitely. */
   | ({
       readonly type: 'committed';
       readonly shouldYield: boolean;

@@ -44,7 +44,7 @@ export interface ChildSagasParts {
 }
 
 /** These steps only use the journal, so they are retried until that is back. */
-const PATIENT = {
+const UNLIMITED_RETRIES = {
   retry: { attempts: Number.MAX_SAFE_INTEGER, maxMs: 10_000 },
   timeoutMs: 86_400_000,
 };
@@ -69,7 +69,7 @@ export class ChildSagas {
       owner: core.owner!,
     });
     return {
-      ...PATIENT,
+      ...UNLIMITED_RETRIES,
       run: ({ idempotencyKey }: StepContext<never, never>) =>
         this.#start(child, parent(), idempotencyKey),
       compensate: () => this.#cancel(child.id, parent()),

@@ -230,7 +230,7 @@ export class InboxDecisions<Tx> {
     }
     if (first === undefined) return undefined;
     // The successor may end on an earlier signal, and so leave this one unread in turn. The signal
-    // keeps its right to a start only while the runs read some, or they could follow each other for ever.
+    // keeps its right to a start only while the runs read some, or they could follow each other indefinitely.
     const isFirstInLine = (await inbox.peek(inbox.names()))!.version === first.version;
     if (isFirstInLine || !core.hasReadSignal) inbox.spendRestarts(first.version, 1);
     else inbox.spendRestarts(first.version - 1, 0);

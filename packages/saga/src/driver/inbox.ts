@@ -4,7 +4,7 @@
  * Signals that wait are kept outside the history. There they would conflict with the owner's appends,
  * and every new round would have to copy them. An id has three streams instead:
  *
- * - The *messages*. Senders append without an expected version, so they conflict with nobody. A
+ * - The *messages*. Senders append without an expected version, so they never conflict. A
  *   message's record id is its idempotency key, and the journal drops a repetition.
  * - The *cursors* (inbox-cursor.ts). The owner appends one, at the expected version, atomically with
  *   the event that consumes a message. So each message is consumed once. A worker of 0.7.0 never reads

@@ -322,7 +322,7 @@ describe('no signal is swallowed, because a receive waits alone', () => {
 it.each<[string, (ctx: SagaContext) => Promise<unknown>, RegExp]>([
   ['awaits a foreign promise', () => new Promise(() => {}), /something other than its context/],
   [
-    'goes on after continueAsNew',
+    'continues after continueAsNew',
     async (ctx) => [ctx.continueAsNew(), await ctx.sleep(1), ctx.continueAsNew()],
     /has not returned the result/,
   ],

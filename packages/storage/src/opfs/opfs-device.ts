@@ -4,7 +4,7 @@
  * When the site's data is cleared, Chromium deletes the folder but leaves its open files working:
  * writes and flushes succeed, and are lost. So the device creates an empty *owner file* with a random
  * name, and every sync checks that this file still exists. A file of the pool would not do, because
- * another tab may have created it anew.
+ * another tab may have recreated it.
  */
 import { sleep, systemClock } from '@ds/clock';
 import { messageOf } from '@ds/internal';

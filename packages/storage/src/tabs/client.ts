@@ -104,7 +104,7 @@ export class StoreClient {
       if (message.storeId === this.#storeId) this.#endAsCleared();
     } else if (message.session === this.#session) {
       this.#silentMs = 0;
-      // First, so that a writer's own watchers have heard of its write when that resolves.
+      // First, so that a writer's own watchers have been notified of its write when that resolves.
       for (const [watch, event] of message.notices) this.#notify(watch, event);
       for (const [number, result, error] of message.replies) {
         const pending = this.#pending.get(number);

@@ -42,7 +42,7 @@ function entryAtEnd(store: Sampled, end: 'first' | 'last'): Entry | undefined {
     const [typed] = store.range({ gte: FIRST_TYPED, limit: 1, reverse });
     return typed;
   } catch (error) {
-    // A damaged block fails the reads that need it, and must not keep the others from the store.
+    // A corrupt block fails the reads that need it, and must not keep the others from the store.
     if (error instanceof StorageError && error.code === 'STORAGE_CORRUPT') return undefined;
     throw error;
   }

@@ -5,7 +5,7 @@
  * 1. Structures are numbered in the order of their first use, and never change or disappear.
  * 2. Each batch with a put carries the structures that no completed write has stored yet. So no
  *    value is stored without its structures, whichever writes are rejected or lost in a crash.
- * 3. Each structure is stored twice, before and after all typed keys. One damaged block or table
+ * 3. Each structure is stored twice, before and after all typed keys. One corrupt block or table
  *    therefore makes no value in another unreadable, before or after a salvage.
  * 4. A value records how many structures there were, and their checksum. If both copies of one are
  *    lost, and its number is used again, the old values fail and do not get wrong field names.
@@ -99,7 +99,7 @@ export class SharedStructures {
     return { puts, onSaved };
   }
 
-  /** Returns the error if the copy is in a damaged block. */
+  /** Returns the error if the copy is in a corrupt block. */
   #read(key: Uint8Array): Uint8Array | StorageError | undefined {
     try {
       return this.#reader.get(key);

@@ -44,7 +44,7 @@ function addsData(bytes: Uint8Array): boolean {
   return command.operations.some(({ type, key }) => type === 'put' && isData(byteString(key)));
 }
 
-/** Consumers go on, or the backlog that has filled the disk would never shrink. */
+/** Consumers continue, or the backlog that has filled the disk would never shrink. */
 function growsJournal(bytes: Uint8Array): boolean {
   try {
     const command = decodeJournalCommand(bytes);

@@ -8,7 +8,7 @@
  *
  * A member that knows of a change of tokens which it has not applied cannot tell what a token may do.
  * Both views then exchange no messages with such clients, which turn to the other members. A member
- * that merely hears from nobody keeps serving them, so that stores work without a quorum.
+ * that is merely isolated keeps serving them, so that stores work without a quorum.
  */
 import type { Clock } from '@ds/clock';
 import { sharedByCopies, show } from '@ds/internal';

@@ -204,7 +204,7 @@ export class MemberHealth {
     this.#outdatedTicks = lacksTokens ? this.#outdatedTicks + 1 : 0;
     access.isOutdated = this.#outdatedTicks >= OUTDATED_TICKS;
     if (status.state === 'open') {
-      // The others must hear from this member even if its disk cannot be read.
+      // The others must get this member's report even if its disk cannot be read.
       this.#guarded(() => {
         this.#checkDisk();
         if (!machine.isRestoring) this.#journalMs = journalTimeOf(machine);

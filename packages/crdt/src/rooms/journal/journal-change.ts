@@ -67,7 +67,7 @@ export class JournalChange<S extends DocumentSchema> {
     );
     if (this.#isIn(log)) return true;
     // The stream has moved on without the update, so it can never land and its ids are free again.
-    // A new replica id for each rerun would stay in every version vector for good.
+    // A new replica id for each rerun would stay in every version vector permanently.
     this.#inDoubt.delete(replica);
     room.discardView(replica);
     return true;

@@ -3,7 +3,7 @@
  * changed, at most five times a second, and repeats all its rooms once per heartbeat interval. That
  * repairs lost signals. The users of a server that stays silent for three intervals are dropped.
  *
- * A server also repeats all its rooms when it first hears of another one, so that the users of a
+ * A server also repeats all its rooms when it discovers another one, so that the users of a
  * newly started server need not wait for the next heartbeat.
  */
 import type { Clock, Timer } from '@ds/clock';
@@ -31,7 +31,7 @@ export class PresenceRelay {
   readonly #options: PresenceRelayOptions;
   readonly #own: Map<string, People> = new Map();
   readonly #unsent: Set<string> = new Set();
-  /** By room, then by server, with the most recently heard server last. */
+  /** By room, then by server, with the server that sent last last. */
   readonly #others: Map<string, Map<string, { people: People; expiresAtMs: number }>> = new Map();
   /** When each known server will be forgotten. */
   readonly #servers: Map<string, number> = new Map();
@@ -53,7 +53,7 @@ export class PresenceRelay {
     this.#schedule();
   }
 
-  /** A user who has moved between servers is shown as the most recently heard one has them. */
+  /** A user who has moved between servers is shown as the one that sent last has them. */
   othersIn(room: string): ReadonlyMap<string, Presence> {
     return new Map([...(this.#others.get(room)?.values() ?? [])].flatMap(({ people }) => people));
   }

@@ -252,7 +252,7 @@ export class StreamCursor {
       const entry = this.#assemble(record);
       if (entry !== undefined) merge(entry);
     } catch (error) {
-      // Usually the cause is an unsaved commit in memory. If the stream is corrupt, loading says so.
+      // Usually the cause is an unsaved commit in memory. If the stream is corrupt, loading reports that.
       this.invalidate('a record cannot be merged', error);
     }
     this.#advances.check();
