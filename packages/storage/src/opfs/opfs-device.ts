@@ -5,6 +5,10 @@
  * writes and flushes succeed, and are lost. So the device creates an empty *owner file* with a random
  * name, and every sync checks that this file still exists. A file of the pool would not do, because
  * another tab may have recreated it.
+ *
+ * A worker that is older than a clearing also keeps its old Web Locks, which newer workers do not see.
+ * The pool's handles are shared, so the device excludes those workers with an exclusive handle of an
+ * empty *lock file*.
  */
 import { sleep, systemClock } from '@ds/clock';
 import { messageOf } from '@ds/internal';
@@ -18,6 +22,7 @@ import { type AccessHandle, type FileOwner, OpfsFile, SHARED_MODE } from './opfs
 const BUSY_RETRY_MS = 25;
 const BUSY_TIMEOUT_MS = 5_000;
 const OWNER_PREFIX = 'owner-';
+const LOCK_FILE = 'lock';
 
 type SyncFileHandle = FileSystemFileHandle & {
   createSyncAccessHandle(options: { mode: string }): Promise<AccessHandle>;
@@ -30,6 +35,7 @@ export class OpfsDevice implements Device, FileOwner {
   readonly #onCleared: (error: StorageError) => void;
   /** The file whose absence shows that the folder was deleted. */
   #ownerFile: string = TABLE_FILES[0];
+  #lockHandle: AccessHandle | undefined;
   #isCleared = false;
   readonly #files = new Set<OpfsFile>();
   /** The files whose handles are to be renewed, because they hold quota that others may need. */
@@ -45,8 +51,23 @@ export class OpfsDevice implements Device, FileOwner {
     return this.#isCleared;
   }
 
-  /** Replaces the owner file of the previous user. The caller must hold the folder's lock. */
+  /**
+   * Locks the lock file, and replaces the owner file of the previous user. The caller must hold the
+   * folder's Web Lock, and call {@link release} even if this fails.
+   * @throws {StorageError} `STORAGE_LOCKED`
+   */
   async claim(): Promise<void> {
+    try {
+      this.#lockHandle = await this.#inFolder(async () => {
+        const entry = await this.#folder.getFileHandle(LOCK_FILE, { create: true });
+        return this.#whenNotBusy(() =>
+          (entry as SyncFileHandle).createSyncAccessHandle({ mode: 'readwrite' }),
+        );
+      });
+    } catch (error) {
+      // A store that has no room for this file must still open to be emptied. Any other fault recurs.
+      if ((error as StorageError).code === 'STORAGE_LOCKED') throw error;
+    }
     const old = (await this.list()).filter((file) => file.startsWith(OWNER_PREFIX));
     const own = OWNER_PREFIX + crypto.randomUUID();
     try {
@@ -57,6 +78,12 @@ export class OpfsDevice implements Device, FileOwner {
       // Without room for another name, the store must still open to be emptied. The table then
       // serves as the owner file, and any other fault recurs when the pool opens its files.
     }
+  }
+
+  release(): void {
+    // In Chromium, closing a file of a cleared site blocks the thread forever.
+    if (!this.#isCleared) this.#lockHandle?.close();
+    this.#lockHandle = undefined;
   }
 
   /** Fails every later call. Idempotent. */

@@ -100,6 +100,7 @@ export async function openPool(
   let probeTimer: Timer | undefined;
   const afterClose = async (): Promise<void> => {
     probeTimer?.cancel();
+    device?.release();
     const released = releaseLock?.();
     (await sentinel)();
     await released;

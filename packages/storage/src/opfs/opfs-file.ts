@@ -4,7 +4,7 @@
  * Chromium grants quota to a handle in powers of two, and takes none of it back until the handle is
  * closed. A store that has shrunk its file would therefore stay full. So a file can replace its
  * handle. The new one is opened before the old one is closed, because reads cannot wait for it; that
- * needs the shared mode, which is safe under the file system's Web Lock.
+ * needs the shared mode, which is safe under the file system's locks.
  *
  * Source: https://fs.spec.whatwg.org/#api-filesystemsyncaccesshandle
  */

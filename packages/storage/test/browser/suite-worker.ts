@@ -97,6 +97,20 @@ const results = await runSuite((runner) => {
     await second.close();
   });
 
+  it("a second user is refused even if it cannot see the first one's Web Lock", async () => {
+    await using first = await open('split');
+    const { locks } = navigator;
+    const request = locks.request.bind(locks) as (name: string, ...rest: unknown[]) => unknown;
+    // So it is in Chromium between a worker that is older than a clearing and a newer one.
+    Object.assign(locks, {
+      request: (name: string, ...rest: unknown[]) => request(`other ${name}`, ...rest),
+    });
+    const second = await codeOf(openOpfsFileSystem({ name: 'split' }));
+    Reflect.deleteProperty(locks, 'request');
+    expect(second).toBe('STORAGE_LOCKED');
+    await first.syncDirectory('/');
+  });
+
   it('the pool grows for a writer that awaits only its own syncs', async () => {
     const fileSystem = await open('growth');
     for (let i = 0; i < 20; i += 1) await fileSystem.open(`${i}`, { mode: 'create' }).datasync();
