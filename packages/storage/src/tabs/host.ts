@@ -6,8 +6,8 @@ import type { Clock } from '@ds/clock';
 import { compareBytes } from '../bytes.ts';
 import { isDeletion } from '../engine/deletion.ts';
 import { StorageError } from '../errors.ts';
-import { type HalfOpen, halfOpen, withinBounds } from '../key-range.ts';
-import type { KeyRange, KeyValueStore, Operation } from '../key-value-store.ts';
+import { type HalfOpen, halfOpen } from '../key-range.ts';
+import type { KeyValueStore, Operation } from '../key-value-store.ts';
 import { encodeBounds, encodeDeleteRange, encodeKey, type Key } from '../typed/keys.ts';
 import { type TypedOperation, type TypedStore, typedStore } from '../typed/store.ts';
 import {
@@ -43,7 +43,7 @@ interface Client {
   readonly post: Post;
   readonly receiptKey: Uint8Array;
   readonly receipt: Receipt;
-  readonly watches: Map<number, KeyRange>;
+  readonly watches: Map<number, HalfOpen>;
   /** What the next message to this client will carry. */
   replies: Reply[];
   notices: Notice[];
@@ -163,7 +163,7 @@ export class StoreHost {
     let hasRead = false;
     let hasRefused = false;
     for (const [number, request] of calls) {
-      if (request.type === 'watch') watches.set(number, encodeBounds(request.range));
+      if (request.type === 'watch') watches.set(number, halfOpen(encodeBounds(request.range)));
       else if (request.type === 'unwatch') watches.delete(number);
       else if (request.type === 'write') {
         // Otherwise a handover could repeat these reads, and they would see this later write.
@@ -240,9 +240,11 @@ export class StoreHost {
       receipt.refused.push([number, error]);
       return error;
     }
+    let changes: Changes | undefined;
     for (const { watches, notices } of this.#clients.values()) {
       for (const [watch, range] of watches) {
-        const event = eventFor(range, batch);
+        changes ??= changesOf(batch);
+        const event = eventFor(range, changes);
         if (event !== undefined) notices.push([watch, event]);
       }
     }
@@ -254,14 +256,28 @@ function throwIfCleared(error: unknown): void {
   if (error instanceof StorageError && error.code === 'STORAGE_CLEARED') throw error;
 }
 
-function eventFor(range: KeyRange, batch: readonly TypedOperation[]): WatchEvent | undefined {
+/** What a batch has changed, encoded once for all watches. */
+interface Changes {
+  readonly keys: { readonly key: Key; readonly bytes: Uint8Array }[];
+  readonly deletedRanges: HalfOpen[];
+}
+
+function changesOf(batch: readonly TypedOperation[]): Changes {
+  const changes: Changes = { keys: [], deletedRanges: [] };
+  for (const each of batch) {
+    if (each.type === 'deleteRange') changes.deletedRanges.push(halfOpen(encodeDeleteRange(each)));
+    else changes.keys.push({ key: each.key, bytes: encodeKey(each.key) });
+  }
+  return changes;
+}
+
+function eventFor(range: HalfOpen, changes: Changes): WatchEvent | undefined {
+  if (changes.deletedRanges.some((deleted) => overlap(range, deleted))) return { type: 'reset' };
+  const { lower, upper } = range;
   const keys: Key[] = [];
-  for (const operation of batch) {
-    if (operation.type !== 'deleteRange') {
-      if (withinBounds(encodeKey(operation.key), range)) keys.push(operation.key);
-    } else if (overlap(halfOpen(range), halfOpen(encodeDeleteRange(operation)))) {
-      return { type: 'reset' };
-    }
+  for (const { key, bytes } of changes.keys) {
+    if (lower !== undefined && compareBytes(bytes, lower) < 0) continue;
+    if (upper === undefined || compareBytes(bytes, upper) < 0) keys.push(key);
   }
   return keys.length > 0 ? { type: 'change', keys } : undefined;
 }

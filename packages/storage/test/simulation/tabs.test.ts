@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import fc from 'fast-check';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { isDeletion } from '../../src/engine/deletion.ts';
 import { type Operation, StorageError, typedStore } from '../../src/index.ts';
 import { MemoryStore } from '../../src/memory.ts';
@@ -330,4 +330,23 @@ it('a tab is refused if it disagrees with the host, is read-only, or is closed',
   const db = world.connect();
   const calls = [db.keys(), db.close(), db.put('a', 1).catch(({ code }) => code)];
   expect(await world.finish(Promise.all(calls))).toEqual([[], undefined, 'STORAGE_CLOSED']);
+});
+
+it('encodes a written key no more often for many watches than for one', async () => {
+  const encodingsWith = async (watches: number): Promise<number> => {
+    const world = await started();
+    const db = world.connect();
+    for (let row = 0; row < watches; row += 1) db.watch({ prefix: [row] }, () => {});
+    await world.deliverAll();
+    const getTime = vi.spyOn(Date.prototype, 'getTime');
+    try {
+      await world.finish(db.put([0, new Date(7)], 1));
+      return getTime.mock.results.filter(({ value }) => value === 7).length;
+    } finally {
+      getTime.mockRestore();
+    }
+  };
+  const withOne = await encodingsWith(1);
+  expect(withOne).toBeGreaterThan(0);
+  expect(await encodingsWith(50)).toBe(withOne);
 });
