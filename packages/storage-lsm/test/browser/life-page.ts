@@ -12,7 +12,62 @@ const codeOf = (call: Promise<unknown>): Promise<unknown> =>
 const worker = (): Worker => new Worker('/life.js', { type: 'module' });
 const connect = () => connectBtree('photos', { worker, encoding: 'bytes', timeoutMs: 200_000 });
 
-if ('document' in globalThis) {
+const missing = () => new Worker('/missing.js');
+
+/** The host leaves while a guest cannot load its worker: first with another tab, then without. */
+async function loseWorkerFile(): Promise<unknown[]> {
+  let failures = 0;
+  const unreliable = () => (failures++ < 2 ? missing() : worker());
+  const first = await connect();
+  const guest = await connectBtree('photos', {
+    worker: unreliable,
+    encoding: 'bytes',
+    timeoutMs: 200_000,
+  });
+  const last = await connect();
+  await first.close();
+  const withOtherTab = await codeOf(guest.has(0));
+  await last.close();
+  const alone = await codeOf(guest.has(0));
+  await codeOf(guest.close());
+  return [withOtherTab, alone, failures];
+}
+
+/** After a logout, a page loaded since then shares a store with this one, whichever hosts. */
+async function shareWithNewPage(): Promise<unknown[]> {
+  const frame = Object.assign(document.createElement('iframe'), { src: '/life?frame' });
+  const offered = new Promise<typeof connect>((offer) => Object.assign(window, { offer }));
+  document.body.append(frame);
+  const connectThere = await offered;
+  const values = [];
+  for (const [connectHost, connectGuest] of [
+    [connect, connectThere],
+    [connectThere, connect],
+  ] as const) {
+    const [host, guest] = [await connectHost(), await connectGuest()];
+    values.push(await guest.has('absent'));
+    await host.close();
+    values.push(await guest.has('absent'));
+    await guest.close();
+  }
+  return values;
+}
+
+/** Counts the locks that a connection requests before its page is shown. */
+async function prerender(): Promise<number> {
+  Object.defineProperty(document, 'prerendering', { value: true, configurable: true });
+  const connecting = connect();
+  const { held = [], pending = [] } = await navigator.locks.query();
+  Object.defineProperty(document, 'prerendering', { value: false });
+  document.dispatchEvent(new Event('prerenderingchange'));
+  await (await connecting).close();
+  return held.length + pending.length;
+}
+
+if (location.search === '?frame')
+  (parent as unknown as { offer(it: unknown): void }).offer(connect);
+else if ('document' in globalThis) {
+  const locksWhilePrerendering = await prerender();
   const [host, guest] = [await connect(), await connect()];
   let count = 0;
   const add = () => codeOf(guest.put(count++, crypto.getRandomValues(new Uint8Array(10_000))));
@@ -35,7 +90,6 @@ if ('document' in globalThis) {
   await fresh.close();
   const root = await navigator.storage.getDirectory();
   const removal = await codeOf(root.removeEntry('ds-%2Fphotos', { recursive: true }));
-  const missing = () => new Worker('/missing.js');
   const withoutWorker = await codeOf(connectBtree('other', { worker: missing }));
   await report({
     refusal,
@@ -44,6 +98,9 @@ if ('document' in globalThis) {
     keys,
     removal,
     withoutWorker,
+    locksWhilePrerendering,
+    withNewPage: await shareWithNewPage(),
+    afterLosingWorkerFile: await loseWorkerFile(),
     ...((await lastEvent) as object),
   });
 } else serveBtree();

@@ -19,6 +19,9 @@ it.for(BROWSERS)(
       keys: [],
       removal: 'ok',
       withoutWorker: 'STORAGE_UNSUPPORTED',
+      locksWhilePrerendering: 0,
+      withNewPage: [false, false, false, false],
+      afterLosingWorkerFile: ['ok', 'ok', 3],
     });
   },
 );

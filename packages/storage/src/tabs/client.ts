@@ -39,6 +39,8 @@ export interface ClientOptions {
   post(message: ClientMessage): void;
   /** Asks the current host for a welcome. */
   sayHello(): void;
+  /** Why there may be no host, and the remedy, if the page knows that. */
+  whySilent?(): string | undefined;
   /** Called once, when this client makes no more calls. */
   onEnd(): void;
 }
@@ -214,8 +216,10 @@ export class StoreClient {
     const { timeoutMs } = this.#options;
     // The first tick may come right after the call, and so does not count.
     if (this.#silentMs >= timeoutMs) {
-      const problem = `its host has not answered for ${timeoutMs} ms; check that no other worker has the store open, and that no tab is paused in a debugger`;
-      this.#giveUp(() => true, problem);
+      const remedy =
+        this.#options.whySilent?.() ??
+        'check that no other worker has the store open, and that no tab is paused in a debugger';
+      this.#giveUp(() => true, `its host has not answered for ${timeoutMs} ms; ${remedy}`);
       this.#flush();
       return;
     }

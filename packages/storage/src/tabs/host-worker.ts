@@ -79,20 +79,26 @@ async function serve(start: StartMessage, engine: string, open: OpenTabEngine): 
   host.admit(page, tellPage);
 
   const channels = new Map<string, BroadcastChannel>();
+  const disconnect = (client: string): void => {
+    channels.get(client)?.close();
+    if (channels.delete(client)) host.forget(client);
+  };
   const connect = (client: string): BroadcastChannel => {
     const channel = new BroadcastChannel(clientName(client));
     channels.set(client, channel);
     channel.onmessage = ({ data }: MessageEvent<ClientMessage>) => host.receive(client, data);
-    // Granted when the client leaves or its tab dies.
-    void navigator.locks.request(clientName(client), { mode: 'shared' }, () => {
-      channels.delete(client);
-      channel.close();
-      host.forget(client);
+    const lock = clientName(client);
+    void navigator.locks.request(lock, { mode: 'shared', ifAvailable: true }, (granted) => {
+      // The client's page may be older than a clearing, so it is served until its goodbye.
+      if (granted !== null) return;
+      // Granted when the client leaves or its tab dies.
+      void navigator.locks.request(lock, { mode: 'shared' }, () => disconnect(client));
     });
     return channel;
   };
   const lobby = new BroadcastChannel(lobbyName(name));
   lobby.onmessage = ({ data }: MessageEvent<LobbyMessage>) => {
+    if (data.type === 'goodbye') disconnect(data.client);
     if (data.type !== 'hello' || data.client === page) return;
     const { client } = data;
     const channel = channels.get(client) ?? connect(client);

@@ -3,6 +3,9 @@
  *
  * A page in the back/forward cache, or a frozen one, keeps its locks and answers nothing. So a page
  * gives up its locks and ends its worker before either, and joins again when it returns.
+ *
+ * A connected page whose worker fails, as when a deploy has removed its file, stays a client and lets
+ * another tab host. It tries again only while its own calls get no answer.
  */
 import { systemClock } from '@ds/clock';
 import {
@@ -99,9 +102,13 @@ export async function connectTabStore<V, K extends Key, E extends Encoding>(
     const message = `${who} needs a browser's page that is served over HTTPS or from localhost; under server-side rendering, call it in an effect or an event handler`;
     throw new StorageError('STORAGE_UNSUPPORTED', message, { path: directory });
   }
+  if ((document as { prerendering?: boolean }).prerendering) await untilShown(given.signal);
   const kind = { version: PROTOCOL_VERSION, engine, encoding };
   const startWorker = given.worker ?? (() => workerFrom(workerSource()));
-  const link = new PageLink(directory, kind, timeoutMs, startWorker);
+  const remedy = given.worker
+    ? 'check that its file can be loaded, or reload the page'
+    : 'allow blob: in the worker-src of the content security policy, or pass the option worker';
+  const link = new PageLink(directory, kind, timeoutMs, { start: startWorker, remedy });
   const { client } = link;
   try {
     await orAborted(client.call({ type: 'getMany', keys: [] }), given.signal);
@@ -109,7 +116,16 @@ export async function connectTabStore<V, K extends Key, E extends Encoding>(
     client.end(error);
     throw error;
   }
+  link.isConnected = true;
   return new TabStore(client, directory, encoding, readOnly, () => link.stopHost());
+}
+
+/** A prerendered page cannot reach a host, but its timers run, so its calls would time out. */
+async function untilShown(signal: AbortSignal | undefined): Promise<void> {
+  const shown = new Promise((resolve) =>
+    document.addEventListener('prerenderingchange', resolve, { once: true }),
+  );
+  await orAborted(shown, signal);
 }
 
 /** The URL of each script. It is never revoked, because a page may become the host again. */
@@ -126,31 +142,43 @@ function workerFrom(source: string): TabWorker {
 /** The other tabs wait while a host stops, so a worker that takes longer is ended. */
 const MAX_STOP_MS = 5_000;
 
+interface WorkerStarter {
+  start(): TabWorker;
+  /** What the user can do if the worker fails. */
+  readonly remedy: string;
+}
+
 /** What a page holds from joining until it leaves. */
 interface Presence {
   readonly left: AbortController;
   readonly lobby: BroadcastChannel;
   readonly channel: BroadcastChannel;
-  /** Whether the page holds its own lock. A host takes a client without it for dead. */
+  /** Whether the page holds its own lock. A host ends the session when that is released. */
   isAlive: boolean;
-  /** Set while this page is the host. It then talks to the worker directly, which is faster. */
+  /** Whether it has requested the host's lock. */
+  isCandidate: boolean;
+  /** Set while this page holds the host's lock. */
   worker: TabWorker | undefined;
-  /** Whether that worker has opened the store, and so listens. */
+  /** Whether that worker has opened the store. The page then talks to it directly, which is faster. */
   isServing: boolean;
 }
 
 class PageLink {
   readonly client: StoreClient;
+  /** Set once a host has answered. Until then, a worker that fails ends the client. */
+  isConnected = false;
   readonly #start: StartMessage;
-  readonly #startWorker: () => TabWorker;
+  readonly #starter: WorkerStarter;
   readonly #timeoutMs: number;
   /** Set once the connection closes, after which the page never joins again. */
   #isClosing = false;
   #presence: Presence | undefined;
+  /** How this page's worker has failed, unless a host has welcomed the page since. */
+  #workerFailure: string | undefined;
 
-  constructor(name: string, kind: StoreKind, timeoutMs: number, startWorker: () => TabWorker) {
+  constructor(name: string, kind: StoreKind, timeoutMs: number, starter: WorkerStarter) {
     this.#start = { name, client: crypto.randomUUID(), encoding: kind.encoding };
-    this.#startWorker = startWorker;
+    this.#starter = starter;
     this.#timeoutMs = timeoutMs;
     const ended = new AbortController();
     this.client = new StoreClient({
@@ -159,9 +187,15 @@ class PageLink {
       timeoutMs,
       clock: systemClock,
       post: (message) => this.#post(message),
-      sayHello: () => this.#sayHello(),
+      sayHello: () => {
+        this.#offerToHost();
+        this.#sayHello();
+      },
+      whySilent: () => this.#workerFailure,
       onEnd: () => {
         ended.abort();
+        const goodbye: LobbyMessage = { type: 'goodbye', client: this.#start.client };
+        this.#presence?.lobby.postMessage(goodbye);
         this.#leave();
       },
     });
@@ -186,6 +220,11 @@ class PageLink {
   }
 
   #join(): void {
+    this.#joinAsClient();
+    this.#offerToHost();
+  }
+
+  #joinAsClient(): void {
     if (this.#presence !== undefined || this.#isClosing) return;
     const store = lobbyName(fileSystemNameOf(this.#start.name));
     const own = clientName(this.#start.client);
@@ -194,22 +233,29 @@ class PageLink {
       lobby: new BroadcastChannel(store),
       channel: new BroadcastChannel(own),
       isAlive: false,
+      isCandidate: false,
       worker: undefined,
       isServing: false,
     };
     this.#presence = presence;
     presence.channel.onmessage = ({ data }: MessageEvent<HostMessage>) => {
       // A page that has become the host may still get the last messages of its predecessor.
-      if (presence.worker === undefined) this.client.receive(data);
+      if (!presence.isServing) this.#hearHost(data);
     };
     presence.lobby.onmessage = ({ data }: MessageEvent<LobbyMessage>) => {
       if (data.type === 'hosting') this.#sayHello();
     };
-    this.#holdUntilLeft(store, presence, () => this.#becomeHost(presence));
     this.#holdUntilLeft(own, presence, () => {
       presence.isAlive = true;
       this.#sayHello();
     });
+  }
+
+  #offerToHost(): void {
+    const presence = this.#presence;
+    if (presence === undefined || presence.isCandidate) return;
+    presence.isCandidate = true;
+    this.#holdUntilLeft(presence.lobby.name, presence, () => this.#becomeHost(presence));
   }
 
   /** Synchronous, because nothing runs after `pagehide`. The engine recovers as after a crash. */
@@ -237,19 +283,18 @@ class PageLink {
   }
 
   #becomeHost(presence: Presence): void {
-    this.client.disconnect();
     try {
-      presence.worker = this.#startWorker();
+      presence.worker = this.#starter.start();
       presence.worker.addEventListener('message', (event) => {
         if (this.#presence === presence) this.#hearWorker(presence, (event as MessageEvent).data);
       });
       presence.worker.addEventListener('error', (event) => {
         const { message = 'it could not be loaded' } = event as Partial<ErrorEvent>;
-        if (this.#presence === presence) this.#endForWorker(message);
+        if (this.#presence === presence) this.#onWorkerFailure(message);
       });
       presence.worker.postMessage(this.#start);
     } catch (error) {
-      this.#endForWorker(messageOf(error));
+      this.#onWorkerFailure(messageOf(error));
     }
   }
 
@@ -260,22 +305,32 @@ class PageLink {
       this.#join();
     } else if (message.type === 'failed') {
       this.client.end(new StorageError(...message.error, { path: this.#start.name }));
-    } else this.client.receive(message);
+    } else this.#hearHost(message);
   }
 
-  #endForWorker(problem: string): void {
+  #hearHost(message: HostMessage): void {
+    if (message.type === 'welcome') this.#workerFailure = undefined;
+    this.client.receive(message);
+  }
+
+  #onWorkerFailure(problem: string): void {
     const { name: path } = this.#start;
-    const message = `the worker of ${path} failed: ${problem}; allow blob: in the worker-src of the content security policy, or pass the option worker`;
-    this.client.end(new StorageError('STORAGE_UNSUPPORTED', message, { path }));
+    const message = `the worker of ${path} failed: ${problem}; ${this.#starter.remedy}`;
+    if (this.isConnected) {
+      this.#workerFailure = message;
+      this.#leave();
+      this.#joinAsClient();
+    } else this.client.end(new StorageError('STORAGE_UNSUPPORTED', message, { path }));
   }
 
   #post(message: ClientMessage): void {
-    (this.#presence?.worker ?? this.#presence?.channel)?.postMessage(message);
+    const presence = this.#presence;
+    (presence?.isServing ? presence.worker : presence?.channel)?.postMessage(message);
   }
 
   #sayHello(): void {
     const presence = this.#presence;
-    if (!presence?.isAlive || presence.worker !== undefined) return;
+    if (!presence?.isAlive || presence.isServing) return;
     presence.lobby.postMessage({
       type: 'hello',
       client: this.#start.client,

@@ -15,6 +15,11 @@
  * 5. A store has a random id. A client that is welcomed under another id knows that the site's data
  *    was cleared, and sends nothing into the new store.
  *
+ * After a clearing, Chromium leaves the open pages with their old Web Locks, which new pages and
+ * workers do not see. So only the file system's lock, which workers take, ensures a single host. A
+ * page is a client of any host until its own worker serves, and a host also serves a client whose
+ * lock it cannot see.
+ *
  * Everyone on these channels is trusted, as any script of the origin can open the files anyway.
  */
 import { messageOf } from '@ds/internal';
@@ -117,6 +122,8 @@ export type WorkerMessage =
 /** On the channel that all tabs of a store share. */
 export type LobbyMessage =
   | { readonly type: 'hello'; readonly client: string }
+  /** The client has ended, and its id is never used again. */
+  | { readonly type: 'goodbye'; readonly client: string }
   | { readonly type: 'hosting' };
 
 /** The name of a store's lobby, and of the lock that its host's tab holds. */
