@@ -62,7 +62,7 @@ const ALLOWED = [
   // The rerun of a Raft command at a later date, which shows whether it reads the clock.
   /^packages\/raft\/src\/member\/determinism\.ts$/,
   // The cache handler of Next.js, which passes the deployment's id in the environment.
-  /^packages\/cache\/src\/next\/cache-handler\.ts$/,
+  /^packages\/cache\/src\/next\/build\.ts$/,
   // A subclass of `Date`, which is always given its time.
   /^packages\/internal\/src\/encoding\/nanosecond-date\.ts$/,
   // The function of Node that keeps a pool of bytes from being transferred.
