@@ -138,6 +138,7 @@ export class SagaExecutor<Tx> {
             // A worker that has a new name unloads the sagas it owned under the old one.
             this.#driveAll();
             void this.#scanner.wake();
+            this.#retention.sweepInherited();
             if (this.#lastView !== undefined) this.#lookAround();
           },
           onNotified: (id, isForInbox) => (isForInbox ? this.#noticeMail(id) : this.#reload(id)),

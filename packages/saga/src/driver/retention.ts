@@ -48,6 +48,8 @@ export class Retention<Tx> {
   readonly #closing = new AbortController();
   #sweptMs = 0;
   #nextMs = 0;
+  /** The owners at the start of the latest sweep. */
+  #sweptOwners: ReadonlySet<string> | undefined;
 
   constructor(options: RetentionOptions<Tx>) {
     this.#options = options;
@@ -150,6 +152,17 @@ export class Retention<Tx> {
   }
 
   /**
+   * Sweeps if this worker has inherited sagas, as after every deploy. They may expire long before the
+   * next sweep, whose time was planned without them.
+   */
+  sweepInherited(): void {
+    const swept = this.#sweptOwners;
+    if (swept === undefined || !this.#options.owners()?.some((name) => !swept.has(name))) return;
+    this.#nextMs = 0;
+    void this.sweep();
+  }
+
+  /**
    * Removes expired sagas. It is driven by saga activity, because a timer would keep an idle
    * process alive.
    */
@@ -161,6 +174,8 @@ export class Retention<Tx> {
     if (this.#sweptMs <= nowMs && nowMs < this.#nextMs) return;
     this.#sweptMs = nowMs;
     this.#nextMs = nowMs + EVERY_MS;
+    const owners = new Set(ended.owners);
+    this.#sweptOwners = owners;
     try {
       const untilMs = (await this.#confirmed(nowMs)) - retentionMs;
       const options = { ...ended, untilMs, limit: BATCH_SIZE };
@@ -170,6 +185,8 @@ export class Retention<Tx> {
         old = await index.list({ ...options, after: old.at(-1) });
       }
       const [next] = await index.list({ ...ended, limit: 1 });
+      // A later sweep has begun, perhaps for more owners.
+      if (this.#sweptOwners !== owners) return;
       const oldestMs = Math.min(next?.atMs ?? nowMs, nowMs);
       this.#nextMs = Math.max(oldestMs + retentionMs, nowMs + EVERY_MS);
     } catch (error) {
