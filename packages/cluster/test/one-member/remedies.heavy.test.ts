@@ -1,6 +1,7 @@
 /** Ways out of a full disk that the scenarios of simulation.heavy.test.ts do not take. */
+import { saga } from '@ds/saga';
 import { expect, it } from 'vitest';
-import { openQueue } from '../../src/services.ts';
+import { openQueue, openSagas } from '../../src/services.ts';
 import { THREE } from '../networks/network.ts';
 import { OneMemberSite } from './site.ts';
 
@@ -45,6 +46,37 @@ it('workers drain a backlog that has filled one disk, while producers wait', OPT
   limit(site, victim, 2 ** 30);
   await network.run(waiting);
   expect(written).toBeGreaterThan(0);
+});
+
+it('sagas end and are removed while one disk is full, and new ones wait', OPTIONS, async () => {
+  await using site = new OneMemberSite(1, 'keys', false);
+  const { network, victim } = site;
+  await site.start();
+  let pay = (_: string): void => {};
+  const paid = new Promise<string>((resolve) => (pay = resolve));
+  const order = saga('order', (ctx) => ctx.step('charge', { run: () => paid }));
+  const sagas = await network.run(openSagas(site.other, [order]));
+  const running = await network.run(sagas.start(order, 'running'));
+  limit(site, victim, 3 * MIB);
+  const isPaused = () => site.other.status().problems!.some(({ message }) => /wait$/.test(message));
+  for (let key = 0; !isPaused(); key += 1) {
+    await network.run(site.other.put(`load/${key}`, site.incompressible(40_000)));
+    await network.world.runFor(100);
+  }
+
+  pay('good');
+  expect(await network.run(running.result())).toBe('good');
+  await network.run(sagas.close());
+  // The next worker inherits the ended saga only after it has opened.
+  const next = await network.run(openSagas(site.other, [order], { retentionMs: 0 }));
+  let hasStarted = false;
+  const waiting = next.start(order, 'new').then(() => (hasStarted = true));
+  await network.world.runFor(2_000);
+  expect(await network.run(site.other.journal.head('saga:running'))).toBe(0);
+  expect([isPaused(), hasStarted]).toEqual([true, false]);
+
+  limit(site, victim, 2 ** 30);
+  await network.run(waiting);
 });
 
 it(

@@ -11,6 +11,21 @@ export function isSagaStream(name: string): boolean {
   return SAGA_STREAM.test(name);
 }
 
+/**
+ * Whether this write is one of sagas that neither starts a saga nor carries a transaction's request.
+ * A server that holds back new work for lack of space admits it: retention frees only sagas that have
+ * ended, and needs a worker that can join, send heartbeats and seal them.
+ * @private
+ */
+export function isStepOfSagaWorker(write: {
+  readonly stream: string;
+  readonly records: readonly { readonly type: string }[];
+}): boolean {
+  const { stream, records } = write;
+  if (stream.startsWith('saga:')) return records.every(({ type }) => type !== 'started');
+  return isSagaStream(stream) && !stream.startsWith(REQUESTS);
+}
+
 /** The streams of an id's inbox, in categories that the members of a cluster of 0.6.0 already grant. */
 export function inboxStreamsOf(id: string): {
   messages: string;

@@ -9,6 +9,7 @@ import { byteString } from '@ds/internal';
 import { decodeJournalCommand } from '@ds/journal/machine';
 import { RaftError, type RaftNode } from '@ds/raft';
 import { type DecodedOperation, decodeCommand } from '@ds/raft/coordination';
+import { isStepOfSagaWorker } from '@ds/saga/access';
 import { TOKENS } from '../../member/access/token-format.ts';
 import { KV_PREFIX, keyOf, REMOVED_PREFIX } from '../../member/keys/value-format.ts';
 import { withOverrides } from '../../member/locks/deferred-joins.ts';
@@ -44,11 +45,12 @@ function addsData(bytes: Uint8Array): boolean {
   return command.operations.some(({ type, key }) => type === 'put' && isData(byteString(key)));
 }
 
-/** Consumers continue, or the backlog that has filled the disk would never shrink. */
+/** Consumers and running sagas continue, or the backlog that fills the disk would never shrink. */
 function growsJournal(bytes: Uint8Array): boolean {
   try {
     const command = decodeJournalCommand(bytes);
-    return 'writes' in command && !command.writes.every(isStepOfConsumer);
+    if (!('writes' in command)) return false;
+    return !command.writes.every((write) => isStepOfConsumer(write) || isStepOfSagaWorker(write));
   } catch {
     // It is malformed, and would only take space in the log.
     return true;
