@@ -286,8 +286,9 @@ async function run(world: World, crashAt: number | undefined): Promise<Functions
   const allHave = (...types: string[]) =>
     [...labels.values()].every((label) => types.includes(lastOf(label).type));
   // A parent waits for its parked child.
-  const isQuiet = () =>
-    allHave('finished') || [...labels.values()].some((label) => lastOf(label).type === 'stranded');
+  const isParked = (label: string) =>
+    rounds.get(label)!.findLast(({ type }) => type !== 'queued')!.type === 'stranded';
+  const isQuiet = () => allHave('finished') || [...labels.values()].some(isParked);
   await world.runUntil(isQuiet, { withinMs: 120_000 });
   [isCalm, isDeployed] = [true, true];
   if (!allHave('finished')) {
