@@ -76,8 +76,9 @@ it('a member whose transport was closed first stops with the cause, and can stil
   const [a, b] = await Promise.all([open('a', ['a', 'b']), open('b', ['a', 'b'])]);
   await a.put('colour', 'green');
   await a.transport.close();
-  await expect.poll(() => a.status().isHealthy, { timeout: 60_000 }).toBe(false);
-  expect(a.status().problem).toBe('the transport is closed');
+  expect(a.status().isHealthy).toBe(false);
+  // The node stops at its next message.
+  await expect.poll(() => a.status().problem, { timeout: 60_000 }).toBe('the transport is closed');
   await expect(a.put('colour', 'red')).rejects.toMatchObject({ code: 'TRANSPORT_CLOSED' });
   await Promise.all([a.close(), b.close()]);
   await expect(open('a', ['a', 'b'])).rejects.toMatchObject({ code: 'TRANSPORT_CLOSED' });
