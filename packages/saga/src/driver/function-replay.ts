@@ -305,7 +305,7 @@ function isLongWait({ kind }: Operation): boolean {
 
 /** A compensation may be added, but then applies only to later runs of the step. */
 function isSame(stored: Operation, asked: Operation | undefined): boolean {
-  const isSameKind = asked?.kind === stored.kind && asked.saga === stored.saga;
+  const isSameKind = asked?.kind === stored.kind && asked.saga === (stored.saga ?? asked.saga);
   return isSameKind && (asked.hasUndo || !stored.hasUndo) === true;
 }
 
