@@ -135,7 +135,7 @@ export class Rooms {
     }
   }
 
-  /** Nobody awaits this check, so the members get no further changes until they have passed it. */
+  /** No caller awaits this check, so the members get no further changes until they have passed it. */
   #recheckOnRequest(room: string | undefined): void {
     const rooms = room === undefined ? this.#rooms.values() : [this.#rooms.get(room)];
     for (const each of rooms) each?.pauseMembers();

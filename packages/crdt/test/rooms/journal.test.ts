@@ -436,7 +436,7 @@ describe('follow', () => {
     expect(seen).toEqual(['b', 'c']);
   });
 
-  it('reports a corrupt room, goes on to the others, and sees its deletion', async () => {
+  it('reports a corrupt room, continues with the others, and sees its deletion', async () => {
     const site = new Site();
     const corrupt = (data: Uint8Array) =>
       site.journal.append([{ stream: 'crdt-rooms/room/bad', records: [{ type: 'update', data }] }]);

@@ -7,7 +7,7 @@ import { newPool } from './subject.ts';
 const HOUR_MS = 3_600_000;
 
 describeWithPostgres('retention by age', () => {
-  it("goes on after the server's clock was ahead, and ignores the client's date", async () => {
+  it("works after the server's clock was ahead, and ignores the client's date", async () => {
     const server = await startPostgres();
     const pool = newPool(server.folder);
     const clock = new ManualClock();

@@ -104,9 +104,9 @@ export async function connectLimiter(options: WorkerLimiterOptions): Promise<Wor
   const id = JSON.stringify([name, { ...rate, algorithm, burst, blockMs, maxKeys }]);
   const fallback = new FallbackLimiter(whenUnavailable, policy, { source: 'processes', name });
   const connection = await connect();
-  const patience = waitingUpTo(10_000, connection);
+  const deadline = waitingUpTo(10_000, connection);
   // An empty batch creates the limiter, so that the primary's refusal is not taken for an outage.
-  await connection.exchange.request(PRIMARY, { limiter: id, calls: [] }, patience);
+  await connection.exchange.request(PRIMARY, { limiter: id, calls: [] }, deadline);
   return new PrimaryLimiter(connection, id, rate, fallback, timeoutMs, blockMs !== undefined);
 }
 
