@@ -2,6 +2,7 @@
  * Soak test: `npm run soak -- saga`. Each seed runs three workloads (three random sagas, an endless
  * saga, a choreography) with a crash at each sampled crash point in turn, two workers that
  * share a journal, the requests of simulation/requests.ts, and the functions of simulation/functions.ts.
+ * `--scenario requests` runs only the requests, which are much cheaper than the rest.
  */
 import { type SoakOptions, type SoakResult, soak } from '@ds/sim';
 import { runChoreography } from './simulation/choreography.ts';
@@ -14,7 +15,10 @@ import { runRounds } from './simulation/rounds.ts';
 /** The soak prefers many different sagas to neighbouring crash points of the same one. */
 const SOAK_STRIDE = 24;
 
-export function run(options: SoakOptions): Promise<SoakResult> {
+export const scenarios: readonly string[] = ['requests'];
+
+export function run(options: SoakOptions, scenario?: string): Promise<SoakResult> {
+  if (scenario === 'requests') return soak(options, (seed) => runRequests(seed));
   return soak(options, async (seed) => ({
     ...(await sweep(seed, SOAK_STRIDE)),
     ...(await runRequests(seed)),
