@@ -134,7 +134,9 @@ export class WorkerLiveness {
   get scanned(): readonly string[] {
     const shared = [...this.#members.values()].filter(({ name, sagas }) => {
       if (this.currentOwnerOf(name) === this.self) return false;
-      return sagas.some((saga) => this.currentOwnerOf(name, saga) === this.self);
+      return sagas.some(
+        (saga) => this.#sagas.has(saga) && this.currentOwnerOf(name, saga) === this.self,
+      );
     });
     return [...this.names, ...shared.map(({ name }) => name)];
   }
@@ -191,8 +193,8 @@ export class WorkerLiveness {
     const owner = this.#members.get(name)?.heir ?? name;
     if (!this.#isAlive(owner)) return undefined;
     if (saga === undefined || owner === name) return owner;
-    const able = this.workersWith(saga);
-    return able.includes(owner) ? owner : (able[0] ?? owner);
+    if (this.#members.get(owner)?.sagas.includes(saga)) return owner;
+    return this.workersWith(saga)[0] ?? owner;
   }
 
   /** The workers whose sagas have no live owner and can be taken over by this one. */

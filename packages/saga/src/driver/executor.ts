@@ -640,7 +640,7 @@ export class SagaExecutor<Tx> {
   /** See {@link WakeUps}. */
   async #examine(id: string, to: string | undefined): Promise<Examined> {
     const isEmpty = (await this.histories.inbox(id)).isEmpty;
-    return isEmpty ? 'done' : this.#isClosing ? 'pending' : this.#lookAtInbox(id, to);
+    return isEmpty ? 'empty' : this.#isClosing ? 'pending' : this.#lookAtInbox(id, to);
   }
 
   /**

@@ -133,6 +133,8 @@ const QUEUE = 'queue of ';
 const KEPT_LEASES = 20;
 /** After this many heartbeats, a worker repeats its join record and prunes old records. */
 const CLEAR_EVERY = 30;
+/** A takeover names at most this many workers, which keeps its append small. */
+const MAX_TAKEOVERS = 100;
 /**
  * For this many heartbeats after it was wrongly declared dead, a worker takes over only from those
  * that are long gone. The step that blocked it may now be blocking its heir, and taking the saga
@@ -148,6 +150,10 @@ export class Membership<Tx> implements Ownership {
   #position = 0;
   /** The time of each worker's last heartbeat. */
   readonly #heardAtMs = new Map<string, number>();
+  /** The time of the first takeover of each dead worker. */
+  readonly #inheritedAtMs = new Map<string, number>();
+  /** The inherited workers that `#prune` has checked in this period of `CLEAR_EVERY` heartbeats. */
+  readonly #checked = new Set<string>();
   #names = '';
   #following: Promise<void> | undefined;
   #timer: Timer | undefined;
@@ -287,11 +293,11 @@ export class Membership<Tx> implements Ownership {
         const joins = isLong || sagas.length > this.#announced;
         await this.#publish(joins ? { type: 'joined', sagas, ...ABILITIES } : { type: 'alive' });
         this.#announced = sagas.length;
-        if (isLong) await this.#prune();
         // Notifications are not enough to find every due saga. A worker with an outdated view
         // notifies a former owner or none, and one that was wrongly declared dead may have started
         // sagas before it noticed.
         if (sagas.length > 0 || this.scanned.length > 1) this.#options.onChange();
+        await this.#prune(isLong);
       } catch (error) {
         // A conflict means that this worker's stream was deleted. The consumer loop handles that.
         if (!isConflict(error)) onError(error);
@@ -300,11 +306,26 @@ export class Membership<Tx> implements Ownership {
     });
   }
 
-  async #prune(): Promise<void> {
-    const { journal, leaseMs, isNeeded } = this.#options;
-    await journal.retain(streamOf(this.name), { maxAgeMs: KEPT_LEASES * leaseMs });
+  /**
+   * Deletes the streams of the inherited workers that own no saga, once per period of `CLEAR_EVERY`
+   * heartbeats. Those that have been dead for a period do not wait for the end of this worker's.
+   * Otherwise workers that restart more often would never delete any.
+   */
+  async #prune(endsPeriod: boolean): Promise<void> {
+    const { journal, clock, leaseMs, isNeeded } = this.#options;
+    if (endsPeriod) {
+      await journal.retain(streamOf(this.name), { maxAgeMs: KEPT_LEASES * leaseMs });
+      this.#checked.clear();
+    }
+    const periodAgoMs = clock.now() - (CLEAR_EVERY * leaseMs) / 3;
+    // The next heartbeat waits for this call, so a backlog must not use up the lease.
+    const endMs = clock.monotonic() + leaseMs / 6;
     for (const name of this.names) {
-      if (name === this.name || name.startsWith(QUEUE)) continue;
+      if (this.#closing.signal.aborted || clock.monotonic() > endMs) return;
+      if (name === this.name || name.startsWith(QUEUE) || this.#checked.has(name)) continue;
+      // Just after a takeover, a worker with an outdated view may still start a saga for this name.
+      if (!endsPeriod && this.#inheritedAtMs.get(name)! > periodAgoMs) continue;
+      this.#checked.add(name);
       if (!(await isNeeded(name))) await journal.deleteStream(streamOf(name));
     }
   }
@@ -356,7 +377,12 @@ export class Membership<Tx> implements Ownership {
     const event = { type, ...(data as object) } as MemberEvent;
     members.apply(name, event, version);
     if (type === 'alive' || type === 'joined') this.#heardAtMs.set(name, recordedAt);
-    else if (type === '$deleted') this.#heardAtMs.delete(name);
+    if (type === 'inherited' && !this.#inheritedAtMs.has(name))
+      this.#inheritedAtMs.set(name, recordedAt);
+    if (type === '$deleted') {
+      this.#heardAtMs.delete(name);
+      this.#inheritedAtMs.delete(name);
+    }
     if (event.type === 'told' && name === this.name)
       this.#options.onNotified(event.id, !!event.inbox);
   }
@@ -379,18 +405,26 @@ export class Membership<Tx> implements Ownership {
     this.#options.onChange();
   }
 
+  /**
+   * A dead worker leaves behind all the workers that it had inherited, so one append takes over many.
+   * Whether it succeeds or conflicts, the category then has a record that this worker has not read.
+   * Reading it repeats this call for the orphans that remain.
+   */
   async #takeOverOrphans(): Promise<void> {
     const records = [{ type: 'inherited', data: { by: this.name } }];
-    for (const { name, version } of this.#members.orphans()) {
-      const isPatient = this.#heartbeats < this.#patientUntil;
-      if (isPatient && !this.#members.isIdle(name) && !this.isLongGone(name)) continue;
-      const write = { stream: streamOf(name), expectedVersion: version, records };
-      try {
-        await this.#options.journal.append([write]);
-      } catch (error) {
-        // Another worker took over first, or the suspected worker is alive.
-        if (!isConflict(error)) throw error;
-      }
+    const isPatient = this.#heartbeats < this.#patientUntil;
+    const writes = this.#members
+      .orphans()
+      .filter(({ name }) => !isPatient || this.#members.isIdle(name) || this.isLongGone(name))
+      // The latest workers go first, because they most likely have unfinished sagas.
+      .slice(-MAX_TAKEOVERS)
+      .map(({ name, version }) => ({ stream: streamOf(name), expectedVersion: version, records }));
+    if (writes.length === 0) return;
+    try {
+      await this.#options.journal.append(writes);
+    } catch (error) {
+      // Another worker took over first, or a suspected worker is alive.
+      if (!isConflict(error)) throw error;
     }
   }
 }

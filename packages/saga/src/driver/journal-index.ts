@@ -41,6 +41,8 @@ export class JournalIndex<Tx> implements RunIndex<Tx> {
   #position: number | undefined;
   /** Serializes reads, so that records are applied in order. */
   #reading: Promise<unknown> = Promise.resolve();
+  /** The read that has not begun. It sees every write before its callers' queries, so they share it. */
+  #queued: Promise<void> | undefined;
 
   constructor(journal: Journal<Tx>) {
     this.#journal = journal;
@@ -92,10 +94,13 @@ export class JournalIndex<Tx> implements RunIndex<Tx> {
   }
 
   #refresh(): Promise<void> {
-    const read = (): Promise<void> => this.#read();
-    const reading = this.#reading.then(read, read);
-    this.#reading = reading;
-    return reading;
+    const read = (): Promise<void> => {
+      this.#queued = undefined;
+      return this.#read();
+    };
+    this.#queued ??= this.#reading.then(read, read);
+    this.#reading = this.#queued;
+    return this.#queued;
   }
 
   async #read(): Promise<void> {

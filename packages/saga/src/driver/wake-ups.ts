@@ -15,7 +15,8 @@
  * A wake-up is removed only once its inbox has nothing unseen or unread. Unread messages count because
  * a worker of 0.7.0 may take the saga over, and then let it wait although it has a signal.
  *
- * Cost: one or two reads per id and heartbeat in which it was sent anything.
+ * Cost: one or two reads per id and heartbeat in which it was sent anything. A worker that has found an
+ * inbox empty skips the earlier wake-ups of that id, or each deploy would reread all of them many times.
  */
 import type { Journal, JournalRecord, StreamWrite } from '@ds/journal';
 import { isRemoved } from '../journal-errors.ts';
@@ -23,9 +24,9 @@ import { wakeUpStreamOf } from './stream-names.ts';
 
 /**
  * `pending`: no owner has taken care of the saga yet. `handled`: one has, but it still has messages.
- * `done`: its wake-ups can go.
+ * `done`: its wake-ups can go. `empty`: so they can, and it has no message until its next wake-up.
  */
-export type Examined = 'pending' | 'handled' | 'done';
+export type Examined = 'pending' | 'handled' | 'done' | 'empty';
 
 export interface WakeUpsOptions<Tx> {
   readonly journal: Journal<Tx>;
@@ -66,6 +67,8 @@ export function wakeUpWrite(saga: string, id: string, to: string | undefined): S
 export class WakeUps<Tx> {
   readonly #options: WakeUpsOptions<Tx>;
   readonly #progress = new Map<string, Progress>();
+  /** By stream and id: the position up to which the wake-ups were read before the inbox was empty. */
+  readonly #emptyAfter = new Map<string, Map<string, number>>();
   #sweeping: Promise<void> | undefined;
   /** The sweep that has been asked for and has not begun. */
   #next: 'new' | 'all' | undefined;
@@ -104,6 +107,7 @@ export class WakeUps<Tx> {
         } catch (error) {
           // The next sweep begins from the start of the stream.
           this.#progress.delete(wakeUpStreamOf(name));
+          this.#emptyAfter.delete(wakeUpStreamOf(name));
           // Another worker may have compacted it.
           if (isRemoved(error)) this.#next ??= 'new';
           else if (!this.#isClosed) this.#options.onError(error);
@@ -118,13 +122,20 @@ export class WakeUps<Tx> {
     const known = this.#progress.get(stream);
     const isAll = known === undefined || known.after >= known.compactAt;
     const due = new Map(isAll ? undefined : known.pending);
-    let [first, last] = [0, known?.after ?? 0];
+    const wasEmptyAfter = this.#emptyAfter.get(stream) ?? new Map<string, number>();
+    // A sweep of all forgets the ids whose wake-ups have been removed.
+    const emptyAfter = isAll ? new Map<string, number>() : wasEmptyAfter;
+    let [first, last, position] = [0, known?.after ?? 0, 0];
     for await (const page of journal.read({
       stream,
       after: isAll ? undefined : last || undefined,
     })) {
-      for (const { id, to } of page.map(wakeUpOf)) {
-        if (isAll || to === undefined || !isOtherLiveWorker(to)) due.set(id, to);
+      for (const record of page) {
+        const { id, to } = wakeUpOf(record);
+        const skippedUpTo = wasEmptyAfter.get(id) ?? 0;
+        position = record.position;
+        if (position <= skippedUpTo) emptyAfter.set(id, skippedUpTo);
+        else if (isAll || to === undefined || !isOtherLiveWorker(to)) due.set(id, to);
       }
       first ||= page[0]!.version;
       last = page.at(-1)!.version;
@@ -133,6 +144,8 @@ export class WakeUps<Tx> {
     if (this.#isClosed) return;
     const having = (...wanted: Examined[]): [string, string | undefined][] =>
       [...due].filter(([id]) => wanted.includes(outcomes.get(id)!));
+    for (const [id] of having('empty')) emptyAfter.set(id, position);
+    this.#emptyAfter.set(stream, emptyAfter);
     let compactAt = known?.compactAt ?? 0;
     if (isAll) {
       const kept = having('pending', 'handled');

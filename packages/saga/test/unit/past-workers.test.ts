@@ -1,0 +1,99 @@
+/** What the workers and signals of the past cost the present ones. */
+import type { Journal } from '@ds/journal';
+import { expect, it, vi } from 'vitest';
+import { JournalIndex } from '../../src/driver/journal-index.ts';
+import { saga } from '../../src/index.ts';
+import { sharedJournal } from './shared-journal.ts';
+
+const nap = saga('nap').sleep('rest', 60_000);
+const account = saga<null>('account')
+  .signal('entry')
+  .continueAsNew(() => null);
+
+async function workersIn(journal: Journal) {
+  const names = new Set();
+  for await (const page of journal.read({ category: 'saga-program' }))
+    for (const { stream, type } of page) if (type !== '$deleted') names.add(stream);
+  return names;
+}
+
+it.each([
+  [20, 1],
+  [250, 3],
+])('a worker takes over %i past workers with %i appends', async (count, appends) => {
+  const { journal, join, pass, until } = await sharedJournal();
+  const records = [
+    { type: 'joined', data: { sagas: [] } },
+    { type: 'left', data: {} },
+  ];
+  const streams = Array.from({ length: count }, (_, at) => `saga-program/past ${at}`);
+  await until(journal.append(streams.map((stream) => ({ stream, records }))));
+  const append = vi.spyOn(journal, 'append');
+  const worker = await join([nap]);
+  await pass(1);
+  const takeovers = append.mock.calls
+    .map(([writes]) => writes)
+    .filter(([write]) => write!.records[0]!.type === 'inherited');
+  expect(takeovers).toHaveLength(appends);
+  expect(takeovers.flat().map(({ stream }) => stream)).toEqual(expect.arrayContaining(streams));
+  await until(worker.close());
+});
+
+it('short-lived workers delete the past ones, except those that are recent or own a saga', async () => {
+  const { place, journal, join, pass, until } = await sharedJournal();
+  let owner: unknown;
+  for (let deploy = 0; deploy < 20; deploy += 1) {
+    const worker = await join([nap]);
+    if (deploy === 0) {
+      await until(worker.start(nap, 'n'));
+      [owner] = await until(workersIn(journal));
+    }
+    await pass(2);
+    await until(worker.close());
+  }
+  // The owner, the last worker, and the few that were taken over within ten leases.
+  const left = await until(workersIn(journal));
+  expect(left).toContain(owner);
+  expect(left.size).toBeGreaterThanOrEqual(5);
+  expect(left.size).toBeLessThanOrEqual(8);
+  await place.clock.run(60_000);
+  const last = await join([nap]);
+  await until(last.result('n'));
+  await until(last.close());
+});
+
+it('a deploy does not make a worker reread the inboxes that it has found empty', async () => {
+  const { journal, join, pass, until } = await sharedJournal();
+  const worker = await join([account]);
+  for (const id of ['a', 'b'])
+    await until(worker.signalWithStart(account, id, { input: null, name: 'entry' }));
+  await until(worker.signal('a', 'entry'));
+  await pass(1);
+  const other = await join([account]);
+  await pass(1);
+  const read = vi.spyOn(journal, 'read');
+  await until(other.close());
+  await pass(1);
+  const streams = read.mock.calls.map(([options]) => options?.stream ?? '');
+  expect(streams).toContain('saga-receipt/wake/account');
+  expect(streams.filter((stream) => stream.startsWith('saga-receipt/inbox/'))).toEqual([]);
+
+  // Only its wake-up tells the worker of this signal.
+  const client = await join([]);
+  client.process.drops = (type) => type === 'told';
+  await until(client.signal('a', 'entry', 1, { idempotencyKey: 'late' }));
+  await pass(1);
+  expect(await until(client.receipt('a', 'late'))).toMatchObject({ status: 'applied' });
+  await until(Promise.all([client.close(), worker.close()]));
+});
+
+it('queries of the index that wait for the same read share the next one', async () => {
+  const { journal, until } = await sharedJournal();
+  const index = new JournalIndex(journal);
+  const read = vi.spyOn(journal, 'read');
+  const list = () => index.list({ state: 'ready', limit: 10 });
+  expect(await until(Promise.all([list(), list(), list()]))).toEqual([[], [], []]);
+  expect(read).toHaveBeenCalledTimes(1);
+  await until(journal.append([index.writeFor('a', undefined, { state: 'ready', atMs: 0 })]));
+  expect(await until(list())).toMatchObject([{ id: 'a' }]);
+});
