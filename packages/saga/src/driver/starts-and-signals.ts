@@ -243,7 +243,8 @@ export class StartsAndSignals<Tx> {
       await submit(id, pending);
     }
     const { name, version } = (lookedUp !== true && posted) || {};
-    if (version === undefined) return accepted!;
+    // A receipt stores the message's id and not `follows`, also if it is appended after this call.
+    if (version === undefined || receipt !== undefined) return accepted!;
     // The message is new, so it need not be looked up.
     const follows = start?.reuseId ? { name: name!, version } : undefined;
     return { ...accepted!, message: undefined, follows };

@@ -12,6 +12,10 @@ it('a handle keeps its run when two replies in a row are lost', async () => {
   expect((await runRequests(101_595)).lostReplies).toBeGreaterThan(1);
 });
 
+it('a handle follows its signal when a transaction repeats it within one append', async () => {
+  expect((await runRequests(5)).replaced).toBeGreaterThan(0);
+});
+
 function evidence(runs: readonly RequestsRun[]): void {
   for (const field of ['carts', 'refused', 'held', 'replaced', 'lostReplies'] as const) {
     expect(
