@@ -1,0 +1,123 @@
+import { StorageError } from '@ds/storage';
+import { MemoryFileSystem } from '@ds/storage/memory';
+import { describe, expect, it } from 'vitest';
+import { FirstRuns } from '../../src/state-machine/first-runs.ts';
+
+const PATH = 'data/first-runs';
+const ALL = [0, Number.POSITIVE_INFINITY] as const;
+
+function directory() {
+  const disk = new MemoryFileSystem();
+  disk.mkdir('data');
+  const open = (code = 7) => new FirstRuns(disk, 'data', code);
+  const read = () => {
+    const file = disk.open(PATH, { mode: 'read' });
+    const bytes = new Uint8Array(file.size());
+    file.read(0, bytes);
+    return bytes;
+  };
+  const write = (bytes: Uint8Array) => {
+    const file = disk.open(PATH, { mode: 'write' });
+    file.truncate(0);
+    file.write(0, bytes);
+  };
+  /** What a process that starts now would find. */
+  const indexes = () => [...open().between(...ALL)].map(([index]) => index);
+  return { disk, open, read, write, indexes };
+}
+
+function record(runs: FirstRuns, ...indexes: number[]): FirstRuns {
+  for (const index of indexes) runs.add(index, -index);
+  runs.flush();
+  return runs;
+}
+
+describe('the first runs of a member', () => {
+  it('are expected by the next process, and not by the one that recorded them', () => {
+    const { open } = directory();
+    const many = Array.from({ length: 40 }, (_, i) => 10 + i);
+    const first = record(record(open(), 2, 3), 5, ...many);
+    expect([first.expected(2), ...first.between(...ALL)]).toEqual([undefined]);
+    const next = open();
+    const expected = [1, 2, 4, 5, 49, 50].map((index) => next.expected(index));
+    expect(expected).toEqual([undefined, -2, undefined, -5, -49, undefined]);
+    expect([...next.between(2, 5)].flat()).toEqual([3, -3, 5, -5]);
+  });
+
+  it('are not replaced by a replay', () => {
+    const { open } = directory();
+    record(open(), 1, 2);
+    const replay = open();
+    for (const index of [1, 2, 3]) replay.add(index, 99);
+    replay.flush();
+    expect([...open().between(...ALL)].flat()).toEqual([1, -1, 2, -2, 3, 99]);
+  });
+
+  it('keep what the member vouches for and knows, but not what it found out about other code', () => {
+    const { open } = directory();
+    const first = record(open(), 1);
+    expect(open()).toMatchObject({ vouched: 0, isVariable: false, isWrong: false });
+    Object.assign(first, { vouched: 5, isVariable: true }).flush(true);
+    expect(open()).toMatchObject({ vouched: 5, isVariable: true, isWrong: false });
+    Object.assign(first, { isWrong: true }).flush(true);
+    expect(open(8)).toMatchObject({ vouched: 5, isVariable: false, isWrong: true });
+  });
+
+  it('count up to the first record that is torn or damaged, and continue from there', () => {
+    const { open, read, write, indexes } = directory();
+    const runs = record(open(), 1);
+    const firstEnd = read().length;
+    record(runs, 2);
+    const secondEnd = read().length;
+    record(runs, 3);
+    const whole = read();
+    for (let at = firstEnd; at < secondEnd; at += 1) {
+      for (const damaged of [whole.slice(0, at), whole.with(at, whole[at]! ^ 1)]) {
+        write(damaged);
+        expect(indexes()).toEqual([1]);
+        record(open(), 2);
+        expect(indexes()).toEqual([1, 2]);
+      }
+    }
+  });
+
+  it('ignore the old records that an interrupted rewrite has left', () => {
+    const { open, read, write, indexes } = directory();
+    const runs = record(record(open(), 1), 2);
+    const before = read();
+    runs.vouched = 2;
+    runs.keep(2);
+    const after = read();
+    write(Uint8Array.of(...after, ...before.subarray(after.length)));
+    expect([open().vouched, indexes()]).toEqual([2, [2]]);
+  });
+
+  it('shrink to a range, also during a replay', () => {
+    const { open, read, indexes } = directory();
+    record(open(), 1, 2, 3, 4, 5);
+    const replay = record(open(), 6, 7);
+    expect(replay.expected(3)).toBe(-3);
+    replay.keep(2, 6);
+    expect([4, 5].map((index) => replay.expected(index))).toEqual([-4, -5]);
+    expect(indexes()).toEqual([2, 3, 4, 5, 6]);
+    replay.keep(3, 4);
+    expect([...replay.between(...ALL)].flat()).toEqual([3, -3, 4, -4]);
+    replay.keep(0, 0);
+    expect([indexes(), read().length]).toEqual([[], 26]);
+  });
+
+  it('are written later if the disk is full, and pass on any other error', () => {
+    const { disk, indexes } = directory();
+    let error: Error | undefined = new StorageError('STORAGE_FULL', 'no space');
+    const open: typeof disk.open = (path, options) => {
+      if (error) throw error;
+      return disk.open(path, options);
+    };
+    const runs = record(new FirstRuns({ open, list: () => [] } as never, 'data', 7), 1);
+    error = new StorageError('STORAGE_IO', 'broken');
+    expect(() => runs.flush()).toThrow('broken');
+    error = undefined;
+    runs.flush();
+    expect(indexes()).toEqual([1]);
+  });
+});

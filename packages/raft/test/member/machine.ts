@@ -1,0 +1,89 @@
+/** A member's state machine on a counter in a store, driven by hand instead of by a node. */
+import { ManualClock } from '@ds/clock/memory';
+import { type Transaction, typedReader, typedTransaction } from '@ds/storage';
+import { MemoryFileSystem, MemoryStore } from '@ds/storage/memory';
+import type { CommittedEntry } from '../../src/log/entry.ts';
+import { type Effect, encodeEffect, NO_EFFECT } from '../../src/state-machine/effect.ts';
+import { FirstRuns } from '../../src/state-machine/first-runs.ts';
+import { MemberMachine } from '../../src/state-machine/member-machine.ts';
+
+export const bytes = (text: unknown) => new TextEncoder().encode(String(text));
+export const text = (data: Uint8Array) => new TextDecoder().decode(data);
+
+/** Lets all promises settle that wait for no timer. */
+export const settled = () => new Promise((resolve) => setImmediate(resolve));
+
+/** Gives the new count, or throws to refuse. */
+export type Rule = (count: number, change: number) => number;
+
+export const add: Rule = (count, change) => count + change;
+export const addWithFee: Rule = (count, change) => count + change - 1;
+export const addOrRefuse: Rule = (count, change) => {
+  if (count + change < 0) throw new Error('overdrawn');
+  return count + change;
+};
+
+export function effectOf(fields: Partial<Effect>): Uint8Array {
+  return encodeEffect({
+    base: NO_EFFECT,
+    id: NO_EFFECT,
+    outcome: bytes(''),
+    changes: [],
+    ...fields,
+  });
+}
+
+export interface MachineOptions {
+  readonly rule?: Rule | null;
+  /** Holds the first runs. With that of an earlier machine, this one is its restart after a crash. */
+  readonly disk?: MemoryFileSystem;
+  readonly store?: MemoryStore;
+  readonly code?: number;
+  readonly clock?: ManualClock;
+}
+
+export async function openMachine(options: MachineOptions = {}) {
+  const { rule = add, disk = new MemoryFileSystem(), code = 1 } = options;
+  const { store = new MemoryStore(), clock = new ManualClock() } = options;
+  if (options.disk === undefined) disk.mkdir('data');
+  const apply = (transaction: Transaction, command: Uint8Array) => {
+    const typed = typedTransaction<number>(transaction);
+    const count = rule!(typed.get('count') ?? 0, Number(text(command)));
+    typed.put('count', count);
+    return bytes(count);
+  };
+  const firstRuns = new FirstRuns(disk, 'data', code);
+  const machine = new MemberMachine({
+    ...{ store, firstRuns, hasEffects: true },
+    apply: rule ? apply : undefined,
+  });
+  await machine.recover();
+  machine.opened({} as never, clock);
+  const entries: CommittedEntry[] = [];
+  /** Commits numbers as commands, and anything else as it is, in one batch. */
+  const commit = (...given: (number | Uint8Array | Partial<CommittedEntry>)[]) => {
+    const batch = given.map((each, at) => ({
+      ...{ index: machine.offeredIndex + at + 1, term: 1, kind: 'command', command: bytes('') },
+      ...(typeof each === 'number' ? { command: bytes(each) } : {}),
+      ...(each instanceof Uint8Array ? { command: each } : typeof each === 'object' ? each : {}),
+    })) as CommittedEntry[];
+    entries.push(...batch);
+    return machine.apply(batch);
+  };
+  /** Reads one entry at a time, as a log may. */
+  const read = (first: number, last: number) =>
+    entries.filter(({ index }) => index === first && index <= last);
+  const count = () => typedReader<number>(machine).get('count');
+  return { machine, firstRuns, disk, store, clock, commit, count, entries, log: { read } as never };
+}
+
+export type TestMachine = Awaited<ReturnType<typeof openMachine>>;
+
+/** The changes of an effect that sets the counter. */
+export function setting(count: number): Uint8Array[] {
+  const changes: Uint8Array[] = [];
+  const put = (key: Uint8Array, value: Uint8Array) => void changes.push(key.slice(), value.slice());
+  const transaction = { put, get() {}, range: () => [], delete() {} };
+  typedTransaction<number>(transaction as never).put('count', count);
+  return changes;
+}

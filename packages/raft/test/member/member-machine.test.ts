@@ -1,0 +1,281 @@
+import { MemoryStore } from '@ds/storage/memory';
+import { describe, expect, it } from 'vitest';
+import { decodeEffect, isDeletingEffect, isDigestEffect } from '../../src/state-machine/effect.ts';
+import { type EntryChanges, VOID } from '../../src/state-machine/member-machine.ts';
+import { REFUSED_HASH, RESTARTED_HASH } from '../../src/state-machine/outcome-hash.ts';
+import {
+  add,
+  addOrRefuse,
+  addWithFee,
+  bytes,
+  effectOf,
+  openMachine,
+  setting,
+  settled,
+  type TestMachine,
+  text,
+} from './machine.ts';
+
+const id = (serial: number, term = 1) => ({ term, serial });
+const first = effectOf({ id: id(1) });
+const tag = (sequence: number) => ({ session: 1, sequence, acknowledged: 0 });
+const SKIPPED = { ok: false, code: 'RAFT_SESSION_STALE' };
+const sumOf = ({ machine }: TestMachine) => machine.lineage.sumAt(machine.appliedIndex);
+
+function snapshotOf({ machine }: TestMachine) {
+  const snapshot = machine.snapshot();
+  const chunks = Array.from(snapshot.chunks(), (chunk) => chunk.slice());
+  return [{ index: snapshot.index, term: snapshot.term }, chunks] as const;
+}
+
+describe('an effect', () => {
+  it('keeps each of its flags, which no command has', () => {
+    const none = { isRefusal: false, isInitial: false, isDeletion: false, isDigest: false };
+    for (const flag of Object.keys(none)) {
+      const effect = effectOf({ [flag]: true });
+      expect(decodeEffect(effect)).toMatchObject({ ...none, [flag]: true });
+      expect(isDeletingEffect(effect)).toBe(flag === 'isDeletion');
+      expect(isDigestEffect(effect)).toBe(flag === 'isDigest');
+    }
+    const command = Uint8Array.of(0x31, 0xff);
+    expect([isDeletingEffect(command), isDigestEffect(command)]).toEqual([false, false]);
+  });
+
+  it('is void on any base but the head, and its session forgets it', async () => {
+    const { machine, commit, count } = await openMachine();
+    await commit({ kind: 'register-session' }, first);
+    for (const base of [id(2), id(1, 2)]) {
+      const command = effectOf({ base, id: id(3), changes: setting(5) });
+      const [result] = await commit({ command, tag: tag(1) });
+      expect(Object(result).result).toBe(VOID);
+    }
+    expect([count(), machine.isAnswered(tag(1))]).toEqual([undefined, false]);
+    const command = effectOf({ base: id(1), id: id(3), changes: setting(5), outcome: bytes('ok') });
+    expect(await commit({ command, tag: tag(1) })).toEqual([{ ok: true, result: bytes('ok') }]);
+    expect([count(), machine.isAnswered(tag(1)), machine.lineage.head]).toEqual([5, true, id(3)]);
+  });
+
+  it('leaves the head if it is a refusal or a read, and its session remembers both', async () => {
+    const { machine, commit } = await openMachine();
+    await commit({ kind: 'register-session' }, first);
+    const results = await commit(
+      { command: effectOf({ base: id(1), isRefusal: true, outcome: bytes('no') }), tag: tag(1) },
+      { command: effectOf({ base: id(1), outcome: bytes('7') }), tag: tag(2) },
+    );
+    expect(results).toMatchObject([{ ok: false, cause: { message: 'no' } }, { result: bytes(7) }]);
+    expect([machine.isAnswered(tag(1)), machine.isAnswered(tag(2))]).toEqual([true, true]);
+    expect([machine.lineage.head, machine.lineage.hasOnlyEffects]).toEqual([id(1), true]);
+  });
+
+  it('deletes a key with an empty value', async () => {
+    const { commit, count } = await openMachine();
+    await commit(5, effectOf({ id: id(1), changes: [setting(0)[0]!, bytes('')] }));
+    expect(count()).toBeUndefined();
+  });
+
+  it('ends the commands of apply', async () => {
+    const group = await openMachine();
+    await group.commit(5, first);
+    const before = sumOf(group);
+    expect(await group.commit(1)).toMatchObject([{ ok: false, code: 'RAFT_REFUSED' }]);
+    expect([group.count(), sumOf(group)]).toEqual([5, before]);
+  });
+
+  it('of a later format stops the node, unless it can only be a malformed command', async () => {
+    const group = await openMachine();
+    const later = first.with(1, 0x20);
+    expect(await group.commit(later)).toMatchObject([{ ok: false }]);
+    expect(sumOf(group)).toBe(0);
+    await group.commit(first);
+    await expect(group.commit(later)).rejects.toMatchObject({ code: 'RAFT_FORMAT' });
+  });
+
+  it('that 0.7.0 has skipped pauses the machine, also after a resume or a restore', async () => {
+    const before = await openMachine();
+    await before.commit(first);
+    const [position, chunks] = snapshotOf(before);
+    const { machine, commit, log, store } = await openMachine();
+    await machine.restore({ ...position, index: 5 }, chunks);
+    expect(machine.pause).toEqual({ reason: 'skipped-effects' });
+    await commit({ kind: 'no-op' });
+    await machine.resume(log);
+    expect(machine.pause).toBeDefined();
+    expect((await openMachine({ store })).machine.pause).toEqual({ reason: 'skipped-effects' });
+  });
+});
+
+describe('a replay that differs from the first run', () => {
+  async function replayed(rule = add, accepts = false) {
+    const before = await openMachine({ rule: addOrRefuse });
+    before.machine.isAnswering = true;
+    await before.commit(5, -9, 1);
+    const after = await openMachine({ rule, disk: before.disk });
+    const events: unknown[] = [];
+    after.machine.acceptsNewOutcomes = accepts;
+    after.machine.onPause = () => events.push('pause');
+    after.machine.onNewOutcome = (index) => events.push(index);
+    return { ...after, before, events, results: await after.commit(5, -9, 1, { kind: 'no-op' }) };
+  }
+
+  it('pauses the machine before that command, with the state as it was', async () => {
+    const { machine, results, count, events, commit, store, log } = await replayed();
+    expect(results).toMatchObject([{ ok: true }, SKIPPED, SKIPPED, { ok: true }]);
+    expect(await commit(1)).toEqual([SKIPPED]);
+    expect(machine).toMatchObject({
+      appliedIndex: 1,
+      offeredIndex: 5,
+      pause: { reason: 'replay' },
+    });
+    expect([count(), (await openMachine({ store })).count(), events]).toEqual([5, 5, ['pause']]);
+    await machine.resume(log);
+    expect([count(), machine.pause?.reason, events.length]).toEqual([5, 'replay', 2]);
+  });
+
+  it('can be accepted, after which the member vouches only for what came before', async () => {
+    const { machine, count, events, firstRuns, disk } = await replayed(add, true);
+    expect([count(), machine.pause, events, firstRuns.vouched]).toEqual([-3, undefined, [2], 1]);
+    const again = await openMachine({ disk });
+    await again.commit(5, -9, 1);
+    expect([again.count(), again.machine.pause]).toEqual([-3, undefined]);
+  });
+
+  it('is resumed from the log once it is accepted', async () => {
+    const { machine, count, log } = await replayed();
+    machine.acceptsNewOutcomes = true;
+    await machine.resume(log);
+    expect([count(), machine.appliedIndex, machine.pause]).toEqual([-3, 4, undefined]);
+  });
+
+  it('is repaired by a snapshot, which voids what the member had recorded', async () => {
+    const { machine, count, log, before, firstRuns, commit, disk } = await replayed();
+    firstRuns.isWrong = true;
+    await commit(10);
+    await machine.repair(...snapshotOf(before));
+    expect([count(), machine.pause]).toEqual([6, { reason: 'repair' }]);
+    const stored = (await openMachine({ disk })).firstRuns;
+    expect([stored.vouched, stored.isWrong, ...stored.between(0, 9)]).toEqual([0, false]);
+    await machine.resume(log);
+    expect([count(), machine.pause]).toEqual([16, undefined]);
+  });
+
+  it("is ended by the leader's snapshot", async () => {
+    const { machine, count, before, commit, events } = await replayed();
+    await before.commit(1, 1, 1);
+    machine.onRestored = () => events.push('restored');
+    await machine.restore(...snapshotOf(before));
+    await commit(1);
+    expect([count(), machine.appliedIndex, events.at(-1)]).toEqual([10, 7, 'restored']);
+  });
+});
+
+describe('a command', () => {
+  it('pauses a member without apply', async () => {
+    const { machine, commit } = await openMachine({ rule: null });
+    expect(await commit(1)).toEqual([SKIPPED]);
+    expect(machine).toMatchObject({ appliedIndex: 0, pause: { reason: 'no-apply' } });
+  });
+
+  it('is vouched for only by the member that answers it', async () => {
+    const { machine, commit, disk, firstRuns } = await openMachine();
+    await commit(1);
+    expect(firstRuns.vouched).toBeUndefined();
+    machine.isAnswering = true;
+    await commit(1);
+    firstRuns.vouched = 3;
+    expect((await openMachine({ disk })).firstRuns.vouched).toBe(2);
+    await machine.close();
+    expect((await openMachine({ disk })).firstRuns.vouched).toBe(3);
+  });
+
+  it('keeps its first run until it is durable, and its entry while a repair needs it', async () => {
+    const { machine, commit, disk, store } = await openMachine();
+    await commit(1, 1);
+    const sync = store.sync.bind(store);
+    store.sync = () => commit(1).then(sync);
+    machine.pinnedIndex = 1;
+    expect(await machine.sync()).toBe(1);
+    const kept = [...(await openMachine({ disk })).firstRuns.between(0, 9)];
+    expect(kept.map(([index]) => index)).toEqual([3]);
+  });
+
+  it('has the same hash on a fork, which leaves the state alone', async () => {
+    const { machine, commit, count, entries } = await openMachine({ rule: addOrRefuse });
+    const fork = machine.fork();
+    const hashes: number[] = [];
+    machine.onCommand = (_, hash) => hashes.push(hash);
+    await commit(5, -9, 1);
+    expect(hashes[1]).toBe(REFUSED_HASH);
+    expect(fork.run(entries[0]!, false)).toBe(hashes[0]);
+    expect(entries.map((entry) => fork.run(entry, true))).toEqual(hashes);
+    expect(count()).toBe(6);
+  });
+});
+
+describe('a digest', () => {
+  const digest = effectOf({ isDigest: true });
+
+  it('gives equal states equal checksums, however they came about and were batched', async () => {
+    const [a, b, c] = await Promise.all(
+      [add, add, addWithFee].map((rule) => openMachine({ rule })),
+    );
+    await a!.commit(2, 3, digest);
+    for (const each of [b!, c!]) for (const entry of [4, 1, digest]) await each.commit(entry);
+    expect(sumOf(a!)).toBe(sumOf(b!));
+    expect(sumOf(c!)).not.toBe(sumOf(b!));
+    expect(a!.machine.lineage.isExecuting).toBe(false);
+  });
+
+  it('is also taken when a pause has delayed it', async () => {
+    const [plain, paused] = [await openMachine(), await openMachine()];
+    for (const { commit } of [plain, paused]) await commit(2);
+    paused.machine.pause = { reason: 'repair' };
+    for (const { commit } of [plain, paused]) await commit(digest);
+    await paused.machine.resume(paused.log);
+    expect(sumOf(paused)).toBe(sumOf(plain));
+  });
+
+  it('is vouched for by no member, unless it has been compared before a restart', async () => {
+    const { machine, commit, firstRuns, disk } = await openMachine();
+    let digests = 0;
+    Object.assign(machine, { isAnswering: true, onDigest: () => (digests += 1) });
+    await commit(1);
+    await commit(digest);
+    expect([firstRuns.vouched, machine.isAnswering, digests]).toEqual([0, false, 1]);
+    firstRuns.vouched = 2;
+    firstRuns.flush(true);
+    const again = await openMachine({ disk });
+    expect([...again.firstRuns.between(1, 2)]).toEqual([[2, RESTARTED_HASH]]);
+    await again.commit(1, digest);
+    expect(again.firstRuns.vouched).toBe(2);
+  });
+});
+
+describe('a subscriber', () => {
+  const summary = ({ index, changes }: EntryChanges) => `${index}: ${changes?.length ?? 'reset'}`;
+
+  it('gets each entry that changed the state once, and a reset for a snapshot', async () => {
+    const member = await openMachine({ rule: addOrRefuse });
+    const seen: string[] = [];
+    member.machine.changeListeners.add((event) => seen.push(summary(event)));
+    await member.commit(1, -9, first);
+    await member.commit(effectOf({ base: id(1), id: id(2), changes: setting(3) }));
+    await member.machine.restore(...snapshotOf(member));
+    expect(seen).toEqual(['1: 2', '4: 2', '4: reset']);
+  });
+
+  it('that joins during a batch gets its reset after it, unless it has left', async () => {
+    const store = new MemoryStore();
+    const { machine, commit, count } = await openMachine({ store });
+    const write = store.write.bind(store);
+    store.write = (...given) => settled().then(() => write(...given));
+    const seen: string[] = [];
+    const applying = commit(1);
+    const stop = machine.listenFromReset((event) => seen.push(`${summary(event)} ${count()}`));
+    machine.listenFromReset(() => seen.push('left'))();
+    await applying;
+    await commit(1);
+    stop();
+    const [result] = await commit(1);
+    expect([...seen, text(Object(result).result)]).toEqual(['1: reset 1', '2: 2 2', '3']);
+  });
+});
