@@ -16,6 +16,7 @@ interface Message {
   readonly isIdle: true;
   readonly state: { readonly lines: Line[] };
   readonly problem: string;
+  readonly refusal: string;
 }
 
 const RELEASE = '0.7.0';
@@ -23,7 +24,7 @@ const MEMBERS = ['a', 'b', 'c'];
 const WAIT = { timeout: 60_000, interval: 50 };
 
 test.skipIf(!hasRelease(RELEASE) && process.env.CI !== 'true')(
-  `a group of ${RELEASE} upgrades, returns, and moves to execute, and loses no command`,
+  `a group of ${RELEASE} upgrades, returns, and moves to execute, loses no command, and then cannot return`,
   { timeout: 300_000 },
   async () => {
     const work = mkdtempSync(join(tmpdir(), 'ds-raft-member-'));
@@ -86,5 +87,12 @@ test.skipIf(!hasRelease(RELEASE) && process.env.CI !== 'true')(
       expect(lines[at]![0]).toBe(id);
     expect([lines[0]![1], lines.at(-1)![1]]).toEqual(['apply', expect.stringContaining('execute')]);
     expect(all.filter(({ problem }) => /diverged|deterministic/.test(problem))).toEqual([]);
+
+    await kill('a');
+    start('a', 'old', ['apply']);
+    await vi.waitFor(
+      () => expect(received('a', 'refusal')).toEqual([{ refusal: 'RAFT_FORMAT' }]),
+      WAIT,
+    );
   },
 );

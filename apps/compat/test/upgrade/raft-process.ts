@@ -22,7 +22,7 @@ const member = await openRaftMember({
   apply: rules.apply,
   ...(forms.includes('execute') && { execute: rules.execute }),
   onProblem: (problem) => process.send!({ problem }),
-});
+}).catch((error) => new Promise<never>(() => process.send!({ refusal: error.code })));
 
 let isWorking = true;
 process.once('message', () => (isWorking = false));

@@ -356,8 +356,12 @@ export class KeyValueMachine implements KvStateMachine {
     };
     this.finishBatch?.(position.index, changes);
     const operations = changes.operations();
-    operations.push({ type: 'put', key: POSITION_KEY, value: encodePosition(position) });
+    operations.push({ type: 'put', key: POSITION_KEY, value: this.positionRecord(position) });
     return { results, operations, position };
+  }
+
+  protected positionRecord(position: Unwritten['position']): Uint8Array {
+    return encodePosition(position);
   }
 
   /** Called after the commands of a batch, which ends at `index`, have run. */

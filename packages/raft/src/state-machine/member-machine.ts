@@ -5,7 +5,8 @@
  * **Effects.** An effect names its base, the effect that the leader computed it on. It is applied only
  * if that is the *head*, the last effect that has changed the state. Otherwise it is *void*: it changes
  * nothing, its session does not remember it, and the leader executes the command again. Every member
- * has the same head at the same entry, so all agree. Safety rests on this check alone.
+ * has the same head at the same entry, so all agree. Safety rests on this check alone. With the first
+ * effect, the state gets a format that 0.7.0 refuses, and is synced before the next entry.
  *
  * **Commands.** Their outcomes are summed up (lineage.ts), and compared with this member's first run of
  * them (first-runs.ts). If a replay differs, the machine *pauses* before that command: it keeps the
@@ -16,6 +17,7 @@
 import type { Clock } from '@ds/clock';
 import { invokeSafely, prefixedKey } from '@ds/internal';
 import { type KeyValueStore, WriteSet as PendingWrites, type Transaction } from '@ds/storage';
+import { ignoreResourceExhaustion } from '@ds/storage/engine';
 import { Listeners, type Unsubscribe } from '@ds/transport';
 import { RaftError } from '../errors.ts';
 import type { CommittedEntry, SessionTag } from '../log/entry.ts';
@@ -37,7 +39,7 @@ import { Lineage } from './lineage.ts';
 import { NetChanges, NO_CHANGES, REFUSED_HASH, RESTARTED_HASH } from './outcome-hash.ts';
 import type { ApplyResult } from './state-machine.ts';
 import { digestAfter, digestStore } from './store-digest.ts';
-import { SPACE } from './store-keys.ts';
+import { encodePosition, POSITION_KEY, SPACE } from './store-keys.ts';
 import { ownCopy, type WriteSet } from './write-set.ts';
 
 export interface MemberMachineOptions {
@@ -183,7 +185,7 @@ export class MemberMachine extends KeyValueMachine {
     areOwn: boolean | undefined,
   ): Promise<readonly ApplyResult[]> {
     if (this.pause !== undefined) return Promise.resolve(entries.map(skipped));
-    const applying = super.apply(entries, areOwn);
+    const applying = this.#applyBatch(entries, areOwn);
     this.#busy = applying;
     // The commands have run by now, and only their write is pending.
     if (this.pause === undefined) return applying;
@@ -191,6 +193,20 @@ export class MemberMachine extends KeyValueMachine {
       this.onPause?.();
       return entries.map((entry, at) => results[at] ?? skipped(entry));
     });
+  }
+
+  #applyBatch(
+    entries: readonly CommittedEntry[],
+    areOwn: boolean | undefined,
+  ): Promise<readonly ApplyResult[]> {
+    const wasExecuting = this.lineage.isExecuting;
+    const applying = super.apply(entries, areOwn);
+    if (wasExecuting || !this.lineage.isExecuting) return applying;
+    return applying.then((results) => this.syncIfPossible().then(() => results));
+  }
+
+  protected override positionRecord(position: Position): Uint8Array {
+    return encodePosition(position, this.lineage.isExecuting);
   }
 
   #needsDigest(entries: readonly CommittedEntry[]): boolean {
@@ -379,6 +395,11 @@ export class MemberMachine extends KeyValueMachine {
     return Math.min(durable, this.pinnedIndex);
   }
 
+  /** On a full disk, it leaves that to the next sync. */
+  async syncIfPossible(): Promise<void> {
+    await this.sync().catch(ignoreResourceExhaustion);
+  }
+
   protected syncState(): Promise<number> {
     return super.sync();
   }
@@ -406,6 +427,9 @@ export class MemberMachine extends KeyValueMachine {
     this.firstRuns.isWrong = false;
     this.firstRuns.keep(0, 0);
     await super.restore(meta, chunks);
+    if (!this.lineage.isExecuting) return;
+    const value = this.positionRecord(meta);
+    await this.options.store.write([{ type: 'put', key: POSITION_KEY, value }]);
   }
 
   /** Applies the entries that were accepted during the pause, and ends that. One of them may cause another. */
@@ -422,7 +446,7 @@ export class MemberMachine extends KeyValueMachine {
         if (this.pause !== paused) break;
         // The commands run synchronously, so the node's own entries still find the machine paused.
         this.pause = undefined;
-        const applying = super.apply(entries, true);
+        const applying = this.#applyBatch(entries, true);
         this.pause ??= paused;
         await applying;
       }

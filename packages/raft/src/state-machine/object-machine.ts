@@ -24,7 +24,7 @@ import { MemberMachine, type ScratchState, succeeds } from './member-machine.ts'
 import { applyPatches, type Patch, plainCopy, recordApplied } from './object-state.ts';
 import { hashPatches, REFUSED_HASH } from './outcome-hash.ts';
 import { decodePatches, decodeState, encodeState } from './state-json.ts';
-import { encodePosition, POSITION_KEY, SPACE, u64Key } from './store-keys.ts';
+import { POSITION_KEY, SPACE, u64Key } from './store-keys.ts';
 import type { WriteSet } from './write-set.ts';
 
 export interface ObjectMachineOptions<State> {
@@ -71,7 +71,7 @@ export async function openObjectMachine<State extends object>(
   const machine = new ObjectMachine({ ...options, directory }, store, hasFile);
   await machine.recover();
   // From now on, a changed `initial` has no effect on this directory, not even after a crash.
-  if (!hasFile) await machine.saveIfPossible();
+  if (!hasFile) await machine.syncIfPossible();
   return machine;
 }
 
@@ -139,13 +139,7 @@ export class ObjectMachine<State extends object> extends MemberMachine {
   /** Saves the state, so that the next start need not replay the log. On a full disk, it must. */
   protected override async closeState(): Promise<void> {
     await super.closeState();
-    await this.saveIfPossible();
-  }
-
-  async saveIfPossible(): Promise<void> {
-    await this.sync().catch((error: unknown) => {
-      if (!isResourceExhausted(error)) throw error;
-    });
+    await this.syncIfPossible();
   }
 
   protected override finishBatch(index: number, changes: WriteSet): void {
@@ -205,10 +199,11 @@ export class ObjectMachine<State extends object> extends MemberMachine {
     const { index, term } = snapshot;
     // The store in memory applies a batch in the same turn in which its commands ran.
     invariant(index === this.#stateIndex || this.isRestoring, 5, 'the state is ahead of its index');
+    const position = this.positionRecord({ index, term });
     const json = encodeState(this.state);
     const sessions = [...this.#store.range({ gte: STATE_RECORDS.lt })];
     function* records(): Generator<SnapshotRecord> {
-      if (hasPosition) yield { key: POSITION_KEY, value: encodePosition({ index, term }) };
+      if (hasPosition) yield { key: POSITION_KEY, value: position };
       for (let at = 0; at < json.length; at += RECORD_BYTES) {
         yield { key: u64Key(SPACE.user, at), value: json.subarray(at, at + RECORD_BYTES) };
       }

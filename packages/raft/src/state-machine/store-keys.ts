@@ -8,6 +8,8 @@ export const SPACE = { position: 0, user: 1, session: 2, answer: 3, refusal: 4 }
 export const POSITION_KEY: Uint8Array = Uint8Array.of(SPACE.position);
 
 const FORMAT = 3;
+/** The same layout, for a state that effects have changed. 0.7.0 would skip those, and refuses this. */
+const FORMAT_WITH_EFFECTS = 4;
 const STATE_WHOLE = 0;
 const STATE_INCOMPLETE = 1;
 
@@ -29,9 +31,9 @@ export function u64Pair(first: number, second: number): Uint8Array {
 
 type Position = { readonly index: number; readonly term: number };
 
-export function encodePosition(position: Position | 'incomplete'): Uint8Array {
+export function encodePosition(position: Position | 'incomplete', hasEffects = false): Uint8Array {
   const bytes = new Uint8Array(18);
-  bytes[0] = FORMAT;
+  bytes[0] = hasEffects ? FORMAT_WITH_EFFECTS : FORMAT;
   bytes[1] = position === 'incomplete' ? STATE_INCOMPLETE : STATE_WHOLE;
   if (position !== 'incomplete') {
     writeU64(bytes, 2, position.index);
@@ -49,7 +51,8 @@ export function decodePosition(bytes: Uint8Array | undefined): Position | 'incom
       '`ds-migrate DIR` (package @ds/migrate) on a directory that contains the store and the log';
     throw new RaftError('RAFT_FORMAT', text);
   }
-  if (bytes.length !== 18 || bytes[0] !== FORMAT || bytes[1]! > STATE_INCOMPLETE) {
+  const isKnown = bytes[0] === FORMAT || bytes[0] === FORMAT_WITH_EFFECTS;
+  if (bytes.length !== 18 || !isKnown || bytes[1]! > STATE_INCOMPLETE) {
     const text =
       'the store was written by another version of the state machine: open it with that version, and ' +
       'transfer its contents with a backup';

@@ -3,15 +3,16 @@ import { ManualClock } from '@ds/clock/memory';
 import { type Transaction, typedReader, typedTransaction } from '@ds/storage';
 import { MemoryFileSystem, MemoryStore } from '@ds/storage/memory';
 import type { CommittedEntry } from '../../src/log/entry.ts';
+import type { RaftLog } from '../../src/log/raft-log.ts';
 import { type Effect, encodeEffect, NO_EFFECT } from '../../src/state-machine/effect.ts';
 import { FirstRuns } from '../../src/state-machine/first-runs.ts';
 import { MemberMachine } from '../../src/state-machine/member-machine.ts';
 
-export const bytes = (text: unknown) => new TextEncoder().encode(String(text));
-export const text = (data: Uint8Array) => new TextDecoder().decode(data);
+export const bytes = (text: unknown): Uint8Array => new TextEncoder().encode(String(text));
+export const text = (data: Uint8Array): string => new TextDecoder().decode(data);
 
 /** Lets all promises settle that wait for no timer. */
-export const settled = () => new Promise((resolve) => setImmediate(resolve));
+export const settled = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
 /** Gives the new count, or throws to refuse. */
 export type Rule = (count: number, change: number) => number;
@@ -42,7 +43,22 @@ export interface MachineOptions {
   readonly clock?: ManualClock;
 }
 
-export async function openMachine(options: MachineOptions = {}) {
+type Proposed = number | Uint8Array | Partial<CommittedEntry>;
+
+export interface TestMachine {
+  readonly machine: MemberMachine;
+  readonly firstRuns: FirstRuns;
+  readonly disk: MemoryFileSystem;
+  readonly store: MemoryStore;
+  readonly entries: CommittedEntry[];
+  /** Reads one entry at a time, as a log may. */
+  readonly log: RaftLog;
+  /** Commits numbers as commands, and anything else as it is, in one batch. */
+  commit(...given: Proposed[]): ReturnType<MemberMachine['apply']>;
+  count(): number | undefined;
+}
+
+export async function openMachine(options: MachineOptions = {}): Promise<TestMachine> {
   const { rule = add, disk = new MemoryFileSystem(), code = 1 } = options;
   const { store = new MemoryStore(), clock = new ManualClock() } = options;
   if (options.disk === undefined) disk.mkdir('data');
@@ -60,8 +76,7 @@ export async function openMachine(options: MachineOptions = {}) {
   await machine.recover();
   machine.opened({} as never, clock);
   const entries: CommittedEntry[] = [];
-  /** Commits numbers as commands, and anything else as it is, in one batch. */
-  const commit = (...given: (number | Uint8Array | Partial<CommittedEntry>)[]) => {
+  const commit = (...given: Proposed[]) => {
     const batch = given.map((each, at) => ({
       ...{ index: machine.offeredIndex + at + 1, term: 1, kind: 'command', command: bytes('') },
       ...(typeof each === 'number' ? { command: bytes(each) } : {}),
@@ -70,14 +85,11 @@ export async function openMachine(options: MachineOptions = {}) {
     entries.push(...batch);
     return machine.apply(batch);
   };
-  /** Reads one entry at a time, as a log may. */
   const read = (first: number, last: number) =>
     entries.filter(({ index }) => index === first && index <= last);
   const count = () => typedReader<number>(machine).get('count');
-  return { machine, firstRuns, disk, store, clock, commit, count, entries, log: { read } as never };
+  return { machine, firstRuns, disk, store, commit, count, entries, log: { read } as never };
 }
-
-export type TestMachine = Awaited<ReturnType<typeof openMachine>>;
 
 /** The changes of an effect that sets the counter. */
 export function setting(count: number): Uint8Array[] {

@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { decodeEffect, isDeletingEffect, isDigestEffect } from '../../src/state-machine/effect.ts';
 import { type EntryChanges, VOID } from '../../src/state-machine/member-machine.ts';
 import { REFUSED_HASH, RESTARTED_HASH } from '../../src/state-machine/outcome-hash.ts';
+import { POSITION_KEY } from '../../src/state-machine/store-keys.ts';
 import {
   add,
   addOrRefuse,
@@ -71,6 +72,20 @@ describe('an effect', () => {
     const { commit, count } = await openMachine();
     await commit(5, effectOf({ id: id(1), changes: [setting(0)[0]!, bytes('')] }));
     expect(count()).toBeUndefined();
+  });
+
+  it('gives the state a format that 0.7.0 refuses, which is synced once and follows a snapshot', async () => {
+    const [member, copy] = [await openMachine(), await openMachine()];
+    const formatOf = ({ store }: TestMachine) => store.get(POSITION_KEY)![0];
+    const synced: unknown[] = [];
+    member.store.sync = async () => void synced.push(formatOf(member));
+    await member.commit(5, effectOf({ isDigest: true }));
+    expect(formatOf(member)).toBe(3);
+    await member.commit(first);
+    await member.commit(effectOf({ base: id(1), id: id(2) }));
+    await copy.machine.restore(...snapshotOf(member));
+    expect([synced, formatOf(member), formatOf(copy)]).toEqual([[4], 4, 4]);
+    expect((await openMachine({ store: member.store })).count()).toBe(5);
   });
 
   it('ends the commands of apply', async () => {
