@@ -26,6 +26,7 @@ import { drawInteger, type Random, seededRandom } from '../kernel/random.ts';
 import { Violation } from './oracle.ts';
 import { alteredFileSystem, alteredFiles } from './planted.ts';
 import { checkedStore } from './validators.ts';
+import { text, toText } from './workload.ts';
 
 /** The options of {@link runEndurance}. */
 export interface EnduranceOptions {
@@ -203,10 +204,9 @@ class Contents {
     };
     skipAbsent();
     for (const { key, value } of store.range({ views: true })) {
-      const found = Number(String.fromCharCode(...key));
+      const found = Number(toText(key));
       if (found !== next) throw new Violation(`key ${found} instead of ${next}`);
-      const expected = valueBy(this.#writtenBy[next]!);
-      if (value.length !== expected.length || value[0] !== expected[0]) {
+      if (!isValueBy(this.#writtenBy[next]!, value)) {
         throw new Violation(`key ${next} does not have the value that was written last`);
       }
       next += 1;
@@ -235,11 +235,23 @@ class Contents {
 }
 
 function keyOf(index: number): Uint8Array {
-  const digits = String(index).padStart(10, '0');
-  return Uint8Array.from(digits, (digit) => digit.charCodeAt(0));
+  return text(String(index).padStart(10, '0'));
 }
 
 /** Derives a value whose length and bytes almost always identify the operation that wrote it. */
 function valueBy(operation: number): Uint8Array {
-  return new Uint8Array((operation * 7919) % MAX_VALUE_BYTES).fill(operation % 251);
+  return new Uint8Array(lengthBy(operation)).fill(byteBy(operation));
+}
+
+function isValueBy(operation: number, value: Uint8Array): boolean {
+  if (value.length !== lengthBy(operation)) return false;
+  return value.length === 0 || value[0] === byteBy(operation);
+}
+
+function lengthBy(operation: number): number {
+  return (operation * 7919) % MAX_VALUE_BYTES;
+}
+
+function byteBy(operation: number): number {
+  return operation % 251;
 }

@@ -4,6 +4,7 @@
  * Every batch also writes its index to a counter key. That key identifies which prefix of the
  * workload a store holds, and all other keys must match that prefix exactly.
  */
+import { byteString } from '@ds/internal';
 import type { Batch, Operation } from '@ds/storage';
 import { drawInteger, drawOne, type Random, seededRandom } from '../kernel/random.ts';
 import type { Action, BatchWriter, Engine } from './engine.ts';
@@ -166,7 +167,5 @@ export function text(value: string): Uint8Array {
 }
 
 export function toText(bytes: Uint8Array): string {
-  let result = '';
-  for (const byte of bytes) result += String.fromCharCode(byte);
-  return result;
+  return byteString(bytes);
 }
