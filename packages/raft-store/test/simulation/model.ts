@@ -86,8 +86,10 @@ export class Model {
   ): Results[] | undefined {
     const next: State[] = [];
     const possible: Results[] = [];
+    // Only a query depends on the shape.
+    const relevant = steps.some(({ type }) => type === 'query') ? shapes : shapes.slice(0, 1);
     for (const before of this.states.flatMap((state) => afterExpiries(state, during))) {
-      for (const shape of shapes) {
+      for (const shape of relevant) {
         const state = new Map(before);
         const results = steps.map((step) => apply(state, step, during, shape));
         const isRefused = hasDuplicate(state);
@@ -115,7 +117,17 @@ export function positionOf({ indexKey, key }: Row): string {
 }
 
 function distinct(states: readonly State[]): State[] {
-  return [...new Map(states.map((state) => [JSON.stringify([...state].sort()), state])).values()];
+  return [...new Map(states.map((state) => [identityOf(state), state])).values()];
+}
+
+/** An order is identified by its serial. */
+function identityOf(state: State): string {
+  const parts: string[] = [];
+  for (const [key, { value, expiry }] of state) {
+    const content = typeof value === 'number' ? value : `#${value.serial}`;
+    parts.push(`${key} ${content} ${expiry?.fromMs} ${expiry?.toMs}`);
+  }
+  return parts.sort().join();
 }
 
 function afterExpiries(state: State, { fromMs, toMs }: Interval): State[] {
