@@ -15,3 +15,15 @@ export const SCENARIOS = {
   bank: (seed: number): Promise<BankRun> => runBank(onIdealLogs, seed),
   'bank-on-raft': (seed: number): Promise<BankRun> => runBank(onRaft, seed),
 };
+
+/**
+ * The same, with fewer callers in the two largest. Each caller makes as many calls per round, so the
+ * load lasts as long and meets the same alterations and faults. With fewer calls per caller, it
+ * would often end before the first fault.
+ */
+export const SMALL_SCENARIOS: typeof SCENARIOS = {
+  ...SCENARIOS,
+  features: (seed) => runModel(onIdealLogs, { callers: 12, rounds: 1, callsPerRound: 1_200 }, seed),
+  'features-on-raft': (seed) =>
+    runModel(onRaft, { callers: 6, rounds: 1, callsPerRound: 500 }, seed),
+};
