@@ -178,8 +178,10 @@ export class JournalLink {
       if (record.type === 'presence') this.#receive(record);
       // The sender may shut down before it removes the earlier signals.
       this.#trimmer.schedule(SIGNALS, record.version);
-    } else if (record.type === '$deleted') log?.cursor.invalidate('its stream was deleted');
-    else if (log !== undefined && !log.cursor.offer(record)) this.#catchUp(log);
+    } else if (record.type === '$deleted') {
+      this.#trimmer.cancel(record.stream);
+      log?.cursor.invalidate('its stream was deleted');
+    } else if (log !== undefined && !log.cursor.offer(record)) this.#catchUp(log);
   }
 
   #receive(record: RoomJournalRecord): void {
@@ -209,6 +211,7 @@ export class JournalLink {
   /** Any room may have changed in the records that the feed skipped, and any user's access too. */
   #recoverAll(isHistoryLost: boolean): void {
     if (isHistoryLost) this.#rechecks.reset();
+    this.#trimmer.cancel();
     for (const log of [...this.#logs.values()]) {
       if (isHistoryLost) log.cursor.invalidate('the journal has lost records');
       else this.#catchUp(log);

@@ -32,6 +32,18 @@ export class Trimmer {
     this.#setTimer();
   }
 
+  /**
+   * Drops the pending removal in one room's stream, or in those of all rooms. A stream that the journal
+   * has deleted or lost uses its versions again, so the removal would cut another document.
+   */
+  cancel(stream?: string): void {
+    for (const pending of [this.#due, this.#later]) {
+      for (const each of stream === undefined ? pending.keys() : [stream]) {
+        if (each !== SIGNALS) pending.delete(each);
+      }
+    }
+  }
+
   /** Trims the rooms now. Signals are left to the other servers, which are still reading them. */
   close(): Promise<void> {
     this.#isClosed = true;

@@ -245,6 +245,24 @@ it('removes obsolete records when it closes, and leaves no timer', async () => {
   expect([server.types(), server.events, server.clock.pendingTimers]).toEqual([['deleted'], [], 0]);
 });
 
+it.each(['is deleted', 'may have been deleted in a gap'])(
+  'does not trim a new document at the version of the old one, if the stream %s',
+  async (event) => {
+    const server = new Server();
+    const isGap = event.endsWith('gap');
+    const fail = isGap && server.failFeed(failure('JOURNAL_REMOVED', { isHistoryLost: true }));
+    await server.create();
+    server.put('deleted');
+    await server.open();
+    if (fail) fail();
+    else server.append(STREAM, '$deleted');
+    await server.pass(1_000);
+    const retain = vi.spyOn(server.journal, 'retain');
+    await server.pass(30_000);
+    expect(retain).not.toHaveBeenCalled();
+  },
+);
+
 it("passes on another link's request", async () => {
   const server = new Server();
   const settings = { clock: server.clock, random: Math.random, onFailure: server.failed };

@@ -74,6 +74,17 @@ describe('the trimmer', () => {
     expect([site.types(), site.clock.pendingTimers]).toEqual([['new'], 0]);
   });
 
+  it.each([STREAM, undefined])('cancels a removal in %s that is almost due', async (stream) => {
+    const { site, trimmer } = scheduled();
+    for (const type of ['old', 'new']) site.append('other', type);
+    trimmer.schedule('other', 2);
+    await site.pass(15_000);
+    trimmer.cancel(stream);
+    await site.pass(15_000);
+    expect([site.types(), site.types(SIGNALS)]).toEqual([['old', 'new'], ['new']]);
+    expect(site.types('other')).toHaveLength(stream === undefined ? 2 : 1);
+  });
+
   it('trims the rooms when it closes, but no signal that others may not have read', async () => {
     const { site, trimmer } = scheduled();
     await site.settle(trimmer.close());
