@@ -11,7 +11,7 @@ export const TIMEOUT_MS = 30_000;
 const KIND: StoreKind = { version: PROTOCOL_VERSION, engine: 'memory', encoding: 'json' };
 
 /** Lets all promises settle. */
-const settle = () => new Promise((resolve) => setImmediate(resolve));
+export const settle = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
 export class World {
   readonly clock: ManualClock = new ManualClock();
@@ -86,10 +86,11 @@ export class World {
     }
   }
 
-  /** Resolves with the call's result, or with the code of its error. */
+  /** Resolves with the call's result, or with the code of its error. Rejects if it has neither. */
   async finish(call: Promise<unknown>): Promise<unknown> {
     const outcome = call.catch((error) => error.code ?? error);
     await this.deliverAll();
-    return outcome;
+    const unanswered = settle().then(() => Promise.reject(new Error('the call has no answer')));
+    return Promise.race([outcome, unanswered]);
   }
 }
