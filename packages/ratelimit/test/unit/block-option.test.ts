@@ -1,7 +1,7 @@
 import { ManualClock } from '@ds/clock/memory';
 import { expect, it } from 'vitest';
 import { RateLimiter } from '../../src/index.ts';
-import { RESERVED_MS, reserve } from '../../src/reservations.ts';
+import { groupAt, RESERVED_MS, reserve } from '../../src/reservations.ts';
 import { BLOCKING, testReservations } from '../conformance/reservation-suite.ts';
 
 it.each(['token-bucket', 'sliding-log', 'sliding-window', 'fixed-window'] as const)(
@@ -42,4 +42,8 @@ it('later requests of the key do not keep a request that never ends open', async
   expect(limiter.decide('ada').retryAfterMs).toBeLessThan(BLOCKING.blockMs);
   open.release!();
   expect(limiter.decide('ada').retryAfterMs).toBe(BLOCKING.blockMs);
+});
+
+it('the reservations of one second are one group, which bounds their memory', () => {
+  expect([5_000, 5_999, 6_000].map(groupAt)).toEqual([5, 5, 6]);
 });
