@@ -45,3 +45,17 @@ it('a moved value is no new input in another field, or in place of its own conve
   expect(await find([], [dear])).toEqual(['saved', '0', 'price']);
   expect(await find([{ price: 100 }, { price: 1 }], [{ price: 4 }])).toBeUndefined();
 });
+
+it.for<[string, unknown, (value: never) => unknown]>([
+  ['doubles 1, which is no counter', 1, (n: number) => 2 * n],
+  ['multiplies by -3, and so adds 2 in two steps', 0.25, (n: number) => -3 * n],
+  ['appends a digit', '1', (text: string) => `${text}1`],
+  ['appends an element', ['a'], (list: string[]) => [...list, 'a']],
+  ['drops an element', ['a', 'a', 'a'], (list: string[]) => list.slice(1)],
+  ['wraps null', null, (inner: unknown) => ({ inner })],
+  ['unwraps', { inner: null }, (outer: object | null) => Object(outer).inner],
+  ['serializes', {}, (value: object) => JSON.stringify(value)],
+])('a transform of the whole value is found if it %s', async ([, stored, transform]) => {
+  const validate = (value: unknown) => ({ value: transform(value as never) });
+  expect(await findRepeatedTransform(validate, stored, stored)).toEqual([]);
+});
