@@ -128,14 +128,14 @@ export const SAGA_FORMS: readonly SagaForm[] = [
 ];
 
 /** The version of the order saga that a release starts. */
-export const orderVersion = (number: number): number => 1 + Math.floor(Math.max(0, number) / 4);
+export const orderVersion = (number: number): number => 1 + Math.floor(Math.max(0, number) / 2);
 
 /**
  * A release keeps the version before its own for the open orders. It also has the next release's, so
  * that a rollback strands none.
  */
 export function orderVersions({ number }: Release): number[] {
-  return [...new Set([number - 4, number, number + 1].map(orderVersion))];
+  return [...new Set([number - 2, number, number + 1].map(orderVersion))];
 }
 
 export function nextQuarter(afterMs: number): number {

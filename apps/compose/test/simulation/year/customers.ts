@@ -37,12 +37,12 @@ export class Customers {
 
   /** One day's calls. Resolves when each saga has ended or waits for its customer. */
   visit(orderVersion: number): Promise<unknown> {
-    const cart = `cart-${drawOne(this.#random, CUSTOMERS)}`;
-    const account = `account-${drawOne(this.#random, CUSTOMERS)}`;
+    const carts = this.#drawIds('cart').filter((id) => !this.#openOrders.has(id));
+    const accounts = this.#drawIds('account');
     return Promise.all([
       ...[...this.#openOrders.keys()].map((id) => this.#resume(id)),
-      this.#openOrders.has(cart) || this.#place(cart, orderVersion),
-      this.#random() < 0.25 ? this.#breakAccount(account) : this.#book(account),
+      ...carts.map((id) => this.#place(id, orderVersion)),
+      ...accounts.map((id) => (this.#random() < 0.25 ? this.#breakAccount(id) : this.#book(id))),
     ]);
   }
 
@@ -52,6 +52,13 @@ export class Customers {
       ...[...this.#openOrders.keys()].map((id) => this.#resume(id)),
       ...[...this.#unread.keys()].map((id) => this.#book(id)),
     ]);
+  }
+
+  /** The ids of two customers. The others stay away, so that their sagas can expire. */
+  #drawIds(kind: string): string[] {
+    const first = drawOne(this.#random, CUSTOMERS);
+    const others = CUSTOMERS.filter((name) => name !== first);
+    return [first, drawOne(this.#random, others)].map((name) => `${kind}-${name}`);
   }
 
   async #place(id: string, version: number): Promise<void> {

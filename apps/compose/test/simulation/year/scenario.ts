@@ -19,13 +19,13 @@ import { Ledger, type Reservations, type Violation } from './ledger.ts';
 const DAYS = 400;
 const FOUNDED_MS = Date.UTC(2030, 0, 10, 12);
 /**
- * The deploys repeat in this order, from a random place. An `accident` replaces killed servers with a
- * release whose stock has another rule, and is rolled back. Kills are few and adjacent, because the
- * new workers' wait for the leases takes most of a run's events.
+ * The deploys repeat in this order, from a random place, and even the shortest year has all eight. An
+ * `accident` replaces killed servers with a release whose stock has another rule, and is rolled back.
+ * Kills are few and adjacent, because the new workers' wait for the leases takes many events.
  */
 const DEPLOYS = [
   ...(['rolling', 'rolling', 'rolledBack', 'rolling', 'rolling', 'rolling'] as const),
-  ...(['rolledBack', 'rolling', 'rolling', 'accident', 'killed'] as const),
+  ...(['accident', 'killed'] as const),
 ];
 
 export interface Year {
@@ -38,6 +38,20 @@ export function formsOf(seed: number): Forms {
   const stock = STOCK_FORMS[seed % STOCK_FORMS.length]!;
   const turn = seed + Math.floor(Math.max(0, seed - 1) / STOCK_FORMS.length);
   return { stock, sagas: SAGA_FORMS[turn % SAGA_FORMS.length]! };
+}
+
+/**
+ * The gap until the next simulated day. A run's cost is that of its days, so a quarter has about three.
+ * No gap passes two bills, because a schedule would take that for an outage and skip the first.
+ */
+function drawIdleDays(random: () => number, nowMs: number, hasBilled: boolean): number {
+  // The bill's saga then expires, and the servers restart, while the schedule's latest time is still
+  // the one that was billed.
+  if (hasBilled && random() < 0.9) return drawInteger(random, 31, 45);
+  // An open order can still be paid after about half of these gaps.
+  const days = drawInteger(random, 1, 20);
+  if (hasBilled || random() < 0.5) return days;
+  return Math.floor((nextQuarter(nowMs) - nowMs) / DAY_MS) + days;
 }
 
 /** @throws the first violation */
@@ -88,7 +102,7 @@ export async function liveYear(
     if (kind !== 'accident') number += kind === 'rolledBack' ? -1 : 1;
     const release = releaseOf(number);
     const deploy = async (): Promise<void> => {
-      if (random() < 0.15) {
+      if (random() < 0.25) {
         fleet.fillDisk();
         counts.fullDisks += 1;
         await world.runFor(2_000);
@@ -112,10 +126,7 @@ export async function liveYear(
     while (today() < DAYS && !ledger.violations.some(isFatal)) {
       const { bills } = counts;
       await liveDay();
-      // Most gaps that outlast the retention follow a bill. Its saga then expires, and the servers
-      // restart, while the schedule's latest time is still the one that was billed.
-      const isLong = random() < (counts.bills > bills ? 0.9 : 0.05);
-      const idleDays = isLong ? drawInteger(random, 31, 45) : drawInteger(random, 1, 20);
+      const idleDays = drawIdleDays(random, FOUNDED_MS + world.now, counts.bills > bills);
       await fleet.skip(Math.min(idleDays, DAYS - today()) * DAY_MS);
     }
     if (today() >= DAYS)
