@@ -1,4 +1,5 @@
 import { ManualClock } from '@ds/clock/memory';
+import { StorageError } from '@ds/storage';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { MemoryRaftLog } from '../../src/log/memory-log.ts';
 import { DivergenceGuard } from '../../src/member/divergence-guard.ts';
@@ -104,7 +105,7 @@ function group(...ids: string[]) {
         return member;
       }),
     ) as Promise<[Member, Member, Member, ...Member[]]>;
-  return { ...{ state, start, ran, finish, wait, transfers, members } };
+  return { ...{ clock, state, start, ran, finish, wait, transfers, members } };
 }
 
 const other: Rule = (count, change) => count + change + 1;
@@ -124,6 +125,53 @@ describe('a follower', () => {
     b.guard.tick();
     await settled();
     expect([a.guard.isConfirmed(), b.guard.isConfirmed()]).toEqual([true, true]);
+  });
+
+  it('confirms nothing at first, also not the state before any command, and waits between attempts', async () => {
+    const { start, clock, state } = group('a', 'b');
+    const { guard } = await start('b');
+    for (const leader of ['a', 'b', undefined]) {
+      state.leader = leader!;
+      const confirming = guard.confirm();
+      await settled();
+      expect([guard.isConfirmed(0), clock.pendingTimers]).toEqual([false, 1]);
+      clock.advance(HEARTBEAT_MS);
+      await confirming;
+    }
+  });
+
+  it('takes a checksum that either side no longer knows for neither equal nor different', async () => {
+    for (const [forgetful, origin] of [
+      [0, 0],
+      [1, 0],
+      [0, 1],
+      [1, 1],
+    ] as const) {
+      const { ran, finish } = group('a', 'b');
+      const members = await ran([add], [add]);
+      const [a, b] = members;
+      a.machine.isAnswering = true;
+      b.machine.lineage.origin = origin;
+      members[forgetful].machine.lineage.sumAt = () => undefined;
+      await finish(b.guard.confirm());
+      expect([b.guard.isConfirmed(), b.guard.isSound, b.machine.lineage.origin]).toEqual([
+        false,
+        true,
+        origin,
+      ]);
+    }
+  });
+
+  it('confirms nothing if its state is replaced while it asks', async () => {
+    const { ran, finish } = group('a', 'b');
+    const [a, b] = await ran([add], [add]);
+    a.machine.isAnswering = true;
+    await finish(b.guard.confirm());
+    const [checked, snapshot] = [a.guard.checked(2), a.machine.snapshot()];
+    a.guard.checked = () =>
+      b.machine.restore(snapshot, snapshot.chunks()).then(() => checked) as never;
+    await finish(b.guard.confirm());
+    expect(b.guard.isConfirmed(0)).toBe(false);
   });
 
   it('confirms nothing without the leader, but trusts one of 0.7.0', async () => {
@@ -205,6 +253,80 @@ describe('a follower', () => {
   });
 });
 
+describe('a member', () => {
+  it('that cannot apply an entry has diverged, also at its start or after a snapshot', async () => {
+    const { start } = group('a', 'b');
+    const [leader, member] = [await start('a'), await start('b', { rule: null })];
+    member.machine.isAnswering = true;
+    const applying = member.commit(1);
+    expect(member.guard.isSound).toBe(false);
+    await applying;
+    expect([member.alert(), member.machine.isAnswering]).toEqual([
+      expect.stringContaining('only execute'),
+      false,
+    ]);
+    await leader.commit(effectOf({ id: { term: 1, serial: 1 } }));
+    await member.machine.restore({ index: 5, term: 1 }, leader.machine.snapshot().chunks());
+    for (const { guard, alert } of [member, await start('b', { store: member.store })])
+      expect([guard.hasDiverged, alert()]).toEqual([
+        true,
+        expect.stringContaining('skipped the effects'),
+      ]);
+  });
+
+  it('reports what it had recorded up to a digest, but nothing on top of a wrong state', async () => {
+    const { start } = group('a', 'b');
+    const before = await start('a');
+    await before.commit(1, 1, digest, 1);
+    const after = await start('a', { disk: before.disk });
+    expect(after.guard.checked(9)).toMatchObject({ index: 2, isRecorded: true });
+    Object.assign(after.firstRuns, { isWrong: true }).flush(true);
+    const wrong = await start('a', { disk: before.disk });
+    expect(wrong.guard.checked(9)).toMatchObject({ index: 0, isRecorded: false });
+  });
+
+  it('relies only on peers that are sound, and knows which of them have other code', async () => {
+    const { ran, start, members } = group('a', 'b', 'c', 'd', 'e');
+    const [a, , , d] = await ran([add], [add], [other], [other]);
+    Object.assign(d!.firstRuns, { isWrong: true }).flush(true);
+    await start('d', { disk: d!.disk, store: d!.store, code: 2 });
+    for (const id of members.keys()) await a.guard.check(id);
+    expect([a.guard.soundPeers, a.guard.hopeless]).toEqual([['b', 'c'], undefined]);
+    expect([...'bcde'].filter((id) => a.guard.hasOtherCode(id))).toEqual(['c']);
+    expect((await group('a').start('a')).guard.hopeless).toBeUndefined();
+  });
+
+  it('writes its first runs at each tick, and stops if that or a repair fails for a cause other than space', async () => {
+    const { ran, finish, wait } = group('a', 'b');
+    const [a, b] = await ran([add], [other]);
+    a.machine.isAnswering = true;
+    let error: Error = new StorageError('STORAGE_FULL', 'no space');
+    a.firstRuns.flush = b.machine.repair = () => {
+      throw error;
+    };
+    await finish(b.guard.confirm());
+    for (const failures of [[], [new Error('broken')]]) {
+      await wait(0);
+      error = failures[0] ?? error;
+      for (const { guard } of [a, b]) guard.tick();
+      await b.guard.close();
+      expect([a.failures, b.failures]).toEqual([failures, failures]);
+    }
+  });
+
+  it('raises an alert if it accepts a new outcome', async () => {
+    const { start } = group('a');
+    const before = await start('a');
+    await before.commit(1);
+    const after = await start('a', { rule: other, disk: before.disk, accepts: true });
+    await after.commit(1);
+    expect([after.guard.isSound, after.alert()]).toEqual([
+      true,
+      expect.stringContaining('accepted new'),
+    ]);
+  });
+});
+
 describe('a new leader', () => {
   type Members = [rule: Rule, vouched?: number][];
   // biome-ignore format: a table
@@ -260,6 +382,24 @@ describe('a new leader', () => {
       release();
       expect(await verdict).toBe(false);
     }
+  });
+
+  it('decides once a majority has answered, without those that are behind or lack the origin', async () => {
+    const { ran, finish, start } = group('a', 'b', 'c');
+    const [a, b, c] = await ran([add], [add, 9], [add]);
+    b.machine.lineage.sumAt = () => undefined;
+    c.guard.checked = () => new Promise(() => {}) as never;
+    expect(await finish(a.guard.verifyAsLeader())).toBe(true);
+    const [whole, upgraded] = [await start('a'), await start('b')];
+    Object.assign(upgraded.machine.lineage, { origin: 1 });
+    upgraded.firstRuns.vouched = 1;
+    expect([await finish(whole.guard.verifyAsLeader()), whole.firstRuns.isWrong]).toEqual([
+      false,
+      false,
+    ]);
+    const another = await start('a');
+    another.machine.lineage.origin = 2;
+    expect(await finish(another.guard.verifyAsLeader())).toBe(true);
   });
 
   it('does not count a member that has diverged', async () => {
@@ -343,20 +483,34 @@ describe('an apply whose replay differs', () => {
 
   const DAY_MS = 86_400_000;
   const nowMs = Date.now();
+  const PAST = new Date(nowMs - 300 * DAY_MS).toISOString();
   let calls = 0;
   it.each<[string, () => number]>([
     ['a counter', () => ++calls],
     ['a future date', () => Number(Date.now() > nowMs + 300 * DAY_MS)],
-    ['a past date', () => Number(new Date() < new Date(nowMs - 300 * DAY_MS))],
+    ['a past date', () => Number(new Date().toISOString() < PAST)],
     ['a recent day', () => Number(Math.abs(Date.now() - (nowMs - 3 * DAY_MS)) < DAY_MS)],
     ['a rare low draw', () => Number(Math.random() < 1e-9)],
     ['a rare high draw', () => Number(Math.random() > 1 - 1e-9)],
   ])('is not deterministic if it depends on %s, and keeps running', async (_, by) => {
     const { guard, wait, machine, alert, start, disk } = await replayed(changed(by), addWithFee);
     await wait(0);
+    guard.tick();
     expect([guard.isVariable, guard.isConfirmed(), machine.appliedIndex]).toEqual([true, true, 2]);
     expect(alert()).toContain('not deterministic');
     expect((await start('a', { disk })).alert()).toContain('not deterministic');
+  });
+
+  it('has changed if it uses fixed dates, and draws until it has two numbers', async () => {
+    const { guard, wait } = await replayed(
+      changed(() => {
+        for (const first = Math.random(); Math.random() === first; );
+        return Number(new Date(Date.UTC(1970, 0, 2)));
+      }),
+      add,
+    );
+    await wait(2_000);
+    expect([guard.hasDiverged, guard.isVariable]).toEqual([true, false]);
   });
 
   it('is not deterministic if it differs a second later', async () => {
@@ -368,6 +522,48 @@ describe('an apply whose replay differs', () => {
     seconds += 1;
     await wait(2_000);
     expect(guard.isVariable).toBe(true);
+  });
+
+  it("is not deterministic if one of a follower's commands does not repeat, without a repair", async () => {
+    const { start, finish, state, wait } = group('a', 'b');
+    const rule: Rule = (count, change) => count + (change === 7 ? ++calls : change);
+    const [a, b] = [await start('a', { rule }), await start('b', { rule })];
+    for (const { commit } of [a, b]) await commit(1, 7, 1);
+    a.machine.isAnswering = true;
+    const confirming = b.guard.confirm();
+    state.down = ['a'];
+    await finish(confirming);
+    await wait(0);
+    const stored = (await openMachine({ disk: b.disk })).firstRuns;
+    expect([b.guard.isSound, stored.isVariable, stored.isWrong]).toEqual([true, true, false]);
+  });
+
+  it('is not deterministic if the commands since a recent repair do not repeat', async () => {
+    for (const [sinceRepairMs, isVariable] of [
+      [500_000, true],
+      [700_000, false],
+    ] as const) {
+      const { start, finish, wait } = group('a', 'b');
+      let luck = 1;
+      // Only the state right after the repair shows it.
+      const rule: Rule = (count, change) =>
+        count + change + (count % 5 === 0 && count < 10 ? luck : 0);
+      const [a, b] = [await start('a'), await start('b', { rule })];
+      a.machine.isAnswering = true;
+      const differ = async (...commands: number[]) => {
+        for (const { commit } of [a, b]) await commit(...commands);
+        luck += 1;
+        await finish(b.guard.confirm());
+        await wait(2_000);
+      };
+      await differ(3);
+      await wait(sinceRepairMs);
+      b.guard.tick();
+      await wait(100);
+      await differ(2, 100);
+      await b.guard.close();
+      expect([b.guard.isVariable, b.store.status().snapshots]).toEqual([isVariable, 0]);
+    }
   });
 
   it('is taken as not deterministic from a peer only if that has the same code', async () => {

@@ -6,9 +6,10 @@ import type { CommittedEntry, SessionTag } from '../../src/log/entry.ts';
 import { Executor } from '../../src/member/executor.ts';
 import { ObjectTip, type Run, StoreTip } from '../../src/member/tip.ts';
 import { RaftNodeHandle } from '../../src/node/open-node.ts';
-import { decodeEffect } from '../../src/state-machine/effect.ts';
+import { decodeEffect, NO_EFFECT } from '../../src/state-machine/effect.ts';
 import { writeChanges } from '../../src/state-machine/member-machine.ts';
-import { addOrRefuse, bytes, effectOf, openMachine, settled, text } from './machine.ts';
+import { SPACE } from '../../src/state-machine/store-keys.ts';
+import { addOrRefuse, bytes, effectOf, openMachine, setting, settled, text } from './machine.ts';
 
 interface Appended {
   readonly command: Uint8Array;
@@ -89,6 +90,7 @@ async function executing(options?: Parameters<typeof leader>[0]) {
 describe('the first effect', () => {
   const FIRSTS = [
     ['the initial object of a new group', false, { initial: bytes('{}') }, [true, false]],
+    ['even a large initial object', false, { initial: new Uint8Array(990) }, [true, false]],
     ['the object that apply has left', true, { encode: () => bytes('{}') }, [true, false]],
     ['a digest of a large object', true, { encode: () => new Uint8Array(937) }, [false, true]],
     ['a digest of a store', true, {}, [false, true]],
@@ -123,6 +125,26 @@ describe('an executor', () => {
     await land();
     expect(await Promise.all(results)).toEqual(['5', { code: 'RAFT_REFUSED' }, '5', '7', '8']);
     expect([runs.map(({ index }) => index), world.tips, count()]).toEqual([[3, 4, 5, 6, 7], 1, 8]);
+  });
+
+  it('gives a read no id, and each command an index that the log will not use twice', async () => {
+    const { propose, land, drop, runs, inFlight } = await executing();
+    await Promise.all([propose(5), land()]);
+    const read = propose(0);
+    expect(decodeEffect(inFlight[0]!.command).id).toEqual(NO_EFFECT);
+    await Promise.all([read, drop()]);
+    await Promise.all([propose(1), land()]);
+    expect(runs.map(({ index }) => index)).toEqual([3, 4, 4]);
+  });
+
+  it('forgets the effects that have landed, and refuses one that exceeds an entry', async () => {
+    const { propose, land, store, node } = await executing();
+    for (const _ of 'ab') await Promise.all([propose(5), land()]);
+    const [key, value] = setting(100);
+    await store.write([{ type: 'put', key: Uint8Array.of(SPACE.user, ...key!), value: value! }]);
+    expect((await Promise.all([propose(1), land()]))[0]).toBe('101');
+    node.maxCommandBytes = 10;
+    expect((await Promise.all([propose(1), land()]))[0]).toEqual({ code: 'RAFT_REFUSED' });
   });
 
   it('runs the commands after a lost effect again, in order, and before newer ones', async () => {
@@ -270,6 +292,9 @@ describe('the tip', () => {
       writeChanges({ put, delete() {} }, inFlight.shift()!);
       tip.landed();
     }
+    // The pipeline was never empty, and yet the oldest effects are no longer kept.
+    await store.write([{ type: 'delete', key: [...store.range()][0]!.key }]);
+    expect(text(tip.run(entry).outcome)).toBe('79');
   });
 
   it('of a store rejects a late or oversized write, and a read error that was caught', async () => {
@@ -321,6 +346,10 @@ describe('the tip', () => {
     ];
     expect(growing.map(isDeletion)).not.toContain(true);
     const tip = tipOf((s) => (s.totals.count = Number(s.totals.count) + 1));
+    expect([tipOf(() => {}), tip].map((each) => each.run(entry).changes.map(text))).toEqual([
+      [],
+      ['[[["totals"],"count",2]]'],
+    ]);
     tip.keep(tip.run(entry));
     expect([tip.run(entry).patches, state.totals]).toEqual([
       [[['totals'], 'count', 3]],

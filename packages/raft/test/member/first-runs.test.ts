@@ -1,3 +1,4 @@
+import { crc32 } from '@ds/internal';
 import { StorageError } from '@ds/storage';
 import { MemoryFileSystem } from '@ds/storage/memory';
 import { describe, expect, it } from 'vitest';
@@ -81,6 +82,16 @@ describe('the first runs of a member', () => {
     }
   });
 
+  it('grow by one record for each batch with a new command, and skip a record of a later format', () => {
+    const { open, read, write, indexes } = directory();
+    record(record(record(open(), 1, 2), 3));
+    expect(read().length).toBe(2 * 26 + 3 * 12);
+    const later = read().slice(0, 50).with(4, 2);
+    new DataView(later.buffer).setUint32(46, crc32(later, 0, 46));
+    write(later);
+    expect(indexes()).toEqual([]);
+  });
+
   it('ignore the old records that an interrupted rewrite has left', () => {
     const { open, read, write, indexes } = directory();
     const runs = record(record(open(), 1), 2);
@@ -99,7 +110,7 @@ describe('the first runs of a member', () => {
     expect(replay.expected(3)).toBe(-3);
     replay.keep(2, 6);
     expect([4, 5].map((index) => replay.expected(index))).toEqual([-4, -5]);
-    expect(indexes()).toEqual([2, 3, 4, 5, 6]);
+    expect([indexes(), [...replay.between(...ALL)].length]).toEqual([[2, 3, 4, 5, 6], 4]);
     replay.keep(3, 4);
     expect([...replay.between(...ALL)].flat()).toEqual([3, -3, 4, -4]);
     replay.keep(0, 0);

@@ -83,6 +83,15 @@ describe('a stored lineage', () => {
     expect([3, 4, 5, 6].map((index) => after.sumAt(index))).toEqual([undefined, sum, sum, sum]);
   });
 
+  it('has the session that 0.7.0 requires for it, and a buffer of its own', () => {
+    const records: Uint8Array[][] = [];
+    const changes = { putRecord: (...record: Uint8Array[]) => records.push(record) } as never;
+    const lineage = fresh();
+    for (const index of [1, 2]) lineage.write(index, changes);
+    expect(records.map(([key]) => key![0])).toEqual([SPACE.session, SPACE.answer, SPACE.answer]);
+    expect(records[1]![1]).not.toEqual(records[2]![1]);
+  });
+
   it('starts over if 0.7.0 has applied entries since, and shows whether that skipped effects', async () => {
     const before = fresh();
     before.add(4, 9);

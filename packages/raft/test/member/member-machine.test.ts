@@ -1,9 +1,16 @@
+import type { Transaction } from '@ds/storage';
 import { MemoryStore } from '@ds/storage/memory';
 import { describe, expect, it } from 'vitest';
 import { decodeEffect, isDeletingEffect, isDigestEffect } from '../../src/state-machine/effect.ts';
-import { type EntryChanges, VOID } from '../../src/state-machine/member-machine.ts';
+import {
+  DELETED,
+  type EntryChanges,
+  MemberMachine,
+  VOID,
+} from '../../src/state-machine/member-machine.ts';
+import { openObjectMachine } from '../../src/state-machine/object-machine.ts';
 import { REFUSED_HASH, RESTARTED_HASH } from '../../src/state-machine/outcome-hash.ts';
-import { POSITION_KEY } from '../../src/state-machine/store-keys.ts';
+import { POSITION_KEY, SPACE } from '../../src/state-machine/store-keys.ts';
 import {
   add,
   addOrRefuse,
@@ -240,6 +247,32 @@ describe('a digest', () => {
     expect(a!.machine.lineage.isExecuting).toBe(false);
   });
 
+  it('covers the state before its batch, and then releases that', async () => {
+    const [a, b] = [await openMachine(), await openMachine()];
+    await a.commit(2);
+    await a.store.write([{ type: 'put', key: Uint8Array.of(SPACE.user, 7), value: bytes(1) }]);
+    await b.commit(2);
+    for (const { commit } of [a, b]) await commit(3, digest);
+    expect([sumOf(a) === sumOf(b), a.store.status().snapshots]).toEqual([false, 0]);
+  });
+
+  it("is not applied to the leader's snapshot, if that arrives while it is taken", async () => {
+    const [leader, paused] = [await openMachine(), await openMachine()];
+    await leader.commit(2, digest, 1, 1);
+    paused.machine.pause = { reason: 'repair' };
+    await paused.commit(2, digest, 1);
+    let restoring: unknown;
+    const snapshot = paused.machine.snapshot.bind(paused.machine);
+    paused.machine.snapshot = () => {
+      restoring ??= paused.machine.restore(...snapshotOf(leader));
+      return snapshot();
+    };
+    await paused.machine.resume(paused.log);
+    expect(paused.machine.appliedIndex).toBe(1);
+    await restoring;
+    expect([paused.count(), paused.machine.pause]).toEqual([4, undefined]);
+  });
+
   it('is also taken when a pause has delayed it', async () => {
     const [plain, paused] = [await openMachine(), await openMachine()];
     for (const { commit } of [plain, paused]) await commit(2);
@@ -265,6 +298,104 @@ describe('a digest', () => {
   });
 });
 
+describe('a machine', () => {
+  async function withKeys() {
+    const [store, { firstRuns }] = [new MemoryStore(), await openMachine()];
+    const apply = (transaction: Transaction, key: Uint8Array) => {
+      for (const { key: other } of [...transaction.range()]) transaction.delete(other);
+      const value = key.slice();
+      transaction.put(key, value);
+      value.fill(0);
+      return new Uint8Array(0);
+    };
+    const machine = new MemberMachine({ store, firstRuns, apply, hasEffects: false });
+    await machine.recover();
+    const entries = [first, bytes('b')].map(
+      (command, at) => ({ index: at + 1, term: 1, kind: 'command', command }) as const,
+    );
+    return { machine, store, entries };
+  }
+
+  it('of bytes takes no command for an effect, and announces deletes as its fork hashes them', async () => {
+    const { machine, entries, store } = await withKeys();
+    const [hashes, seen]: [number[], unknown[]] = [[], []];
+    const fork = machine.fork();
+    machine.onCommand = (_, hash) => hashes.push(hash);
+    machine.changeListeners.add(({ changes }) => seen.push(changes));
+    await machine.apply(entries);
+    expect(entries.map((entry) => fork.run(entry, true))).toEqual(hashes);
+    fork.release();
+    expect(seen[1]).toEqual([Uint8Array.from(first), DELETED, bytes('b'), bytes('b')]);
+    expect([machine.isDeletion(effectOf({ isDeletion: true })), store.status().snapshots]).toEqual([
+      false,
+      0,
+    ]);
+  });
+
+  it('syncs its last batch when it closes', async () => {
+    const { machine, entries, store } = await withKeys();
+    const write = store.write.bind(store);
+    store.write = (...given) => settled().then(() => write(...given));
+    const synced: number[] = [];
+    store.sync = async () => void synced.push(machine.appliedIndex);
+    void machine.apply(entries);
+    await machine.close();
+    expect(synced).toEqual([2]);
+  });
+
+  async function withObject(initial: { list: number[] }) {
+    const { firstRuns, disk: fileSystem } = await openMachine();
+    const apply = (state: typeof initial, command: Uint8Array) =>
+      bytes(state.list.push(addOrRefuse(0, Number(text(command)))));
+    const open = () =>
+      openObjectMachine({ fileSystem, directory: 'data', firstRuns, initial, apply });
+    const machine = await open();
+    const commit = (...commands: Uint8Array[]) =>
+      machine.apply(
+        commands.map((command, at) => ({
+          index: machine.offeredIndex + at + 1,
+          term: 1,
+          kind: 'command',
+          command,
+        })),
+      );
+    return { machine, commit, open };
+  }
+
+  it('of an object has a checksum of its initial state, and does not repeat changes at a refusal', async () => {
+    const [a, b] = [await withObject({ list: [] }), await withObject({ list: [0] })];
+    expect(a.machine.lineage.sumAt(0)).not.toBe(b.machine.lineage.sumAt(0));
+    await a.commit(bytes(1), bytes(-1));
+    a.machine.state.list.pop();
+    await a.commit(bytes(-1));
+    expect(a.machine.state).toEqual({ list: [] });
+  });
+
+  it('of an object is replaced and saved by the first effect, and pauses at one that does not fit', async () => {
+    const { machine, commit, open } = await withObject({ list: [] });
+    const seen: unknown[] = [];
+    machine.changeListeners.add(({ index, changes }) => seen.push([index, changes]));
+    await commit(
+      bytes(1),
+      effectOf({ id: id(1), isInitial: true, changes: [bytes('{"list":[7]}')] }),
+    );
+    expect([seen, machine.lineage.hasOnlyEffects, (await open()).state]).toEqual([
+      [[2, undefined]],
+      true,
+      { list: [7] },
+    ]);
+    await commit(effectOf({ base: id(1), isDigest: true }));
+    await commit(
+      effectOf({ base: id(1), id: id(2), changes: [bytes('[[["no","such"],"key",1]]')] }),
+    );
+    expect(machine).toMatchObject({
+      appliedIndex: 3,
+      pause: { reason: 'misfit' },
+      lineage: { head: id(1) },
+    });
+  });
+});
+
 describe('a subscriber', () => {
   const summary = ({ index, changes }: EntryChanges) => `${index}: ${changes?.length ?? 'reset'}`;
 
@@ -276,6 +407,18 @@ describe('a subscriber', () => {
     await member.commit(effectOf({ base: id(1), id: id(2), changes: setting(3) }));
     await member.machine.restore(...snapshotOf(member));
     expect(seen).toEqual(['1: 2', '4: 2', '4: reset']);
+  });
+
+  it('that joins between batches gets its reset without waiting for another', async () => {
+    const { machine, commit } = await openMachine();
+    const seen: string[] = [];
+    for (const _ of 'ab') {
+      const stop = machine.listenFromReset((event) => seen.push(summary(event)));
+      await settled();
+      stop();
+      await commit(1);
+    }
+    expect(seen).toEqual(['0: reset', '1: reset']);
   });
 
   it('that joins during a batch gets its reset after it, unless it has left', async () => {

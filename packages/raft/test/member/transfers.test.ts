@@ -100,10 +100,18 @@ describe('a repair', () => {
     expect([await repair(), wrong.count()]).toEqual([false, 8]);
   });
 
+  it('leaves a snapshot that the leader has staged meanwhile', async () => {
+    const { wrong, repair, log } = await repairing();
+    const staged = log.stagedSnapshot.bind(log);
+    log.stagedSnapshot = () => (wrong.count() === 10 ? { ...staged()!, index: 9 } : staged());
+    expect([await repair(), staged()?.index]).toEqual([true, 2]);
+  });
+
   it('gets parts only in order, and only while it keeps asking', async () => {
     const { source, clock } = await repairing();
     const kindAt = (offset: number) => source.part('b', 0, offset).kind;
     const { length } = Object(source.part('b', 0, 0)).data;
+    expect(length).toBeLessThanOrEqual(40);
     expect([source.part('c', 0, length).kind, kindAt(length + 1)]).toEqual(['unable', 'unable']);
     for (const [idleMs, kind] of [
       [9_000, 'part'],
@@ -152,10 +160,19 @@ describe('an answer that exceeds a message', () => {
   });
 
   it('is refused while too many bytes are kept', () => {
-    const { answers } = begun();
+    const { answers, clock } = begun();
     const large = Object.defineProperty(answer.slice(), 'length', { value: 2 ** 28 });
     expect(answers.begin(answer).kind).toBe('first');
-    expect(answers.begin(large).kind).toBe('unable');
+    expect([answers.begin(large).kind, answers.begin(bytes('abcd')).kind]).toEqual([
+      'unable',
+      'answer',
+    ]);
+    for (const kept of [large, answer]) {
+      clock.advance(11_000);
+      answers.release();
+      expect(answers.begin(kept).kind).toBe('first');
+    }
+    expect(answers.begin(answer).kind).toBe('first');
   });
 });
 
