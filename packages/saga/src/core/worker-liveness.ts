@@ -149,6 +149,11 @@ export class WorkerLiveness {
     return able.map(({ name }) => name).sort();
   }
 
+  /** Whether the named worker has a stream. */
+  has(name: string): boolean {
+    return this.#members.has(name);
+  }
+
   /** Whether the named worker has been silent for much longer than a restart takes. */
   isLongGone(name: string): boolean {
     return this.#heartbeats - (this.#members.get(name)?.heardAt ?? 0) >= LONG_MISSED;

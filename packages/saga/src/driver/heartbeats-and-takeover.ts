@@ -3,6 +3,7 @@
  * and takes over the sagas of dead ones. See `core/worker-liveness.ts`.
  */
 import type { Clock, Timer } from '@ds/clock';
+import { orAborted } from '@ds/internal';
 import type { Journal, JournalRecord, StreamWrite } from '@ds/journal';
 import type { RunCore } from '../core/run-core.ts';
 import { type MemberEvent, WorkerLiveness } from '../core/worker-liveness.ts';
@@ -39,6 +40,8 @@ export interface Ownership {
   admits?(owner: string): boolean;
   /** Returns a nominal owner for sagas that no live worker can run. A later worker takes over. */
   queueFor?(saga: string): Promise<string>;
+  /** Called after an append of this worker that gives a saga a new owner. */
+  noteAssigned?(saga: Owned): void;
   /** Resolves when the name and the other workers are known. */
   join(): Promise<void>;
   /** The other worker that is now responsible for a saga, if there is one. */
@@ -154,6 +157,8 @@ export class Membership<Tx> implements Ownership {
   readonly #inheritedAtMs = new Map<string, number>();
   /** The inherited workers that `#prune` has checked in this period of `CLEAR_EVERY` heartbeats. */
   readonly #checked = new Set<string>();
+  /** The workers to which this one has assigned sagas, with the definitions of those. */
+  readonly #assigned = new Map<string, Set<string>>();
   #names = '';
   #following: Promise<void> | undefined;
   #timer: Timer | undefined;
@@ -225,6 +230,11 @@ export class Membership<Tx> implements Ownership {
     return name;
   }
 
+  noteAssigned({ owner, definition }: Owned): void {
+    if (owner === undefined || owner.startsWith(QUEUE)) return;
+    this.#assigned.set(owner, (this.#assigned.get(owner) ?? new Set()).add(titleOf(definition)));
+  }
+
   async join(): Promise<void> {
     await this.#enrol();
     await new Promise<void>((resolve) => {
@@ -262,7 +272,12 @@ export class Membership<Tx> implements Ownership {
     const { clock, onError } = this.#options;
     const timeout = new AbortController();
     const timer = clock.setTimer(RETRY_MS, () => timeout.abort());
-    await this.#publish({ type: 'left', isCutOff }, timeout.signal).catch(onError);
+    let isOutdated = false;
+    await this.#publish({ type: 'left', isCutOff }, timeout.signal).catch((error: unknown) => {
+      isOutdated = isConflict(error);
+      onError(error);
+    });
+    await orAborted(this.#restoreOwners(isOutdated), timeout.signal).catch(onError);
     timer.cancel();
   }
 
@@ -368,6 +383,7 @@ export class Membership<Tx> implements Ownership {
       if (page.some((record) => this.#isOwnHeartbeat(record))) this.#renew();
       this.#notifyChange();
       await this.#takeOverOrphans();
+      await this.#restoreOwners(false);
     }
   }
 
@@ -403,6 +419,34 @@ export class Membership<Tx> implements Ownership {
     if (names === this.#names) return;
     this.#names = names;
     this.#options.onChange();
+  }
+
+  /**
+   * A worker that was cut off for long may assign a saga to a worker, itself included, whose stream has
+   * been deleted meanwhile. Nobody scans the sagas of such an owner. So this records it again, as a
+   * worker that has left, and the usual takeover follows.
+   * @param isOutdated whether the view may still have workers whose streams are gone
+   */
+  async #restoreOwners(isOutdated: boolean): Promise<void> {
+    const { journal, isNeeded } = this.#options;
+    for (const [name, sagas] of [...this.#assigned]) {
+      if (!isOutdated && this.#members.has(name)) continue;
+      // This comes first, so that an assignment during the check gets a check of its own.
+      this.#assigned.delete(name);
+      const records = [
+        { type: 'joined', data: { sagas: [...sagas] } },
+        { type: 'left', data: { isCutOff: true } },
+      ];
+      try {
+        if (await isNeeded(name))
+          await journal.append([{ stream: streamOf(name), expectedVersion: 0, records }]);
+      } catch (error) {
+        // The stream exists.
+        if (isConflict(error)) continue;
+        this.#assigned.set(name, new Set([...sagas, ...(this.#assigned.get(name) ?? [])]));
+        throw error;
+      }
+    }
   }
 
   /**

@@ -62,6 +62,32 @@ it('short-lived workers delete the past ones, except those that are recent or ow
   await until(last.close());
 });
 
+it.each([
+  ['worker', 'stays'],
+  ['worker', 'closes'],
+  ['client', 'stays'],
+  ['client', 'closes'],
+])('a saga runs if a %s starts it for a deleted worker, and %s', async (role, then) => {
+  const { journal, join, pass, until } = await sharedJournal();
+  const short = saga('short').sleep('rest', 5_000);
+  const worker = await join([short]);
+  const [deleted] = await until(workersIn(journal));
+  const starter = role === 'worker' ? worker : await join([]);
+  const reconnect = starter.cutOff();
+  const starting = starter.startByName('short', 's');
+  await pass(1);
+  if (role === 'client') await until(worker.close());
+  const heir = await join([short]);
+  await pass(11);
+  expect(await until(workersIn(journal))).not.toContain(deleted);
+  reconnect();
+  await until(starting);
+  if (then === 'closes') await until(starter.close());
+  await pass(25);
+  expect(await until(heir.describe('s'))).toMatchObject({ state: 'ended' });
+  await until(Promise.all([starter.close(), heir.close()]));
+});
+
 it('a deploy does not make a worker reread the inboxes that it has found empty', async () => {
   const { journal, join, pass, until } = await sharedJournal();
   const worker = await join([account]);

@@ -12,8 +12,15 @@ export interface Counts {
   conflicts: number;
 }
 
-/** `kill` stops it as a crash would. It loses the records whose type `drops` returns true for. */
-type Process = Sagas & { process: { drops(type: string): boolean }; kill(): void };
+/**
+ * `kill` stops it as a crash would. It loses the records whose type `drops` returns true for.
+ * `cutOff` delays its appends and live reads until the returned function is called.
+ */
+type Process = Sagas & {
+  process: { drops(type: string): boolean };
+  kill(): void;
+  cutOff(): () => void;
+};
 
 interface SharedJournal {
   readonly place: Fixture;
@@ -34,10 +41,17 @@ export async function sharedJournal(): Promise<SharedJournal> {
     const process = { isAlive: true, drops: (_type: string) => false };
     const alive = <T>(call: () => Promise<T>) =>
       process.isAlive ? call() : new Promise<T>(() => {});
+    let outage: Promise<void> | undefined;
+    const cutOff = () => {
+      let reconnect = (): void => {};
+      outage = new Promise((resolve) => (reconnect = resolve));
+      return reconnect;
+    };
     const journal = {
       store: null,
       append: (all) =>
         alive(async () => {
+          if (outage) await outage;
           const writes = all.filter(({ records }) => !process.drops(records[0]!.type));
           const bytes = JSON.stringify(writes).length;
           if (bytes > 1_000_000) throw new RangeError('too large');
@@ -49,6 +63,7 @@ export async function sharedJournal(): Promise<SharedJournal> {
         }),
       read: async function* (options) {
         for await (const page of inner.read(options)) {
+          if (outage && options?.follow) await outage;
           await alive(async () => (counts.recordsRead += page.length));
           yield page;
         }
@@ -60,7 +75,7 @@ export async function sharedJournal(): Promise<SharedJournal> {
     const seed = ++joined / 100;
     const all = { journal, sagas, clock: place.clock, leaseMs: LEASE_MS, random: () => seed };
     const opened = await place.until(openSagas({ ...all, ...options }));
-    return Object.assign(opened, { process, kill: () => void (process.isAlive = false) });
+    return Object.assign(opened, { process, cutOff, kill: () => void (process.isAlive = false) });
   };
   const pass = async (leases: number): Promise<void> => {
     for (let beat = 0; beat < 3 * leases; beat += 1) await place.clock.run(LEASE_MS / 3);
