@@ -2,6 +2,7 @@ import { ManualClock } from '@ds/clock/memory';
 import { StorageError } from '@ds/storage';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { MemoryRaftLog } from '../../src/log/memory-log.ts';
+import { fingerprintOf } from '../../src/member/determinism.ts';
 import { DivergenceGuard } from '../../src/member/divergence-guard.ts';
 import type { PeerRequest, Report } from '../../src/member/peer-protocol.ts';
 import { SnapshotSource } from '../../src/member/state-transfer.ts';
@@ -147,13 +148,15 @@ describe('a follower', () => {
       [0, 1],
       [1, 1],
     ] as const) {
-      const { ran, finish } = group('a', 'b');
+      const { ran, finish, state } = group('a', 'b');
       const members = await ran([add], [add]);
       const [a, b] = members;
       a.machine.isAnswering = true;
       b.machine.lineage.origin = origin;
       members[forgetful].machine.lineage.sumAt = () => undefined;
-      await finish(b.guard.confirm());
+      const confirming = b.guard.confirm();
+      state.down = ['a'];
+      await finish(confirming);
       expect([b.guard.isConfirmed(), b.guard.isSound, b.machine.lineage.origin]).toEqual([
         false,
         true,
@@ -564,6 +567,19 @@ describe('an apply whose replay differs', () => {
       await b.guard.close();
       expect([b.guard.isVariable, b.store.status().snapshots]).toEqual([isVariable, 0]);
     }
+  });
+
+  it('does not end a repair by being found not deterministic', async () => {
+    const { guard, machine, commit } = await group('a').start('a');
+    machine.pause = { reason: 'repair' };
+    await commit(1);
+    guard.receiveReport({ code: 1, isVariable: true } as Report);
+    await settled();
+    expect([machine.appliedIndex, guard.isSound]).toEqual([0, false]);
+  });
+
+  it('has a fingerprint that follows its source text', () => {
+    expect(new Set([add, add, other, undefined].map(fingerprintOf)).size).toBe(3);
   });
 
   it('is taken as not deterministic from a peer only if that has the same code', async () => {
