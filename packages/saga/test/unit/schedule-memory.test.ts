@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { openJournal } from '@ds/journal';
 import { afterEach, describe, expect, it, vi } from 'vitest';
+import { ScheduleMemory } from '../../src/driver/schedule-memory.ts';
 import { type Sagas, type SagasOptions, saga } from '../../src/index.ts';
 import { errorOf, Fixture } from './fixture.ts';
 
@@ -175,5 +176,56 @@ describe('format 1 of a schedule', () => {
     const { runOn, journal } = await shop();
     await journal.append([{ stream, records: [{ type: 'started', data: { format: 2 } }] }]);
     await expect(runOn('06-01')).rejects.toThrow(/unknown format 2/);
+  });
+});
+
+describe('the memory of a schedule', () => {
+  async function remembering(retentionMs = 1_000) {
+    const { place, journal, records } = await shop();
+    const [started, skipped]: [number[], unknown[]] = [[], []];
+    const beganMs = place.clock.now();
+    const open = () => {
+      const memory = new ScheduleMemory({
+        ...{ journal, clock: place.clock, name: 'bill', retentionMs, exists: async () => false },
+        async start(id, { writes }) {
+          await journal.append((writes as () => never)());
+          started.push(Date.parse(id.slice(5)) - beganMs);
+        },
+        onError: (error) => skipped.push(error),
+      });
+      return (afterMs: number) => memory.startOnce(beganMs + afterMs);
+    };
+    const kept = async () =>
+      Object((await records()).at(-1)!.data).timesMs.map((ms: number) => ms - beganMs);
+    return { clock: place.clock, journal, open, started, skipped, kept };
+  }
+
+  it('lets one of several workers start a time, and none an earlier one afterwards', async () => {
+    const { open, started, clock, journal } = await remembering();
+    clock.advance(10);
+    await Promise.all([open()(10), open()(10)]);
+    await open()(9);
+    expect(started).toEqual([10]);
+    journal.retain = () => Promise.reject(new Error('down'));
+    await expect(open()(11)).rejects.toThrow('down');
+  });
+
+  it('keeps four times on each side of the last one', async () => {
+    const { open, kept } = await remembering();
+    for (const afterMs of [1, 2, 3, 4, 5, 6, 25, 24, 23, 22, 21, 20]) await open()(afterMs);
+    expect(await kept()).toEqual([3, 4, 5, 6, 20, 21, 22, 23, 24]);
+  });
+
+  it('beside 0.7.0 skips an expired time that came before the worker, or that it has overslept', async () => {
+    const { open, journal, clock, started, skipped } = await remembering(5);
+    await journal.append([{ stream, records: [{ type: 'begun', id: 'begun', data: {} }] }]);
+    clock.advance(10);
+    const startOnce = open();
+    await startOnce(5);
+    clock.advance(20);
+    await startOnce(10);
+    clock.advance(86_400_000);
+    await startOnce(40);
+    expect([started, skipped.length]).toEqual([[10], 2]);
   });
 });
