@@ -308,7 +308,9 @@ describe('a leader', () => {
     await wait(500);
     expect(kinds()).toEqual(['digest']);
     await land();
-    expect([a.machine.isAnswering, kinds()]).toEqual([true, []]);
+    expect(a.machine.isAnswering).toBe(true);
+    await wait(500);
+    expect(kinds()).toEqual([]);
   });
 
   it('has its followers compare before it answers beside other code, and before it closes', async () => {
