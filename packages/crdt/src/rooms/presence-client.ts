@@ -71,8 +71,7 @@ export class PresenceClient<P extends Presence> {
   }
 
   receive({ people, number, isAll }: PresenceMessage & { readonly kind: 'people' }): void {
-    const isLate = isAll ? number < this.#seen : number <= this.#seen;
-    if (isLate) return;
+    if (!isAll && number <= this.#seen) return;
     if (!isAll && number > this.#seen + 1) {
       // A message was lost. Reporting the last number seen makes the server send the full list.
       this.#sendWithin(BATCH_MS);

@@ -40,7 +40,8 @@ export class PresenceServer {
       this.#people.set(member, presence);
       if (before === undefined || !isSame(before, presence)) this.#changeOwn(member);
     }
-    if (seen === this.#number) return;
+    const isNew = before === undefined && this.#people.has(member);
+    if (seen === this.#number && !isNew) return;
     const all = new Map([...this.#remote, ...this.#people]);
     const people = [...all].map(([id, each]) => ({ id, presence: each }));
     this.#send(member, { kind: 'people', people, number: this.#number, isAll: true });
