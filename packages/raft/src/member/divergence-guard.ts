@@ -154,9 +154,15 @@ export class DivergenceGuard {
   /** Whether the state after the command at `index` may be used for an answer. */
   isConfirmed(index: number = this.#parts.machine.lineage.lastCommand): boolean {
     const { isAnswering, lineage } = this.#parts.machine;
+    // With `execute` alone, the first effect will replace `initial`, which may differ between members.
+    const awaitsEffects = this.#parts.apply === undefined && lineage.lastCommand === 0;
     return (
       this.isSound &&
-      (isAnswering || lineage.hasOnlyEffects || this.isVariable || this.#confirmed >= index)
+      (isAnswering ||
+        lineage.hasOnlyEffects ||
+        awaitsEffects ||
+        this.isVariable ||
+        this.#confirmed >= index)
     );
   }
 

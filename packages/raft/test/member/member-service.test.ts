@@ -226,6 +226,19 @@ describe('a query', () => {
   });
 });
 
+it('members with execute alone do not compare their initial states', async () => {
+  const { start, elect, wait, kinds } = group('a', 'b');
+  const members = [await start('a', null, { hasExecute: true }), await start('b', null)];
+  members[1]!.machine.lineage.adopt(0, 1);
+  await elect('a');
+  await wait(500);
+  expect([kinds(), ...members.map(({ firstRuns }) => firstRuns.isWrong)]).toEqual([
+    ['effect'],
+    false,
+    false,
+  ]);
+});
+
 describe('a leader', () => {
   it('answers only in its term, and once it has applied the entries before that', async () => {
     const { start, announce, commit, elect, kinds } = group('a', 'b');
