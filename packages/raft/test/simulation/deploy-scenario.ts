@@ -48,7 +48,8 @@ export async function runDeploy(seed: number, accident: Accident): Promise<{ que
   const settle = async <T>(call: Promise<T>): Promise<T> => {
     let isSettled = false;
     void Promise.allSettled([call]).then(() => (isSettled = true));
-    await world.runUntil(() => isSettled, { withinMs: 60_000 });
+    // The network stays lossy, and each attempt of a call waits longer than the one before.
+    await world.runUntil(() => isSettled, { withinMs: 600_000 });
     return call;
   };
   const pick = (ids: readonly string[]) => ids[Math.floor(random() * ids.length)]!;

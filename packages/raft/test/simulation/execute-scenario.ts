@@ -117,6 +117,7 @@ export async function runExecute(seed: number): Promise<ExecuteRun> {
   let hasDeployed = !beginsWithApply;
   let phase: 'chaos' | 'draining' | 'comparing' = 'chaos';
   const busy = new Set<string>();
+  const hasOpened = new Set<string>();
   let violation: unknown;
 
   const open = async ({ self, transport, fileSystem, clock, random }: NodeEnvironment) => {
@@ -128,7 +129,7 @@ export async function runExecute(seed: number): Promise<ExecuteRun> {
     const execute: Rule = (ledger, command) =>
       book(ledger, command, release * 1_000 + draw(1_000), command % refusesEvery === 0);
     const rules = { ...(beginsWithApply && { apply }), ...(hasDeployed && { execute }) };
-    const member = (await openRaftMember({
+    const options = {
       ...{ members: self === 'd' ? [] : FOUNDERS, transport, fileSystem, clock, random },
       ...{ directory: 'data', segmentBytes: 4_096 },
       ...{ snapshotEveryEntries: 16, compactionTailEntries: 4 },
@@ -136,7 +137,15 @@ export async function runExecute(seed: number): Promise<ExecuteRun> {
       onProblem(problem: string) {
         if (/diverged|deterministic/.test(problem)) violation ??= new Error(problem);
       },
-    } as never)) as unknown as Member;
+    };
+    // A full disk prevents the first start of a member. It is repeated, as by a supervisor.
+    const start = (): Promise<unknown> =>
+      openRaftMember(options as never).catch((error) => {
+        if (error.code !== 'STORAGE_FULL' || hasOpened.has(self)) throw error;
+        return sleep(clock, 100).then(start);
+      });
+    const member = (await start()) as Member;
+    hasOpened.add(self);
     if (member.status().firstIndex > 1) counts.startsFromSnapshot += 1;
     let expected: number | undefined;
     member.subscribe((event) => {
