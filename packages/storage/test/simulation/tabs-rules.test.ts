@@ -133,7 +133,7 @@ describe('a client', () => {
     expect([tab.outcomes, tab.sent()]).toEqual([['STORAGE_WRONG_ENCODING'], []]);
   });
 
-  it('ends for good when its own store is cleared', async () => {
+  it('ends permanently when its own store is cleared', async () => {
     const tab = start();
     const listener = vi.fn();
     tab.client.watch({}, listener);
@@ -261,7 +261,7 @@ describe('a host', () => {
     expect([heard, onFailure.mock.calls]).toEqual([[], [[]]]);
   });
 
-  it('answers a read that fails with its error, and goes on', async () => {
+  it('answers a read that fails with its error, and continues', async () => {
     const { store, send, taken } = await start();
     vi.spyOn(store, 'get').mockImplementationOnce(() => {
       throw new Error('unreadable');

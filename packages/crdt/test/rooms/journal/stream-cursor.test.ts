@@ -78,7 +78,7 @@ describe('loading', () => {
     expect([await reader.load(), reader.merged]).toEqual([0, []]);
   });
 
-  it('starts over after a concurrent trim, but not for ever, nor after other errors', async () => {
+  it('starts over after a concurrent trim, but not endlessly, nor after other errors', async () => {
     const attemptsWith = async (code: string, failures: number) => {
       const reader = new Reader();
       const read = vi.spyOn(reader.journal, 'read');
