@@ -7,9 +7,10 @@
  */
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { acceptsConnections } from '@ds/internal/accepts-connections';
 
 function run(command: readonly string[], input = ''): void {
   execFileSync(command[0]!, command.slice(1), { input, stdio: ['pipe', 'ignore', 'pipe'] });
@@ -87,7 +88,7 @@ export class Lan {
       });
     };
     await start('vde_switch', '--hub', '--tap', 'near', '--sock', socket);
-    while (!existsSync(join(socket, 'ctl'))) await sleep(20);
+    while (!(await acceptsConnections(join(socket, 'ctl')))) await sleep(20);
     await start('wirefilter', '-v', `${socket}:tap://far`, '-d', String(delayMs));
   }
 

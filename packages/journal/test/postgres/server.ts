@@ -18,6 +18,7 @@ import {
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
+import { acceptsConnections } from '@ds/internal/accepts-connections';
 import { describe } from 'vitest';
 
 const DEBIAN = '/usr/lib/postgresql';
@@ -146,7 +147,7 @@ export async function startPostgres(): Promise<PostgresServer> {
       writeFileSync(join(folder, 'pooler.ini'), `${settings.join('\n')}\n`);
       const child = spawn(pooler, ['pooler.ini'], options);
       endPooler = () => child.kill('SIGKILL');
-      while (!existsSync(join(folder, '.s.PGSQL.6432'))) {
+      while (!(await acceptsConnections(join(folder, '.s.PGSQL.6432')))) {
         if (child.exitCode !== null) throw new Error(`pgbouncer ended with ${child.exitCode}`);
         await setTimeout(20);
       }
