@@ -75,7 +75,7 @@ export interface RunDependencies<Tx> {
   readonly histories: HistoryStore<Tx>;
   readonly index: RunIndex<Tx>;
   readonly deadlines: Deadlines;
-  readonly ownership: Pick<Ownership, 'name' | 'admits' | 'noteAssigned'> & Notifier;
+  readonly ownership: Pick<Ownership, 'name' | 'admits'> & Notifier;
   /** Whether other workers may share the journal. */
   readonly isShared: boolean;
   readonly context: ContextParts;
@@ -696,7 +696,6 @@ export class ActiveRun<Tx> implements AttemptListener {
     const inbox = this.#inbox;
     const indexState = indexStateOf(core);
     const isSame = isSameIndexState(indexState, this.#indexState);
-    const hasNewOwner = indexState.owner !== this.#indexState?.owner;
     const replacements = this.#replacements;
     this.#replacements = undefined;
     const replaced = replacements?.map(({ outcome }) => outcome) ?? NO_RUNS;
@@ -718,9 +717,6 @@ export class ActiveRun<Tx> implements AttemptListener {
     } catch (error) {
       const maySplit = error instanceof RangeError && this.#state === 'writing';
       return maySplit ? this.#split(error, batch) : this.#fail(error, applied);
-    } finally {
-      // An append that has failed may have been stored too.
-      if (hasNewOwner) ownership.noteAssigned?.(core);
     }
     this.#indexState = indexState;
     this.#isTransitionsTurn = alone !== undefined;

@@ -9,7 +9,7 @@ import type { Clock } from '@ds/clock';
 import { InFlightMap, startOperation } from '@ds/internal';
 import type { StreamWrite } from '@ds/journal';
 import type { Parent, SagaEvent } from '../core/history.ts';
-import { type IndexState, indexStateOf, STATES } from '../core/index-entry.ts';
+import { type IndexState, indexStateOf } from '../core/index-entry.ts';
 import { CRASHED, isPivotInDoubt, type RunCore } from '../core/run-core.ts';
 import { hasInbox, readsOnce } from '../core/signal-rules.ts';
 import type { Start } from '../core/start-or-signal.ts';
@@ -133,7 +133,8 @@ export class SagaExecutor<Tx> {
           clock,
           newName,
           onError,
-          isNeeded: (name) => this.#ownsSagas(name),
+          index,
+          definitionOf: (id) => histories.titleOf(id),
           onChange: () => {
             // A worker that has a new name unloads the sagas it owned under the old one.
             this.#driveAll();
@@ -716,14 +717,6 @@ export class SagaExecutor<Tx> {
   async #newName(): Promise<string> {
     const { position = 0 } = (await this.histories.last()) ?? {};
     return `${position}.${Math.floor(this.#deps.random() * 2 ** 32)}`;
-  }
-
-  async #ownsSagas(name: string): Promise<boolean> {
-    for (const state of STATES) {
-      if ((await this.#deps.index.list({ state, owners: [name], limit: 1 })).length > 0)
-        return true;
-    }
-    return false;
   }
 
   /**

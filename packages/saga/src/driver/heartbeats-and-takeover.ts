@@ -3,14 +3,15 @@
  * and takes over the sagas of dead ones. See `core/worker-liveness.ts`.
  */
 import type { Clock, Timer } from '@ds/clock';
-import { orAborted } from '@ds/internal';
-import type { Journal, JournalRecord, StreamWrite } from '@ds/journal';
+import type { JournalRecord, StreamWrite } from '@ds/journal';
 import type { RunCore } from '../core/run-core.ts';
 import { type MemberEvent, WorkerLiveness } from '../core/worker-liveness.ts';
 import { titleOf } from '../definition/outline.ts';
 import { isConflict } from '../journal-errors.ts';
 import { RETRY_MS } from './constants.ts';
+import { type OwnerRecords, ownsSagas, restoreDeletedOwners } from './deleted-owners.ts';
 import type { HistoryStore } from './history-store.ts';
+import { WORKERS, workerStreamOf } from './stream-names.ts';
 
 /** Enough of a saga to find the worker that is responsible for it. */
 export interface Owned {
@@ -40,8 +41,6 @@ export interface Ownership {
   admits?(owner: string): boolean;
   /** Returns a nominal owner for sagas that no live worker can run. A later worker takes over. */
   queueFor?(saga: string): Promise<string>;
-  /** Called after an append of this worker that gives a saga a new owner. */
-  noteAssigned?(saga: Owned): void;
   /** Resolves when the name and the other workers are known. */
   join(): Promise<void>;
   /** The other worker that is now responsible for a saga, if there is one. */
@@ -109,8 +108,7 @@ export class SoleOwnership<Tx> implements Ownership {
   }
 }
 
-export interface MembershipOptions<Tx> {
-  readonly journal: Journal<Tx>;
+export interface MembershipOptions<Tx> extends OwnerRecords<Tx> {
   readonly clock: Clock;
   /** A worker is considered dead after this long without a heartbeat. */
   readonly leaseMs: number;
@@ -122,12 +120,9 @@ export interface MembershipOptions<Tx> {
   readonly onChange: () => void;
   /** Called when another worker has appended to the history, or only the inbox, of a saga that this one owns. */
   readonly onNotified: (id: string, isForInbox: boolean) => void;
-  /** Whether the named worker still owns any saga. */
-  readonly isNeeded: (name: string) => Promise<boolean>;
   readonly onError: (error: unknown) => void;
 }
 
-const CATEGORY = 'saga-program';
 /** What this release does, and some earlier ones do not. */
 const ABILITIES = { admits: true, inboxes: true } as const;
 /** The name prefix of nominal owners; see `queueFor`. */
@@ -157,10 +152,10 @@ export class Membership<Tx> implements Ownership {
   readonly #inheritedAtMs = new Map<string, number>();
   /** The inherited workers that `#prune` has checked in this period of `CLEAR_EVERY` heartbeats. */
   readonly #checked = new Set<string>();
-  /** The workers to which this one has assigned sagas, with the definitions of those. */
-  readonly #assigned = new Map<string, Set<string>>();
   #names = '';
   #following: Promise<void> | undefined;
+  /** Whether a check for deleted owners is in progress. */
+  #isRestoring = false;
   #timer: Timer | undefined;
   #heartbeats = 0;
   /** The number of definitions in this worker's last join record. */
@@ -226,13 +221,8 @@ export class Membership<Tx> implements Ownership {
       { type: 'joined', id: 'joined', data: { sagas: [saga] } },
       { type: 'left', id: 'left', data: {} },
     ];
-    await this.#options.journal.append([{ stream: streamOf(name), records }]);
+    await this.#options.journal.append([{ stream: workerStreamOf(name), records }]);
     return name;
-  }
-
-  noteAssigned({ owner, definition }: Owned): void {
-    if (owner === undefined || owner.startsWith(QUEUE)) return;
-    this.#assigned.set(owner, (this.#assigned.get(owner) ?? new Set()).add(titleOf(definition)));
   }
 
   async join(): Promise<void> {
@@ -256,7 +246,7 @@ export class Membership<Tx> implements Ownership {
     // Without a view, the owner's stream may be gone. Its scan finds the saga instead.
     if (current === undefined || !this.#members.hasJoined) return undefined;
     const records = [{ type: 'told', data: isForInbox ? { id, inbox: true } : { id } }];
-    return { stream: streamOf(current), expectedVersion: 'exists', records };
+    return { stream: workerStreamOf(current), expectedVersion: 'exists', records };
   }
 
   ranUntilMs(owner: string | undefined): number {
@@ -272,12 +262,7 @@ export class Membership<Tx> implements Ownership {
     const { clock, onError } = this.#options;
     const timeout = new AbortController();
     const timer = clock.setTimer(RETRY_MS, () => timeout.abort());
-    let isOutdated = false;
-    await this.#publish({ type: 'left', isCutOff }, timeout.signal).catch((error: unknown) => {
-      isOutdated = isConflict(error);
-      onError(error);
-    });
-    await orAborted(this.#restoreOwners(isOutdated), timeout.signal).catch(onError);
+    await this.#publish({ type: 'left', isCutOff }, timeout.signal).catch(onError);
     timer.cancel();
   }
 
@@ -287,13 +272,13 @@ export class Membership<Tx> implements Ownership {
     const name = await newName();
     const sagas = this.#options.sagas();
     const records = [{ type: 'joined', data: { sagas, ...ABILITIES } }];
-    await journal.append([{ stream: streamOf(name), expectedVersion: 0, records }]);
+    await journal.append([{ stream: workerStreamOf(name), expectedVersion: 0, records }]);
     this.#members = new WorkerLiveness(name, sagas);
     this.#announced = sagas.length;
   }
 
   async #publish({ type, ...data }: MemberEvent, signal?: AbortSignal): Promise<void> {
-    const stream = streamOf(this.name);
+    const stream = workerStreamOf(this.name);
     const write = { stream, expectedVersion: 'exists', records: [{ type, data }] } as const;
     await this.#options.journal.append([write], { signal });
   }
@@ -312,6 +297,8 @@ export class Membership<Tx> implements Ownership {
         // notifies a former owner or none, and one that was wrongly declared dead may have started
         // sagas before it noticed.
         if (sagas.length > 0 || this.scanned.length > 1) this.#options.onChange();
+        // Once per lease. Short-lived workers check too, so this begins with the first heartbeat.
+        if (sagas.length > 0 && this.#heartbeats % 3 === 1) void this.#restoreOwners();
         await this.#prune(isLong);
       } catch (error) {
         // A conflict means that this worker's stream was deleted. The consumer loop handles that.
@@ -327,9 +314,9 @@ export class Membership<Tx> implements Ownership {
    * Otherwise workers that restart more often would never delete any.
    */
   async #prune(endsPeriod: boolean): Promise<void> {
-    const { journal, clock, leaseMs, isNeeded } = this.#options;
+    const { journal, clock, leaseMs, index } = this.#options;
     if (endsPeriod) {
-      await journal.retain(streamOf(this.name), { maxAgeMs: KEPT_LEASES * leaseMs });
+      await journal.retain(workerStreamOf(this.name), { maxAgeMs: KEPT_LEASES * leaseMs });
       this.#checked.clear();
     }
     const periodAgoMs = clock.now() - (CLEAR_EVERY * leaseMs) / 3;
@@ -341,8 +328,22 @@ export class Membership<Tx> implements Ownership {
       // Just after a takeover, a worker with an outdated view may still start a saga for this name.
       if (!endsPeriod && this.#inheritedAtMs.get(name)! > periodAgoMs) continue;
       this.#checked.add(name);
-      if (!(await isNeeded(name))) await journal.deleteStream(streamOf(name));
+      if (!(await ownsSagas(index, name))) await journal.deleteStream(workerStreamOf(name));
     }
+  }
+
+  /** Runs beside the heartbeats, because a deleted owner may have many sagas. */
+  async #restoreOwners(): Promise<void> {
+    const { signal } = this.#closing;
+    if (this.#isRestoring || signal.aborted) return;
+    this.#isRestoring = true;
+    try {
+      await restoreDeletedOwners(this.#options, (name) => this.#members.has(name), signal);
+    } catch (error) {
+      // Closing interrupts the check, which the other workers repeat.
+      if (!signal.aborted) this.#options.onError(error);
+    }
+    this.#isRestoring = false;
   }
 
   async #follow(onJoined: () => void): Promise<void> {
@@ -371,7 +372,7 @@ export class Membership<Tx> implements Ownership {
     const { journal, sagas } = this.#options;
     const { signal } = this.#closing;
     const members = new WorkerLiveness(this.name, sagas());
-    for await (const page of journal.read({ category: CATEGORY, follow: true, signal })) {
+    for await (const page of journal.read({ category: WORKERS, follow: true, signal })) {
       for (const record of page) this.#applyRecord(members, record);
       const position = page.at(-1)?.position ?? 0;
       if (position < this.#position) continue;
@@ -383,13 +384,12 @@ export class Membership<Tx> implements Ownership {
       if (page.some((record) => this.#isOwnHeartbeat(record))) this.#renew();
       this.#notifyChange();
       await this.#takeOverOrphans();
-      await this.#restoreOwners(false);
     }
   }
 
   #applyRecord(members: WorkerLiveness, record: JournalRecord): void {
     const { stream, type, data, version, recordedAt } = record;
-    const name = stream.slice(CATEGORY.length + 1);
+    const name = stream.slice(WORKERS.length + 1);
     const event = { type, ...(data as object) } as MemberEvent;
     members.apply(name, event, version);
     if (type === 'alive' || type === 'joined') this.#heardAtMs.set(name, recordedAt);
@@ -404,7 +404,7 @@ export class Membership<Tx> implements Ownership {
   }
 
   #isOwnHeartbeat({ stream, type }: JournalRecord): boolean {
-    return stream === streamOf(this.name) && (type === 'alive' || type === 'joined');
+    return stream === workerStreamOf(this.name) && (type === 'alive' || type === 'joined');
   }
 
   #renew(): void {
@@ -422,34 +422,6 @@ export class Membership<Tx> implements Ownership {
   }
 
   /**
-   * A worker that was cut off for long may assign a saga to a worker, itself included, whose stream has
-   * been deleted meanwhile. Nobody scans the sagas of such an owner. So this records it again, as a
-   * worker that has left, and the usual takeover follows.
-   * @param isOutdated whether the view may still have workers whose streams are gone
-   */
-  async #restoreOwners(isOutdated: boolean): Promise<void> {
-    const { journal, isNeeded } = this.#options;
-    for (const [name, sagas] of [...this.#assigned]) {
-      if (!isOutdated && this.#members.has(name)) continue;
-      // This comes first, so that an assignment during the check gets a check of its own.
-      this.#assigned.delete(name);
-      const records = [
-        { type: 'joined', data: { sagas: [...sagas] } },
-        { type: 'left', data: { isCutOff: true } },
-      ];
-      try {
-        if (await isNeeded(name))
-          await journal.append([{ stream: streamOf(name), expectedVersion: 0, records }]);
-      } catch (error) {
-        // The stream exists.
-        if (isConflict(error)) continue;
-        this.#assigned.set(name, new Set([...sagas, ...(this.#assigned.get(name) ?? [])]));
-        throw error;
-      }
-    }
-  }
-
-  /**
    * A dead worker leaves behind all the workers that it had inherited, so one append takes over many.
    * Whether it succeeds or conflicts, the category then has a record that this worker has not read.
    * Reading it repeats this call for the orphans that remain.
@@ -462,7 +434,11 @@ export class Membership<Tx> implements Ownership {
       .filter(({ name }) => !isPatient || this.#members.isIdle(name) || this.isLongGone(name))
       // The latest workers go first, because they most likely have unfinished sagas.
       .slice(-MAX_TAKEOVERS)
-      .map(({ name, version }) => ({ stream: streamOf(name), expectedVersion: version, records }));
+      .map(({ name, version }) => ({
+        stream: workerStreamOf(name),
+        expectedVersion: version,
+        records,
+      }));
     if (writes.length === 0) return;
     try {
       await this.#options.journal.append(writes);
@@ -471,8 +447,4 @@ export class Membership<Tx> implements Ownership {
       if (!isConflict(error)) throw error;
     }
   }
-}
-
-function streamOf(name: string): string {
-  return `${CATEGORY}/${name}`;
 }

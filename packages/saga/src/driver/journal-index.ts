@@ -88,6 +88,15 @@ export class JournalIndex<Tx> implements RunIndex<Tx> {
       .map(({ id, atMs }) => ({ id, state, atMs }));
   }
 
+  async distinctOwners(): Promise<readonly string[]> {
+    await this.#refresh();
+    const owners = new Set<string>();
+    for (const entries of this.#entries.values()) {
+      for (const { owner } of entries.values()) if (owner !== undefined) owners.add(owner);
+    }
+    return [...owners];
+  }
+
   async counts(): Promise<Record<string, number>> {
     await this.#refresh();
     return Object.fromEntries([...this.#entries].map(([state, { size }]) => [state, size]));

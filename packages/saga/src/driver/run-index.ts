@@ -50,6 +50,11 @@ export interface RunIndex<Tx> {
   result(id: string, step: string): unknown;
   /** Lists the sagas in one state, ordered by time. */
   list(options: ListOptions): readonly Entry[] | Promise<readonly Entry[]>;
+  /**
+   * Lists each worker that owns a saga in any state. Workers that share the index call it once per
+   * lease, to recover the sagas that a process assigned to a deleted worker after a long outage.
+   */
+  distinctOwners?(): readonly string[] | Promise<readonly string[]>;
 }
 
 /** The prefix of saga keys. No UTF-8 text starts with `ff`. */

@@ -43,3 +43,10 @@ export function inboxStreamsOf(id: string): {
 export function wakeUpStreamOf(saga: string): string {
   return `saga-receipt/wake/${saga}`;
 }
+
+/** The category of the streams that hold the workers' heartbeats. */
+export const WORKERS = 'saga-program';
+
+export function workerStreamOf(name: string): string {
+  return `${WORKERS}/${name}`;
+}

@@ -135,4 +135,20 @@ class PostgresIndex implements RunIndex<PostgresClient> {
     );
     return rows.map(({ id, at_ms }) => ({ id, state, atMs: Number(at_ms) }));
   }
+
+  /** A loose index scan: one lookup in `runs_by_owner` per owner, where DISTINCT would read every saga. */
+  async distinctOwners(): Promise<readonly string[]> {
+    const rows = await askPrimary<{ name: string }>(
+      this.#database,
+      `WITH RECURSIVE owners (name) AS (
+         SELECT min(owner) FROM ${this.#schema}.runs
+         UNION ALL
+         SELECT (SELECT min(owner) FROM ${this.#schema}.runs WHERE owner > owners.name)
+         FROM owners WHERE name IS NOT NULL
+       )
+       SELECT name FROM owners WHERE name IS NOT NULL`,
+      [],
+    );
+    return rows.map(({ name }) => name);
+  }
 }

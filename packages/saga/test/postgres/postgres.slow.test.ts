@@ -96,6 +96,26 @@ describeWithPostgres('in PostgreSQL', () => {
     await expect(sagas.result('w')).rejects.toMatchObject(corrupt);
   });
 
+  it('sagas in any state are taken over from owners whose streams were deleted', async () => {
+    const napping = saga<null, pg.PoolClient>('napping').signal('go').sleep('nap', 2_000);
+    await using journal = await openPostgresJournal<pg.PoolClient>({ pool, schema: 'orphans' });
+    const options = { pool, schema: 'orphans', sagas: [napping] };
+    for (const id of ['waiting', 'asleep']) {
+      await using starter = await openPostgresSagas(options);
+      await starter.start(napping, id, null);
+      if (id === 'asleep') await starter.signal(id, 'go');
+    }
+    const { rows } = await pool.query('SELECT DISTINCT owner FROM orphans.runs');
+    const streams = rows.map(({ owner }) => `saga-program/${owner}`);
+    for (const stream of streams) await journal.deleteStream(stream);
+
+    await using heir = await openPostgresSagas({ ...options, leaseMs: 3_000 });
+    // Each has joined, left, and been taken over.
+    for (const stream of streams)
+      await expect.poll(() => journal.head(stream), WAIT).toBeGreaterThanOrEqual(3);
+    await expect.poll(() => heir.describe('asleep'), WAIT).toMatchObject({ state: 'ended' });
+  });
+
   it('a saga inherits no result from one whose removal was interrupted', async () => {
     const echo = saga<string, pg.PoolClient>('echo').transaction('said', {
       run: ({ input }) => input || undefined,

@@ -65,8 +65,10 @@ it('short-lived workers delete the past ones, except those that are recent or ow
 it.each([
   ['worker', 'stays'],
   ['worker', 'closes'],
+  ['worker', 'is killed'],
   ['client', 'stays'],
   ['client', 'closes'],
+  ['client', 'is killed'],
 ])('a saga runs if a %s starts it for a deleted worker, and %s', async (role, then) => {
   const { journal, join, pass, until } = await sharedJournal();
   const short = saga('short').sleep('rest', 5_000);
@@ -80,12 +82,37 @@ it.each([
   const heir = await join([short]);
   await pass(11);
   expect(await until(workersIn(journal))).not.toContain(deleted);
+  // It dies before it can write anything about the workers.
+  if (then === 'is killed') starter.process.drops = (type) => type === 'joined';
   reconnect();
   await until(starting);
   if (then === 'closes') await until(starter.close());
+  if (then === 'is killed') starter.kill();
   await pass(25);
   expect(await until(heir.describe('s'))).toMatchObject({ state: 'ended' });
-  await until(Promise.all([starter.close(), heir.close()]));
+  await until(Promise.all([then === 'stays' && starter.close(), heir.close()]));
+});
+
+it('a deleted owner is restored once, and only its own service takes over', async () => {
+  const { place, journal, join, pass, until } = await sharedJournal();
+  const first = await join([nap]);
+  await until(first.start(nap, 'n'));
+  const [stream] = await until(workersIn(journal));
+  await until(first.close());
+  await until(journal.deleteStream(stream));
+  const strangers = [await join([account]), await join([account])];
+  await pass(12);
+  const { value } = await until(journal.read({ stream })[Symbol.asyncIterator]().next());
+  expect(value).toMatchObject([
+    { type: 'joined', data: { sagas: ["saga 'nap' version 1"] } },
+    { type: 'left', data: { isCutOff: true } },
+  ]);
+  await until(Promise.all(strangers.map((each) => each.close())));
+  await place.clock.run(60_000);
+  const heir = await join([nap]);
+  await pass(2);
+  expect(await until(heir.describe('n'))).toMatchObject({ state: 'ended' });
+  await until(heir.close());
 });
 
 it('a deploy does not make a worker reread the inboxes that it has found empty', async () => {
