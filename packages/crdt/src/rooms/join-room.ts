@@ -212,7 +212,10 @@ export class Room<P extends Presence = Presence> {
     this.#replicator.exchange();
     this.#replicator.close();
     this.#presence?.end();
-    this.#sendAll({ room: this.#name, kind: 'leave' });
+    // A server that has not answered yet may still admit this client, so every server is told.
+    for (const server of this.#servers.keys()) {
+      this.#multiplexer.send(server, { room: this.#name, kind: 'leave' });
+    }
     this.#multiplexer.leave(this.#name);
     this.#servers.clear();
     this.#publishStatus();
