@@ -82,7 +82,7 @@ export class Rooms {
   readonly #lingering: Map<string, Timer> = new Map();
   /** The rooms that are being read from the journal. */
   readonly #loading: Map<string, Promise<void>> = new Map();
-  /** Runs the server-side changes of a room in a journal one at a time, and keeps it loaded. */
+  /** Serializes `change` and `delete` for a room in a journal, and keeps the room loaded. */
   readonly #changing: Map<string, Semaphore> = new Map();
   /** The application's callbacks that are running for a room. They keep it loaded. */
   readonly #callbacks: Map<string, Callbacks> = new Map();
@@ -211,21 +211,32 @@ export class Rooms {
     argument('change: the callback', edit, callable);
     if (this.#link === undefined) return this.#openBriefly(room).change(schema, edit);
     const change = new JournalChange(schema, edit);
-    const queue = this.#changing.get(room) ?? new Semaphore(1);
-    this.#changing.set(room, queue);
-    try {
-      await queue.run(async () => {
+    await this.#enqueue(room, async () => {
+      try {
         for (let isDone = false; !isDone; ) {
           isDone = await this.#withRoom(room, (open) => change.runIn(open, open.log as JournalLog));
         }
-      }, undefined);
-    } catch (error) {
-      if (change.mayHaveChanged) this.#mayHaveChanged(room, error);
-      throw error;
+      } catch (error) {
+        if (change.mayHaveChanged) this.#mayHaveChanged(room, error);
+        throw error;
+      }
+      // The hook starts before a queued deletion closes the room, or it would load the room again.
+      if (change.hasChanged) void this.#changed(room);
+    });
+  }
+
+  /**
+   * Runs `task` after this server's earlier changes and deletions of a room. It must not await the
+   * application's callbacks, which would deadlock if they call `change` or `delete`.
+   */
+  async #enqueue(room: string, task: () => Promise<void>): Promise<void> {
+    const queue = this.#changing.get(room) ?? new Semaphore(1);
+    this.#changing.set(room, queue);
+    try {
+      await queue.run(task, undefined);
     } finally {
       if (queue.isIdle && this.#changing.get(room) === queue) this.#changing.delete(room);
     }
-    if (change.hasChanged) void this.#changed(room);
   }
 
   /**
@@ -264,10 +275,18 @@ export class Rooms {
 
   /**
    * Evicts a room's clients, on every server, and deletes its document. `access` must return `'none'`
-   * for it afterwards, or a client would upload its replica again.
+   * for it afterwards, or a client would upload its replica again. This server's earlier calls of
+   * {@link change} take effect first.
    */
   async delete(room: string): Promise<void> {
     argument('delete: the room', room, ROOM_NAME);
+    if (this.#link === undefined) return this.#delete(room);
+    // A pending join must not be admitted on a stale result while the deletion is queued.
+    this.#invalidateAccess(room);
+    return this.#enqueue(room, () => this.#delete(room));
+  }
+
+  async #delete(room: string): Promise<void> {
     this.#invalidateAccess(room);
     // Loop, because a client may reopen the room while its last changes are being written.
     while (this.#rooms.has(room)) await this.#end(room, 'no-access');

@@ -643,7 +643,8 @@ describe('follow', () => {
     expect(journal.records.filter(({ type }) => type === 'erasure')).toHaveLength(1);
     const { queries } = journal;
     await site.pass(60_000, 20_000);
-    expect(journal.queries - queries).toBe(1);
+    // One read of the erasures, and one of the signals.
+    expect(journal.queries - queries).toBe(2);
     expect([await later.titles('b'), site.failures]).toEqual([['new'], []]);
   });
 
@@ -862,5 +863,60 @@ describe('the records of format 1', () => {
       },
     );
     fc.assert(property, { seed: 1, numRuns: 300 });
+  });
+});
+
+describe('a deletion', () => {
+  it.each([[[]], [['later']]])('comes between earlier changes and %j', async (later: string[]) => {
+    const site = new Site();
+    const seen: number[] = [];
+    const { rooms, add, titles } = site.server({
+      onChange: (room): unknown => seen.push(rooms.value(room, schema).todos.length),
+    });
+    const calls = ['one', 'two', 'three'].map((title) => add('a', title));
+    calls.push(rooms.delete('a'), ...later.map((title) => add('a', title)));
+    await Promise.all([...calls, site.pass(1_000)]);
+    expect([await titles('a'), seen.slice(0, 3), site.failures]).toEqual([later, [1, 2, 3], []]);
+  });
+
+  it.each(['edit', 'onChange'])('completes if %s asks for it', async (caller) => {
+    const site = new Site();
+    const deleted = vi.fn();
+    const remove = (): Promise<void> => rooms.delete('a').then(deleted);
+    const { rooms, titles } = site.server({ onChange: () => caller === 'onChange' && remove() });
+    const changing = rooms.change('a', schema, ({ todos }) => {
+      todos.push({ title: 'milk' });
+      if (caller === 'edit') void remove();
+    });
+    await Promise.all([changing, site.pass(1_000)]);
+    expect(deleted).toHaveBeenCalledOnce();
+    expect([await titles('a'), site.failures]).toEqual([[], []]);
+  });
+});
+
+describe('old presence leaves the journal without a further signal', () => {
+  it.each(['restart', 'stopped consumer', 'failed removal'])('after a %s', async (cause) => {
+    const site = new Site();
+    const { journal } = site;
+    const { rooms, page } = site.server();
+    const { room } = page('a');
+    for (const colour of [1, 2, 3]) {
+      room.setPresence({ colour });
+      await site.pass(700);
+    }
+    room.leave();
+    await site.pass(700);
+    if (cause === 'restart') {
+      await rooms.close();
+      site.server();
+    } else if (cause === 'stopped consumer') {
+      await journal.moveCheckpoint('slow', { from: 0, to: 1 });
+      await site.pass(100_000, 1_000);
+      await journal.moveCheckpoint('slow', { from: 1, to: 0 });
+    } else vi.spyOn(journal, 'retain').mockRejectedValueOnce(failure('JOURNAL_FAILED'));
+    const count = () => journal.records.filter(({ type }) => type === 'presence').length;
+    expect(count()).toBeGreaterThan(1);
+    await site.pass(91_000, 1_000);
+    expect(count()).toBe(1);
   });
 });

@@ -30,6 +30,7 @@ export class Eraser {
   readonly #journal: RoomJournal;
   readonly #clock: Clock;
   readonly #onFailure: (error: unknown) => void;
+  readonly #afterSweep: (() => Promise<void>) | undefined;
   /** The position of the last note that is known to be done. The journal keeps the newest one. */
   #done = 0;
   #timer: Timer | undefined;
@@ -37,11 +38,20 @@ export class Eraser {
   #isFailing = false;
   #isClosed = false;
 
-  /** @param onFailure called once per outage */
-  constructor(journal: RoomJournal, clock: Clock, onFailure: (error: unknown) => void) {
+  /**
+   * @param onFailure called once per outage
+   * @param afterSweep further cleanup, which shares the sweep's timer and its handling of failures
+   */
+  constructor(
+    journal: RoomJournal,
+    clock: Clock,
+    onFailure: (error: unknown) => void,
+    afterSweep?: () => Promise<void>,
+  ) {
     this.#journal = journal;
     this.#clock = clock;
     this.#onFailure = onFailure;
+    this.#afterSweep = afterSweep;
     this.#schedule();
   }
 
@@ -69,6 +79,7 @@ export class Eraser {
     try {
       const fromVersion = await this.#workThroughNotes();
       if (fromVersion > 1) await this.#journal.retain(ERASURES, { fromVersion });
+      await this.#afterSweep?.();
       this.#isFailing = false;
     } catch (error) {
       const { code, isHistoryLost } = factsOf(error);

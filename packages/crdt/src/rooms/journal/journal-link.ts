@@ -59,7 +59,7 @@ export class JournalLink {
     this.#failed = failed;
     this.#self = Math.floor(random() * 2 ** 48).toString(36);
     this.#trimmer = new Trimmer(journal, clock, failed);
-    this.#eraser = new Eraser(journal, clock, failed);
+    this.#eraser = new Eraser(journal, clock, failed, () => this.#trimmer.sweepSignals());
     this.#rechecks = new Rechecks(journal, {
       requested: (record) => this.#receive(record),
       missed: () => listener.recheck(undefined),

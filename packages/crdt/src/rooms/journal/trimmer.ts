@@ -4,6 +4,7 @@
  * again, and one that misses a signal must call `access` for all its clients.
  *
  * A removal that fails or is lost in a crash costs only space. The next one in that stream covers it.
+ * Signals contain users' presence and must go even if none follows, so they are also swept periodically.
  */
 import type { Clock, Timer } from '@ds/clock';
 import { type RoomJournal, SIGNALS } from './room-journal.ts';
@@ -30,6 +31,15 @@ export class Trimmer {
   schedule(stream: string, fromVersion: number): void {
     this.#later.set(stream, Math.max(fromVersion, this.#later.get(stream) ?? 0));
     this.#setTimer();
+  }
+
+  /** Schedules the removal of signals that a shutdown, a failure or a checkpoint has left behind. */
+  async sweepSignals(): Promise<void> {
+    const versions: number[] = [];
+    for await (const page of this.#journal.read({ stream: SIGNALS, reverse: true, limit: 2 })) {
+      for (const { version } of page) versions.push(version);
+    }
+    if (versions.length > 1) this.schedule(SIGNALS, Math.max(...versions));
   }
 
   /**
