@@ -159,9 +159,11 @@ export class Executor {
     const { head, isExecuting, lastCommand } = machine.lineage;
     // Commands go first only if it has landed, because its state is what they run on.
     if (!isExecuting) {
-      const whole = lastCommand === 0 ? state.initial : state.encode?.(machine);
+      // Under `apply`, callers may have read an object's stored `initial` before any command.
+      const isInUse = lastCommand > 0 || (state.apply !== undefined && state.initial !== undefined);
+      const whole = isInUse ? state.encode?.(machine) : state.initial;
       const fits = whole && whole.length <= node.maxCommandBytes - EFFECT_OVERHEAD_BYTES;
-      this.#proposeFirst(fits || lastCommand === 0 ? whole : undefined, lastCommand > 0);
+      this.#proposeFirst(fits || !isInUse ? whole : undefined, isInUse);
       return;
     }
     [this.#tip, this.#tipId] = [state.tip(machine), head];
@@ -173,7 +175,7 @@ export class Executor {
    * Moves the group to `execute`, and ends any difference between its members: with the leader's whole
    * state, or else with a digest, after which a member that differs repairs itself.
    */
-  #proposeFirst(initial: Uint8Array | undefined, hasApplied: boolean): void {
+  #proposeFirst(initial: Uint8Array | undefined, isInUse: boolean): void {
     const id = { term: this.#term, serial: ++this.#serial };
     const effect = {
       base: NO_EFFECT,
@@ -181,7 +183,7 @@ export class Executor {
       outcome: NOTHING,
       changes: initial ? [initial] : [],
       isInitial: initial !== undefined,
-      isDigest: initial === undefined && hasApplied,
+      isDigest: initial === undefined && isInUse,
     };
     this.#inFlight += 1;
     const settle = (isRefused: boolean): void => {

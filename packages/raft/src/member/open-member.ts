@@ -180,7 +180,7 @@ export async function openRaftMember(
       (options) => node.close(options),
     );
     if (
-      state.hasExecute &&
+      state.apply === undefined &&
       state.initial &&
       state.initial.length > node.maxCommandBytes - EFFECT_OVERHEAD_BYTES
     ) {

@@ -354,6 +354,22 @@ it('the move to execute ends a difference that no checksum has seen', async () =
   expect(states).toEqual(thrice(states[0]));
 });
 
+it.each([
+  ['fits an entry', ''],
+  ['exceeds an entry', 'x'.repeat(2_000_000)],
+])('a move before the first command keeps a stored initial that %s', async (_, padding) => {
+  const code = { apply: strict, query: (state: Account) => state.balance };
+  const { propose, queryAll, redeploy, problems } = await simulate({
+    ...code,
+    initial: { ...initial, padding },
+  });
+  expect(await queryAll()).toEqual(thrice(100));
+  await redeploy(members, { ...code, execute: strict, initial: { balance: 500, padding } });
+  expect(await propose('a', 1)).toBe(101);
+  expect(await queryAll()).toEqual(thrice(101));
+  expect(problems.join()).not.toMatch(/diverged|initial/);
+});
+
 describe('members that an apply has left different', () => {
   let draws = 0;
   const draw = (state: { last: number }) => (state.last = ++draws);
