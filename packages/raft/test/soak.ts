@@ -13,6 +13,7 @@ import { runExecute } from './simulation/execute-scenario.ts';
 import { runGroups } from './simulation/groups-scenario.ts';
 import { runKv } from './simulation/kv-scenario.ts';
 import { runMembers } from './simulation/member-scenario.ts';
+import { runRollingDeploy } from './simulation/rolling-deploy-scenario.ts';
 import { deferralOf, runRaft } from './simulation/scenario.ts';
 
 export function run(options: SoakOptions): Promise<SoakResult> {
@@ -33,6 +34,7 @@ export function run(options: SoakOptions): Promise<SoakResult> {
       'executed commands': (await runExecute(seed)).acknowledged,
       'queries after a deploy': (await runDeploy(seed, ACCIDENTS[seed % ACCIDENTS.length]!))
         .queries,
+      'orders during a deploy': (await runRollingDeploy(seed)).orders,
       'Kv calls': (await runKv(seed)).length,
     };
     return {

@@ -7,12 +7,14 @@
  * 1. A follower compares its checksum with the leader's: before it answers from commands that it has not
  *    compared yet, twice a second while there are any, and when the leader asks. That does so when it
  *    closes, and before each answer while the follower's `apply` has another source text.
- *    It then *vouches* for its state up to there.
+ *    It then *vouches* for its state up to there. A follower that lags or is under repair cannot compare
+ *    yet, so the request carries the leader's checksum. Members store the latest one, and pass it on.
  * 2. A new leader compares its checksum with the others before it answers anybody. Of two members that
  *    differ, the one that vouches for more is right. On a tie the majority is, and then the leader.
  *    The leader may have no first run of an acknowledged command, because it lagged or its disk was full.
  *    So a member that has not replayed its own first runs, or cannot, reports the checksum that they
  *    had. That *recorded* checksum is right unless the leader's is vouched for up to the same entry.
+ *    So is the stored checksum of a former leader.
  * 3. A member that is wrong, or whose replay differs from its own first run, has *diverged*. It raises an
  *    alert, hands over leadership, passes its queries on, and takes another member's snapshot. It goes
  *    on voting and storing the log.
@@ -31,7 +33,7 @@ import type { OperatorAlerts } from '../driver/monitoring/alerts.ts';
 import { RaftError } from '../errors.ts';
 import type { CommittedEntry } from '../log/entry.ts';
 import { isEffect } from '../state-machine/effect.ts';
-import { sumWith } from '../state-machine/lineage.ts';
+import { type Checksum, sumWith } from '../state-machine/lineage.ts';
 import type { Pause } from '../state-machine/member-machine.ts';
 import { RESTARTED_HASH } from '../state-machine/outcome-hash.ts';
 import { DeterminismProbe } from './determinism.ts';
@@ -134,6 +136,7 @@ export class DivergenceGuard {
 
   get report(): Report {
     const { machine } = this.#parts;
+    const { acknowledged } = machine.firstRuns;
     const whenSound = machine.isAnswering ? 'leading' : 'following';
     const standing = this.isSound ? whenSound : this.hasDiverged ? 'diverged' : 'unsure';
     return {
@@ -142,13 +145,14 @@ export class DivergenceGuard {
       code: this.#code,
       isVariable: this.isVariable,
       isOnTrust: machine.lineage.origin > 0,
+      ...(acknowledged && { acknowledged }),
     };
   }
 
-  /** Whether a peer follows with an `apply` of another source text, as during a rolling deploy. */
+  /** Whether a peer has an `apply` of another source text, as during a rolling deploy. */
   hasOtherCode(peer: NodeId): boolean {
     const report = this.#parts.peers.reportOf(peer);
-    return report?.standing === 'following' && report.code !== this.#code;
+    return report !== undefined && report.code !== this.#code;
   }
 
   /** Whether the state after the command at `index` may be used for an answer. */
@@ -183,9 +187,18 @@ export class DivergenceGuard {
     return { kind: 'checked', report: this.report, index, origin: lineage.origin, sum, isRecorded };
   }
 
-  /** Another member has found that the same code is not deterministic. */
-  receiveReport({ code, isVariable }: Report): void {
+  /** Stores a leader's checksum for step 2, unless this member has a later one. */
+  noteAcknowledged(checksum: Checksum): void {
+    const { firstRuns } = this.#parts.machine;
+    if (checksum.index <= (firstRuns.acknowledged?.index ?? 0)) return;
+    firstRuns.acknowledged = checksum;
+    this.#flushFirstRuns(true);
+  }
+
+  receiveReport({ code, isVariable, acknowledged }: Report): void {
     const { firstRuns, lineage } = this.#parts.machine;
+    if (acknowledged) this.noteAcknowledged(acknowledged);
+    // The other member has found that the same code is not deterministic.
     if (isVariable && code === this.#code && !firstRuns.isVariable && !lineage.isExecuting)
       this.#becomeVariable();
   }
@@ -201,7 +214,7 @@ export class DivergenceGuard {
     return response?.kind === 'checked' ? response : undefined;
   }
 
-  #compare({ index, origin, sum }: Checked): Comparison {
+  #compare({ index, origin, sum }: Checked | Checksum): Comparison {
     const { lineage, appliedIndex } = this.#parts.machine;
     const own = index <= appliedIndex ? lineage.sumAt(index) : undefined;
     if (sum === null || own === undefined) return 'unknown';
@@ -245,7 +258,7 @@ export class DivergenceGuard {
     if (comparison === 'same') {
       this.#confirmed = Math.max(this.#confirmed, index);
       firstRuns.vouched = Math.max(firstRuns.vouched ?? 0, index);
-    } else if (comparison !== 'unknown') this.#differFrom(leader, response, comparison);
+    } else if (comparison !== 'unknown') this.#differFrom(`'${leader}'`, index, comparison);
   }
 
   /** Step 2, once the term's first entry has been applied. Resolves with whether this member may answer. */
@@ -295,6 +308,13 @@ export class DivergenceGuard {
         // nothing may have been found wrong, below.
         (rival.response.isRecorded && rival.response.index > best && rival.vouched > 0),
     );
+    const { acknowledged } = machine.firstRuns;
+    // A state that is vouched for beyond that entry has been acknowledged later.
+    const isBinding = acknowledged && acknowledged.index > best && !machine.acceptsNewOutcomes;
+    if (isBinding && this.#compare(acknowledged) === 'different') {
+      this.#concede('the former leader', acknowledged.index, 'different');
+      return false;
+    }
     if (right === undefined) {
       const isOpen = allies.length + rivals.length < others.length;
       const isUndecided = best === 0 && isOpen && 2 * (allies.length + 1) <= members.length;
@@ -305,13 +325,18 @@ export class DivergenceGuard {
       this.#confirmed = machine.appliedIndex;
       return this.isSound;
     }
-    if (right.result === 'different') {
+    this.#concede(`'${right.peer}'`, right.response.index, right.result);
+    return this.isSound;
+  }
+
+  /** This leader's state is not the acknowledged one. */
+  #concede(other: string, index: number, comparison: Comparison): void {
+    if (comparison === 'different') {
       // There may be no member to repair from. After a restart, the wrong outcomes must not count.
-      machine.firstRuns.vouched = 0;
+      this.#parts.machine.firstRuns.vouched = 0;
       this.#flushFirstRuns(true);
     }
-    this.#differFrom(right.peer, right.response, right.result);
-    return this.isSound;
+    this.#differFrom(other, index, comparison);
   }
 
   /** Whether a peer's checksum says anything about the acknowledged outcomes. */
@@ -321,14 +346,15 @@ export class DivergenceGuard {
     return report.standing !== 'diverged' || (isRecorded && origin === lineage.origin);
   }
 
-  #differFrom(peer: NodeId, { index }: Checked, comparison: Comparison): void {
+  /** @param other names the member that is right, for the alert */
+  #differFrom(other: string, index: number, comparison: Comparison): void {
     const { node, log, machine, apply } = this.#parts;
     this.#isCopying = comparison === 'incomparable';
     if (this.#isCopying) {
-      this.#diverge(`its checksum cannot be compared with that of '${peer}'`);
+      this.#diverge(`its checksum cannot be compared with that of ${other}`);
       return;
     }
-    const why = `its state after entry ${index} differs from that of '${peer}'. Its apply or initial is or was different, or apply is or was not deterministic`;
+    const why = `its state after entry ${index} differs from that of ${other}. Its apply or initial is or was different, or apply is or was not deterministic`;
     if (apply === undefined || machine.lineage.isExecuting) {
       this.#diverge(why);
       return;

@@ -430,6 +430,7 @@ export class MemberService {
       return checked;
     }
     if (request.kind === 'more') return this.#answers.part(request.id, request.offset);
+    if (request.kind === 'compare') this.#guard.noteAcknowledged(request.acknowledged);
     if (!this.#guard.isSound) return { kind: 'unable' };
     if (request.kind === 'snapshot')
       return this.#snapshots.part(from, request.index, request.offset);
@@ -453,13 +454,11 @@ export class MemberService {
     const { machine, node, clock } = this.#options;
     const { isAnswering, lineage } = machine;
     if (!isAnswering || lineage.lastCommand === 0 || this.#guard.isVariable) return;
+    const request = { kind: 'compare', acknowledged: lineage.checksum } as const;
     let timer: Timer | undefined;
     await new Promise((resolve, reject) => {
       timer = clock.setTimer(2 * node.options.heartbeatIntervalMs, () => resolve(undefined));
-      Promise.all(peers.map((peer) => this.#peers.ask(peer, { kind: 'compare' }))).then(
-        resolve,
-        reject,
-      );
+      Promise.all(peers.map((peer) => this.#peers.ask(peer, request))).then(resolve, reject);
     });
     timer?.cancel();
   }

@@ -3,6 +3,7 @@
  * of 0.7.0 does not answer. Each message is an object with `protocol: 1`, validated field by field.
  */
 import { isCount } from '../counts.ts';
+import type { Checksum } from '../state-machine/lineage.ts';
 
 /** Where a member stands. Every `check` carries one in each direction. */
 export interface Report {
@@ -15,13 +16,15 @@ export interface Report {
   readonly isVariable: boolean;
   /** Whether its checksum began on a state of 0.7.0, which it does not cover. */
   readonly isOnTrust: boolean;
+  /** The latest checksum that it has learned from a leader's `compare`. */
+  readonly acknowledged?: Checksum;
 }
 
 export type PeerRequest =
   /** Asks for the checksum after `index`, or after the peer's last entry if that is earlier. */
   | { readonly kind: 'check'; readonly report: Report; readonly index: number }
-  /** The leader asks the peer to compare now. Any response means that it has. */
-  | { readonly kind: 'compare' }
+  /** The leader announces its checksum. Any response means that the peer has noted it, and compared if it can. */
+  | { readonly kind: 'compare'; readonly acknowledged: Checksum }
   | { readonly kind: 'query'; readonly query: Uint8Array }
   /** Asks for the next part of a large answer, which comes as an `answer`. */
   | { readonly kind: 'more'; readonly id: number; readonly offset: number }
@@ -73,9 +76,9 @@ export function encodeMessage(message: PeerRequest | PeerResponse): unknown {
 
 /** @throws {TypeError} for a malformed request */
 export function decodePeerRequest(plain: unknown): PeerRequest {
-  const { kind, report, index, query, id, offset } = fieldsOf(plain);
+  const { kind, report, index, query, id, offset, acknowledged } = fieldsOf(plain);
   if (kind === 'check' && isCount(index)) return { kind, report: decodeReport(report), index };
-  if (kind === 'compare') return { kind };
+  if (kind === 'compare') return { kind, acknowledged: decodeChecksum(acknowledged) };
   if (kind === 'query' && query instanceof Uint8Array) return { kind, query };
   if (kind === 'more' && isCount(id) && isCount(offset)) return { kind, id, offset };
   if (kind === 'snapshot' && isCount(index) && isCount(offset)) return { kind, index, offset };
@@ -109,11 +112,21 @@ export function decodePeerResponse(plain: unknown): PeerResponse {
 }
 
 function decodeReport(plain: unknown): Report {
-  const { standing, vouched, code, isVariable }: Record<string, unknown> = Object(plain);
+  const { standing, vouched, code, isVariable, acknowledged }: Record<string, unknown> =
+    Object(plain);
   const isValid = STANDINGS.includes(standing) && isCount(vouched) && isCount(code);
   if (!isValid || typeof isVariable !== 'boolean') throw malformed();
   const isOnTrust = Object(plain).isOnTrust === true;
-  return { standing: standing as Report['standing'], vouched, code, isVariable, isOnTrust };
+  const report = { standing: standing as Report['standing'], vouched, code, isVariable, isOnTrust };
+  return acknowledged === undefined
+    ? report
+    : { ...report, acknowledged: decodeChecksum(acknowledged) };
+}
+
+function decodeChecksum(plain: unknown): Checksum {
+  const { index, origin, sum }: Record<string, unknown> = Object(plain);
+  if (!isCount(index) || !isCount(origin) || !isCount(sum)) throw malformed();
+  return { index, origin, sum };
 }
 
 function fieldsOf(plain: unknown): Record<string, unknown> {

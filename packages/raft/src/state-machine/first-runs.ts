@@ -8,20 +8,24 @@
  *
  * The file is a sequence of records, of which those up to the first corrupt one count:
  *
- *     "DSFR"  format u8  count u32  vouched f64  code u32  flags u8  { index f64, hash u32 }...  crc u32
+ *     "DSFR"  format u8  count u32  vouched f64  code u32  flags u8  { index f64, hash u32 }...
+ *     [ acknowledged index f64, origin f64, sum u32 ]  crc u32
  *
  * It is rewritten whenever the state has become durable, with only the commands after that.
  */
 import { crc32 } from '@ds/internal';
 import { type File, type FileSystem, isResourceExhausted } from '@ds/storage';
+import type { Checksum } from './lineage.ts';
 
 const FILE_NAME = 'first-runs';
 const MAGIC = 0x44534652;
 const FORMAT = 1;
 const HEAD_BYTES = 22;
 const RUN_BYTES = 12;
+const CHECKSUM_BYTES = 20;
 const VARIABLE = 1;
 const WRONG = 2;
+const HAS_CHECKSUM = 4;
 
 export class FirstRuns {
   /** This member's state is known to be the acknowledged one up to this index. */
@@ -32,6 +36,8 @@ export class FirstRuns {
   isVariable = false;
   /** Whether the state has been found to be wrong, and has not been repaired. */
   isWrong = false;
+  /** The latest checksum that a leader has announced for its answers. A repair keeps it. */
+  acknowledged: Checksum | undefined;
   readonly #open: () => File;
   #file: File | undefined;
   #size = 0;
@@ -58,19 +64,24 @@ export class FirstRuns {
   #parse(bytes: Uint8Array): void {
     const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
     for (let at = 0; at + HEAD_BYTES + 4 <= bytes.length; at = this.#size) {
-      const end = at + HEAD_BYTES + RUN_BYTES * view.getUint32(at + 5);
+      const runsEnd = at + HEAD_BYTES + RUN_BYTES * view.getUint32(at + 5);
+      const end = runsEnd + (bytes[at + 21]! & HAS_CHECKSUM ? CHECKSUM_BYTES : 0);
       const isOurs =
         view.getUint32(at) === MAGIC && bytes[at + 4] === FORMAT && end + 4 <= bytes.length;
       if (!isOurs || view.getUint32(end) !== crc32(bytes, at, end) >>> 0) return;
       // An interrupted rewrite leaves older records behind the new ones.
-      if (end > at + HEAD_BYTES && view.getFloat64(at + HEAD_BYTES) <= (this.#runs.at(-2) ?? 0))
+      if (runsEnd > at + HEAD_BYTES && view.getFloat64(at + HEAD_BYTES) <= (this.#runs.at(-2) ?? 0))
         return;
       this.vouched = view.getFloat64(at + 9);
       const isSameCode = view.getUint32(at + 17) === this.code;
       this.isVariable = isSameCode && (bytes[at + 21]! & VARIABLE) !== 0;
       this.isWrong = (bytes[at + 21]! & WRONG) !== 0;
-      for (let run = at + HEAD_BYTES; run < end; run += RUN_BYTES)
+      for (let run = at + HEAD_BYTES; run < runsEnd; run += RUN_BYTES)
         this.#runs.push(view.getFloat64(run), view.getInt32(run + 8));
+      if (end > runsEnd) {
+        const [index, origin] = [view.getFloat64(runsEnd), view.getFloat64(runsEnd + 8)];
+        this.acknowledged = { index, origin, sum: view.getUint32(runsEnd + 16) };
+      }
       this.#size = end + 4;
     }
   }
@@ -98,7 +109,9 @@ export class FirstRuns {
   flush(isForced = false): void {
     if (this.#written === this.#runs.length && !isForced) return;
     const count = (this.#runs.length - this.#written) / 2;
-    const end = HEAD_BYTES + RUN_BYTES * count;
+    const { acknowledged } = this;
+    const runsEnd = HEAD_BYTES + RUN_BYTES * count;
+    const end = runsEnd + (acknowledged ? CHECKSUM_BYTES : 0);
     if (this.#buffer.length < end + 4) {
       this.#buffer = new Uint8Array(2 * end);
       this.#view = new DataView(this.#buffer.buffer);
@@ -109,10 +122,16 @@ export class FirstRuns {
     view.setUint32(5, count);
     view.setFloat64(9, this.vouched ?? 0);
     view.setUint32(17, this.code);
-    view.setUint8(21, (this.isVariable ? VARIABLE : 0) | (this.isWrong ? WRONG : 0));
+    const flags = (this.isVariable ? VARIABLE : 0) | (this.isWrong ? WRONG : 0);
+    view.setUint8(21, flags | (acknowledged ? HAS_CHECKSUM : 0));
     for (let i = 0; i < count; i += 1) {
       view.setFloat64(HEAD_BYTES + RUN_BYTES * i, this.#runs[this.#written + 2 * i]!);
       view.setInt32(HEAD_BYTES + RUN_BYTES * i + 8, this.#runs[this.#written + 2 * i + 1]!);
+    }
+    if (acknowledged) {
+      view.setFloat64(runsEnd, acknowledged.index);
+      view.setFloat64(runsEnd + 8, acknowledged.origin);
+      view.setUint32(runsEnd + 16, acknowledged.sum);
     }
     view.setUint32(end, crc32(this.#buffer, 0, end));
     try {

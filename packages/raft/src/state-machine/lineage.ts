@@ -28,6 +28,13 @@ const RECORD_KEY = /* @__PURE__ */ u64Key(SPACE.answer, 0, 1);
 /** A peer that is further ahead or behind is asked again later. */
 const RECENT_SUMS = 2 ** 14;
 
+/** A member's checksum after the entry at `index`. */
+export interface Checksum {
+  readonly index: number;
+  readonly origin: number;
+  readonly sum: number;
+}
+
 export class Lineage {
   origin: number;
   /** The index of the last entry that `apply` ran, or of a later digest; 0 if there is none. */
@@ -66,6 +73,10 @@ export class Lineage {
 
   get isExecuting(): boolean {
     return this.head.term > 0;
+  }
+
+  get checksum(): Checksum {
+    return { index: this.lastCommand, origin: this.origin, sum: this.#sum };
   }
 
   /** Adds the outcome of a command. */

@@ -111,6 +111,34 @@ function group(...ids: string[]) {
 
 const other: Rule = (count, change) => count + change + 1;
 
+describe("a former leader's checksum", () => {
+  it.each([
+    ['stops a leader with other outcomes', other, 0, false, false],
+    ['admits a leader with the same outcomes', add, 0, false, true],
+    ['yields to outcomes that were acknowledged since', other, 2, false, true],
+    ['yields to acceptNewOutcomes', other, 0, true, true],
+  ])('%s', async (_, rule, vouched, accepts, mayAnswer) => {
+    const { ran, finish, state } = group('a', 'b', 'c');
+    const [a, b, former] = await ran([rule, vouched], [rule], [add]);
+    state.down = ['c'];
+    a.machine.acceptsNewOutcomes = accepts;
+    b.guard.noteAcknowledged(former.machine.lineage.checksum);
+    a.guard.receiveReport(b.guard.report);
+    expect(await finish(a.guard.verifyAsLeader())).toBe(mayAnswer);
+    expect(a.alert().includes('that of the former leader')).toBe(!mayAnswer);
+  });
+
+  it('survives a restart, and is not replaced by an earlier one', async () => {
+    const { ran, start } = group('a', 'b');
+    const [a] = await ran([add]);
+    const acknowledged = { index: 9, origin: 3, sum: 2 ** 32 - 1 };
+    a.guard.noteAcknowledged(acknowledged);
+    a.guard.noteAcknowledged({ index: 8, origin: 3, sum: 1 });
+    const restarted = await start('a', { disk: a.disk, store: a.store });
+    expect(restarted.guard.report.acknowledged).toEqual(acknowledged);
+  });
+});
+
 describe('a follower', () => {
   it('confirms and vouches for what the answering leader has too, and no more', async () => {
     const { ran, finish } = group('a', 'b');
@@ -295,7 +323,7 @@ describe('a member', () => {
     await start('d', { disk: d!.disk, store: d!.store, code: 2 });
     for (const id of members.keys()) await a.guard.check(id);
     expect([a.guard.soundPeers, a.guard.hopeless]).toEqual([['b', 'c'], undefined]);
-    expect([...'bcde'].filter((id) => a.guard.hasOtherCode(id))).toEqual(['c']);
+    expect([...'bcde'].filter((id) => a.guard.hasOtherCode(id))).toEqual(['c', 'd']);
     expect((await group('a').start('a')).guard.hopeless).toBeUndefined();
   });
 

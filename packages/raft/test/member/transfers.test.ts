@@ -214,7 +214,7 @@ describe("the messages about a member's state", () => {
   const data = bytes('x');
   const REQUESTS = [
     { kind: 'check', report, index: 1 },
-    { kind: 'compare' },
+    { kind: 'compare', acknowledged: { index: 3, origin: 0, sum: 7 } },
     { kind: 'query', query: data },
     { kind: 'more', id: 1, offset: 2 },
     { kind: 'snapshot', index: 1, offset: 2 },

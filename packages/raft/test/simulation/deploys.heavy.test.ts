@@ -4,6 +4,7 @@ import { DivergenceGuard } from '../../src/member/divergence-guard.ts';
 import { MemberMachine } from '../../src/state-machine/member-machine.ts';
 import { ACCIDENTS, runDeploy } from './deploy-scenario.ts';
 import { type ExecuteRun, runExecute } from './execute-scenario.ts';
+import { runRollingDeploy } from './rolling-deploy-scenario.ts';
 
 simulation(
   'members whose execute differs keep one serial order, and end equal',
@@ -28,6 +29,12 @@ for (const accident of ACCIDENTS) {
   );
 }
 
+simulation(
+  'a rolling deploy keeps the outcomes of the old leader',
+  { seeds: 40 },
+  runRollingDeploy,
+);
+
 describe('a planted bug is caught', () => {
   async function expectFailure(run: (seed: number) => Promise<unknown>, failure: RegExp) {
     onTestFinished(() => void vi.restoreAllMocks());
@@ -40,6 +47,11 @@ describe('a planted bug is caught', () => {
   it('a retried command is executed again', async () => {
     vi.spyOn(Object(MemberMachine.prototype), 'isRemembered').mockReturnValue(false);
     await expectFailure(runExecute, /took effect twice|refused command had an effect/);
+  });
+
+  it("a member under repair ignores the leader's checksum", async () => {
+    vi.spyOn(DivergenceGuard.prototype, 'noteAcknowledged').mockReturnValue();
+    await expectFailure(runRollingDeploy, /acknowledged price/);
   });
 
   it('an added member answers before its checksum is confirmed', async () => {
