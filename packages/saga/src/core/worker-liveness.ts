@@ -4,7 +4,8 @@
  *
  * Each worker appends periodic heartbeats. A worker considers another dead when `MISSED` of its own
  * heartbeats follow the other's last one in journal order. No clocks are compared, and a worker
- * that was paused must catch up before it can suspect another.
+ * that was paused must catch up before it can suspect another. A worker with a longer lease sends
+ * fewer heartbeats, so it may miss proportionally more.
  *
  * Invariant: a worker's sagas have one owner, because a takeover is a conditional append that
  * expects the last seen version of the dead worker's stream.
@@ -18,6 +19,11 @@ export type MemberEvent =
       readonly sagas: readonly string[];
       readonly admits?: true;
       readonly inboxes?: true;
+      /** The worker's options. Workers before 0.8.0 do not record them. */
+      readonly leaseMs?: number;
+      readonly retentionMs?: number;
+      /** Another worker has written this record, because the stream was deleted too early. */
+      readonly restored?: true;
     }
   | { readonly type: 'alive' }
   /** `isCutOff`: steps were still running. */
@@ -44,6 +50,10 @@ interface Member {
   admits: boolean;
   /** Whether it reads inboxes and runs functions. Workers before 0.8.0 do not. */
   inboxes: boolean;
+  leaseMs?: number | undefined;
+  retentionMs?: number | undefined;
+  /** Whether its definitions are lost, so that it may own sagas of any. */
+  isRestored?: boolean;
 }
 
 /** There are three heartbeats per lease, so this many span at least one lease. */
@@ -88,7 +98,7 @@ export class WorkerLiveness {
     }
     const heardAt = this.#heartbeats;
     const unheard = { name, version, heardAt, hasLeft: false, isIdle: false, admits: false };
-    const member = this.#members.get(name) ?? {
+    const member: Member = this.#members.get(name) ?? {
       ...unheard,
       inboxes: false,
       heir: undefined,
@@ -104,11 +114,12 @@ export class WorkerLiveness {
       if (name === this.self) this.#heartbeats += 1;
       member.heardAt = this.#heartbeats;
       if (event.type !== 'joined') return;
-      [member.sagas, member.admits, member.inboxes] = [
-        event.sagas,
-        !!event.admits,
-        !!event.inboxes,
-      ];
+      member.sagas = event.sagas;
+      member.admits = !!event.admits;
+      member.inboxes = !!event.inboxes;
+      member.leaseMs = event.leaseMs;
+      member.retentionMs = event.retentionMs;
+      member.isRestored = !!event.restored;
       if (name === this.self) this.#register(event.sagas);
     }
   }
@@ -132,13 +143,41 @@ export class WorkerLiveness {
 
   /** `names`, and the dead workers with definitions that this one has and their heir lacks. */
   get scanned(): readonly string[] {
-    const shared = [...this.#members.values()].filter(({ name, sagas }) => {
-      if (this.currentOwnerOf(name) === this.self) return false;
-      return sagas.some(
-        (saga) => this.#sagas.has(saga) && this.currentOwnerOf(name, saga) === this.self,
-      );
+    const shared = [...this.#members.values()].filter(({ name, sagas, isRestored }) => {
+      const heir = this.currentOwnerOf(name);
+      if (heir === undefined || heir === name || heir === this.self) return false;
+      if (isRestored) return this.#sagas.size > 0;
+      return sagas.some((saga) => {
+        if (this.#sagas.has(saga)) return this.currentOwnerOf(name, saga) === this.self;
+        // If its version is gone, only a worker with another version can park it.
+        const isToPark = this.#hasVersionOf(this.self, saga) && !this.#hasVersionOf(heir, saga);
+        return isToPark && this.workersWith(saga).length === 0;
+      });
     });
     return [...this.names, ...shared.map(({ name }) => name)];
+  }
+
+  /**
+   * The retentions that this worker must respect, besides its own, for the sagas of one that it has
+   * inherited. Two services with one definition in common inherit each other's workers. So if that
+   * worker had sagas that this one lacks, its own retention counts, and that of the live workers that
+   * have them. An entry is undefined if it was not recorded.
+   */
+  otherRetentionsFor(name: string): readonly (number | undefined)[] {
+    const former = this.#members.get(name);
+    if (former === undefined) return [];
+    const foreign = former.sagas.filter((saga) => !this.#sagaNames.has(withoutVersion(saga)));
+    if (foreign.length === 0 && !former.isRestored) return [];
+    const concerned = [...this.#members.values()].filter(({ name }) => {
+      if (!this.#isAlive(name)) return false;
+      return former.isRestored || foreign.some((saga) => this.#hasVersionOf(name, saga));
+    });
+    return [former, ...concerned].map(({ retentionMs }) => retentionMs);
+  }
+
+  #hasVersionOf(name: string, saga: string): boolean {
+    const wanted = withoutVersion(saga);
+    return this.#members.get(name)?.sagas.some((each) => withoutVersion(each) === wanted) === true;
   }
 
   /** The live workers that have registered a definition, in the same order on every worker. */
@@ -154,9 +193,15 @@ export class WorkerLiveness {
     return this.#members.has(name);
   }
 
+  /** Whether this view lacks the named worker's own records: they are deleted, or not yet read. */
+  isUnknown(name: string): boolean {
+    const member = this.#members.get(name);
+    return member === undefined || member.isRestored === true;
+  }
+
   /** Whether the named worker has been silent for much longer than a restart takes. */
   isLongGone(name: string): boolean {
-    return this.#heartbeats - (this.#members.get(name)?.heardAt ?? 0) >= LONG_MISSED;
+    return this.#missedBy(name) >= LONG_MISSED;
   }
 
   /** Whether the named worker honours the `queued` event. */
@@ -204,10 +249,12 @@ export class WorkerLiveness {
 
   /** The workers whose sagas have no live owner and can be taken over by this one. */
   orphans(): readonly { readonly name: string; readonly version: number }[] {
-    return [...this.#members.values()].filter(({ name, heardAt, heir, sagas }) => {
+    // A client inherits other clients only to delete their streams, which it does at a heartbeat.
+    // Each short-lived one would otherwise add a record to all those before it.
+    if (this.#sagas.size === 0 && this.#heartbeats < 2) return [];
+    return [...this.#members.values()].filter(({ name, heir, sagas }) => {
       if (this.currentOwnerOf(name) !== undefined) return false;
-      const lastHeardAt = Math.max(heardAt, this.#members.get(heir ?? name)?.heardAt ?? 0);
-      const isLost = this.#heartbeats - lastHeardAt >= LONG_MISSED;
+      const isLost = this.isLongGone(name) && this.isLongGone(heir ?? name);
       if (sagas.length === 0 || sagas.some((saga) => this.#sagas.has(saga))) return true;
       return isLost && sagas.some((saga) => this.#sagaNames.has(withoutVersion(saga)));
     });
@@ -217,6 +264,13 @@ export class WorkerLiveness {
     if (name === this.self) return true;
     const member = this.#members.get(name);
     if (member === undefined || member.hasLeft || member.heir !== undefined) return false;
-    return this.#heartbeats - member.heardAt < MISSED;
+    return this.#missedBy(name) < MISSED;
+  }
+
+  /** The silence of the named worker, in its heartbeat intervals or this worker's, whichever are longer. */
+  #missedBy(name: string): number {
+    const { heardAt = 0, leaseMs = 0 } = this.#members.get(name) ?? {};
+    const ownLeaseMs = this.#members.get(this.self)?.leaseMs;
+    return (this.#heartbeats - heardAt) / (ownLeaseMs ? Math.max(1, leaseMs / ownLeaseMs) : 1);
   }
 }

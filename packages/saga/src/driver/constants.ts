@@ -9,3 +9,6 @@ export const MAX_TIMER_MS = 600_000;
 
 /** If a worker's clock and the journal's are further apart, the earlier one is trusted. */
 export const MAX_SKEW_MS = 60_000;
+
+/** 30 days. */
+export const DEFAULT_RETENTION_MS: number = 30 * 86_400_000;

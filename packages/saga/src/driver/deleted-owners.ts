@@ -3,56 +3,42 @@
  *
  * The stream of a dead worker is deleted once it owns no saga. But a process that was cut off from the
  * journal may later assign a saga to that worker, and then crash. So every worker compares the owners
- * in the index with the workers that it knows. It records a missing one again, as a worker that has
- * left, and the usual takeover follows. The check uses only stored data, so any worker can repeat it.
+ * in the index with the workers that it knows. It records a missing one again, as a *restored* worker
+ * that has left. The check uses only stored data, so any worker can repeat it.
  *
- * Cost: one query of the index, and one read for each saga of a missing owner.
+ * The definitions of a restored worker are lost, so every worker scans its sagas for those it can run.
  */
 import { runPolling } from '@ds/internal';
 import type { Journal } from '@ds/journal';
 import { STATES } from '../core/index-entry.ts';
 import { isConflict } from '../journal-errors.ts';
-import type { Entry, RunIndex } from './run-index.ts';
+import type { RunIndex } from './run-index.ts';
 import { workerStreamOf } from './stream-names.ts';
 
 /** Where the owners of sagas are recorded. */
 export interface OwnerRecords<Tx> {
   readonly journal: Journal<Tx>;
   readonly index: RunIndex<Tx>;
-  /** The title of a saga's definition; undefined if its history is gone. */
-  readonly definitionOf: (id: string) => Promise<string | undefined>;
 }
 
-/** Index entries per read. */
-const PAGE = 1_000;
+const RESTORED = [
+  { type: 'joined', data: { sagas: [], restored: true } },
+  { type: 'left', data: { isCutOff: true } },
+];
 
 /** @param isKnown whether the caller has seen the named worker's stream */
 export async function restoreDeletedOwners<Tx>(
-  { journal, index, definitionOf }: OwnerRecords<Tx>,
+  { journal, index }: OwnerRecords<Tx>,
   isKnown: (name: string) => boolean,
   signal: AbortSignal,
 ): Promise<void> {
   for (const name of (await runPolling(() => index.distinctOwners?.())) ?? []) {
-    if (signal.aborted) return;
-    const stream = workerStreamOf(name);
-    // The caller may not yet have read of a worker that has just joined.
-    if (isKnown(name) || (await journal.head(stream)) > 0) continue;
-    // The definitions decide who may take over, so that another service does not.
-    const definitions = new Set<string | undefined>();
-    for await (const { id } of sagasOwnedBy(index, name)) {
-      if (signal.aborted) return;
-      definitions.add(await definitionOf(id));
-    }
-    if (definitions.size === 0) continue;
-    definitions.delete(undefined);
-    const records = [
-      { type: 'joined', data: { sagas: [...definitions] } },
-      { type: 'left', data: { isCutOff: true } },
-    ];
+    if (isKnown(name)) continue;
+    const write = { stream: workerStreamOf(name), expectedVersion: 0, records: RESTORED };
     try {
-      await journal.append([{ stream, expectedVersion: 0, records }], { signal });
+      await journal.append([write], { signal });
     } catch (error) {
-      // Another worker was first.
+      // The named worker has only just joined, or another has restored it.
       if (!isConflict(error)) throw error;
     }
   }
@@ -60,20 +46,8 @@ export async function restoreDeletedOwners<Tx>(
 
 /** Whether the named worker owns any saga, even an ended one. */
 export async function ownsSagas<Tx>(index: RunIndex<Tx>, name: string): Promise<boolean> {
-  return !(await sagasOwnedBy(index, name, 1).next()).done;
-}
-
-async function* sagasOwnedBy<Tx>(
-  index: RunIndex<Tx>,
-  name: string,
-  limit = PAGE,
-): AsyncGenerator<Entry> {
   for (const state of STATES) {
-    let after: Entry | undefined;
-    do {
-      const page: readonly Entry[] = await index.list({ state, owners: [name], after, limit });
-      yield* page;
-      after = page.length === limit ? page.at(-1) : undefined;
-    } while (after);
+    if ((await index.list({ state, owners: [name], limit: 1 })).length > 0) return true;
   }
+  return false;
 }

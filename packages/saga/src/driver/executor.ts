@@ -134,7 +134,7 @@ export class SagaExecutor<Tx> {
           newName,
           onError,
           index,
-          definitionOf: (id) => histories.titleOf(id),
+          retentionMs: options.retentionMs,
           onChange: () => {
             // A worker that has a new name unloads the sagas it owned under the old one.
             this.#driveAll();
@@ -188,6 +188,7 @@ export class SagaExecutor<Tx> {
       ...options,
       isShared: shared !== undefined,
       owners: () => ownership.names,
+      minRetentionMs: (owner) => ownership.minRetentionMs?.(owner) ?? 0,
     });
     this.#scanner = new DueSagaScanner({
       index,

@@ -8,7 +8,7 @@ import type { RunCore } from '../core/run-core.ts';
 import { type MemberEvent, WorkerLiveness } from '../core/worker-liveness.ts';
 import { titleOf } from '../definition/outline.ts';
 import { isConflict } from '../journal-errors.ts';
-import { RETRY_MS } from './constants.ts';
+import { DEFAULT_RETENTION_MS, RETRY_MS } from './constants.ts';
 import { type OwnerRecords, ownsSagas, restoreDeletedOwners } from './deleted-owners.ts';
 import type { HistoryStore } from './history-store.ts';
 import { WORKERS, workerStreamOf } from './stream-names.ts';
@@ -39,6 +39,8 @@ export interface Ownership {
   isLongGone(owner: string | undefined): boolean;
   /** Whether another worker records `admitted` before it starts a queued step. */
   admits?(owner: string): boolean;
+  /** How long other services need the ended sagas of one of `names`; 0 if none does. */
+  minRetentionMs?(owner: string): number;
   /** Returns a nominal owner for sagas that no live worker can run. A later worker takes over. */
   queueFor?(saga: string): Promise<string>;
   /** Resolves when the name and the other workers are known. */
@@ -112,6 +114,7 @@ export interface MembershipOptions<Tx> extends OwnerRecords<Tx> {
   readonly clock: Clock;
   /** A worker is considered dead after this long without a heartbeat. */
   readonly leaseMs: number;
+  readonly retentionMs: number;
   /** The saga definitions that this worker has registered. A heartbeat announces further ones. */
   readonly sagas: () => readonly string[];
   /** Returns a worker name that has never been used. */
@@ -211,7 +214,14 @@ export class Membership<Tx> implements Ownership {
   }
 
   admits(owner: string): boolean {
-    return this.#members.admits(owner);
+    // A deleted worker starts no step at all, so its heir must not count one as interrupted.
+    const isUnknown = !owner.startsWith(QUEUE) && this.#members.isUnknown(owner);
+    return isUnknown || this.#members.admits(owner);
+  }
+
+  minRetentionMs(owner: string): number {
+    const others = this.#members.otherRetentionsFor(owner);
+    return Math.max(0, ...others.map((each) => each ?? DEFAULT_RETENTION_MS));
   }
 
   /** The queue is recorded as a worker that had this one definition and has left. */
@@ -271,10 +281,17 @@ export class Membership<Tx> implements Ownership {
     const { journal, newName } = this.#options;
     const name = await newName();
     const sagas = this.#options.sagas();
-    const records = [{ type: 'joined', data: { sagas, ...ABILITIES } }];
+    const records = [{ type: 'joined', data: { sagas, ...this.#settings } }];
     await journal.append([{ stream: workerStreamOf(name), expectedVersion: 0, records }]);
     this.#members = new WorkerLiveness(name, sagas);
     this.#announced = sagas.length;
+  }
+
+  /** What a join record tells the others, besides the definitions. */
+  get #settings(): typeof ABILITIES & { readonly leaseMs: number; readonly retentionMs: number } {
+    const { leaseMs, retentionMs } = this.#options;
+    // JSON has no infinity.
+    return { ...ABILITIES, leaseMs, retentionMs: Math.min(retentionMs, Number.MAX_SAFE_INTEGER) };
   }
 
   async #publish({ type, ...data }: MemberEvent, signal?: AbortSignal): Promise<void> {
@@ -291,7 +308,9 @@ export class Membership<Tx> implements Ownership {
         const isLong = this.#heartbeats % CLEAR_EVERY === 0;
         const sagas = this.#options.sagas();
         const joins = isLong || sagas.length > this.#announced;
-        await this.#publish(joins ? { type: 'joined', sagas, ...ABILITIES } : { type: 'alive' });
+        await this.#publish(
+          joins ? { type: 'joined', sagas, ...this.#settings } : { type: 'alive' },
+        );
         this.#announced = sagas.length;
         // Notifications are not enough to find every due saga. A worker with an outdated view
         // notifies a former owner or none, and one that was wrongly declared dead may have started
@@ -332,7 +351,7 @@ export class Membership<Tx> implements Ownership {
     }
   }
 
-  /** Runs beside the heartbeats, because a deleted owner may have many sagas. */
+  /** Runs beside the heartbeats, which a slow query of the index must not delay. */
   async #restoreOwners(): Promise<void> {
     const { signal } = this.#closing;
     if (this.#isRestoring || signal.aborted) return;

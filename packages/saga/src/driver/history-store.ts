@@ -24,7 +24,6 @@ import type { SagaEvent } from '../core/history.ts';
 import type { IndexState } from '../core/index-entry.ts';
 import { RunCore } from '../core/run-core.ts';
 import type { SagaRules } from '../core/safety-rules.ts';
-import { titleOf } from '../definition/outline.ts';
 import type { Definition } from '../definition/steps.ts';
 import { hasEventSubscribers, publishEvents } from '../diagnostics.ts';
 import { SagaError } from '../errors.ts';
@@ -78,12 +77,6 @@ const IDLE = 'saga-idle';
 const MAX_CACHED = 100;
 const MAX_CACHED_EVENTS = 100_000;
 const MIN_CACHED_EVENTS = 50;
-
-/** What the first record of a history says about the saga's definition. */
-interface StartData {
-  readonly saga?: string;
-  readonly version?: number;
-}
 
 /** A saga's state as of a version of its history. */
 export interface Replayed {
@@ -305,20 +298,10 @@ export class HistoryStore<Tx> {
 
   /** The name of a saga's definition; undefined if there is no such saga. */
   async nameOf(id: string): Promise<string | undefined> {
-    return (await this.#start(id))?.saga;
-  }
-
-  /** The name and version of a saga's definition; undefined if there is no such saga. */
-  async titleOf(id: string): Promise<string | undefined> {
-    const { saga: name, version } = (await this.#start(id)) ?? {};
-    return name === undefined || version === undefined ? undefined : titleOf({ name, version });
-  }
-
-  async #start(id: string): Promise<StartData | undefined> {
     const first = await this.#first(id).catch((error: unknown) => {
       if (!isRemoved(error)) throw error;
     });
-    return first?.data as StartData | undefined;
+    return (first?.data as { readonly saga?: string } | undefined)?.saga;
   }
 
   /** Whether the services of a choreography have recorded events under this id. */

@@ -27,6 +27,7 @@ import { sagaKind } from '../definition/builder.ts';
 import { titleOf } from '../definition/outline.ts';
 import type { Definition } from '../definition/steps.ts';
 import { Listeners } from './choreography-listeners.ts';
+import { DEFAULT_RETENTION_MS } from './constants.ts';
 import { Definitions } from './definitions.ts';
 import { SagaExecutor } from './executor.ts';
 import { HistoryStore } from './history-store.ts';
@@ -161,7 +162,7 @@ export async function openWith<Tx>(
   );
   let { sagas } = given;
   const { store, clock = recoveringClock(), random = Math.random } = given;
-  const { maxRunning = 1_000, retentionMs = 30 * 86_400_000, leaseMs = 15_000 } = given;
+  const { maxRunning = 1_000, retentionMs = DEFAULT_RETENTION_MS, leaseMs = 15_000 } = given;
   const definitionsOf = (listed: readonly Definition[]): Definitions =>
     new Definitions(listed.flatMap((each) => partsOf(each, () => journal)));
   const definitions = definitionsOf(sagas);

@@ -21,6 +21,9 @@ import type { HistoryStore } from './history-store.ts';
 import type { Entry, RunIndex } from './run-index.ts';
 import { endOf, isSeal, type Seals } from './seals.ts';
 
+/** The names of workers; undefined for all. */
+type Owners = readonly string[] | undefined;
+
 export interface RetentionOptions<Tx> {
   readonly histories: HistoryStore<Tx>;
   readonly index: RunIndex<Tx>;
@@ -28,8 +31,10 @@ export interface RetentionOptions<Tx> {
   readonly retentionMs: number;
   /** Whether other workers may share the journal. */
   readonly isShared: boolean;
-  /** The workers whose sagas are removed; undefined for all. */
-  readonly owners: () => readonly string[] | undefined;
+  /** The workers whose sagas are removed. */
+  readonly owners: () => Owners;
+  /** How long other services need the sagas of one of those. */
+  readonly minRetentionMs: (owner: string) => number;
 }
 
 /** Sagas removed per sweep, and the minimum interval between sweeps. */
@@ -167,31 +172,55 @@ export class Retention<Tx> {
    * process alive.
    */
   async sweep(): Promise<void> {
-    const { index, clock, retentionMs, histories } = this.#options;
-    const ended = { state: 'ended', owners: this.#options.owners() } as const;
+    const { clock, histories } = this.#options;
     const nowMs = clock.now();
     // A clock that was ahead during the last sweep must not postpone this one.
     if (this.#sweptMs <= nowMs && nowMs < this.#nextMs) return;
     this.#sweptMs = nowMs;
     this.#nextMs = nowMs + EVERY_MS;
-    const owners = new Set(ended.owners);
+    const names = this.#options.owners();
+    const groups = this.#byRetention(names);
+    const owners = new Set(names);
     this.#sweptOwners = owners;
     try {
-      const untilMs = (await this.#confirmed(nowMs)) - retentionMs;
-      const options = { ...ended, untilMs, limit: BATCH_SIZE };
-      let old = await index.list(options);
-      // If an entire batch must be kept, moves on to the next one.
-      while (old.length > 0 && (await this.#removeAll(old)) === 0) {
-        old = await index.list({ ...options, after: old.at(-1) });
+      const confirmedMs = await this.#confirmed(nowMs);
+      let nextMs = Number.POSITIVE_INFINITY;
+      for (const [retentionMs, group] of groups) {
+        const oldestMs = await this.#removeUntil(confirmedMs - retentionMs, group);
+        nextMs = Math.min(nextMs, Math.min(oldestMs ?? nowMs, nowMs) + retentionMs);
       }
-      const [next] = await index.list({ ...ended, limit: 1 });
       // A later sweep has begun, perhaps for more owners.
       if (this.#sweptOwners !== owners) return;
-      const oldestMs = Math.min(next?.atMs ?? nowMs, nowMs);
-      this.#nextMs = Math.max(oldestMs + retentionMs, nowMs + EVERY_MS);
+      this.#nextMs = Math.max(nextMs, nowMs + EVERY_MS);
     } catch (error) {
       histories.recordError(error);
     }
+  }
+
+  /** Groups owners by how long their sagas are kept. */
+  #byRetention(owners: Owners): ReadonlyMap<number, Owners> {
+    const { retentionMs, minRetentionMs } = this.#options;
+    if (owners === undefined) return new Map([[retentionMs, undefined]]);
+    const groups = new Map<number, string[]>();
+    for (const owner of owners) {
+      const keptMs = Math.max(retentionMs, minRetentionMs(owner));
+      if (!groups.has(keptMs)) groups.set(keptMs, []);
+      groups.get(keptMs)!.push(owner);
+    }
+    return groups;
+  }
+
+  /** Removes one batch of the sagas that had ended by `untilMs`. Returns the end of the oldest that remains. */
+  async #removeUntil(untilMs: number, owners: Owners): Promise<number | undefined> {
+    const { index } = this.#options;
+    const options = { state: 'ended', owners, untilMs, limit: BATCH_SIZE } as const;
+    let old = await index.list(options);
+    // If an entire batch must be kept, moves on to the next one.
+    while (old.length > 0 && (await this.#removeAll(old)) === 0) {
+      old = await index.list({ ...options, after: old.at(-1) });
+    }
+    const [next] = await index.list({ state: 'ended', owners, limit: 1 });
+    return next?.atMs;
   }
 
   /** `nowMs`, or the time of a shared journal if that is far behind. Heartbeats keep it current. */

@@ -11,7 +11,7 @@ const account = saga<null>('account')
   .continueAsNew(() => null);
 
 async function workersIn(journal: Journal) {
-  const names = new Set();
+  const names = new Set<string>();
   for await (const page of journal.read({ category: 'saga-program' }))
     for (const { stream, type } of page) if (type !== '$deleted') names.add(stream);
   return names;
@@ -93,26 +93,52 @@ it.each([
   await until(Promise.all([then === 'stays' && starter.close(), heir.close()]));
 });
 
-it('a deleted owner is restored once, and only its own service takes over', async () => {
+it('each service runs its own sagas of a deleted owner', async () => {
   const { place, journal, join, pass, until } = await sharedJournal();
-  const first = await join([nap]);
-  await until(first.start(nap, 'n'));
+  const doze = saga('doze').sleep('rest', 60_000);
+  const first = await join([nap, doze]);
+  for (const each of [nap, doze]) await until(first.start(each, each.name));
   const [stream] = await until(workersIn(journal));
   await until(first.close());
-  await until(journal.deleteStream(stream));
-  const strangers = [await join([account]), await join([account])];
-  await pass(12);
-  const { value } = await until(journal.read({ stream })[Symbol.asyncIterator]().next());
-  expect(value).toMatchObject([
-    { type: 'joined', data: { sagas: ["saga 'nap' version 1"] } },
-    { type: 'left', data: { isCutOff: true } },
-  ]);
-  await until(Promise.all(strangers.map((each) => each.close())));
+  await until(journal.deleteStream(stream!));
   await place.clock.run(60_000);
-  const heir = await join([nap]);
+  const stranger = await join([account]);
   await pass(2);
-  expect(await until(heir.describe('n'))).toMatchObject({ state: 'ended' });
-  await until(heir.close());
+  for (const each of [nap, doze]) {
+    expect(await until(stranger.describe(each.name))).toMatchObject({ state: 'asleep' });
+    const worker = await join([each]);
+    await pass(1);
+    expect(await until(stranger.describe(each.name))).toMatchObject({ state: 'ended' });
+    await until(worker.close());
+  }
+  await until(stranger.close());
+});
+
+it('a step that was assigned to a deleted worker does not count as interrupted', async () => {
+  const { join, pass, until } = await sharedJournal();
+  const [run, compensate] = [vi.fn(), vi.fn()];
+  const once = saga('once').step('charge', { run, compensate, retry: { attempts: 1 } });
+  const worker = await join([once]);
+  const client = await join([]);
+  const reconnect = client.cutOff();
+  const starting = client.startByName('once', 'o');
+  await pass(1);
+  await until(worker.close());
+  const heir = await join([once]);
+  await pass(11);
+  reconnect();
+  await until(starting);
+  await pass(3);
+  expect([run.mock.calls.length, compensate.mock.calls.length]).toEqual([1, 0]);
+  await until(Promise.all([client.close(), heir.close()]));
+});
+
+it('short-lived clients do not take over from each other', async () => {
+  const { journal, join, until } = await sharedJournal();
+  for (let client = 0; client < 5; client += 1) await until((await join([])).close());
+  const streams = [...(await until(workersIn(journal)))];
+  const heads = await until(Promise.all(streams.map((stream) => journal.head(stream))));
+  expect(heads).toEqual([2, 2, 2, 2, 2]);
 });
 
 it('a deploy does not make a worker reread the inboxes that it has found empty', async () => {

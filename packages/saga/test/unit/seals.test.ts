@@ -27,7 +27,13 @@ async function setUp() {
     });
     const options = { ...parts, journal: own, services: new Set() };
     const histories = new HistoryStore(options as unknown as HistoryStoreOptions<never>);
-    const retention = new Retention({ ...parts, histories, retentionMs: 0, owners: () => [] });
+    const retention = new Retention({
+      ...parts,
+      histories,
+      retentionMs: 0,
+      owners: () => [],
+      minRetentionMs: () => 0,
+    });
     const move = {
       from: { state: 'ended', atMs: SECOND_MS, owner: '' },
       to: { state: 'ready', atMs: SECOND_MS, owner: '' },
