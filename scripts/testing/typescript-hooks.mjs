@@ -29,6 +29,8 @@ const OPTIONS = {
 let isWatching = false;
 /** @type {Map<string, import('node:module').ResolveFnOutput>} by folder and specifier */
 const resolutions = new Map();
+/** @type {Set<string>} the URLs of the TypeScript files that are known to exist */
+const found = new Set();
 
 /** @type {import('node:module').InitializeHook<{ isWatching: boolean }>} */
 export function initialize(data) {
@@ -43,7 +45,10 @@ export async function resolve(specifier, context, nextResolve) {
   if (isWatching || !parentURL.startsWith('file:')) return nextResolve(specifier, context);
   if (/^\.\.?\/.*\.ts$/.test(specifier)) {
     const url = new URL(specifier, parentURL);
-    if (existsSync(url)) return { url: url.href, shortCircuit: true };
+    if (found.has(url.href) || existsSync(url)) {
+      found.add(url.href);
+      return { url: url.href, shortCircuit: true };
+    }
   }
   // Finding a package searches the disk, and most files of a member import the same ones.
   const folder = MEMBER_FOLDER.exec(parentURL.replace(ROOT_URL, ''))?.[0];
@@ -61,12 +66,12 @@ export async function load(url, context, nextLoad) {
 
 /**
  * @param {string} url
- * @returns {string | undefined} its JavaScript, if it is TypeScript that a process has compiled
+ * @returns {Buffer | undefined} its JavaScript, if it is TypeScript that a process has compiled
  */
 export function readCompiled(url) {
   if (!TYPESCRIPT_URL.test(url)) return undefined;
   const { cached } = inputOf(fileURLToPath(url));
-  return existsSync(cached) ? readFileSync(cached, 'utf8') : undefined;
+  return existsSync(cached) ? readFileSync(cached) : undefined;
 }
 
 /** @param {string} file */
