@@ -1,7 +1,7 @@
 // Packs built packages into tarballs, for `npm run pack` and the release tests.
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { pnpm } from '../setup/pnpm.mjs';
+import { offlinePnpm } from '../setup/pnpm.mjs';
 import { publicPackages, ROOT } from '../setup/workspace.mjs';
 
 /**
@@ -40,7 +40,7 @@ export async function packTarballs(names, folder, { forRegistry = false } = {}) 
     ...(forRegistry ? [] : [`--config.pnpmfile=${join(ROOT, 'scripts/build/peer-hook.cjs')}`]),
     ...['pack', '--json', '--pack-destination', folder],
   ];
-  const { code, output, stdout } = await pnpm(args, { cwd: ROOT });
+  const { code, output, stdout } = await offlinePnpm(args, { cwd: ROOT });
   if (code !== 0) throw new Error(`the packages could not be packed\n${output}`);
   // One package yields an object, several an array.
   const list = [JSON.parse(stdout)].flat();

@@ -1,6 +1,6 @@
 // Builds a command's inputs. turbo's cache makes repeated builds fast.
 import { capture } from './child.mjs';
-import { pnpm } from './pnpm.mjs';
+import { offlinePnpm } from './pnpm.mjs';
 import { Progress } from './progress.mjs';
 import { BUILD_CAUSES, explain } from './stop.mjs';
 import { ROOT } from './workspace.mjs';
@@ -14,7 +14,7 @@ import { ROOT } from './workspace.mjs';
 export function turbo(task, flags, onText) {
   const args = ['run', task, ...flags, '--log-order=grouped'];
   // Runs through pnpm, because turbo needs pnpm on the path.
-  return pnpm(['exec', 'turbo', ...args], { cwd: ROOT, onText });
+  return offlinePnpm(['exec', 'turbo', ...args], { cwd: ROOT, onText });
 }
 
 /** @param {string[]} packageNames as in their manifests; their dependencies are built too */
