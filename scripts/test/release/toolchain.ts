@@ -13,48 +13,31 @@ import {
 } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { onTestFinished } from 'vitest';
+import { pnpmCommand } from '../../setup/pnpm.mjs';
 import { publicPackages, SCRATCH } from '../../setup/workspace.mjs';
 import { attempt, write } from './project.ts';
 
-/** Too large for every install of the workspace, so they are cached in `.ds/toolchain`. */
-const TOOLS = {
-  '@nestjs/cache-manager': '12.0.5',
-  '@nestjs/common': '12.6.3',
-  '@nestjs/core': '12.6.3',
-  '@nestjs/platform-express': '12.6.3',
-  '@nestjs/throttler': '6.8.0',
-  'cache-manager': '7.2.9',
-  esbuild: '0.28.2',
-  jest: '30.5.2',
-  'jest-environment-jsdom': '30.5.2',
-  jsdom: '27.4.0',
-  koa: '3.3.0',
-  next: '16.5.3',
-  pm2: '7.0.4',
-  react: '19.3.1',
-  'react-dom': '19.3.1',
-  'reflect-metadata': '0.2.2',
-  rxjs: '7.8.2',
-  vite: '8.4.6',
-  vitest: '4.1.12',
-};
+/** The tools are too large for every install of the workspace, so they are cached here. */
 const HOME = join(SCRATCH, 'toolchain');
+/** Without the lockfile, resolving the versions would take most of the install. */
+const INPUTS = ['package.json', 'pnpm-lock.yaml'];
 
 /** Resolves with the reason if the tools cannot be installed. */
 export async function installTools(): Promise<string | undefined> {
-  const manifest = JSON.stringify({ private: true, dependencies: TOOLS });
-  const done = join(HOME, 'installed.json');
-  if (existsSync(done) && readFileSync(done, 'utf8') === manifest) return undefined;
-  write(HOME, 'package.json', manifest);
-  const { code, output } = await attempt(
-    HOME,
-    'npm',
-    'install',
-    '--ignore-scripts',
-    '--loglevel=error',
-  );
+  const read = (name: string) => readFileSync(join(import.meta.dirname, 'tools', name), 'utf8');
+  const stamp = INPUTS.map(read).join('');
+  const done = join(HOME, 'installed');
+  if (existsSync(done) && readFileSync(done, 'utf8') === stamp) return undefined;
+  rmSync(HOME, { recursive: true, force: true });
+  for (const name of INPUTS) write(HOME, name, read(name));
+  const [command, args] = pnpmCommand([
+    ...['install', '--frozen-lockfile', '--ignore-workspace', '--ignore-scripts'],
+    // The flat layout of npm.
+    ...['--config.node-linker=hoisted', '--loglevel=error'],
+  ]);
+  const { code, output } = await attempt(HOME, command, ...args);
   if (code !== 0) return output.trim().split('\n')[0];
-  write(HOME, 'installed.json', manifest);
+  write(HOME, 'installed', stamp);
   return undefined;
 }
 
