@@ -39,6 +39,10 @@ beforeAll(async () => {
   }
   const author = ['-c', 'user.name=test', '-c', 'user.email=test@example.invalid'];
   await run(clone, 'git', 'init');
+  // Spares the commit and each install the compression and the search for deltas.
+  for (const setting of ['core.compression', 'pack.window', 'gc.auto']) {
+    await run(clone, 'git', 'config', setting, '0');
+  }
   await run(clone, 'git', 'add', '--all');
   await run(clone, 'git', ...author, 'commit', '--no-gpg-sign', '--quiet', '--message=snapshot');
   const packed = await run(clone, 'npm', 'pack', '--silent');
