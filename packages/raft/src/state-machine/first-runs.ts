@@ -11,7 +11,9 @@
  *     "DSFR"  format u8  count u32  vouched f64  code u32  flags u8  { index f64, hash u32 }...
  *     [ acknowledged index f64, origin f64, sum u32 ]  crc u32
  *
- * It is rewritten whenever the state has become durable, with only the commands after that.
+ * It is rewritten whenever the state has become durable, with only the commands after that. A power loss
+ * can then leave a mix of old and new records, with commands missing between them. So the CRCs are
+ * chained: each is XORed with the one stored before it, and a record counts only after its predecessor.
  */
 import { crc32 } from '@ds/internal';
 import { type File, type FileSystem, isResourceExhausted } from '@ds/storage';
@@ -41,6 +43,8 @@ export class FirstRuns {
   readonly #open: () => File;
   #file: File | undefined;
   #size = 0;
+  /** The chained CRC of the record that ends at `#size`. */
+  #crc = 0;
   /** Indexes and hashes in turn, ascending. Those from `#written` on are not in the file. */
   #runs: number[] = [];
   #written = 0;
@@ -68,10 +72,7 @@ export class FirstRuns {
       const end = runsEnd + (bytes[at + 21]! & HAS_CHECKSUM ? CHECKSUM_BYTES : 0);
       const isOurs =
         view.getUint32(at) === MAGIC && bytes[at + 4] === FORMAT && end + 4 <= bytes.length;
-      if (!isOurs || view.getUint32(end) !== crc32(bytes, at, end) >>> 0) return;
-      // An interrupted rewrite leaves older records behind the new ones.
-      if (runsEnd > at + HEAD_BYTES && view.getFloat64(at + HEAD_BYTES) <= (this.#runs.at(-2) ?? 0))
-        return;
+      if (!isOurs || view.getUint32(end) !== (crc32(bytes, at, end) ^ this.#crc) >>> 0) return;
       this.vouched = view.getFloat64(at + 9);
       const isSameCode = view.getUint32(at + 17) === this.code;
       this.isVariable = isSameCode && (bytes[at + 21]! & VARIABLE) !== 0;
@@ -83,6 +84,7 @@ export class FirstRuns {
         this.acknowledged = { index, origin, sum: view.getUint32(runsEnd + 16) };
       }
       this.#size = end + 4;
+      this.#crc = view.getUint32(end);
     }
   }
 
@@ -133,7 +135,7 @@ export class FirstRuns {
       view.setFloat64(runsEnd + 8, acknowledged.origin);
       view.setUint32(runsEnd + 16, acknowledged.sum);
     }
-    view.setUint32(end, crc32(this.#buffer, 0, end));
+    view.setUint32(end, crc32(this.#buffer, 0, end) ^ this.#crc);
     try {
       (this.#file ??= this.#open()).write(this.#size, this.#buffer.subarray(0, end + 4));
     } catch (error) {
@@ -142,6 +144,7 @@ export class FirstRuns {
       throw error;
     }
     this.#size += end + 4;
+    this.#crc = view.getUint32(end);
     this.#written = this.#runs.length;
   }
 
@@ -154,7 +157,7 @@ export class FirstRuns {
     this.#runs = this.#runs.slice(from, to);
     this.#replayed = Math.max(0, this.#replayed - from);
     this.#inherited = Math.max(0, Math.min(this.#inherited, to) - from);
-    [this.#written, this.#size] = [0, 0];
+    [this.#written, this.#size, this.#crc] = [0, 0, 0];
     this.flush(true);
     this.#file.truncate(this.#size);
   }

@@ -103,6 +103,16 @@ describe('the first runs of a member', () => {
     expect([open().vouched, indexes()]).toEqual([2, [2]]);
   });
 
+  it('have no gap if a power loss undoes a rewrite, but not the appends after it', () => {
+    const { open, read, write, indexes } = directory();
+    const runs = record(open(), 1);
+    const before = read();
+    record(runs, 2).keep(2);
+    record(runs, 3);
+    write(Uint8Array.of(...before, ...read().subarray(before.length)));
+    expect(indexes()).toEqual([1]);
+  });
+
   it('shrink to a range, also during a replay', () => {
     const { open, read, indexes } = directory();
     record(open(), 1, 2, 3, 4, 5);
