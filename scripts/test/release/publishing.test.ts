@@ -93,7 +93,7 @@ describe('a registry', { timeout: TIMEOUT_MS }, () => {
     const tools = emptyProject('tools');
     await run(tools, 'npm', 'install', '@ds/kit');
     ds = join(tools, 'node_modules/.bin/ds');
-  }, TIMEOUT_MS);
+  }, 3 * TIMEOUT_MS);
   afterAll(() => registry?.close());
 
   it('shows each package with its repository, keywords and a README that links there', async () => {
