@@ -102,16 +102,16 @@ it('each service runs its own sagas of a deleted owner', async () => {
   await until(first.close());
   await until(journal.deleteStream(stream!));
   await place.clock.run(60_000);
-  const stranger = await join([account]);
+  const other = await join([account]);
   await pass(2);
   for (const each of [nap, doze]) {
-    expect(await until(stranger.describe(each.name))).toMatchObject({ state: 'asleep' });
+    expect(await until(other.describe(each.name))).toMatchObject({ state: 'asleep' });
     const worker = await join([each]);
     await pass(1);
-    expect(await until(stranger.describe(each.name))).toMatchObject({ state: 'ended' });
+    expect(await until(other.describe(each.name))).toMatchObject({ state: 'ended' });
     await until(worker.close());
   }
-  await until(stranger.close());
+  await until(other.close());
 });
 
 it('a step that was assigned to a deleted worker does not count as interrupted', async () => {
