@@ -7,6 +7,10 @@
  * that was paused must catch up before it can suspect another. A worker with a longer lease sends
  * fewer heartbeats, so it may miss proportionally more.
  *
+ * A short-lived worker, such as a cron job, never sends that many. So for the time before it joined,
+ * a worker counts the heartbeats of the others, but at most one per heartbeat interval of the
+ * journal's clock. A burst of joins, an outage or a step of that clock thus counts only once.
+ *
  * Invariant: a worker's sagas have one owner, because a takeover is a conditional append that
  * expects the last seen version of the dead worker's stream.
  */
@@ -74,12 +78,21 @@ export class WorkerLiveness {
   readonly #sagas = new Set<string>();
   readonly #sagaNames = new Set<string>();
   readonly #members = new Map<string, Member>();
+  readonly #intervalMs: number;
   #heartbeats = 0;
+  /** The count before this worker's own first heartbeat; undefined until it has read that. */
+  #joinedAt: number | undefined;
+  /** When the journal recorded the last heartbeat that was counted before this worker joined. */
+  #countedAtMs = Number.NEGATIVE_INFINITY;
   #wasDeleted = false;
 
-  /** @param sagas the saga definitions that this worker has registered */
-  constructor(self: string, sagas: readonly string[]) {
+  /**
+   * @param sagas the saga definitions that this worker has registered
+   * @param intervalMs the time between its heartbeats
+   */
+  constructor(self: string, sagas: readonly string[], intervalMs: number) {
     this.self = self;
+    this.#intervalMs = intervalMs;
     this.#register(sagas);
   }
 
@@ -90,7 +103,7 @@ export class WorkerLiveness {
     }
   }
 
-  apply(name: string, event: MemberEvent, version: number): void {
+  apply(name: string, event: MemberEvent, version: number, recordedAtMs: number): void {
     if (event.type === '$deleted') {
       this.#members.delete(name);
       if (name === this.self) this.#wasDeleted = true;
@@ -111,7 +124,7 @@ export class WorkerLiveness {
       member.isIdle = !event.isCutOff;
     } else if (event.type === 'inherited') member.heir = event.by;
     else if (event.type !== 'told') {
-      if (name === this.self) this.#heartbeats += 1;
+      this.#countHeartbeat(name, recordedAtMs);
       member.heardAt = this.#heartbeats;
       if (event.type !== 'joined') return;
       member.sagas = event.sagas;
@@ -124,9 +137,30 @@ export class WorkerLiveness {
     }
   }
 
+  #countHeartbeat(name: string, recordedAtMs: number): void {
+    if (this.hasJoined) {
+      if (name === this.self) this.#heartbeats += 1;
+      return;
+    }
+    const isDue = recordedAtMs - this.#countedAtMs >= this.#intervalMs;
+    if (name === this.self) {
+      // Its join always counts, if need be in the place of a heartbeat of the same interval.
+      for (const member of isDue ? [] : this.#members.values())
+        member.heardAt = Math.min(member.heardAt + 1, this.#heartbeats);
+      this.#joinedAt = this.#heartbeats;
+    } else if (!isDue) return;
+    this.#countedAtMs = recordedAtMs;
+    this.#heartbeats += 1;
+  }
+
+  /** How many of its own heartbeats this worker has read, including its join. */
+  get #ownHeartbeats(): number {
+    return this.#heartbeats - (this.#joinedAt ?? this.#heartbeats);
+  }
+
   /** Whether this worker has read its own join record, and thus all earlier records. */
   get hasJoined(): boolean {
-    return this.#heartbeats > 0;
+    return this.#ownHeartbeats > 0;
   }
 
   /** Whether another worker has declared this one dead and taken over its sagas. */
@@ -201,7 +235,8 @@ export class WorkerLiveness {
 
   /** Whether the named worker has been silent for much longer than a restart takes. */
   isLongGone(name: string): boolean {
-    return this.#missedBy(name) >= LONG_MISSED;
+    // This worker's peers may be starting too, so only the time since its own start counts.
+    return Math.min(this.#missedBy(name), this.#ownHeartbeats) >= LONG_MISSED;
   }
 
   /** Whether the named worker honours the `queued` event. */
@@ -251,7 +286,7 @@ export class WorkerLiveness {
   orphans(): readonly { readonly name: string; readonly version: number }[] {
     // A client inherits other clients only to delete their streams, which it does at a heartbeat.
     // Each short-lived one would otherwise add a record to all those before it.
-    if (this.#sagas.size === 0 && this.#heartbeats < 2) return [];
+    if (this.#sagas.size === 0 && this.#ownHeartbeats < 2) return [];
     return [...this.#members.values()].filter(({ name, heir, sagas }) => {
       if (this.currentOwnerOf(name) !== undefined) return false;
       const isLost = this.isLongGone(name) && this.isLongGone(heir ?? name);

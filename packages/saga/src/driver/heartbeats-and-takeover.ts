@@ -172,7 +172,7 @@ export class Membership<Tx> implements Ownership {
 
   constructor(options: MembershipOptions<Tx>) {
     this.#options = options;
-    this.#members = new WorkerLiveness('', options.sagas());
+    this.#members = new WorkerLiveness('', options.sagas(), options.leaseMs / 3);
   }
 
   get name(): string {
@@ -278,12 +278,12 @@ export class Membership<Tx> implements Ownership {
 
   /** Joins under a new name. After a failure the old name stays, so that the caller tries again. */
   async #enrol(): Promise<void> {
-    const { journal, newName } = this.#options;
+    const { journal, newName, leaseMs } = this.#options;
     const name = await newName();
     const sagas = this.#options.sagas();
     const records = [{ type: 'joined', data: { sagas, ...this.#settings } }];
     await journal.append([{ stream: workerStreamOf(name), expectedVersion: 0, records }]);
-    this.#members = new WorkerLiveness(name, sagas);
+    this.#members = new WorkerLiveness(name, sagas, leaseMs / 3);
     this.#announced = sagas.length;
   }
 
@@ -388,9 +388,9 @@ export class Membership<Tx> implements Ownership {
    * view stays in use until the new one has caught up: in a partial view, live workers look dead.
    */
   async #readUntilDisplaced(onJoined: () => void): Promise<void> {
-    const { journal, sagas } = this.#options;
+    const { journal, sagas, leaseMs } = this.#options;
     const { signal } = this.#closing;
-    const members = new WorkerLiveness(this.name, sagas());
+    const members = new WorkerLiveness(this.name, sagas(), leaseMs / 3);
     for await (const page of journal.read({ category: WORKERS, follow: true, signal })) {
       for (const record of page) this.#applyRecord(members, record);
       const position = page.at(-1)?.position ?? 0;
@@ -410,7 +410,7 @@ export class Membership<Tx> implements Ownership {
     const { stream, type, data, version, recordedAt } = record;
     const name = stream.slice(WORKERS.length + 1);
     const event = { type, ...(data as object) } as MemberEvent;
-    members.apply(name, event, version);
+    members.apply(name, event, version, recordedAt);
     if (type === 'alive' || type === 'joined') this.#heardAtMs.set(name, recordedAt);
     if (type === 'inherited' && !this.#inheritedAtMs.has(name))
       this.#inheritedAtMs.set(name, recordedAt);

@@ -176,3 +176,53 @@ it('queries of the index that wait for the same read share the next one', async 
   await until(journal.append([index.writeFor('a', undefined, { state: 'ready', atMs: 0 })]));
   expect(await until(list())).toMatchObject([{ id: 'a' }]);
 });
+
+/** A worker in a step that never ends on its first attempt. */
+async function stuckWorker() {
+  const shared = await sharedJournal();
+  const run = vi.fn().mockReturnValueOnce(new Promise(() => {}));
+  const slow = saga('slow').step('work', { run, compensate: null, timeoutMs: 600_000 });
+  const worker = await shared.join([slow]);
+  await shared.until(worker.start(slow, 's'));
+  await shared.pass(1);
+  const runJob = async (lifetimeMs: number) => {
+    const job = await shared.join([slow]);
+    for (let step = 0; step < 10; step += 1) await shared.place.clock.run(lifetimeMs / 10);
+    await shared.until(job.close());
+  };
+  return { ...shared, run, worker, runJob };
+}
+
+it.each([
+  { lifetimeMs: 50, gapLeases: 1 },
+  { lifetimeMs: 50, gapLeases: 30 },
+  { lifetimeMs: 150, gapLeases: 0 },
+  { lifetimeMs: 150, gapLeases: 30 },
+])('short-lived workers take over from a crashed one: %o', async ({ lifetimeMs, gapLeases }) => {
+  const { run, worker, runJob, pass, place } = await stuckWorker();
+  const runFourJobs = async () => {
+    for (let job = 0; job < 4; job += 1) {
+      await pass(gapLeases);
+      await runJob(lifetimeMs);
+    }
+  };
+  await runFourJobs();
+  expect(run).toHaveBeenCalledTimes(1);
+  worker.kill();
+  await runFourJobs();
+  // The retry has a backoff.
+  await place.clock.run(10_000);
+  await runJob(lifetimeMs);
+  expect(run).toHaveBeenCalledTimes(2);
+});
+
+it('a burst of joins after an outage does not displace a live worker', async () => {
+  const { run, worker, runJob, pass, journal, until } = await stuckWorker();
+  const [stream] = await until(workersIn(journal));
+  worker.cutOff();
+  await pass(30);
+  const head = await until(journal.head(stream!));
+  for (let job = 0; job < 8; job += 1) await runJob(10);
+  expect(await until(journal.head(stream!))).toBe(head);
+  expect(run).toHaveBeenCalledTimes(1);
+});

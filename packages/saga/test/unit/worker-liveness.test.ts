@@ -6,12 +6,12 @@ function heard(
   sagas: readonly string[],
   ...lines: readonly [string, MemberEvent][]
 ): WorkerLiveness {
-  const members = new WorkerLiveness('me', sagas);
+  const members = new WorkerLiveness('me', sagas, 100);
   const versions = new Map<string, number>();
   for (const [name, event] of [['me', { type: 'joined', sagas }] as const, ...lines]) {
     const version = (versions.get(name) ?? 0) + 1;
     versions.set(name, version);
-    members.apply(name, event, version);
+    members.apply(name, event, version, 0);
   }
   return members;
 }
