@@ -66,6 +66,7 @@ type Comparison = 'same' | 'different' | 'incomparable' | 'unknown';
 
 const SOUND: Standing = { is: 'sound' };
 const ALERT = ' divergence';
+const UNREACHABLE_ALERT = ' unreachable state';
 const VARIABLE_ALERT = ' nondeterminism';
 /** A member whose code keeps differing is repaired at most this often in this time. */
 const MAX_REPAIRS = 3;
@@ -446,6 +447,7 @@ export class DivergenceGuard {
     }
     this.#confirmed = -1;
     this.#parts.alerts.clear(ALERT);
+    this.#parts.alerts.clear(UNREACHABLE_ALERT);
     this.#set(SOUND);
   }
 
@@ -509,6 +511,7 @@ export class DivergenceGuard {
     const [peer] = this.soundPeers;
     const { hopeless } = this;
     if (hopeless) alerts.raise(ALERT, hopeless.message, { kind: 'diverged' });
+    this.#reportUnreachable();
     this.#parts.onChange();
     if (peer === undefined || !this.hasDiverged || signal.aborted) return;
     if (node.core.role === 'leader') {
@@ -531,6 +534,25 @@ export class DivergenceGuard {
     if (apply !== undefined && !this.isVariable && !machine.lineage.isExecuting)
       this.#probe.watch();
     this.#reset();
+  }
+
+  /** If the leader and all members that it reaches have diverged, calls wait although a majority is up. */
+  #reportUnreachable(): void {
+    const { node, peers, alerts, signal } = this.#parts;
+    const rest = node
+      .status()
+      .members.filter((id) => id !== node.self && peers.reportOf(id)?.standing !== 'diverged');
+    const areUnreachable =
+      rest.length > 0 && rest.every((id) => !peers.reportOf(id) && !peers.isOlder(id));
+    if (!areUnreachable || !this.hasDiverged || node.core.role !== 'leader' || signal.aborted) {
+      alerts.clear(UNREACHABLE_ALERT);
+      return;
+    }
+    const names = rest.map((id) => `'${id}'`).join(' or ');
+    alerts.raise(
+      UNREACHABLE_ALERT,
+      `calls wait because all reachable members have diverged. Start ${names}, which may have the acknowledged state. If that state is lost, start the other members once with acceptNewOutcomes: true`,
+    );
   }
 
   #flushFirstRuns(isForced: boolean): void {

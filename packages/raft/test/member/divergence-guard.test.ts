@@ -327,6 +327,26 @@ describe('a member', () => {
     expect((await group('a').start('a')).guard.hopeless).toBeUndefined();
   });
 
+  it('names the members to start while all that it reaches as leader have diverged', async () => {
+    const { ran, start, state, finish, transfers } = group('a', 'b', 'c');
+    const [first, second] = await ran([other], [other], [add]);
+    state.down = ['c'];
+    const restartWrong = (id: string, { firstRuns, disk, store }: typeof first) => {
+      Object.assign(firstRuns, { isWrong: true }).flush(true);
+      return start(id, { disk, store, code: 2 });
+    };
+    const b = await restartWrong('b', second);
+    const a = await restartWrong('a', first);
+    await finish(a.guard.close());
+    expect(a.alert()).toMatch(/calls wait .* Start 'c', .* acceptNewOutcomes/);
+    expect(b.alert()).not.toContain('calls wait');
+    state.down = [];
+    a.guard.tick();
+    await finish(a.guard.close());
+    expect(a.alert()).not.toContain('calls wait');
+    expect(transfers).toEqual(['c']);
+  });
+
   it('writes its first runs at each tick, and stops if that or a repair fails for a cause other than space', async () => {
     const { ran, finish, wait } = group('a', 'b');
     const [a, b] = await ran([add], [other]);
