@@ -14,6 +14,7 @@
  * Invariant: a worker's sagas have one owner, because a takeover is a conditional append that
  * expects the last seen version of the dead worker's stream.
  */
+import { ServiceRetentions } from './service-retentions.ts';
 
 /** A record in a worker's stream. */
 export type MemberEvent =
@@ -44,12 +45,14 @@ interface Member {
   version: number;
   /** This worker's heartbeat count at the time of that worker's last heartbeat. */
   heardAt: number;
+  heardAtMs: number;
   hasLeft: boolean;
   /** Whether all its steps had finished when it left. */
   isIdle: boolean;
   heir: string | undefined;
   /** The saga definitions that it has registered. */
   sagas: readonly string[];
+  sagaNames: readonly string[];
   /** Whether it records `admitted` before it starts a queued step. Workers of 0.3.0 do not. */
   admits: boolean;
   /** Whether it reads inboxes and runs functions. Workers before 0.8.0 do not. */
@@ -85,6 +88,9 @@ export class WorkerLiveness {
   /** When the journal recorded the last heartbeat that was counted before this worker joined. */
   #countedAtMs = Number.NEGATIVE_INFINITY;
   #wasDeleted = false;
+  /** Valid until the next record. They are needed once for each past worker, of which there are many. */
+  #cachedLive: readonly Member[] | undefined;
+  #cachedRetentions: ServiceRetentions | undefined;
 
   /**
    * @param sagas the saga definitions that this worker has registered
@@ -104,6 +110,7 @@ export class WorkerLiveness {
   }
 
   apply(name: string, event: MemberEvent, version: number, recordedAtMs: number): void {
+    this.#cachedLive = this.#cachedRetentions = undefined;
     if (event.type === '$deleted') {
       this.#members.delete(name);
       if (name === this.self) this.#wasDeleted = true;
@@ -116,6 +123,8 @@ export class WorkerLiveness {
       inboxes: false,
       heir: undefined,
       sagas: [],
+      sagaNames: [],
+      heardAtMs: recordedAtMs,
     };
     this.#members.set(name, member);
     member.version = version;
@@ -126,8 +135,10 @@ export class WorkerLiveness {
     else if (event.type !== 'told') {
       this.#countHeartbeat(name, recordedAtMs);
       member.heardAt = this.#heartbeats;
+      member.heardAtMs = recordedAtMs;
       if (event.type !== 'joined') return;
       member.sagas = event.sagas;
+      member.sagaNames = [...new Set(event.sagas.map(withoutVersion))].sort();
       member.admits = !!event.admits;
       member.inboxes = !!event.inboxes;
       member.leaseMs = event.leaseMs;
@@ -191,34 +202,33 @@ export class WorkerLiveness {
     return [...this.names, ...shared.map(({ name }) => name)];
   }
 
-  /**
-   * The retentions that this worker must respect, besides its own, for the sagas of one that it has
-   * inherited. Two services with one definition in common inherit each other's workers. So if that
-   * worker had sagas that this one lacks, its own retention counts, and that of the live workers that
-   * have them. An entry is undefined if it was not recorded.
-   */
+  get #live(): readonly Member[] {
+    this.#cachedLive ??= [...this.#members.values()].filter(({ name }) => this.#isAlive(name));
+    return this.#cachedLive;
+  }
+
+  /** The retentions of all services, as of the last record. */
+  get retentions(): ServiceRetentions {
+    this.#cachedRetentions ??= new ServiceRetentions(
+      this.#live,
+      [...this.#members.values()].filter(({ name }) => !this.#isAlive(name)),
+    );
+    return this.#cachedRetentions;
+  }
+
+  /** What this worker must respect, besides its own retention, for the sagas of an inherited one. */
   otherRetentionsFor(name: string): readonly (number | undefined)[] {
-    const former = this.#members.get(name);
-    if (former === undefined) return [];
-    const foreign = former.sagas.filter((saga) => !this.#sagaNames.has(withoutVersion(saga)));
-    if (foreign.length === 0 && !former.isRestored) return [];
-    const concerned = [...this.#members.values()].filter(({ name }) => {
-      if (!this.#isAlive(name)) return false;
-      return former.isRestored || foreign.some((saga) => this.#hasVersionOf(name, saga));
-    });
-    return [former, ...concerned].map(({ retentionMs }) => retentionMs);
+    const [former, self] = [this.#members.get(name), this.#members.get(this.self)];
+    return former && self ? this.retentions.requiredFor(former, self) : [];
   }
 
   #hasVersionOf(name: string, saga: string): boolean {
-    const wanted = withoutVersion(saga);
-    return this.#members.get(name)?.sagas.some((each) => withoutVersion(each) === wanted) === true;
+    return this.#members.get(name)?.sagaNames.includes(withoutVersion(saga)) === true;
   }
 
   /** The live workers that have registered a definition, in the same order on every worker. */
   workersWith(saga: string): readonly string[] {
-    const able = [...this.#members.values()].filter(({ name, sagas }) => {
-      return this.#isAlive(name) && sagas.includes(saga);
-    });
+    const able = this.#live.filter(({ sagas }) => sagas.includes(saga));
     return able.map(({ name }) => name).sort();
   }
 

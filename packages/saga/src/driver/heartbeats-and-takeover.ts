@@ -5,6 +5,7 @@
 import type { Clock, Timer } from '@ds/clock';
 import type { JournalRecord, StreamWrite } from '@ds/journal';
 import type { RunCore } from '../core/run-core.ts';
+import type { ServiceRetentions } from '../core/service-retentions.ts';
 import { type MemberEvent, WorkerLiveness } from '../core/worker-liveness.ts';
 import { titleOf } from '../definition/outline.ts';
 import { isConflict } from '../journal-errors.ts';
@@ -341,12 +342,15 @@ export class Membership<Tx> implements Ownership {
     const periodAgoMs = clock.now() - (CLEAR_EVERY * leaseMs) / 3;
     // The next heartbeat waits for this call, so a backlog must not use up the lease.
     const endMs = clock.monotonic() + leaseMs / 6;
+    let retentions: ServiceRetentions | undefined;
     for (const name of this.names) {
       if (this.#closing.signal.aborted || clock.monotonic() > endMs) return;
       if (name === this.name || name.startsWith(QUEUE) || this.#checked.has(name)) continue;
       // Just after a takeover, a worker with an outdated view may still start a saga for this name.
       if (!endsPeriod && this.#inheritedAtMs.get(name)! > periodAgoMs) continue;
       this.#checked.add(name);
+      retentions ??= this.#members.retentions;
+      if (retentions.dependsOn(name)) continue;
       if (!(await ownsSagas(index, name))) await journal.deleteStream(workerStreamOf(name));
     }
   }
