@@ -248,7 +248,7 @@ export class DivergenceGuard {
   }
 
   #follow(leader: NodeId, response: Checked): void {
-    const { lineage, firstRuns } = this.#parts.machine;
+    const { lineage } = this.#parts.machine;
     const { index, origin, sum } = response;
     const own = lineage.sumAt(index);
     // Both checksums began at an upgrade. What came before cannot be compared.
@@ -258,8 +258,17 @@ export class DivergenceGuard {
     const comparison = this.#compare(response);
     if (comparison === 'same') {
       this.#confirmed = Math.max(this.#confirmed, index);
-      firstRuns.vouched = Math.max(firstRuns.vouched ?? 0, index);
+      this.#vouch(index);
     } else if (comparison !== 'unknown') this.#differFrom(`'${leader}'`, index, comparison);
+  }
+
+  #vouch(index: number): void {
+    const { firstRuns } = this.#parts.machine;
+    const { acknowledged, vouched = 0 } = firstRuns;
+    if (index <= vouched) return;
+    firstRuns.vouched = index;
+    // Otherwise a checksum that new outcomes have replaced would count again after a crash.
+    if (acknowledged && acknowledged.index > vouched) this.#flushFirstRuns(true);
   }
 
   /** Step 2, once the term's first entry has been applied. Resolves with whether this member may answer. */
@@ -311,8 +320,9 @@ export class DivergenceGuard {
     );
     const { acknowledged } = machine.firstRuns;
     // A state that is vouched for beyond that entry has been acknowledged later.
-    const isBinding = acknowledged && acknowledged.index > best && !machine.acceptsNewOutcomes;
-    if (isBinding && this.#compare(acknowledged) === 'different') {
+    const contradicts =
+      acknowledged && acknowledged.index > best && this.#compare(acknowledged) === 'different';
+    if (contradicts && !machine.acceptsNewOutcomes) {
       this.#concede('the former leader', acknowledged.index, 'different');
       return false;
     }
@@ -324,6 +334,7 @@ export class DivergenceGuard {
         return false;
       }
       this.#confirmed = machine.appliedIndex;
+      if (contradicts) this.#vouch(machine.appliedIndex);
       return this.isSound;
     }
     this.#concede(`'${right.peer}'`, right.response.index, right.result);

@@ -3,8 +3,9 @@
  *
  * After a crash, a member replays its log from its last durable state, perhaps with newer code. Comparing
  * members with each other is not enough then: if all were killed, all replay the same wrong outcomes. So
- * each batch appends a hash per command to a file, before any of them is answered. The file is never
- * synced. It survives `kill -9`; after a power loss, the comparison with the other members remains.
+ * each batch appends a hash per command to a file, before any of them is answered. That survives
+ * `kill -9`. The file is synced only with the state, so that a wrong state does not outlast the record
+ * that it is wrong. For later commands, only the comparison with the other members survives a power loss.
  *
  * The file is a sequence of records, of which those up to the first corrupt one count:
  *
@@ -41,6 +42,8 @@ export class FirstRuns {
   /** The latest checksum that a leader has announced for its answers. A repair keeps it. */
   acknowledged: Checksum | undefined;
   readonly #open: () => File;
+  readonly #syncDirectory: () => Promise<void>;
+  #isNameDurable = false;
   #file: File | undefined;
   #size = 0;
   /** The chained CRC of the record that ends at `#size`. */
@@ -56,6 +59,7 @@ export class FirstRuns {
 
   constructor(fileSystem: FileSystem, directory: string, code: number) {
     this.code = code;
+    this.#syncDirectory = () => fileSystem.syncDirectory(directory);
     this.#open = () => fileSystem.open(`${directory}/${FILE_NAME}`, { mode: 'write' });
     if (!fileSystem.list(directory).includes(FILE_NAME)) return;
     this.#file = this.#open();
@@ -160,6 +164,14 @@ export class FirstRuns {
     [this.#written, this.#size, this.#crc] = [0, 0, 0];
     this.flush(true);
     this.#file.truncate(this.#size);
+  }
+
+  /** Makes what has been flushed survive a power loss. */
+  async sync(): Promise<void> {
+    if (this.#file === undefined) return;
+    await this.#file.datasync();
+    if (!this.#isNameDurable) await this.#syncDirectory();
+    this.#isNameDurable = true;
   }
 
   close(): void {

@@ -392,6 +392,7 @@ export class MemberMachine extends KeyValueMachine {
   override async sync(): Promise<number> {
     const durable = await this.syncState();
     this.firstRuns.keep(durable + 1);
+    await this.firstRuns.sync().catch(ignoreResourceExhaustion);
     return Math.min(durable, this.pinnedIndex);
   }
 
@@ -466,6 +467,7 @@ export class MemberMachine extends KeyValueMachine {
     try {
       await this.closeState();
       if (this.lineage.lastCommand > 0) this.firstRuns.flush(true);
+      await this.firstRuns.sync().catch(ignoreResourceExhaustion);
     } finally {
       this.firstRuns.close();
     }

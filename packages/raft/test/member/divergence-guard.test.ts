@@ -1,4 +1,5 @@
 import { ManualClock } from '@ds/clock/memory';
+import { SimDisk, seededRandom } from '@ds/sim';
 import { StorageError } from '@ds/storage';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { MemoryRaftLog } from '../../src/log/memory-log.ts';
@@ -126,6 +127,22 @@ describe("a former leader's checksum", () => {
     a.guard.receiveReport(b.guard.report);
     expect(await finish(a.guard.verifyAsLeader())).toBe(mayAnswer);
     expect(a.alert().includes('that of the former leader')).toBe(!mayAnswer);
+  });
+
+  it('stays overruled after a crash, once new outcomes have been accepted', async () => {
+    const { ran, finish, state, start } = group('a', 'b', 'c');
+    const [a, b, former] = await ran([other], [other], [add]);
+    state.down = ['c'];
+    for (const { guard } of [a, b]) guard.noteAcknowledged(former.machine.lineage.checksum);
+    a.machine.acceptsNewOutcomes = true;
+    a.machine.isAnswering = await finish(a.guard.verifyAsLeader());
+    await finish(b.guard.confirm());
+    state.down = ['a', 'b', 'c'];
+    for (const [id, { disk }] of Object.entries({ a, b })) {
+      const restarted = await start(id, { disk, rule: other, code: 2 });
+      await restarted.commit(5, 5);
+      expect(await finish(restarted.guard.verifyAsLeader()), id).toBe(true);
+    }
   });
 
   it('survives a restart, and is not replaced by an earlier one', async () => {
@@ -345,6 +362,23 @@ describe('a member', () => {
     await finish(a.guard.close());
     expect(a.alert()).not.toContain('calls wait');
     expect(transfers).toEqual(['c']);
+  });
+
+  it.each(['sync', 'close'] as const)('stays diverged after %s and a power loss', async (call) => {
+    for (let seed = 0; seed < 8; seed += 1) {
+      const { start } = group('a', 'b');
+      const device = new SimDisk({ random: seededRandom(seed) });
+      const disk = device.fileSystem();
+      disk.mkdir('data');
+      await disk.syncDirectory('.');
+      const { machine, firstRuns, commit, store } = await start('a', { disk });
+      await commit(5);
+      Object.assign(firstRuns, { isWrong: true }).flush(true);
+      await machine[call]();
+      device.crash();
+      const restarted = await start('a', { disk: device.fileSystem(), store });
+      expect(restarted.guard.hasDiverged).toBe(true);
+    }
   });
 
   it('writes its first runs at each tick, and stops if that or a repair fails for a cause other than space', async () => {

@@ -1,6 +1,6 @@
 /** A member's state machine on a counter in a store, driven by hand instead of by a node. */
 import { ManualClock } from '@ds/clock/memory';
-import { type Transaction, typedReader, typedTransaction } from '@ds/storage';
+import { type FileSystem, type Transaction, typedReader, typedTransaction } from '@ds/storage';
 import { MemoryFileSystem, MemoryStore } from '@ds/storage/memory';
 import type { CommittedEntry } from '../../src/log/entry.ts';
 import type { RaftLog } from '../../src/log/raft-log.ts';
@@ -37,7 +37,7 @@ export function effectOf(fields: Partial<Effect>): Uint8Array {
 export interface MachineOptions {
   readonly rule?: Rule | null;
   /** Holds the first runs. With that of an earlier machine, this one is its restart after a crash. */
-  readonly disk?: MemoryFileSystem;
+  readonly disk?: FileSystem;
   readonly store?: MemoryStore;
   readonly code?: number;
   readonly clock?: ManualClock;
@@ -48,7 +48,7 @@ type Proposed = number | Uint8Array | Partial<CommittedEntry>;
 export interface TestMachine {
   readonly machine: MemberMachine;
   readonly firstRuns: FirstRuns;
-  readonly disk: MemoryFileSystem;
+  readonly disk: FileSystem;
   readonly store: MemoryStore;
   readonly entries: CommittedEntry[];
   /** Reads one entry at a time, as a log may. */
