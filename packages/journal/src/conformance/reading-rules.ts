@@ -3,14 +3,16 @@ import { DELETED, type Journal, type JournalRecord } from '../journal.ts';
 import { count, type RuleTest, readAll, rejection } from './rule-test.ts';
 
 const STREAMS = ['a/1', 'a/2', 'b/1', 'a', 'ab/1'];
+/** The number of concurrent appends in `fill`. */
+const BATCH = 6;
 
 /** Appends 150 records to five streams. The data of each is its sequence number. */
 async function fill(journal: Journal<unknown>): Promise<JournalRecord[]> {
-  for (let i = 0; i < 150; i += 6) {
+  for (let i = 0; i < 150; i += BATCH) {
     // A read yields to the event loop, so concurrent readers see each step.
     await readAll(journal, { limit: 1 });
     await Promise.all(
-      count(6).map((step) => {
+      count(BATCH).map((step) => {
         const data = i + step;
         const stream = STREAMS[data % STREAMS.length]!;
         return journal.append([{ stream, records: [{ type: 'noted', data }] }]);
@@ -102,7 +104,12 @@ export const readingRules: readonly RuleTest[] = [
     title: 'rule 7: pages hold the requested range, in order, in both directions',
     async run({ journal, expect }) {
       const all = await fill(journal);
-      expect(all.map(({ data }) => data)).toEqual(count(150));
+      // Concurrent appends may be stored in any order, for example if a client retries some of them.
+      const numbers = all.map(({ data }) => data as number);
+      const batchOf = (number: number): number => Math.ceil(number / BATCH);
+      expect(numbers.map(batchOf)).toEqual(count(150).map(batchOf));
+      expect(numbers.sort((a, b) => a - b)).toEqual(count(150));
+      expect(places(all)).toEqual(places(all).sort((a, b) => a - b));
       const of = (name: string): JournalRecord[] => all.filter(({ stream }) => stream === name);
       const category = all.filter(({ stream }) => stream.startsWith('a/'));
       expect(await readAll(journal, { stream: 'a/1' })).toEqual(of('a/1'));
