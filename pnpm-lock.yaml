@@ -778,9 +778,9 @@ importers:
       '@ds/storage':
         specifier: workspace:*
         version: link:../../packages/storage
-      '@ds/storage-lsm':
+      '@ds/storage-btree':
         specifier: workspace:*
-        version: link:../../packages/storage-lsm
+        version: link:../../packages/storage-btree
       '@ds/transport':
         specifier: workspace:*
         version: link:../../packages/transport

@@ -2,7 +2,7 @@
 import { type Clock, sleep } from '@ds/clock';
 import type { NodeEnvironment } from '@ds/sim';
 import type { KeyValueStore } from '@ds/storage';
-import { openLsmStore } from '@ds/storage-lsm';
+import { openBtreeStore } from '@ds/storage-btree';
 
 const RETRY_MS = 200;
 const POLL_MS = 20;
@@ -12,12 +12,15 @@ const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
 export const bytesOf = (text: string): Uint8Array => encoder.encode(text);
 export const textOf = (bytes: Uint8Array): string => decoder.decode(bytes);
 
-/** Opens an LSM tree on the node's simulated disk, which loses unsynced data in a crash. */
+/**
+ * Opens a store on the node's simulated disk, which loses unsynced data in a crash. It is a B+tree
+ * because that adds less to the page's size than the LSM tree does.
+ */
 export function openStore(
   { fileSystem }: Pick<NodeEnvironment, 'fileSystem'>,
   directory = 'data',
 ): Promise<KeyValueStore> {
-  return openLsmStore({ fileSystem, directory, logPreallocateBytes: 16_384 });
+  return openBtreeStore({ fileSystem, directory, logPreallocateBytes: 16_384, extentBytes: 0 });
 }
 
 export async function save(store: KeyValueStore, key: string, value: Uint8Array): Promise<void> {
