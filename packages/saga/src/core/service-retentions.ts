@@ -4,10 +4,13 @@
  * Services with a definition in common inherit each other's workers, and an heir removes sagas by owner,
  * because the index does not know their names. So it must respect the other services' `retentionMs`.
  *
- * A *service* is the workers that have the same saga names, in any version. The retention of a saga name
- * is the longest among the services that have it. A service without a live worker counts for another
- * day, because it may be restarting. After that it is taken to be replaced, and counts only for the
- * names that no later worker has.
+ * A *service* is the workers that have the same saga names, in any version. Within one, the longest
+ * retention of the live workers counts, so that a deploy can lower it. An heir from another service keeps
+ * the sagas for at least the retention that their owner had.
+ *
+ * That may have been raised since, so such an heir also respects every service that has one of the
+ * owner's saga names. A service without a live worker counts for another week, because it may restart.
+ * After that it is taken to be replaced, and counts only for the names that no later worker has.
  */
 
 /** What a worker's stream says about it. */
@@ -17,13 +20,17 @@ export interface RecordedWorker {
   readonly sagaNames: readonly string[];
   /** Workers before 0.8.0 do not record it. */
   readonly retentionMs?: number | undefined;
+  /** False for the placeholder that owns queued sagas, and for workers of 0.3.0. */
+  readonly admits: boolean;
   /** The journal's time of its last heartbeat. */
   readonly heardAtMs: number;
   /** Whether its definitions are lost, so that it may own sagas of any. */
   readonly isRestored?: boolean;
 }
 
-const REPLACED_AFTER_MS = 86_400_000;
+const REPLACED_AFTER_MS = 7 * 86_400_000;
+/** Stands in for the retention of a service that has not recorded one yet. */
+const UNLIMITED_MS = Number.MAX_SAFE_INTEGER;
 
 function serviceOf({ sagaNames }: RecordedWorker): string {
   return JSON.stringify(sagaNames);
@@ -34,8 +41,14 @@ export class ServiceRetentions {
   readonly #longest = new Map<string, { readonly worker: string; readonly retentionMs: number }>();
   /** By saga name, the shortest retention of any worker. */
   readonly #shortestMs = new Map<string, number>();
+  /** By service, the longest retention of its live workers. */
+  readonly #liveMs = new Map<string, number>();
 
   constructor(live: readonly RecordedWorker[], stopped: readonly RecordedWorker[]) {
+    for (const worker of live) {
+      const service = serviceOf(worker);
+      this.#liveMs.set(service, Math.max(this.#liveMs.get(service) ?? 0, worker.retentionMs ?? 0));
+    }
     const nowMs = live.reduce((latest, { heardAtMs }) => Math.max(latest, heardAtMs), 0);
     const latestFirst = [...stopped].reverse().sort((a, b) => b.heardAtMs - a.heardAtMs);
     const services = new Set<string>();
@@ -47,13 +60,15 @@ export class ServiceRetentions {
     }
   }
 
-  #add(saga: string, { name, retentionMs }: RecordedWorker, isCurrent: boolean): void {
+  #add(saga: string, worker: RecordedWorker, isCurrent: boolean): void {
     const shortestMs = this.#shortestMs.get(saga) ?? Number.POSITIVE_INFINITY;
-    this.#shortestMs.set(saga, Math.min(shortestMs, retentionMs ?? 0));
+    this.#shortestMs.set(saga, Math.min(shortestMs, worker.retentionMs ?? 0));
+    const retentionMs =
+      worker.retentionMs ?? (isCurrent && worker.admits ? UNLIMITED_MS : undefined);
     if (retentionMs === undefined) return;
     const longest = this.#longest.get(saga);
     if (longest === undefined || (isCurrent && retentionMs > longest.retentionMs))
-      this.#longest.set(saga, { worker: name, retentionMs });
+      this.#longest.set(saga, { worker: worker.name, retentionMs });
   }
 
   /**
@@ -61,11 +76,13 @@ export class ServiceRetentions {
    * undefined if it was not recorded.
    */
   requiredFor(former: RecordedWorker, heir: RecordedWorker): readonly (number | undefined)[] {
-    if (!former.isRestored && serviceOf(former) === serviceOf(heir)) return [];
+    const service = serviceOf(heir);
+    if (!former.isRestored && serviceOf(former) === service)
+      return [this.#liveMs.get(service) ?? 0];
     const names = former.isRestored ? [...this.#longest.keys()] : former.sagaNames;
     const isForeign = former.isRestored || names.some((saga) => !heir.sagaNames.includes(saga));
     const longest = names.map((saga) => this.#longest.get(saga)?.retentionMs ?? 0);
-    return isForeign ? [former.retentionMs, ...longest] : longest;
+    return former.admits || isForeign ? [former.retentionMs, ...longest] : longest;
   }
 
   /** Whether deleting the named worker's stream could shorten the retention of other workers' sagas. */
