@@ -115,7 +115,10 @@ export class DivergenceGuard {
       this.#probe.stop();
       this.#reset();
     };
-    firstRuns.isWrong &&= !machine.acceptsNewOutcomes;
+    if (firstRuns.isWrong && machine.acceptsNewOutcomes) {
+      firstRuns.isWrong = false;
+      this.#syncFirstRuns();
+    }
     if (machine.pause) this.#paused();
     // Members that are wrong in the same way would otherwise confirm each other.
     else if (firstRuns.isWrong) this.#diverge('it had diverged before its restart');
@@ -268,7 +271,8 @@ export class DivergenceGuard {
     if (index <= vouched) return;
     firstRuns.vouched = index;
     // Otherwise a checksum that new outcomes have replaced would count again after a crash.
-    if (acknowledged && acknowledged.index > vouched) this.#flushFirstRuns(true);
+    const isPassed = acknowledged && acknowledged.index > vouched && acknowledged.index <= index;
+    if (isPassed && this.#compare(acknowledged) !== 'same') this.#syncFirstRuns();
   }
 
   /** Step 2, once the term's first entry has been applied. Resolves with whether this member may answer. */
@@ -564,6 +568,12 @@ export class DivergenceGuard {
       UNREACHABLE_ALERT,
       `calls wait because all reachable members have diverged. Start ${names}, which may have the acknowledged state. If that state is lost, start the other members once with acceptNewOutcomes: true`,
     );
+  }
+
+  /** Stores an acceptance of new outcomes. Nothing waits for it, because the operator can repeat a lost one. */
+  #syncFirstRuns(): void {
+    this.#flushFirstRuns(true);
+    this.#parts.machine.firstRuns.sync().catch((error: unknown) => this.#failUnlessClosed(error));
   }
 
   #flushFirstRuns(isForced: boolean): void {

@@ -4,7 +4,7 @@
  * After a crash, a member replays its log from its last durable state, perhaps with newer code. Comparing
  * members with each other is not enough then: if all were killed, all replay the same wrong outcomes. So
  * each batch appends a hash per command to a file, before any of them is answered. That survives
- * `kill -9`. The file is synced only with the state, so that a wrong state does not outlast the record
+ * `kill -9`. The file is synced with the state, so that a wrong state does not outlast the record
  * that it is wrong. For later commands, only the comparison with the other members survives a power loss.
  *
  * The file is a sequence of records, of which those up to the first corrupt one count:
@@ -169,9 +169,14 @@ export class FirstRuns {
   /** Makes what has been flushed survive a power loss. */
   async sync(): Promise<void> {
     if (this.#file === undefined) return;
-    await this.#file.datasync();
-    if (!this.#isNameDurable) await this.#syncDirectory();
-    this.#isNameDurable = true;
+    try {
+      await this.#file.datasync();
+      if (!this.#isNameDurable) await this.#syncDirectory();
+      this.#isNameDurable = true;
+    } catch (error) {
+      // As in `flush`. The next sync tries again.
+      if (!isResourceExhausted(error)) throw error;
+    }
   }
 
   close(): void {

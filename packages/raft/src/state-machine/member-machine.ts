@@ -390,9 +390,10 @@ export class MemberMachine extends KeyValueMachine {
   }
 
   override async sync(): Promise<number> {
+    if (this.firstRuns.isWrong) await this.firstRuns.sync();
     const durable = await this.syncState();
     this.firstRuns.keep(durable + 1);
-    await this.firstRuns.sync().catch(ignoreResourceExhaustion);
+    await this.firstRuns.sync();
     return Math.min(durable, this.pinnedIndex);
   }
 
@@ -465,9 +466,10 @@ export class MemberMachine extends KeyValueMachine {
   override async close(): Promise<void> {
     await Promise.allSettled([this.#busy]);
     try {
+      if (this.firstRuns.isWrong) await this.firstRuns.sync();
       await this.closeState();
       if (this.lineage.lastCommand > 0) this.firstRuns.flush(true);
-      await this.firstRuns.sync().catch(ignoreResourceExhaustion);
+      await this.firstRuns.sync();
     } finally {
       this.firstRuns.close();
     }

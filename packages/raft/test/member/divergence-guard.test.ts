@@ -364,22 +364,31 @@ describe('a member', () => {
     expect(transfers).toEqual(['c']);
   });
 
-  it.each(['sync', 'close'] as const)('stays diverged after %s and a power loss', async (call) => {
-    for (let seed = 0; seed < 8; seed += 1) {
-      const { start } = group('a', 'b');
-      const device = new SimDisk({ random: seededRandom(seed) });
-      const disk = device.fileSystem();
-      disk.mkdir('data');
-      await disk.syncDirectory('.');
-      const { machine, firstRuns, commit, store } = await start('a', { disk });
-      await commit(5);
-      Object.assign(firstRuns, { isWrong: true }).flush(true);
-      await machine[call]();
-      device.crash();
-      const restarted = await start('a', { disk: device.fileSystem(), store });
-      expect(restarted.guard.hasDiverged).toBe(true);
-    }
-  });
+  it.each(['sync', 'close'] as const)(
+    'keeps its standing after %s and a power loss',
+    async (call) => {
+      for (let seed = 0; seed < 8; seed += 1) {
+        const { start } = group('a', 'b');
+        const device = new SimDisk({ random: seededRandom(seed) });
+        const disk = device.fileSystem();
+        disk.mkdir('data');
+        await disk.syncDirectory('.');
+        const { machine, firstRuns, commit, store } = await start('a', { disk });
+        await commit(5);
+        Object.assign(firstRuns, { isWrong: true }).flush(true);
+        await machine[call]();
+        device.crash();
+        const restarted = await start('a', { disk: device.fileSystem(), store });
+        expect(restarted.guard.hasDiverged).toBe(true);
+        for (const accepts of [true, false]) {
+          await settled();
+          device.crash();
+          const { guard } = await start('a', { disk: device.fileSystem(), store, accepts });
+          expect(guard.hasDiverged).toBe(false);
+        }
+      }
+    },
+  );
 
   it('writes its first runs at each tick, and stops if that or a repair fails for a cause other than space', async () => {
     const { ran, finish, wait } = group('a', 'b');
