@@ -3,7 +3,7 @@ import { meanLatencyMs, type ScenarioInfo } from '../../src/catalog.ts';
 import type { Message, Recording } from '../../src/recording.ts';
 import { useSize } from './size.ts';
 
-const [LEFT, RIGHT, TOP, ROW, BOTTOM] = [64, 44, 16, 44, 30];
+const [LEFT, RIGHT, TOP, ROW, BOTTOM] = [72, 44, 16, 44, 30];
 /** The horizontal length of an average message. */
 const FLIGHT_PX = 36;
 const LABEL_HEIGHT = 11;
