@@ -16,7 +16,7 @@ const heir = worker('mn', 1);
 const UNRECORDED = 30;
 
 it.each([
-  ['a lowered retention applies at once within a service', [worker('mn', 9)], 1],
+  ['a lowered retention applies immediately within a service', [worker('mn', 9)], 1],
   ["another service's own retention always counts", [worker('n', 9, 60)], 9],
   ['so does a raised one while it may restart', [worker('n', 2, 9), worker('n', 9, 6)], 9],
   ['but not after a week', [worker('n', 2, 9), worker('n', 9, 7)], 2],
@@ -31,7 +31,7 @@ it.each([
   ['then it has the default', [worker('n', undefined, 7)], UNRECORDED],
   ['or the retention of its successor', [worker('no', undefined, 1), worker('no', 400)], 400],
   ['a placeholder has no retention', [placeholder('n')], 1],
-  ['and replaces nobody', [worker('o', 2, 9), worker('o', 9, 8), placeholder('o')], 9],
+  ['and supersedes no worker', [worker('o', 2, 9), worker('o', 9, 8), placeholder('o')], 9],
   [
     'a restored worker may own any saga',
     [{ ...worker('', undefined), isRestored: true }, worker('o', 400)],
