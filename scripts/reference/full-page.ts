@@ -1,12 +1,14 @@
 /** The reference that a build ships: every export with its declaration, doc comment and examples. */
-import { writeFileSync } from 'node:fs';
+import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { TIER_TEXTS } from '../../apps/site/src/reference.ts';
 import { ROOT } from '../setup/workspace.mjs';
-import { Api, anchorOf, linkTo, type Package } from './api.ts';
+import { Api, anchorOf, linkTo, type Package, read } from './api.ts';
 import { markdownOf } from './comments.ts';
 import { declarationText, kindOf } from './declarations.ts';
 import type { Exported } from './exports.ts';
-import { grouped } from './index-page.ts';
+import { grouped, indexFile, TIER_GUIDE, tiersInIndex } from './index-page.ts';
+import type { Tiers } from './tiers.ts';
 
 export interface FullPageOptions {
   /** What a specifier starts with, in place of `@ds/`. */
@@ -24,9 +26,18 @@ export function writeFullReference(name: string): void {
   writeFileSync(join(ROOT, page), fullPage(api, { href }));
 }
 
+/**
+ * Takes the tiers from the committed index, so that a build reads neither the manual nor the other
+ * packages. A new package has no index yet.
+ */
+function committedTiers(api: Package): Tiers {
+  return tiersInIndex(existsSync(join(ROOT, indexFile(api))) ? read(indexFile(api)) : '');
+}
+
 export function fullPage(api: Package, options: FullPageOptions = {}): string {
   const { scope = '@ds/', href = () => undefined } = options;
-  const contents: string[] = [];
+  const tiers = committedTiers(api);
+  const contents: string[] = [TIER_GUIDE];
   const sections: string[] = [];
   /** By declaration, because an export of several entry points is printed once. */
   const anchors = new Map<string, string>();
@@ -49,13 +60,13 @@ export function fullPage(api: Package, options: FullPageOptions = {}): string {
     return earlier === 0 ? anchor : `${anchor}-${earlier}`;
   };
   for (const entry of api.entries) {
-    const lists = grouped(api, entry).map(([kind, group]) => {
+    const lists = grouped(api, entry, tiers).map(([tier, group]) => {
       const links = group.map((each) => {
         const id = `${each.file} ${each.name}`;
         if (!anchors.has(id)) anchors.set(id, print(each, entry.specifier));
         return `[${each.name}](#${anchors.get(id)})`;
       });
-      return `- **${kind}:** ${links.join(', ')}`;
+      return `- **${TIER_TEXTS[tier].title}:** ${links.join(', ')}`;
     });
     contents.push(`## ${entry.specifier}`, lists.join('\n'));
   }

@@ -7,13 +7,16 @@ import { type Package, read } from './api.ts';
 import { indexFile, indexPage } from './index-page.ts';
 import { withApiLinks } from './links.ts';
 import { EVIDENCE_PAGE, withMarks } from './soaks.mjs';
+import { tiersOf } from './tiers.ts';
 
 /** The new text of each index and each page of the manual that is out of date, by file. */
 export function outdatedPages(packages: readonly Package[]): Map<string, string> {
+  const manual = markdownFiles(ROOT).map((file) => ({ file, title: file, text: read(file) }));
+  const tiers = tiersOf(packages, manual);
   const pages = [
-    ...packages.map((each) => [indexFile(each), indexPage(each)] as const),
-    ...markdownFiles(ROOT).map((file) => {
-      const text = withApiLinks(file, read(file), packages);
+    ...packages.map((each) => [indexFile(each), indexPage(each, tiers)] as const),
+    ...manual.map(({ file, text: written }) => {
+      const text = withApiLinks(file, written, packages);
       return [file, file === EVIDENCE_PAGE ? withMarks(text) : text] as const;
     }),
   ];

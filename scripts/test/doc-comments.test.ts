@@ -3,8 +3,9 @@ import { describe, expect, it } from 'vitest';
 import { Api, type Package } from '../reference/api.ts';
 import { ExportReader } from '../reference/exports.ts';
 import { fullPage } from '../reference/full-page.ts';
-import { indexPage } from '../reference/index-page.ts';
+import { indexPage, tiersInIndex } from '../reference/index-page.ts';
 import { withApiLinks } from '../reference/links.ts';
+import { tiersOf } from '../reference/tiers.ts';
 import { outdatedPages } from '../reference/update.ts';
 
 const packages = new Api().publicPackages();
@@ -16,6 +17,11 @@ it.each(packages)('$name documents every export, and has an example', (api) => {
   expect(exports.some(({ comment }) => comment.includes('@example'))).toBe(true);
   const page = fullPage(api);
   expect(exports.filter(({ name }) => !page.includes(`\n### ${name}\n`))).toEqual([]);
+});
+
+it('the reference that a package ships starts with the everyday API', () => {
+  const page = fullPage(packages.find(({ name }) => name === '@ds/cache')!);
+  expect(page).toContain('## @ds/cache\n\n- **Everyday API:** [');
 });
 
 it('every docs/api.md, and every link to an export, is up to date', () => {
@@ -47,12 +53,20 @@ export class Box {
   const exports = new ExportReader((file) => files[file]!, new Map()).exportsOf('p/src/index.ts');
   const entries = [{ specifier: '@ds/p', file: 'p/src/index.ts', exports }];
   const api: Package = { name: '@ds/p', folder: 'p', featured: ['open'], entries };
+  const text = "```ts\nimport { open } from '@ds/p';\n```";
+  const tiers = tiersOf([api], [{ file: 'p/README.md', title: 'p', text }]);
+
+  it('has the tiers of the site, which the build can read back from the index', () => {
+    const expected = { open: 'everyday', Box: 'everyday', make: 'extension' };
+    expect(Object.fromEntries(tiers.get('@ds/p')!)).toEqual(expected);
+    expect(tiersInIndex(indexPage(api, tiers))).toEqual(tiers);
+  });
 
   it('has an index with signatures and first sentences, and what the README uses first', () => {
-    expect(indexPage(api)).toContain(
-      '### Functions\n\n- **[`open`](../src/box.ts)** `(options?: { size: number }): Promise<Box>`<br>\n  Opens a `Box`.\n',
+    expect(indexPage(api, tiers)).toContain(
+      '### Everyday API\n\n- **[`open`](../src/box.ts)** `(options?: { size: number }): Promise<Box>`<br>\n  Opens a `Box`.\n',
     );
-    expect(indexPage(api)).toContain('Holds things. Methods: `put`.');
+    expect(indexPage(api, tiers)).toContain('Holds things. Methods: `put`.');
   });
 
   it('has a full page with members and examples, and without implementations', () => {

@@ -7,7 +7,7 @@
  * - Plumbing: everything else.
  *
  * An export then passes its tier on to the types in its signatures, because its users need those too.
- * An export tagged `@advanced` is an extension, whatever uses or names it.
+ * An export tagged `@advanced` is at most an extension, whatever uses or names it.
  */
 import { isInternalPage, type MarkdownPage } from './navigation.ts';
 import {
@@ -57,15 +57,18 @@ export function withTiers(
       const used = (imports.get(`${specifier} ${each.name}`) ?? 0) + (called.get(each.name) ?? 0);
       uses.set(each, used);
       const isNamed = named.has(each.name) || compounds.has(each.name);
-      if (specifier.endsWith('conformance') || isAdvanced(each)) seeds.push([each, 'extension']);
+      if (specifier.endsWith('conformance')) seeds.push([each, 'extension']);
       else if (used > 0 || (isNamed && isErrorClass(each))) seeds.push([each, 'everyday']);
-      else if (isNamed || each.markdown.includes('**Example**')) seeds.push([each, 'extension']);
+      else if (isNamed || each.markdown.includes('**Example')) seeds.push([each, 'extension']);
     }
   }
 
   const assign = (each: Export, tier: Tier): void => {
     if (each.kind === 'Deprecated' || tiers.has(idOf(each))) return;
-    if (tier === 'everyday' && isAdvanced(each)) return;
+    if (tier === 'everyday' && isAdvanced(each)) {
+      seeds.push([each, 'extension']);
+      return;
+    }
     tiers.set(idOf(each), tier);
     for (const url of typeUrlsIn(each)) {
       const type = byUrl.get(url);

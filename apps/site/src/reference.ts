@@ -70,7 +70,7 @@ ${parts.length > 0 ? writer.overview(module.exports) : writer.allExports(module.
   return [{ url, title: specifier, html }, ...partPages];
 }
 
-const TIER_TEXTS: Readonly<Record<Tier, { title: string; note: string }>> = {
+export const TIER_TEXTS: Readonly<Record<Tier, { title: string; note: string }>> = {
   everyday: { title: 'Everyday API', note: 'What the guides use. Start here.' },
   extension: {
     title: 'Extension points and advanced use',

@@ -155,6 +155,7 @@ describe('the tiers of the reference', () => {
     declare('open', { kind: 'Deprecated' }),
     declare('openKv', { types: { Kv: '/api/kv.html#Kv', BareKv: '/api/kv.html#BareKv' } }),
     declare('BareKv', { kind: 'Interfaces', markdown: '**Advanced use:** For mocks.' }),
+    declare('packKey', { markdown: '**Advanced use**' }),
   ];
   const example = "import { open, openKv } from '@ds/kv';\nkv.get('a');\nkv.close();";
   const manual = Object.entries({
@@ -173,6 +174,7 @@ describe('the tiers of the reference', () => {
       'createKv extension',
       'encodeKey plumbing',
       'BareKv extension',
+      'packKey plumbing',
     ]);
   });
 
