@@ -7,6 +7,7 @@ import { build, turbo } from '../setup/build.mjs';
 import { handOver } from '../setup/child.mjs';
 import { Stop } from '../setup/stop.mjs';
 import { members, publicPackages, ROOT, readJson } from '../setup/workspace.mjs';
+import { dataHint } from '../testing/data-tests.mjs';
 import { environmentHash } from '../testing/environment.mjs';
 import { nameOf } from '../testing/member-reporter.mjs';
 import {
@@ -51,6 +52,8 @@ export async function run(args) {
 
   const totals = countResults(results.flat(), IS_CI);
   for (const title of totals.skipped) console.log(`skipped: ${title}`);
+  const hint = dataHint(totals.skipped);
+  if (hint) console.log(hint);
   for (const title of totals.failed) console.log(`FAILED: ${title}`);
   console.log(`\n${summaryLine(totals)}`);
   const [passed, failed, skipped] = [totals.passed, totals.failed.length, totals.skipped.length];

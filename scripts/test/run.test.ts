@@ -5,6 +5,7 @@ import { passed as soakPassed } from '../commands/soak.mjs';
 import { parse } from '../commands/test.mjs';
 import { handOver } from '../setup/child.mjs';
 import { members } from '../setup/workspace.mjs';
+import { dataHint } from '../testing/data-tests.mjs';
 import { countResults, summaryLine, taskLine } from '../testing/report.mjs';
 
 describe('the selection of tasks', () => {
@@ -65,6 +66,12 @@ describe('the final count', () => {
     expect(count(true, files, true)).toBe('0 passed, 1 failed, 1 skipped');
     vi.stubEnv('DS_DATA', 'data');
     expect(count(true, files, true)).toBe('0 passed, 2 failed');
+  });
+
+  it('points to the list of data sets only if a skipped test reads one', () => {
+    const skipped = ['log.test.ts: needs Redis', 'packages/raft/test/known/quorum.test.ts: agrees'];
+    expect(dataHint(skipped)).toContain('docs/evidence.md#known-answers');
+    expect(dataHint(skipped.slice(0, 1))).toBeUndefined();
   });
 
   it('counts a file that did not load, and an error outside every test', () => {

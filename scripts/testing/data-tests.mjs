@@ -18,7 +18,22 @@ export const DATA_TESTS = [
   'packages/txn/test/known/recorded.',
 ];
 
+/**
+ * Tells a contributor where to find the data, if one of the tests needs a data set.
+ * @param {string[]} titles of skipped tests, each of which starts with the path of its file
+ * @returns {string | undefined}
+ */
+export function dataHint(titles) {
+  if (!titles.some(readsData)) return undefined;
+  return 'Some skipped tests need a data set in DS_DATA: see docs/evidence.md#known-answers';
+}
+
+/** @param {string} file */
+function readsData(file) {
+  return DATA_TESTS.some((start) => file.startsWith(start));
+}
+
 /** @param {string} file the path of a test file, from the root of the repository */
 export function lacksData(file) {
-  return process.env.DS_DATA === 'none' && DATA_TESTS.some((start) => file.startsWith(start));
+  return process.env.DS_DATA === 'none' && readsData(file);
 }

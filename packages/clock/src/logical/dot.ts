@@ -11,13 +11,19 @@ export interface Dot {
   readonly counter: number;
 }
 
-/** Whether both dots name the same update. */
+/**
+ * Whether both dots name the same update.
+ * @advanced For implementing a CRDT.
+ */
 export function equalDots(a: Dot, b: Dot): boolean {
   checkDots(a, b);
   return a.counter === b.counter && a.id === b.id;
 }
 
-/** A total order by counter and then by id, suitable for `sort`. */
+/**
+ * A total order by counter and then by id, suitable for `sort`.
+ * @advanced For implementing a CRDT.
+ */
 export function compareDots(a: Dot, b: Dot): number {
   checkDots(a, b);
   if (a.counter !== b.counter) return a.counter - b.counter;

@@ -5,6 +5,7 @@ import { multiply, toBigInt } from './uint64.ts';
 /**
  * The 32-bit FNV-1a hash. Seed 0 gives the standard hash; another seed is XORed into the offset
  * basis.
+ * @advanced Placements hash their keys themselves.
  */
 export function fnv1a(key: Key, seed = 0): number {
   const bytes = bytesOf(key, seed);
@@ -15,7 +16,10 @@ export function fnv1a(key: Key, seed = 0): number {
 
 const state = new Uint32Array(2);
 
-/** {@link fnv1a64} as `[low, high]` words, in a shared array that the next call overwrites. */
+/**
+ * {@link fnv1a64} as `[low, high]` words, in a shared array that the next call overwrites.
+ * @advanced Placements hash their keys themselves.
+ */
 export function fnv1a64Halves(key: Key, seed = 0): Uint32Array {
   const bytes = bytesOf(key, seed);
   state[0] = 0x84222325 ^ seed;
@@ -27,7 +31,10 @@ export function fnv1a64Halves(key: Key, seed = 0): Uint32Array {
   return state;
 }
 
-/** The 64-bit FNV-1a hash. {@link fnv1a64Halves} avoids allocating the bigint. */
+/**
+ * The 64-bit FNV-1a hash. {@link fnv1a64Halves} avoids allocating the bigint.
+ * @advanced Placements hash their keys themselves.
+ */
 export function fnv1a64(key: Key, seed = 0): bigint {
   return toBigInt(fnv1a64Halves(key, seed), 0);
 }

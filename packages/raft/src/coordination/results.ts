@@ -74,7 +74,10 @@ function allocateWithHeader(kind: number, number: number, more: number): Uint8Ar
   return target;
 }
 
-/** Decodes the result of a coordination command. @throws {TypeError} for malformed input. */
+/**
+ * Decodes the result of a coordination command. @throws {TypeError} for malformed input.
+ * @advanced For proposing commands directly.
+ */
 export function decodeResult(bytes: Uint8Array): CoordinationResult {
   argument('decodeResult: the result', bytes, bytesKind);
   try {
