@@ -4,6 +4,7 @@
  * A history records only outcomes. A step started when replay first made it due, which is correct
  * for parallel branches too. The time that it waited for a worker is included.
  */
+import { START } from '../core/function-state.ts';
 import type { SagaEvent } from '../core/history.ts';
 import type { RunCore } from '../core/run-core.ts';
 
@@ -24,6 +25,9 @@ interface Recorded {
   readonly record: { readonly version: number; readonly recordedAt: number };
 }
 
+/** With more open operations, asking a function for all due steps after each event is too slow. */
+const MAX_WALKED = 32;
+
 /** @param coreOf creates the core for a `started` event */
 export async function timelineOf(
   history: AsyncIterable<Recorded>,
@@ -41,6 +45,11 @@ export async function timelineOf(
       dueSince.delete(step);
     }
     core!.apply(event);
+    const open = core!.direction === 'forward' ? core!.function?.open : undefined;
+    if (open && open.size > MAX_WALKED && event.type !== 'retried') {
+      for (const step of begunBy(event)) dueSince.set(step, 'atMs' in event ? event.atMs! : endMs);
+      continue;
+    }
     const before = dueSince;
     dueSince = new Map();
     for (const action of core!.next()) {
@@ -52,4 +61,14 @@ export async function timelineOf(
     }
   }
   return spans;
+}
+
+/** The steps of a function that an event makes due. A pivot waits until the fan-out has ended. */
+function begunBy(event: SagaEvent): readonly string[] {
+  if (event.type === 'failed' && event.verdict === 'retry') return [event.step];
+  if (event.type === 'ended' && event.step.endsWith(START))
+    return [event.step.slice(0, -START.length)];
+  if (event.type !== 'turn') return [];
+  const asked = (event.asked ?? []).filter(({ kind }) => kind !== 'pivot');
+  return asked.map(({ step, kind }) => (kind === 'child' ? step + START : step));
 }

@@ -2,7 +2,7 @@ import { openJournal } from '@ds/journal';
 import { expect, it } from 'vitest';
 import { RunCore } from '../../src/core/run-core.ts';
 import { StepResults } from '../../src/core/step-results.ts';
-import { type Saga, saga } from '../../src/index.ts';
+import { type Definition, type Saga, saga } from '../../src/index.ts';
 import { Fixture } from './fixture.ts';
 
 const step = { run: () => 1, compensate: () => {} };
@@ -32,21 +32,45 @@ it('each event visits a constant number of steps, in both directions', () => {
   expect(visits).toBeLessThan(50 * count);
 });
 
-it('a saga that sleeps often does not reread its history each time', async () => {
-  const definition = chain(200, (to, n) => to.sleep(`s${n}`, 1));
+async function countingReads(definition: Definition) {
   const place = new Fixture({ sagas: [definition] });
   const journal = await openJournal({ store: place.store, clock: place.clock });
   const read = journal.read.bind(journal);
-  let records = 0;
+  const counts = { records: 0 };
   journal.read = async function* (options) {
     for await (const page of read(options)) {
-      records += page.length;
+      counts.records += page.length;
       yield page;
     }
   };
-  const sagas = await place.open({ journal });
-  await place.until((await place.until(sagas.start(definition, 'a1'))).result());
-  expect(records).toBeLessThan(3_000);
+  return { place, counts, sagas: await place.open({ journal }) };
+}
+
+it('a saga that sleeps often does not reread its history each time, also under a reused id', async () => {
+  const definition = chain(200, (to, n) => to.sleep(`s${n}`, 1));
+  const { place, counts, sagas } = await countingReads(definition);
+  for (const reuseId of [false, true]) {
+    counts.records = 0;
+    const run = await place.until(sagas.start(definition, 'a1', undefined, { reuseId }));
+    await place.until(run.result());
+    expect(counts.records).toBeLessThan(3_000);
+  }
+});
+
+it.each([
+  ['small', 10, true],
+  ['large', 400_000, false],
+])('waiting sagas stay in memory by their size: %s', async (_, length, isKept) => {
+  const definition = chain(50).signal('reply');
+  const { place, counts, sagas } = await countingReads(definition);
+  const input = 'x'.repeat(length);
+  for (let n = 0; n < 102; n += 1) {
+    await place.until(sagas.start(definition, `a${n}`, input));
+    while (sagas.status().running > 0) await place.clock.run(0);
+  }
+  counts.records = 0;
+  await place.until(sagas.signal('a0', 'reply'));
+  expect(counts.records < 50).toBe(isKept);
 });
 
 it('sagas that share a prefix do not share later steps', () => {

@@ -1,8 +1,10 @@
 import { sleep } from '@ds/clock';
 import { ManualClock } from '@ds/clock/memory';
 import { MemoryStore } from '@ds/storage/memory';
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { FunctionState } from '../../src/core/function-state.ts';
 import { openSagas, saga } from '../../src/index.ts';
+import { Fixture } from './fixture.ts';
 
 it('parallel steps are timed from their own start, not from the previous event', async () => {
   const clock = new ManualClock();
@@ -30,4 +32,29 @@ it('parallel steps are timed from their own start, not from the previous event',
     ['fraud', 1_900],
     ['payment', 2_000],
   ]);
+});
+
+it('a large fan-out is timed without a walk of all its children after each event', async () => {
+  const invoice = saga('invoice', (ctx) => ctx.sleep(500));
+  const billing = saga('billing', async (ctx) => {
+    await ctx.sleep(100);
+    const report = ctx.step('report', {
+      run: async ({ attempt }) => {
+        await sleep(place.clock, 20);
+        if (attempt === 1) throw new Error('busy');
+      },
+    });
+    await Promise.all([report, ...Array.from({ length: 200 }, () => ctx.child('bill', invoice))]);
+  });
+  const place: Fixture = new Fixture({ sagas: [billing, invoice] });
+  const sagas = await place.open();
+  await place.until((await place.until(sagas.start(billing, 'march'))).result());
+  const walk = vi.spyOn(FunctionState.prototype, 'forward');
+  onTestFinished(() => walk.mockRestore());
+  const spans = await place.until(sagas.timeline('march'));
+  expect(walk.mock.calls.length).toBeLessThan(100);
+  const durations = (name: RegExp) =>
+    spans.filter(({ step }) => name.test(step)).map(({ startMs, endMs }) => endMs - startMs);
+  expect(durations(/^report/)).toEqual([20, 20]);
+  expect(durations(/^bill(#\d+)?$/)).toEqual(Array(200).fill(500));
 });
