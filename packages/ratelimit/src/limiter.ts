@@ -49,3 +49,8 @@ export interface Limiter extends AsyncLimiter {
   /** Returns cost that was consumed but not used. */
   refund(key: string, cost?: number): void;
 }
+
+/** Reads a private function of a limiter, past the `get` trap of a proxy that wraps its methods. */
+export function hookOf<Hook>(limiter: AsyncLimiter, name: symbol): Hook | undefined {
+  return Object.getOwnPropertyDescriptor(limiter, name)?.value;
+}

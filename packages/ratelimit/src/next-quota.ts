@@ -3,7 +3,7 @@
  *
  * It is computed on demand rather than in every `Decision`, because only the middleware needs it.
  */
-import type { AsyncLimiter, Decision } from './limiter.ts';
+import { type AsyncLimiter, type Decision, hookOf } from './limiter.ts';
 
 type NextQuota = (key: string, decision: Decision) => number;
 
@@ -16,7 +16,7 @@ export function provideNextQuota(limiter: AsyncLimiter, compute: NextQuota): voi
 
 /** For a limiter that provides nothing, this is the time until all quota is restored. */
 export function nextQuotaMs(limiter: AsyncLimiter, key: string, decision: Decision): number {
-  const compute = (limiter as { [NEXT_QUOTA]?: NextQuota })[NEXT_QUOTA];
+  const compute = hookOf<NextQuota>(limiter, NEXT_QUOTA);
   return Math.min(decision.resetAfterMs, compute?.(key, decision) ?? Number.POSITIVE_INFINITY);
 }
 

@@ -10,7 +10,7 @@
  * of a key that begin within one second are counted as a *group*, which expires {@link RESERVED_MS}
  * after its latest one began. Later requests join other groups, and so cannot keep it alive.
  */
-import type { AsyncLimiter, Decision } from './limiter.ts';
+import { type AsyncLimiter, type Decision, hookOf } from './limiter.ts';
 
 export const RESERVED_MS = 60_000;
 
@@ -33,21 +33,63 @@ export type Reserve = (key: string, cost: number) => Reservation | Promise<Reser
 /** Registered globally, because the limiter may come from another copy of this package. */
 const RESERVE = /* @__PURE__ */ Symbol.for('@ds/ratelimit/reserve');
 
-/** For limiters with `blockMs`. The others need no reservations. @private */
-export function provideReserve(limiter: AsyncLimiter, reserve: Reserve): void {
-  Object.defineProperty(limiter, RESERVE, { value: reserve });
+/** Returns undefined unless {@link reserve} is the caller of `decide`. */
+export type ReserveIfAsked = (key: string, cost: number) => ReturnType<Reserve> | undefined;
+
+interface Provided {
+  /** @param outer the limiter as its user passed it, which may be a proxy */
+  (key: string, cost: number, outer?: AsyncLimiter): ReturnType<Reserve>;
+  release?(key: string, group: number): void;
+}
+
+/**
+ * For limiters with `blockMs`. The others need no reservations.
+ *
+ * A subclass or proxy may change the key or the decision, so a reservation goes through the public
+ * `decide` too. The limiter's own `decide` first calls the returned function, which reserves if that
+ * call is still on the stack. An override that awaits something before it gets a plain decision.
+ * @private
+ */
+export function provideReserve(limiter: AsyncLimiter, reserve: Reserve): ReserveIfAsked {
+  let collecting: ReturnType<Reserve>[] | undefined;
+  const provided: Provided = (key, cost, outer = limiter) => {
+    const made: ReturnType<Reserve>[] = [];
+    collecting = made;
+    try {
+      const answer = outer.decide(key, cost);
+      return made.every((each) => each === answer) ? answer : holdingAll(answer, made);
+    } finally {
+      collecting = undefined;
+    }
+  };
+  // The `reserve` of a `RateLimiter` also has a `release`.
+  Object.defineProperty(limiter, RESERVE, { value: Object.assign(provided, reserve) });
+  return (key, cost) => {
+    collecting?.push(reserve(key, cost));
+    return collecting?.at(-1);
+  };
+}
+
+/** Makes the decision of an override release the reservations that it was derived from. */
+async function holdingAll(
+  answer: ReturnType<Reserve>,
+  made: readonly ReturnType<Reserve>[],
+): Promise<Reservation> {
+  const release = async (): Promise<void> => {
+    for (const each of await Promise.allSettled(made)) {
+      if (each.status === 'fulfilled') await each.value.release?.();
+    }
+  };
+  return { ...(await answer), release };
 }
 
 /** Releases a reservation of a `RateLimiter` by its key, for a request of another process. @private */
 export function release(limiter: AsyncLimiter, key: string, group: number): void {
-  (limiter as { [RESERVE]?: { release?(key: string, group: number): void } })[RESERVE]?.release?.(
-    key,
-    group,
-  );
+  hookOf<Provided>(limiter, RESERVE)?.release?.(key, group);
 }
 
 /** Like `limiter.decide`, for a request that may be refunded. @private */
 export function reserve(limiter: AsyncLimiter, key: string, cost: number): ReturnType<Reserve> {
-  const provided = (limiter as { [RESERVE]?: Reserve })[RESERVE];
-  return provided ? provided(key, cost) : limiter.decide(key, cost);
+  const provided = hookOf<Provided>(limiter, RESERVE);
+  return provided ? provided(key, cost, limiter) : limiter.decide(key, cost);
 }

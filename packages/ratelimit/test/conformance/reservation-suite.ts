@@ -7,15 +7,27 @@ export const BLOCKING = { limit: 3, per: 'day', blockMs: 2_592_000_000 } as cons
 const BLOCK_SECONDS = BLOCKING.blockMs / 1_000;
 const patiently = { timeout: 20_000 };
 
+/** Wraps every method, and returns only the data of its result. */
+function ignoringCase(limiter: AsyncLimiter): AsyncLimiter {
+  return new Proxy(limiter, {
+    get(target, name) {
+      const member: unknown = Reflect.get(target, name);
+      if (typeof member !== 'function') return member;
+      return async (key: string, cost: number) =>
+        JSON.parse(JSON.stringify((await member.call(target, key.toLowerCase(), cost)) ?? null));
+    },
+  });
+}
+
 /** @param open returns the limiters of two servers */
 export function testReservations(open: () => Promise<AsyncLimiter[]>): void {
-  async function serversFor(key: string) {
+  async function serversFor(key: string, wrap = (limiter: AsyncLimiter) => limiter) {
     const ends: ((status: number) => void)[] = [];
     const handler = (): Promise<Response> =>
       new Promise((resolve) => ends.push((status) => resolve(new Response('', { status }))));
     const limiters = await open();
     const [one, other] = limiters.map((limiter) => {
-      const serve = rateLimitFetch(handler, limiter, {
+      const serve = rateLimitFetch(handler, wrap(limiter), {
         key: () => key,
         count: 'failed',
         timeoutMs: 20_000,
@@ -43,6 +55,14 @@ export function testReservations(open: () => Promise<AsyncLimiter[]>): void {
         expect(await limiter.decide('valid', 0)).toMatchObject({ allowed: true, remaining: 3 }),
       patiently,
     );
+  });
+
+  it('a proxy that changes keys and results is not bypassed, and still reserves', async () => {
+    const { limiter, finish, retrySeconds } = await serversFor('MIXED', ignoringCase);
+    expect(await retrySeconds()).toBeLessThan(BLOCK_SECONDS / 2);
+    expect((await limiter.decide('mixed')).allowed).toBe(false);
+    await finish(401);
+    await vi.waitFor(async () => expect(await retrySeconds()).toBe(BLOCK_SECONDS), patiently);
   });
 
   it('requests that have failed start a block', async () => {
