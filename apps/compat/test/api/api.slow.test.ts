@@ -1,22 +1,26 @@
-import { readFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, realpathSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { ACCEPTED_BREAKS } from './accepted-breaks.ts';
 import { compile, type Findings, releasesWithPrograms } from './program.ts';
 import { RECORDED_CHECKOUT, RECORDED_RELEASE, ROOT } from './releases.ts';
-import { readReports, recordReport } from './report.ts';
+import { extractReports, type Report, recordReport, reportedReleases } from './report.ts';
 
 if (RECORDED_RELEASE !== undefined) await recordReport(RECORDED_RELEASE, RECORDED_CHECKOUT);
 
-const reports = readReports();
+let reports: Report[];
 let breaks: Findings['breaks'];
 let errorsOf: Findings['errorsOf'];
 
 beforeAll(() => {
+  const work = realpathSync(mkdtempSync(join(tmpdir(), 'ds-api-')));
+  reports = extractReports(work);
   ({ breaks, errorsOf } = compile(reports));
+  return () => rmSync(work, { recursive: true, force: true });
 });
 
-describe.each(reports)('the API of $release', ({ release }) => {
+describe.each(reportedReleases())('the API of %s', (release) => {
   const accepted = ACCEPTED_BREAKS[release] ?? {};
 
   test('has no breaks other than the accepted ones', () => {

@@ -2,9 +2,17 @@
  * The API report of a release: the rolled-up declarations of every entry point without comments,
  * and an index of entry points and commands.
  */
-import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import ts from 'typescript';
+import {
+  type FileTree,
+  packedReleases,
+  packPath,
+  readPack,
+  writePack,
+  writeTree,
+} from '../packs/pack.ts';
 import { publicPackages, ROOT } from './releases.ts';
 
 const GOLDEN = join(ROOT, 'apps/compat/test/api/golden');
@@ -17,24 +25,30 @@ export interface Report {
   readonly commands: Readonly<Record<string, readonly string[]>>;
 }
 
-export function readReports(): Report[] {
-  return readdirSync(GOLDEN).map((release) => {
-    const directory = join(GOLDEN, release);
+export function reportedReleases(): string[] {
+  return packedReleases(GOLDEN);
+}
+
+/** Extracts every report into a folder of `parent`, where the compiler can read it. */
+export function extractReports(parent: string): Report[] {
+  return reportedReleases().map((release) => {
+    const directory = join(parent, release);
+    writeTree(directory, readPack(packPath(GOLDEN, release)));
     const index = JSON.parse(readFileSync(join(directory, 'index.json'), 'utf8'));
     return { release, directory, ...index };
   });
 }
 
 export async function recordReport(release: string, checkout: string): Promise<void> {
-  const directory = join(GOLDEN, release);
-  if (existsSync(directory)) {
-    throw new Error(`${directory} exists and reports are never replaced: choose another name`);
+  const pack = packPath(GOLDEN, release);
+  if (existsSync(pack)) {
+    throw new Error(`${pack} exists and reports are never replaced: choose another name`);
   }
   const [{ rolldown }, { dts }] = await Promise.all([
     import('rolldown'),
     import('rolldown-plugin-dts'),
   ]);
-  const files = new Map<string, string>();
+  const files: FileTree = new Map();
   const entries: Record<string, string> = {};
   const commands: Record<string, readonly string[]> = {};
   const printer = ts.createPrinter({ removeComments: true, newLine: ts.NewLineKind.LineFeed });
@@ -54,12 +68,9 @@ export async function recordReport(release: string, checkout: string): Promise<v
     for (const chunk of output) {
       if (chunk.type !== 'chunk') continue;
       const source = ts.createSourceFile(chunk.fileName, chunk.code, ts.ScriptTarget.Latest);
-      files.set(join(folder, chunk.fileName), printer.printFile(source));
+      files.set(`${folder}/${chunk.fileName}`, Buffer.from(printer.printFile(source)));
     }
   }
-  files.set('index.json', `${JSON.stringify({ entries, commands }, null, 2)}\n`);
-  for (const [path, text] of files) {
-    mkdirSync(dirname(join(directory, path)), { recursive: true });
-    writeFileSync(join(directory, path), text);
-  }
+  files.set('index.json', Buffer.from(`${JSON.stringify({ entries, commands }, null, 2)}\n`));
+  writePack(pack, files);
 }

@@ -9,7 +9,7 @@ import { basename, join } from 'node:path';
 import { type Clock, systemClock } from '@ds/clock';
 
 export interface Format<Context = unknown> {
-  /** The name of its directory under `golden/<release>/`. */
+  /** The name of its directory in the pack of a release. */
   readonly name: string;
   /** Fills an empty directory and returns its records as JSON. */
   write(directory: string, context: Context): Promise<unknown>;

@@ -1,50 +1,52 @@
 /**
- * The golden files on disk:
+ * The golden files in the pack of a release, `golden/<release>.br`:
  *
  * ```
- * golden/<release>/SHA256SUMS              every file below, as `sha256sum` lists it
- * golden/<release>/<format>/records.json   what the release reads from the data
- * golden/<release>/<format>/data/          what the release wrote; large binary files as .gz
+ * SHA256SUMS              every file below, as `sha256sum` lists it
+ * <format>/records.json   what the release reads from the data
+ * <format>/data/          what the release wrote; large binary files as .gz
  * ```
  */
 import { createHash } from 'node:crypto';
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
-import { dirname, join, sep } from 'node:path';
+import { join } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { it, onTestFinished } from 'vitest';
 import type { Format } from '../formats/format.ts';
+import {
+  type FileTree,
+  packedReleases,
+  packPath,
+  readPack,
+  readTree,
+  writeTree,
+} from '../packs/pack.ts';
 
 export const GOLDEN: string = join(import.meta.dirname, '../golden');
 export const MANIFEST = 'SHA256SUMS';
 /** Logs and lock files are preallocated, and mostly zeros. */
 const COMPRESS_ABOVE_BYTES = 8_192;
 
-export function subdirectories(directory: string): string[] {
-  const entries = fs.readdirSync(directory, { withFileTypes: true });
-  return entries.filter((entry) => entry.isDirectory()).map(({ name }) => name);
+/** The golden files of each release. */
+export const GOLDENS: ReadonlyMap<string, FileTree> = new Map(
+  packedReleases(GOLDEN).map((release) => [release, readPack(packPath(GOLDEN, release))]),
+);
+
+export function formatsIn(files: FileTree): string[] {
+  const paths = [...files.keys()].filter((path) => path !== MANIFEST);
+  return [...new Set(paths.map((path) => path.split('/')[0]!))];
 }
 
-function filesBelow(directory: string): string[] {
-  return fs
-    .readdirSync(directory, { recursive: true, encoding: 'utf8' })
-    .filter((path) => fs.statSync(join(directory, path)).isFile())
-    .map((path) => path.replaceAll(sep, '/'))
-    .sort();
+export function sha256(content: Uint8Array | string): string {
+  return createHash('sha256').update(content).digest('hex');
 }
 
-/** The manifest lines for the files of one format, as they are now. */
-export function checksums(release: string, format: string): string[] {
-  const directory = join(GOLDEN, release, format);
-  return filesBelow(directory).map((path) => {
-    const digest = createHash('sha256').update(fs.readFileSync(join(directory, path)));
-    return `${digest.digest('hex')}  ${format}/${path}`;
-  });
-}
-
-function createFile(path: string, content: Uint8Array | string): void {
-  fs.mkdirSync(dirname(path), { recursive: true });
-  fs.writeFileSync(path, content, { flag: 'wx' });
+/** The manifest lines for these files, as they are now. */
+export function checksums(files: FileTree): string[] {
+  return [...files]
+    .filter(([path]) => path !== MANIFEST)
+    .map(([path, content]) => `${sha256(content)}  ${path}`);
 }
 
 /** An empty directory for the current test. Its siblings are removed with it. */
@@ -55,35 +57,42 @@ export function temporaryDirectory(): string {
   return join(parent, 'data');
 }
 
-/** Copies the data of a golden to `target`, uncompressed. */
-export function unpack(golden: string, target: string): void {
-  for (const path of filesBelow(join(golden, 'data'))) {
-    const content = fs.readFileSync(join(golden, 'data', path));
-    if (path.endsWith('.gz')) createFile(join(target, path.slice(0, -3)), gunzipSync(content));
-    else createFile(join(target, path), content);
+/** Writes a format with the imported code, and returns its golden files. */
+export async function createGolden<Context>(
+  format: Format<Context>,
+  context: Context,
+): Promise<FileTree> {
+  const directory = temporaryDirectory();
+  const records = await format.write(directory, context);
+  const files: FileTree = new Map();
+  for (const [path, content] of readTree(directory)) {
+    const target = `${format.name}/data/${path}`;
+    const isLarge = content.length > COMPRESS_ABOVE_BYTES && !/\.(json|sql)$/.test(path);
+    if (isLarge) files.set(`${target}.gz`, gzipSync(content, { level: 9 }));
+    else files.set(target, content);
   }
+  files.set(`${format.name}/records.json`, Buffer.from(`${JSON.stringify(records, null, 1)}\n`));
+  return files;
 }
 
-/** The inverse of {@link unpack}. Never replaces a file. */
-export function pack(source: string, records: unknown, golden: string): void {
-  for (const path of filesBelow(source)) {
-    const content = fs.readFileSync(join(source, path));
-    const target = join(golden, 'data', path);
-    const isLarge = content.length > COMPRESS_ABOVE_BYTES && !/\.(json|sql)$/.test(path);
-    if (isLarge) createFile(`${target}.gz`, gzipSync(content, { level: 9 }));
-    else createFile(target, content);
+/** The files of one format as its release wrote them, uncompressed one at a time. */
+function* dataOf(files: FileTree, format: string): Generator<[string, Buffer]> {
+  const prefix = `${format}/data/`;
+  for (const [path, content] of files) {
+    if (!path.startsWith(prefix)) continue;
+    const name = path.slice(prefix.length);
+    yield name.endsWith('.gz') ? [name.slice(0, -3), gunzipSync(content)] : [name, content];
   }
-  createFile(join(golden, 'records.json'), `${JSON.stringify(records, null, 1)}\n`);
 }
 
 export async function checkGolden<Context>(
   format: Format<Context>,
-  golden: string,
+  files: FileTree,
   context: Context,
 ): Promise<void> {
   const directory = temporaryDirectory();
-  unpack(golden, directory);
-  const records = JSON.parse(fs.readFileSync(join(golden, 'records.json'), 'utf8'));
+  writeTree(directory, dataOf(files, format.name));
+  const records = JSON.parse(files.get(`${format.name}/records.json`)!.toString());
   await format.check(directory, records, context);
 }
 
@@ -92,12 +101,12 @@ export function testGoldens<Context>(
   formats: readonly Format<Context>[],
   context: () => Context,
 ): void {
-  for (const release of subdirectories(GOLDEN)) {
+  for (const [release, files] of GOLDENS) {
+    const written = formatsIn(files);
     for (const format of formats) {
-      const golden = join(GOLDEN, release, format.name);
-      if (!fs.existsSync(golden)) continue;
+      if (!written.includes(format.name)) continue;
       it(`${format.name} of ${release} opens whole, accepts a write and reopens`, () =>
-        checkGolden(format, golden, context()));
+        checkGolden(format, files, context()));
     }
   }
 }

@@ -7,14 +7,14 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 // @boundaries-ignore how programs are built is decided once, at the root
 import program from '../../../../scripts/build/program.ts';
 import * as formats from '../formats/index.ts';
-import { GOLDEN, subdirectories, testGoldens } from './golden-files.ts';
+import { formatsIn, GOLDENS, testGoldens } from './golden-files.ts';
 
 const ROOT = join(import.meta.dirname, '../../../..');
 const ENGINE = 'node_modules/@ds/storage-lsm';
 
 it('every golden has a check, and every format a golden', () => {
   const names = Object.values(formats).flatMap((list) => list.map(({ name }) => name));
-  const written = subdirectories(GOLDEN).flatMap((name) => subdirectories(join(GOLDEN, name)));
+  const written = [...GOLDENS.values()].flatMap(formatsIn);
   expect([...new Set(written)].sort()).toEqual(names.sort());
 });
 

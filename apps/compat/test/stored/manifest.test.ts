@@ -1,9 +1,9 @@
 /** Golden files are only ever added. */
-import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { checksums, GOLDEN, MANIFEST, subdirectories } from './golden-files.ts';
+import { type FileTree, packedReleases, packPath } from '../packs/pack.ts';
+import { checksums, GOLDENS, MANIFEST, sha256 } from './golden-files.ts';
 
 /**
  * The length and digest of each manifest when it was committed. Lines may be appended; removing a
@@ -42,32 +42,48 @@ const SEALED: Record<string, { readonly lines: number; readonly sha256: string }
     lines: 546,
     sha256: '2d7be3ff7a3fa8ab0e423f24e5076b356033f98c7174985bfd641744b13de510',
   },
+  '0.8.0': {
+    lines: 567,
+    sha256: '5f295556489fd69a13d2759017aa5070846df5cb0208568048c865d9476160ad',
+  },
   '0.8.0-pre': {
     lines: 13,
     sha256: 'e3703c257bdea7f7234508377b66f5aed55d14621fa689221c2aa063c9a924cd',
   },
 };
 
-const manifestOf = (release: string): string[] =>
-  readFileSync(join(GOLDEN, release, MANIFEST), 'utf8')
-    .trimEnd()
-    .split('\n');
+/** The digest of each packed API report, because a diff does not show what changed in a pack. */
+const SEALED_REPORTS: Record<string, string> = {
+  '0.1.0': '3f974cc15d3cd20b620071aa861440fecef560f91f4d7616bec72627b1daede5',
+  '0.2.0': 'a92b71a6751d720c94c4d35649a3677835938b22f404d3aa6f8fb6e8fe8f9389',
+  '0.3.0': 'bc0c1d8969f6ebee0ff47c2b9476cc85929be77f164db8f1b8ada5d5c98f0eb3',
+  '0.4.0': 'dd0f3af29339be636b9134453dffe39eeafd90562c463a57abc626a72e886195',
+  '0.5.0': 'faf3449500062fd8fd4fb2be25ebdd8224dfd3d85a0a51cc26814ec67637ac7e',
+  '0.6.0': 'b8bf53a89a80a9f6744e173277a49b42453bb1990bd1c987f55a381026e2b418',
+  '0.7.0': '7170f0a4a10388c8a8ceeb5ef18ce08cf6f0e34dbe64df58b856c624c0b06b46',
+  '0.8.0': 'ac605fd87bdcf68100ae96cf605cff43f919db3c5642b597ba5cc46e50a14e50',
+};
 
-it.each(subdirectories(GOLDEN))(
-  'no golden file of %s is changed, missing or unlisted',
-  (release) => {
-    const found = subdirectories(join(GOLDEN, release)).flatMap((name) => checksums(release, name));
-    expect(found.sort()).toEqual(manifestOf(release).sort());
-  },
-);
+const manifestOf = (files: FileTree): string[] =>
+  files.get(MANIFEST)!.toString().trimEnd().split('\n');
+
+it.each([...GOLDENS])('no golden file of %s is changed, missing or unlisted', (_, files) => {
+  expect(checksums(files).sort()).toEqual(manifestOf(files).sort());
+});
 
 it('every release has a manifest whose sealed lines are unchanged', () => {
-  const found = subdirectories(GOLDEN).map((release) => {
-    const lines = manifestOf(release).slice(0, SEALED[release]?.lines);
-    const sha256 = createHash('sha256')
-      .update(`${lines.join('\n')}\n`)
-      .digest('hex');
-    return [release, { lines: lines.length, sha256 }];
+  const found = [...GOLDENS].map(([release, files]) => {
+    const lines = manifestOf(files).slice(0, SEALED[release]?.lines);
+    return [release, { lines: lines.length, sha256: sha256(`${lines.join('\n')}\n`) }];
   });
   expect(Object.fromEntries(found)).toEqual(SEALED);
+});
+
+it('no API report is changed or missing', () => {
+  const directory = join(import.meta.dirname, '../api/golden');
+  const found = packedReleases(directory).map((release) => [
+    release,
+    sha256(readFileSync(packPath(directory, release))),
+  ]);
+  expect(Object.fromEntries(found)).toEqual(SEALED_REPORTS);
 });

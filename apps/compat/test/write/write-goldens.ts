@@ -1,6 +1,6 @@
 /** Adds the goldens that the release in DS_RELEASE lacks. Existing ones are never overwritten. */
 import { execFileSync } from 'node:child_process';
-import { appendFileSync, cpSync, existsSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { it, onTestFinished } from 'vitest';
 // @boundaries-ignore the cache's tests know how to start a server
@@ -9,13 +9,15 @@ import { RedisServer } from '../../../../packages/cache/test/redis/redis-server.
 import { startPostgres } from '../../../../packages/journal/test/postgres/server.ts';
 import type { Format } from '../formats/format.ts';
 import * as formats from '../formats/index.ts';
+import { packPath, writePack } from '../packs/pack.ts';
 import {
   checkGolden,
   checksums,
+  createGolden,
+  formatsIn,
   GOLDEN,
+  GOLDENS,
   MANIFEST,
-  pack,
-  temporaryDirectory,
 } from '../stored/golden-files.ts';
 
 // Sagas store the stack traces of failed steps, which would hold this machine's paths.
@@ -31,18 +33,20 @@ if (git('status', '--porcelain', '--untracked-files=no', '--', ...product) !== '
   throw new Error(`${checkout} has uncommitted changes; use a clean checkout`);
 }
 
+const files = new Map(GOLDENS.get(release));
+
 function writeAll<Context>(all: readonly Format<Context>[], start: () => Promise<Context>): void {
   for (const format of all) {
     it(`${release}/${format.name}`, async ({ skip }) => {
-      const golden = join(GOLDEN, release, format.name);
-      skip(existsSync(golden), 'exists; golden files are never overwritten');
-      const [context, data, staged] = [await start(), temporaryDirectory(), temporaryDirectory()];
-      pack(data, await format.write(data, context), staged);
+      skip(formatsIn(files).includes(format.name), 'exists; golden files are never overwritten');
+      const context = await start();
+      const golden = await createGolden(format, context);
       // The release must pass the check itself before anything is added.
-      await checkGolden(format, staged, context);
-      cpSync(staged, golden, { recursive: true, force: false, errorOnExist: true });
-      const lines = checksums(release, format.name);
-      appendFileSync(join(GOLDEN, release, MANIFEST), `${lines.join('\n')}\n`);
+      await checkGolden(format, golden, context);
+      for (const [path, content] of golden) files.set(path, content);
+      const manifest = `${files.get(MANIFEST) ?? ''}${checksums(golden).join('\n')}\n`;
+      files.set(MANIFEST, Buffer.from(manifest));
+      writePack(packPath(GOLDEN, release), files);
     });
   }
 }

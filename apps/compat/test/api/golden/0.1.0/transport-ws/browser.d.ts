@@ -1,2 +1,0 @@
-import { a as RefusalReason, c as WebSocketLike, i as NodeLink, n as BrowserTransportStatus, o as BrowserTransportOptions, r as openBrowserTransport, s as WebSocketConstructor, t as BrowserTransport } from "./browser-transport-n3Iv44uJ.js";
-export { type BrowserTransport, type BrowserTransportOptions, type BrowserTransportStatus, type NodeLink, type RefusalReason, type WebSocketConstructor, type WebSocketLike, openBrowserTransport };

@@ -1,2 +1,0 @@
-type PolicyName = "adaptive" | "lru" | "fifo" | "lfu" | "arc" | "sieve" | "s3-fifo" | "random";
-export { PolicyName as t };

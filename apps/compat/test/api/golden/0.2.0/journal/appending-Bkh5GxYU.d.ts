@@ -1,1 +1,0 @@
-import { Reader } from "@ds/storage";

@@ -1,2 +1,0 @@
-import { a as BrowserTransportOptions, c as ProblemListener, f as RefusalReason, i as NodeLink, l as WebSocketTransportError, n as BrowserTransportStatus, o as WebSocketConstructor, r as openBrowserTransport, s as WebSocketLike, t as BrowserTransport } from "./browser-transport-CYt9khwa.js";
-export { type BrowserTransport, type BrowserTransportOptions, type BrowserTransportStatus, type NodeLink, type ProblemListener, type RefusalReason, type WebSocketConstructor, type WebSocketLike, WebSocketTransportError, openBrowserTransport };

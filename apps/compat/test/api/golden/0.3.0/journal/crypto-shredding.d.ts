@@ -1,2 +1,0 @@
-import { i as openKeyVault, n as KeyVaultOptions, r as Sealed, t as KeyVault } from "./key-vault-BNeSIkCc.js";
-export { type KeyVault, type KeyVaultOptions, type Sealed, openKeyVault };

@@ -1,7 +1,0 @@
-import { a as AsyncLimiter, o as Decision } from "./policy-BVaIQZSm.js";
-interface CustomFallback extends AsyncLimiter {
-    peek(key: string, cost?: number): Decision | Promise<Decision>;
-}
-type WhenUnavailable = "local" | "deny" | "allow" | CustomFallback;
-type WhenAway = "alone" | "refuse" | "allow" | CustomFallback;
-export { WhenUnavailable as n, WhenAway as t };

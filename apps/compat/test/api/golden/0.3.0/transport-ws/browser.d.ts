@@ -1,2 +1,0 @@
-import { a as BrowserTransportOptions, d as WebSocketLike, f as RefusalReason, i as NodeLink, n as BrowserTransportStatus, o as ProblemListener, r as openBrowserTransport, s as WebSocketTransportError, t as BrowserTransport, u as WebSocketConstructor } from "./browser-transport-BIEy1_C8.js";
-export { type BrowserTransport, type BrowserTransportOptions, type BrowserTransportStatus, type NodeLink, type ProblemListener, type RefusalReason, type WebSocketConstructor, type WebSocketLike, WebSocketTransportError, openBrowserTransport };

@@ -1,2 +1,0 @@
-import { a as BrowserTransportOptions, d as WebSocketLike, f as Carrier, i as NodeLink, n as BrowserTransportStatus, o as ProblemListener, p as RefusalReason, r as openBrowserTransport, s as WebSocketTransportError, t as BrowserTransport, u as WebSocketConstructor } from "./browser-transport-D2-Dfnhh.js";
-export { type BrowserTransport, type BrowserTransportOptions, type BrowserTransportStatus, type Carrier, type NodeLink, type ProblemListener, type RefusalReason, type WebSocketConstructor, type WebSocketLike, WebSocketTransportError, openBrowserTransport };

@@ -1,2 +1,0 @@
-import { a as planQuery, c as decodeIndexKey, i as encodeCursor, l as encodeIndexKey, u as encodeLeadingParts } from "./query-CzEwUSko.js";
-export { decodeIndexKey, encodeCursor, encodeIndexKey, encodeLeadingParts, planQuery };

@@ -1,2 +1,0 @@
-import { a as KvClientOptions, c as ScanCallOptions, d as KvErrorCode, f as KvStatus, i as KvClient, l as WriteCallOptions, m as KvOperation, n as ClientCounters, o as NodeStatus, p as KvEntry, r as Condition, s as ReadCallOptions, t as CallOptions, u as KvError } from "./http-client-DVxUERL3.js";
-export { CallOptions, ClientCounters, Condition, KvClient, KvClientOptions, KvEntry, KvError, KvErrorCode, KvOperation, KvStatus, NodeStatus, ReadCallOptions, ScanCallOptions, WriteCallOptions };

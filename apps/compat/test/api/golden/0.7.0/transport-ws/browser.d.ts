@@ -1,2 +1,0 @@
-import { a as BrowserTransportOptions, c as WebSocketLike, i as NodeLink, l as ProblemListener, n as BrowserTransportStatus, o as Carrier, p as RefusalReason, r as openBrowserTransport, s as WebSocketConstructor, t as BrowserTransport, u as WebSocketTransportError } from "./browser-transport-CTlCe8gA.js";
-export { type BrowserTransport, type BrowserTransportOptions, type BrowserTransportStatus, type Carrier, type NodeLink, type ProblemListener, type RefusalReason, type WebSocketConstructor, type WebSocketLike, WebSocketTransportError, openBrowserTransport };
