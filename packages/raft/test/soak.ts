@@ -8,6 +8,7 @@ import { sweepLog } from './log/log-sweep.ts';
 import { runSharedLog } from './log/shared-log-scenario.ts';
 import { runSchedule } from './schedules/run-schedule.ts';
 import { runBatches } from './simulation/batch-scenario.ts';
+import { DEPLOYS, runDeployEvent } from './simulation/deploy-events-scenario.ts';
 import { ACCIDENTS, runDeploy } from './simulation/deploy-scenario.ts';
 import { runExecute } from './simulation/execute-scenario.ts';
 import { runGroups } from './simulation/groups-scenario.ts';
@@ -35,6 +36,8 @@ export function run(options: SoakOptions): Promise<SoakResult> {
       'queries after a deploy': (await runDeploy(seed, ACCIDENTS[seed % ACCIDENTS.length]!))
         .queries,
       'orders during a deploy': (await runRollingDeploy(seed)).orders,
+      'orders during restarts': (await runDeployEvent(seed, DEPLOYS[seed % DEPLOYS.length]!))
+        .orders,
       'Kv calls': (await runKv(seed)).length,
     };
     return {

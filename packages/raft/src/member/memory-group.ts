@@ -1,6 +1,6 @@
 /** A group of typed members in one process, with its network and its disks in memory. */
 import { type Clock, recoveringClock } from '@ds/clock';
-import { argument, arrayOf, callable, checkOptions, oneOf, required } from '@ds/internal';
+import { argument, arrayOf, callable, checkOptions, name, oneOf, required } from '@ds/internal';
 import { MemoryFileSystem } from '@ds/storage/memory';
 import { MemoryNetwork } from '@ds/transport/memory';
 import { RaftError } from '../errors.ts';
@@ -20,6 +20,8 @@ import { openRaftMember, STATE_FIELDS } from './open-member.ts';
 export interface MemoryGroupOptions {
   /** The ids of the members. @default ['a', 'b', 'c'] */
   readonly members?: readonly string[];
+  /** As for `openRaftMember`. */
+  readonly applyVersion?: string | undefined;
   /** Shared by the members and the network. @default systemClock */
   readonly clock?: Clock;
   /** Returns a number in [0, 1). @default Math.random */
@@ -89,6 +91,7 @@ export async function openMemoryGroup<
       initial: required(STATE_FIELDS.initial),
       execute: callable as never,
       apply: callable,
+      applyVersion: name,
       query: callable,
       members: arrayOf(nodeId),
       clock: clockKind,
