@@ -12,7 +12,7 @@ export const DIVERGED_SUFFIX = '\0RAFT_DIVERGED';
 
 /** The options of a {@link CommandRefusal}. */
 export interface CommandRefusalOptions {
-  /** JSON data of at most 1,024 characters, such as the number of items left. */
+  /** JSON data, such as the number of items left. Above 1,024 characters it is left out, and the message says so. */
   readonly data?: unknown;
   /** @default the code */
   readonly message?: string | undefined;
@@ -40,16 +40,13 @@ export class CommandRefusal extends CodedError<'RAFT_REFUSAL'> {
     const who = 'CommandRefusal';
     argument(`${who}: the code`, code, word(64));
     const { data, message = code } = checkOptions(who, options, { data: anything, message: text });
-    super('RAFT_REFUSAL', message);
     // The data may be a part of the state, which must not be used once the command has ended.
     const json = data === undefined ? undefined : jsonText(`${who}: data`, data);
-    if (json !== undefined && json.length > MAX_DATA_LENGTH) {
-      throw new RangeError(
-        `${who}: data must have at most ${MAX_DATA_LENGTH} characters, got ${json.length}`,
-      );
-    }
+    const isTooLarge = json !== undefined && json.length > MAX_DATA_LENGTH;
+    const note = ` (its data is left out: it has ${json?.length} characters, and may have ${MAX_DATA_LENGTH})`;
+    super('RAFT_REFUSAL', isTooLarge ? message + note : message);
     this.refusalCode = code;
-    this.refusalData = json && JSON.parse(json);
+    this.refusalData = isTooLarge ? undefined : json && JSON.parse(json);
   }
 }
 

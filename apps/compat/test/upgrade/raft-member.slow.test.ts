@@ -1,4 +1,4 @@
-/** A group of `openRaftMember` goes from 0.7.0 to `execute`, under load, by `kill -9` of one process at a time. */
+/** A group of `openRaftMember` changes its release and moves to `execute`, under load and by `kill -9`. */
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -19,12 +19,14 @@ interface Message {
   readonly refusal: string;
 }
 
-const RELEASE = '0.7.0';
+const RELEASE = '0.8.0';
+/** It has neither checksums nor `execute`. */
+const FIRST_RELEASE = '0.7.0';
 const MEMBERS = ['a', 'b', 'c'];
 const WAIT = { timeout: 60_000, interval: 50 };
 
 test.skipIf(!hasRelease(RELEASE) && process.env.CI !== 'true')(
-  `a group of ${RELEASE} upgrades, returns, and moves to execute, loses no command, and then cannot return`,
+  `a group of ${RELEASE} upgrades and returns, under apply and under execute, and loses no command`,
   { timeout: 300_000 },
   async () => {
     const work = mkdtempSync(join(tmpdir(), 'ds-raft-member-'));
@@ -40,6 +42,8 @@ test.skipIf(!hasRelease(RELEASE) && process.env.CI !== 'true')(
     const source = join(import.meta.dirname, 'raft-process.ts');
     extractRelease(RELEASE, join(work, 'release'));
     await bundle(source, join(work, 'release'), join(work, 'old.mjs'));
+    extractRelease(FIRST_RELEASE, join(work, 'first'));
+    await bundle(source, join(work, 'first'), join(work, 'first.mjs'));
     await bundle(source, ROOT, join(work, 'new.mjs'));
     const peers = await freeAddresses(MEMBERS);
 
@@ -71,11 +75,15 @@ test.skipIf(!hasRelease(RELEASE) && process.env.CI !== 'true')(
       return MEMBERS.map((id) => received(id, field)[0]![field]);
     };
 
-    for (const self of MEMBERS) start(self, 'old', ['apply']);
-    await Promise.all(MEMBERS.map(busy));
-    await roll('new', ['apply'], ['a', 'b']);
-    await roll('old', ['apply'], ['a']);
+    // Releases that are not adjacent must not run together.
+    for (const program of ['first', 'new']) {
+      await Promise.all(MEMBERS.map(kill));
+      for (const self of MEMBERS) start(self, program, ['apply']);
+      await Promise.all(MEMBERS.map(busy));
+    }
+    await roll('old', ['apply']);
     await roll('new', ['apply', 'execute']);
+    await roll('old', ['apply', 'execute']);
     await roll('new', ['apply', 'execute'], ['a']);
     await ask('isIdle');
     const states = await ask('state');
@@ -89,7 +97,7 @@ test.skipIf(!hasRelease(RELEASE) && process.env.CI !== 'true')(
     expect(all.filter(({ problem }) => /diverged|deterministic/.test(problem))).toEqual([]);
 
     await kill('a');
-    start('a', 'old', ['apply']);
+    start('a', 'first', ['apply']);
     await vi.waitFor(
       () => expect(received('a', 'refusal')).toEqual([{ refusal: 'RAFT_FORMAT' }]),
       WAIT,

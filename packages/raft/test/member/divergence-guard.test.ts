@@ -265,8 +265,13 @@ describe('a follower', () => {
     await wait(0);
     again.guard.tick();
     await wait(0);
-    expect([again.count(), again.guard.isUsable, again.alert()]).toEqual([10, true, '']);
-    expect(again.guard.isConfirmed()).toBe(false);
+    expect([again.count(), again.guard.isUsable, again.guard.isConfirmed()]).toEqual([
+      10,
+      true,
+      false,
+    ]);
+    await finish(again.guard.confirm());
+    expect(again.alert()).toBe('');
   });
 
   it('doubles the pause between its copies', async () => {

@@ -56,8 +56,7 @@ export async function runDeployEvent(
       };
       const reworded = (state: Prices, order: string) => sell(state, order);
       const store = {
-        openStore: ({ directory }: { directory: string }) =>
-          openLsm(directory, { fileSystem }),
+        openStore: ({ directory }: { directory: string }) => openLsm(directory, { fileSystem }),
         query: (state: { range(): Iterable<{ key: string; value: unknown }> }) =>
           Object.fromEntries([...state.range()].map(({ key, value }) => [key, value])),
       };

@@ -109,7 +109,7 @@ export class ArrayDraft extends Draft<readonly unknown[]> {
     return true;
   }
 
-  addPatches(patches: Patch[]): void {
+  addPatches(patches: Patch[], store: typeof storedValue = storedValue): void {
     const { base } = this;
     const path = this.path();
     const replaced = [...(this.#written ?? [])]
@@ -126,7 +126,7 @@ export class ArrayDraft extends Draft<readonly unknown[]> {
       if (value === HOLE) {
         throw new TypeError(`an array of the state must have no holes, got one at ${index}`);
       }
-      items.push(storedValue(index++, value));
+      items.push(store(index++, value));
     };
     const keep = (start: number, end: number): void => {
       if (start > done || items.length > 0) splices.push([path, done, start - done, items]);

@@ -40,18 +40,18 @@ export function objectToPrimitive(): string {
 
 export abstract class Draft<Base extends object = object> implements ProxyHandler<object> {
   readonly depth: number;
-  protected readonly scope: DraftScope;
+  readonly scope: DraftScope;
   protected readonly base: Base;
-  readonly #parent: Draft | undefined;
+  readonly parent: Draft | undefined;
   /** The base's key in the parent's base, wherever the command has moved it since. */
-  readonly #key: string | number;
+  readonly key: string | number;
   #isChanged = false;
 
   constructor(scope: DraftScope, base: object, parent: Draft | undefined, key: string | number) {
     this.scope = scope;
     this.base = base as Base;
-    this.#parent = parent;
-    this.#key = key;
+    this.parent = parent;
+    this.key = key;
     this.depth = parent === undefined ? 0 : parent.depth + 1;
   }
 
@@ -59,7 +59,7 @@ export abstract class Draft<Base extends object = object> implements ProxyHandle
    * Appends the patches for the writes to this part. The drafts of its fields add their own.
    * @throws {TypeError} if a written value is not JSON data
    */
-  abstract addPatches(patches: Patch[]): void;
+  abstract addPatches(patches: Patch[], store?: typeof storedValue): void;
   abstract discardWrites(): void;
   abstract get(target: object, key: string | symbol): unknown;
   protected abstract owns(key: string | symbol): boolean;
@@ -96,9 +96,9 @@ export abstract class Draft<Base extends object = object> implements ProxyHandle
   }
 
   /** Leads to the base in the state before the command. */
-  protected path(): Path {
+  path(): Path {
     const path: (string | number)[] = [];
-    for (let at: Draft = this; at.#parent !== undefined; at = at.#parent) path.push(at.#key);
+    for (let at: Draft = this; at.parent !== undefined; at = at.parent) path.push(at.key);
     return path.reverse();
   }
 }

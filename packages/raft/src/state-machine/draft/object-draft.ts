@@ -53,7 +53,7 @@ export class ObjectDraft extends Draft<Readonly<Record<string | symbol, unknown>
     return true;
   }
 
-  addPatches(patches: Patch[]): void {
+  addPatches(patches: Patch[], store: typeof storedValue = storedValue): void {
     const path = this.path();
     for (const key of this.#deleted ?? []) patches.push([path, key as string]);
     for (const [key, value] of (this.#written ?? []) as Iterable<[string, unknown]>) {
@@ -62,7 +62,7 @@ export class ObjectDraft extends Draft<Readonly<Record<string | symbol, unknown>
         // JSON omits an undefined field.
         if (exists) patches.push([path, key]);
       } else if (!exists || !this.isSame(this.base[key], value)) {
-        patches.push([path, key, storedValue(key, value)]);
+        patches.push([path, key, store(key, value)]);
       }
     }
   }
