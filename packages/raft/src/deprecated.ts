@@ -1,10 +1,11 @@
 /** Names that earlier releases exported from `@ds/raft`. */
+
+import type { IndexedConfiguration } from './configuration/configuration-history.ts';
 import {
   type ForceNewClusterOptions,
   type ForceNewClusterResult,
   forceNewCluster,
 } from './driver/identity/force-new-cluster.ts';
-import type { IndexedConfiguration } from './members/configuration-history.ts';
 import {
   type KvStateMachine,
   type KvStateMachineOptions,

@@ -1,7 +1,7 @@
 /** Diagnostics channels named `ds:raft:<event>`. */
 import { type DiagnosticsChannel, diagnosticsChannel } from '@ds/internal';
 import type { NodeId } from '@ds/transport';
-import type { Configuration } from './members/configuration.ts';
+import type { Configuration } from './configuration/configuration.ts';
 import type { RaftRole } from './node/node.ts';
 
 /**

@@ -1,8 +1,8 @@
 /** Writes the log stored in golden/, to check that format version 5 has not changed. */
 import { MemoryFileSystem } from '@ds/storage/memory';
+import { initialConfiguration } from '../src/configuration/configuration.ts';
+import { encodeConfiguration } from '../src/configuration/configuration-codec.ts';
 import { openRaftLog } from '../src/index.ts';
-import { initialConfiguration } from '../src/members/configuration.ts';
-import { encodeConfiguration } from '../src/members/configuration-codec.ts';
 
 const NOTHING = new Uint8Array(0);
 const encoder = new TextEncoder();

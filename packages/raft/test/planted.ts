@@ -6,9 +6,9 @@
 
 import { byteStore, withByteStore } from '@ds/internal';
 import type { KeyValueStore } from '@ds/storage';
+import type { Configuration } from '../src/configuration/configuration.ts';
 import { raftRules } from '../src/core/safety-rules.ts';
 import type { KvStateMachineOptions } from '../src/index.ts';
-import type { Configuration } from '../src/members/configuration.ts';
 import { KeyValueMachine } from '../src/state-machine/kv-state-machine.ts';
 import type { WriteSet } from '../src/state-machine/write-set.ts';
 import { LogViolation } from './log/log-model.ts';

@@ -32,9 +32,9 @@ import {
 } from '@ds/internal';
 import type { KeyValueStore, Transaction, WithTypedView } from '@ds/storage';
 import { Listeners, type Unsubscribe } from '@ds/transport';
+import type { Configuration } from '../configuration/configuration.ts';
+import { decodeConfiguration } from '../configuration/configuration-codec.ts';
 import type { CommittedEntry } from '../log/entry.ts';
-import type { Configuration } from '../members/configuration.ts';
-import { decodeConfiguration } from '../members/configuration-codec.ts';
 import type { RaftNode } from '../node/node.ts';
 import {
   KeyValueMachine,

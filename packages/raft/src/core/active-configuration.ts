@@ -3,9 +3,9 @@
  * is appended, truncated or committed.
  */
 
+import { memberInfo } from '../configuration/configuration.ts';
+import { decodeConfiguration } from '../configuration/configuration-codec.ts';
 import type { LogEntry } from '../log/entry.ts';
-import { memberInfo } from '../members/configuration.ts';
-import { decodeConfiguration } from '../members/configuration-codec.ts';
 import { Progress } from './progress.ts';
 import type { RaftState } from './raft-state.ts';
 

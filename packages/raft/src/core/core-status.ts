@@ -1,6 +1,6 @@
 /** The core's part of `status()`. The driver adds the remaining fields. */
 import type { NodeId } from '@ds/transport';
-import type { Configuration } from '../members/configuration.ts';
+import type { Configuration } from '../configuration/configuration.ts';
 import type { ProgressState } from './progress.ts';
 import type { RaftRole, RaftState } from './raft-state.ts';
 

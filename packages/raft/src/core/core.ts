@@ -24,8 +24,8 @@
  * version)", 2014; Ongaro's dissertation for pre-vote, leadership transfer, reads and sessions.
  */
 import type { NodeId } from '@ds/transport';
+import type { Configuration } from '../configuration/configuration.ts';
 import type { LogPosition } from '../log/raft-log.ts';
-import type { Configuration } from '../members/configuration.ts';
 import { receiveApplied, takeApply } from './apply.ts';
 import { type CoreStatus, statusOf } from './core-status.ts';
 import { deferredDeadline } from './deferred-appends.ts';

@@ -10,8 +10,8 @@
  * Invariant: deferring only delays messages, like a slow network. Commitment does not depend on it.
  */
 import type { NodeId } from '@ds/transport';
-import { isVoter } from '../members/configuration.ts';
-import { quorumIndex } from '../members/quorum.ts';
+import { isVoter } from '../configuration/configuration.ts';
+import { quorumIndex } from '../configuration/quorum.ts';
 import type { Progress } from './progress.ts';
 import type { RaftState } from './raft-state.ts';
 

@@ -19,8 +19,8 @@
  * Cost: three numbers per member in each periodic heartbeat, and in the next log write.
  */
 import type { NodeId } from '@ds/transport';
+import { memberInfo } from '../configuration/configuration.ts';
 import type { DurableWatermark, LogPosition } from '../log/raft-log.ts';
-import { memberInfo } from '../members/configuration.ts';
 import type { RaftState } from './raft-state.ts';
 
 /** Leader only: derives the watermarks from the match indexes and the commit index. */

@@ -3,10 +3,10 @@
  * events and a replay is a fold over it.
  */
 import type { NodeId } from '@ds/transport';
+import type { Configuration, MemberChange } from '../configuration/configuration.ts';
 import type { RaftError } from '../errors.ts';
 import type { EntryKind, LogEntry, SessionTag } from '../log/entry.ts';
 import type { LogBase, LogPosition, LogWrite } from '../log/raft-log.ts';
-import type { Configuration, MemberChange } from '../members/configuration.ts';
 import type { RaftMessage, SnapshotMessage } from './message.ts';
 
 /** An entry that a client asks to append. */

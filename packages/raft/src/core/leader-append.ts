@@ -1,8 +1,8 @@
 /** Appends entries to the leader's own log, which is append-only (invariant 2 in core.ts). */
 
+import type { Configuration } from '../configuration/configuration.ts';
+import { encodeConfiguration } from '../configuration/configuration-codec.ts';
 import { entryBytes, type LogEntry } from '../log/entry.ts';
-import type { Configuration } from '../members/configuration.ts';
-import { encodeConfiguration } from '../members/configuration-codec.ts';
 import { onEntryAppended } from './active-configuration.ts';
 import type { Proposal } from './events.ts';
 import type { RaftState } from './raft-state.ts';

@@ -11,15 +11,15 @@
  */
 
 import { isErrorOf } from '@ds/internal';
-import { RaftError } from '../errors.ts';
 import {
   type Configuration,
   leaveJoint,
   type MemberChange,
   nextConfiguration,
   refused,
-} from '../members/configuration.ts';
-import { decodeConfiguration, encodeConfiguration } from '../members/configuration-codec.ts';
+} from '../configuration/configuration.ts';
+import { decodeConfiguration, encodeConfiguration } from '../configuration/configuration-codec.ts';
+import { RaftError } from '../errors.ts';
 import { appendConfiguration } from './leader-append.ts';
 import { resign } from './leadership-transfer.ts';
 import type { RaftState } from './raft-state.ts';

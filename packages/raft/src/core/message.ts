@@ -11,11 +11,11 @@
  * a conflict with committed entries or an acknowledgement of entries never sent.
  */
 
+import type { Configuration } from '../configuration/configuration.ts';
+import { decodeConfiguration, encodeConfiguration } from '../configuration/configuration-codec.ts';
 import { isCount, MAX_COUNT } from '../counts.ts';
 import type { EntryKind, LogEntry, SessionTag } from '../log/entry.ts';
 import type { DurableWatermark } from '../log/raft-log.ts';
-import type { Configuration } from '../members/configuration.ts';
-import { decodeConfiguration, encodeConfiguration } from '../members/configuration-codec.ts';
 
 /** Carried by every election message: the sender's last entry and the durable watermarks. */
 export interface VoteMetadata {

@@ -3,6 +3,17 @@
  * modules in core/ access it.
  */
 import type { NodeId } from '@ds/transport';
+import {
+  type Configuration,
+  commonMessageBytes,
+  initialConfiguration,
+  isVoter,
+  membersOf,
+} from '../configuration/configuration.ts';
+import {
+  ConfigurationHistory,
+  type IndexedConfiguration,
+} from '../configuration/configuration-history.ts';
 import { RaftError } from '../errors.ts';
 import type {
   DurableWatermark,
@@ -11,17 +22,6 @@ import type {
   LogPosition,
   RecoveredLog,
 } from '../log/raft-log.ts';
-import {
-  type Configuration,
-  commonMessageBytes,
-  initialConfiguration,
-  isVoter,
-  membersOf,
-} from '../members/configuration.ts';
-import {
-  ConfigurationHistory,
-  type IndexedConfiguration,
-} from '../members/configuration-history.ts';
 import type { Outgoing, Ready, SequencedWrite } from './events.ts';
 import { Lease } from './leader-lease.ts';
 import { LogView } from './log-view.ts';

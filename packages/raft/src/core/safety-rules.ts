@@ -7,10 +7,10 @@
  * (2014), "thesis" is Ongaro's dissertation (2014).
  */
 
+import type { Configuration } from '../configuration/configuration.ts';
+import type { IndexedConfiguration } from '../configuration/configuration-history.ts';
+import { quorumIndex, quorumVote } from '../configuration/quorum.ts';
 import type { LogPosition } from '../log/raft-log.ts';
-import type { Configuration } from '../members/configuration.ts';
-import type { IndexedConfiguration } from '../members/configuration-history.ts';
-import { quorumIndex, quorumVote } from '../members/quorum.ts';
 
 /** Summary of one write issued to stable storage. */
 export interface WriteRecord {

@@ -14,8 +14,9 @@
  * Invariant: a history has no gaps. When it is full it keeps its oldest terms, because an absent
  * member's log ends there. Cost: nothing while all members keep up.
  */
+
+import { memberInfo } from '../configuration/configuration.ts';
 import type { DurableWatermark, LogPosition } from '../log/raft-log.ts';
-import { memberInfo } from '../members/configuration.ts';
 import { lastKnownCommitted } from './durable-watermarks.ts';
 import type { RaftState } from './raft-state.ts';
 

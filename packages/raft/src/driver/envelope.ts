@@ -4,6 +4,8 @@
  */
 
 import type { Channel, NodeId } from '@ds/transport';
+import type { Configuration } from '../configuration/configuration.ts';
+import { decodeConfiguration, encodeConfiguration } from '../configuration/configuration-codec.ts';
 import {
   decodeMessage,
   encodeMessage,
@@ -12,8 +14,6 @@ import {
   type SenderIdentity,
 } from '../core/message.ts';
 import { isCount } from '../counts.ts';
-import type { Configuration } from '../members/configuration.ts';
-import { decodeConfiguration, encodeConfiguration } from '../members/configuration-codec.ts';
 
 export type { SenderIdentity };
 

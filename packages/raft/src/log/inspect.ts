@@ -9,8 +9,8 @@
  */
 import type { FileSystem } from '@ds/storage';
 import { readFirstBytes, readWholeFile } from '@ds/storage/engine';
+import type { Configuration } from '../configuration/configuration.ts';
 import { RaftError } from '../errors.ts';
-import type { Configuration } from '../members/configuration.ts';
 import type { LogEntry } from './entry.ts';
 import { isLogName, isSnapshotName } from './log-names.ts';
 import { corrupt, scanSegments } from './log-recovery.ts';

@@ -7,8 +7,8 @@
  *
  * Cost: 8 bytes per entry since the last compaction.
  */
-import { decodeConfiguration } from '../members/configuration-codec.ts';
-import { ConfigurationHistory } from '../members/configuration-history.ts';
+import { decodeConfiguration } from '../configuration/configuration-codec.ts';
+import { ConfigurationHistory } from '../configuration/configuration-history.ts';
 import type { LogEntry } from './entry.ts';
 import type { HardState, LogBase, LogPosition, RecoveredLog } from './raft-log.ts';
 import type { SegmentHeader, SegmentRecord } from './segment-format.ts';

@@ -4,8 +4,8 @@
  *
  * Cost: O(1) per entry; `sync` resolves in the same event-loop tick.
  */
-import { decodeConfiguration } from '../members/configuration-codec.ts';
-import type { IndexedConfiguration } from '../members/configuration-history.ts';
+import { decodeConfiguration } from '../configuration/configuration-codec.ts';
+import type { IndexedConfiguration } from '../configuration/configuration-history.ts';
 import type { LogEntry } from './entry.ts';
 import { PackedEntries } from './packed-entries.ts';
 import type {

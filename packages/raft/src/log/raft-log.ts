@@ -15,8 +15,8 @@
  *  4. Corruption of synced data raises `RAFT_CORRUPT` and never shortens the log.
  *  5. Bytes are copied on write and on read, because the state machine may mutate entries.
  */
-import type { Configuration } from '../members/configuration.ts';
-import type { IndexedConfiguration } from '../members/configuration-history.ts';
+import type { Configuration } from '../configuration/configuration.ts';
+import type { IndexedConfiguration } from '../configuration/configuration-history.ts';
 import type { LogEntry } from './entry.ts';
 
 /** State that must be durable before this node sends a vote or acknowledgement (figure 2). */

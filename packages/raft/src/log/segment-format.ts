@@ -8,8 +8,8 @@
  */
 import { crc32 } from '@ds/storage';
 import { readU64, writeU64 } from '../big-endian.ts';
+import { decodeConfiguration, encodeConfiguration } from '../configuration/configuration-codec.ts';
 import { RaftError } from '../errors.ts';
-import { decodeConfiguration, encodeConfiguration } from '../members/configuration-codec.ts';
 import type { LogEntry } from './entry.ts';
 import type { DurableWatermark, HardState, LogBase, LogPosition } from './raft-log.ts';
 

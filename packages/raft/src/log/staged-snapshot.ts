@@ -8,9 +8,9 @@
  */
 import { isErrorOf } from '@ds/internal';
 import { crc32, type File, type FileSystem, StorageError } from '@ds/storage';
+import type { Configuration } from '../configuration/configuration.ts';
+import { decodeConfiguration, encodeConfiguration } from '../configuration/configuration-codec.ts';
 import { RaftError } from '../errors.ts';
-import type { Configuration } from '../members/configuration.ts';
-import { decodeConfiguration, encodeConfiguration } from '../members/configuration-codec.ts';
 import { draftOf, snapshotPath } from './log-names.ts';
 import { corrupt } from './log-recovery.ts';
 import type { LogBase, SnapshotStage, StagedSnapshot } from './raft-log.ts';

@@ -2,10 +2,10 @@
 import type { Clock } from '@ds/clock';
 import type { KvProblem } from '@ds/kv';
 import type { NodeId, Transport, TransportStatus, Unsubscribe } from '@ds/transport';
+import type { Configuration, MemberChange } from '../configuration/configuration.ts';
 import type { CoreStatus } from '../core/core-status.ts';
 import type { SessionTag } from '../log/entry.ts';
 import type { RaftLog } from '../log/raft-log.ts';
-import type { Configuration, MemberChange } from '../members/configuration.ts';
 import type { StateMachine } from '../state-machine/state-machine.ts';
 
 /**

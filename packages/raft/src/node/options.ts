@@ -15,12 +15,12 @@ import {
   required,
   withDefaults,
 } from '@ds/internal';
+import { MAX_MEMBERS } from '../configuration/configuration.ts';
+import { MAX_CONFIGURATION_BYTES } from '../configuration/configuration-codec.ts';
 import { MESSAGE_OVERHEAD_BYTES } from '../core/message.ts';
 import { MAX_COUNT } from '../counts.ts';
 import { ENTRY_OVERHEAD_BYTES } from '../log/entry.ts';
 import type { RaftLog } from '../log/raft-log.ts';
-import { MAX_MEMBERS } from '../members/configuration.ts';
-import { MAX_CONFIGURATION_BYTES } from '../members/configuration-codec.ts';
 import type { StateMachine } from '../state-machine/state-machine.ts';
 import { address, clock as clockKind, nodeId, transport } from '../validators.ts';
 import type { RaftNodeOptions } from './node.ts';

@@ -17,9 +17,9 @@ import {
   unknownKey,
   validator,
 } from '@ds/internal';
+import type { MemberChange } from '../configuration/configuration.ts';
 import { isCount } from '../counts.ts';
 import type { SessionTag } from '../log/entry.ts';
-import type { MemberChange } from '../members/configuration.ts';
 import { address, nodeId, TAG, WAIT } from '../validators.ts';
 import type { ProposeOptions, ReadOptions } from './node.ts';
 

@@ -17,8 +17,8 @@ import {
   required,
 } from '@ds/internal';
 import { type NodeId, type Transport, TransportError } from '@ds/transport';
+import type { Configuration, MemberChange } from '../configuration/configuration.ts';
 import { RaftError } from '../errors.ts';
-import type { Configuration, MemberChange } from '../members/configuration.ts';
 import type { RaftNode, WaitOptions } from '../node/node.ts';
 import { checkedChanges } from '../node/validate.ts';
 import { clock, transport, WAIT } from '../validators.ts';

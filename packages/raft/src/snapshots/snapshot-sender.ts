@@ -13,10 +13,10 @@
  */
 import type { Timer } from '@ds/clock';
 import type { NodeId } from '@ds/transport';
+import type { Configuration } from '../configuration/configuration.ts';
+import { MAX_CONFIGURATION_BYTES } from '../configuration/configuration-codec.ts';
 import type { RaftEvent } from '../core/events.ts';
 import type { RaftMessage } from '../core/message.ts';
-import type { Configuration } from '../members/configuration.ts';
-import { MAX_CONFIGURATION_BYTES } from '../members/configuration-codec.ts';
 import type { ResolvedOptions } from '../node/options.ts';
 import type { MachineSnapshot } from '../state-machine/state-machine.ts';
 

@@ -2,7 +2,6 @@
 
 import { isDataRequired } from '@ds/internal/outside-data';
 import { describe, expect, it } from 'vitest';
-import { type ChangeRefusal, RaftError } from '../../src/errors.ts';
 import {
   type Configuration,
   changeSimply,
@@ -11,7 +10,8 @@ import {
   leaveJoint,
   type MemberChange,
   membersOf,
-} from '../../src/members/configuration.ts';
+} from '../../src/configuration/configuration.ts';
+import { type ChangeRefusal, RaftError } from '../../src/errors.ts';
 import { type Command, present, readScript, scriptsIn } from './scripts.ts';
 
 const REFUSALS: Partial<Record<ChangeRefusal, string>> = {

@@ -2,7 +2,7 @@
 
 import { isDataRequired } from '@ds/internal/outside-data';
 import { describe, expect, it } from 'vitest';
-import { quorumIndex, quorumVote, type VoterSets } from '../../src/members/quorum.ts';
+import { quorumIndex, quorumVote, type VoterSets } from '../../src/configuration/quorum.ts';
 import { type Command, present, readScript, scriptsIn, trimmed } from './scripts.ts';
 
 function voterSets({ options }: Command): VoterSets {

@@ -3,6 +3,8 @@
  * concurrent with syncs. The simulated device completes syncs in random order.
  */
 import { type Random, SimDisk, seededRandom } from '@ds/sim';
+import { initialConfiguration } from '../../src/configuration/configuration.ts';
+import { encodeConfiguration } from '../../src/configuration/configuration-codec.ts';
 import {
   type LogBase,
   type LogEntry,
@@ -13,8 +15,6 @@ import {
 } from '../../src/index.ts';
 import { openLogWithRules } from '../../src/log/open-log.ts';
 import type { LogRules } from '../../src/log/safety-rules.ts';
-import { initialConfiguration } from '../../src/members/configuration.ts';
-import { encodeConfiguration } from '../../src/members/configuration-codec.ts';
 import { LogModel, LogViolation, stagedName } from './log-model.ts';
 
 export const DIRECTORY = 'raft';

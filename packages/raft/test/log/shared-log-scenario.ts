@@ -8,8 +8,8 @@
  */
 import assert from 'node:assert/strict';
 import { drawInteger, drawOne, SimDisk, seededRandom } from '@ds/sim';
+import { initialConfiguration } from '../../src/configuration/configuration.ts';
 import { openRaftLog, type RaftLog } from '../../src/index.ts';
-import { initialConfiguration } from '../../src/members/configuration.ts';
 import { SharedLog } from '../../src/shared-log/shared-log.ts';
 
 const GROUPS = ['x', 'y', 'z'];

@@ -4,11 +4,11 @@
  */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
+import type { MemberChange } from '../../src/configuration/configuration.ts';
 import { decodeMessage, encodeMessage } from '../../src/core/message.ts';
 import type { SessionTag } from '../../src/index.ts';
 import type { LogEntry } from '../../src/log/entry.ts';
 import { decodeRecord, RecordWriter, recordEnd } from '../../src/log/segment-format.ts';
-import type { MemberChange } from '../../src/members/configuration.ts';
 import { checkedCommand, checkedProposeOptions } from '../../src/node/validate.ts';
 import { Group } from '../unit/group.ts';
 

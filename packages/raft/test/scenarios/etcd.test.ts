@@ -1,6 +1,6 @@
 /** Ports of etcd-io/raft's interaction scripts. README.md lists those not ported. */
 import { describe, expect, it } from 'vitest';
-import { isJoint } from '../../src/members/configuration.ts';
+import { isJoint } from '../../src/configuration/configuration.ts';
 import { Group } from '../unit/group.ts';
 
 const three = { a: {}, b: {}, c: {} };

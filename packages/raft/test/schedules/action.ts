@@ -2,7 +2,7 @@
  * Schedule actions as plain data. An action that does not apply is a no-op, so every subsequence of
  * a schedule is a valid schedule.
  */
-import type { MemberChange } from '../../src/members/configuration.ts';
+import type { MemberChange } from '../../src/configuration/configuration.ts';
 
 export type Action =
   /** Time passes until this node's timer is due: a leader's heartbeat, or an election. */

@@ -3,8 +3,8 @@
  * from the paper, the thesis or a published bug. They rely on the protocol but not on its
  * implementation, and are skipped if the cluster lacks the required roles.
  */
-import type { MemberChange } from '../../src/members/configuration.ts';
-import { majority } from '../../src/members/quorum.ts';
+import type { MemberChange } from '../../src/configuration/configuration.ts';
+import { majority } from '../../src/configuration/quorum.ts';
 import {
   cut,
   exchange,

@@ -4,6 +4,7 @@
  */
 import type { KeyValueStore } from '@ds/storage';
 import { MemoryStore } from '@ds/storage/memory';
+import { initialConfiguration } from '../../src/configuration/configuration.ts';
 import { type CoreOptions, RaftCore } from '../../src/core/core.ts';
 import type { RaftEvent, Ready, SequencedWrite } from '../../src/core/events.ts';
 import type { Rules } from '../../src/core/safety-rules.ts';
@@ -11,7 +12,6 @@ import { recoverMachine } from '../../src/driver/storage/recovery.ts';
 import type { KvStateMachine } from '../../src/index.ts';
 import { MemoryRaftLog } from '../../src/log/memory-log.ts';
 import type { LogBase, LogWrite } from '../../src/log/raft-log.ts';
-import { initialConfiguration } from '../../src/members/configuration.ts';
 import { KeyValueMachine } from '../../src/state-machine/kv-state-machine.ts';
 import { applyCommand } from '../simulation/kv-service.ts';
 

@@ -3,16 +3,16 @@
  * simulation event.
  */
 
-import type { RaftCore } from '../../src/core/core.ts';
-import type { ApplyResult, CommittedEntry } from '../../src/index.ts';
 import {
   type Configuration,
   isJoint,
   leaveJoint,
   nextConfiguration,
-} from '../../src/members/configuration.ts';
-import { decodeConfiguration } from '../../src/members/configuration-codec.ts';
-import type { IndexedConfiguration } from '../../src/members/configuration-history.ts';
+} from '../../src/configuration/configuration.ts';
+import { decodeConfiguration } from '../../src/configuration/configuration-codec.ts';
+import type { IndexedConfiguration } from '../../src/configuration/configuration-history.ts';
+import type { RaftCore } from '../../src/core/core.ts';
+import type { ApplyResult, CommittedEntry } from '../../src/index.ts';
 
 interface Seen {
   readonly core: RaftCore;

@@ -3,7 +3,7 @@
  * rarely hit. Each seed selects the fault kinds and their rate.
  */
 import type { World } from '@ds/sim';
-import type { MemberChange } from '../../src/members/configuration.ts';
+import type { MemberChange } from '../../src/configuration/configuration.ts';
 import type { RaftNodeHandle } from '../../src/node/open-node.ts';
 
 export interface NemesisOptions {

@@ -16,9 +16,9 @@ import {
   skewClocks,
   World,
 } from '@ds/sim';
+import { isJoint } from '../../src/configuration/configuration.ts';
 import { raftRules } from '../../src/core/safety-rules.ts';
 import { type KvStateMachine, openRaftLog, type RaftStatus } from '../../src/index.ts';
-import { isJoint } from '../../src/members/configuration.ts';
 import { openWithRules } from '../../src/node/open-node.ts';
 import { KeyValueMachine } from '../../src/state-machine/kv-state-machine.ts';
 import { StoreDisk } from './crash-store.ts';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { changeSimply, initialConfiguration } from '../../src/members/configuration.ts';
+import { changeSimply, initialConfiguration } from '../../src/configuration/configuration.ts';
 
 it("a new member's message limit is compared only with limits that are known", () => {
   const learner = (id: string, maxMessageBytes: number) =>

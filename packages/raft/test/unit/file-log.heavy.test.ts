@@ -5,11 +5,11 @@ import { alteredFileSystem, alteredFiles } from '@ds/sim/engines';
 import { type FileSystem, StorageError } from '@ds/storage';
 import { MemoryFileSystem } from '@ds/storage/memory';
 import { describe, expect, it } from 'vitest';
+import { initialConfiguration } from '../../src/configuration/configuration.ts';
+import { encodeConfiguration } from '../../src/configuration/configuration-codec.ts';
 import { type LogEntry, openRaftLog, type RaftLog } from '../../src/index.ts';
 import { inspect } from '../../src/log/inspect.ts';
 import { HEADER_BYTES } from '../../src/log/segment-format.ts';
-import { initialConfiguration } from '../../src/members/configuration.ts';
-import { encodeConfiguration } from '../../src/members/configuration-codec.ts';
 import { writeGoldenLog } from '../golden-log.ts';
 
 /** The membership is irrelevant to these tests. */

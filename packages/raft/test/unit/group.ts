@@ -3,13 +3,13 @@
  * of disk writes.
  */
 
+import { initialConfiguration, type MemberChange } from '../../src/configuration/configuration.ts';
 import { type CoreOptions, RaftCore } from '../../src/core/core.ts';
 import type { Apply, Load, Ready, SequencedWrite } from '../../src/core/events.ts';
 import { decodeMessage, encodeMessage, type RaftMessage } from '../../src/core/message.ts';
 import { RaftError } from '../../src/errors.ts';
 import type { LogEntry } from '../../src/log/entry.ts';
 import type { HardState, TermRun } from '../../src/log/raft-log.ts';
-import { initialConfiguration, type MemberChange } from '../../src/members/configuration.ts';
 
 export const ELECTION_MS = 100;
 

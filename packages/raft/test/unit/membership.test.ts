@@ -5,7 +5,7 @@ import {
   initialConfiguration,
   isJoint,
   leaveJoint,
-} from '../../src/members/configuration.ts';
+} from '../../src/configuration/configuration.ts';
 import { Group } from './group.ts';
 
 const three = { a: {}, b: {}, c: {} };

@@ -2,8 +2,8 @@
 import type { Clock } from '@ds/clock';
 import { MemoryStore } from '@ds/storage/memory';
 import { expect, it, vi } from 'vitest';
+import { initialConfiguration } from '../../src/configuration/configuration.ts';
 import { forceNewCluster, type RaftNode } from '../../src/index.ts';
-import { initialConfiguration } from '../../src/members/configuration.ts';
 import { MemoryRaftLog } from '../../src/memory.ts';
 import { Hosts } from './hosts.ts';
 

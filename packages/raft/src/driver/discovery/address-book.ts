@@ -7,7 +7,7 @@
  * newer configuration replaces both.
  */
 import type { NodeId } from '@ds/transport';
-import { type Configuration, memberInfo } from '../../members/configuration.ts';
+import { type Configuration, memberInfo } from '../../configuration/configuration.ts';
 import type { RaftTransport } from '../../node/node.ts';
 
 export interface AddressBookOptions {

@@ -9,11 +9,11 @@
  */
 import { callable, checkOptions, type Fields, object, required } from '@ds/internal';
 import type { NodeId } from '@ds/transport';
+import { initialConfiguration, memberInfo, randomId } from '../../configuration/configuration.ts';
+import { encodeConfiguration } from '../../configuration/configuration-codec.ts';
 import { LogView } from '../../core/log-view.ts';
 import { RaftError } from '../../errors.ts';
 import type { DurableWatermark, RaftLog } from '../../log/raft-log.ts';
-import { initialConfiguration, memberInfo, randomId } from '../../members/configuration.ts';
-import { encodeConfiguration } from '../../members/configuration-codec.ts';
 import { count, nodeId } from '../../validators.ts';
 
 /** Options of {@link forceNewCluster}. */

@@ -9,12 +9,13 @@
  * Limit: a copy that is newer than every watermark known to the reachable members is not detected.
  * A member with later entries reports the divergence when it returns.
  */
+
+import { randomId } from '../../configuration/configuration.ts';
 import type { RaftCore } from '../../core/core.ts';
 import type { RaftMessage } from '../../core/message.ts';
 import type { Rules } from '../../core/safety-rules.ts';
 import { RaftError } from '../../errors.ts';
 import type { DurableWatermark, RaftLog } from '../../log/raft-log.ts';
-import { randomId } from '../../members/configuration.ts';
 
 export interface LocalLog {
   readonly self: string;

@@ -6,10 +6,11 @@
  * old one. The exception is a member with entries that the new cluster lacks. They may be committed
  * and stopping would hide them, so both sides raise a split-brain alert instead.
  */
+
+import type { FormerGroup } from '../../configuration/configuration.ts';
 import type { RaftCore } from '../../core/core.ts';
 import { raftRules } from '../../core/safety-rules.ts';
 import { RaftError } from '../../errors.ts';
-import type { FormerGroup } from '../../members/configuration.ts';
 
 /**
  * The error that stops a member of the `former` cluster, or `undefined` if it has newer entries.

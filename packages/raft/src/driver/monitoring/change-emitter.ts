@@ -2,9 +2,9 @@
  * Publishes changes of role, term, leader and configuration to listeners and diagnostics channels.
  */
 import { Listeners, type Unsubscribe } from '@ds/transport';
+import type { Configuration } from '../../configuration/configuration.ts';
 import type { RaftCore } from '../../core/core.ts';
 import { diagnostics } from '../../diagnostics.ts';
-import type { Configuration } from '../../members/configuration.ts';
 import type { RaftRole, RaftStatus } from '../../node/node.ts';
 
 interface Seen {

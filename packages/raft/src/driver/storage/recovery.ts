@@ -13,15 +13,16 @@
  *
  * A staged snapshot is deleted only once the state machine is durable up to the log's base.
  */
-import { LogView } from '../../core/log-view.ts';
-import { RaftError } from '../../errors.ts';
-import type { RaftLog } from '../../log/raft-log.ts';
+
 import {
   commonMessageBytes,
   initialConfiguration,
   limitTooSmallMessage,
   randomId,
-} from '../../members/configuration.ts';
+} from '../../configuration/configuration.ts';
+import { LogView } from '../../core/log-view.ts';
+import { RaftError } from '../../errors.ts';
+import type { RaftLog } from '../../log/raft-log.ts';
 import type { ResolvedOptions } from '../../node/options.ts';
 import type { StateMachine } from '../../state-machine/state-machine.ts';
 
