@@ -1,6 +1,7 @@
 /** JSON-over-HTTP calls between the shop's processes, with fault injection and tracing. */
 import {
   createServer,
+  request as httpRequest,
   type IncomingMessage,
   type RequestListener,
   type Server,
@@ -50,14 +51,18 @@ async function post(
 ): Promise<unknown> {
   const headers: Record<string, string> = {};
   propagation.inject(context.active(), headers);
-  const request = { method: 'POST', headers, body: JSON.stringify(body) };
-  const response = await fetch(url, signal ? { ...request, signal } : request);
-  span?.setAttribute(STATUS, response.status);
-  const answer = await response.text();
-  const isJson = response.headers.get('content-type') === 'application/json';
+  // With `fetch`, these calls would cost the coordinator about as much processor time as its sagas.
+  const response = await new Promise<IncomingMessage>((resolve, reject) => {
+    const request = httpRequest(url, { method: 'POST', headers, signal }, resolve);
+    request.on('error', reject).end(JSON.stringify(body));
+  });
+  const status = response.statusCode!;
+  span?.setAttribute(STATUS, status);
+  const answer = await text(response);
+  const isJson = response.headers['content-type'] === 'application/json';
   const { result, error = 'refused' } = isJson ? JSON.parse(answer) : { error: answer };
-  if (response.status === 409) throw new NonRetryableError(error);
-  if (!response.ok) throw new ServiceError(`${url}: ${response.status} ${error}`, response.status);
+  if (status === 409) throw new NonRetryableError(error);
+  if (status !== 200) throw new ServiceError(`${url}: ${status} ${error}`, status);
   return result;
 }
 

@@ -11,13 +11,16 @@ import { type Result, Scenario } from './scenario.ts';
 import { Shop } from './shop.ts';
 
 const DEFAULT_ATTEMPTS = 5;
+/** A headless run without `--orders` places at most this many, for at most this long. */
+const DEFAULT_ORDERS = 3_000;
+const DEFAULT_OPEN_MS = 45_000;
 const HELP = `Runs a shop of five processes, kills them at random, and audits their books.
 
 Usage: npm run demo -- checkout [options]
 
-  --headless   place 10,000 orders, then exit: 0 only if money and goods balance,
-               and every order has ended
-  --orders N   the number of orders
+  --headless   place orders for up to ${DEFAULT_OPEN_MS / 1_000} seconds, then exit: 0 only if money and goods
+               balance, and every order has ended
+  --orders N   the number of orders, however long they take
   --attempts N how often a step is tried before its order is compensated (default: ${DEFAULT_ATTEMPTS})
   --json       with --headless: print the result as one JSON document, as the last line
   --otlp URL   export traces and metrics to this OTLP/HTTP collector (default: none)
@@ -36,8 +39,9 @@ async function run(options: DemoOptions<typeof OPTIONS>, terminal: Terminal): Pr
   }
   const stopTelemetry = await startTelemetry('customers', otlp);
   const { say, signal, impatience, interrupted } = terminal;
+  const openMs = options.orders === undefined ? DEFAULT_OPEN_MS : undefined;
   const plan = headless
-    ? { orders: options.orders ?? 10_000, pauseMs: 0, killEveryMs: 2_000 }
+    ? { orders: options.orders ?? DEFAULT_ORDERS, openMs, pauseMs: 0, killEveryMs: 2_000 }
     : { orders: options.orders ?? 1_000_000, pauseMs: 2_000, killEveryMs: 6_000 };
   const shop = new Shop(headless ? plan.orders : Math.min(plan.orders, 5_000), otlp);
   void interrupted.then(() => {

@@ -9,6 +9,8 @@ import { NAMES, type Shop } from './shop.ts';
 export interface Plan {
   /** Maximum number of orders. */
   readonly orders: number;
+  /** No order is placed after this time. @default no limit */
+  readonly openMs?: number | undefined;
   /** Mean pause between two orders of one simulated customer. */
   readonly pauseMs: number;
   /** Mean interval between kills, across all processes. */
@@ -28,6 +30,8 @@ export interface Result {
 }
 
 const CONCURRENT_CUSTOMERS = 16;
+/** Backpressure. A longer backlog would only wait for the coordinator, and delay the end. */
+const MAX_UNFINISHED = 500;
 
 export class Scenario {
   readonly orders: Order[] = [];
@@ -76,7 +80,13 @@ export class Scenario {
   }
 
   async #order(closing: AbortSignal): Promise<void> {
-    while (this.orders.length < this.#plan.orders && !closing.aborted) {
+    const { orders, openMs = Number.POSITIVE_INFINITY } = this.#plan;
+    const closesAt = performance.now() + openMs;
+    while (this.orders.length < orders && performance.now() < closesAt && !closing.aborted) {
+      if (this.unfinished >= MAX_UNFINISHED && !this.#isOver) {
+        await sleep(100);
+        continue;
+      }
       const order = randomOrder(this.orders.length);
       this.orders.push(order);
       await inSpan('order', { root: true }, () => this.#shop.ask('coordinator', 'start', order));
