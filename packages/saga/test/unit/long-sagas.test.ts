@@ -65,7 +65,7 @@ it.each([
   const { place, counts, sagas } = await countingReads(definition);
   const input = 'x'.repeat(length);
   for (let n = 0; n < 102; n += 1) {
-    await place.until(sagas.start(definition, `a${n}`, input));
+    await place.until(sagas.startByName('long', `a${n}`, input));
     while (sagas.status().running > 0) await place.clock.run(0);
   }
   counts.records = 0;

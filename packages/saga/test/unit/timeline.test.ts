@@ -44,7 +44,10 @@ it('a large fan-out is timed without a walk of all its children after each event
         if (attempt === 1) throw new Error('busy');
       },
     });
-    await Promise.all([report, ...Array.from({ length: 200 }, () => ctx.child('bill', invoice))]);
+    await Promise.all([
+      report,
+      ...Array.from({ length: 200 }, () => ctx.child('bill', invoice, undefined)),
+    ]);
   });
   const place: Fixture = new Fixture({ sagas: [billing, invoice] });
   const sagas = await place.open();
