@@ -17,7 +17,6 @@
  * Invariant: every acknowledged write is on a write quorum of the settled view or of a prepared
  * one. If its replicas lost their data together, the node that notices it reports `'lost-writes'`.
  */
-import { sleep } from '@ds/clock';
 import { eitherSignal, orAborted } from '@ds/internal';
 import { KvError } from '@ds/kv';
 import type { AntiEntropy } from './anti-entropy.ts';
@@ -61,7 +60,7 @@ export class ViewChanges {
   async set(view: ClusterView, { signal, acceptDataLoss }: SetViewOptions): Promise<void> {
     const node = this.#node;
     await this.#untilJoined(signal);
-    if (this.#needsCheck(view)) await this.#checkNodes(view, { signal, acceptDataLoss });
+    if (this.#needsCheck(view)) await this.#checkNodes(view, signal);
     // A node counts as lost only after an attempt to reach it.
     if (acceptDataLoss) await this.#pingAll(this.#peers.others());
     const { views } = node.membership;
@@ -97,7 +96,7 @@ export class ViewChanges {
 
   async proposeInitial(): Promise<void> {
     const { view } = this.#node.settings;
-    await this.#checkNodes(view, {});
+    await this.#checkNodes(view);
     if (this.isInitialDue) this.#node.propose(view);
   }
 
@@ -141,36 +140,22 @@ export class ViewChanges {
   }
 
   /**
-   * Checks that the nodes support a view that sets `replicas`, before it is proposed. Once a node
-   * knows such a view, release 0.4.0 rejects all its messages, even those that would cancel the
-   * change. The first such view therefore waits until a majority has confirmed its support. An
-   * absent node that later returns on 0.4.0 is treated as down.
+   * Checks that the reachable nodes support a view that sets `replicas`, before it is proposed.
    *
    * @throws {KvError} `KV_REJECTED` if a node that answers does not support the view
    */
-  async #checkNodes(view: ClusterView, options: SetViewOptions): Promise<void> {
-    const node = this.#node;
-    const { clock, tickMs } = node.settings;
-    const signal = eitherSignal(options.signal, node.closing.signal);
-    const supporting = new Set<string>();
+  async #checkNodes(view: ClusterView, signal?: AbortSignal): Promise<void> {
+    const { membership, closing } = this.#node;
+    const settled = membership.views[0]!;
+    // A cancellation must always be possible.
+    if (hasSamePlacement(settled, view)) return;
     const ask = async (id: string): Promise<void> => {
       const capacity = await this.#capacityOf(id);
-      if (capacity === undefined) return;
-      if (view.nodes.includes(id)) checkCapacity(view, id, capacity);
-      supporting.add(id);
+      if (capacity !== undefined && view.nodes.includes(id)) checkCapacity(view, id, capacity);
     };
-    while (this.#needsCheck(view)) {
-      const settled = node.membership.views[0]!;
-      // A cancellation must always be possible.
-      if (hasSamePlacement(settled, view)) return;
-      const nodes = new Set([...settled.nodes, ...view.nodes]);
-      await orAborted(Promise.all([...nodes].map(ask)), signal);
-      node.closing.signal.throwIfAborted();
-      const isFirst = node.membership.views.every(({ replicas }) => replicas === undefined);
-      const hasMajority = node.safety.isMajority(settled.nodes, (id) => supporting.has(id));
-      if (!isFirst || hasMajority || options.acceptDataLoss) return;
-      await sleep(clock, tickMs, signal);
-    }
+    const nodes = new Set([...settled.nodes, ...view.nodes]);
+    await orAborted(Promise.all([...nodes].map(ask)), eitherSignal(signal, closing.signal));
+    closing.signal.throwIfAborted();
   }
 
   /** Undefined if the node did not answer, which is recorded as the peer's problem. */
