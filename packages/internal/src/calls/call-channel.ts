@@ -59,6 +59,7 @@ interface Channel<M> {
   onMessage(handle: (from: string, message: M) => void): unknown;
   onDrain(listener: (peer: string) => void): unknown;
   close(): void;
+  isClosed?(): boolean;
 }
 
 interface Transport {
@@ -284,13 +285,14 @@ export class CallChannel<Call extends Numbered, Result extends Numbered> {
 
   #send(to: string, message: CallMessage<Call, Result>): ReturnType<Channel<unknown>['send']> {
     try {
-      return this.#channel.send(to, message);
+      const result = this.#channel.send(to, message);
+      if (result !== 'unreachable' || !this.#channel.isClosed?.()) return result;
     } catch (error) {
       if (Object(error).code !== 'TRANSPORT_CLOSED') throw error;
-      this.#held.clear();
-      this.close();
-      return 'unreachable';
     }
+    this.#held.clear();
+    this.close();
+    return 'unreachable';
   }
 
   #sendCalls(to: string, session: Outbound<Call, Result>): void {

@@ -3,7 +3,7 @@
  * is not enough, because another cluster or a replacement disk may reuse it.
  */
 
-import type { Channel, NodeId } from '@ds/transport';
+import { type Channel, type NodeId, TransportError } from '@ds/transport';
 import type { Configuration } from '../configuration/configuration.ts';
 import { decodeConfiguration, encodeConfiguration } from '../configuration/configuration-codec.ts';
 import {
@@ -123,6 +123,9 @@ export class MessageSender {
     if (body !== this.#encoded.body || group !== this.#encoded.group) {
       this.#encoded = { body, group, wire: encodeEnvelope(body, sender) };
     }
-    return this.#channel.send(to, this.#encoded.wire) === 'queued';
+    if (this.#channel.send(to, this.#encoded.wire) === 'queued') return true;
+    if (!this.#channel.isClosed?.()) return false;
+    // This stops the node of a disconnected worker, whose timers would keep the process alive.
+    throw new TransportError('TRANSPORT_CLOSED', 'the transport is closed');
   }
 }

@@ -93,8 +93,9 @@ export class ProcessRelay {
 
 /**
  * Joins the processes of the parent's {@link ProcessRelay}. The open transport keeps its process
- * alive, and closes when a worker of `node:cluster` is disconnected. The application's own `message` listeners also see its packets, and should ignore objects
- * with the key `'@ds/transport'`.
+ * alive. Once a worker of `node:cluster` is disconnected, its channels report `isClosed()`, and `send`
+ * to a peer returns `'unreachable'`. The application's own `message` listeners also see the
+ * transport's packets, and should ignore objects with the key `'@ds/transport'`.
  *
  * @throws {TransportError} `TRANSPORT_NODE_ID_IN_USE` or `TRANSPORT_UNAVAILABLE`
  * @example
@@ -128,20 +129,20 @@ interface Cluster {
 
 /**
  * A worker is disconnected so that it exits, after its servers have answered their last requests.
- * Protocols stop their timers when the transport closes, which could never reconnect anyway.
+ * It can never reconnect, so its channels report `isClosed()`, on which protocols stop their timers.
+ * Nothing else changes: the application has not closed them, and may still be finishing a job.
  */
 function closedOnDisconnect<Opened extends Transport>(
   relay: IpcChannel,
   transport: Opened,
 ): Opened {
   if (relay !== process || !builtinModule<Cluster>('node:cluster')?.isWorker) return transport;
-  const close = transport.close.bind(transport);
-  const closeAndForget = (): Promise<void> => {
-    process.off('disconnect', closeAndForget);
-    return close();
+  const open = transport.channel.bind(transport);
+  const channel: Transport['channel'] = (name, decode) => {
+    const opened = open(name, decode);
+    return { ...opened, isClosed: () => !process.connected || opened.isClosed() };
   };
-  process.on('disconnect', closeAndForget);
-  return Object.assign(transport, { close: closeAndForget });
+  return Object.assign(transport, { channel });
 }
 
 /** @private The id of the primary on the transports of {@link openPrimaryTransport}. */

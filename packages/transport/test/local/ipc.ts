@@ -5,6 +5,7 @@ export class IpcEnd extends EventEmitter {
   /** The messages that this end has written. */
   readonly sent: object[] = [];
   other: IpcEnd | undefined;
+  connected = true;
 
   send(message: object, _handle?: unknown, _options?: unknown, done?: (error: null) => void): void {
     const copy = JSON.parse(JSON.stringify(message));
@@ -18,6 +19,7 @@ export class IpcEnd extends EventEmitter {
   end(event: 'disconnect' | 'exit'): void {
     if (this.other) this.other.other = undefined;
     this.other = undefined;
+    this.connected = false;
     this.emit(event);
   }
 }

@@ -1,5 +1,7 @@
 /** Services between the primary of `node:cluster` and its workers, all played by this process. */
+
 import { EventEmitter } from 'node:events';
+import { ManualClock } from '@ds/clock/memory';
 import { afterEach, expect, it, onTestFinished, vi } from 'vitest';
 import {
   openPrimaryTransport,
@@ -8,6 +10,7 @@ import {
   PRIMARY,
   ProcessRelay,
 } from '../../src/processes.ts';
+import { Requests } from '../../src/requests.ts';
 import { settle } from '../local/endpoint.ts';
 import { type IpcEnd, ipcPair } from '../local/ipc.ts';
 
@@ -99,14 +102,25 @@ it('each end of a service refuses the wrong process', async () => {
 });
 
 it.each([true, false])(
-  'a disconnect closes the transports of a cluster worker only (isWorker: %s)',
+  'a disconnect closes the channels of a cluster worker only, and send does not throw (isWorker: %s)',
   async (isWorker) => {
     const { inParent, inChild } = ipcPair();
     new ProcessRelay().add(inParent);
     become(inChild, { isWorker });
-    const chat = (await openProcessTransport({ self: 'a' })).channel('chat', String);
+    const transport = await openProcessTransport({ self: 'a' });
+    const chat = transport.channel('chat', String);
+    expect(chat.isClosed()).toBe(false);
     inChild.end('disconnect');
     expect([chat.isClosed(), inChild.eventNames()]).toEqual([isWorker, []]);
+    expect(chat.send('b', 'half done')).toBe('unreachable');
+
+    const codecs = { decodeRequest: String, decodeResponse: String };
+    const requests = new Requests({ transport, name: 'late', clock: new ManualClock(), ...codecs });
+    await expect(requests.request('b', 'done', { timeoutMs: 1_000 })).rejects.toMatchObject({
+      code: isWorker ? 'TRANSPORT_CLOSED' : 'REQUEST_UNREACHABLE',
+    });
+    await transport.close();
+    expect(() => chat.send('b', 'done')).toThrow('closed');
   },
 );
 
