@@ -36,6 +36,13 @@ const QUICK_ISOLATED = ['**/*.isolated.test.ts'];
 const TIER_SEEDS = '0.1';
 
 const { DS_TIER: tier, DS_SEEDS, DS_FIRST_SEED, DS_EXTENDED } = process.env;
+
+/**
+ * Timeouts only catch hangs, and leave room for a busy machine. A quick file needs a few seconds of
+ * CPU, unless DS_SEEDS multiplies its work.
+ */
+const TIMEOUT_MS = tier === 'quick' && !DS_SEEDS ? 60_000 : 600_000;
+
 const anywhere = (patterns: string[]) => patterns.map((each) => `{packages,apps,scripts}/${each}`);
 const exclude = [
   '**/{node_modules,dist,.ds}/**',
@@ -111,9 +118,8 @@ export default defineConfig({
   resolve: { conditions },
   ssr: { resolve: { conditions } },
   test: {
-    // Timeouts only catch hangs. They are generous because the machine may be busy.
-    testTimeout: 600_000,
-    hookTimeout: 600_000,
+    testTimeout: TIMEOUT_MS,
+    hookTimeout: TIMEOUT_MS,
     env: {
       DS_SEEDS: DS_SEEDS || (tier ? TIER_SEEDS : '1'),
       DS_FIRST_SEED: DS_FIRST_SEED || '0',
