@@ -3,8 +3,9 @@
  *
  * A node holds two Web Locks, which the browser releases when its tab or worker ends: one on its
  * id, so that no two live nodes share it, and one on its address, which its peers wait for to
- * notice its death. A page in the back/forward cache would keep its locks and answer nothing, so a
- * node keeps its page out of that cache.
+ * notice its death. A page in the back/forward cache answers nothing. Firefox caches no page with a
+ * lock, and Chromium none with a node's sentinel (site-sentinel.ts of `@ds/internal`). WebKit does, so
+ * a node in a page leaves on `pagehide`, and joins again on `pageshow`.
  *
  * A `BroadcastChannel` copies a message to every context that has it open, so each pair of nodes
  * has a channel of its own. Only introductions use the *lobby*, which all nodes share:
@@ -79,6 +80,53 @@ export async function tabMedium(endpoint: Endpoint): Promise<Attachment> {
       'this context has no Web Locks; serve the page over HTTPS or from localhost. In Node, use @ds/transport/threads',
     );
   }
+  const attachment = await attach(endpoint);
+  return 'document' in globalThis ? followPage(endpoint, attachment) : attachment;
+}
+
+/** Replaces the attachment each time that the page passes through the back/forward cache. */
+function followPage(endpoint: Endpoint, first: TabAttachment): Attachment {
+  let current: TabAttachment | undefined = first;
+  /** Aborted when the node leaves, which ends its wait for the id. */
+  let stay = new AbortController();
+  const leave = async (): Promise<void> => {
+    stay.abort();
+    const attachment = current;
+    current = undefined;
+    await attachment?.leave();
+  };
+  const rejoin = async (): Promise<void> => {
+    if (!stay.signal.aborted) return;
+    stay = new AbortController();
+    const { signal } = stay;
+    try {
+      const attachment = await attach({ ...endpoint, timeout: signal });
+      if (signal.aborted) await attachment.leave();
+      else current = attachment;
+    } catch (error) {
+      if (!signal.aborted) throw error;
+    }
+  };
+  const closed = new AbortController();
+  const { signal } = closed;
+  const leaveLast = ({ persisted }: PageTransitionEvent): void => {
+    // The browser releases the locks of a page that it does not cache.
+    if (persisted) window.addEventListener('pagehide', leave, { signal, once: true });
+  };
+  // A listener that is added in the capture phase runs after the application's, which can still send.
+  // Chromium does not run it, and there the sentinel ends the page.
+  window.addEventListener('pagehide', leaveLast, { signal, capture: true });
+  window.addEventListener('pageshow', rejoin, { signal });
+  return {
+    post: (to, packet) => current?.post(to, packet),
+    leave() {
+      closed.abort();
+      return leave();
+    },
+  };
+}
+
+async function attach(endpoint: Endpoint): Promise<TabAttachment> {
   const { self, network, timeout } = endpoint;
   // Before any lock, because the browser also grants locks to a page in its cache.
   const sentinel = openSentinel();
@@ -130,7 +178,7 @@ async function holdAddress(sentinel: Sentinel): Promise<ReleaseLock> {
     throw error;
   });
   await sentinel.opened;
-  return () => release!().then(sentinel.end);
+  return async () => void (await Promise.all([release!(), sentinel.end()]));
 }
 
 const REOPEN_INTERVAL_MS = 100;
@@ -162,7 +210,8 @@ class TabAttachment implements Attachment {
 
   async leave(): Promise<void> {
     this.#hasLeft = true;
-    await Promise.all([this.#node.leave(), this.#rejoining]).finally(this.#releaseId);
+    // Concurrently, because no later task runs after `pagehide`.
+    await Promise.all([this.#node.leave(), this.#releaseId(), this.#rejoining]);
   }
 
   #start({ address, cleared }: Sentinel, releaseAddress: ReleaseLock): TabNode {
@@ -173,9 +222,7 @@ class TabAttachment implements Attachment {
   }
 
   async #rejoin(): Promise<void> {
-    const peers = this.#node.peers();
     const left = this.#node.leave();
-    for (const address of peers) this.#endpoint.left(address);
     const [sentinel] = await Promise.all([this.#reopenSentinel(), left]);
     const releaseAddress = await holdAddress(sentinel);
     if (this.#hasLeft) await releaseAddress();
@@ -214,15 +261,15 @@ class TabNode implements Attachment {
     this.#peers.get(to)?.channel?.postMessage(packet);
   }
 
-  peers(): Address[] {
-    return [...this.#peers.keys()];
-  }
-
   leave(): Promise<void> {
     this.#left.abort();
     this.#lobby.close();
-    for (const { channel } of this.#peers.values()) channel?.close();
+    const peers = [...this.#peers];
     this.#peers.clear();
+    for (const [address, { channel }] of peers) {
+      channel?.close();
+      this.#endpoint.left(address);
+    }
     return this.#releaseAddress();
   }
 

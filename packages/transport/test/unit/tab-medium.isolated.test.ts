@@ -163,7 +163,7 @@ it('a tab that has left holds no lock or channel, and receives and sends nothing
   await Promise.all([b.leave(), c.leave()]);
   b.send('c', 2);
   await settle();
-  expect(a.events).toEqual(['b joined', 'c joined']);
+  expect(a.events).toEqual(['b joined', 'c joined', 'b left', 'c left']);
   expect([browser.held.size, browser.channels.size, browser.sentinels.size]).toEqual([0, 0, 0]);
 });
 
@@ -175,9 +175,46 @@ it('a tab is notified of no failure after it has left, even if the lock was gran
   await b.leave();
   await join('b');
   await a.leave();
+  const before = [...a.events];
   notice();
   await settle();
-  expect(a.events).toEqual(['b joined']);
+  expect(a.events).toEqual(before);
+});
+
+it('a cached page frees its id, and waits for it on its return unless it has closed', async () => {
+  const browser = openBrowser();
+  const b = await join('b');
+  const openPage = () => {
+    const phases = [new EventTarget(), new EventTarget()];
+    const window = {
+      addEventListener: (type: string, listener: () => void, options: AddEventListenerOptions) =>
+        phases[options.capture ? 0 : 1]!.addEventListener(type, listener, options),
+    };
+    vi.stubGlobal('document', {}).stubGlobal('window', window);
+    return (...types: string[]) => {
+      for (const type of types) {
+        const event = Object.assign(new Event(type), { persisted: true });
+        for (const phase of phases) phase.dispatchEvent(event);
+      }
+      return settle();
+    };
+  };
+  const fire = openPage();
+  const a = await join('a');
+  window.addEventListener('pagehide', () => a.send('b', 0), { once: true });
+  await fire('pageshow', 'pagehide');
+  openPage();
+  const nextPage = await join('a');
+  await fire('pageshow', 'pagehide', 'pageshow');
+  expect(a.events).toEqual(['b joined', 'b left']);
+  await nextPage.leave();
+  await settle();
+  a.send('b', 1);
+  await settle();
+  expect(b.events.join()).toBe('a joined,a {"ack":0},a left,a joined,a left,a joined,a {"ack":1}');
+  await Promise.all([a.leave(), b.leave()]);
+  await fire('pagehide', 'pageshow');
+  expect([browser.held.size, browser.channels.size, browser.sentinels.size]).toEqual([0, 0, 0]);
 });
 
 it('a peer whose lock is hidden is alive until its sentinel ends', async () => {
