@@ -60,6 +60,13 @@ async function shareWithNewPage(): Promise<unknown[]> {
   return values;
 }
 
+/** Holds the tabs' lock and starts no worker, as a tab with an open dialog does. */
+function connectBesideBlockedTab(): Promise<unknown> {
+  return navigator.locks.request('@ds/storage tabs /photos', () =>
+    codeOf(connect().then((db) => db.close())),
+  );
+}
+
 /** Counts the locks that a connection requests before its page is shown. */
 async function prerender(): Promise<number> {
   Object.defineProperty(document, 'prerendering', { value: true, configurable: true });
@@ -75,6 +82,7 @@ if (location.search === '?frame')
   (parent as unknown as { offer(it: unknown): void }).offer(connect);
 else if ('document' in globalThis) {
   const locksWhilePrerendering = await prerender();
+  const besideBlockedTab = await connectBesideBlockedTab();
   const [host, guest] = [await connect(), await connect()];
   // As when Chromium evicts the sentinel's bucket, and keeps the files.
   const { storageBuckets } = navigator as { storageBuckets?: { delete(name: string): unknown } };
@@ -109,6 +117,7 @@ else if ('document' in globalThis) {
     removal,
     withoutWorker,
     locksWhilePrerendering,
+    besideBlockedTab,
     withNewPage: await shareWithNewPage(),
     afterLosingWorkerFile: await loseWorkerFile(),
     ...((await lastEvent) as object),

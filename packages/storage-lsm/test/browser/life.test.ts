@@ -20,6 +20,7 @@ it.for(BROWSERS)(
       removal: 'ok',
       withoutWorker: 'STORAGE_UNSUPPORTED',
       locksWhilePrerendering: 0,
+      besideBlockedTab: 'ok',
       withNewPage: [false, false, false, false],
       afterLosingWorkerFile: ['ok', 'ok', 3],
     });

@@ -21,15 +21,21 @@ else {
   }
   addEventListener('pageshow', ({ persisted }) => persisted && tell({ type: 'restored', writer }));
   const worker = (): Worker => {
-    tell({ type: 'hosting', writer });
-    return new Worker('/counting.js', { type: 'module' });
+    const started = new Worker('/counting.js', { type: 'module' });
+    started.addEventListener('message', ({ data }) => {
+      if (data.type === 'welcome') tell({ type: 'hosting', writer });
+    });
+    return started;
   };
   void connectLsm(store, { worker, timeoutMs: 200_000 }).then(async (db) => {
+    // If an aborted write had been applied, the audit would find it twice.
+    const put = (count: number, durable: boolean): Promise<void> =>
+      db.put([writer, count], 0, { durable }).catch((error) => {
+        if (error.code !== 'STORAGE_ABORTED') throw error;
+        return put(count, durable);
+      });
     for (let count = 0; localStorage.getItem('stop') !== store; count += 2) {
-      const written = [
-        db.put([writer, count], 0),
-        db.put([writer, count + 1], 0, { durable: true }),
-      ];
+      const written = [put(count, false), put(count + 1, true)];
       const order = localStorage.getItem(writer);
       localStorage.removeItem(writer);
       if (order === 'close') close();

@@ -19,6 +19,7 @@ import type { FileSystem } from '../file-system.ts';
 import { type Folder, OpfsDevice } from './opfs-device.ts';
 import { forbidden, nameOf, translate } from './opfs-errors.ts';
 import { PoolFileSystem } from './pool-file-system.ts';
+import { fileSystemLockOf } from './store-name.ts';
 
 /** Options of {@link openOpfsFileSystem}. */
 export interface OpfsFileSystemOptions {
@@ -175,7 +176,7 @@ async function openFolder(name: string): Promise<Folder> {
 /** Resolves with the function that releases the lock. So does the end of the worker. */
 async function acquireLock(options: OpfsFileSystemOptions): Promise<ReleaseLock> {
   const { name: path, lockTimeoutMs = 3_000, signal } = options;
-  const lock = `@ds/storage ${path}`;
+  const lock = fileSystemLockOf(path);
   // A free lock is taken without a timer, so that a slow machine is not mistaken for another tab.
   const release = await holdWebLock(lock, { ifAvailable: true }).catch((error: unknown) => {
     throw translate(path, error);

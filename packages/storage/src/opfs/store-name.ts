@@ -4,3 +4,6 @@ import { segments } from '../directory-tree.ts';
 export function fileSystemNameOf(directory: string): string {
   return `/${segments(directory).join('/')}`;
 }
+
+/** The Web Lock that a worker holds while it has the file system `name` open. */
+export const fileSystemLockOf = (name: string): string => `@ds/storage ${name}`;

@@ -5,21 +5,24 @@
  * Cost: one message for all calls of a microtask, up to {@link MAX_IN_FLIGHT}.
  */
 import type { Clock } from '@ds/clock';
-import { invokeSafely, SharedTimer } from '@ds/internal';
+import { SharedTimer } from '@ds/internal';
 import { FifoQueue } from '../engine/fifo-queue.ts';
 import { StorageError } from '../errors.ts';
 import { cleared } from '../opfs/opfs-errors.ts';
 import type { TypedKeyRange } from '../typed/keys.ts';
-import type {
-  Call,
-  ClientMessage,
-  HostMessage,
-  Read,
-  StoreKind,
-  WatchEvent,
-  Write,
+import {
+  type Call,
+  type ClientMessage,
+  type Conflict,
+  type HostMessage,
+  type Read,
+  type Reply,
+  type StoreKind,
+  WITHDRAWN,
+  type Write,
 } from './protocol.ts';
 import { RESEND_LIMIT_MS } from './receipts.ts';
+import { type Listener, Watcher } from './watcher.ts';
 
 /** Silence is counted in ticks, so that the time in which a page was frozen is no timeout. */
 const TICK_MS = 1_000;
@@ -46,15 +49,14 @@ export interface ClientOptions {
 }
 
 interface Pending {
-  readonly call: Call;
+  call: Call;
   readonly calledAtMs: number;
+  /** For an update: makes its next attempt. */
+  readonly retry: ((conflict: Conflict) => Write) | undefined;
+  /** For a withdrawn write: its error, unless it turns out to have been applied. */
+  withdrawal?: StorageError;
   resolve(result: unknown): void;
   reject(error: unknown): void;
-}
-
-interface Watcher {
-  readonly range: TypedKeyRange;
-  readonly listener: (event: WatchEvent) => unknown;
 }
 
 type Welcome = Extract<HostMessage, { type: 'welcome' }>;
@@ -67,7 +69,10 @@ export class StoreClient {
   /** The calls that the current session has not been sent yet. */
   readonly #unsent = new FifoQueue<Call>();
   #lastNumber = 0;
+  /** The last update that this session was sent. While it is pending, later calls are held back. */
+  #lastUpdate = 0;
   #session: string | undefined;
+  #hostChecksConditions = false;
   #storeId: string | undefined;
   #silentMs = 0;
   #ticker: SharedTimer | undefined;
@@ -77,24 +82,27 @@ export class StoreClient {
     this.#options = options;
   }
 
-  call(request: Read | Write): Promise<unknown> {
+  call(request: Read | Write, retry?: Pending['retry']): Promise<unknown> {
     if (this.#end !== undefined) return Promise.reject(this.#end.error);
     return new Promise((resolve, reject) => {
       const call: Call = [++this.#lastNumber, request];
       if (this.#pending.size === 0) this.#silentMs = 0;
-      this.#pending.set(call[0], { call, calledAtMs: this.#options.clock.now(), resolve, reject });
+      const calledAtMs = this.#options.clock.now();
+      this.#pending.set(call[0], { call, calledAtMs, retry, resolve, reject });
       this.#send(call);
       this.#keepTicking();
     });
   }
 
   /** Returns the function that ends the watch. */
-  watch(range: TypedKeyRange, listener: Watcher['listener']): () => void {
+  watch(range: TypedKeyRange, listener: Listener): () => void {
     if (this.#end !== undefined) throw this.#end.error;
     const number = ++this.#lastNumber;
-    this.#watchers.set(number, { range, listener });
+    const watcher = new Watcher(range, listener);
+    this.#watchers.set(number, watcher);
     this.#send([number, { type: 'watch', range }]);
     return () => {
+      watcher.discard();
       if (this.#watchers.delete(number)) this.#send([number, { type: 'unwatch' }]);
     };
   }
@@ -106,14 +114,10 @@ export class StoreClient {
       if (message.storeId === this.#storeId) this.fail(cleared(this.#options.name));
     } else if (message.type === 'replies' && message.session === this.#session) {
       this.#silentMs = 0;
-      // First, so that a writer's own watchers have been notified of its write when that resolves.
-      for (const [watch, event] of message.notices) this.#notify(watch, event);
-      for (const [number, result, error] of message.replies) {
-        const pending = this.#pending.get(number);
-        this.#pending.delete(number);
-        if (error === undefined) pending?.resolve(result);
-        else pending?.reject(new StorageError(...error, { path: this.#options.name }));
-      }
+      // First, so that a writer's idle watchers have been notified of its write when that resolves.
+      for (const [watch, event] of message.notices) this.#watchers.get(watch)?.add(event);
+      for (const [watch] of message.notices) this.#watchers.get(watch)?.deliver();
+      for (const reply of message.replies) this.#settle(reply);
       this.#flush();
     }
   }
@@ -123,12 +127,21 @@ export class StoreClient {
     this.#session = undefined;
   }
 
+  /** Ensures that no pending write is applied from now on. The client must be disconnected. */
+  withdrawWrites(): void {
+    const { name: path } = this.#options;
+    const message = `a write to ${path} was not applied, because the page was left or frozen first; read the current value, and write again if needed`;
+    const error = new StorageError('STORAGE_ABORTED', message, { path });
+    for (const pending of this.#pending.values()) withdraw(pending, error);
+  }
+
   /** Rejects all pending and later calls with `error`. Idempotent. */
   end(error: unknown): void {
     if (this.#end !== undefined) return;
     this.#end = { error };
     this.#session = undefined;
     this.#ticker?.cancel();
+    for (const watcher of this.#watchers.values()) watcher.discard();
     this.#watchers.clear();
     for (const { reject } of this.#pending.values()) reject(error);
     this.#pending.clear();
@@ -140,10 +153,30 @@ export class StoreClient {
   fail(error: unknown): void {
     const watchers = [...this.#watchers.values()];
     this.end(error);
-    for (const { listener } of watchers) invokeSafely(WATCHER, listener, { type: 'reset' });
+    for (const watcher of watchers) watcher.reset();
   }
 
-  #join({ session, storeId, kind }: Welcome): void {
+  #settle([number, result, error]: Reply): void {
+    const pending = this.#pending.get(number);
+    if (pending === undefined) return;
+    if (pending.retry !== undefined && result !== undefined) {
+      // A late conflict must not revive a withdrawn update, whose own answer follows.
+      if (pending.withdrawal !== undefined) return;
+      try {
+        pending.call = [number, pending.retry(result as Conflict)];
+        this.#post([pending.call]);
+        return;
+      } catch (thrown) {
+        pending.reject(thrown);
+      }
+    } else if (error === undefined) pending.resolve(result);
+    else if (pending.withdrawal && error[0] === 'STORAGE_INVALID_KEY') {
+      pending.reject(pending.withdrawal);
+    } else pending.reject(new StorageError(...error, { path: this.#options.name }));
+    this.#pending.delete(number);
+  }
+
+  #join({ session, storeId, kind, checksConditions }: Welcome): void {
     if (session === this.#session) return;
     this.#storeId ??= storeId;
     const mismatch = mismatchOf(this.#options, kind);
@@ -151,9 +184,11 @@ export class StoreClient {
     else if (mismatch !== undefined) this.fail(mismatch);
     else {
       this.#session = session;
+      this.#hostChecksConditions = checksConditions === true;
+      this.#lastUpdate = 0;
       this.#silentMs = 0;
       this.#resend();
-      for (const watch of [...this.#watchers.keys()]) this.#notify(watch, { type: 'reset' });
+      for (const watch of [...this.#watchers.keys()]) this.#watchers.get(watch)?.reset();
     }
   }
 
@@ -172,11 +207,6 @@ export class StoreClient {
     this.#flush();
   }
 
-  #notify(watch: number, event: WatchEvent): void {
-    const watcher = this.#watchers.get(watch);
-    if (watcher !== undefined) invokeSafely(WATCHER, watcher.listener, event);
-  }
-
   #send(call: Call): void {
     this.#unsent.push(call);
     if (this.#unsent.length === 1) void Promise.resolve().then(() => this.#flush());
@@ -190,17 +220,33 @@ export class StoreClient {
       unsent.takeAll();
       return;
     }
-    const [oldestPending = this.#lastNumber + 1] = this.#pending.keys();
+    const limit = this.#oldestPending() + MAX_IN_FLIGHT;
     const calls: Call[] = [];
-    for (let call = unsent.at(0); call !== undefined; call = unsent.at(0)) {
+    while (unsent.length > 0 && !this.#pending.has(this.#lastUpdate)) {
+      const call = unsent.at(0)!;
       const [number, { type }] = call;
-      const isPending = this.#pending.has(number);
-      if (isPending && number >= oldestPending + MAX_IN_FLIGHT) break;
+      const pending = this.#pending.get(number);
+      if (pending !== undefined && number >= limit) break;
       unsent.shift();
+      if (pending?.retry !== undefined) {
+        this.#lastUpdate = number;
+        if (!this.#hostChecksConditions) withdraw(pending, hostTooOld(this.#options.name));
+      }
+      if (pending !== undefined) calls.push(pending.call);
       // Any other call has timed out.
-      if (isPending || type === 'watch' || type === 'unwatch') calls.push(call);
+      else if (type === 'watch' || type === 'unwatch') calls.push(call);
     }
-    if (calls.length > 0) this.#options.post({ session: this.#session, oldestPending, calls });
+    this.#post(calls);
+  }
+
+  #post(calls: readonly Call[]): void {
+    if (this.#session === undefined || calls.length === 0) return;
+    this.#options.post({ session: this.#session, oldestPending: this.#oldestPending(), calls });
+  }
+
+  #oldestPending(): number {
+    const [oldest = this.#lastNumber + 1] = this.#pending.keys();
+    return oldest;
   }
 
   #keepTicking(): void {
@@ -240,7 +286,18 @@ export class StoreClient {
   }
 }
 
-const WATCHER = '@ds/storage: a watcher';
+/** Leaves reads and syncs as they are, because those change nothing. */
+function withdraw(pending: Pending, error: StorageError): void {
+  const [number, request] = pending.call;
+  if (request.type !== 'write' || (request.batch.length === 0 && !request.condition)) return;
+  pending.call = [number, { type: 'write', batch: WITHDRAWN, durable: request.durable }];
+  pending.withdrawal ??= error;
+}
+
+function hostTooOld(path: string): StorageError {
+  const message = `an update was not applied, because a tab of release 0.8.0 serves ${path}; reload or close the older tabs`;
+  return new StorageError('STORAGE_UNSUPPORTED', message, { path });
+}
 
 function mismatchOf(
   { name: path, kind }: ClientOptions,

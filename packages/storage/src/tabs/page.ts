@@ -22,7 +22,7 @@ import {
 } from '@ds/internal';
 import { StorageError } from '../errors.ts';
 import { translate } from '../opfs/opfs-errors.ts';
-import { fileSystemNameOf } from '../opfs/store-name.ts';
+import { fileSystemLockOf, fileSystemNameOf } from '../opfs/store-name.ts';
 import type { Key } from '../typed/keys.ts';
 import { ENCODING, type Encoding, type TypedOptions, type ValueOf } from '../typed/values.ts';
 import { StoreClient } from './client.ts';
@@ -159,7 +159,7 @@ interface Presence {
   isAlive: boolean;
   /** Whether it has requested the host's lock. */
   isCandidate: boolean;
-  /** Set while this page holds the host's lock. */
+  /** Set once this page tries to host. The worker may still be waiting for the files. */
   worker: TabWorker | undefined;
   /** Whether that worker has opened the store. The page then talks to it directly, which is faster. */
   isServing: boolean;
@@ -191,6 +191,7 @@ class PageLink {
       post: (message) => this.#post(message),
       sayHello: () => {
         this.#offerToHost();
+        void this.#hostIfVacant();
         this.#sayHello();
       },
       whySilent: () => this.#workerFailure,
@@ -205,8 +206,11 @@ class PageLink {
     const { signal } = ended;
     window.addEventListener('pagehide', () => this.#leave(), { signal });
     document.addEventListener('freeze', () => this.#leave(), { signal });
-    window.addEventListener('pageshow', () => this.#join(), { signal });
-    document.addEventListener('resume', () => this.#join(), { signal });
+    // Captured, so that the page is back before the application's listeners write.
+    const first = { signal, capture: true };
+    window.addEventListener('resume', () => this.#return(), first);
+    window.addEventListener('visibilitychange', () => document.hidden || this.#return(), first);
+    window.addEventListener('pageshow', () => this.#return(), first);
   }
 
   /** If this page is the host, resolves once its worker has closed the files. Never rejects. */
@@ -219,6 +223,13 @@ class PageLink {
     presence.worker!.postMessage({ type: STOP } satisfies StopMessage);
     await left;
     timer.cancel();
+  }
+
+  /** Withdraws writes only now, because listeners of the application still write after `pagehide`. */
+  #return(): void {
+    if (this.#presence !== undefined) return;
+    this.client.withdrawWrites();
+    this.#join();
   }
 
   #join(): void {
@@ -260,6 +271,20 @@ class PageLink {
     this.#holdUntilLeft(presence.lobby.name, presence, () => this.#becomeHost(presence));
   }
 
+  /** Does not wait for the tabs' lock, whose holder may be blocked by a dialog. */
+  async #hostIfVacant(): Promise<void> {
+    const presence = this.#presence;
+    if (presence === undefined) return;
+    const lock = fileSystemLockOf(fileSystemNameOf(this.#start.name));
+    try {
+      const { held = [] } = await navigator.locks.query();
+      const isVacant = !held.some(({ name }) => name === lock);
+      if (isVacant && this.#presence === presence) this.#becomeHost(presence);
+    } catch (error) {
+      if (this.#presence === presence) this.client.fail(translate(this.#start.name, error));
+    }
+  }
+
   /** Synchronous, because nothing runs after `pagehide`. The engine recovers as after a crash. */
   #leave(): void {
     const presence = this.#presence;
@@ -285,6 +310,7 @@ class PageLink {
   }
 
   #becomeHost(presence: Presence): void {
+    if (presence.worker !== undefined) return;
     try {
       presence.worker = this.#starter.start();
       presence.worker.addEventListener('message', (event) => {

@@ -102,18 +102,45 @@ export class TabStore<V = unknown, K extends Key = Key> implements AsyncDisposab
 
   /** Applies a batch atomically. An invalid batch changes nothing. */
   async write(batch: readonly TypedOperation<V, K>[], options?: Durability): Promise<void> {
-    const client = this.#open();
-    if (this.#isReadOnly) {
-      const message = `${this.#name} is read-only; connect without readOnly to write`;
-      throw new StorageError('STORAGE_READ_ONLY', message, { path: this.#name });
-    }
+    const client = this.#openForWriting();
     const durable = isDurable(options);
     await client.call({ type: 'write', batch: toWireBatch(this.encoding, batch), durable });
   }
 
   /**
-   * Calls `listener` after each later write of any tab to the keys within `range`; `{}` means all
-   * keys. Returns the function that ends the watch. To miss nothing, watch first and then read.
+   * Atomically replaces a key's value with the result of `change`, and resolves with that result.
+   * `change` gets `undefined` for an absent key. It is called again whenever another tab has changed
+   * the key first, so it must be synchronous and have no side effects. If it throws, nothing is
+   * written. Later calls of this connection wait for the update.
+   * @throws {StorageError} as {@link put} does, or `STORAGE_UNSUPPORTED` while a tab of release 0.8.0
+   *   hosts the store
+   * @example
+   * ```ts
+   * const visits = await db.update('visits', (count = 0) => count + 1);
+   * ```
+   */
+  async update(key: K, change: (value: V | undefined) => V, options?: Durability): Promise<V> {
+    const client = this.#openForWriting();
+    argument('update: the function', change, callable);
+    const copy = copyKey(key);
+    const write = { type: 'write', durable: isDurable(options) } as const;
+    let value!: V;
+    await client.call({ ...write, batch: [], condition: { key: copy } }, (current) => {
+      value = change(current.value as V | undefined);
+      if (value === undefined || typeof Object(value).then === 'function') {
+        const message = `update: the function must return the new value synchronously, got ${show(value)}`;
+        throw new StorageError('STORAGE_INVALID_VALUE', message);
+      }
+      const batch = toWireBatch(this.encoding, [{ type: 'put', key: copy, value }]);
+      return { ...write, batch, condition: { key: copy, stored: current.stored } };
+    });
+    return value;
+  }
+
+  /**
+   * Calls `listener` after later writes of any tab to the keys within `range`; `{}` means all keys.
+   * Writes that arrive together, or while a promise that the listener returned is pending, are merged
+   * into one event. Returns the function that ends the watch. To miss nothing, watch first and then read.
    * @throws {StorageError} `STORAGE_INVALID_RANGE`, `STORAGE_CLOSED`, `STORAGE_CLEARED`
    */
   watch(range: TypedKeyRange, listener: (event: WatchEvent<K>) => unknown): () => void {
@@ -152,6 +179,13 @@ export class TabStore<V = unknown, K extends Key = Key> implements AsyncDisposab
   #open(): StoreClient {
     if (this.#closing !== undefined) throw this.#closed();
     return this.#client;
+  }
+
+  #openForWriting(): StoreClient {
+    const client = this.#open();
+    if (!this.#isReadOnly) return client;
+    const message = `${this.#name} is read-only; connect without readOnly to write`;
+    throw new StorageError('STORAGE_READ_ONLY', message, { path: this.#name });
   }
 
   #closed(): StorageError {

@@ -4,7 +4,7 @@ import type { KeyValueStore } from '../../src/index.ts';
 import { MemoryStore } from '../../src/memory.ts';
 import { StoreClient } from '../../src/tabs/client.ts';
 import { StoreHost } from '../../src/tabs/host.ts';
-import { PROTOCOL_VERSION, type StoreKind } from '../../src/tabs/protocol.ts';
+import { type ClientMessage, PROTOCOL_VERSION, type StoreKind } from '../../src/tabs/protocol.ts';
 import { TabStore } from '../../src/tabs/tab-store.ts';
 
 export const TIMEOUT_MS = 30_000;
@@ -21,6 +21,8 @@ export class World {
   store: KeyValueStore;
   host!: StoreHost;
   resignations = 0;
+  /** May change a message on its way to the host, to plant a bug. */
+  onCalls: ((message: ClientMessage) => void) | undefined;
   readonly #kind: StoreKind;
   readonly #hellos: (() => void)[] = [];
   #ids = 0;
@@ -45,6 +47,14 @@ export class World {
     for (const sayHello of this.#hellos) sayHello();
   }
 
+  /** A tab passes through the back/forward cache. */
+  leaveAndReturn(tab: number): void {
+    this.clients[tab]!.disconnect();
+    this.queues[2 * tab + 1]!.length = 0;
+    this.clients[tab]!.withdrawWrites();
+    this.#hellos[tab]!();
+  }
+
   connect<V = unknown>(kind: Partial<StoreKind> = {}, isReadOnly = false): TabStore<V> {
     const id = `tab-${++this.#ids}`;
     const [up, down]: [(() => void)[], (() => void)[]] = [[], []];
@@ -64,6 +74,7 @@ export class World {
       timeoutMs: TIMEOUT_MS,
       post: (message) => {
         const copy = structuredClone(message);
+        this.onCalls?.(copy);
         up.push(() => this.host.receive(id, copy));
       },
       sayHello,

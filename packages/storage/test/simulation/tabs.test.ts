@@ -189,6 +189,30 @@ it('a watcher hears of its keys from any tab, and is reset when it may have miss
   ]);
 });
 
+it('a listener gets one event for the writes of a message, or during its last call', async () => {
+  const world = await started();
+  const db = world.connect();
+  await world.deliverAll();
+  const events: unknown[] = [];
+  let finish = () => {};
+  const stop = db.watch({}, (event) => {
+    events.push(event.type === 'change' ? event.keys : event.type);
+    return new Promise<void>((resolve) => (finish = resolve));
+  });
+  await world.finish(Promise.all([db.put('a', 1), db.put('b', 1)]));
+  for (const key of ['c', 'd']) await world.finish(db.put(key, 1));
+  expect(events).toHaveLength(1);
+  finish();
+  await world.finish(db.write(Array(10_000).fill({ type: 'delete', key: 'a' })));
+  for (const key of ['e', 'f']) await world.finish(db.put(key, 1));
+  finish();
+  await world.finish(db.put('unreported', 1));
+  stop();
+  finish();
+  await world.deliverAll();
+  expect(events).toEqual([['a', 'b'], ['c', 'd'], 'reset']);
+});
+
 it('a full store can be emptied, and deleting every key keeps its identity', async () => {
   const store = recordingStore();
   const world = await started(store);

@@ -1,0 +1,121 @@
+/** Updates, and the writes of a page that was left: rules 6 and 7 of src/tabs/protocol.ts. */
+import fc from 'fast-check';
+import { describe, expect, it, vi } from 'vitest';
+import { typedStore } from '../../src/index.ts';
+import { settle, World } from './tabs-world.ts';
+
+const increment = (count = 0): number => count + 1;
+
+async function started<V = number>(...given: ConstructorParameters<typeof World>) {
+  const world = new World(...given);
+  await world.handOver();
+  const tabs = [world.connect<V>(), world.connect<V>(), world.connect<V>()] as const;
+  await world.deliverAll();
+  return { world, tabs, db: tabs[0], other: tabs[1] };
+}
+
+describe('under handovers and Back', () => {
+  const step = fc.oneof(
+    { weight: 4, arbitrary: fc.tuple(fc.constant('update'), fc.nat(2)) },
+    { weight: 2, arbitrary: fc.tuple(fc.constant('put'), fc.nat(2)) },
+    { weight: 30, arbitrary: fc.tuple(fc.constant('deliver'), fc.nat(5)) },
+    { weight: 1, arbitrary: fc.tuple(fc.constant('back'), fc.nat(2)) },
+    { weight: 1, arbitrary: fc.tuple(fc.constant('hand over'), fc.constant(0)) },
+  );
+  const check = (plant?: (world: World) => void) =>
+    fc.assert(
+      fc.asyncProperty(fc.array(step, { minLength: 120, maxLength: 150 }), async (steps) => {
+        const { world, tabs, db } = await started();
+        plant?.(world);
+        const counts: number[] = [];
+        const calls: Promise<unknown>[] = [];
+        const start = (call: Promise<unknown>) =>
+          calls.push(call.catch(({ code }) => expect(code).toBe('STORAGE_ABORTED')));
+        for (const [kind, at] of steps) {
+          if (kind === 'deliver') await world.deliver(at);
+          else if (kind === 'hand over') await world.handOver();
+          else if (kind === 'back') world.leaveAndReturn(at);
+          else if (kind === 'put') start(tabs[at]!.put('other', 1));
+          else start(tabs[at]!.update('count', increment).then((count) => counts.push(count)));
+        }
+        await world.deliverAll();
+        await Promise.all(calls);
+        expect(counts.sort((a, b) => a - b)).toEqual(counts.map((_, at) => at + 1));
+        expect((await world.finish(db.get('count'))) ?? 0).toBe(counts.length);
+      }),
+      { seed: 1, numRuns: 40, endOnFailure: true },
+    );
+
+  it('a counter counts exactly the acknowledged updates', () => check());
+
+  it('a host that ignores conditions is caught', async () => {
+    const plant = (world: World) => {
+      world.onCalls = ({ calls }) => {
+        for (const [, write] of calls) {
+          if (write.type === 'write' && write.batch.length > 0) Object(write).condition = undefined;
+        }
+      };
+    };
+    await expect(check(plant)).rejects.toThrow(/Property failed/);
+  });
+});
+
+it('a page that returns learns the outcomes of its writes, and applies none of them', async () => {
+  const { world, db } = await started();
+  const calls: Promise<unknown>[] = [db.put('sent', 1)];
+  await world.deliver(0);
+  world.clients[0]!.disconnect();
+  calls.push(db.put('a', 1), db.delete('sent'), db.update('b', increment), db.sync(), db.keys());
+  const outcomes = Promise.all(calls.map((call) => call.catch(({ code }) => code)));
+  world.leaveAndReturn(0);
+  const aborted = Array(3).fill('STORAGE_ABORTED');
+  expect(await world.finish(outcomes)).toEqual([undefined, ...aborted, undefined, ['sent']]);
+});
+
+it('updates keep their place among the calls of a connection, and run once each', async () => {
+  const { world, db } = await started();
+  const change = vi.fn(increment);
+  const update = () => db.update('a', change);
+  const calls = [update(), update(), db.get('a'), db.put('a', 7), update(), db.close()];
+  expect(await world.finish(Promise.all(calls))).toEqual([1, 2, 2, undefined, 8, undefined]);
+  expect(change).toHaveBeenCalledTimes(3);
+});
+
+it.for([
+  ['json', null],
+  ['msgpack', { at: new Date(5) }],
+  ['text', ''],
+  ['bytes', Uint8Array.of()],
+] as const)('an update sees the %s value of a put that overtakes it', async ([encoding, value]) => {
+  const { world, db, other } = await started<unknown>(undefined, { encoding });
+  const change = vi.fn(() => value);
+  await world.finish(Promise.all([db.update('a', change), other.put('a', value)]));
+  expect(change.mock.calls).toEqual([[undefined], [value]]);
+});
+
+it('an update that fails changes nothing, and holds no later call back', async () => {
+  const { world, db } = await started<unknown>();
+  for (const change of [() => {}, async () => 1, () => Number.NaN]) {
+    expect(await world.finish(db.update('a', change))).toBe('STORAGE_INVALID_VALUE');
+  }
+  expect(await world.finish(db.update('a', () => JSON.parse('')))).toBeInstanceOf(SyntaxError);
+  expect(await world.finish(db.update('a', 1 as never))).toBeInstanceOf(TypeError);
+  expect(await world.finish(db.update(Number.NaN, () => 1))).toBe('STORAGE_INVALID_KEY');
+  expect(await world.finish(world.connect({}, true).update('a', () => 1))).toBe(
+    'STORAGE_READ_ONLY',
+  );
+  expect(await world.finish(db.keys())).toEqual([]);
+});
+
+it('a host that checks no conditions only reports whether an update was applied', async () => {
+  const { world, db } = await started();
+  const calls = [1, 2].map(() => db.update('a', increment).catch(({ code }) => code));
+  for (const queue of [0, 1, 0]) await world.deliver(queue);
+  await settle();
+  const client = world.clients[0]!;
+  const receive = client.receive.bind(client);
+  client.receive = (message) => receive({ ...Object(message), checksConditions: undefined });
+  await world.handOver();
+  expect(await world.finish(Promise.all(calls))).toEqual([1, 'STORAGE_UNSUPPORTED']);
+  expect(typedStore(world.store).get('a')).toBe(1);
+});
