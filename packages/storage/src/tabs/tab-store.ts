@@ -116,6 +116,7 @@ export class TabStore<V = unknown, K extends Key = Key> implements AsyncDisposab
    *   hosts the store
    * @example
    * ```ts
+   * const db = await connectBtree<number>('counters');
    * const visits = await db.update('visits', (count = 0) => count + 1);
    * ```
    */
