@@ -6,11 +6,11 @@ import { posix } from 'node:path';
 import { importsOf } from './imports.ts';
 import type { Fault, Source } from './sources.ts';
 
-export function cycleFaults(sources: readonly Source[]): Fault[] {
+export function cycleFaults(sources: readonly Source[], countsTypes = false): Fault[] {
   const graph = new Map<string, Set<string>>();
   for (const source of sources) {
     for (const { specifier, typeOnly } of importsOf(source)) {
-      if (typeOnly || !specifier.startsWith('.')) continue;
+      if ((typeOnly && !countsTypes) || !specifier.startsWith('.')) continue;
       const imported = posix.join(posix.dirname(source.file), specifier);
       const [from, to] = siblingsOf(source.file, imported);
       graph.set(from, (graph.get(from) ?? new Set<string>()).add(to));

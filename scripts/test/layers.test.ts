@@ -18,6 +18,10 @@ describe('imports follow the layers in', () => {
   });
 });
 
+it('the files of @ds/saga form no cycle, not even through types', () => {
+  expect(cycleFaults(sourcesUnder(ROOT, 'packages/saga/src'), true)).toEqual([]);
+});
+
 describe.each(Object.entries(FOLDER_RULES))('the order of the folders of %s', (root, rules) => {
   it('is kept by every import', () => {
     const sources = sourcesUnder(ROOT, root);

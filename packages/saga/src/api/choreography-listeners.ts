@@ -7,14 +7,14 @@
 import type { Clock, Timer } from '@ds/clock';
 import { offAbort, onAbort, traceContextOf } from '@ds/internal';
 import { follow, type Journal, type JournalRecord } from '@ds/journal';
-import type { SagaEvent } from '../../core/history.ts';
-import { SagaError, type SagaErrorCode } from '../../definition/errors.ts';
-import type { Definition } from '../../definition/steps.ts';
-import { RETRY_MS } from '../../store/constants.ts';
-import { isConflict } from '../../store/journal-errors.ts';
-import { Sagas } from '../sagas.ts';
-import type { ChoreographyDefinition, Service } from './choreography.ts';
-import { COMPLETED, EVENTS, Events, heardBy, UNDONE } from './events.ts';
+import type { SagaEvent } from '../core/history.ts';
+import { SagaError, type SagaErrorCode } from '../definition/errors.ts';
+import type { Definition } from '../definition/steps.ts';
+import { RETRY_MS } from '../store/constants.ts';
+import { isConflict } from '../store/journal-errors.ts';
+import type { ChoreographyDefinition, Service } from './choreography/choreography.ts';
+import { COMPLETED, EVENTS, Events, heardBy, UNDONE } from './choreography/events.ts';
+import { Sagas } from './sagas.ts';
 
 export interface ListenersOptions<Tx> {
   readonly choreographies: readonly ChoreographyDefinition[];
