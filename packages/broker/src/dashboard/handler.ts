@@ -81,13 +81,13 @@ export function dashboard<Tx>(
     hosts,
     authenticatesFirst: true,
     answerType: 'application/json; charset=utf-8',
-    answer: (text, parsedBody) => answer(calls, text, parsedBody),
+    answer: (text) => answer(calls, text),
   });
 }
 
-async function answer(calls: DashboardCalls, text: string, parsedBody: unknown): Promise<Answer> {
+async function answer(calls: DashboardCalls, text: string): Promise<Answer> {
   try {
-    return [200, await calls.answer(text === '' ? parsedBody : JSON.parse(text))];
+    return [200, await calls.answer(JSON.parse(text))];
   } catch (error) {
     const isInvalid = [TypeError, RangeError, SyntaxError].some((type) => error instanceof type);
     return [isInvalid ? 400 : 503, { error: messageOf(error) }];

@@ -34,7 +34,7 @@ export interface Site {
   /** The `Content-Type` of answers. */
   readonly answerType: string;
   /** Must not reject. */
-  answer(text: string, parsedBody: unknown): Promise<Answer>;
+  answer(text: string): Promise<Answer>;
 }
 
 const MAX_CALL_BYTES = 2 ** 20;
@@ -94,14 +94,22 @@ function isForPage({ method = 'GET' }: PageRequest): boolean {
 }
 
 async function call(site: Site, request: PageRequest): Promise<Answer> {
-  let body: Uint8Array;
+  let text: string;
   try {
-    body = await bodyOf(request, MAX_CALL_BYTES);
+    const body = await bodyOf(request, MAX_CALL_BYTES);
+    text = textOf(body.length > 0 ? body : (request.body ?? ''));
   } catch (error) {
     if (error instanceof RangeError) return [413, { error: error.message }];
     return [400, { error: 'the request body was cut off' }];
   }
-  return site.answer(new TextDecoder('utf-8', { ignoreBOM: false }).decode(body), request.body);
+  return site.answer(text);
+}
+
+/** A body parser leaves bytes, text or parsed JSON. */
+function textOf(body: unknown): string {
+  if (body instanceof Uint8Array)
+    return new TextDecoder('utf-8', { ignoreBOM: false }).decode(body);
+  return typeof body === 'string' ? body : JSON.stringify(body);
 }
 
 function replyOf(status: number, type: string, text: string): Reply {

@@ -5,6 +5,7 @@ import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { Readable } from 'node:stream';
 import { promisify } from 'node:util';
 import { sweepValidation } from '@ds/internal/sweep';
 import { openJournal } from '@ds/journal';
@@ -39,6 +40,10 @@ const order = saga('order')
     retry: { attempts: 1 },
   })
   .step('parcel', { run: () => 'sent' });
+const subscription = saga('subscription', async (ctx) => {
+  await ctx.pivot('charge', { run: () => {} });
+  await ctx.receive('renewed');
+});
 
 let sagas: Sagas;
 let server: Server;
@@ -50,7 +55,7 @@ const park = async (id: string): Promise<void> => {
 };
 
 beforeAll(async () => {
-  sagas = await openSagas({ store: new MemoryStore(), sagas: [order] });
+  sagas = await openSagas({ store: new MemoryStore(), sagas: [order, subscription] });
   server = createServer(operatorPage({ sagas, token })).listen(0, '127.0.0.1');
   await new Promise((resolve) => server.on('listening', resolve));
   url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/`;
@@ -95,6 +100,20 @@ describe('the operator API', () => {
       ]);
     }
     expect((await fetch(url, { method: 'PUT' })).status).toBe(405);
+  });
+
+  it.each([
+    ['JSON', JSON.parse],
+    ['text', String],
+    ['bytes', Buffer.from],
+  ])('works behind a parser that has read the body as %s', async (_, parse) => {
+    const body = parse('{"do":"list","state":"asleep"}');
+    const headers = { authorization: `Bearer ${token}` };
+    const request = Object.assign(Readable.from([]), { method: 'POST', headers, body });
+    const answer = await new Promise((end) =>
+      operatorPage({ sagas, token })(request, { writeHead() {}, end }),
+    );
+    expect(answer).toBe('{"result":[]}');
   });
 
   it('applies operator actions', async () => {
@@ -192,6 +211,23 @@ describe.skipIf(executablePath === undefined)('the page', () => {
     await page.locator('#state').getByText('compensated').waitFor();
     expect(complaints).toEqual([]);
     expect(undone.at(-1)).toBe('stock');
+  });
+
+  it('abandons a function that waits after its pivot', async () => {
+    await sagas.start(subscription, 'monthly');
+    const page = await browser.newPage({ viewport: { width: 1_000, height: 600 } });
+    await page.goto(`${url}#${token}`);
+    await page.getByRole('button', { name: 'waiting 1' }).click();
+    await page.getByRole('button', { name: 'monthly' }).click();
+    const abandon = page.getByRole('button', { name: 'Give up' });
+    await abandon.waitFor();
+    if (process.env.DS_SCREENSHOT) await page.screenshot({ path: process.env.DS_SCREENSHOT });
+    page.on('dialog', (dialog) => void dialog.accept('the customer left'));
+    await abandon.click();
+    await page.locator('#state').getByText('abandoned').waitFor();
+    expect(await sagas.describe('monthly')).toMatchObject({
+      cause: { message: 'the customer left' },
+    });
   });
 
   it('counts, pages and searches, and never shows the buttons of another saga', async () => {

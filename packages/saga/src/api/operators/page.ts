@@ -251,7 +251,7 @@ function render({ id, events, status, spans }) {
       ),
     ),
   );
-  const abandon = 'Nothing will be compensated. Reason:';
+  const abandon = action('Give up (abandon)', 'giveUp', { id }, 'Nothing will be compensated. Reason:', 'reason');
   draw('actions', [id, ending, parked.length > 0], () =>
     ending
       ? []
@@ -259,9 +259,9 @@ function render({ id, events, status, spans }) {
         ? [
             action('Retry', 'retry', { id }),
             action('Compensate', 'compensate', { id }, 'Reason:', 'reason'),
-            action('Give up (abandon)', 'giveUp', { id }, abandon, 'reason'),
+            abandon,
           ]
-        : [action('Cancel', 'cancel', { id }, 'The saga will be compensated. Reason:', 'reason')],
+        : [action('Cancel', 'cancel', { id }, 'The saga will be compensated. Reason:', 'reason'), abandon],
   );
   const data = { input, results, output };
   draw('data', data, () => [JSON.stringify(data, null, 2)]);
