@@ -73,13 +73,14 @@ describe('a schedule', () => {
     expect(begun.map((each) => String(each)[0]).sort()).toEqual(['a', 'a', 'b']);
   });
 
-  it('continues after next has thrown once', async () => {
+  it.each([1, 2, 3])('continues after next has thrown once, at call %i', async (failing) => {
     const work = place();
     const sagas = await work.open();
+    const beganMs = place.clock.now();
     let calls = 0;
     const next = (ms: number): number => {
-      calls += 1;
-      if (calls === 4) throw new Error('the calendar is away');
+      if (place.clock.now() > beganMs) calls += 1;
+      if (calls === failing) throw new Error('the calendar is away');
       return nightly(ms);
     };
     await work.until(sagas.schedule(report, 'report', next, 'short'));
