@@ -7,7 +7,7 @@ import { ManualClock } from '@ds/clock/memory';
 import { openJournal } from '@ds/journal';
 import type { Sagas } from '@ds/saga';
 import { MemoryStore } from '@ds/storage/memory';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { bundle, extractRelease, hasRelease } from './bundle.ts';
 import * as current from './released-sagas.ts';
 
@@ -28,6 +28,9 @@ describe.skipIf(!hasRelease(RELEASE) && process.env.CI !== 'true')(`sagas and ${
   afterAll(() => rmSync(work, { recursive: true, force: true }));
 
   async function shop() {
+    // The release is reported as outdated.
+    const warn = vi.spyOn(console, 'warn').mockImplementation(() => {});
+    onTestFinished(() => warn.mockRestore());
     const clock = new ManualClock({ wallMs: Date.UTC(2030, 0) });
     const shared = await openJournal({ store: new MemoryStore(), clock });
     const paid: string[] = [];
@@ -67,7 +70,8 @@ describe.skipIf(!hasRelease(RELEASE) && process.env.CI !== 'true')(`sagas and ${
       const run = await until(
         sagas.signalWithStart<string, { paid: string }>('cart', 'c', options),
       );
-      await clock.run(2_000);
+      // A current worker takes a saga with a signal from the release at its next heartbeat.
+      await clock.run(6_000);
       return run;
     };
     return { open, send, until, paid };
@@ -99,7 +103,8 @@ describe.skipIf(!hasRelease(RELEASE) && process.env.CI !== 'true')(`sagas and ${
       await until(old.close());
       const next = await open(current);
       for (const item of 'd.') await send(next, item);
-      expect((await until(result)).paid).toBe('bcd');
+      // The release does not see a current client's direct signal, which waits for the next worker.
+      expect((await until(result)).paid).toBe(inTransaction ? 'bcd' : 'cbd');
       await until(Promise.all([client.close(), next.close()]));
     },
   );

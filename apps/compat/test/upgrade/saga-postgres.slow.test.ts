@@ -1,0 +1,166 @@
+/** Saga workers of this checkout share PostgreSQL with those of the last two releases. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import type { Definition, Sagas } from '@ds/saga';
+import pg from 'pg';
+import { beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+// @boundaries-ignore the journal's tests know how to start a server
+import {
+  describeWithPostgres,
+  startPostgres,
+} from '../../../../packages/journal/test/postgres/server.ts';
+import { bundle, extractRelease, hasRelease } from './bundle.ts';
+import * as current from './postgres-sagas.ts';
+
+type Release = typeof current;
+type Worker = Sagas<pg.PoolClient>;
+
+const PATIENT = { timeout: 60_000 };
+
+describeWithPostgres('saga workers on PostgreSQL', () => {
+  describe.skipIf(!hasRelease('0.8.0') && process.env.CI !== 'true')('of several releases', () => {
+    let previous: Release;
+    let outdated: Release;
+    let pool: pg.Pool;
+
+    beforeAll(async () => {
+      const work = mkdtempSync(join(tmpdir(), 'ds-saga-postgres-'));
+      const load = async (release: string): Promise<Release> => {
+        const [checkout, file] = [join(work, release), join(work, `${release}.mjs`)];
+        extractRelease(release, checkout);
+        await bundle(join(import.meta.dirname, 'postgres-sagas.ts'), checkout, file);
+        return import(pathToFileURL(file).href);
+      };
+      [previous, outdated] = [await load('0.8.0'), await load('0.7.0')];
+      const server = await startPostgres();
+      pool = new pg.Pool({ host: server.folder, user: 'postgres', max: 30 });
+      return async () => {
+        await pool.end();
+        await server.stop();
+        rmSync(work, { recursive: true, force: true });
+      };
+    });
+
+    async function open(
+      release: Release,
+      schema: string,
+      sagas: Definition[],
+      leaseMs = 6_000,
+    ): Promise<Worker> {
+      const worker = await release.openPostgresSagas({
+        pool,
+        schema,
+        sagas,
+        leaseMs,
+        timeoutMs: 30_000,
+      });
+      onTestFinished(() => worker.close());
+      return worker;
+    }
+
+    it('run every step and scheduled time once, through an upgrade and a rollback', async () => {
+      const [calls, ticks, ids]: [string[], string[], string[]] = [[], [], []];
+      const deploy = async (release: Release): Promise<Worker> => {
+        const logged = (name: string) => ({
+          run: ({ sagaId }: { sagaId: string }) => void calls.push(`${sagaId} ${name}`),
+          compensate: () => void calls.push('a compensation'),
+        });
+        const parcel = release
+          .saga<string>('parcel')
+          .sleep('wait', 200)
+          .step('pack', logged('pack'));
+        const order = release.saga('order', async (ctx) => {
+          await ctx.step('reserve', logged('reserve'));
+          const first = await ctx.receive('note');
+          await ctx.child('parcel', parcel, 'tea');
+          const second = await ctx.receive('note');
+          await ctx.pivot('charge', { run: logged('charge').run });
+          return [first, second];
+        });
+        const tick = release.saga('tick').pivot('log', { run: ({ sagaId }) => ticks.push(sagaId) });
+        const worker = await open(release, 'rolling', [order, parcel, tick]);
+        await worker.schedule(tick, 'tick', (ms) => (Math.floor(ms / 500) + 1) * 500);
+        return worker;
+      };
+      const startInTransaction = async (worker: Worker, id: string): Promise<void> => {
+        const transaction = await pool.connect();
+        await transaction.query('BEGIN');
+        const run = await worker.startByName('order', id, null, { transaction });
+        await transaction.query('COMMIT');
+        transaction.release();
+        expect(await worker.receipt(id, run.requestId!)).toEqual({ status: 'applied' });
+      };
+
+      // Each phase replaces the older of two workers. An order lasts for three phases.
+      const workers = [await deploy(previous)];
+      const phases = [previous, current, current, previous, previous, current, current];
+      for (const [phase, release] of phases.entries()) {
+        workers.unshift(await deploy(release));
+        await workers[2]?.close({ graceMs: 30_000 });
+        for (let at = 0; at < 4; at += 1) {
+          const [worker, id] = [workers[at % 2]!, `${phase}-${at}`];
+          for (const note of [1, 2]) {
+            const earlier = `${phase - note}-${at}`;
+            if (ids.includes(earlier)) await worker.signal(earlier, 'note', note);
+          }
+          if (phase >= phases.length - 2) continue;
+          ids.push(id);
+          if (release === current && at === 0) await startInTransaction(worker, id);
+          else await worker.startByName('order', id);
+        }
+        const before = ticks.length;
+        await expect.poll(() => ticks.length, PATIENT).toBeGreaterThan(before);
+      }
+
+      for (const id of ids) expect(await workers[0]!.result(id)).toEqual([1, 2]);
+      const expected = ids.flatMap((id) => [`${id} reserve`, `${id}/parcel pack`, `${id} charge`]);
+      expect(calls.sort()).toEqual(expected.sort());
+      expect(ticks).toEqual([...new Set(ticks)]);
+    });
+
+    const approval = ({ saga }: Release): Definition[] => [
+      saga('approval').signal('approved', { timeoutMs: 600_000 }),
+    ];
+
+    it('let 0.8.0 take over from a worker whose stream has been compacted', async () => {
+      const first = await open(previous, 'compacted', approval(previous));
+      const client = await open(previous, 'compacted', []);
+      for (let at = 0; at < 10; at += 1) await client.startByName('approval', `a${at}`);
+      await first.close();
+      const heir = await open(current, 'compacted', approval(current), 300);
+      const copies = "SELECT FROM compacted.records WHERE data::text LIKE '%heardAtMs%'";
+      await expect
+        .poll(async () => (await pool.query(copies)).rowCount, PATIENT)
+        .toBeGreaterThan(0);
+      await heir.close();
+      await open(previous, 'compacted', approval(previous));
+      await client.signal('a0', 'approved', 'yes');
+      expect(await client.result('a0')).toEqual({ approved: 'yes' });
+    });
+
+    it('report a worker of 0.7.0 by name, and deliver the signals of its sagas and clients', async () => {
+      const warn = vi.spyOn(console, 'warn').mockImplementation(() => {});
+      onTestFinished(() => warn.mockRestore());
+      const old = await open(outdated, 'outdated', approval(outdated));
+      const oldClient = await open(outdated, 'outdated', []);
+      for (const id of ['early', 'late']) await old.startByName('approval', id);
+      const { by: name } = (await old.history('early').next()).value;
+      const client = await open(current, 'outdated', []);
+      await client.signal('early', 'approved', 1);
+      await expect.poll(() => String(client.status().trouble), PATIENT).toContain(`'${name}'`);
+      expect(warn.mock.calls).toEqual([[expect.stringContaining(`'${name}' is older than 0.8.0`)]]);
+
+      await open(current, 'outdated', approval(current));
+      expect(await client.result('early')).toEqual({ approved: 1 });
+      await client.signal('late', 'approved', 2);
+      expect(await client.result('late')).toEqual({ approved: 2 });
+
+      await old.close();
+      const run = await oldClient.startByName('approval', 'last');
+      await oldClient.signal('last', 'approved', 3);
+      expect(await run.result()).toEqual({ approved: 3 });
+    });
+  });
+});
