@@ -43,28 +43,32 @@ export function checkoutSagas(addresses: Addresses, attempts: number): CheckoutS
     ask(`${addresses[ledger]}/back`, { id }, signal);
 
   /** Returns the id of the charge. A declined customer is tried again, as a refund may have arrived. */
-  const payment = saga('payment', async (ctx, { id, customer, cents }: Order) => {
-    for (let tries = 1; ; tries += 1) {
-      // The ledger remembers a refusal, so each try needs an id of its own.
-      const chargeId = `${id}/${tries}`;
-      ctx.progress(`charge ${tries} of ${CHARGES}`);
-      try {
-        await ctx.step('charge', {
-          run: (call) => move('money', chargeId, [customer, 'shop', cents], call),
-          compensate: (call) => back('money', chargeId, call),
-          retry,
-        });
-        return chargeId;
-      } catch (error) {
-        // After any other error the charge may have taken effect, so it must be compensated.
-        const isDeclined = (error as Error).name === 'Refusal';
-        if (!isDeclined || tries === CHARGES) throw error;
+  const payment = saga(
+    'payment',
+    { parkOnBug: true },
+    async (ctx, { id, customer, cents }: Order) => {
+      for (let tries = 1; ; tries += 1) {
+        // The ledger remembers a refusal, so each try needs an id of its own.
+        const chargeId = `${id}/${tries}`;
+        ctx.progress(`charge ${tries} of ${CHARGES}`);
+        try {
+          await ctx.step('charge', {
+            run: (call) => move('money', chargeId, [customer, 'shop', cents], call),
+            compensate: (call) => back('money', chargeId, call),
+            retry,
+          });
+          return chargeId;
+        } catch (error) {
+          // After any other error the charge may have taken effect, so it must be compensated.
+          const isDeclined = (error as Error).name === 'Refusal';
+          if (!isDeclined || tries === CHARGES) throw error;
+        }
+        await ctx.sleep(BETWEEN_CHARGES_MS);
       }
-      await ctx.sleep(BETWEEN_CHARGES_MS);
-    }
-  });
+    },
+  );
 
-  const checkout = saga('checkout', { version: 2 }, async (ctx, order: Order) => {
+  const checkout = saga('checkout', { version: 2, parkOnBug: true }, async (ctx, order: Order) => {
     const { id, item, quantity } = order;
     await ctx.step('order', {
       run: (call) => orders('place', order, call),

@@ -67,7 +67,7 @@ export function encodeMoves(scope: DraftScope, patches: readonly Patch[]): Uint8
  */
 export function resolveMoves(state: object, json: Uint8Array): Uint8Array {
   if (json[0] !== OPENING_BRACE) return json;
-  const { format, pieces } = JSON.parse(new TextDecoder().decode(json));
+  const { format, pieces } = JSON.parse(new TextDecoder('utf-8', { ignoreBOM: true }).decode(json));
   if (format !== FORMAT) throw new TypeError(`the patches have the unknown format ${format}`);
   const textOf = ([path, count]: [Path, number]): string => {
     const texts: string[] = [];
