@@ -4,7 +4,12 @@ import { withoutBareImports } from '../../scripts/build/bare-imports.ts';
 // @boundaries-ignore what to build is decided once, at the root
 import base from '../../scripts/build/package.ts';
 
-const [esm, commonJs] = base({ external: ['@ds/storage/msgpack'], plugins: [withoutBareImports] });
-
-// A worker has no import map, so a site without a bundler can load only the names of our packages.
-export default defineConfig([{ ...esm, noExternal: [/^msgpackr\b/] }, commonJs!]);
+// msgpackr is bundled, because installing it would also install its optional native addon. Besides,
+// a worker has no import map, so a site without a bundler can load only the names of our packages.
+export default defineConfig(
+  base({
+    external: ['@ds/storage/msgpack'],
+    noExternal: [/^msgpackr\b/],
+    plugins: [withoutBareImports],
+  }),
+);

@@ -2,7 +2,7 @@
  * The use of msgpackr. It has an entry of its own, because msgpackr has side effects: a bundler
  * can leave it out only if it can leave out the whole file that imports it.
  */
-/*! Includes msgpackr: MIT License, Copyright (c) 2020 Kris Zyp; see the LICENSE of that package. */
+/*! Includes msgpackr: MIT License, Copyright (c) 2020 Kris Zyp; see THIRD-PARTY-NOTICES of @ds/storage. */
 import { Packr, RESET_BUFFER_MODE, REUSE_BUFFER_MODE } from 'msgpackr/pack';
 
 /** @private */
