@@ -25,7 +25,7 @@ export interface HashOptions<E extends Encoding = Encoding>
  * await db.close();
  * ```
  */
-export function openHash<V = unknown, K extends Key = Key, E extends Encoding = 'json'>(
+export function openHash<V = unknown, K extends Key = Key, E extends Encoding = 'json' | 'msgpack'>(
   directory: string,
   options?: HashOptions<E>,
 ): Promise<TypedStore<ValueOf<E, V>, K, HashStore>> {

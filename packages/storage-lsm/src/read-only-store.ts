@@ -54,7 +54,7 @@ export function openReadOnly(settings: Settings): ReadOnlyLsmStore {
       const message = `${directory} holds no store, and readOnly does not create one`;
       throw new StorageError('STORAGE_NOT_FOUND', message, { path: directory });
     }
-    return new ReadOnlyLsmStore(options, state, new TableFiles(options, state));
+    return new ReadOnlyStore(options, state, new TableFiles(options, state));
   });
 }
 
@@ -95,7 +95,10 @@ class TableFiles implements Pick<FileSystem, 'open'> {
 }
 
 /** A store that was opened with `readOnly: true`. It reads the state at the time of opening. */
-export class ReadOnlyLsmStore implements KeyValueStore {
+export interface ReadOnlyLsmStore extends Pick<ReadOnlyStore, keyof ReadOnlyStore> {}
+
+/** Its public type is structural, so that a writable store fits it too. */
+class ReadOnlyStore implements KeyValueStore {
   readonly maxKeyBytes: number;
   readonly maxValueBytes: number;
   readonly #options: ResolvedOptions;

@@ -17,10 +17,11 @@ import { workerSource } from './worker-source.ts';
  * await db.put(['note', 1], { text: 'hello' });
  * ```
  */
-export function connectBtree<V = unknown, K extends Key = Key, E extends Encoding = 'json'>(
-  name: string,
-  options?: TabStoreOptions<E>,
-): Promise<TabStore<ValueOf<E, V>, K>> {
+export function connectBtree<
+  V = unknown,
+  K extends Key = Key,
+  E extends Encoding = 'json' | 'msgpack',
+>(name: string, options?: TabStoreOptions<E>): Promise<TabStore<ValueOf<E, V>, K>> {
   const engine = { who: 'connectBtree', engine: '@ds/storage-btree', workerSource };
   return connectTabStore<V, K, E>(name, options, engine);
 }

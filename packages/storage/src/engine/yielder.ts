@@ -84,7 +84,16 @@ export class YieldingIterator<T> implements AsyncIterableIterator<T> {
     return this.#entries.next();
   }
 
-  async return(): Promise<IteratorResult<T>> {
-    return this.#entries.return?.() ?? { done: true, value: undefined };
+  async return(value?: unknown): Promise<IteratorResult<T>> {
+    return this.#entries.return?.(value) ?? { done: true, value };
+  }
+
+  async throw(error: unknown): Promise<never> {
+    await this.return();
+    throw error;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.return();
   }
 }

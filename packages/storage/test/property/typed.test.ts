@@ -174,7 +174,7 @@ describe('a typed store', () => {
         { prefix: '' },
         { prefix: [] },
         { gt: [] },
-        { gte: [], lt: 'b' },
+        { gte: [] },
         { gte: 'a', lt: undefined },
         { prefx: 'a' },
       ].map((range) => ({ type: 'deleteRange', ...range })),

@@ -235,7 +235,7 @@ describe('a range', () => {
     expect([keys({ gt: null, lt: 3 }), keys({ gte: 2, lte: 2 })]).toEqual([[1, 2], [2]]);
     for (const bounds of [{ gt: [], gte: [] }, { lt: {} }, { prefix: {} }])
       expect(() => keys(bounds)).toThrow(coded('INVALID_RANGE'));
-    await db.deleteRange({ gte: null, lte: null });
+    await db.deleteRange({ gte: [], lte: null });
     await db.deleteRange({ lte: [] });
     await db.deleteRange({ gte: [2], lt: 3, all: undefined });
     expect([...typedReader(db.store, MSGPACK).keys()]).toEqual([1, 3]);
@@ -325,6 +325,17 @@ describe.each(['iterator', 'engine'])('a scan of an %s', (kind) => {
     const entries = [...db.range()];
     for await (const entry of db.range()) entries.push(entry);
     expect(entries.map(({ value }) => value[0])).toEqual([1, 2, 1, 2]);
+  });
+
+  it('is released by `throw`, and has the helpers of a generator', async () => {
+    const { db, counts } = readerOf('0102', '0202');
+    for (const entries of [db.range()[Symbol.iterator](), db.range()[Symbol.asyncIterator]()]) {
+      await entries.next();
+      await expect(async () => entries.throw!(closed)).rejects.toBe(closed);
+    }
+    expect(counts).toEqual({ opened: 2, ended: 2 });
+    const takeOf = (source: Iterable<unknown>) => Reflect.get(source[Symbol.iterator](), 'take');
+    expect(takeOf(db.range())).toBe(takeOf([]));
   });
 
   it('is released once, after a break or an error, and stays ended', () => {
