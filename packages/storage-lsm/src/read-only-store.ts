@@ -29,6 +29,7 @@ import {
   Yielder,
 } from '@ds/storage/engine';
 import { logName, tableName } from './files/file-names.ts';
+import { StructureFile } from './files/structure-file.ts';
 import { totalBytes } from './levels/version.ts';
 import { type VerifyOptions, type VerifyReport, verifyFiles } from './maintenance/verification.ts';
 import type { ResolvedOptions, Settings } from './options.ts';
@@ -101,6 +102,8 @@ export interface ReadOnlyLsmStore extends Pick<ReadOnlyStore, keyof ReadOnlyStor
 class ReadOnlyStore implements KeyValueStore {
   readonly maxKeyBytes: number;
   readonly maxValueBytes: number;
+  /** @internal For a typed view. */
+  readonly structureBackup: StructureFile;
   readonly #options: ResolvedOptions;
   readonly #limits: Limits;
   readonly #state: DirectoryState;
@@ -120,6 +123,7 @@ class ReadOnlyStore implements KeyValueStore {
     this.#limits = { maxKeyBytes: options.maxKeyBytes, maxValueBytes: options.maxValueBytes };
     this.#options = options;
     this.#state = state;
+    this.structureBackup = new StructureFile(options);
     this.#files = files;
     this.#tables = new TableSet({ ...options, fileSystem: files }, options.fileSystem.memoryBytes);
     const { version, replay } = this.#state;

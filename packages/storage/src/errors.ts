@@ -63,6 +63,17 @@ export function isResourceExhausted(error: unknown): error is StorageError {
 }
 
 /**
+ * Whether `error` reports a damaged part of a file, which leaves the other parts readable.
+ * @private
+ */
+export function isDamage(error: unknown): error is StorageError {
+  if (!(error instanceof StorageError)) return false;
+  // A file's first eight bytes are its magic number.
+  const isInMagic = error.code === 'STORAGE_FORMAT' && (error.offset ?? 8) < 8;
+  return error.code === 'STORAGE_CORRUPT' || isInMagic;
+}
+
+/**
  * A `catch` handler for deferrable work: ignores resource exhaustion and rethrows any other error.
  */
 export function ignoreResourceExhaustion(error: unknown): void {

@@ -11,11 +11,15 @@
  *
  * On a full disk, steps 3 and 4 are postponed. The store appends to the newest old segment, so
  * reads and deletions remain possible.
+ *
+ * If step 2 meets a damaged page, the log is replayed into memory instead. The store opens as
+ * failed: it rejects writes, and everything outside that page can be read.
  */
-import { isResourceExhausted } from '@ds/storage';
+import { isResourceExhausted, type StorageError } from '@ds/storage';
 import {
   corrupt,
   fileName,
+  isDamage,
   isKnownToBeMadeByStore,
   type LogEnd,
   type LogReplay,
@@ -39,13 +43,15 @@ export interface Recovered {
   readonly lastSequence: number;
   /** Whether the current log segment already contains records from before this open. */
   readonly isResumed: boolean;
+  /** The writes of the log, if one of them belongs in a damaged page. */
+  readonly unmerged?: { readonly memtable: Memtable | undefined; readonly damage: StorageError };
 }
 
 /** Recovers the store, or creates it with id `newStoreId`. The caller must hold the lock. */
 export async function recover(options: ResolvedOptions, newStoreId: number): Promise<Recovered> {
   const data = await openDataFile(options, newStoreId);
   try {
-    return await recoverFrom(data, options);
+    return await recoverFrom(data, options).catch((error) => withoutMerging(data, options, error));
   } catch (error) {
     data.pager.close();
     throw error;
@@ -70,6 +76,23 @@ async function recoverFrom(data: OpenedData, options: ResolvedOptions): Promise<
     removeLogs(options, data.meta.storeId, () => true);
     return await inNewLog(tree, options);
   }
+}
+
+function withoutMerging(data: OpenedData, options: ResolvedOptions, damage: unknown): Recovered {
+  if (!isDamage(damage)) throw damage;
+  // This throws again if the damage is in the log.
+  const inOneMemtable = { ...options, bufferBytes: Number.MAX_SAFE_INTEGER };
+  const { memtables, lastSequence } = replay(data.meta, inOneMemtable);
+  return {
+    data,
+    // The attempt to merge has written only to free pages, so the committed tree is unchanged.
+    working: new WorkingTree(data),
+    log: new WriteAheadLog({ ...options, format: LOG_FORMAT }, lastSequence),
+    logNumber: data.meta.log.logNumber,
+    lastSequence,
+    isResumed: true,
+    unmerged: { memtable: memtables[0], damage },
+  };
 }
 
 /** The tree after replay, and the log position at which writing continues. */

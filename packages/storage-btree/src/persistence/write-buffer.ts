@@ -40,6 +40,8 @@ export interface WriteBufferOptions {
   readonly logNumber: number;
   /** Whether that segment already contains records from before this open. */
   readonly isResumed: boolean;
+  /** The writes that recovery could not merge into the tree. */
+  readonly replayed?: Memtable | undefined;
   /** The last key of the tree. */
   lastKeyInTree(): Uint8Array | undefined;
   /** The highest sequence number visible to any snapshot, or 0 if there is none. */
@@ -68,7 +70,7 @@ export class WriteBuffer {
     this.#gaps = new DeletedRangeCache(options.lastSequence);
     this.#logNumber = options.logNumber;
     this.#segmentStart = options.isResumed ? 0 : options.lastSequence + 1;
-    this.#active = this.#emptyMemtable();
+    this.#active = options.replayed ?? this.#emptyMemtable();
   }
 
   /** The sequence number of the newest operation. */

@@ -47,16 +47,23 @@ export async function verifyTree(
     for (const pages of walk.visit(tree, undefined, undefined)) await yielder.due(pages);
   }
   for (let id = 1; id < used.length; id += 1) {
-    if (used[id] === walk.isSeen(id)) continue;
-    const what = walk.isSeen(id) ? 'in use but marked as free' : 'marked as used but unreachable';
+    if (used[id] === walk.seen.has(id)) continue;
+    const what = walk.seen.has(id) ? 'in use but marked as free' : 'marked as used but unreachable';
     throw source.pager.corruption(id, `page ${id} is ${what}`);
   }
   return walk.report();
 }
 
+/** The pages of `tree`, all of which it reads and checks. */
+export function pagesOf(tree: TreeReference, source: PageSource): Iterable<number> {
+  const walk = new Walk(source);
+  if (tree.page !== 0) Array.from(walk.visit(tree, undefined, undefined));
+  return walk.seen;
+}
+
 class Walk {
   readonly #source: PageSource;
-  readonly #seen = new Set<number>();
+  readonly seen = new Set<number>();
   #entries = 0;
   #leaves = 0;
   #branches = 0;
@@ -65,10 +72,6 @@ class Walk {
 
   constructor(source: PageSource) {
     this.#source = source;
-  }
-
-  isSeen(id: number): boolean {
-    return this.#seen.has(id);
   }
 
   report(): TreeReport {
@@ -83,8 +86,8 @@ class Walk {
   }
 
   use(id: number): void {
-    if (this.#seen.has(id)) throw this.#source.pager.corruption(id, `page ${id} is used twice`);
-    this.#seen.add(id);
+    if (this.seen.has(id)) throw this.#source.pager.corruption(id, `page ${id} is used twice`);
+    this.seen.add(id);
   }
 
   /**

@@ -16,9 +16,14 @@ import { type ChangeCursor, Changes } from './changes.ts';
 export interface BulkLoadOptions {
   /** Aborts the load. Entries that are already loaded are kept. */
   readonly signal?: AbortSignal;
+  /**
+   * @internal Returns ascending entries that must be stored before those taken so far, such as the
+   * shared structures of MessagePack values.
+   */
+  readonly prerequisites?: (() => readonly Entry[]) | undefined;
 }
 
-export interface BulkLoadContext {
+export interface BulkLoadContext extends BulkLoadOptions {
   readonly signal: AbortSignal;
   readonly limits: Limits;
   /** Applies a slice of `bytes`, and then yields and applies backpressure. */
@@ -33,7 +38,7 @@ const SLICE_BYTES = 512 * 1024;
  */
 export async function bulkLoad(
   entries: Iterable<Entry> | AsyncIterable<Entry>,
-  { limits, signal, apply }: BulkLoadContext,
+  { limits, signal, prerequisites, apply }: BulkLoadContext,
 ): Promise<number> {
   let slice = new Slice(undefined);
   let count = 0;
@@ -46,6 +51,8 @@ export async function bulkLoad(
   };
   const finish = async (): Promise<void> => {
     if (slice.isEmpty) return;
+    const needed = prerequisites?.() ?? [];
+    if (needed.length > 0) await bulkLoad(needed, { limits, signal, apply });
     await apply(slice.changes(), slice.bytes);
     slice = new Slice(slice.lastKey());
     signal.throwIfAborted();
@@ -127,15 +134,11 @@ class Slice {
     if (last === undefined) return;
     const [from = 0, to = last.length] = this.isEmpty ? [] : this.#starts.slice(-2);
     if (compareRanges(last, from, to, key, 0, key.length) < 0) return;
-    throw notAscending();
+    throw new StorageError(
+      'STORAGE_INVALID_KEY',
+      'bulkLoad: keys must be strictly ascending; sort the entries and remove duplicates',
+    );
   }
-}
-
-export function notAscending(): StorageError {
-  return new StorageError(
-    'STORAGE_INVALID_KEY',
-    'bulkLoad: keys must be strictly ascending; sort the entries and remove duplicates',
-  );
 }
 
 class SliceCursor implements ChangeCursor {

@@ -5,9 +5,11 @@
  * Cost: the modified pages, plus a few siblings used for rebalancing.
  */
 
+import { isDamage } from '@ds/storage/engine';
 import { NodeCursor } from '../pages/node-cursor.ts';
 import type { Page } from '../pages/page.ts';
 import type { PageWriter } from '../pages/page-writer.ts';
+import type { Pager } from '../pages/pager.ts';
 import type { TreeReference } from '../pages/tree-reference.ts';
 import { type NewChild, PageRebalancer } from './rebalance.ts';
 
@@ -33,6 +35,8 @@ export abstract class LevelPass {
   protected isInterrupted = false;
   /** Old pages whose cells the rebalancer still references. */
   readonly #taken: Page[] = [];
+  /** The current page, if it has been read to see whether it is intact. */
+  #sibling: ReturnType<Pager['take']> | undefined;
 
   constructor(writer: PageWriter, tree: TreeReference, level: number) {
     this.writer = writer;
@@ -69,7 +73,8 @@ export abstract class LevelPass {
   /** Loads the current page and frees it for replacement. */
   protected takeOld(): Page {
     const { page: id, checksum } = this.cursor;
-    const { page, wasCached } = this.writer.pager.take(id, checksum);
+    const { page, wasCached } = this.#sibling ?? this.writer.pager.take(id, checksum);
+    this.#sibling = undefined;
     if (wasCached) this.rebalancer.keep = true;
     this.writer.space.free(id);
     this.#taken.push(page);
@@ -89,18 +94,29 @@ export abstract class LevelPass {
       const needsNext = this.takePage(upper);
       replaced += 1;
       const isAtEnd = upper === undefined;
-      if (!isAtEnd) cursor.next();
-      const continues =
-        needsNext ||
-        (!this.isInterrupted &&
-          (!this.#isSettled(replaced) ||
-            (replaced + assembly.written < maxPages &&
-              !isAtEnd &&
-              this.hasWorkBefore(cursor.upper()))));
-      if (isAtEnd || !continues) {
+      if (needsNext && !isAtEnd) cursor.next();
+      else if (isAtEnd || !this.#includesNext(replaced, maxPages)) {
         return { lower, replaced, children: assembly.finish(isAtEnd) };
       }
       assembly.spill(false);
+    }
+  }
+
+  /** Moves to the next sibling, and returns whether to replace it in the same run. */
+  #includesNext(replaced: number, maxPages: number): boolean {
+    if (this.isInterrupted) return false;
+    const { cursor } = this;
+    try {
+      cursor.next();
+      const hasWork = this.hasWorkBefore(cursor.upper());
+      if (this.#isSettled(replaced))
+        return hasWork && replaced + this.rebalancer.written < maxPages;
+      if (!hasWork) this.#sibling = this.writer.pager.take(cursor.page, cursor.checksum);
+      return true;
+    } catch (error) {
+      // A damaged page must not fail a write to its neighbour, which stays underfull instead.
+      if (isDamage(error)) return false;
+      throw error;
     }
   }
 

@@ -12,3 +12,8 @@ export const TABLE_FORMAT: FileFormat = { magic: 'DSLSMTAB', version: 2, name: '
  * The header's number identifies the current manifest. Temporary copies also have it in their name.
  */
 export const CURRENT_FORMAT: FileFormat = { magic: 'DSLSMCUR', version: 2, name: 'lsm-current' };
+export const STRUCTURES_FORMAT: FileFormat = {
+  magic: 'DSLSMSTR',
+  version: 1,
+  name: 'lsm-structures',
+};

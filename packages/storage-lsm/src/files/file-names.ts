@@ -8,7 +8,7 @@ export type NamedFile =
       readonly number: number;
       readonly format: FileFormat;
     }
-  | { readonly kind: 'current' | 'lock' };
+  | { readonly kind: 'current' | 'lock' | 'structures' };
 
 const NUMBERED = [
   ['log', LOG_FORMAT],
@@ -25,11 +25,13 @@ export const newCurrentName = (number: number): string => fileName(CURRENT_FORMA
 
 export const CURRENT_NAME = 'lsm-current';
 export const LOCK_NAME = 'lsm-lock';
+export const STRUCTURES_NAME = 'lsm-structures';
 
 /** Parses a file name; returns `undefined` if this engine does not use such a name. */
 export function parseFileName(name: string): NamedFile | undefined {
   if (name === CURRENT_NAME) return { kind: 'current' };
   if (name === LOCK_NAME) return { kind: 'lock' };
+  if (name === STRUCTURES_NAME) return { kind: 'structures' };
   for (const [kind, format] of NUMBERED) {
     const number = numberIn(name, format);
     if (number !== undefined) return { kind, number, format };

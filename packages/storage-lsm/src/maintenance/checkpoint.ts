@@ -11,7 +11,7 @@
  */
 import { type File, type FileSystem, openDirectory } from '@ds/storage';
 import { assertNoForeignFiles, type LogSegment, type WriteAheadLog } from '@ds/storage/engine';
-import { logName, tableName } from '../files/file-names.ts';
+import { logName, STRUCTURES_NAME, tableName } from '../files/file-names.ts';
 import { Manifest } from '../levels/manifest.ts';
 import type { Version } from '../levels/version.ts';
 import type { VersionSet } from '../levels/version-set.ts';
@@ -87,8 +87,10 @@ async function linkTables(
   target: string,
   created: string[],
 ): Promise<void> {
-  for (const [i, { facts }] of version.levels.flat().entries()) {
-    const name = tableName(facts.number);
+  // First, because it is not pinned.
+  const structures = fileSystem.list(directory).filter((name) => name === STRUCTURES_NAME);
+  const tables = version.levels.flat().map(({ facts }) => tableName(facts.number));
+  for (const [i, name] of [...structures, ...tables].entries()) {
     fileSystem.link(`${directory}/${name}`, `${target}/${name}`);
     created.push(`${target}/${name}`);
     if (i % LINKS_PER_SLICE === LINKS_PER_SLICE - 1) await fileSystem.syncDirectory(target);

@@ -3,7 +3,7 @@
  * bytes, and writes would mix two encodings.
  */
 import { showKey } from '@ds/internal';
-import { StorageError } from '../errors.ts';
+import { isDamage } from '../errors.ts';
 import type { Entry, KeyValueStore } from '../key-value-store.ts';
 import { decodeKey, writtenAsRawBytes } from './keys.ts';
 import { FIRST_TYPED, LOW } from './reserved-keys.ts';
@@ -43,7 +43,7 @@ function entryAtEnd(store: Sampled, end: 'first' | 'last'): Entry | undefined {
     return typed;
   } catch (error) {
     // A corrupt block fails the reads that need it, and must not keep the others from the store.
-    if (error instanceof StorageError && error.code === 'STORAGE_CORRUPT') return undefined;
+    if (isDamage(error)) return undefined;
     throw error;
   }
 }

@@ -31,7 +31,7 @@ export class MsgpackValues {
     this.structures = structures;
   }
 
-  /** @throws {StorageError} `STORAGE_INVALID_VALUE`, or `STORAGE_CORRUPT` from the structures */
+  /** @throws {StorageError} `STORAGE_INVALID_VALUE` */
   encode(value: unknown): Uint8Array {
     const structures = this.structures?.isWritable ? this.structures : undefined;
     const packer = structures ? (this.#packer ?? this.#load(structures)) : this.#inline();
@@ -67,6 +67,11 @@ export class MsgpackValues {
     }
   }
 
+  /** Reads the structures now, instead of with the first value. */
+  preload(): void {
+    this.#load(this.structures!);
+  }
+
   #packerFor(count: number, checksum: number): Packer {
     if (count === 0 && checksum === 0) return this.#inline();
     const packer = this.structures && this.#load(this.structures);
@@ -78,6 +83,8 @@ export class MsgpackValues {
   }
 
   #load(structures: SharedStructures): Packer {
+    // It would not match the structures if loading them fails halfway.
+    this.#packer = undefined;
     structures.load();
     this.#packer = createPacker({
       structures: [...structures.fields],
@@ -99,6 +106,14 @@ export class MsgpackValues {
     });
     return this.#inlinePacker;
   }
+}
+
+let selfContained: MsgpackValues | undefined;
+
+/** For values that use no shared structure. */
+export function selfContainedValues(): MsgpackValues {
+  selfContained ??= new MsgpackValues();
+  return selfContained;
 }
 
 function copyInto(target: Uint8Array, source: Uint8Array, start: number, end: number): void {
