@@ -7,7 +7,7 @@
  * one copy of the key suffix.
  */
 import { type Cursor, copyOf, type EntrySpans, viewOf } from '@ds/storage/engine';
-import { loadNode, NodeCursor, release } from '../pages/node-cursor.ts';
+import { NodeCursor, release } from '../pages/node-cursor.ts';
 import { readOverflow } from '../pages/overflow.ts';
 import { OVERFLOW, PAGE_HEADER_BYTES, type Page } from '../pages/page.ts';
 import type { Pager } from '../pages/pager.ts';
@@ -156,7 +156,7 @@ export class TreeCursor implements Cursor, EntryCursor {
   }
 
   #load(): Page {
-    const leaf = loadNode(this.#pager, this.#nodes.page, this.#nodes.checksum, 0);
+    const leaf = this.#nodes.load();
     if (leaf === this.#leaf) release(leaf);
     else {
       if (this.#leafBefore !== undefined) release(this.#leafBefore);
