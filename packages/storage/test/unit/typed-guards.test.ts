@@ -239,7 +239,7 @@ describe('a range', () => {
     await db.deleteRange({ lte: [] });
     await db.deleteRange({ gte: [2], lt: 3, all: undefined });
     expect([...typedReader(db.store, MSGPACK).keys()]).toEqual([1, 3]);
-    await db.deleteRange({ all: true });
+    await db.deleteRange({ gte: null });
     expect(Array.from(db.store.range(), ({ key }) => key[0])).toEqual([0x0f, 0x7f]);
   });
 
@@ -387,15 +387,15 @@ describe('shared structures', () => {
   });
 
   it.each([0, 1])(
-    'are read from the other copy if number %i is corrupt, and restored',
+    'are read from the other copy if number %i is corrupt, which no write touches',
     async (n) => {
       const store = await written({ a: 1 }, { b: 2 }, { c: 3 });
       const isBad = (key: Uint8Array) => key[0] === 0x0f && key.at(-1) === n;
       const { db, write } = await reopen(store, (key) => (isBad(key) ? corrupt : undefined));
       expect(db.get(1)).toEqual({ b: 2 });
-      await db.put(3, 0);
+      await db.put(3, { d: 4 });
       const keys = write.mock.calls[0]![0].map((each) => (each as Entry).key);
-      expect([keys.some(isBad), keys.length]).toEqual([true, 7 - 2 * n]);
+      expect([keys.some(isBad), keys.length]).toEqual([false, 1]);
     },
   );
 
@@ -409,7 +409,10 @@ describe('shared structures', () => {
   it('that cannot be read are never replaced', async () => {
     const store = await written({ a: 1 });
     const bothCorrupt = await reopen(store, (key) => (key[0] === 0x30 ? undefined : corrupt));
-    await expect(bothCorrupt.db.put(1, { b: 2 })).rejects.toBe(corrupt);
+    await bothCorrupt.db.put(1, { b: 2 });
+    expect(bothCorrupt.write.mock.calls[0]![0]).toHaveLength(1);
+    expect(bothCorrupt.db.get(1)).toEqual({ b: 2 });
+    expect(() => bothCorrupt.db.get(0)).toThrow(coded('CORRUPT'));
     const failing = await reopen(store, (key) => (key[0] === 0x0f ? closed : undefined));
     await expect(failing.db.put(1, { b: 2 })).rejects.toBe(closed);
   });
