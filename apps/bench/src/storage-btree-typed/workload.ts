@@ -14,13 +14,16 @@ const CONCURRENT_PUTS = 64_000;
 const PAGES = 10_000;
 const PAGE = 20;
 
-export const SETTINGS = { records: '200000', encoding: 'msgpack' } as const;
+export const SETTINGS = { records: '200000', encoding: 'json' } as const;
 
-export function measures(reads: Pick<Measure, 'target' | 'against'>): Measure[] {
+type Aim = Pick<Measure, 'target' | 'against'>;
+
+export function measures(get: Aim, page: Aim): Measure[] {
   const rate = (name: string): Measure => ({ name, unit: 'thousand/s', better: 'higher' });
   return [
     ...['batches of 1,000', 'awaited put', '64 writers'].map(rate),
-    ...['get', 'page of 20'].map((name) => ({ ...rate(name), ...reads })),
+    { ...rate('get'), ...get },
+    { ...rate('page of 20'), ...page },
   ];
 }
 
