@@ -178,9 +178,10 @@ export class StoreClient {
 
   #join({ session, storeId, kind, checksConditions }: Welcome): void {
     if (session === this.#session) return;
-    this.#storeId ??= storeId;
+    // The host of a damaged store may not know its id.
+    this.#storeId ||= storeId;
     const mismatch = mismatchOf(this.#options, kind);
-    if (storeId !== this.#storeId) this.fail(cleared(this.#options.name));
+    if (storeId !== '' && storeId !== this.#storeId) this.fail(cleared(this.#options.name));
     else if (mismatch !== undefined) this.fail(mismatch);
     else {
       this.#session = session;

@@ -3,7 +3,6 @@ import { jsonText, messageOf, show, unknownKey } from '@ds/internal';
 import { StorageError } from '../errors.ts';
 import { DEFAULT_LIMITS } from '../limits.ts';
 import { decodeKey, encodeDeleteRange, encodeKey, type Key } from '../typed/keys.ts';
-import { MsgpackValues } from '../typed/msgpack-values.ts';
 import type { TypedOperation } from '../typed/store.ts';
 import { decodeValue, type Encoding, encodeValue } from '../typed/values.ts';
 import { checkBatch } from '../validate.ts';
@@ -13,14 +12,6 @@ const FIELDS = {
   put: { type: true, key: true, value: true },
   delete: { type: true, key: true },
 } as const;
-
-/** Its values are self-contained, because only the host knows the store's shared structures. */
-let selfContained: MsgpackValues | undefined;
-
-function msgpack(): MsgpackValues {
-  selfContained ??= new MsgpackValues();
-  return selfContained;
-}
 
 /** @throws {StorageError} `STORAGE_INVALID_KEY` for what cannot be posted; the host checks the rest */
 export function copyKey(key: Key): Key {
@@ -63,8 +54,7 @@ export function fromWireBatch(
     if (!Array.isArray(operation)) return { ...operation, type: 'deleteRange' };
     const [key, wire] = operation as readonly [Key, WireValue?];
     if (wire === undefined) return { type: 'delete', key };
-    const value =
-      typeof wire === 'string' ? JSON.parse(wire) : decodeValue(encoding, wire, msgpack());
+    const value = typeof wire === 'string' ? JSON.parse(wire) : decodeValue(encoding, wire);
     return { type: 'put', key, value };
   });
 }
@@ -72,7 +62,7 @@ export function fromWireBatch(
 function toWireValue(encoding: Encoding, value: unknown): WireValue {
   // A copy, because posting a view of a pool would post the whole pool.
   if (encoding !== 'json' || value === undefined)
-    return new Uint8Array(encodeValue(encoding, value, msgpack()));
+    return new Uint8Array(encodeValue(encoding, value));
   try {
     return jsonText('the value', value);
   } catch (cause) {
