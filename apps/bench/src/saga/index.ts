@@ -4,7 +4,7 @@
  * DBOS uses a private PostgreSQL on the same disk, and is skipped if PostgreSQL is not installed.
  * Bare SQLite is a hand-written minimum: four rows per saga with group commit. Five raw syncs bound
  * the latency of one saga on this disk. Two more peers run only if `--peers` names them: `builder`,
- * for the rows of functions, and `release`, for the builder's rows.
+ * for the rows of functions, and `release`, which runs the same sagas on an earlier release.
  */
 import type { Bench, Measure } from '../bench.ts';
 import { findPrograms } from './postgres.ts';

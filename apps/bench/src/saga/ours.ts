@@ -6,11 +6,7 @@ import { nodeFileSystem } from '@ds/storage/node';
 import { openLsmStore } from '@ds/storage-lsm';
 import { ownVersion } from '../contender.ts';
 import { cpuUsSince } from '../timing.ts';
-import { measureSagas, step } from './sagas.ts';
-
-const asFunction = saga('order-function', async (ctx) => {
-  for (const name of ['stock', 'payment', 'parcel']) await ctx.step(name, step);
-});
+import { measureSagas, orderFunction, step } from './sagas.ts';
 
 /** The CPU time to define and run one saga, in memory so that syncs do not hide the cost. */
 async function costOf(steps: number): Promise<number> {
@@ -33,6 +29,6 @@ async function scaling(): Promise<number> {
 await measureSagas(
   { saga, openSagas, openPostgresSagas, openLsmStore, nodeFileSystem },
   { name: '@ds/saga', version: ownVersion('@ds/saga'), configuration: 'on storage-lsm, defaults' },
-  asFunction,
+  orderFunction(saga),
   { 'e. CPU time of 10,000 steps, of 1,000': scaling },
 );

@@ -1,9 +1,10 @@
-/** The builder's sagas of an earlier release. `--checkout` names an installed, built checkout of it. */
+/** The sagas of an earlier release. `--checkout` names an installed, built checkout of it. */
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
-import { type Kit, measureSagas } from './sagas.ts';
+import { isSelected } from '../contender.ts';
+import { type Kit, measureSagas, orderFunction } from './sagas.ts';
 
 const { checkout } = parseArgs({ options: { checkout: { type: 'string' } } }).values;
 if (!checkout) throw new Error('the peer `release` needs --checkout with a built checkout');
@@ -18,4 +19,10 @@ const entries = [
 const modules = entries.map((entry) => import(pathToFileURL(pathOf(`${entry}.js`)).href));
 const kit: Kit = Object.assign({}, ...(await Promise.all(modules)));
 const { version } = JSON.parse(readFileSync(pathOf('saga/package.json'), 'utf8'));
-await measureSagas(kit, { name: 'release', version, configuration: 'on storage-lsm, defaults' });
+// Releases before 0.8.0 have no functions, and can run only the other rows.
+const needsFunction = isSelected('f. functions, 64 in flight', 'g. functions, both on PostgreSQL');
+await measureSagas(
+  kit,
+  { name: 'release', version, configuration: 'on storage-lsm, defaults' },
+  needsFunction ? orderFunction(kit.saga) : undefined,
+);

@@ -28,6 +28,12 @@ export const step: { run(): Promise<string>; compensate(): void } = {
   compensate: () => {},
 };
 
+export function orderFunction(define: typeof saga): Definition {
+  return define('order-function', async (ctx) => {
+    for (const name of ['stock', 'payment', 'parcel']) await ctx.step(name, step);
+  });
+}
+
 /** @param asFunction the saga of the rows for functions; by default the builder's */
 export async function measureSagas(
   kit: Kit,
