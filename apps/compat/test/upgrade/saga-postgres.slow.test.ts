@@ -49,7 +49,7 @@ describeWithPostgres('saga workers on PostgreSQL', () => {
       sagas: Definition[],
       leaseMs = 6_000,
     ): Promise<Worker> {
-      const worker = await release.openPostgresSagas({
+      const worker = await release.openPostgresSagas<pg.PoolClient>({
         pool,
         schema,
         sagas,
