@@ -26,7 +26,6 @@ export function markdownOf(
   const prose = (text: string): string =>
     text
       .replace(TAG, (_, tag, type) => `\n\n${LABELS[tag]}${type ? ` \`${type}\`` : ''}`)
-      .replace(/(?<=\*\*Advanced use):\*\*$/m, '.**')
       .replace(/\{@link\s+([^\s|}]+)[^}]*\}/g, '`$1`')
       .replace(
         /`[^`]*`|\[([^\]]*)\]\((?!https?:)([^)#]+)([^)]*)\)/g,
