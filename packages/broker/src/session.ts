@@ -1,6 +1,6 @@
 /** A broker's access to its journal: timeouts, retry policy and shutdown of background tasks. */
 import { type Clock, sleep } from '@ds/clock';
-import { backoffMs, finalCauseOf, jitterMs, offAbort, onAbort } from '@ds/internal';
+import { backoffMs, finalCauseOf, jitterMs, offAbort, onAbort, setReplyTimer } from '@ds/internal';
 import type { Appended, Journal, JournalRecord, ReadOptions, StreamWrite } from '@ds/journal';
 import { emit } from './diagnostics.ts';
 import { BrokerError } from './errors.ts';
@@ -65,7 +65,7 @@ export class Session<Tx = unknown> {
     return new Promise((resolve, reject) => {
       const controller = new AbortController();
       const result = work(controller.signal);
-      const timer = this.clock.setTimer(timeoutMs, () => {
+      const timer = setReplyTimer(this.clock, timeoutMs, () => {
         const message = `the journal did not respond within ${timeoutMs} ms; a write may still take effect, so retry it with the same ids`;
         const error = new BrokerError('BROKER_TIMEOUT', message);
         reject(error);

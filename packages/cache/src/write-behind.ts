@@ -36,6 +36,7 @@ import {
   positive,
   required,
   SharedTimer,
+  setReplyTimer,
   signal,
   type Validator,
   validator,
@@ -407,7 +408,7 @@ class WriteBehindQueue<K, V> {
 
   async #close(timeoutMs: number): Promise<void> {
     const late = new AbortController();
-    const timer = this.#clock.setTimer(timeoutMs, () => late.abort());
+    const timer = setReplyTimer(this.#clock, timeoutMs, () => late.abort());
     try {
       await this.flush({ signal: late.signal });
     } catch {

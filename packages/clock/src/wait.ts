@@ -1,7 +1,7 @@
 /**
  * Sleep and deadlines on any clock. Both accept an `AbortSignal` and cancel their timer on abort.
  */
-import { assertArgument, offAbort, onAbort } from '@ds/internal';
+import { assertArgument, offAbort, onAbort, setReplyTimer } from '@ds/internal';
 import type { Clock } from './clock.ts';
 
 /**
@@ -32,7 +32,8 @@ export interface Deadline extends Disposable {
 
 /**
  * Returns a signal that aborts with a `TimeoutError` after `delayMs` on `clock`, or earlier with
- * the reason of `signal`. Like `AbortSignal.timeout`, but a simulator can drive it.
+ * the reason of `signal`. Like `AbortSignal.timeout`, but a simulator can drive it, and a reply that
+ * arrived while the event loop was blocked is read first.
  *
  * @example
  * ```ts
@@ -47,7 +48,7 @@ export function deadline(clock: Clock, delayMs: number, signal?: AbortSignal): D
     timer.cancel();
     controller.abort(signal?.reason);
   };
-  const timer = clock.setTimer(delayMs, () => {
+  const timer = setReplyTimer(clock, delayMs, () => {
     offAbort(signal, abort);
     controller.abort(new DOMException(`no answer within ${delayMs} ms`, 'TimeoutError'));
   });

@@ -42,6 +42,7 @@ export class Blocklist {
   }
 
   unblock(key: string): void {
+    if (this.#slots.keys === 0) return;
     const slot = this.#slots.find(key);
     if (slot !== NO_SLOT) this.#slots.release(slot);
   }

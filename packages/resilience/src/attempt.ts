@@ -20,6 +20,7 @@ import {
   isThenable,
   offAbort,
   onAbort,
+  setReplyTimer,
   type Validator,
 } from '@ds/internal';
 
@@ -74,7 +75,7 @@ export function attemptOnce<T>(
     };
     const giveUp = (): void => abort(signal?.reason);
     if (timeoutMs !== Number.POSITIVE_INFINITY) {
-      timer = clock.setTimer(timeoutMs, () => abort(timeoutError(timeoutMs)));
+      timer = setReplyTimer(clock, timeoutMs, () => abort(timeoutError(timeoutMs)));
     }
     onAbort(signal, giveUp);
     const fail = (error: unknown): void => {

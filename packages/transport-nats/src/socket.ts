@@ -15,7 +15,7 @@
 import { Buffer } from 'node:buffer';
 import { randomBytes } from 'node:crypto';
 import type { Timer } from '@ds/clock';
-import { orAborted } from '@ds/internal';
+import { orAborted, setReplyTimer } from '@ds/internal';
 import { connect, type Msg, type NatsConnection } from '@nats-io/transport-node';
 import { NatsTransportError } from './errors.ts';
 import { MIN_PAYLOAD_BYTES, type ResolvedOptions } from './options.ts';
@@ -212,7 +212,7 @@ export class NatsSocket implements Wire {
 
   async #flush(client: NatsConnection, timeoutMs: number): Promise<void> {
     const timeout = new AbortController();
-    const timer = this.#options.clock.setTimer(timeoutMs, () =>
+    const timer = setReplyTimer(this.#options.clock, timeoutMs, () =>
       timeout.abort(new Error(`no response within ${timeoutMs} ms`)),
     );
     await orAborted(client.flush(), timeout.signal).finally(() => timer.cancel());

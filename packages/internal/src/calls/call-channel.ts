@@ -152,7 +152,7 @@ export class CallChannel<Call extends Numbered, Result extends Numbered> {
     this.sessions = new Sessions(random);
     this.room = transport.maxMessageBytes - HEADER_BYTES;
     this.#sharedRoom = Math.min(this.room, (options.maxSharedBytes ?? Infinity) - HEADER_BYTES);
-    this.#timer = new DeadlineTimer(clock, (now) => this.#expire(now));
+    this.#timer = new DeadlineTimer(clock, (now) => this.#expire(now), 'replies');
     this.#channel = transport.channel(name, decode);
     this.#channel.onMessage((from, message) => this.#receive(from, message));
     this.#channel.onDrain(() => this.#schedule());

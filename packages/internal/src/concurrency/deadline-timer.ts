@@ -8,6 +8,7 @@
  * deadline that is later than the armed one reads the clock once, and starts a replacement timer if
  * the armed one is overdue (shared-timer.ts).
  */
+import { isLate } from './reply-timer.ts';
 import { SharedTimer, type TimerSource } from './shared-timer.ts';
 
 export type { TimerSource };
@@ -21,14 +22,17 @@ const MIN_DELAY_MS = 1e-6;
 export class DeadlineTimer {
   readonly #clock: TimerSource;
   readonly #expire: (nowMs: number) => number;
+  readonly #awaitsReplies: boolean;
   #timer: SharedTimer | undefined;
   #deadlineMs = Number.POSITIVE_INFINITY;
 
   /**
    * @param expire handles the deadlines due at `nowMs`, possibly none, and returns the next
    *   deadline or `Infinity`. It may also call {@link set}.
+   * @param awaits with `'replies'`, pending input is read before a deadline passes (reply-timer.ts)
    */
-  constructor(clock: TimerSource, expire: (nowMs: number) => number) {
+  constructor(clock: TimerSource, expire: (nowMs: number) => number, awaits?: 'replies') {
+    this.#awaitsReplies = awaits === 'replies';
     this.#clock = clock;
     this.#expire = expire;
   }
@@ -47,8 +51,14 @@ export class DeadlineTimer {
     const leftMs = deadlineMs - this.#clock.monotonic();
     const delayMs = leftMs > 0 ? Math.max(leftMs, MIN_DELAY_MS) : 0;
     this.#timer = new SharedTimer(this.#clock, delayMs, () => {
-      this.#deadlineMs = Number.POSITIVE_INFINITY;
-      this.set(this.#expire(this.#clock.monotonic()));
+      // Read before the wait, during which the event loop may be blocked again.
+      const nowMs = this.#clock.monotonic();
+      const expire = (): void => {
+        this.#deadlineMs = Number.POSITIVE_INFINITY;
+        this.set(this.#expire(nowMs));
+      };
+      if (!this.#awaitsReplies || !isLate(nowMs, deadlineMs)) expire();
+      else this.#timer = new SharedTimer(this.#clock, 0, expire);
     });
   }
 

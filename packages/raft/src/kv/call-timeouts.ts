@@ -28,7 +28,7 @@ export class CallTimeouts {
   constructor(clock: Clock, timeoutMs: number) {
     this.#clock = clock;
     this.#timeoutMs = timeoutMs;
-    this.#timer = new DeadlineTimer(clock, (nowMs) => this.#expire(nowMs));
+    this.#timer = new DeadlineTimer(clock, (nowMs) => this.#expire(nowMs), 'replies');
   }
 
   /** Each result must be passed to `end`. */

@@ -7,7 +7,7 @@
  */
 
 import type { Clock, Timer } from '@ds/clock';
-import { argument } from '@ds/internal';
+import { argument, setOutageTimer } from '@ds/internal';
 import type { RefundingLimiter } from '../all-of.ts';
 import { limitUnavailable } from '../diagnostics.ts';
 import { type AsyncLimiter, DECISION, type Decision } from '../limiter.ts';
@@ -58,7 +58,7 @@ export class GuardedLimiter {
   /** Never rejects. After a failure the request stays counted, so the limit is not exceeded. */
   async refund(limiter: RefundingLimiter, key: string, cost: number): Promise<void> {
     try {
-      await limiter.refund(key, cost);
+      await this.#finish(limiter.refund(key, cost));
     } catch (error) {
       this.#unavailable(error);
     }
@@ -67,7 +67,7 @@ export class GuardedLimiter {
   /** Never rejects. After a failure the reservation expires. */
   async release({ release }: Reservation): Promise<void> {
     try {
-      await release?.();
+      await this.#finish(release?.());
     } catch (error) {
       this.#unavailable(error);
     }
@@ -82,12 +82,17 @@ export class GuardedLimiter {
     );
   }
 
-  #withTimeout(answer: PromiseLike<Decision>): Promise<Decision> {
+  /** A response may be waiting for this work. */
+  #finish(work: void | Promise<void>): Promise<void> | undefined {
+    return work === undefined ? undefined : this.#withTimeout(work);
+  }
+
+  #withTimeout<Answer>(answer: PromiseLike<Answer>): Promise<Answer> {
     const { clock, timeoutMs } = this.#options;
     let timer: Timer | undefined;
     const end = new Promise<never>((_, reject) => {
       const late = (): void => reject(new Error(`no answer within ${timeoutMs} ms`));
-      timer = clock.setTimer(timeoutMs, late);
+      timer = setOutageTimer(clock, timeoutMs, late);
     });
     return Promise.race([answer, end]).finally(() => timer?.cancel());
   }

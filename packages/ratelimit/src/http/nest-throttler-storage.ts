@@ -94,6 +94,11 @@ export class NestThrottlerStorage {
   ): Promise<ThrottlerRecord> {
     argument('NestThrottlerStorage: the key', key, text);
     argument('NestThrottlerStorage: ttl', ttlMs, TTL);
+    if (limit === undefined && throttlerName === undefined) {
+      throw new TypeError(
+        'NestThrottlerStorage: @nestjs/throttler 5 and older pass no limit: upgrade it to 6.0 or later',
+      );
+    }
     argument('NestThrottlerStorage: limit', limit, LIMIT);
     argument('NestThrottlerStorage: blockDuration', blockMs, DURATION);
     argument("NestThrottlerStorage: the throttler's name", throttlerName, text);
@@ -122,11 +127,17 @@ function deciderOf(options: NestThrottlerStorageOptions): Decide {
   const { timeoutMs = TIMEOUT_MS, whenUnavailable = 'local' } = options;
   const guard = new TimeoutGuard(clock, timeoutMs, RETRY_MS);
   const script = new ScriptRunner(client, HIT_LOG_SCRIPT, guard, new ServerHealth(clock));
-  const fallback = new FallbackLimiter(whenUnavailable, undefined, { source: 'redis', name });
+  const fallback = new FallbackLimiter(
+    whenUnavailable,
+    { clock, maxKeys },
+    { source: 'redis', name },
+  );
   return async (key, policy) => {
     try {
       guard.throwIfUnavailable();
-      return decisionOf(await script.run(stepOf(`ratelimit:${name}:{${key}}:h`, policy)));
+      const decision = decisionOf(await script.run(stepOf(`ratelimit:${name}:{${key}}:h`, policy)));
+      fallback.noteBlock(key, policy.blockMs > 0 ? decision.retryAfterMs : 0);
+      return decision;
     } catch (cause) {
       return fallback.decideWith(() => local.decide(key, policy), key, UNAVAILABLE, cause);
     }

@@ -25,6 +25,14 @@ async function worker(): Promise<void> {
       const calls = Array.from({ length: 12_000 }, (_, nth) => limiters[nth % 3]!.decide(key));
       return (await Promise.all(calls)).filter(({ allowed }) => allowed).length;
     },
+    async stalled() {
+      const limiter = await connectLimiter({ limit: 1, per: 'month' });
+      await limiter.decide('k');
+      const decision = limiter.decide('k');
+      await new Promise(setImmediate);
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2_200);
+      return (await decision).allowed;
+    },
     tooLarge: async () => String((await api.decide('\ud800', 1_001)).retryAfterMs),
     reserve: async () => void ({ release } = await reserve(logins, 'ada', 1)),
     release: () => release?.(),
@@ -66,6 +74,7 @@ async function primary(): Promise<void> {
   const after = (await Promise.all([ask(a, 'burst'), ask(b, 'burst')])) as number[];
   const tooLarge = await ask(a, 'tooLarge');
   const flood = await ask(a, 'flood');
+  const stalled = await ask(a, 'stalled');
   const blocks = [];
   for (const job of ['reserve', 'release', 'reset']) {
     await ask(a, job);
@@ -73,7 +82,16 @@ async function primary(): Promise<void> {
   }
   await service.close();
   const outage = await ask(a, 'outage');
-  const seen = { before, exitCode, after: after[0]! + after[1]!, tooLarge, flood, blocks, outage };
+  const seen = {
+    before,
+    exitCode,
+    after: after[0]! + after[1]!,
+    tooLarge,
+    flood,
+    stalled,
+    blocks,
+    outage,
+  };
   console.log(JSON.stringify(seen));
   cluster.disconnect();
 }

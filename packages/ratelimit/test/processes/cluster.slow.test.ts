@@ -9,6 +9,7 @@ it('a limit in the primary is exact through the reloads of its workers', async (
     after: 400,
     tooLarge: 'Infinity',
     flood: 100,
+    stalled: false,
     blocks: [false, true, false],
     outage: 'RATELIMIT_UNAVAILABLE',
   });

@@ -143,3 +143,13 @@ it('a full send queue is no outage, and admits nothing beyond the limit', async 
   const calls = limiters.flatMap((each) => Array.from({ length: 8 * 256 }, () => each.decide(key)));
   expect((await Promise.all(calls)).filter(({ allowed }) => allowed)).toHaveLength(POLICY.limit);
 });
+
+it('a worker keeps the blocks that it knows of when the primary is gone', async () => {
+  const { service, one, other } = await start();
+  await one.block('ada', DAY_MS);
+  await other.decide('ada');
+  await service.close();
+  await delivered();
+  const decisions = await Promise.all([one.decide('ada'), other.decide('ada'), one.decide('bob')]);
+  expect(decisions.map(({ allowed }) => allowed)).toEqual([false, false, true]);
+});

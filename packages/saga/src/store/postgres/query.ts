@@ -1,6 +1,6 @@
 /** Single statements outside the journal's transactions. */
 import { systemClock } from '@ds/clock';
-import { orAborted } from '@ds/internal';
+import { orAborted, setReplyTimer } from '@ds/internal';
 import { IS_STANDBY, SQLSTATE, sqlstateOf, withClient } from '@ds/internal/postgres';
 import type { PostgresPool } from '@ds/journal/postgres';
 
@@ -25,7 +25,7 @@ export async function ask<Row extends object>(
   check?: (rows: readonly Row[]) => void,
 ): Promise<readonly Row[]> {
   const timeout = new AbortController();
-  const timer = systemClock.setTimer(timeoutMs, () =>
+  const timer = setReplyTimer(systemClock, timeoutMs, () =>
     timeout.abort(new Error(`PostgreSQL did not answer within ${timeoutMs} ms`)),
   );
   const run = (): Promise<readonly Row[]> =>
