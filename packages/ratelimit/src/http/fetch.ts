@@ -1,49 +1,43 @@
 /** Rate limiting for Fetch API handlers: workers, Bun, Deno, Next.js and Hono. */
 
-import { argument, callable } from '@ds/internal';
 import type { RequestLimit } from './choose-limiter.ts';
+import { finishInRequest, type Handler, type HandlerResult, wrapHandler } from './fetch-handler.ts';
 import { type GateOptions, requestLimiter } from './rate-limit-request.ts';
 import type { HonoFields, WithFields } from './request-types.ts';
-import { mergeHeader } from './response.ts';
-
-/** A Fetch API handler, as in workers, Bun and Deno. */
-export type Handler<Rest extends unknown[]> = (
-  request: Request,
-  ...rest: Rest
-) => Response | Promise<Response>;
 
 /**
  * Wraps a handler with a rate limit, as in `{ fetch: rateLimitFetch(serve, { limit: 100, per:
  * 'minute' }, { key }) }`.
  * @param options must include `key`, because a `Request` has no client address
  */
+export function rateLimitFetch<Rest extends unknown[], Result extends HandlerResult = Response>(
+  handler: Handler<Rest, Result>,
+  limit: RequestLimit<Request>,
+  options: GateOptions<Request>,
+): (request: Request, ...rest: Rest) => Promise<Response | Exclude<Result, Response>>;
+/** For a handler that always returns a `Response`. */
 export function rateLimitFetch<Rest extends unknown[]>(
   handler: Handler<Rest>,
   limit: RequestLimit<Request>,
   options: GateOptions<Request>,
-): (request: Request, ...rest: Rest) => Promise<Response> {
-  argument('rateLimitFetch: the handler', handler, callable);
+): (request: Request, ...rest: Rest) => Promise<Response>;
+export function rateLimitFetch<Rest extends unknown[]>(
+  handler: Handler<Rest, HandlerResult>,
+  limit: RequestLimit<Request>,
+  options: GateOptions<Request>,
+): (request: Request, ...rest: Rest) => Promise<HandlerResult> {
   const decide = requestLimiter('rateLimitFetch', limit, options);
-  return async (request, ...rest) => {
-    const { headers, refusal, onResponse } = await decide(request);
-    if (refusal) return new Response(refusal.body, { status: refusal.status, headers });
-    let response: Response;
+  return wrapHandler('rateLimitFetch', handler, async (request, serve, rest) => {
+    const verdict = await decide(request);
+    if (verdict.refusal) return verdict;
+    let status = 500;
     try {
-      response = await handler(request, ...rest);
-    } catch (error) {
-      onResponse?.(500);
-      throw error;
+      status = await serve();
+    } finally {
+      if (verdict.onResponse) await finishInRequest(verdict.onResponse(status), rest);
     }
-    onResponse?.(response.status);
-    // A WebSocket upgrade (101) or a network error response cannot be copied.
-    if (response.status < 200) return response;
-    // Copy the response, because the headers of a fetched one are immutable.
-    const copy = new Response(response.body, response);
-    for (const name in headers) {
-      copy.headers.set(name, mergeHeader(copy.headers.get(name), name, headers[name]!));
-    }
-    return copy;
-  };
+    return verdict;
+  });
 }
 
 /** The subset of Hono's context that the middleware uses. */
@@ -85,11 +79,12 @@ export function rateLimitHono<Context extends HonoContext>(
     try {
       await next();
     } catch (error) {
-      onResponse?.(undefined);
+      await onResponse?.(undefined);
       throw error;
     }
     const { res: response } = context as { res?: Response };
-    onResponse?.(response?.status);
+    // Awaited, because the host may drop unfinished work once it has the response.
+    await onResponse?.(response?.status);
     if (!response || response.status < 200) return;
     // Hono adds the headers above to `c.text()` and the like, but not to a handler's own `Response`.
     for (const name in headers) {

@@ -73,7 +73,7 @@ export function rateLimit<Request extends IncomingRequest = IncomingRequest>(
     if (!('then' in decided)) return answer(decided);
     // Another handler, such as a server timeout, may have responded in the meantime.
     decided.then((late) => {
-      if (response.headersSent) late.onResponse?.(undefined);
+      if (response.headersSent) void late.onResponse?.(undefined);
       else answer(late);
     }, fail);
   };

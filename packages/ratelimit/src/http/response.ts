@@ -16,7 +16,7 @@ export interface LimitResponse {
    * Must be called once with the status of the completed response, which decides whether it counts,
    * or with undefined if the client has disconnected before.
    */
-  readonly onResponse?: (status: number | undefined) => void;
+  readonly onResponse?: (status: number | undefined) => Promise<void>;
 }
 
 /** Replaces parts of the default 429 response. */

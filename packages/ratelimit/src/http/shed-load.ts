@@ -9,7 +9,8 @@ import { errorOf } from '../invoke-callback.ts';
 import { admitRequest, type ShedOptions } from './admit-request.ts';
 import type { IncomingRequest } from './client-address.ts';
 import type { FastifyReply, FastifyRequest } from './fastify.ts';
-import type { Handler, HonoContext } from './fetch.ts';
+import type { HonoContext } from './fetch.ts';
+import { type Handler, type HandlerResult, wrapHandler } from './fetch-handler.ts';
 import type { NodeMiddleware, OutgoingResponse } from './node.ts';
 import { type ClosingResponse, requestEnd } from './request-end.ts';
 import type { FastifyFields, HonoFields, NodeFields, WithFields } from './request-types.ts';
@@ -90,20 +91,27 @@ export function shedLoadFastify<Request extends FastifyRequest = FastifyRequest>
 }
 
 /** For Fetch API handlers. The slot is released when the handler returns its `Response`. */
+export function shedLoadFetch<Rest extends unknown[], Result extends HandlerResult = Response>(
+  handler: Handler<Rest, Result>,
+  capacity: Capacity,
+  options?: ShedOptions<Request>,
+): (request: Request, ...rest: Rest) => Promise<Response | Exclude<Result, Response>>;
+/** For a handler that always returns a `Response`. */
 export function shedLoadFetch<Rest extends unknown[]>(
   handler: Handler<Rest>,
   capacity: Capacity,
   options?: ShedOptions<Request>,
-): (request: Request, ...rest: Rest) => Promise<Response> {
-  argument('shedLoadFetch: the handler', handler, callable);
+): (request: Request, ...rest: Rest) => Promise<Response>;
+export function shedLoadFetch<Rest extends unknown[]>(
+  handler: Handler<Rest, HandlerResult>,
+  capacity: Capacity,
+  options?: ShedOptions<Request>,
+): (request: Request, ...rest: Rest) => Promise<HandlerResult> {
   const admit = admitRequest('shedLoadFetch', capacity, options, false);
-  return async (request, ...rest) => {
-    const serve = async (): Promise<Response> => handler(request, ...rest);
-    const served = await admit(request, serve, ({ status }) => status, request.signal);
-    if ('result' in served) return served.result;
-    const { headers, refusal } = served.shed;
-    return new Response(refusal.body, { status: refusal.status, headers });
-  };
+  return wrapHandler('shedLoadFetch', handler, async (request, serve) => {
+    const served = await admit(request, serve, (status) => status, request.signal);
+    return 'shed' in served ? served.shed : { headers: {} };
+  });
 }
 
 /** As in `app.use(shedLoadHono({ limit: 'adaptive' }))`. */

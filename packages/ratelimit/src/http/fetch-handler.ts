@@ -1,0 +1,89 @@
+/**
+ * Puts a rate limit or load shedding around a Fetch API handler. Hosts differ in how one may end:
+ *
+ * - Next.js middleware returns nothing to let a request through, as Bun's handlers do after
+ *   `server.upgrade`. That is a success.
+ * - Next.js implements `redirect()`, `notFound()` and the like by throwing an error whose `digest`
+ *   has the response's status. Any other exception is a failure.
+ *
+ * The host gets back whatever the handler returned or threw.
+ */
+import { argument, callable, hasMethods } from '@ds/internal';
+import { type LimitResponse, mergeHeader } from './response.ts';
+
+/** What a Fetch API handler may return. */
+export type HandlerResult = Response | null | void;
+
+/** A Fetch API handler, as in workers, Bun and Deno. */
+export type Handler<Rest extends unknown[], Result = Response> = (
+  request: Request,
+  ...rest: Rest
+) => Result | Promise<Result>;
+
+/**
+ * Refuses a request, or calls `serve`, which resolves to the response's status. It rejects with a
+ * real error of the handler.
+ * @param rest the host's further arguments
+ */
+type Gate = (
+  request: Request,
+  serve: () => Promise<number>,
+  rest: readonly unknown[],
+) => Promise<LimitResponse>;
+
+/** As `isRedirectError` and `isHTTPAccessFallbackError` of Next.js read it. */
+const NEXT_DIGEST = /^(?:NEXT_REDIRECT;.*|NEXT_HTTP_ERROR_FALLBACK);(\d{3});?$/s;
+
+export function wrapHandler<Rest extends unknown[]>(
+  who: string,
+  handler: Handler<Rest, HandlerResult>,
+  gate: Gate,
+): (request: Request, ...rest: Rest) => Promise<HandlerResult> {
+  argument(`${who}: the handler`, handler, callable);
+  return async (request, ...rest) => {
+    let outcome: Promise<HandlerResult> | undefined;
+    const serve = (): Promise<number> => {
+      outcome = new Promise((resolve) => resolve(handler(request, ...rest)));
+      return outcome.then(statusOfResult, statusOfThrown);
+    };
+    const { headers, refusal } = await gate(request, serve, rest);
+    if (refusal) return new Response(refusal.body, { status: refusal.status, headers });
+    return withHeaders(await outcome, headers);
+  };
+}
+
+/**
+ * A host such as workerd drops a request's unfinished work once it has the response. So the work
+ * goes to the `waitUntil` among the host's arguments, and without one the response waits for it.
+ */
+export async function finishInRequest(
+  work: Promise<void>,
+  rest: readonly unknown[],
+): Promise<void> {
+  const context = rest.findLast((each) => hasMethods(each, 'waitUntil'));
+  if (context) (context as { waitUntil(work: Promise<void>): void }).waitUntil(work);
+  else await work;
+}
+
+function statusOfResult(response: HandlerResult): number {
+  // `Response.error()` has the status 0.
+  return response ? response.status || 500 : 200;
+}
+
+function statusOfThrown(thrown: unknown): number {
+  const { digest } = Object(thrown);
+  const status = typeof digest === 'string' && NEXT_DIGEST.exec(digest)?.[1];
+  if (!status) throw thrown;
+  return Number(status);
+}
+
+function withHeaders(response: HandlerResult, headers: LimitResponse['headers']): HandlerResult {
+  // A WebSocket upgrade (101) or a network error response cannot be copied.
+  if (!response || response.status < 200 || Object.keys(headers).length === 0) return response;
+  // Copy the response, because the headers of a fetched one are immutable.
+  const copy = new Response(response.body, response);
+  for (const name in headers) {
+    copy.headers.set(name, mergeHeader(copy.headers.get(name), name, headers[name]!));
+  }
+  return copy;
+}
