@@ -7,12 +7,19 @@ import { isAbsolute, join } from 'node:path';
 import { rolldown } from 'rolldown';
 import { dts } from 'rolldown-plugin-dts';
 
-/** Writes `dist/NAME.d.ts` for ESM and `dist/NAME.d.cts` for CommonJS, for each `src/NAME.ts`. */
-export async function writeDeclarations(sources: readonly string[]): Promise<void> {
+/**
+ * Writes `dist/NAME.d.ts` for ESM and `dist/NAME.d.cts` for CommonJS, for each `src/NAME.ts`.
+ * @param installed the packages that come with this one. The types of our others are inlined
+ */
+export async function writeDeclarations(
+  sources: readonly string[],
+  installed: readonly string[],
+): Promise<void> {
+  const isInlined = (id: string): boolean => /^@ds\/[^/]+$/.test(id) && !installed.includes(id);
   const bundle = await rolldown({
     input: [...sources],
-    // The internal package is not installed with the others, so its types are inlined.
-    external: (id) => !id.startsWith('.') && !isAbsolute(id) && id !== '@ds/internal',
+    external: (id) => !id.startsWith('.') && !isAbsolute(id) && !isInlined(id),
+    resolve: { conditionNames: ['@ds/source'] },
     plugins: dts({ oxc: true, emitDtsOnly: true, tsconfig: false }),
   });
   const { output } = await bundle.generate({ format: 'es' });

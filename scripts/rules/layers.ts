@@ -92,6 +92,8 @@ function whyNot(
     const what = `${member.name} (${member.layer}) must not import ${name} (${to.layer})`;
     if (verdict === 'no') return what;
     if (verdict === 'types' && !typeOnly) return `${what}, except for its types`;
+    // The build inlines these interfaces, so that a package need not install the port for them.
+    if (typeOnly && specifier === '@ds/storage') return undefined;
   }
   const declared =
     name === member.name || to?.layer === 'bundled' || member.dependencies.includes(name);
