@@ -3,6 +3,10 @@
  *
  * Unlike a plain `Map`, it is bounded and removes expired entries. Keyv serializes values, so
  * callers never share objects.
+ *
+ * Keyv 4 and 5 tell the store their namespace. Keyv 6 instead prefixes each key with `namespace::`,
+ * and clears a namespace by deleting the keys that `iterator(namespace)` lists. A `TieredCache`
+ * cannot list its keys, so it lists one that stands for them all.
  */
 import { anyOf, argument, arrayOf, hasMethods, object, text } from '@ds/internal';
 import type { Cache } from './cache.ts';
@@ -19,6 +23,9 @@ const CACHE = anyOf<Local | Shared>(
 );
 /** A century stands for a TTL of `Infinity`, because Redis needs a time that it can represent. */
 const MAX_TTL_MS = 100 * 365 * 86_400_000;
+const SEPARATOR = '::';
+/** After a namespace of Keyv 6, the key whose deletion clears it. */
+const ALL_KEYS = '::\0all keys';
 
 /**
  * A store for Keyv, and so for cache-manager and NestJS, on a {@link Cache} or a `TieredCache`.
@@ -38,6 +45,8 @@ export class KeyvStore {
   /** Number of Keyv instances that were given this store. */
   #owners = 0;
   #namespace: string | undefined;
+  #wasToldNamespace = false;
+  #hasWarned = false;
   readonly #cache: Local | Shared;
 
   constructor(cache: Cache<string, unknown> | TieredCache<unknown>) {
@@ -61,6 +70,7 @@ export class KeyvStore {
       );
     }
     this.#namespace = namespace;
+    this.#wasToldNamespace = true;
   }
 
   /** Resolves to the key's unexpired value, or undefined. */
@@ -80,6 +90,7 @@ export class KeyvStore {
   /** Stores the value for `ttlMs`, or for the cache's default TTL. A negative TTL deletes it. */
   async set(key: string, value: unknown, ttlMs?: number): Promise<boolean> {
     const [cache, cacheKey] = [this.#cache, this.#cacheKey(key)];
+    if (typeof ttlMs === 'string') ttlMs = this.#parseTtl(ttlMs);
     if (typeof ttlMs === 'number' && ttlMs < 0) {
       await cache.delete(cacheKey);
       return true;
@@ -87,7 +98,8 @@ export class KeyvStore {
     const isEndless = typeof ttlMs === 'number' && ttlMs > MAX_TTL_MS;
     const options = ttlMs ? { ttlMs: isEndless ? MAX_TTL_MS : ttlMs } : undefined;
     if (!isShared(cache)) return cache.set(cacheKey, value, options);
-    await cache.set(cacheKey, value, { ...options, tags: this.#namespace ? [this.#tag] : [] });
+    const namespace = this.#isUnderKeyv6 ? namespaceOf(key) : this.#namespace;
+    await cache.set(cacheKey, value, { ...options, tags: namespace ? [tagOf(namespace)] : [] });
     return true;
   }
 
@@ -110,22 +122,28 @@ export class KeyvStore {
   async delete(key: string): Promise<boolean> {
     const [cache, cacheKey] = [this.#cache, this.#cacheKey(key)];
     if (!isShared(cache)) return cache.delete(cacheKey);
+    if (this.#isUnderKeyv6 && key === namespaceOf(key) + ALL_KEYS) {
+      await cache.deleteTag(tagOf(namespaceOf(key)));
+      return true;
+    }
     // Both start in this call, so that the deletion keeps its place among the caller's writes.
     const [old] = await Promise.all([cache.getShared(cacheKey), cache.delete(cacheKey)]);
     return old !== undefined;
   }
 
-  /** Returns whether any of the keys was present. */
+  /** Returns whether any of the keys was present. Keyv 6 gets the answer for each key. */
   async deleteMany(keys: readonly string[]): Promise<boolean> {
     argument('KeyvStore.deleteMany: the keys', keys, KEYS);
-    return (await Promise.all(keys.map((key) => this.delete(key)))).includes(true);
+    const werePresent = await Promise.all(keys.map((key) => this.delete(key)));
+    // The declared type must fit the store interface of Keyv 5.
+    return this.#isUnderKeyv6 ? (werePresent as never) : werePresent.includes(true);
   }
 
   /** Deletes the keys in this namespace, or all keys if there is no namespace. */
   async clear(): Promise<void> {
     const cache = this.#cache;
     if (!this.#namespace) return cache.clear();
-    if (isShared(cache)) return cache.deleteTag(this.#tag);
+    if (isShared(cache)) return cache.deleteTag(tagOf(this.#namespace));
     for (const [key] of cache.entries()) {
       if (this.#keyvKey(key) !== undefined) cache.delete(key);
     }
@@ -133,10 +151,17 @@ export class KeyvStore {
 
   /**
    * Iterates over the entries in this namespace.
+   * @param namespace passed by Keyv
    * @throws {TypeError} on a `TieredCache`
    */
-  async *iterator<Value>(): AsyncGenerator<[string, Value], void, undefined> {
-    if (isShared(this.#cache)) throw new TypeError('KeyvStore: a TieredCache cannot list its keys');
+  async *iterator<Value>(namespace?: string): AsyncGenerator<[string, Value], void, undefined> {
+    if (isShared(this.#cache)) {
+      if (!this.#isUnderKeyv6 || namespaceOf(namespace + ALL_KEYS) !== namespace) {
+        throw new TypeError('KeyvStore: a TieredCache cannot list its keys');
+      }
+      // Keyv's own iterator skips a key without a value.
+      return yield [namespace + ALL_KEYS, undefined as Value];
+    }
     for (const [cacheKey, value] of this.#cache.entries()) {
       const key = this.#keyvKey(cacheKey);
       if (key !== undefined) yield [key, value as Value];
@@ -149,9 +174,17 @@ export class KeyvStore {
     return this;
   }
 
-  /** A `TieredCache` cannot list a namespace's keys, so they all carry this tag. */
-  get #tag(): string {
-    return `keyv:${this.#namespace}`;
+  get #isUnderKeyv6(): boolean {
+    return this.#owners > 0 && !this.#wasToldNamespace;
+  }
+
+  /** A TTL from the environment is text. Keyv hides a store's errors, so the first is also logged. */
+  #parseTtl(ttl: string): number {
+    if (!Number.isNaN(Number(ttl))) return Number(ttl);
+    const error = new TypeError(`KeyvStore: ttl must be a number of ms, got '${ttl}'`);
+    if (!this.#hasWarned) console.warn(`@ds/cache: ${error.message}`);
+    this.#hasWarned = true;
+    throw error;
   }
 
   /**
@@ -175,6 +208,16 @@ export class KeyvStore {
     const namespace = this.#namespace!;
     return typeof key === 'string' && key.startsWith(`${namespace}:`) && !namespace.includes(':');
   }
+}
+
+/** A `TieredCache` cannot list a namespace's keys, so they all carry this tag. */
+function tagOf(namespace: string): string {
+  return `keyv:${namespace}`;
+}
+
+/** The namespace in a key of Keyv 6, or the empty string. */
+function namespaceOf(key: string): string {
+  return key.substring(0, key.indexOf(SEPARATOR));
 }
 
 function isShared(cache: Local | Shared): cache is Shared {

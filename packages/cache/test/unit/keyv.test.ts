@@ -48,6 +48,16 @@ vitest.describe('a cache behind Keyv', () => {
     vitest.expect(await keyv.get('a')).toBe('new');
   });
 
+  vitest.it('takes a TTL as text, and reports one that is no number', async () => {
+    const warn = vitest.vi.spyOn(console, 'warn').mockImplementation(() => {});
+    vitest.onTestFinished(() => warn.mockRestore());
+    const keyv = open('text');
+    for (const ttl of ['60000', '1m', '1m']) await keyv.set('a', 1, ttl as never);
+    vitest.expect(cache.remainingMs('text:a')).toBeGreaterThan(0);
+    vitest.expect(cache.remainingMs('text:a')).toBeLessThan(60_001);
+    vitest.expect(warn.mock.calls).toEqual([[vitest.expect.stringContaining("got '1m'")]]);
+  });
+
   vitest.it('drops the old value when the TTL is negative', async () => {
     const keyv = open('ttl');
     await keyv.set('a', 'old', Infinity);
