@@ -1,20 +1,60 @@
-/** Reads what the handler must know about the build that a server of Next.js runs. */
+/**
+ * Reads the build that a server of Next.js runs: its identity, and the pages that it prerendered.
+ *
+ * Source: server/lib/incremental-cache/file-system-cache.ts of Next.js 16.0 and 16.5.
+ */
+
+/** The part of its file system that Next.js passes to a handler. */
+export interface BuildFiles {
+  /** Without an encoding, it returns bytes. */
+  readFile(path: string, encoding: 'utf8'): Promise<unknown>;
+  /** Dates the build. */
+  stat?(path: string): Promise<{ readonly mtime: Date }>;
+}
 
 export interface Build {
   /** Next.js gives all builds that have a `deploymentId` the same `BUILD_ID`, so that id is added. */
   readonly id: string;
-  /** Whether the page with this cache key returned `notFound` during the build. */
-  wasNotFound(key: string): boolean;
+  /** When `BUILD_ID` was written, which precedes the prerendering, or copied to this server. */
+  readonly writtenAtMs: number;
   /** Whether each server keeps the results of `'use cache'` in its own memory. */
   readonly hasLocalUseCache: boolean;
+  /** Whether it prerendered the page with this cache key, or found that there is none. */
+  has(key: string): boolean;
+  /** Whether Next.js may answer a cache miss with 404, instead of rendering the page. */
+  needsEntry(key: string): boolean;
+  /** Resolves to a page's value, to null for `notFound`, and to undefined if it has no files. */
+  page(key: string, kind: string | undefined): Promise<unknown>;
+  /** The tags of all its pages. The first call reads one small file for each page. */
+  tags(): Promise<ReadonlySet<string>>;
 }
 
-/** Next.js 16.5 puts this in front of a page's path. */
+interface PrerenderManifest {
+  readonly routes?: Record<
+    string,
+    { readonly srcRoute: string; readonly dataRoute?: string | null }
+  >;
+  /** `fallback` is false for `dynamicParams = false`, and a string if there is a prerendered shell. */
+  readonly dynamicRoutes?: Record<string, { readonly fallback: unknown }>;
+  readonly notFoundRoutes?: readonly string[];
+}
+
+/** Later versions of Next.js 16 put this in front of a page's path. */
 const ROUTE_SCOPE = /^\/route-cache\/\w+\/\w+\/\$/;
 
 /** The path of the page with this cache key, which is the same in all builds. */
-export function pathOf(key: string): string {
+function pathOf(key: string): string {
   return key.replace(ROUTE_SCOPE, '');
+}
+
+export function pathTagOf(key: string): string {
+  return `next1:path:${pathOf(key)}`;
+}
+
+/** The tags that Next.js lists in the headers of a page. */
+export function tagsOf(page: unknown): string[] {
+  const header: unknown = Object(page).headers?.['x-next-cache-tags'];
+  return typeof header === 'string' ? header.split(',') : [];
 }
 
 /**
@@ -22,37 +62,108 @@ export function pathOf(key: string): string {
  * @param maxMemoryBytes the server's `cacheMaxMemorySize`, which may have changed since the build
  */
 export async function readBuild(
-  fs: { readFile(path: string, encoding: 'utf8'): Promise<unknown> },
+  fs: BuildFiles,
   serverDistDir: string,
   maxMemoryBytes: number | undefined,
 ): Promise<Build | undefined> {
-  const read = (name: string): Promise<unknown> =>
-    fs.readFile(`${serverDistDir}/../${name}`, 'utf8').catch(unlessAbsent);
-  const [id, files = '{}', manifest = '{}'] = await Promise.all([
-    read('BUILD_ID'),
-    read('required-server-files.json'),
-    read('prerender-manifest.json'),
-  ]);
+  const files = filesIn(fs, serverDistDir);
+  const id = await files.text('../BUILD_ID');
   if (id === undefined) return undefined;
-  const { config = {} } = JSON.parse(String(files));
+  const { config = {} } = await files.json('../required-server-files.json');
+  const manifest: PrerenderManifest = await files.json('../prerender-manifest.json');
+  const { routes = {}, dynamicRoutes = {}, notFoundRoutes = [] } = manifest;
   // Next.js sets the variable from its settings, except under `useSkewCookie`.
   const deploymentId: unknown = process.env.NEXT_DEPLOYMENT_ID || config.deploymentId;
-  const paths: readonly string[] = JSON.parse(String(manifest)).notFoundRoutes ?? [];
-  const notFound = new Set(paths.map(pageKeyOf));
+  const locales: readonly string[] = config.i18n?.locales ?? [];
+  const shells = Object.keys(dynamicRoutes)
+    .filter((route) => typeof dynamicRoutes[route]!.fallback === 'string')
+    .flatMap((route) => [route, ...locales.map((locale) => `/${locale}${route}`)]);
+  // Only listed pages are read, so a request cannot name another file.
+  const pages = pageKeysOf([...Object.keys(routes), ...shells, ...notFoundRoutes]);
+  const notFound = pageKeysOf(notFoundRoutes);
+  // Before 16.4, the App Router takes a page of a closed route that has no entry for an unlisted one.
+  const closed = pageKeysOf(
+    Object.keys(routes).filter((path) => {
+      const { srcRoute, dataRoute } = routes[path]!;
+      return dynamicRoutes[srcRoute]?.fallback === false && !dataRoute?.endsWith('.json');
+    }),
+  );
+  let tags: Promise<ReadonlySet<string>> | undefined;
   return {
-    id: String(id).trim() + (deploymentId ? `/${deploymentId}` : ''),
-    wasNotFound: (key) => notFound.has(pathOf(key)),
+    id: id.trim() + (deploymentId ? `/${deploymentId}` : ''),
+    // Reproducible images date their files at 0, which here stands for "never".
+    writtenAtMs: (await fs.stat?.(`${serverDistDir}/../BUILD_ID`))?.mtime.getTime() || 1,
     hasLocalUseCache:
       Boolean(config.cacheComponents || config.experimental?.useCache) &&
       !config.cacheHandlers?.default &&
       (maxMemoryBytes ?? config.cacheMaxMemorySize) !== 0,
+    has: (key) => pages.has(pathOf(key)),
+    needsEntry: (key) => notFound.has(pathOf(key)) || closed.has(pathOf(key)),
+    page: async (key, kind) => (notFound.has(pathOf(key)) ? null : readPage(files, key, kind)),
+    tags() {
+      tags ??= readTags(files, pages).catch((error: unknown) => {
+        tags = undefined;
+        throw error;
+      });
+      return tags;
+    },
   };
 }
 
+type Files = ReturnType<typeof filesIn>;
+
+/** An absent file reads as undefined, or as an empty object. */
+function filesIn(fs: BuildFiles, directory: string) {
+  const read = (name: string, encoding?: 'utf8'): Promise<unknown> =>
+    fs.readFile(`${directory}/${name}`, encoding!).catch(unlessAbsent);
+  const text = async (name: string) => (await read(name, 'utf8'))?.toString();
+  return {
+    bytes: read,
+    text,
+    json: async (name: string) => JSON.parse((await text(name)) ?? '{}'),
+  };
+}
+
+async function readPage(files: Files, key: string, kind: string | undefined): Promise<unknown> {
+  const base = (kind === 'PAGES' ? 'pages' : 'app') + pathOf(key);
+  const { headers, status, postponed, segmentPaths, routeCache } = await files.json(`${base}.meta`);
+  // Two routes can match one path, and the files belong to one of them.
+  if (routeCache !== undefined && routeCache.key !== key) return undefined;
+  if (kind === 'APP_ROUTE') {
+    const body = await files.bytes(`${base}.body`);
+    return body && { kind, body, headers, status };
+  }
+  const html = await files.text(`${base}.html`);
+  if (html === undefined) return undefined;
+  const page = { kind, html, headers, status };
+  if (kind === 'PAGES') return { ...page, pageData: await files.json(`${base}.json`) };
+  // A partly prerendered page has no complete payload. Next.js 16.0 has one for prefetching.
+  const rscData =
+    (await files.bytes(`${base}.prefetch.rsc`)) ??
+    (postponed ? undefined : await files.bytes(`${base}.rsc`));
+  const segmentData = segmentPaths && new Map<string, unknown>();
+  for (const path of segmentPaths ?? []) {
+    segmentData.set(path, await files.bytes(`${base}.segments${path}.segment.rsc`));
+  }
+  return { ...page, rscData, postponed, segmentData };
+}
+
+async function readTags(files: Files, pages: Iterable<string>): Promise<ReadonlySet<string>> {
+  const tags = new Set<string>();
+  for (const key of pages) {
+    tags.add(pathTagOf(key));
+    for (const tag of tagsOf(await files.json(`app${key}.meta`))) tags.add(tag);
+  }
+  return tags;
+}
+
 /** As `normalizePagePath` of Next.js. */
-function pageKeyOf(path: string): string {
-  if (path === '/') return '/index';
-  return /^\/index(\/|$)/.test(path) ? `/index${path}` : path;
+function pageKeysOf(paths: readonly string[]): ReadonlySet<string> {
+  const keys = paths.map((path) => {
+    if (path === '/') return '/index';
+    return /^\/index(\/|$)/.test(path) ? `/index${path}` : path;
+  });
+  return new Set(keys);
 }
 
 function unlessAbsent(error: unknown): undefined {

@@ -50,7 +50,8 @@ export interface Serializer<V> {
 }
 
 /**
- * The options of `new TieredCache`. Those that it shares with {@link Cache} have the same meaning.
+ * The options of `new TieredCache`. Those that it shares with {@link Cache} have the same meaning,
+ * except that `maxWeight` needs no `weigh`. It then counts bytes, estimated from the serialized text.
  */
 export interface TieredCacheOptions<V>
   extends Pick<
@@ -101,6 +102,8 @@ export interface TieredCacheStatus extends CacheStatus {
 
 interface Held {
   readonly value: unknown;
+  /** The length of the serialized value. */
+  readonly length: number;
   readonly lease: Lease;
   /** Undefined for a result that is not cached, and so needs no tags. */
   readonly tags: readonly string[] | undefined;
@@ -135,6 +138,8 @@ const MAX_REFRESHES = 10_000;
 const MAX_LOADER_RUNS = 3;
 /** Bounds the tags of a value whose loader names new ones in every background refresh. */
 const MAX_INHERITED_TAGS = 1_000;
+/** Roughly what an entry takes in memory besides its key and value. */
+const ENTRY_BYTES = 300;
 const DAY_MS = 86_400_000;
 /** Polling interval for a key that another process is loading, in case its invalidation is lost. */
 const POLL_MS = 200;
@@ -153,7 +158,8 @@ const POLL_MS = 200;
  * ```
  */
 export class TieredCache<V> implements Disposable {
-  readonly #cache: Cache<string, Held>;
+  #cache: Cache<string, Held>;
+  readonly #memoryOptions: CacheOptions<string, Held>;
   readonly #tier: Tier;
   readonly #clock: Clock;
   readonly #ttlMs: number;
@@ -184,10 +190,12 @@ export class TieredCache<V> implements Disposable {
     this.#serializer = serializer;
     this.#clock = given.clock ?? systemClock;
     this.#ttlMs = ttlMs;
-    this.#cache = new Cache<string, Held>({
+    this.#memoryOptions = {
       ...local,
+      ...(local.maxWeight !== undefined && { weigh: bytesOf }),
       ...(weighValue && { weigh: (held, key) => weighValue(held.value as V, key) }),
-    });
+    };
+    this.#cache = new Cache(this.#memoryOptions);
     if (staleWhileRevalidateMs > 0) {
       this.#require('claimRefresh', 'staleWhileRevalidateMs');
       this.#refreshes = new Cache({
@@ -204,6 +212,14 @@ export class TieredCache<V> implements Disposable {
   /** The default time to live, for the handler of Next.js. @private */
   get ttlMs(): number {
     return this.#ttlMs;
+  }
+
+  /** Bounds memory in bytes, unless it has a `maxWeight`. For the handler of Next.js. @private */
+  limitBytes(maxWeight: number): void {
+    if (this.#memoryOptions.maxWeight !== undefined) return;
+    const bounded = new Cache({ ...this.#memoryOptions, maxWeight, weigh: bytesOf });
+    this.#changed(undefined);
+    this.#cache = bounded;
   }
 
   /** Returns the value from memory if it is valid. Unlike {@link getShared}, it does not contact the store. */
@@ -289,10 +305,10 @@ export class TieredCache<V> implements Disposable {
   }
 
   /** Like {@link set}, unless a greater value is stored. For the handler of Next.js. @private */
-  async setMax(key: string, value: V): Promise<void> {
+  async setMax(key: string, value: V, ttlMs: number = this.#ttlMs): Promise<void> {
     this.#require('set', 'set');
     const keeps = (stored: string): boolean => this.#deserialize(stored) > value;
-    await this.#write(key, value, this.#ttlMs, { tags: NO_TAGS, keeps });
+    await this.#write(key, value, ttlMs, { tags: NO_TAGS, keeps });
   }
 
   async #write(key: string, value: V, ttlMs: number, options: SetOptions): Promise<void> {
@@ -412,13 +428,24 @@ export class TieredCache<V> implements Disposable {
     return value;
   }
 
-  #hold(value: unknown, lease: Lease, remainingMs: number, tags: readonly string[]): Held {
-    if (this.#staleMs === 0) return { value, lease, tags };
-    return { value, lease, tags, staleAtMs: this.#clock.monotonic() + remainingMs };
+  #hold(
+    { value, text: written = '' }: Pick<Loaded, 'value' | 'text'>,
+    lease: Lease,
+    remainingMs: number,
+    tags: readonly string[],
+  ): Held {
+    const { length } = written;
+    if (this.#staleMs === 0) return { value, length, lease, tags };
+    return { value, length, lease, tags, staleAtMs: this.#clock.monotonic() + remainingMs };
   }
 
   #holdFound({ text: written, lease, remainingMs, tags = NO_TAGS }: Found): Held {
-    return this.#hold(this.#deserialize(written), lease, remainingMs, tags);
+    return this.#hold(
+      { value: this.#deserialize(written), text: written },
+      lease,
+      remainingMs,
+      tags,
+    );
   }
 
   #isStale({ staleAtMs }: Held): boolean {
@@ -571,7 +598,7 @@ export class TieredCache<V> implements Disposable {
       offAbort(signal, release);
     }
     const { loaded, tags, stamp } = stamped;
-    const held = this.#hold(loaded.value, stamp?.lease ?? lease, loaded.ttlMs, tags);
+    const held = this.#hold(loaded, stamp?.lease ?? lease, loaded.ttlMs, tags);
     work.context.keep({ ttlMs: loaded.ttlMs + this.#staleMs, tags });
     const isStored = await this.#store(key, claim, loaded, stamp).catch((error) => {
       // A server that is out of memory refuses the value, but still releases the claim.
@@ -593,7 +620,7 @@ export class TieredCache<V> implements Disposable {
     const loaded = await this.#load(key, work, { signal: context.signal, previous: undefined });
     context.keep({ ttlMs: loaded.ttlMs, tags: loaded.tags });
     const tags = loaded.ttlMs > 0 ? unionOf(work.tags, loaded.tags) : undefined;
-    return { value: loaded.value, lease, tags };
+    return { value: loaded.value, length: loaded.text?.length ?? 0, lease, tags };
   }
 
   async #load(
@@ -668,6 +695,10 @@ interface Stamped {
   readonly loaded: Loaded;
   readonly tags: readonly string[];
   readonly stamp: Stamp | undefined;
+}
+
+function bytesOf({ length }: Held, key: string): number {
+  return ENTRY_BYTES + key.length + length;
 }
 
 function lacksTag(held: Held, tags: readonly string[]): boolean {

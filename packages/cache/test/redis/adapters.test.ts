@@ -70,6 +70,18 @@ describe.skipIf(!hasRedis)('on a TieredCache', { timeout: 60_000 }, () => {
       return { serverDistDir: id, fs: { readFile } };
     };
 
+    it('weighs its memory in bytes, with or without a maxWeight', async () => {
+      const [usual, small] = [open<unknown>(), open<unknown>({ cache: { maxWeight: 25_000 } })];
+      for (const cache of [usual, small]) {
+        const handler = new (nextCacheHandler(cache))();
+        for (const key of 'abcd') await handler.set(key, { html: 'x'.repeat(10_000) });
+      }
+      expect(small.status().weight).toBeGreaterThan(10_000);
+      expect(small.status().weight).toBeLessThanOrEqual(25_000);
+      await usual.set('own', 'x'.repeat(10_000));
+      expect(usual.status().weight).toBeGreaterThan(10_000);
+    });
+
     it('keeps apart the pages of deployments that have the same build id', async () => {
       vitest.onTestFinished(() => void vi.unstubAllEnvs());
       const start = (id?: string) => new (nextCacheHandler(open()))(buildOf('constant', id));
@@ -213,10 +225,13 @@ describe.skipIf(!hasRedis)('on a TieredCache', { timeout: 60_000 }, () => {
       });
     });
 
-    it('has a page rendered that the build did not find', async () => {
+    it('does not repeat the 404 of the build once the page was found', async () => {
       const handler = new (nextCacheHandler(open()))(buildOf('1', undefined, ['/', '/draft']));
       const scoped = (path: string) => `/route-cache/PAGES/0a1b/$${path}`;
+      expect(await handler.get('/draft')).toEqual({ lastModified: 1, value: null });
       for (const key of ['/index', '/draft', scoped('/draft')]) {
+        await handler.set(key, page('gone'));
+        await handler.revalidateTag('gone');
         expect(await handler.get(key)).toMatchObject({ lastModified: -1, value: null });
       }
       // After a failed rendering, Next.js stores what it got, with a new `revalidate`.

@@ -1,0 +1,52 @@
+/**
+ * Records which prerendered pages must no longer be served.
+ *
+ * A build's files outlast every entry of the cache, so an old page would return when the ordinary
+ * record of its revalidation expires. The tags of prerendered pages therefore have a lasting record
+ * too. Redis may lose it, so each server also remembers what it has seen, and writes that back.
+ */
+import type { TieredCache } from '../redis/tiered-cache.ts';
+import type { Build } from './build.ts';
+
+/** Every value of a `TieredCache` needs a TTL. */
+const LASTING_MS = 10 * 365 * 86_400_000;
+
+export class OutdatedPages {
+  readonly #cache: TieredCache<unknown>;
+  /** For each tag, the time up to which builds have outdated pages with it. */
+  readonly #known = new Map<string, number>();
+
+  constructor(cache: TieredCache<unknown>) {
+    this.#cache = cache;
+  }
+
+  /** The first server dates a build for all, because a later one may have newer copies of its files. */
+  async builtAtMs({ id, writtenAtMs }: Build): Promise<number> {
+    const options = { ttlMs: LASTING_MS };
+    const firstMs = await this.#cache.fetch(`next1:build:${id}`, () => writtenAtMs, options);
+    return Math.min(firstMs as number, writtenAtMs);
+  }
+
+  /** Like {@link record}, but only in this server's memory. Returns the latest known time. */
+  remember(tag: string, atMs: number): number {
+    const latestMs = Math.max(atMs, this.#known.get(tag) ?? 0);
+    if (latestMs > 0) this.#known.set(tag, latestMs);
+    return latestMs;
+  }
+
+  /**
+   * Outdates the pages with `tag` in the builds up to `atMs`, and returns the latest such time that
+   * any server has recorded. A write that Redis misses is repeated by the next call.
+   */
+  async record(tag: string, atMs: number): Promise<number> {
+    const key = `next1:built-tag:${tag}`;
+    const sharedMs = (await this.#cache.fetch(key, () => 0)) as number;
+    const latestMs = this.remember(tag, Math.max(atMs, sharedMs));
+    try {
+      if (latestMs > sharedMs) await this.#cache.setMax(key, latestMs, LASTING_MS);
+    } catch (error) {
+      if (Object(error).code !== 'CACHE_TIER_AWAY') throw error;
+    }
+    return latestMs;
+  }
+}
