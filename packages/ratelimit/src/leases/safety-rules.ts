@@ -4,6 +4,12 @@
  *
  * All derive from `leaseMs`. Every node learns of a new view in its first half, so the previous
  * owner has stopped granting leases before the new one starts.
+ *
+ * No fault lets a token be spent twice:
+ * - The tokens of a lost message are never spent, and an unreturned lease counts as spent.
+ * - A repeated request gets the same lease. A return is accepted once, and only from its holder.
+ * - The tokens of a delayed message, a suspended host or a previous owner count as on lease.
+ * - A restarted owner recognizes no old lease ids, and no wall clock is used.
  */
 export interface LeaseRules {
   /** When a node that learned of its ownership at `sinceMs` may start granting leases. */
