@@ -331,6 +331,37 @@ describe('a follower', () => {
     },
   );
 
+  it.each([
+    [2, true],
+    [1, false],
+  ])(
+    'with the code %s starts its pauses anew after a copy that has held: %s',
+    async (code, isPrompt) => {
+      const { start, wait } = group('a', 'b');
+      const [a, b] = [await start('a'), await start('b', { rule: other, code })];
+      for (let order = 0; order < 5; order += 1) {
+        for (const { commit } of [a, b]) await commit(1);
+        a.lead();
+        for (let tick = 0; tick < 4; tick += 1) await Promise.all([b.guard.tick(), wait(500)]);
+      }
+      expect([b.count() === a.count(), b.guard.awaitsCopy]).toEqual([true, isPrompt]);
+    },
+  );
+
+  it('announces no command twice if its copy is of an earlier entry', async () => {
+    const [a, b] = await group('a', 'b').ran([add], [other]);
+    const seen: unknown[] = [];
+    b.machine.changeListeners.add(({ index, changes }) =>
+      seen.push(changes ? index : `reset ${index}`),
+    );
+    const snapshot = a.machine.snapshot();
+    await b.commit(1, 1);
+    await b.machine.repair(snapshot, snapshot.chunks());
+    await b.commit(1);
+    await b.machine.resume(b.log);
+    expect(seen).toEqual([3, 4, 'reset 4', 5]);
+  });
+
   it('takes over a checksum that began at an upgrade, but copies if its own is whole', async () => {
     const { ran, finish, wait } = group('a', 'b', 'c');
     const [a, b, c] = await ran([add], [other], [other]);
@@ -366,6 +397,18 @@ describe('a member', () => {
         true,
         expect.stringContaining('skipped the effects'),
       ]);
+  });
+
+  it('reports a first run that it cannot replay, also beyond what it had stored as confirmed', async () => {
+    const { start } = group('a', 'b');
+    const before = await start('b');
+    await before.commit({ kind: 'no-op' }, 5);
+    const after = await start('b', { rule: other, code: 2, disk: before.disk });
+    await after.commit({ kind: 'no-op' }, 5);
+    expect(after.guard.report).toMatchObject({
+      vouched: 1,
+      announced: before.machine.lineage.checksum,
+    });
   });
 
   it('relies only on peers that are sound, and knows which of them have other code', async () => {
@@ -456,7 +499,7 @@ describe('a member', () => {
     await after.commit(1);
     expect([after.guard.isUsable, after.alert()]).toEqual([
       true,
-      expect.stringContaining('another outcome'),
+      expect.stringContaining('remove the option'),
     ]);
   });
 });
