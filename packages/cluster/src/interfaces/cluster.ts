@@ -310,9 +310,6 @@ export interface ClusterClient extends AsyncDisposable {
    * One process queues up to 100 waiters per lock in the cluster; further ones join as these are
    * served.
    *
-   * During an upgrade, processes of a release without lock queues, and their clients, can overtake
-   * waiters, and `lockHolder` fails on such clients. Mutual exclusion always holds.
-   *
    * @throws {ClusterError} `CLUSTER_LOCK_LOST` if the lock was lost before `work` finished
    * @example
    * ```ts

@@ -3,7 +3,6 @@ import { argument, eitherSignal, type Validator, validator } from '@ds/internal'
 import { ClusterError } from '../errors.ts';
 import type { ClusterClient } from '../interfaces/cluster.ts';
 import { idOfClient } from '../member/access/token-format.ts';
-import { firstVersionWith } from '../releases/features.ts';
 import { type ServiceContext, serviceContexts } from './service-context.ts';
 
 const CLUSTER: Validator<ClusterClient> = validator(
@@ -52,7 +51,7 @@ export async function awaitLeader(
   } catch (cause) {
     until.throwIfAborted();
     if (cause instanceof ClusterError) throw cause;
-    const message = `the leader did not answer (${(cause as Error).message}); shared caches and rate limiters need members of release ${firstVersionWith('sharedServices')} or later`;
+    const message = `the leader did not answer (${(cause as Error).message}); run \`ds-cluster status\` for the remedy`;
     throw new ClusterError('CLUSTER_NOT_CONNECTED', message, { cause });
   }
 }

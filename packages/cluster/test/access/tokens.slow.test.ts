@@ -25,7 +25,6 @@ import { accessControls } from '../../src/member/access/access-control.ts';
 import { backupKeyOf } from '../../src/operator/cli/backup-key.ts';
 import { createProgram } from '../../src/operator/cli/program.ts';
 import { openCache, openQueue, openSagas, openTopic } from '../../src/services.ts';
-import { storeHostOf } from '../../src/stores/lazy-stores.ts';
 import { KEY, Members, PLAIN } from './members.ts';
 import { WireClient } from './wire.ts';
 
@@ -228,15 +227,6 @@ describe('on one member', () => {
       code: 'CLUSTER_PERMISSION_DENIED',
     });
     await expect((await client.store('s')).put('a/1', '1')).rejects.toThrow("index 'email'");
-  });
-
-  it('no token is created while a member has not reported release 0.6.0', async () => {
-    const { member, tokens } = await start();
-    const host = await storeHostOf(member);
-    const layout = host.layout();
-    vi.spyOn(host, 'layout').mockReturnValue({ ...layout, members: ['a', 'old'] });
-    const refusal = { code: 'CLUSTER_UNSAFE_CHANGE', message: expect.stringContaining('old') };
-    await expect(tokens.create('other', ['read:key:k'])).rejects.toMatchObject(refusal);
   });
 
   it('stops a worker that may only read its queue, although the queue is empty', async () => {

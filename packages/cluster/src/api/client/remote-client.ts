@@ -4,10 +4,10 @@
  * It reads from one member, and sends writes and lock requests to the leader if it is connected to
  * it. Any other member forwards them. See read-server.ts for scans and watches.
  */
-import { type Clock, sleep } from '@ds/clock';
-import { eitherSignal, isDenied, WriteWindow } from '@ds/internal';
+import type { Clock } from '@ds/clock';
+import { eitherSignal, WriteWindow } from '@ds/internal';
 import { createKv, createRemoteKv, type Kv, KvError } from '@ds/kv';
-import { RaftClient, RaftError } from '@ds/raft';
+import { RaftClient } from '@ds/raft';
 import { raftKvGuarantees } from '@ds/raft/kv';
 import { compareBytes } from '@ds/storage';
 import type { Transport } from '@ds/transport';
@@ -69,8 +69,6 @@ type StoresModule = typeof import('../../stores/client/client-stores.ts');
  * member soon exceeds the bound, and the client fails over to another.
  */
 const RECENT = { maxStalenessMs: 5_000 };
-/** Mean interval between attempts on a lock, through a member that does not track queues. */
-const POLL_MS = 250;
 /** As long as the timeout of a call. */
 const KV_MAX_WAIT_MS = 15_000;
 
@@ -226,36 +224,19 @@ export class RemoteClient extends ClusterApi {
 
   protected async findHolder(key: string, signal: AbortSignal): Promise<LockHolder | undefined> {
     const question = encodeQuery({ kind: 'holder', key });
-    const response = await this.#read(question, signal).catch((cause: unknown) => {
-      if (!isUnknownQuery(cause)) throw cause;
-      const message = 'lockHolder: the member does not support this query; upgrade the members';
-      throw new RaftError('RAFT_REFUSED', message, { cause });
-    });
-    const entry = decodeEntry(key, response);
+    const entry = decodeEntry(key, await this.#read(question, signal));
     return entry && { owner: String(entry.value), token: entry.version };
   }
 
-  protected async findLease(key: string, signal: AbortSignal): Promise<KeyLease | undefined> {
+  protected async findLease(key: string, signal: AbortSignal): Promise<KeyLease> {
     const question = encodeQuery({ kind: 'lease', key });
-    try {
-      return decodeKeyLease(await this.#read(question, signal));
-    } catch (error) {
-      if (!isUnknownQuery(error)) throw error;
-      return undefined;
-    }
+    return decodeKeyLease(await this.#read(question, signal));
   }
 
   protected async due(turn: Turn, signal: AbortSignal): Promise<Due | undefined> {
     const question = encodeQuery({ kind: 'turn', ...turn });
-    try {
-      const options = { signal, preferLeader: true, ...(turn.ticket !== 0 && RECENT) };
-      return decodeDue(await this.#client.query(question, options));
-    } catch (error) {
-      if (!isUnknownQuery(error)) throw error;
-      // An older member does not know this query, so poll the lock itself.
-      if (turn.ticket !== 0) await sleep(this.#clock, POLL_MS * (0.5 + this.#random()), signal);
-      return { token: 0 };
-    }
+    const options = { signal, preferLeader: true, ...(turn.ticket !== 0 && RECENT) };
+    return decodeDue(await this.#client.query(question, options));
   }
 
   protected openJournal(clock: Clock): ClusterJournal {
@@ -340,11 +321,6 @@ export class RemoteClient extends ClusterApi {
       }
     }
   }
-}
-
-/** Whether a member has refused a query because it runs an earlier release. */
-function isUnknownQuery(error: unknown): boolean {
-  return isRefusal(error) && !isDenied(error);
 }
 
 function leaderFirst(servers: readonly string[], leader: string | undefined): readonly string[] {

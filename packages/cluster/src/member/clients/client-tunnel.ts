@@ -8,7 +8,7 @@
  * rights of the plain token, which are fewer than its member's. Its messages also take the relays.
  *
  *     ['hello', client]               to every connected member, and repeated in case it was lost
- *     ['welcome', client]             the answer; older members give none
+ *     ['welcome', client]             the answer
  *     ['request', client, payload]    from the client; see link-messages.ts for payloads
  *     ['reply', client, payload]      to the client
  *

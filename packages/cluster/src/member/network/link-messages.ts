@@ -1,5 +1,5 @@
 /**
- * The messages between members that concern their links. Older members ignore the channel.
+ * The messages between members that concern their links.
  *
  *     ['ping', sentMs]                    `sentMs` is the sender's monotonic time
  *     ['pong', sentMs, report]            on the path on which the ping came
@@ -36,7 +36,7 @@ export interface Report {
   readonly isStalling: boolean;
   /**
    * Whether it should not be handed leadership; see slow-disk.ts. Lossy links set it too, so that
-   * a member that knows only this field respects them. An older member omits it.
+   * a member that knows only this field respects them.
    */
   readonly hasSlowDisk?: boolean;
   readonly isInLeaderZone: boolean;

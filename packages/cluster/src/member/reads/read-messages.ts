@@ -23,7 +23,6 @@ import type { Due, Turn } from '../locks/lock-queues.ts';
 export type Query =
   | { readonly kind: 'entry'; readonly key: string }
   | { readonly kind: 'holder'; readonly key: string }
-  /** Older members refuse it as a truncated page query. */
   | { readonly kind: 'lease'; readonly key: string }
   | {
       readonly kind: 'page';
@@ -41,7 +40,6 @@ export type Query =
       readonly prefix: string;
     }
   | { readonly kind: 'journal'; readonly question: Uint8Array }
-  /** Older members refuse it as a truncated page query. */
   | ({ readonly kind: 'turn' } & Turn);
 
 /** `lost`: this member does not have the cursor, so the client must restart. */

@@ -20,7 +20,7 @@ export interface ObjectStoreReport {
 }
 
 export interface Inventory {
-  /** By member. Members that did not answer, and those of earlier releases, are absent. */
+  /** By member. Members that did not answer are absent. */
   readonly vitals: ReadonlyMap<string, Vitals>;
   readonly objectStores: readonly ObjectStoreReport[];
   /** Absent if the journal could not be read, and then `workError` says why. */

@@ -13,18 +13,14 @@ import {
   validator,
 } from '@ds/internal';
 import { type CoordinationCommand, decodeResult, encodeCommand } from '@ds/raft/coordination';
-import { ClusterError } from '../../errors.ts';
 import type { Cluster, WaitOptions } from '../../interfaces/cluster.ts';
 import { type AccessControl, accessControls } from '../../member/access/access-control.ts';
 import type { Actor } from '../../member/access/audit-log.ts';
 import { parseGrant } from '../../member/access/grants.ts';
 import { ID_DIGITS, refuseSecret, TOKENS, tokenText } from '../../member/access/token-format.ts';
 import { hashOf, type Token, type TokenRecord } from '../../member/access/token-table.ts';
-import { until, within } from '../../member/polling.ts';
-import { FIRST_RELEASE, firstVersionWith } from '../../releases/features.ts';
 import { serviceContexts } from '../../services/service-context.ts';
 import { whyUnenforceable } from '../../stores/authorize-stores.ts';
-import { membersBefore } from '../../stores/control-plane/placement.ts';
 import type { StoreHost } from '../../stores/host/host.ts';
 import { storeHostOf } from '../../stores/lazy-stores.ts';
 import { threadedMemberOf } from '../operated-member.ts';
@@ -71,8 +67,6 @@ const MEMBER = validator<Cluster>('a member from openCluster', (value) =>
 const GRANTS = arrayOf(text);
 /** Each request is compared with all grants of its token. */
 const MAX_GRANTS = 256;
-/** How long members that have just started get to publish their release. */
-const RELEASES_MS = 5_000;
 
 /**
  * The named tokens of the cluster of a member.
@@ -237,15 +231,8 @@ async function checkGrants(
   if (all.length > MAX_GRANTS) {
     throw new RangeError(`a token has at most ${MAX_GRANTS} grants, got ${all.length}; use a *`);
   }
-  const { clock } = host.parts;
   await host.started(signal);
   await host.catalog.sync(signal);
-  const older = (): string[] => membersBefore(FIRST_RELEASE.namedTokens, host.layout());
-  await within(clock, RELEASES_MS, signal, (limit) => until(clock, limit, () => !older().length));
-  if (older().length > 0) {
-    const message = `named tokens need release ${firstVersionWith('namedTokens')} on every member; upgrade, start or remove ${older().join(', ')}`;
-    throw new ClusterError('CLUSTER_UNSAFE_CHANGE', message);
-  }
   const grants = all.map(parseGrant);
   for (const grant of added) {
     for (const store of host.catalog.stores.values()) {

@@ -24,9 +24,8 @@
  */
 import { MAX_LISTED_REPLICAS } from '../../member/health/conditions.ts';
 import type { MemberSpace } from '../../member/health/member-health.ts';
-import { FIRST_RELEASE, RELEASE } from '../../releases/features.ts';
+import { FIRST_CONFIGURED_RELEASE, RELEASE } from '../../releases/features.ts';
 import {
-  canHostRaftStores,
   type HostRecord,
   isMoving,
   leaversOf,
@@ -56,20 +55,12 @@ export interface Layout {
 }
 
 /**
- * The members that have not reported `release` or a later one. As in etcd, a command or format that
- * older members cannot apply is switched on only once there is none.
- */
-export function membersBefore(release: number, { members, hosts }: Layout): string[] {
-  return members.filter((member) => (hosts.get(member)?.release ?? 0) < release);
-}
-
-/**
  * The `release` for the configuration of a Raft store: the lowest that the members have reported,
  * so that a store gets every feature that all of them have. Undefined while one reports none.
  */
 export function commonRelease({ members, hosts }: Layout): number | undefined {
   const lowest = Math.min(RELEASE, ...members.map((member) => hosts.get(member)?.release ?? 0));
-  return lowest < FIRST_RELEASE.configuredRelease ? undefined : lowest;
+  return lowest < FIRST_CONFIGURED_RELEASE ? undefined : lowest;
 }
 
 type Cost = [isFull: number, inZone: number, inStore: number, total: number];
@@ -91,7 +82,6 @@ export function eligibleFor(
   const merge = mergeOf(definition);
   return members.filter((member) => {
     const host = hosts.get(member);
-    if (config && !canHostRaftStores(host)) return false;
     if ((host?.release ?? 0) < (config?.release ?? 0)) return false;
     return host?.state === 'active' && (merge === undefined || host.merges.includes(merge));
   });

@@ -14,8 +14,8 @@ import { type Vitals, vitalsOf } from './vitals.ts';
 export interface MemberReport {
   readonly replicas: readonly ReplicaStatus[];
   readonly setAside: readonly string[];
-  /** See `MoveProgress`. An older member omits it. */
-  readonly idleMoves?: readonly string[];
+  /** See `MoveProgress`. */
+  readonly idleMoves: readonly string[];
 }
 
 /**
@@ -57,7 +57,6 @@ export class MemberCalls {
     throw new TypeError(`'${member}' sent a malformed status`);
   }
 
-  /** Rejects for an older member. */
   async vitals(member: string, signal: AbortSignal): Promise<Vitals> {
     const vitals = Object(await this.#ask(member, ['vitals'], STATUS_TIMEOUT_MS, signal));
     if (Array.isArray(vitals.logs) && Array.isArray(vitals.repairs)) return vitals;

@@ -34,13 +34,7 @@ import {
 } from '@ds/raft-store/legacy';
 import type { AlteredRecord } from '../alteration.ts';
 import { changesShards } from '../alteration.ts';
-import {
-  canHostRaftStores,
-  hasSameMembers,
-  newShard,
-  randomId,
-  type StoreRecord,
-} from '../catalog-records.ts';
+import { hasSameMembers, newShard, randomId, type StoreRecord } from '../catalog-records.ts';
 import type { StoreHost } from '../host/host.ts';
 import type { HostedStore } from '../host/hosted-store.ts';
 import { markOf } from '../keys-and-channels.ts';
@@ -248,9 +242,6 @@ export class Conversion {
   #switched(store: StoreRecord, config: Config): StoreRecord {
     const { id, definition, guarantees, routerId, shards, successor, alteration } = store;
     this.#checkPlacement(store);
-    const { members, hosts } = this.#parts.host.layout();
-    const old = members.filter((member) => !canHostRaftStores(hosts.get(member)));
-    if (old.length > 0) throw new Error(`${old.join(', ')} must first run release 0.5.0 or later`);
     return {
       ...successor!,
       shards: successor!.shards.map((shard, index) => {
