@@ -4,6 +4,7 @@ import { type Journal, openJournal, type StreamWrite } from '@ds/journal';
 import { MemoryStore } from '@ds/storage/memory';
 import { beforeEach, describe, expect, it, vi } from 'vitest';
 import { type Job, openBroker, type QueueOptions } from '../../src/index.ts';
+import { inboxStream, logStream } from '../../src/queue/records.ts';
 
 const OPTIONS: QueueOptions = { leaseMs: 1_000, backoff: { initialMs: 100, jitter: 'none' } };
 const EMPTY = { waiting: 0, delayed: 0, leased: 0, dead: 0, completed: 0 };
@@ -249,6 +250,23 @@ describe('a work queue', () => {
     await clock.run(500);
     expect(seen).toEqual(['first', 'second']);
   });
+
+  it.each([1, 100])(
+    'keeps about 1 MiB of large jobs that %i handlers have finished',
+    async (concurrency) => {
+      const { queue, clock, open, records } = await setUp();
+      const producer = await open();
+      for (const _ of range(100)) await producer.add('x'.repeat(40_000));
+      let done = 0;
+      queue.work(() => void (done += 1), { concurrency });
+      await clock.run(500);
+      expect(done).toBe(100);
+      for (const stream of [logStream('q'), inboxStream('q')]) {
+        expect(JSON.stringify(await records(stream)).length).toBeLessThan(1.5 * 2 ** 20);
+      }
+      expect(await producer.counts()).toEqual({ ...EMPTY, completed: 100 });
+    },
+  );
 
   it('runs a job once although the reply to every append is lost', async () => {
     const { queue, clock, journal, open } = await setUp();
