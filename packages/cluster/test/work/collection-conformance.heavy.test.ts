@@ -158,6 +158,14 @@ describe.each(Object.entries(READABLE))('a collection %s', (_, within) => {
       expect(await notes.count('byAt', query)).toBe(3);
     }));
 
+  it('takes the context of a request as the options of a read', () =>
+    within(async ({ notes }) => {
+      const context = { requestId: 7, signal: new AbortController().signal };
+      expect(await notes.get('100', context)).toEqual(await notes.get('100'));
+      expect((await notes.list({ limit: 1 }, context)).records).toHaveLength(1);
+      expect((await notes.query('byAt', { limit: 1 }, context)).records).toHaveLength(1);
+    }));
+
   it('honours a signal, and ignores the position that map passes', async () => {
     const signal = AbortSignal.abort(new Error('stop'));
     await expect(within(({ notes }) => notes.get('100', { signal }))).rejects.toThrow('stop');
