@@ -2,12 +2,22 @@ import { expect, it } from 'vitest';
 import { z } from 'zod';
 import { findRepeatedTransform } from '../../src/stores/client/repeated-transform.ts';
 
+/** The path of the field for which an update that returns only new objects is refused. */
+async function refused(
+  validate: Parameters<typeof findRepeatedTransform>[0],
+  stored: unknown,
+  given: unknown,
+) {
+  const found = await findRepeatedTransform(validate, { stored, given, originals: new Map() });
+  return found?.isIdempotent ? undefined : found?.path;
+}
+
 it('a schema that throws on its own output takes a new input', async () => {
   const tags = z.preprocess((text: string) => text.split(','), z.array(z.string()));
   const validate = (value: unknown) => z.object({ tags })['~standard'].validate(value);
   const stored = { tags: ['a', 'b'] };
-  expect(await findRepeatedTransform(validate, stored, { tags: 'a,b,c' })).toBeUndefined();
-  await expect(findRepeatedTransform(validate, stored, stored)).rejects.toThrow(TypeError);
+  expect(await refused(validate, stored, { tags: 'a,b,c' })).toBeUndefined();
+  await expect(refused(validate, stored, stored)).rejects.toThrow(TypeError);
 });
 
 it('a revision counter and a derived field may change, and hide no conversion', async () => {
@@ -17,33 +27,11 @@ it('a revision counter and a derived field may change, and hide no conversion', 
       .object({ ...fields, change: z.number().optional(), price })
       .transform((row) => ({ ...row, last: row.n, change: row.n - row.last }));
     const stored = { rev: 1, n: 1, last: 1, change: 1, price: 200 };
-    return findRepeatedTransform(schema['~standard'].validate, stored, { ...stored, n: 6 });
+    return refused(schema['~standard'].validate, stored, { ...stored, n: 6 });
   };
   expect(await find(z.number())).toBeUndefined();
   const euros = z.number().default(1);
   expect(await find(euros.transform((price) => 100 * price))).toEqual(['price']);
-});
-
-it('an element that moves within an array is no new input', async () => {
-  const item = z.object({ count: z.number(), price: z.number().transform((euros) => 100 * euros) });
-  const stored = [200, 300].map((price) => ({ count: 1, price }));
-  const find = (...given: object[]) =>
-    findRepeatedTransform(z.array(item)['~standard'].validate, stored, given);
-  expect(await find(stored[1]!)).toEqual(['0', 'price']);
-  expect(await find({ count: 2, price: 300 })).toEqual(['0', 'price']);
-  expect(await find({ count: 1, price: 4 }, ...stored)).toEqual(['1', 'price']);
-  expect(await find({ count: 1, price: 4 })).toBeUndefined();
-});
-
-it('a moved value is no new input in another field, or in place of its own conversion', async () => {
-  const items = z.array(z.object({ price: z.number().transform((euros) => 100 * euros) }));
-  const { validate } = z.object({ cart: items, saved: items })['~standard'];
-  const [dear, cheap] = [{ price: 10_000 }, { price: 100 }];
-  const find = (cart: object[], saved: object[] = []) =>
-    findRepeatedTransform(validate, { cart: [dear, cheap], saved: [] }, { cart, saved });
-  expect(await find([cheap])).toEqual(['cart', '0', 'price']);
-  expect(await find([], [dear])).toEqual(['saved', '0', 'price']);
-  expect(await find([{ price: 100 }, { price: 1 }], [{ price: 4 }])).toBeUndefined();
 });
 
 it.for<[string, unknown, (value: never) => unknown]>([
@@ -57,5 +45,5 @@ it.for<[string, unknown, (value: never) => unknown]>([
   ['serializes', {}, (value: object) => JSON.stringify(value)],
 ])('a transform of the whole value is found if it %s', async ([, stored, transform]) => {
   const validate = (value: unknown) => ({ value: transform(value as never) });
-  expect(await findRepeatedTransform(validate, stored, stored)).toEqual([]);
+  expect(await refused(validate, stored, stored)).toEqual([]);
 });

@@ -94,6 +94,77 @@ describe.each(['member', 'client'] as const)('on a %s', (kind) => {
       }
     }));
 
+  const lines = z.array(z.object({ price: z.number().transform((euros) => 100 * euros) }));
+  const Basket = z.object({ cart: lines, saved: lines });
+  type Change = (basket: z.output<typeof Basket>) => z.input<typeof Basket>;
+
+  /** Changes a basket with prices of 1 and 100 euros. Returns its cents, or the refused field. */
+  async function changeBasket(change: Change, unchangedFields?: 'keep' | 'transform') {
+    const baskets = await db.store(
+      'baskets',
+      { topology: 'raft' },
+      { schema: Basket, unchangedFields },
+    );
+    await baskets.put('ada', { cart: [{ price: 1 }, { price: 100 }], saved: [] });
+    try {
+      await update(baskets, 'ada', (basket) => change(basket!), ports);
+    } catch (error) {
+      expect(String(error)).toContain('unchangedFields');
+      return Object(error).cause[0].path.join('.');
+    }
+    const { cart, saved } = (await baskets.get('ada'))!.value;
+    return [...cart, ...saved].map(({ price }) => price);
+  }
+
+  it('a new object is an input, even if it equals a stored one elsewhere', () =>
+    run(async () => {
+      const change: Change = ({ cart }) => ({
+        cart: [...cart.map(({ price }) => ({ price: price / 100 })), { price: 4 }],
+        saved: [],
+      });
+      expect(await changeBasket(change)).toEqual([100, 10_000, 400]);
+      expect(await changeBasket(change, 'keep')).toEqual([100, 10_000, 400]);
+    }));
+
+  it.each<[string, Change]>([
+    ['cart.1.price', ({ cart }) => ({ cart: [{ price: 4 }, cart.shift()!], saved: [] })],
+    ['saved.0.price', ({ cart }) => ({ cart: [{ price: 4 }], saved: [cart[0]!] })],
+  ])('an object that moves to %s is left alone, and unchangedFields decides', (path, change) =>
+    run(async () => {
+      expect(await changeBasket(change)).toBe(path);
+      expect(await changeBasket(change, 'keep')).toEqual([400, 100]);
+      expect(await changeBasket(change, 'transform')).toEqual([400, 10_000]);
+    }),
+  );
+
+  // A simulated client's alerts are not recorded.
+  it.each([
+    [undefined, 0, Number(kind === 'member')],
+    ['transform', 0, 0],
+    ['keep', 0.19, 0],
+  ] as const)(
+    'with unchangedFields %s, a rounded rate becomes %d, with %i warnings',
+    (unchangedFields, rate, warnings) =>
+      run(async () => {
+        const schema = z.object({
+          rate: z.number().transform((percent) => Math.round(percent) / 100),
+          stock: z.number().min(0),
+        });
+        const products = await db.store('rates', { topology: 'raft' }, { schema, unchangedFields });
+        const restock = (stock: number) =>
+          update(products, 'tea', (product) => ({ ...product!, stock }), ports);
+        const earlier = cluster.alerts.length;
+        for (const stock of [4, 3]) {
+          await products.put('tea', { rate: 19, stock: 5 });
+          await restock(stock);
+          expect((await products.get('tea'))!.value).toEqual({ rate, stock });
+        }
+        await expect(restock(-1)).rejects.toMatchObject({ cause: [{ path: ['stock'] }] });
+        const warning = expect.stringMatching(/'rates'.*field .rate.*unchangedFields/);
+        expect(cluster.alerts.slice(earlier)).toEqual(Array(warnings).fill(warning));
+      }),
+  );
+
   it.each(['synchronous', 'asynchronous'] as const)(
     'a %s schema guards every write, and its output is stored',
     (timing) =>

@@ -5,48 +5,100 @@
  * through the schema again. That is harmless if the transform is idempotent, like lowercasing, or
  * ignores its input, like a timestamp or a field that is derived from others. A revision counter is
  * meant to repeat. A conversion of euros to cents is none of these. A schema does not declare its
- * transforms, so this file finds out by running it.
+ * transforms, so this file finds out by running it, unless the user has set `unchangedFields`.
  */
 import type { SchemaResult } from '../../interfaces/standard-schema.ts';
+import { copyOf } from './ordered-calls.ts';
 
 type Validate = (value: unknown) => SchemaResult<unknown> | Promise<SchemaResult<unknown>>;
 
-/** The versions of one value, or of one of its fields. */
-interface Versions {
+/** One call of the callback of `update`, or one field of it. */
+export interface Update {
   readonly stored: unknown;
   /** What the callback returned. */
   readonly given: unknown;
-  /** The schema's output for `given`. */
-  readonly once: unknown;
-  /** Its output for `once`. */
-  readonly twice: unknown;
-  /** Its output for `given` in a later run. */
-  readonly again: unknown;
+  /** For each object that the callback received: its stored value, wherever it has been moved. */
+  readonly originals: ReadonlyMap<unknown, unknown>;
 }
 
-/** Returns the field's path. A value that the schema rejects has none: its write reports it. */
+export interface RepeatedTransform {
+  readonly path: string[];
+  /** Whether a further run leaves the field as it is. That is true of rounding as of lowercasing. */
+  readonly isIdempotent: boolean;
+}
+
+/** Prefers a transform that is not idempotent. A value that the schema rejects has none. */
 export async function findRepeatedTransform(
   validate: Validate,
-  stored: unknown,
-  given: unknown,
-): Promise<string[] | undefined> {
+  update: Update,
+): Promise<RepeatedTransform | undefined> {
+  const { given } = update;
   const first = await validate(given);
   if (first.issues || isSame(first.value, given)) return undefined;
   const second = await validateOutput(validate, first.value);
   // It runs last, so a timestamp that changed between the first two runs differs here too.
-  const again = Object(await validate(given)).value;
-  const versions = { stored, given, once: first.value, twice: Object(second).value, again };
-  const context = { isRejected: second.issues !== undefined, objects: objectsIn(stored) };
-  for (const path of search(versions, new Origins([stored]), context))
-    if (!(await isDerived(validate, versions, path))) return path;
-  return undefined;
+  const rerun = await validate(given);
+  let idempotent: RepeatedTransform | undefined;
+  const tried = new Set<string | undefined>();
+  for (const path of transformedFields(update, first.value)) {
+    const before = fieldAt(given, path);
+    const [once, twice, again] = [first, second, rerun].map((run) =>
+      fieldAt(Object(run).value, path),
+    );
+    const isCounter = typeof before === 'number' && once === before + 1 && twice === before + 2;
+    if (isCounter || !isSame(once, again)) continue;
+    const isIdempotent = !second.issues && isSame(once, twice);
+    // A warning is not worth a run of the schema for each element of an array.
+    if (isIdempotent && (idempotent || tried.has(path.at(-1)))) continue;
+    tried.add(path.at(-1));
+    if (await isDerived(validate, given, once, path)) continue;
+    if (!isIdempotent) return { path, isIdempotent };
+    idempotent = { path, isIdempotent };
+  }
+  return idempotent;
 }
 
-/** Whether the schema gives a field the same value if its input lacks that field. */
-async function isDerived(validate: Validate, versions: Versions, path: string[]): Promise<boolean> {
+/** The schema's `output`, in which the fields that were left alone have their stored values. */
+export function keepingUnchanged(update: Update, output: unknown): unknown {
+  // The schema may have frozen its output.
+  const root = { value: copyOf(output) };
+  for (const path of transformedFields(update, output)) {
+    const names = ['value', ...path];
+    Object(fieldAt(root, names.slice(0, -1)))[names.at(-1)!] = copyOf(fieldAt(update.given, path));
+  }
+  return root.value;
+}
+
+/**
+ * The paths of the fields that the callback has left alone, and that differ in the schema's `output`.
+ * A field is left alone if it equals the stored one at its path, which an object takes along if it moves.
+ */
+function* transformedFields(update: Update, output: unknown): Generator<string[]> {
+  const { given, originals } = update;
+  // An absent field may get a default.
+  if (given === undefined || isSame(output, given)) return;
+  const stored = originals.get(given) ?? update.stored;
+  if (!haveSameShape(output, given)) {
+    if (isSame(given, stored)) yield [];
+    return;
+  }
+  for (const [name, part] of Object.entries(output as object)) {
+    if (!Object.hasOwn(given as object, name)) continue;
+    const field = { stored: Object(stored)[name], given: Object(given)[name], originals };
+    for (const path of transformedFields(field, part)) yield [name, ...path];
+  }
+}
+
+/** Whether the schema gives a field the same `output` if its input lacks that field. */
+async function isDerived(
+  validate: Validate,
+  given: unknown,
+  output: unknown,
+  path: string[],
+): Promise<boolean> {
   if (path.length === 0) return false;
-  const result = await validateOutput(validate, without(versions.given, path));
-  return !result.issues && isSame(fieldAt(result.value, path), fieldAt(versions.once, path));
+  const result = await validateOutput(validate, without(given, path));
+  return !result.issues && isSame(fieldAt(result.value, path), output);
 }
 
 function without(value: unknown, [name, ...rest]: string[]): unknown {
@@ -66,68 +118,6 @@ async function validateOutput(validate: Validate, output: unknown): Promise<Sche
     return await validate(output);
   } catch (error) {
     return { issues: [{ message: String(error) }] };
-  }
-}
-
-/** The stored values that one field may come from. A callback can move the elements of an array. */
-class Origins {
-  readonly #values: readonly unknown[];
-  /** By name, and under `undefined` for all elements, so that each stored value is visited once. */
-  readonly #fields = new Map<string | undefined, Origins>();
-  #texts: Set<string | undefined> | undefined;
-
-  constructor(values: readonly unknown[]) {
-    this.#values = values;
-  }
-
-  includes(value: unknown): boolean {
-    this.#texts ??= new Set(this.#values.map(textOf));
-    return this.#texts.has(textOf(value));
-  }
-
-  /** @param name undefined for an element of an array */
-  of(name: string | undefined): Origins {
-    const partsOf = (value: unknown): unknown[] =>
-      name !== undefined ? [Object(value)[name]] : Array.isArray(value) ? value : [];
-    const origins = this.#fields.get(name) ?? new Origins(this.#values.flatMap(partsOf));
-    this.#fields.set(name, origins);
-    return origins;
-  }
-}
-
-/** The texts of all objects and arrays within a value. */
-function objectsIn(value: unknown, texts = new Set<string | undefined>()): Set<string | undefined> {
-  if (typeof value !== 'object' || value === null) return texts;
-  for (const part of Object.values(value)) objectsIn(part, texts);
-  return texts.add(textOf(value));
-}
-
-interface Context {
-  /** Whether the schema rejects `once`, so that there is no `twice`. */
-  readonly isRejected: boolean;
-  /** Those of the stored value. A callback can move one to any other field. */
-  readonly objects: ReadonlySet<string | undefined>;
-  /** Whether the field is part of an array's element, whose position may have held another one. */
-  readonly isInArray?: boolean;
-}
-
-function* search(versions: Versions, expected: Origins, context: Context): Generator<string[]> {
-  const { stored, given, once, twice, again } = versions;
-  const { isRejected, objects, isInArray } = context;
-  if (isSame(once, given) || (!isInArray && isSame(once, stored))) return;
-  const origins = objects.has(textOf(given)) ? new Origins([given]) : expected;
-  if (!haveSameShape(once, given)) {
-    // A field that the callback has changed may be a new input, which the schema must transform.
-    const isRepeated = origins.includes(given) && (isRejected || !isSame(once, twice));
-    const isCounter = typeof given === 'number' && once === given + 1 && twice === given + 2;
-    if (isRepeated && !isCounter && isSame(once, again)) yield [];
-    return;
-  }
-  const within = Array.isArray(once) ? { ...context, isInArray: true } : context;
-  for (const name of Object.keys(once as object)) {
-    const fields = Object.entries(versions).map(([version, all]) => [version, Object(all)[name]]);
-    const inner = origins.of(Array.isArray(once) ? undefined : name);
-    for (const path of search(Object.fromEntries(fields), inner, within)) yield [name, ...path];
   }
 }
 
