@@ -1,8 +1,7 @@
 /**
  * Availability while one member's disk is full or hangs, or its clock is wrong. It checks:
- *  1. The other members keep serving the store, locks and keys. Only the cluster's own keys may wait,
- *     and only if they are what has filled the disk.
- *  2. Stores, objects and keys leave the member enough space to apply the cluster's log.
+ *  1. The other members keep serving the store, locks and keys.
+ *  2. Stores and objects leave the member enough space to apply the cluster's log.
  *  3. `status` at another member names it, and the remedy that it advises cures it.
  *  4. Once `status` is clean, the member itself serves again, and no key has expired early.
  *  5. A wrong clock does no lasting harm without a majority either; see clock-outages.ts.
@@ -41,10 +40,10 @@ export async function runOneMemberAvailability(seed: number): Promise<OneMemberR
   await serve('a put', () => store.put('session', 'open', { ttlMs: 3_600_000 }));
   await serve('a get', () => store.get('session'));
   await serve('a lock', () => site.other.lock('report', () => {}));
-  if (fault !== 'keys') await serve('a key', () => site.other.put('key', 1));
+  await serve('a key', () => site.other.put('key', 1));
   // An upload that finds the disk full is what keeps its alert open.
   const isStuck = await site.isStuckAfter(fault === 'objects' ? 1_000 : NOTICED_MS);
-  const mayStick = fault === 'files' || fault === 'hang';
+  const mayStick = fault === 'keys' || fault === 'files' || fault === 'hang';
   site.check(mayStick || !isStuck, "data leaves space for the cluster's log", `lag ${site.lag}`);
   const { isHealthy } = network.at(victim).status();
   site.check(!isStuck || !isHealthy, 'a member that is stuck is not healthy', `lag ${site.lag}`);

@@ -1,26 +1,30 @@
 import { ManualClock } from '@ds/clock/memory';
-import type { FileSystem } from '@ds/storage';
+import type { File, FileSystem } from '@ds/storage';
 import { MemoryFileSystem } from '@ds/storage/memory';
 import { hostAccessOf, nodeFileSystem } from '@ds/storage/node';
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { Headroom } from '../../src/member/files/headroom.ts';
+import { OwnDisk } from '../../src/member/health/own-disk.ts';
 
 const KIB = 1_024;
 const FULL = expect.objectContaining({ code: 'STORAGE_FULL' });
 
-/** A volume of 1,600 KiB, of which 100 are headroom. */
-function volume() {
+/** By default, a volume of 1,600 KiB, of which 100 are headroom. */
+function volume(volumeKib = 1_600) {
   const base: FileSystem = new MemoryFileSystem();
   base.mkdir('d');
   const usedBytes = (path: string): number => base.open(`d/${path}`, { mode: 'read' }).size();
-  base.volumeBytes = () => 1_600 * KIB;
-  base.freeBytes = () => base.list('d').reduce((free, path) => free - usedBytes(path), 1_600 * KIB);
+  base.volumeBytes = () => volumeKib * KIB;
+  base.freeBytes = () =>
+    base.list('d').reduce((free, path) => free - usedBytes(path), volumeKib * KIB);
   const create = (files: FileSystem, name: string, kib: number) => {
     const file = files.open(`d/${name}`, { mode: 'write' });
     file.preallocate(kib * KIB);
     return file;
   };
-  return { base, create, data: new Headroom(base, new ManualClock()).fileSystem };
+  const clock = new ManualClock();
+  const headroom = new Headroom(base, clock);
+  return { base, create, clock, headroom, data: headroom.fileSystem };
 }
 
 it('data leaves the headroom free, but may overwrite what it has allocated', () => {
@@ -41,6 +45,92 @@ it('data may reuse what it has freed, even if another program has taken the head
   create(data, 'table', 60);
   expect(() => create(data, 'next', 5)).toThrow(FULL);
 });
+
+it.for<[string, (file: File, data: FileSystem) => void]>([
+  ['truncated', (file) => file.truncate(0)],
+  [
+    'removed while it was open',
+    (file, data) => {
+      data.remove('d/reserve');
+      expect(data.freeBytes!('d')).toBe(0);
+      file.close();
+    },
+  ],
+])('data may reuse the space of a file that was %s, once', ([, free]) => {
+  const { base, create, data } = volume();
+  const file = create(data, 'reserve', 30);
+  file.write(30 * KIB, new Uint8Array(30 * KIB));
+  create(base, 'other', 1_530);
+  free(file, data);
+  expect(data.freeBytes!('d')).toBe(60 * KIB);
+  create(data, 'table', 60);
+  expect(data.freeBytes!('d')).toBe(0);
+});
+
+it('a file that was truncated needs space to grow again', () => {
+  const { create, data } = volume();
+  const file = create(data, 'log', 10);
+  file.truncate(0);
+  create(data, 'table', 1_500);
+  expect(() => file.write(0, new Uint8Array(KIB))).toThrow(FULL);
+});
+
+it('space that was freed long ago opens at most half of the headroom', () => {
+  const { base, create, data } = volume();
+  create(data, 'old', 1_000).close();
+  data.remove('d/old');
+  expect(data.freeBytes!('d')).toBe(1_500 * KIB);
+  create(base, 'other', 1_510);
+  expect(data.freeBytes!('d')).toBe(50 * KIB);
+  create(base, 'more', 70);
+  expect(data.freeBytes!('d')).toBe(20 * KIB);
+});
+
+it('a member that starts on a full disk gives its stores half of what is left', () => {
+  const { base, create, data } = volume();
+  create(base, 'other', 1_520);
+  expect(data.freeBytes!('d')).toBe(40 * KIB);
+});
+
+it('a large volume keeps 64 MiB, also from one large allocation', () => {
+  const { base, create, data } = volume(2 ** 30);
+  create(data, 'first', 1);
+  base.freeBytes = () => 200 * KIB * KIB;
+  expect(data.freeBytes!('d')).toBe(136 * KIB * KIB);
+  expect(() => create(data, 'table', 137 * KIB)).toThrow(FULL);
+  base.freeBytes = () => 64 * KIB * KIB;
+  expect(() => create(data, 'next', 1)).toThrow(FULL);
+});
+
+it('a disk counts as full for three seconds after a refusal', async () => {
+  const { create, data, clock, headroom } = volume();
+  expect(headroom.isRefusing).toBe(false);
+  expect(() => create(data, 'table', 1_501)).toThrow(FULL);
+  await clock.run(2_999);
+  expect(headroom.isRefusing).toBe(true);
+  await clock.run(1);
+  expect(headroom.isRefusing).toBe(false);
+});
+
+it.each([
+  { freeKib: 101, ownKib: 400, isFull: false, isFullOfOwnData: false, compactions: 0 },
+  { freeKib: 50, ownKib: 400, isFull: true, isFullOfOwnData: false, compactions: 0 },
+  { freeKib: 49, ownKib: 399, isFull: true, isFullOfOwnData: false, compactions: 1 },
+  { freeKib: 49, ownKib: 400, isFull: true, isFullOfOwnData: true, compactions: 1 },
+])(
+  'a member judges a disk with $freeKib KiB free and $ownKib KiB of its own data',
+  ({ freeKib, ownKib, compactions, ...state }) => {
+    const { base, create, clock, headroom } = volume();
+    create(base, 'used', 1_600 - freeKib);
+    const compactLog = vi.fn(async () => {});
+    const store = { status: () => ({ bytes: (ownKib - 300) * KIB }) };
+    const core = { machine: {}, log: { bytes: 300 * KIB }, store, compactLog };
+    const disk = new OwnDisk({ ...core, headroom, clock, directory: 'd' } as never);
+    disk.check();
+    expect(disk.check()).toEqual({ ...state, roomBytes: Math.max(0, freeKib - 100) * KIB });
+    expect(compactLog).toHaveBeenCalledTimes(compactions);
+  },
+);
 
 it("an engine keeps its worker threads on a member's disk", () => {
   expect(hostAccessOf(new Headroom(nodeFileSystem(), new ManualClock()).fileSystem)).toBeDefined();

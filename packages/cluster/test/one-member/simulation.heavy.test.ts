@@ -14,7 +14,7 @@ it.each([0, 10, 2, 12, 13, 5, 6, 16].map(describeSeed))(
   { timeout: 300_000 },
   async ({ seed, fault }) => {
     const { stuckMembers } = await runOneMemberAvailability(seed);
-    expect(stuckMembers).toBe(Number(fault === 'files' || fault === 'hang'));
+    expect(stuckMembers).toBe(Number(fault === 'keys' || fault === 'files' || fault === 'hang'));
   },
 );
 

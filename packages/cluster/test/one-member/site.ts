@@ -20,7 +20,7 @@ export type Remedy = 'delete' | 'add' | 'free' | 'repair' | 'synchronize';
 const ADVICE: Readonly<Record<Remedy, RegExp>> = {
   delete: /delete keys/,
   add: /add a member/,
-  free: /free (disk )?space/,
+  free: /free (disk )?space|enlarge its disk/,
   repair: /repair its disk/,
   synchronize: /synchronize the clocks/,
 };
@@ -29,7 +29,7 @@ export const CASES: readonly (readonly [Fault, Remedy])[] = [
   ['store', 'delete'],
   ['store', 'add'],
   ['objects', 'delete'],
-  ['keys', 'delete'],
+  ['keys', 'free'],
   ['files', 'free'],
   ['hang', 'repair'],
   ['ahead', 'synchronize'],
@@ -46,18 +46,30 @@ const WRITE_TIMEOUT_MS = 3_000;
 
 /** Its disks report their size, and have the clock by which engines free deleted data, as real ones do. */
 class MeasuredNetwork extends Network {
+  /**
+   * Space that the disks have but do not report. It stands for the headroom of a real volume, which,
+   * unlike that of a few megabytes, is large enough for a pause to begin before the reserves are used.
+   */
+  unreportedBytes = 0;
+
   override opener(more?: Partial<OpenMemberOptions>): ReturnType<Network['opener']> {
     const open = super.opener(more);
     return (node) => {
-      const volumeBytes = () => this.world.node(node.self).disk.status().capacityBytes;
-      const fileSystem = Object.assign(node.fileSystem, { volumeBytes, clock: node.clock });
+      const status = () => this.world.node(node.self).disk.status();
+      const volumeBytes = () => status().capacityBytes - this.unreportedBytes;
+      const freeBytes = () => Math.max(0, volumeBytes() - status().bytes);
+      const fileSystem = Object.assign(node.fileSystem, {
+        volumeBytes,
+        freeBytes,
+        clock: node.clock,
+      });
       return open({ ...node, fileSystem });
     };
   }
 }
 
 export class OneMemberSite implements AsyncDisposable {
-  readonly network: Network;
+  readonly network: MeasuredNetwork;
   readonly victim: string;
   readonly fault: Fault;
   readonly #leads: boolean;
@@ -144,7 +156,6 @@ export class OneMemberSite implements AsyncDisposable {
       this.#deletions.push(() => target.delete(key));
       const put = target.put(key, this.incompressible(MIB / 5), { signal });
       await network.run(Promise.allSettled([put]));
-      if (fault === 'keys' && signal.aborted) break;
       await network.world.runFor(25);
     }
   }

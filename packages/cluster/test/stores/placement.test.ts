@@ -17,6 +17,8 @@ import {
 } from '../../src/stores/control-plane/placement.ts';
 import { checkDefinition } from '../../src/stores/definition.ts';
 
+const MIB = 2 ** 20;
+
 /** The control plane of a cluster in which every move finishes immediately. */
 class Model implements Layout {
   readonly hosts = new Map<string, HostRecord>();
@@ -157,13 +159,13 @@ it('a replica leaves a full disk, but only for a member that has room for it', (
     model.converge();
     return [...model.stores.get('s')!.shards[0]!.members].sort();
   };
-  join('small', 1_000);
-  for (const name of ['a', 'b', 'c']) join(name, 1e6, 500);
+  join('small', 1_000 * MIB);
+  for (const name of ['a', 'b', 'c']) join(name, 1e6 * MIB, 500 * MIB);
   model.create('s', { topology: 'raft' });
   expect(holders()).toEqual(['a', 'b', 'c']);
   model.space.set('b', { ...model.space.get('b')!, isFull: true, roomBytes: 0 });
   expect(holders()).toEqual(['a', 'b', 'c']);
-  join('large', 2_000);
+  join('large', 2_000 * MIB);
   expect(holders()).toEqual(['a', 'c', 'large']);
 });
 
@@ -189,10 +191,13 @@ it('a full disk costs a shard no zone', () => {
   expect(model.stores.get('moved')!.shards[0]!.members).toContain('e');
 });
 
-it('a new member takes what fits, counting each shard at its own size and the moves in progress', () => {
+it('a new member takes what fits, counting each shard with its logs, and the moves in progress', () => {
   const model = new Model();
-  const small = Array.from({ length: 7 }, (_, shard) => ({ key: `small/${shard}`, bytes: 10 }));
-  const largestReplicas = [{ key: 'large/0', bytes: 400 }, ...small];
+  const small = Array.from({ length: 7 }, (_, shard) => ({
+    key: `small/${shard}`,
+    bytes: 10 * MIB,
+  }));
+  const largestReplicas = [{ key: 'large/0', bytes: 400 * MIB }, ...small];
   for (const name of 'abc') {
     model.join(name);
     model.space.set(name, { isFull: false, roomBytes: 1_000, largestReplicas });
@@ -200,7 +205,7 @@ it('a new member takes what fits, counting each shard at its own size and the mo
   model.create('large', { topology: 'raft' });
   model.create('small', { topology: 'raft', shards: 16 });
   model.join('d');
-  model.space.set('d', { isFull: false, roomBytes: 65, largestReplicas: [] });
+  model.space.set('d', { isFull: false, roomBytes: 95 * MIB, largestReplicas: [] });
   const movingToD = (name: string) =>
     model.plan(name).shards.filter(({ members }) => members.includes('d')).length;
   expect([movingToD('large'), movingToD('small'), movingToD('small')]).toEqual([0, 2, 2]);
@@ -245,4 +250,15 @@ it('a drain that has filled its target continues to a member with room', () => {
   model.join('e');
   for (const { members } of model.plan('s').shards)
     expect([...members].sort()).toEqual(['a', 'b', 'e']);
+});
+
+it('a shard that lacks a replica gets none on a full disk, until that has space', () => {
+  const model = new Model();
+  for (const name of 'ab') model.join(name);
+  model.create('s', { topology: 'raft' });
+  model.join('c');
+  model.space.set('c', FULL);
+  expect(holds(model.plan('s'), 'c')).toBe(false);
+  model.space.set('c', { ...FULL, isFull: false, roomBytes: 100 * MIB });
+  expect(holds(model.plan('s'), 'c')).toBe(true);
 });

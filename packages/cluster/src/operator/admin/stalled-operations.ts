@@ -86,13 +86,12 @@ async function obstacleOf(
   { shard: isNeeded = ({ blocksMove }) => blocksMove, obstacle, isLocal }: Needs,
   signal: AbortSignal,
 ): Promise<{ waitingFor?: string | undefined; isHopeless?: boolean }> {
-  const { node, clock } = host.parts;
+  const { node, clock, health } = host.parts;
   const confirm = (limit: AbortSignal) => node.readIndex({ signal: limit });
   if (!isLocal && !(await within(clock, QUORUM_MS, signal, confirm))) {
     // A member that cannot write also cannot apply the entries that a read waits for.
-    const full = node.status().problems?.find(({ kind }) => kind === 'disk-full');
-    const noQuorum = 'a majority of the voters does not answer; start them';
-    return { waitingFor: full ? `${noQuorum}, or free the disk of '${node.self}'` : noQuorum };
+    const noQuorum = 'a majority of the voters does not answer; start them, or free their disks';
+    return { waitingFor: health.whyCallsWait() ?? noQuorum };
   }
   const survey = await surveyOf(host, signal);
   const diagnoses = survey.diagnoses.filter((diagnosis) => isNeeded(diagnosis, host));

@@ -41,6 +41,7 @@ export interface ReplicaReadersOptions {
   readonly transport: Transport;
   readonly clock: Clock;
   readonly random: () => number;
+  readonly health: { isStuck(member: string): boolean };
   readonly localReplica: (storeId: string, shard: number) => Replica | undefined;
 }
 
@@ -112,7 +113,7 @@ export class ReplicaReaders {
 
   /** @throws {KvError} `KV_UNAVAILABLE`, also from the reader, if the member cannot serve it */
   async open(member: string, target: ReaderTarget, signal?: AbortSignal): Promise<ReplicaReader> {
-    const { transport, clock, random } = this.#options;
+    const { transport, clock, random, health } = this.#options;
     if (member === transport.self) return this.#openLocal(target, signal);
     const id = `${transport.self}/${random()}`;
     const ask = (request: Request): Promise<Response> =>
@@ -125,7 +126,8 @@ export class ReplicaReaders {
       return new KvError('KV_UNAVAILABLE', message, { cause });
     };
 
-    const timeoutMs = target.kind === 'quorum' ? REPAIR_MS : REQUEST_MS;
+    // The repair of a stuck member may never end.
+    const timeoutMs = target.kind === 'quorum' && !health.isStuck(member) ? REPAIR_MS : REQUEST_MS;
     const { bookmark = '', isComplete = false } = await this.#requests
       .request(member, { type: 'open', id, ...target }, { timeoutMs, signal })
       .catch((cause) => {

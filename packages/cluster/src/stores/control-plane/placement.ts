@@ -12,8 +12,9 @@
  *
  * Step 3 moves a replica only to a member with room for it, or it would fill that disk and move back.
  * That room must also hold the replicas that are already moving there. The other steps prefer a
- * member with room, and of equal ones the one with the most free space. A member that has just started
- * has reported neither its room nor the sizes of its replicas, so step 3 waits for it.
+ * member with room, and of equal ones the one with the most free space, and never take a full one.
+ * A member that has just started has reported neither its room nor the sizes of its replicas, so
+ * step 3 waits for it.
  *
  * A full disk never costs a shard a zone. It is reported and can be cured, whereas a majority of the
  * replicas in one zone would go unnoticed until that zone fails.
@@ -73,6 +74,8 @@ const MAX_MOVES = 4;
 const MAX_ALTERING_MOVES = 1;
 /** A new replica holds a snapshot and the data that it restores from it, and then its engine's reserve. */
 const ROOM_PER_BYTE = 3;
+/** Even an empty replica preallocates its logs and their reserves. */
+const ROOM_PER_REPLICA_BYTES = 4 * 2 ** 20;
 
 /** The members that may receive replicas of a store, whether or not they are up. */
 export function eligibleFor(
@@ -87,7 +90,11 @@ export function eligibleFor(
   });
 }
 
-/** False if `member` holds the shard, and no member that is up could take its place. */
+function canReceive(member: string, layout: Layout): boolean {
+  return layout.isAlive(member) && layout.spaceOf?.(member)?.isFull !== true;
+}
+
+/** False if `member` holds the shard, and no other member could take its place. */
 export function hasSuccessor(
   store: StoreRecord,
   shard: ShardRecord,
@@ -95,7 +102,7 @@ export function hasSuccessor(
   layout: Layout,
 ): boolean {
   const isFree = (other: string): boolean =>
-    !shard.members.includes(other) && layout.isAlive(other);
+    !shard.members.includes(other) && canReceive(other, layout);
   return !shard.members.includes(member) || eligibleFor(store, layout).some(isFree);
 }
 
@@ -154,7 +161,7 @@ export function nextPlacement(store: StoreRecord, layout: Layout): StoreRecord {
   let ownMoves = store.shards.filter(isActive).length;
   const shards = store.shards.map((before, index) => {
     if (before.isNew) return before;
-    const bytes = sizeOf(shardKey(store.name, index), before, layout);
+    const bytes = roomFor(shardKey(store.name, index), before, layout);
     const step = new Step(store, before, bytes, layout, load);
     const after = step.next(moves < MAX_MOVES && ownMoves < maxOwnMoves);
     if (isActive(after) && !isActive(before)) {
@@ -188,7 +195,7 @@ class Step {
     this.#layout = layout;
     this.#load = load;
     const free = eligibleFor(store, layout).filter(
-      (member) => layout.isAlive(member) && placementOf(shard, member) === undefined,
+      (member) => canReceive(member, layout) && placementOf(shard, member) === undefined,
     );
     this.#roomy = free.filter((member) => load.hasRoomFor(member, bytes));
     const isKnown = (member: string): boolean => !load.awaitsReportOf(member);
@@ -326,13 +333,13 @@ class Step {
   }
 }
 
-/** The size of a shard's largest replica. One that its member does not list counts as the last listed. */
-function sizeOf(key: string, { settled }: ShardRecord, { spaceOf }: Layout): number {
+/** The room that a new replica needs. A source that its member does not list counts as the last listed. */
+function roomFor(key: string, { settled }: ShardRecord, { spaceOf }: Layout): number {
   const sizes = settled.map((holder) => {
     const listed = spaceOf?.(holder)?.largestReplicas ?? [];
     return (listed.find((each) => each.key === key) ?? listed[MAX_LISTED_REPLICAS - 1])?.bytes ?? 0;
   });
-  return Math.max(0, ...sizes);
+  return ROOM_PER_REPLICA_BYTES + ROOM_PER_BYTE * Math.max(0, ...sizes);
 }
 
 /** The replicas and preferred leaders per member, in all stores and in the one being placed. */
@@ -343,7 +350,7 @@ class Load {
   readonly #inStore = new Map<string, number>();
   readonly #total = new Map<string, number>();
   readonly #leads = new Map<string, number>();
-  /** The size of the replicas that are moving to each member. */
+  /** The room for the replicas that are moving to each member. */
   readonly #incomingBytes = new Map<string, number>();
 
   constructor(layout: Layout, own: readonly ShardRecord[]) {
@@ -356,7 +363,7 @@ class Load {
     for (const { name, shards, definition } of stores.values()) {
       for (const [index, shard] of shards.entries()) {
         this.count(shard, definition, 1, false);
-        if (isMoving(shard)) this.reserve(shard, sizeOf(shardKey(name, index), shard, layout));
+        if (isMoving(shard)) this.reserve(shard, roomFor(shardKey(name, index), shard, layout));
       }
     }
     for (const member of own.flatMap(({ members }) => members)) add(this.#inStore, member, 1);
@@ -383,8 +390,7 @@ class Load {
   }
 
   hasRoomFor(member: string, bytes: number): boolean {
-    const { isFull = false, roomBytes = null } = this.#spaceOf?.(member) ?? {};
-    return !isFull && (roomBytes === null || roomBytes >= ROOM_PER_BYTE * bytes);
+    return (this.#spaceOf?.(member)?.roomBytes ?? Number.POSITIVE_INFINITY) >= bytes;
   }
 
   leads(member: string): number {

@@ -112,6 +112,10 @@ export class HostedReplica {
     return this.replica !== undefined || this.failure !== undefined;
   }
 
+  get isJoining(): boolean {
+    return isMoving(this.#shard) && !this.#shard.settled.includes(this.#context.self);
+  }
+
   tick(store: StoreRecord = this.#store): void {
     const before = this.#shard;
     this.#store = store;

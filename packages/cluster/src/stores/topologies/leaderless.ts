@@ -13,9 +13,18 @@ export async function openLeaderlessReplica(context: ReplicaContext): Promise<Re
   /** Every member of a shard has all its keys, also after an alteration has added some. */
   const viewOf = (epoch: number, nodes: readonly string[]): ClusterView =>
     nodes.length > replicas ? { epoch, nodes, replicas: nodes.length } : { epoch, nodes };
+  /** A stuck member answers pings, so a repair would wait for it. It counts only if a quorum needs it. */
+  const isAlive = (member: string): boolean => {
+    if (!context.parts.health.isStuck(member)) return true;
+    const { members } = context.shard();
+    return (
+      members.filter((id) => id !== member && context.isAlive(id)).length * 2 <= members.length
+    );
+  };
   const kv = await openLeaderless({
     ...common,
     conflicts,
+    isAlive,
     store: await context.openEngine(),
     view: viewOf(settledEpoch, settled),
     replicas,
