@@ -13,6 +13,7 @@ import {
 import { openReplica, type ReplicaOptions } from '@ds/raft/server';
 import type { KeyValueStore } from '@ds/storage';
 import type { Transport } from '@ds/transport';
+import { view } from '../transport-view.ts';
 
 /** @private */
 export interface CoreOptions extends ReplicaOptions {
@@ -93,16 +94,5 @@ export async function openCore<Member>(
  * `setPeer`, replacing those that the transport's owner has set.
  */
 function withoutSetPeer(transport: Transport): Transport {
-  if (transport.setPeer === undefined) return transport;
-  return {
-    self: transport.self,
-    maxMessageBytes: transport.maxMessageBytes,
-    channel: (name, decode) => transport.channel(name, decode),
-    peers: () => transport.peers(),
-    onPeer: (listener) => transport.onPeer(listener),
-    problemWith: (peer) => transport.problemWith?.(peer),
-    flush: () => transport.flush?.(),
-    status: () => transport.status(),
-    close: () => transport.close(),
-  };
+  return transport.setPeer ? view(transport, transport.channel.bind(transport)) : transport;
 }

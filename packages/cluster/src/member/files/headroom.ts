@@ -124,23 +124,24 @@ export class Headroom {
 
   #remove(path: string): void {
     const open = this.#open.get(path);
-    const bytes = open ? 0 : this.#sizeOf(path);
+    // The removal reports whatever is wrong with the path.
+    const bytes = open ? 0 : sizeOfFile(this.#base, path);
     this.#base.remove(path);
     this.#open.delete(path);
     if (open) open.isRemoved = true;
     this.#credit(bytes);
   }
+}
 
-  #sizeOf(path: string): number {
-    try {
-      const file = this.#base.open(path, { mode: 'read' });
-      const size = file.size();
-      file.close();
-      return size;
-    } catch {
-      // It earns no credit. The removal that follows reports whatever is wrong with the path.
-      return 0;
-    }
+/** 0 if the path cannot be opened, such as a deleted file or the socket of a lock. */
+export function sizeOfFile(fileSystem: FileSystem, path: string): number {
+  try {
+    const file = fileSystem.open(path, { mode: 'read' });
+    const size = file.size();
+    file.close();
+    return size;
+  } catch {
+    return 0;
   }
 }
 

@@ -57,7 +57,7 @@ export class Paths {
     return this.#chosen !== undefined && this.#chosen.path.length > 0;
   }
 
-  /** A new connection counts as an answer, because an older member gives none. */
+  /** A new connection counts as an answer, so that it is used before its first pong. */
   answered(path: Path, sentMs: number): void {
     const known = this.#answers.find((answer) => isSame(answer.path, path));
     if (known) known.sentMs = Math.max(known.sentMs, sentMs);

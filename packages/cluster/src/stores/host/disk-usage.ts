@@ -7,6 +7,7 @@
  */
 import { sleep } from '@ds/clock';
 import { orAborted } from '@ds/internal';
+import { sizeOfFile } from '../../member/files/headroom.ts';
 import { codeOf, within } from '../../member/polling.ts';
 import type { HostParts } from '../lazy-stores.ts';
 
@@ -106,14 +107,6 @@ export class DiskMeter {
       // Deleted since it was listed, or not the member's own, such as `lost+found`.
       if (codeOf(error) !== 'STORAGE_NOT_A_DIRECTORY') return 0;
     }
-    try {
-      const file = fileSystem.open(path, { mode: 'read' });
-      const size = file.size();
-      file.close();
-      return size;
-    } catch {
-      // The same, or the socket of a lock.
-      return 0;
-    }
+    return sizeOfFile(fileSystem, path);
   }
 }
