@@ -2,7 +2,6 @@ import { RaftClient } from '@ds/raft';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { ClusterClient, LockHandle } from '../../src/index.ts';
 import { Ticket } from '../../src/member/locks/lock-ticket.ts';
-import { ReadServer } from '../../src/member/reads/read-server.ts';
 import { openManualCluster } from '../manual-cluster.ts';
 
 describe('waiters', () => {
@@ -95,31 +94,6 @@ describe('waiters', () => {
     await settled(Promise.all(calls));
     // Only the first waiter needs a command of its own; the others receive their token.
     expect(claim.mock.calls.map(([due]) => due.token)).toEqual([0, ...tokens.slice(1)]);
-  });
-
-  it('poll through a member that does not know queues', async () => {
-    const { group, a, pass, settled, hold } = await openManualCluster();
-    const refuse = vi.spyOn(ReadServer.prototype, 'answer').mockImplementation(() => {
-      throw new RangeError('a query is truncated');
-    });
-    onTestFinished(() => refuse.mockRestore());
-    const client = group.connect();
-    const release = await hold(a, 'job');
-    const work = vi.fn(() => 'done');
-    const waiting = client.lock('job', work);
-    await pass(1_000);
-    expect(work).not.toHaveBeenCalled();
-    await release();
-    expect(await settled(waiting)).toBe('done');
-    // Such a waiter learns of a hand-over from its next attempt.
-    const releaseAgain = await hold(a, 'job');
-    const before = a.lock('job', work);
-    await pass(200);
-    const handed = client.lock('job', work);
-    await pass(200);
-    await releaseAgain();
-    expect(await settled(Promise.all([before, handed]))).toEqual(['done', 'done']);
-    await expect(settled(client.lockHolder('job'))).rejects.toThrow('upgrade the members');
   });
 });
 

@@ -21,7 +21,6 @@ it('a store() call that no member answers is reported with its cause and remedy'
   await Promise.all([failed, silent.close(), transport.close()]);
   expect(problems).toEqual([
     "store('orders') has waited for 10 seconds: 'a' did not answer within 4000 ms. A new store " +
-      'needs a majority of the voters, and a member before release 0.4.0 serves no stores. ' +
-      'Run `ds-cluster status`, then start or upgrade the members',
+      'needs a majority of the voters; run `ds-cluster status`',
   ]);
 });
