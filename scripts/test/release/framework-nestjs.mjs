@@ -78,11 +78,15 @@ assert.deepEqual(await observe(one, other), withOwnStorage);
 await one.cache.set('user', { name: 'Ada' }, HOUR_MS);
 assert.deepEqual(await other.cache.wrap('user', () => assert.fail('it was set')), { name: 'Ada' });
 await other.cache.mset([{ key: 'team', value: 7 }]);
-assert.deepEqual(await one.cache.mget(['team', 'absent']), [7, undefined]);
+// cache-manager 6.0 does not wait for the writes of `mset`.
+while ((await other.cache.get('team')) !== 7) await new Promise(setImmediate);
+// A miss is null in cache-manager 6, and undefined in 7.
+const [team, absent] = await one.cache.mget(['team', 'absent']);
+assert.deepEqual([team, absent ?? null], [7, null]);
 await other.cache.del('user');
-assert.equal(await other.cache.get('user'), undefined);
+assert.equal(await other.cache.get('user'), absent);
 await one.cache.clear();
-assert.equal(await one.cache.get('team'), undefined);
+assert.equal(await one.cache.get('team'), absent);
 
 for (const each of closing) await each.close();
 redis.disconnect();

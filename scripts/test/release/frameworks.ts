@@ -1,5 +1,5 @@
 /** The adapters of @ds/cache and @ds/ratelimit in their frameworks. toolchain.test.ts runs these. */
-import { readFileSync, realpathSync } from 'node:fs';
+import { cpSync, readFileSync, realpathSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, type TestContext, vi } from 'vitest';
 import { hasRedis, RedisServer } from '../../../packages/cache/test/redis/redis-server.ts';
@@ -36,7 +36,37 @@ function copy(project: string, file: string): string {
   return write(project, file, readFileSync(new URL(file, import.meta.url), 'utf8'));
 }
 
+const VERSIONS = ['oldest', 'latest'];
+
+/**
+ * Gives the project another version of a tool, which tools/package.json installs as `alias`. It is
+ * copied, because a tool may import itself by its name.
+ */
+function substitute(project: string, name: string, alias: string): void {
+  cpSync(tool(alias), join(project, 'node_modules', name), { recursive: true });
+}
+
+/** Only the build can render a page with this text, because the file is deleted after it. */
+const BUILT_TEXT = "process.getBuiltinModule('node:fs').readFileSync('text.md', 'utf8')";
+
 const NEXT_FILES = {
+  'text.md': 'only in the build',
+  'app/about/page.js': `export default () => <p>{${BUILT_TEXT}}</p>;`,
+  'app/feed/route.js': `
+export const dynamic = 'force-static';
+export const GET = () => new Response(${BUILT_TEXT});`,
+  'pages/terms.js': `
+export const getStaticProps = () => ({ props: { text: ${BUILT_TEXT} } });
+export default ({ text }) => <p>{text}</p>;`,
+  'app/posts/[slug]/page.js': `
+export const dynamicParams = false;
+export const generateStaticParams = () => [{ slug: 'first' }];
+export default () => <p>{'page=' + crypto.randomUUID() + ' data=none'}</p>;`,
+  'app/api/login/route.js': `
+import { rateLimitFetch } from '@ds/ratelimit/http';
+import { redirect } from 'next/navigation';
+const options = { key: () => 'all', count: 'failed' };
+export const POST = rateLimitFetch(() => redirect('/about'), { limit: 1, per: 'day' }, options);`,
   'cache-handler.mjs': `
 export default process.env.NEXT_RUNTIME === 'edge'
   ? undefined
@@ -104,75 +134,132 @@ getModuleContext({ ...settings, onError: console.error, onWarning: console.error
     expect((await node(project(), write(project(), 'main.cjs', program))).trim()).toBe(USED);
   });
 
-  it('Koa limits and sheds requests', async () => {
+  // The tests of @ds/ratelimit run their latest versions.
+  it('the oldest Express, Fastify and Hono limit requests', async () => {
+    for (const name of ['express', 'fastify', 'hono'])
+      substitute(project(), name, `${name}-oldest`);
+    await node(project(), copy(project(), 'framework-servers.mjs'));
+  });
+
+  it.for(VERSIONS)('the %s Keyv works on both kinds of cache', async (version, context) => {
+    substitute(project(), 'keyv', `keyv-${version}`);
+    await provideRedis(project(), context);
+    await node(project(), copy(project(), 'framework-keyv.mjs'));
+  });
+
+  it.for(VERSIONS)('the %s Koa limits and sheds requests', async (version) => {
+    if (version === 'oldest') substitute(project(), 'koa', 'koa-oldest');
     await node(project(), copy(project(), 'framework-koa.mjs'));
   });
 
-  it('two NestJS servers share a throttler and a cache', async (context) => {
-    await provideRedis(project(), context);
-    await node(project(), copy(project(), 'framework-nestjs.mjs'));
-  });
+  it.for(VERSIONS)(
+    'two NestJS servers share the %s throttler and cache',
+    async (version, context) => {
+      if (version === 'oldest') {
+        substitute(project(), '@nestjs/throttler', 'throttler-oldest');
+        substitute(project(), 'cache-manager', 'cache-manager-oldest');
+        // Only a copy in the project imports that version.
+        substitute(project(), '@nestjs/cache-manager', '@nestjs/cache-manager');
+      }
+      await provideRedis(project(), context);
+      await node(project(), copy(project(), 'framework-nestjs.mjs'));
+    },
+  );
 
-  // One test, and only with DS_EXTENDED, because each build of Next.js is expensive.
+  // One test for each version, and only with DS_EXTENDED, because each build of Next.js is expensive.
   // Not registered otherwise, because CI counts a skipped test as a failure.
   if (IS_EXTENDED)
-    it('two Next.js servers share and revalidate pages, and their middleware limits requests', async (context) => {
-      const cwd = project();
-      await provideRedis(cwd, context);
-      for (const [name, code] of Object.entries(NEXT_FILES)) write(cwd, name, code);
-      const variables = configureNext({
-        cacheHandler: join(cwd, 'cache-handler.mjs'),
-        experimental: CHEAP_BUILD,
-      });
-      const next = tool('next/dist/bin/next');
-      const env = { ...variables, NODE_PATH: '', NEXT_TELEMETRY_DISABLED: '1' };
-      const built = await capture(process.execPath, [next, 'build'], {
-        cwd,
-        env,
-        timeoutMs: TIMEOUT_MS,
-      });
-      expect(built.code, built.output).toBe(0);
+    it.for(VERSIONS)(
+      'two servers of the %s Next.js share pages and limit requests',
+      async (version, context) => {
+        const cwd = project();
+        const isOldest = version === 'oldest';
+        if (isOldest) substitute(cwd, 'next', 'next-oldest');
+        await provideRedis(cwd, context);
+        for (const [name, code] of Object.entries(NEXT_FILES)) write(cwd, name, code);
+        const variables = configureNext({
+          cacheHandler: join(cwd, 'cache-handler.mjs'),
+          experimental: CHEAP_BUILD,
+        });
+        const next = isOldest
+          ? join(cwd, 'node_modules/next/dist/bin/next')
+          : tool('next/dist/bin/next');
+        const env = {
+          ...variables,
+          NODE_ENV: 'production',
+          NODE_PATH: '',
+          NEXT_TELEMETRY_DISABLED: '1',
+        };
+        const built = await capture(process.execPath, [next, 'build'], {
+          cwd,
+          env,
+          timeoutMs: TIMEOUT_MS,
+        });
+        expect(built.code, built.output).toBe(0);
+        rmSync(join(cwd, 'text.md'));
 
-      const ports = [await freePort(), await freePort()];
-      const outputs = ports.map((port) =>
-        start(cwd, [next, 'start', '-H', '127.0.0.1', '-p', `${port}`], variables),
-      );
-      const logs = (): string => outputs.map((output) => output()).join('\n');
-      const [one, other] = ports.map((port) => `http://127.0.0.1:${port}`) as [string, string];
-      for (const origin of [one, other])
-        await vi.waitFor(() => fetch(`${origin}/api/revalidate`), PATIENT);
+        const ports = [await freePort(), await freePort()];
+        const outputs = ports.map((port) =>
+          start(cwd, [next, 'start', '-H', '127.0.0.1', '-p', `${port}`], variables),
+        );
+        const logs = (): string => outputs.map((output) => output()).join('\n');
+        const [one, other] = ports.map((port) => `http://127.0.0.1:${port}`) as [string, string];
+        for (const origin of [one, other])
+          await vi.waitFor(() => fetch(`${origin}/api/revalidate`), PATIENT);
 
-      expect(await (await fetch(`${one}/limited`)).text(), logs()).toBe('served');
-      expect((await fetch(`${one}/limited`)).status).toBe(429);
+        expect(await (await fetch(`${one}/limited`)).text(), logs()).toBe('served');
+        expect((await fetch(`${one}/limited`)).status).toBe(429);
 
-      const read = async (origin: string, path = '/shoes') => {
-        const response = await fetch(origin + path);
-        const [, page, data] =
-          /page=([\w-]+) data=([\w-]+)/.exec(await response.text()) ?? expect.fail(logs());
-        return { page, data, state: response.headers.get('x-nextjs-cache') };
-      };
-      /** Next.js stores a page after it has responded, so a request may find none yet. */
-      const shared = () =>
-        vi.waitFor(async () => {
-          const rendered = await read(one);
-          expect([rendered.state, await read(other)], logs()).toEqual(['HIT', rendered]);
-          return rendered;
-        }, PATIENT);
-      for (const what of ['prices', '/shoes']) {
-        const old = await shared();
-        await fetch(`${other}/api/revalidate`, { method: 'POST', body: what });
-        const boundMs = performance.now() + MAX_STALE_MS;
-        // Only a request that began after the bound can show that it was broken.
-        for (const origin of [one, other]) {
-          for (let isOld = true; isOld; ) {
-            const isLate = performance.now() > boundMs;
-            const { page, data } = await read(origin);
-            isOld = page === old.page || data === old.data;
-            expect(isOld && isLate, `${what}\n${logs()}`).toBe(false);
+        for (const attempt of ['first', 'second']) {
+          const login = await fetch(`${one}/api/login`, { method: 'POST', redirect: 'manual' });
+          expect(login.status, attempt).toBe(307);
+        }
+        for (const url of ['/about', '/feed', '/terms'].flatMap((path) => [
+          one + path,
+          other + path,
+        ])) {
+          expect(await (await fetch(url)).text(), logs()).toContain(NEXT_FILES['text.md']);
+        }
+        const payload = await fetch(`${one}/about`, { headers: { rsc: '1' } });
+        expect(await payload.text(), logs()).toContain(NEXT_FILES['text.md']);
+
+        const read = async (origin: string, path = '/shoes') => {
+          const response = await fetch(origin + path);
+          const [, page, data] =
+            /page=([\w-]+) data=([\w-]+)/.exec(await response.text()) ?? expect.fail(logs());
+          return { page, data, state: response.headers.get('x-nextjs-cache') };
+        };
+        const post = await read(one, '/posts/first');
+        await fetch(`${other}/api/revalidate`, { method: 'POST', body: '/posts/first' });
+        await vi.waitFor(
+          async () => expect((await read(one, '/posts/first')).page).not.toBe(post.page),
+          PATIENT,
+        );
+        expect((await fetch(`${one}/posts/unlisted`)).status).toBe(404);
+
+        /** Next.js stores a page after it has responded, so a request may find none yet. */
+        const shared = () =>
+          vi.waitFor(async () => {
+            const rendered = await read(one);
+            expect([rendered.state, await read(other)], logs()).toEqual(['HIT', rendered]);
+            return rendered;
+          }, PATIENT);
+        for (const what of ['prices', '/shoes']) {
+          const old = await shared();
+          await fetch(`${other}/api/revalidate`, { method: 'POST', body: what });
+          const boundMs = performance.now() + MAX_STALE_MS;
+          // Only a request that began after the bound can show that it was broken.
+          for (const origin of [one, other]) {
+            for (let isOld = true; isOld; ) {
+              const isLate = performance.now() > boundMs;
+              const { page, data } = await read(origin);
+              isOld = page === old.page || data === old.data;
+              expect(isOld && isLate, `${what}\n${logs()}`).toBe(false);
+            }
           }
         }
-      }
-      const { data } = await shared();
-      expect((await read(other, '/hats')).data).toBe(data);
-    });
+        const { data } = await shared();
+        expect((await read(other, '/hats')).data).toBe(data);
+      },
+    );
 }
