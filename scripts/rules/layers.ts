@@ -95,6 +95,8 @@ function whyNot(
     // The build inlines these interfaces, so that a package need not install the port for them.
     if (typeOnly && specifier === '@ds/storage') return undefined;
   }
+  // Its build bundles this library, to leave out the optional native addon.
+  if (member.name === '@ds/storage' && name === 'msgpackr') return undefined;
   const declared =
     name === member.name || to?.layer === 'bundled' || member.dependencies.includes(name);
   return declared ? undefined : `${name} is not among the dependencies of ${member.name}`;
