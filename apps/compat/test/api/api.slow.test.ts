@@ -41,9 +41,12 @@ describe.each(releasesWithPrograms())('the programs of %s', (release) => {
   });
 });
 
-test('the programs of 0.6.0 notice that 0.7.0 changed the types of collections', () => {
-  const files = errorsOf('0.6.0', reportOf('0.7.0')).map((error) => error.split(':')[0]);
-  expect(new Set(files)).toEqual(new Set(['collection-types.ts']));
+test.for([
+  ['0.6.0', '0.7.0', ['collection-types.ts']],
+  ['0.7.0', '0.8.0', ['limiter-switches.ts', 'opener-choice.ts']],
+] as const)('the programs of %s notice the types that %s broke', ([release, next, broken]) => {
+  const files = errorsOf(release, reportOf(next)).map((error) => error.split(':')[0]);
+  expect(new Set(files)).toEqual(new Set(broken));
 });
 
 describe.each(Object.entries(ACCEPTED_BREAKS))('the accepted breaks of %s', (release, accepted) => {

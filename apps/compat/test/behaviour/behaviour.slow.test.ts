@@ -15,15 +15,25 @@ import type { Outcomes } from './observe.ts';
 
 const FROM = process.env.DS_FROM || PREVIOUS_RELEASE;
 const TO = process.env.DS_TO || undefined;
+const PROGRAMS = ['main.ts', ...(minorOf(FROM) >= 7 ? ['main-since-0.7.ts'] : [])];
 
 /** @param release undefined for this checkout */
 async function outcomesOf(release: string | undefined): Promise<Outcomes> {
   const work = mkdtempSync(join(tmpdir(), 'ds-behaviour-'));
   onTestFinished(() => rmSync(work, { recursive: true, force: true, maxRetries: 5 }));
-  const [program, cwd] = [join(work, 'probes.mjs'), join(work, 'run')];
   const checkout = release === undefined ? ROOT : join(work, 'release');
   if (release !== undefined) extractRelease(release, checkout);
-  await bundle(join(import.meta.dirname, 'main.ts'), checkout, program);
+  const outcomes: Outcomes = {};
+  for (const name of PROGRAMS) {
+    const program = join(work, `${name}.mjs`);
+    await bundle(join(import.meta.dirname, name), checkout, program);
+    Object.assign(outcomes, await run(program, release));
+  }
+  return outcomes;
+}
+
+async function run(program: string, release: string | undefined): Promise<Outcomes> {
+  const cwd = `${program}.run`;
   mkdirSync(cwd);
   const child = fork(program, { cwd, execArgv: [] });
   onTestFinished(() => void child.kill('SIGKILL'));

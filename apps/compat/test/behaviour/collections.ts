@@ -67,6 +67,9 @@ export async function probeCollections(probes: Probes, member: MemberHandle): Pr
     await probes.result(`${name}.find`, () =>
       within((db) => db.orders.find('byUser', ['ada', 10])),
     );
+    await probes.call(`${name}.get with the context of a request`, () =>
+      within(({ orders }) => Reflect.apply(orders.get, orders, ['10', { traceId: 'a1' }])),
+    );
     await probes.result(`${name}.get as the callback of map`, () =>
       within(({ orders }) => Promise.all(['0', 'none'].map(orders.get, orders))),
     );

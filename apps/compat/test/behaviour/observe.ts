@@ -35,19 +35,25 @@ export class Probes {
     this.#outcomes = outcomes;
   }
 
-  /** Records the result of `run` as JSON, or the class and code of its error. */
-  async result(name: string, run: () => unknown): Promise<void> {
+  record(name: string, outcome: string): void {
     const key = `${this.#subject}: ${name}`;
     if (Object.hasOwn(this.#outcomes, key)) throw new Error(`two probes are named '${key}'`);
+    this.#outcomes[key] = outcome;
+  }
+
+  /** Records the result of `run` as JSON, or the class and code of its error. */
+  async result(name: string, run: () => unknown): Promise<void> {
+    let outcome: string;
     let verb = 'throws';
     try {
       const result = run();
       verb = 'rejects with';
-      this.#outcomes[key] = String(JSON.stringify(await result));
+      outcome = String(JSON.stringify(await result));
     } catch (error) {
       const { name: kind, code } = error as NodeJS.ErrnoException;
-      this.#outcomes[key] = [verb, kind, code].filter(Boolean).join(' ');
+      outcome = [verb, kind, code].filter(Boolean).join(' ');
     }
+    this.record(name, outcome);
   }
 
   /** Records only whether `run` succeeds, because a result may gain fields. */
@@ -93,6 +99,17 @@ export class Probes {
     await this.result(`the modes of the directories in ${name}`, () => within(false));
     await this.result(`the modes of the files in ${name}`, () => within(true));
   }
+}
+
+/** Runs the probes of each subject, sends their outcomes to the parent process, and exits. */
+export async function reportOutcomes(
+  subjects: Readonly<Record<string, (probes: Probes) => Promise<void>>>,
+): Promise<void> {
+  process.umask(0o022);
+  const outcomes: Outcomes = {};
+  // One at a time, because a busy event loop would make the gateway hedge its requests.
+  for (const [subject, run] of Object.entries(subjects)) await run(new Probes(subject, outcomes));
+  process.send!(outcomes, undefined, undefined, () => process.exit(0));
 }
 
 export const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
