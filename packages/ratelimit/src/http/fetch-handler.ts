@@ -15,7 +15,10 @@ import { type LimitResponse, mergeHeader } from './response.ts';
 export type HandlerResult = Response | null | void;
 
 /** A Fetch API handler, as in workers, Bun and Deno. */
-export type Handler<Rest extends unknown[], Result = Response> = (
+export type Handler<Rest extends unknown[]> = HandlerOf<Rest, Response>;
+
+/** A handler that may also return nothing, as in Next.js and Bun. */
+export type HandlerOf<Rest extends unknown[], Result> = (
   request: Request,
   ...rest: Rest
 ) => Result | Promise<Result>;
@@ -36,7 +39,7 @@ const NEXT_DIGEST = /^(?:NEXT_REDIRECT;.*|NEXT_HTTP_ERROR_FALLBACK);(\d{3});?$/s
 
 export function wrapHandler<Rest extends unknown[]>(
   who: string,
-  handler: Handler<Rest, HandlerResult>,
+  handler: HandlerOf<Rest, HandlerResult>,
   gate: Gate,
 ): (request: Request, ...rest: Rest) => Promise<HandlerResult> {
   argument(`${who}: the handler`, handler, callable);

@@ -1,7 +1,13 @@
 /** Rate limiting for Fetch API handlers: workers, Bun, Deno, Next.js and Hono. */
 
 import type { RequestLimit } from './choose-limiter.ts';
-import { finishInRequest, type Handler, type HandlerResult, wrapHandler } from './fetch-handler.ts';
+import {
+  finishInRequest,
+  type Handler,
+  type HandlerOf,
+  type HandlerResult,
+  wrapHandler,
+} from './fetch-handler.ts';
 import { type GateOptions, requestLimiter } from './rate-limit-request.ts';
 import type { HonoFields, WithFields } from './request-types.ts';
 
@@ -11,7 +17,7 @@ import type { HonoFields, WithFields } from './request-types.ts';
  * @param options must include `key`, because a `Request` has no client address
  */
 export function rateLimitFetch<Rest extends unknown[], Result extends HandlerResult = Response>(
-  handler: Handler<Rest, Result>,
+  handler: HandlerOf<Rest, Result>,
   limit: RequestLimit<Request>,
   options: GateOptions<Request>,
 ): (request: Request, ...rest: Rest) => Promise<Response | Exclude<Result, Response>>;
@@ -22,7 +28,7 @@ export function rateLimitFetch<Rest extends unknown[]>(
   options: GateOptions<Request>,
 ): (request: Request, ...rest: Rest) => Promise<Response>;
 export function rateLimitFetch<Rest extends unknown[]>(
-  handler: Handler<Rest, HandlerResult>,
+  handler: HandlerOf<Rest, HandlerResult>,
   limit: RequestLimit<Request>,
   options: GateOptions<Request>,
 ): (request: Request, ...rest: Rest) => Promise<HandlerResult> {

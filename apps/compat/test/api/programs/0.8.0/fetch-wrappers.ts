@@ -1,0 +1,8 @@
+/** A program that derives its types from the wrapper of Fetch handlers. */
+import { type Handler, rateLimitFetch } from '@ds/ratelimit/http';
+
+export const asHandler = (limited: ReturnType<typeof rateLimitFetch>): Handler<[]> => limited;
+
+export function limitAll(...given: Parameters<typeof rateLimitFetch<[]>>): Handler<[]> {
+  return rateLimitFetch(...given);
+}
