@@ -56,6 +56,26 @@ describe('a bug', () => {
     },
   );
 
+  it('that has run a cleanup step can be compensated after the rollback', async () => {
+    const log: string[] = [];
+    const code = (hasBug: boolean) =>
+      saga('order', async (ctx) => {
+        await ctx.step('reserve', { ...done, compensate: () => log.push('released') });
+        try {
+          if (hasBug) throw new ReferenceError('oops');
+          await ctx.pivot('ship', done);
+        } finally {
+          await ctx.step('cleanup', done);
+        }
+      });
+    const { deploy, after, client } = await service(code(true));
+    await deploy(code(false));
+    expect([(await after(client.compensate('s'))).ending, log]).toEqual([
+      'compensated',
+      ['released'],
+    ]);
+  });
+
   it('keeps its cause through any number of clean restarts', async () => {
     const faulty = release(false, 'function', ReferenceError);
     const { deploy } = await service(faulty);
@@ -196,6 +216,25 @@ describe('after the pivot', () => {
     await after(client.skip('s', first.parked[0]!.step, 'by hand'));
     await deploy(...all);
     expect((await after(client.signal('s', 'end'))).output).toBe('by hand');
+  });
+
+  it('retry does not repeat a child whose failure was caught', async () => {
+    const { all, carrier } = shop(async (_, ship) => {
+      await ship().catch(() => 'optional');
+      throw new Error('another reason');
+    });
+    const { client, after } = await service(...all);
+    expect([(await after(client.retry('s'))).state, carrier.keys.length]).toEqual(['parked', 1]);
+  });
+
+  it('an unawaited failure holds up no later pivot, because nothing can be undone', async () => {
+    const { all } = shop(async (ctx, ship) => {
+      void ship();
+      await ctx.sleep(400);
+      return ctx.pivot('close', done);
+    });
+    const { client, after } = await service(...all);
+    expect((await after(client.signal('s', 'end'))).output).toBe('done');
   });
 
   it('a declined pivot can be caught', async () => {
