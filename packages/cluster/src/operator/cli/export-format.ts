@@ -1,5 +1,5 @@
 /**
- * The lines that `export` writes and `import` reads (docs/data.md).
+ * The lines that `export` writes and `import` reads (docs/inspecting.md).
  *
  * Invariant: any key and value survive both formats byte for byte, and no cell of CSV is a formula.
  */
