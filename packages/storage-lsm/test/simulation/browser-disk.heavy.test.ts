@@ -6,6 +6,8 @@ import { SimDisk, seededRandom } from '@ds/sim';
 import { type Engine, SEEDS_PER_WORKLOAD, sweep } from '@ds/sim/engines';
 import type { File, FileSystem } from '@ds/storage';
 import { fileSystemConformance } from '@ds/storage/conformance';
+import { readWholeFile } from '@ds/storage/engine';
+import { MemoryFileSystem } from '@ds/storage/memory';
 import { describe, expect, it } from 'vitest';
 // @boundaries-ignore the device interface is private to that package
 import type { Device } from '../../../storage/src/opfs/device.ts';
@@ -15,7 +17,7 @@ import { PoolFileSystem } from '../../../storage/src/opfs/pool-file-system.ts';
 import { openBtreeStore } from '../../../storage-btree/src/index.ts';
 // @boundaries-ignore as above
 import { TINY as TINY_BTREE } from '../../../storage-btree/test/tiny.ts';
-import { openLsmStore } from '../../src/index.ts';
+import { openLsm, openLsmStore } from '../../src/index.ts';
 import { seedsFrom } from '../seeds.ts';
 import { TINY } from '../tiny.ts';
 
@@ -248,4 +250,17 @@ describe.each([
     const { points } = await sweep(engine, seed * (SEEDS_PER_WORKLOAD + 1));
     expect(points).toBeGreaterThan(100);
   });
+});
+
+it('a burst of new MessagePack structures does not use up the spare files', async () => {
+  await using fileSystem = await openPool(new MemoryFileSystem(), 'pool', 12);
+  const db = await openLsm('d', { fileSystem, encoding: 'msgpack', memtableBytes: 32_768 });
+  const burst = (name: string) =>
+    Array.from({ length: 40 }, (_, i) => db.put(i, { [`${name}${i}`]: i }));
+  const copyIn = (directory: string) =>
+    new TextDecoder().decode(readWholeFile(fileSystem, `${directory}/lsm-structures`));
+  await Promise.all([...burst('a'), db.store.checkpoint('copy')]);
+  expect(copyIn('copy')).toContain('a39');
+  await Promise.all([...burst('b'), db.close()]);
+  expect(copyIn('d')).toContain('b39');
 });
