@@ -3,7 +3,7 @@
  * consumer has yet to read. The newest record always stays, so that the stream keeps its version.
  */
 import type { Operation, Reader } from '@ds/storage';
-import type { Retention } from '../journal.ts';
+import { isCompacted, type Retention } from '../journal.ts';
 import { categoryOf } from '../validate.ts';
 import { addressOf, runsAt } from './batch.ts';
 import { leastCheckpoint } from './checkpoints.ts';
@@ -61,4 +61,9 @@ export function removeOldest(
     },
   );
   return { operations, positions };
+}
+
+/** The position below which a step of retention makes readers of all records fail, or 0. */
+export function watermarkOf(stream: string, { positions }: Removal): number {
+  return isCompacted(stream) ? 0 : (positions.at(-1) ?? 0);
 }

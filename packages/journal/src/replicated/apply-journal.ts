@@ -12,7 +12,7 @@ import { Appender, readEnd } from '../embedded/appender.ts';
 import { encodeCheckpoint, readCheckpoint } from '../embedded/checkpoints.ts';
 import { clearDeleted, expireTombstones, pendingDeletions } from '../embedded/delete-stream.ts';
 import { idKey, nameKey, SPACE } from '../embedded/keys.ts';
-import { removeOldest } from '../embedded/retention.ts';
+import { removeOldest, watermarkOf } from '../embedded/retention.ts';
 import type { Gaps } from '../embedded/stream-index.ts';
 import { checkpointConflict, JournalError } from '../errors.ts';
 import type { CheckpointUpdate } from '../journal.ts';
@@ -62,7 +62,7 @@ function operate(transaction: Transaction, operation: Operation, now: number): r
       const removal = removeOldest(transaction, operation[1], operation[2], now);
       change(transaction, removal.operations);
       const { length } = removal.positions;
-      if (length > 0) noteRemoved(transaction, { removed: removal.positions[length - 1]! });
+      if (length > 0) noteRemoved(transaction, { removed: watermarkOf(operation[1], removal) });
       return [length];
     }
     case 'move':
