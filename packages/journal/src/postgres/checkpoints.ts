@@ -1,10 +1,35 @@
 /** Consumer checkpoints in PostgreSQL. */
-import { stage } from '@ds/internal/postgres';
+import { runOf, stage } from '@ds/internal/postgres';
 import { checkpointConflict, lostCursor } from '../errors.ts';
 import type { CheckpointUpdate } from '../journal.ts';
-import type { PostgresClient } from './client.ts';
+import { canCommitStatement, commitStatement, type PostgresClient, SETTINGS } from './client.ts';
+import type { Database } from './connection.ts';
 import { type History, isInGap, type Observed, observation } from './rollback-detection.ts';
 import { stateRow } from './row-versions.ts';
+
+/**
+ * Moves an existing checkpoint to a known position in one statement, instead of a transaction of six
+ * round trips. Returns false if nothing was written. {@link moveCheckpoint} then finds the cause.
+ */
+export async function moveDirect(
+  database: Database,
+  schema: string,
+  history: History,
+  consumer: string,
+  { from, to, category }: CheckpointUpdate,
+): Promise<boolean> {
+  const run = history.runWith(to);
+  if (from === 0 || to === 0 || run === undefined || !canCommitStatement(database)) return false;
+  const moved = await commitStatement(database, (client) =>
+    client.query(
+      `UPDATE ${schema}.followers f SET position = $3, category = $4 FROM ${stateRow(schema)} s
+       WHERE f.name = $1 AND f.position = $2 AND ${runOf('s')} = $5 AND s.position >= $6
+       RETURNING ${SETTINGS}`,
+      [consumer, from, to, category ?? null, run, history.seen.position],
+    ),
+  );
+  return moved.length > 0;
+}
 
 /** Moves a checkpoint within an open transaction. The row stays locked until it ends. */
 export async function moveCheckpoint(

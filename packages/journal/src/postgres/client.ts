@@ -51,6 +51,8 @@ export interface PostgresPool<Client extends PostgresClient = PostgresClient> {
  * off would block all others until TCP notices.
  */
 export const MAX_IDLE_MS = 15_000;
+const IDLE_TIMEOUT = 'idle_in_transaction_session_timeout';
+const HEARTBEAT_INTERVAL_MS = MAX_IDLE_MS / 3;
 
 /** Expressions that make a transaction independent of the defaults of the role or database. */
 export const SETTINGS: string = `${durableCommit}, ${peerTimeout(MAX_IDLE_MS)}`;
@@ -59,37 +61,45 @@ export const SETTINGS: string = `${durableCommit}, ${peerTimeout(MAX_IDLE_MS)}`;
 const BEGIN = `
   BEGIN ISOLATION LEVEL READ COMMITTED;
   SELECT pg_backend_pid() AS backend, ${IS_STANDBY}::int AS is_standby, ${SETTINGS},
-    CASE WHEN current_setting('idle_in_transaction_session_timeout') = '0'
-      THEN set_config('idle_in_transaction_session_timeout', '${MAX_IDLE_MS}', true) END AS idle_limit`;
+    own_idle_ms, CASE WHEN own_idle_ms NOT BETWEEN 1 AND ${MAX_IDLE_MS}
+      THEN set_config('${IDLE_TIMEOUT}', '${MAX_IDLE_MS}', true) END AS idle_limit
+  FROM (SELECT (1000 * extract(epoch FROM current_setting('${IDLE_TIMEOUT}')::interval))::int
+    AS own_idle_ms OFFSET 0) AS settings`;
 
 interface Begun {
   readonly backend: number;
   readonly is_standby: number;
-  /** Null if the server has an idle timeout of its own. */
+  /** The server's own idle timeout, or 0. */
+  readonly own_idle_ms: number;
+  /** Null if that timeout is short enough to stay in force. */
   readonly idle_limit: string | null;
 }
 
 /** How many pooled connections to a standby one transaction discards before it gives up. */
 const MAX_STANDBY_CONNECTIONS = 10;
 
-/** Clients whose transaction has the journal's idle timeout, and not one of the server. */
-const withIdleLimit = new WeakSet<PostgresClient>();
+/** Clients whose transaction has the journal's idle timeout, and the server's that it replaces. */
+const withIdleLimit = new WeakMap<PostgresClient, number>();
 
 /**
  * Runs application code that may leave the transaction idle. Heartbeats hold off the journal's idle
- * timeout, which then ends only the transaction of a process that is cut off or frozen.
+ * timeout, which then ends only the transaction of a process that is cut off or frozen. Once the
+ * code has run for as long as the server's own timeout, that one applies again, and ends code that hangs.
  */
 export async function keepingAlive(client: PostgresClient, run: () => unknown): Promise<void> {
   let timer: Timer | undefined;
-  const schedule = (): void => {
-    timer = systemClock.setTimer(MAX_IDLE_MS / 3, () => {
+  const ownMs = withIdleLimit.get(client);
+  const schedule = (elapsedMs: number): void => {
+    timer = systemClock.setTimer(HEARTBEAT_INTERVAL_MS, () => {
+      const isIdle = (client as { readyForQuery?: boolean }).readyForQuery !== false;
+      const isLast = isIdle && elapsedMs >= (ownMs || Number.POSITIVE_INFINITY);
+      const statement = isLast ? `SET LOCAL ${IDLE_TIMEOUT} = ${ownMs}` : '-- heartbeat';
       // The transaction's next statement reports a lost connection.
-      if ((client as { readyForQuery?: boolean }).readyForQuery !== false)
-        client.query('-- heartbeat').catch(() => {});
-      schedule();
+      if (isIdle) client.query(statement).catch(() => {});
+      if (!isLast) schedule(elapsedMs + HEARTBEAT_INTERVAL_MS);
     });
   };
-  if (withIdleLimit.has(client)) schedule();
+  if (ownMs !== undefined) schedule(HEARTBEAT_INTERVAL_MS);
   try {
     await run();
   } finally {
@@ -182,7 +192,7 @@ async function begin(database: Database, connection: Connection): Promise<boolea
   connection.backend = begun?.backend;
   if (Number(connection.backend) === processOf(client)) unpooled.add(database);
   else unpooled.delete(database);
-  if (begun?.idle_limit) withIdleLimit.add(client);
+  if (begun?.idle_limit) withIdleLimit.set(client, Number(begun.own_idle_ms));
   else withIdleLimit.delete(client);
   return Number(begun?.is_standby) !== 1;
 }
@@ -240,9 +250,11 @@ export function query<Row extends object>(
   values?: unknown[],
   isUseless?: (rows: readonly Row[]) => boolean,
 ): Promise<readonly Row[]> {
-  return queryOnce<Row>(database, text, values, isUseless).catch((cause: unknown) => {
-    throw failed(cause);
-  });
+  return queryOnce<Row>(database, (client) => client.query(text, values), isUseless).catch(
+    (cause: unknown) => {
+      throw failed(cause);
+    },
+  );
 }
 
 /** Quotes a validated schema name, which may be a reserved word such as `order`. */

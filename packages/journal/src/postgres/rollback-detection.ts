@@ -146,6 +146,13 @@ export class History {
     if (position > this.seen.position) this.seen = { position, recordedAt };
   }
 
+  /** The run of the primary in which a position is known to exist, if any. */
+  runWith(position: number): string | undefined {
+    const last = this.#compared;
+    if (last === undefined || last.isStandby || isNewRun(last) || this.#lost) return undefined;
+    return position <= this.seen.position && !isInGap(last, position) ? last.run : undefined;
+  }
+
   /** Whether a brief observation is likely to suffice. */
   get isOnPrimary(): boolean {
     return this.#compared?.isStandby === false;

@@ -7,6 +7,7 @@
  */
 import { type Clock, sleep } from '@ds/clock';
 import { JournalError } from '../errors.ts';
+import { readPrepared } from './cached-plans.ts';
 import { query } from './client.ts';
 import type { Database } from './connection.ts';
 import {
@@ -39,6 +40,8 @@ export interface SnapshotQuery<Row> {
    */
   readonly text: (found: string) => string;
   readonly values: readonly unknown[];
+  /** Whether one plan suits all values, and no pooler is in between. */
+  readonly isPrepared?: boolean;
   /** Whether a standby lacks something else that the caller has seen. */
   readonly isBehind?: (rows: readonly Row[]) => boolean;
   readonly signal?: AbortSignal | undefined;
@@ -46,12 +49,14 @@ export interface SnapshotQuery<Row> {
 
 export async function readSnapshot<Row extends object>(
   { database, schema, history, clock }: SnapshotSource,
-  { text, values, isBehind, signal }: SnapshotQuery<Row>,
+  { text, values, isPrepared, isBehind, signal }: SnapshotQuery<Row>,
 ): Promise<{ readonly rows: readonly Row[]; readonly found: Observed }> {
   const { seen } = history;
   history.assertIntact();
   if (history.isOnPrimary) {
-    const rows = await query<Row>(database, text(BRIEF_OBSERVATION), [...values]);
+    const rows = isPrepared
+      ? await readPrepared<Row>(database, text(BRIEF_OBSERVATION), [...values], seen.position)
+      : await query<Row>(database, text(BRIEF_OBSERVATION), [...values]);
     const found = history.complete(seen, (rows[0] as { found: string }).found);
     history.assertIntact();
     if (found !== undefined) {
