@@ -5,6 +5,7 @@ export {
   type BlocksDraft,
   content,
 } from './editors/prosemirror/content.ts';
+export { exportContent, importContent, type NodeJson } from './editors/prosemirror/json.ts';
 export {
   blockAt,
   redo,

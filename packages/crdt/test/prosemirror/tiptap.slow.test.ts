@@ -1,11 +1,11 @@
 // @vitest-environment jsdom
 /** The TipTap setup of docs/prosemirror.md. */
-import { Editor, Extension, getSchema } from '@tiptap/core';
+import { Editor, Extension, generateHTML, generateJSON, getSchema } from '@tiptap/core';
 import StarterKit from '@tiptap/starter-kit';
 import { Plugin } from 'prosemirror-state';
 import { expect, it, onTestFinished } from 'vitest';
 import { Document } from '../../src/document.ts';
-import { content, sharedContent } from '../../src/prosemirror.ts';
+import { content, exportContent, importContent, sharedContent } from '../../src/prosemirror.ts';
 
 const extensions = [StarterKit.configure({ undoRedo: false })];
 const schema = { body: content(getSchema(extensions)) };
@@ -34,4 +34,17 @@ it('two TipTap editors merge a new list with concurrent typing', async () => {
   for (const { editor } of [ann, ben]) {
     expect(editor.getHTML()).toBe('<ul><li><p>teapot</p></li></ul><p>end</p>');
   }
+});
+
+it('an imported document opens in TipTap, and is rendered as the same HTML', async () => {
+  const html =
+    '<h2>Plan</h2><ol start="3"><li><p>a<br><strong>b</strong></p></li></ol><hr><p>end</p>';
+  const server = new Document({ replica: 1, schema });
+  const { document, editor } = open(2);
+  document.apply(server.change(({ body }) => importContent(body, generateJSON(html, extensions))));
+  await Promise.resolve();
+  expect([editor.getHTML(), document.edits]).toEqual([html, 0]);
+  expect(generateHTML(exportContent(server.value.body, getSchema(extensions)), extensions)).toBe(
+    html,
+  );
 });

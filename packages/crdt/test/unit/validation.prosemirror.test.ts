@@ -13,6 +13,8 @@ sweepValidation(prosemirror, {
     args: () => [new Document({ replica: 1, schema }), ['body'], {}],
     anyKey: ['0'],
   },
+  exportContent: { args: () => [[], editing], anyKey: ['1'] },
+  importContent: 'takes a draft, which exists only inside a change: see prosemirror/json.test.ts',
   blockAt: 'takes objects supplied by ProseMirror',
   undo: 'a command, which ProseMirror calls',
   redo: 'a command, which ProseMirror calls',
