@@ -55,18 +55,11 @@ export function countsOf(bytes: Uint8Array): VersionVector {
   return new Map(readAuthors(reader).map(({ replica, count }) => [replica, count]));
 }
 
-/** Constructs the state of a replica. */
-export type MakeState = (commits: Commits) => State;
-
 /**
  * @param framed the snapshot with the prefix that it has at the start of an update
  * @throws {CrdtError} `CRDT_MALFORMED`
  */
-export function* readSnapshot(
-  bytes: Uint8Array,
-  framed: Uint8Array,
-  make: MakeState = (commits) => new State(commits),
-): Cooperative<LoadedSnapshot> {
+export function* readSnapshot(bytes: Uint8Array, framed: Uint8Array): Cooperative<LoadedSnapshot> {
   const content = yield* read(bytes);
   const { origin, authors, last, height, unnamed, names, order, size, operations } = content;
   const counts = new Map(authors.map(({ replica, count }) => [replica, count]));
@@ -76,7 +69,7 @@ export function* readSnapshot(
   commits.base = base;
   commits.omitted = base.total - size;
   for (const { replica, fields } of authors) commits.learn(replica, fields);
-  const state = make(commits);
+  const state = new State(commits);
   const homes = yield* arrange(order, state, size);
   yield* restore(state, operations, homes, unnamed);
   return { origin, commits, state, operations };

@@ -15,7 +15,7 @@ type Waiting<Early> = readonly [early: Early, sequence: number];
 const COST = 64;
 
 export class PendingUpdates<Early> {
-  readonly #waiting: Map<number, Waiting<Early>[]> = new Map();
+  #waiting: Map<number, Waiting<Early>[]> | undefined;
   readonly #maxBytes: number;
   readonly #bytesOf: (early: Early) => number;
   readonly #isSame: (a: Early, b: Early) => boolean;
@@ -45,8 +45,8 @@ export class PendingUpdates<Early> {
         `over ${this.#maxBytes} bytes are pending: call updateSince`,
       );
     }
-    const list = this.#waiting.get(replica) ?? [];
-    this.#waiting.set(replica, list);
+    const list = this.#waiting?.get(replica) ?? [];
+    (this.#waiting ??= new Map()).set(replica, list);
     // Keep the list in descending order of sequence, so that `take` pops the lowest.
     let at = list.length;
     for (; at > 0; at -= 1) {
@@ -61,11 +61,11 @@ export class PendingUpdates<Early> {
 
   /** Removes and returns an entry that awaits one of the first `known` events of `replica`. */
   take(replica: number, known: number): Early | undefined {
-    const list = this.#waiting.get(replica) ?? [];
+    const list = this.#waiting?.get(replica) ?? [];
     const [early, sequence = known] = list.at(-1) ?? [];
     if (early === undefined || sequence >= known) return undefined;
     list.pop();
-    if (list.length === 0) this.#waiting.delete(replica);
+    if (list.length === 0) this.#waiting?.delete(replica);
     this.#bytes -= COST + this.#bytesOf(early);
     this.#size -= 1;
     return early;
