@@ -9,7 +9,7 @@ const MAX_PEOPLE = 200;
 
 export class PresenceServer {
   readonly #people: Map<string, Presence> = new Map();
-  readonly #changed: Set<string> = new Set();
+  #changed: Set<string> | undefined;
   readonly #clock: Pick<Clock, 'setTimer'>;
   readonly #members: () => Iterable<string>;
   readonly #send: (to: string, message: PresenceMessage) => void;
@@ -76,16 +76,17 @@ export class PresenceServer {
   }
 
   #change(member: string): void {
-    this.#changed.add(member);
+    const changed = (this.#changed ??= new Set());
+    changed.add(member);
     this.#timer =
       this.#timer?.check() ??
       new SharedTimer(this.#clock, BATCH_MS, () => {
         this.#timer = undefined;
         this.#number += 1;
-        const people = [...this.#changed].map((id) => {
+        const people = [...changed].map((id) => {
           return { id, presence: this.#people.get(id) ?? this.#remote.get(id) ?? null };
         });
-        this.#changed.clear();
+        this.#changed = undefined;
         const message = { kind: 'people', people, number: this.#number, isAll: false } as const;
         for (const each of this.#members()) this.#send(each, message);
       });

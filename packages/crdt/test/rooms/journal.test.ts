@@ -440,6 +440,12 @@ describe('servers that share a journal', () => {
     ['lost', 'JOURNAL_FAILED'],
   ])('do not repeat a change whose room is deleted while its reply is %s', async (reply, end) => {
     const site = new Site();
+    // The live reader lags, or it would see the change before the deletion removes it.
+    const read = site.journal.read.bind(site.journal);
+    site.journal.read = async function* (options) {
+      if (options.follow) await new Promise<void>((resolve) => site.clock.setTimer(50, resolve));
+      yield* read(options);
+    };
     const [one, two] = [site.server(), site.server()];
     await one.add('a', 'list');
     const append = site.journal.append.bind(site.journal);
@@ -918,5 +924,155 @@ describe('old presence leaves the journal without a further signal', () => {
     expect(count()).toBeGreaterThan(1);
     await site.pass(91_000, 1_000);
     expect(count()).toBe(1);
+  });
+});
+
+describe('a keystroke', () => {
+  it('joins the retry of an append that has lost a race', async () => {
+    const site = new Site();
+    const [alice, other] = [site.server().page('a'), site.server()];
+    alice.add('first');
+    await site.pass(1_000);
+    const append = site.journal.append.bind(site.journal);
+    vi.spyOn(site.journal, 'append').mockImplementationOnce(async (writes) => {
+      await other.add('a', 'winner');
+      alice.add('later');
+      await new Promise<void>((resolve) => site.clock.setTimer(200, resolve));
+      return append(writes);
+    });
+    alice.add('loser');
+    await site.pass(450);
+    expect(site.types().slice(-2)).toEqual(['change', 'update']);
+    expect([(await other.titles('a')).length, alice.room.status.isSaved]).toEqual([4, true]);
+  });
+
+  it("reaches another server's user while no time passes, and a burst is batched", async () => {
+    const site = new Site();
+    const [alice, ben] = [site.server().page('a'), site.server().page('a')];
+    alice.add('first');
+    await site.pass(1_000);
+    const before = site.types().length;
+    for (const title of 'abcd') {
+      alice.add(title);
+      for (let turn = 0; turn < 5; turn += 1) await site.clock.run(0);
+    }
+    expect(ben.titles()).toEqual(['first', 'a']);
+    await site.pass(100);
+    expect([ben.titles().length, site.types().length - before]).toEqual([5, 2]);
+  });
+});
+
+describe('a server that cannot read the journal', () => {
+  it('tells its viewers and its status, unless the outage is brief, and recovers', async () => {
+    const site = new Site();
+    const read = site.journal.read.bind(site.journal);
+    let isDown = false;
+    site.journal.read = async function* (options) {
+      if (!isDown)
+        for await (const page of read(options))
+          if (isDown) break;
+          else yield page;
+      if (isDown) throw failure('JOURNAL_FAILED');
+    };
+    const { rooms, page } = site.server();
+    const { room } = page('a');
+    const state = () => [
+      room.status.isConnected,
+      room.status.problem?.reason,
+      rooms.status().journalFailure,
+    ];
+    await site.pass(500);
+    isDown = true;
+    room.setPresence({ name: 'Ben' });
+    await site.pass(3_000, 100);
+    expect(state()).toEqual([true, undefined, undefined]);
+    await site.pass(20_000, 100);
+    expect(state()).toEqual([false, 'unavailable', 'Error: JOURNAL_FAILED']);
+    isDown = false;
+    await site.pass(12_000, 100);
+    expect(state()).toEqual([true, undefined, undefined]);
+  });
+});
+
+describe('a callback that changes its room after a deletion', () => {
+  it.each(['onChange', 'onChange with a store', 'follow'])(
+    'creates nothing, whereas another caller does: %s',
+    async (kind) => {
+      const site = new Site();
+      const gates: (() => void)[] = [];
+      const handle = async (room: string) => {
+        if (gates.length === 2) return;
+        await new Promise<void>((resolve) => gates.push(resolve));
+        await one.add(room, 'preview');
+        await new Promise<void>((resolve) => gates.push(resolve));
+      };
+      const storage: object = kind.endsWith('store')
+        ? { journal: undefined, store: new MemoryStore() }
+        : {};
+      const one = site.server({ ...storage, ...(kind !== 'follow' && { onChange: handle }) });
+      const following =
+        kind === 'follow' && one.rooms.follow({ name: 'previews', handle }).catch(String);
+      await one.add('a', 'milk');
+      await site.pass(100);
+      await (kind.endsWith('store') ? one : site.server()).rooms.delete('a');
+      gates[0]!();
+      await site.pass(200);
+      expect(await one.titles('a')).toEqual([]);
+      await one.add('a', 'anew');
+      expect([await one.titles('a'), site.failures]).toEqual([['anew'], []]);
+      gates[1]!();
+      await Promise.all([one.rooms.close(), following]);
+    },
+  );
+});
+
+describe('a handler of follow', () => {
+  it('is called once for all that a version covers, and sees no unsaved edit', async () => {
+    const site = new Site();
+    const { rooms, add, page } = site.server();
+    // More than two pages of records.
+    for (let nth = 0; nth < 120; nth += 1) await add('a', 'saved');
+    const alice = page('a');
+    await site.pass(500);
+    const append = site.journal.append.bind(site.journal);
+    let resume = () => {};
+    vi.spyOn(site.journal, 'append').mockImplementationOnce(async (writes) => {
+      await new Promise<void>((resolve) => (resume = resolve));
+      return append(writes);
+    });
+    alice.add('unsaved');
+    await site.pass(100);
+    const calls: number[][] = [];
+    const following = rooms
+      .follow({
+        name: 'search',
+        handle: (_, saved) => calls.push([saved.version, saved.value(schema).todos.length]),
+      })
+      .catch(String);
+    await site.pass(100);
+    resume();
+    await site.pass(100);
+    expect(calls).toEqual([
+      [121, 120],
+      [122, 121],
+    ]);
+    await Promise.all([rooms.close(), following]);
+  });
+});
+
+describe('a room that is unloaded', () => {
+  it('is compacted by its writer, and loads from there although older records are held', async () => {
+    const site = new Site();
+    await site.journal.moveCheckpoint('stopped', { from: 0, to: 1 });
+    const [writer, reader] = [site.server(), site.server({ lingerMs: 100 })];
+    for (let nth = 0; nth < 200; nth += 1) await writer.add('a', 'milk');
+    await reader.titles('a');
+    await site.pass(500);
+    expect(site.types().at(-1)).toBe('change');
+    await site.pass(11_000, 500);
+    expect(site.types().at(-1)).toBe('snapshot');
+    const { queries } = site.journal;
+    expect(await reader.titles('a')).toHaveLength(200);
+    expect([site.journal.queries - queries, site.failures]).toEqual([2, []]);
   });
 });

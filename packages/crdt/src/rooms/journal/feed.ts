@@ -8,15 +8,17 @@
  */
 import type { Clock } from '@ds/clock';
 import { backoffMs, SharedTimer, Waiters } from '@ds/internal';
-import { INTERVAL_MS, Pacer } from './pacer.ts';
+import { MAX_INTERVAL_MS, Pacer } from './pacer.ts';
 import { CATEGORY, factsOf, type RoomJournal, type RoomJournalRecord } from './room-journal.ts';
 
 const FIRST_RETRY_MS = 100;
 const MAX_RETRY_MS = 2_000;
 /** Longer than a journal's timeouts, so a read that lasted this long was working. */
 const STABLE_MS = 60_000;
+/** A shorter outage, such as a restart of the database, is not worth disconnecting clients. */
+const OUTAGE_MS = 5_000;
 /** How long a room waits for the next page before it reads for itself. */
-const PAGE_WAIT_MS = 3 * INTERVAL_MS;
+const PAGE_WAIT_MS = 3 * MAX_INTERVAL_MS;
 /** A reader that is further behind than this skips to the end, and leaves the reading to the rooms. */
 const MAX_BACKLOG_RECORDS = 2_000;
 const MAX_BACKLOG_BYTES = 2 ** 24;
@@ -38,13 +40,18 @@ export interface FeedListener {
   skipped(gap: Gap): void;
   /** Called once per outage. */
   failed(error: unknown): void;
+  /** Called after each failed read while {@link Feed.outage} is set. */
+  cutOff(): void;
 }
 
 export class Feed {
+  readonly reads: Pacer;
+  /** The last error, while the journal has been unreadable for some time. */
+  outage: { readonly error: unknown } | undefined;
+  #failingSinceMs: number | undefined;
   readonly #journal: RoomJournal;
   readonly #clock: Clock;
   readonly #pause: Waiters;
-  readonly #reads: Pacer;
   readonly #listener: FeedListener;
   readonly #ending: AbortController = new AbortController();
   #nextPage: { readonly promise: Promise<boolean>; readonly timer: SharedTimer } | undefined;
@@ -58,7 +65,7 @@ export class Feed {
     this.#journal = journal;
     this.#clock = clock;
     this.#pause = new Waiters(clock);
-    this.#reads = new Pacer(clock);
+    this.reads = new Pacer(clock);
     this.#listener = listener;
   }
 
@@ -99,7 +106,7 @@ export class Feed {
 
   close(): void {
     this.#ending.abort();
-    this.#reads.close();
+    this.reads.close();
     this.#pause.check();
     this.#pause.close(this.#ending.signal.reason);
   }
@@ -110,11 +117,27 @@ export class Feed {
     this.#settleNextPage(hasCome);
   }
 
-  async #seekEnd(): Promise<void> {
+  async #readNewest(): Promise<RoomJournalRecord | undefined> {
+    const startMs = this.#clock.monotonic();
     let newest: RoomJournalRecord | undefined;
     for await (const page of this.#journal.read({ category: CATEGORY, reverse: true, limit: 1 })) {
       newest = page[0];
     }
+    // The time of a live read includes waiting, so a server that never appends has only this sample.
+    this.reads.observe(this.#clock.monotonic() - startMs);
+    return newest;
+  }
+
+  #noteFailure(error: unknown, isFinal: boolean): void {
+    const nowMs = this.#clock.monotonic();
+    this.#failingSinceMs ??= nowMs;
+    if (!isFinal && nowMs - this.#failingSinceMs < OUTAGE_MS) return;
+    this.outage = { error };
+    this.#listener.cutOff();
+  }
+
+  async #seekEnd(): Promise<void> {
+    const newest = await this.#readNewest();
     this.#position = newest?.position ?? 0;
     this.#recordedAt = newest?.recordedAt ?? 0;
   }
@@ -157,7 +180,12 @@ export class Feed {
         if (gap !== undefined) {
           this.#listener.skipped(await this.#skip(gap.isHistoryLost));
           gap = undefined;
+        } else if (this.#failingSinceMs !== undefined) {
+          // A live read of a quiet journal yields nothing, and so would not show the recovery.
+          await this.#readNewest();
         }
+        this.#failingSinceMs = undefined;
+        this.outage = undefined;
         this.#passed = this.#position;
         const live = { category: CATEGORY, after: this.#position, follow: true, signal };
         for await (const page of this.#journal.read(live)) {
@@ -169,7 +197,7 @@ export class Feed {
           }
           this.#passed = this.#position;
           this.#endPageWait(true);
-          await this.#reads.wait();
+          await this.reads.wait();
         }
       } catch (error) {
         if (signal.aborted) return;
@@ -178,6 +206,7 @@ export class Feed {
         if (code === 'JOURNAL_REMOVED') gap ??= { isHistoryLost };
         // A single failure is usually a lost connection, which the next read replaces.
         else if (failures === 1 || code === 'JOURNAL_CLOSED') this.#listener.failed(error);
+        this.#noteFailure(error, code === 'JOURNAL_CLOSED');
         if (code === 'JOURNAL_CLOSED') return;
       }
       const deadline = this.#clock.monotonic() + backoffMs(failures, FIRST_RETRY_MS, MAX_RETRY_MS);

@@ -5,8 +5,16 @@
  * that began after the record was durable, or the room was reported as corrupt. The journal keeps
  * the records after the checkpoint. A deletion that directly follows another changes nothing, and
  * needs no call.
+ *
+ * A call covers its room up to a version of the stream, and the records up to there cause no other.
+ * The lag is therefore about one call per busy room, however many edits they get.
  */
-import { callable, type Fields, required, signal, word } from '@ds/internal';
+import { argument, callable, type Fields, required, signal, word } from '@ds/internal';
+import type { DocumentSchema } from '../../document/options.ts';
+import { record as aRecord, type ValueOf } from '../../document/schema.ts';
+import { exceeds } from '../../sync/version-vector.ts';
+import type { HostedRoom } from '../hosted-room.ts';
+import type { JournalLog } from './journal-log.ts';
 import {
   CATEGORY,
   factsOf,
@@ -15,50 +23,81 @@ import {
   roomOf,
 } from './room-journal.ts';
 
+/** A room as the journal held it when {@link Rooms.follow} called its handler. */
+export interface SavedRoom {
+  /** Rises with each change or deletion of the room, and is the same on every server. */
+  readonly version: number;
+  /** Returns the content at that version, without the edits that are still being written. */
+  value<S extends DocumentSchema>(schema: S): ValueOf<S>;
+}
+
 /** The options of {@link Rooms.follow}. */
-export interface FollowRoomsOptions {
+export interface FollowSavedRoomsOptions {
   /** The name of the checkpoint, 1 to 128 bytes. Only one process may use a name at a time. */
   readonly name: string;
   /**
-   * Called with the name of a room that was changed or deleted. The room is loaded and up to date, so
-   * the function may call `value` or `read`. Calls are sequential, and one may cover many
-   * changes.
+   * Called with the name of a room that was changed or deleted, and with its durable content. The room
+   * stays loaded meanwhile. Calls are sequential, and one may cover many changes.
    */
-  readonly handle: (room: string) => unknown;
+  readonly handle: (room: string, saved: SavedRoom) => unknown;
   /** Stops the consumer, which rejects with `signal.reason`. @default undefined */
   readonly signal?: AbortSignal;
 }
 
-export const FOLLOW_FIELDS: Fields<FollowRoomsOptions> = {
+/** The options of {@link Rooms.follow} for a handler that needs only the room's name. */
+export interface FollowRoomsOptions extends FollowSavedRoomsOptions {
+  /** As in {@link FollowSavedRoomsOptions}. */
+  readonly handle: (room: string) => unknown;
+}
+
+export const FOLLOW_FIELDS: Fields<FollowSavedRoomsOptions> = {
   name: /* @__PURE__ */ required(/* @__PURE__ */ word(128)),
   handle: /* @__PURE__ */ required(callable),
   signal,
 };
 
+export function savedRoomOf(room: HostedRoom, log: JournalLog): SavedRoom {
+  const durable = log.durableVersion();
+  return {
+    version: log.cursor.version,
+    value(schema) {
+      argument('value: the schema', schema, aRecord);
+      const view = room.view(schema);
+      return exceeds(view.version(), durable) ? view.at(durable) : view.value;
+    },
+  };
+}
+
 /** Bounds the memory of a consumer. Forgetting a deletion costs one needless call. */
 const MAX_REMEMBERED_DELETIONS = 50_000;
 
+/** @param handle resolves to the version of the room's stream that it has covered */
 export async function followRooms(
   journal: RoomJournal,
   name: string,
-  handle: (room: string) => Promise<void>,
+  handle: (room: string) => Promise<number>,
   ending: AbortSignal,
 ): Promise<never> {
   let from = await journal.checkpoint(name);
   const deletions = new Map<string, number>();
+  /** For each stream whose last call was ahead of this reader, the version that it covered. */
+  const covered = new Map<string, number>();
   for await (const page of pagesAfter(journal, from, ending)) {
-    const rooms = new Set<string>();
+    const rooms = new Map<string, RoomJournalRecord>();
     for (const record of page) {
+      const coveredVersion = record.type === '$deleted' ? 0 : (covered.get(record.stream) ?? 0);
+      if (record.version >= coveredVersion) covered.delete(record.stream);
       // Otherwise a `handle` that deletes its room would be called for that deletion, forever.
       if (record.type === 'deleted' && isRepeated(record, deletions)) continue;
       // A stream that was deleted in the journal itself uses its versions again.
       if (record.type !== 'deleted') deletions.delete(record.stream);
       const room = record.type === 'part' || record.type === 'turn' ? undefined : roomOf(record);
-      if (room !== undefined) rooms.add(room);
+      if (room !== undefined && record.version > coveredVersion) rooms.set(room, record);
     }
-    for (const room of rooms) {
+    for (const [room, { stream, version }] of rooms) {
       ending.throwIfAborted();
-      await handle(room);
+      const reached = await handle(room);
+      if (reached > version) covered.set(stream, reached);
     }
     // Also after a page of signals only, or the checkpoint would keep presence from being removed.
     const to = page.at(-1)?.position ?? from;

@@ -24,6 +24,7 @@ import { StaleRoom } from './stream-cursor.ts';
 export class JournalChange<S extends DocumentSchema> {
   readonly #schema: S;
   readonly #edit: (draft: DraftOf<S>) => unknown;
+  readonly #mayCreate: boolean;
   /** For each run whose append has an unknown outcome: the count that its replica would reach. */
   readonly #inDoubt: Map<number, number> = new Map();
   /** The error of an append that may have landed, and the document that it was meant for. */
@@ -31,7 +32,8 @@ export class JournalChange<S extends DocumentSchema> {
   /** Whether a run's update is known to be durable. */
   hasChanged = false;
 
-  constructor(schema: S, edit: (draft: DraftOf<S>) => unknown) {
+  constructor(schema: S, edit: (draft: DraftOf<S>) => unknown, mayCreate: boolean) {
+    this.#mayCreate = mayCreate;
     this.#schema = schema;
     this.#edit = edit;
   }
@@ -46,6 +48,7 @@ export class JournalChange<S extends DocumentSchema> {
     try {
       while (!this.#isIn(log)) {
         this.#assertNotApplied(log);
+        if (log.isEmpty && !this.#mayCreate) return true;
         if (!(await this.#run(room, log))) return true;
       }
       this.hasChanged = true;

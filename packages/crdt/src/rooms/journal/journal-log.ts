@@ -26,6 +26,9 @@ import { decodeSnapshot, type Entry, encodeSnapshot, PART_BYTES } from './record
 import { type Draft, StreamCursor, type StreamPorts } from './stream-cursor.ts';
 
 const MIN_COMPACT_BYTES = 2 ** 18;
+/** A room that is unloaded is compacted sooner: after about 30 records, and a quarter of its size. */
+const MIN_UNLOAD_BYTES = 2 ** 13;
+const MIN_UNLOAD_SHARE = 1 / 4;
 
 export interface JournalLogPorts extends StreamPorts {
   readonly pruneAfterMs: number | undefined;
@@ -53,7 +56,8 @@ export class JournalLog extends RoomLog {
   /** Whether a deletion has made this log stale. Its document is the deleted one. */
   isEndedByDeletion = false;
   readonly #ports: JournalLogPorts;
-  readonly #writer: Semaphore = new Semaphore(1);
+  /** Undefined while nothing is being written. */
+  #writer: Semaphore | undefined;
   readonly #durable: Map<number, number> = new Map();
   #durableEvents = 0;
   /** This many of the document's first events are durable. Encoding an update skips them. */
@@ -104,6 +108,11 @@ export class JournalLog extends RoomLog {
     return this.#durable.get(replica) ?? 0;
   }
 
+  /** Returns a copy of the version that the stream holds. */
+  durableVersion(): VersionVector {
+    return new Map(this.#durable);
+  }
+
   /** The document's identity, if clients may have seen it. */
   get durableIdentity(): Uint8Array | undefined {
     return this.#snapshot && this.#identity();
@@ -115,30 +124,47 @@ export class JournalLog extends RoomLog {
     this.isMarkWritten = false;
   }
 
-  save(): Promise<void> {
-    return this.#writer.run(() => this.#save(), undefined);
+  save(extended?: () => void): Promise<void> {
+    return this.#exclusively(() => this.#save(extended));
   }
 
   /** Appends the update of a server-side change while `isWanted`. It is then merged like any other. */
   appendChange(change: Pick<Draft, 'body' | 'isWanted' | 'answered'>): Promise<void> {
     const draft = { type: 'change', ...change } as const;
-    return this.#writer.run(async () => {
+    return this.#exclusively(async () => {
       await this.cursor.write(draft);
       // A room without clients is compacted nowhere else.
       if (this.#isLong) await this.#save();
-    }, undefined);
+    });
+  }
+
+  /** Shortens the next load of a saved room. A server that has only read the room writes nothing. */
+  async compact(): Promise<void> {
+    const { hasAppended, tailBytes } = this.cursor;
+    const minBytes = Math.max(MIN_UNLOAD_BYTES, MIN_UNLOAD_SHARE * (this.#snapshot?.bytes ?? 0));
+    if (!hasAppended || tailBytes < minBytes) return;
+    await this.#exclusively(() => this.#writeSnapshot(this.#draftSnapshot()));
   }
 
   /** Lets the writes in flight finish. */
   async close(): Promise<void> {
     this.listener = undefined;
-    await this.#writer.run(async () => this.cursor.invalidate('it was unloaded'), undefined);
+    await this.#exclusively(async () => void this.cursor.invalidate('it was unloaded'));
   }
 
-  async #save(): Promise<void> {
-    const { events } = this;
-    const wanted = this.document.version(this.#durablePrefix);
-    do {
+  async #exclusively(write: () => Promise<void>): Promise<void> {
+    this.#writer ??= new Semaphore(1);
+    try {
+      await this.#writer.run(write, undefined);
+    } finally {
+      if (this.#writer?.isIdle) this.#writer = undefined;
+    }
+  }
+
+  async #save(extended?: () => void): Promise<void> {
+    for (;;) {
+      const { events } = this;
+      const wanted = this.document.version(this.#durablePrefix);
       // An update could not be applied to a stream that is empty, or is pruned differently.
       const needsSnapshot = this.#snapshot?.pruned !== this.#pruned;
 
@@ -147,9 +173,14 @@ export class JournalLog extends RoomLog {
       const snapshot =
         needsSnapshot || this.#isLong || !this.isMarkWritten ? this.#draftSnapshot() : undefined;
       if (update !== undefined) await this.cursor.write(update);
-      if (snapshot !== undefined) await this.#writeSnapshot(snapshot);
-    } while (exceeds(wanted, this.#durable) || !this.isMarkWritten);
-    this.#durablePrefix = Math.max(this.#durablePrefix, events);
+      const isOutdated = update !== undefined && exceeds(wanted, this.#durable);
+      if (snapshot !== undefined && !isOutdated) await this.#writeSnapshot(snapshot);
+      if (!exceeds(wanted, this.#durable) && this.isMarkWritten) {
+        this.#durablePrefix = Math.max(this.#durablePrefix, events);
+        return;
+      }
+      extended?.();
+    }
   }
 
   async #writeSnapshot(draft: Draft): Promise<void> {
@@ -162,10 +193,15 @@ export class JournalLog extends RoomLog {
 
   #draftUpdate(): Draft {
     const version = this.document.version(this.#durablePrefix);
+    const body = this.document.updateSince(this.#durable, undefined, this.#durablePrefix);
+    const after = this.cursor.version;
+    // After a lost race the caller encodes a new update, so that the edits which have arrived since
+    // need no race of their own. A large update keeps the parts that it has written.
+    const isCurrent = (): boolean => this.cursor.version === after || body.length > PART_BYTES;
     return {
       type: 'update',
-      body: this.document.updateSince(this.#durable, undefined, this.#durablePrefix),
-      isWanted: () => exceeds(version, this.#durable),
+      body,
+      isWanted: () => isCurrent() && exceeds(version, this.#durable),
       appended: () => this.#markDurable(version),
     };
   }

@@ -43,6 +43,11 @@ export class Rechecks {
     this.#last = BEGINNING;
   }
 
+  /** The version of the newest signal that was taken. */
+  get version(): number {
+    return this.#last.version;
+  }
+
   /** Whether signals before this one are unread. */
   lacksSignalsBefore({ version }: RoomJournalRecord): boolean {
     return version > this.#last.version + 1;

@@ -117,22 +117,21 @@ export function isCheckpoint({ type }: Entry): boolean {
 
 /** Joins the consecutive records of one stream into entries. */
 export class EntryAssembler {
-  readonly #open: Map<number, { readonly fromVersion: number; readonly parts: Uint8Array[] }> =
-    new Map();
+  #open: Map<number, { readonly fromVersion: number; readonly parts: Uint8Array[] }> | undefined;
 
   /** Returns the number of parts of an unfinished entry. */
   partsOf(id: number): number {
-    return this.#open.get(id)?.parts.length ?? 0;
+    return this.#open?.get(id)?.parts.length ?? 0;
   }
 
   /** Returns the entry that `record` completes, if any. */
   add({ type, data, version, recordedAt }: StreamRecord): Entry | undefined {
     const { id, index, bytes, rest } = decodePiece(data);
     if (type === 'turn') return undefined;
-    const { fromVersion = version, parts = [] } = this.#open.get(id) ?? {};
+    const { fromVersion = version, parts = [] } = this.#open?.get(id) ?? {};
     const isNext = index === parts.length;
     if (type === 'part') {
-      if (isNext) this.#open.set(id, { fromVersion, parts: [...parts, bytes] });
+      if (isNext) (this.#open ??= new Map()).set(id, { fromVersion, parts: [...parts, bytes] });
       return undefined;
     }
     if (type !== 'snapshot' && type !== 'update' && type !== 'change' && type !== 'deleted') {
@@ -146,8 +145,8 @@ export class EntryAssembler {
       fromVersion,
       recordedAt,
     } as const;
-    if (isCheckpoint(entry)) this.#open.clear();
-    else this.#open.delete(id);
+    if (isCheckpoint(entry)) this.#open = undefined;
+    else this.#open?.delete(id);
     return entry;
   }
 }

@@ -17,6 +17,7 @@
 import type { Clock } from '@ds/clock';
 import { backoffMs, equalBytes, type Semaphore, Waiters } from '@ds/internal';
 import { CrdtError, malformed } from '../../errors.ts';
+import { readFromSnapshot } from './read-from-snapshot.ts';
 import {
   EMPTY_PIECE,
   type Entry,
@@ -46,7 +47,7 @@ const TURN_MS = 250;
 const MAX_FAILURES = 4;
 const FIRST_RETRY_MS = 100;
 /** The feed's next page may have been read before an append. The one after it has the record. */
-const PAGES_TO_OWN_RECORD = 2;
+const PAGES_TO_NEW_RECORD = 2;
 
 /** The room in memory no longer continues its stream, and must be loaded again. */
 export class StaleRoom extends Error {}
@@ -59,6 +60,8 @@ export interface StreamPorts {
   readonly reads: Semaphore;
   /** Undefined if no client can see the room. */
   readonly order: SignalOrder | undefined;
+  /** Takes the duration of each successful append. */
+  timed?(queryMs: number): void;
 }
 
 /** Keeps a room from taking a record before an earlier request to check access (rechecks.ts). */
@@ -94,15 +97,13 @@ export class StreamCursor {
   readonly #ports: StreamPorts;
   readonly #merge: (entry: Entry) => void;
   readonly #onStale: (error: StaleRoom) => void;
-  readonly #advances: Waiters;
+  #advances: Waiters | undefined;
   #assembler: EntryAssembler = new EntryAssembler();
   /** The version of the last record that was taken. Undefined until the stream is loaded. */
   #version: number | undefined;
   /** Whether the stream may have grown while it was being loaded. */
   #mayBeBehind = false;
-  readonly #reads: SharedRead = new SharedRead(() =>
-    this.#ports.reads.run(() => this.#readOn(), undefined),
-  );
+  #reads: SharedRead | undefined;
   /** The record that is being appended, if it need not be merged when it is read back. */
   #own: { readonly record: StreamRecord; readonly appended: () => void } | undefined;
   /** The versions of the last `turn` record of any server, and of this one's. */
@@ -113,6 +114,7 @@ export class StreamCursor {
   #stale: StaleRoom | undefined;
   /** The approximate cost of loading the records after the last snapshot, in bytes. */
   tailBytes = 0;
+  hasAppended = false;
 
   /** @param merge applies an entry, or throws if that is impossible */
   constructor(
@@ -126,7 +128,6 @@ export class StreamCursor {
     this.#ports = ports;
     this.#merge = merge;
     this.#onStale = onStale;
-    this.#advances = new Waiters(ports.clock);
   }
 
   /**
@@ -145,6 +146,11 @@ export class StreamCursor {
     if (this.#mayBeBehind) await this.catchUp();
     this.assertFresh();
     return start !== undefined && start.fromVersion > first ? start.fromVersion : 0;
+  }
+
+  /** The version of the last record that was taken, or 0. */
+  get version(): number {
+    return this.#version ?? 0;
   }
 
   get isLoaded(): boolean {
@@ -167,6 +173,7 @@ export class StreamCursor {
       this.#mayBeBehind = true;
       return Promise.resolve();
     }
+    this.#reads ??= new SharedRead(() => this.#ports.reads.run(() => this.#readOn(), undefined));
     return this.#reads.run();
   }
 
@@ -192,7 +199,7 @@ export class StreamCursor {
   invalidate(why: string, cause?: unknown): StaleRoom {
     if (this.#stale === undefined) {
       this.#stale = new StaleRoom(`room '${this.#room}' must be loaded again: ${why}`, { cause });
-      this.#advances.close(this.#stale);
+      this.#advances?.close(this.#stale);
       this.#onStale(this.#stale);
     }
     return this.#stale;
@@ -205,7 +212,7 @@ export class StreamCursor {
       let corruption: CrdtError | undefined;
       this.#assembler = new EntryAssembler();
       try {
-        for await (const page of this.#ports.journal.read({ stream: this.stream })) {
+        for await (const page of readFromSnapshot(this.#ports.journal, this.stream)) {
           for (const record of page) {
             assertOwner(this.#room, record);
             first ||= record.version;
@@ -268,7 +275,7 @@ export class StreamCursor {
       // Usually the cause is an unsaved commit in memory. If the stream is corrupt, loading reports that.
       this.invalidate('a record cannot be merged', error);
     }
-    this.#advances.check();
+    this.#advances?.check();
   }
 
   #assemble(record: StreamRecord): Entry | undefined {
@@ -281,10 +288,11 @@ export class StreamCursor {
   /** One attempt. If it fails, the caller sees what the stream holds instead. */
   async #append(type: RecordType, piece: Piece, draft?: Draft): Promise<void> {
     const { appended, answered } = draft ?? {};
-    const expectedVersion = this.#version ?? 0;
+    const expectedVersion = this.version;
     const data = encodePiece(piece);
     const own = { type, data, version: expectedVersion + 1, recordedAt: 0 };
     this.#own = appended && { record: own, appended };
+    const startMs = this.#ports.clock.monotonic();
     try {
       const records = [{ type, data, metadata: this.#metadata }];
       await this.#ports.journal.append([{ stream: this.stream, records, expectedVersion }]);
@@ -292,13 +300,16 @@ export class StreamCursor {
       this.#own = undefined;
       const { code, version = Number.POSITIVE_INFINITY } = factsOf(error);
       answered?.(code === 'JOURNAL_CONFLICT' ? { state: 'conflict' } : { state: 'unknown', error });
+      if (type === 'update' && code === 'JOURNAL_CONFLICT') await this.#awaitFeed(version);
       // If the feed has already delivered the winner's records, there is nothing to read.
-      const isRead = version > expectedVersion && (this.#version ?? 0) >= version;
+      const isRead = version > expectedVersion && this.version >= version;
       if (!isRead) await this.#retrying(() => this.catchUp());
       if (this.#version === expectedVersion) await this.#backOff(error);
       else if (code === 'JOURNAL_CONFLICT') this.#losses += 1;
       return;
     }
+    this.#ports.timed?.(this.#ports.clock.monotonic() - startMs);
+    this.hasAppended = true;
     answered?.({ state: 'acknowledged' });
     this.#losses = 0;
     // A snapshot's watermark is dated by the journal, and only a read tells that time.
@@ -317,10 +328,18 @@ export class StreamCursor {
   async #awaitSignalsBefore({ type, version }: StreamRecord): Promise<void> {
     const { order } = this.#ports;
     if (order === undefined) return;
-    const isAhead = (): boolean => this.#stale === undefined && (this.#version ?? 0) < version;
-    let pages = type === 'update' ? PAGES_TO_OWN_RECORD : 0;
-    while (isAhead() && pages > 0 && (await order.nextPage())) pages -= 1;
-    if (isAhead()) await this.#retrying(() => order.reach());
+    if (type === 'update') await this.#awaitFeed(version);
+    if (this.#lacks(version)) await this.#retrying(() => order.reach());
+  }
+
+  /** Gives the feed a short time to deliver a record that is known to exist. */
+  async #awaitFeed(version: number): Promise<void> {
+    let pages = PAGES_TO_NEW_RECORD;
+    while (this.#lacks(version) && pages > 0 && (await this.#ports.order?.nextPage())) pages -= 1;
+  }
+
+  #lacks(version: number): boolean {
+    return this.#stale === undefined && this.version < version;
   }
 
   async #askForTurn(): Promise<void> {
@@ -329,7 +348,8 @@ export class StreamCursor {
     await this.#retrying(async () => {
       const { versions } = await this.#ports.journal.append([{ stream: this.stream, records }]);
       this.#ownTurn = versions[0];
-      if ((this.#version ?? 0) < (this.#ownTurn ?? 0)) await this.catchUp();
+      await this.#awaitFeed(this.#ownTurn ?? 0);
+      if (this.version < (this.#ownTurn ?? 0)) await this.catchUp();
     });
   }
 
@@ -337,8 +357,14 @@ export class StreamCursor {
     const turn = this.#turn;
     this.#turn = undefined;
     this.#losses = 0;
-    const deadline = this.#ports.clock.monotonic() + TURN_MS;
-    await this.#advances.until(() => this.#version !== turn, { deadline });
+    await this.#waitUntil(() => this.#version !== turn, TURN_MS);
+  }
+
+  #waitUntil(holds: () => boolean, timeoutMs: number): Promise<boolean> {
+    const { clock } = this.#ports;
+    this.assertFresh();
+    this.#advances ??= new Waiters(clock);
+    return this.#advances.until(holds, { deadline: clock.monotonic() + timeoutMs });
   }
 
   async #retrying(call: () => Promise<void>): Promise<void> {
@@ -357,7 +383,7 @@ export class StreamCursor {
     this.#failures += 1;
     if (typeof code !== 'string' || FINAL.has(code) || this.#failures >= MAX_FAILURES) throw error;
     const delayMs = backoffMs(this.#failures - 1, FIRST_RETRY_MS, Number.POSITIVE_INFINITY);
-    await this.#advances.until(() => false, { deadline: this.#ports.clock.monotonic() + delayMs });
+    await this.#waitUntil(() => false, delayMs);
   }
 
   /** @throws {StaleRoom} */

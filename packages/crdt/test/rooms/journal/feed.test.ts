@@ -11,6 +11,7 @@ class Follower extends Fixture {
     skipped: ({ isHistoryLost, backlog }: Gap) =>
       this.gaps.push([isHistoryLost, backlog?.map(({ position }) => position)]),
     failed: this.failed,
+    cutOff: () => {},
   });
 
   /** Starts after two existing records. */

@@ -14,7 +14,11 @@ class Server extends Fixture {
   readonly link = new JournalLink(
     this.journal,
     { clock: this.clock, random: Math.random, onFailure: this.failed } as never,
-    { recheck: (room) => this.events.push(`recheck ${room ?? 'all'}`), presenceChanged() {} },
+    {
+      recheck: (room) => this.events.push(`recheck ${room ?? 'all'}`),
+      presenceChanged() {},
+      cutOff() {},
+    },
   );
   readonly #writer = new Document({ replica: 1, schema: { count: 0 } });
 
@@ -266,7 +270,7 @@ it.each(['is deleted', 'may have been deleted in a gap'])(
 it("passes on another link's request", async () => {
   const server = new Server();
   const settings = { clock: server.clock, random: Math.random, onFailure: server.failed };
-  const listener = { recheck() {}, presenceChanged() {} };
+  const listener = { recheck() {}, presenceChanged() {}, cutOff() {} };
   const other = new JournalLink(server.journal, settings as never, listener);
   await server.settle(server.link.start());
   await other.signal({ type: 'recheck', room: 'a' });

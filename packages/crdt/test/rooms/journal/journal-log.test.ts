@@ -58,6 +58,7 @@ it('counts an edit as saved only once the stream has it', async () => {
   const [one, two] = await site.pair();
   const [alice, ben] = [client(1), client(2)];
   await site.save(two, ben());
+  await site.settle(one.cursor.catchUp());
   site.beforeAppend(() => one.apply(alice()));
   await site.save(one, alice());
   expect([one.isChanged, one.durableOf(1), one.durableOf(2)]).toEqual([true, 1, 1]);

@@ -85,7 +85,7 @@ describe('loading', () => {
       for (let count = 0; count < failures; count += 1) read.mockThrowOnce(failure(code));
       return [await reader.load().catch(({ code }) => code), read.mock.calls.length];
     };
-    expect(await attemptsWith('JOURNAL_REMOVED', 1)).toEqual([0, 2]);
+    expect(await attemptsWith('JOURNAL_REMOVED', 1)).toEqual([0, 3]);
     expect(await attemptsWith('JOURNAL_REMOVED', 9)).toEqual(['JOURNAL_REMOVED', 4]);
     expect(await attemptsWith('JOURNAL_FAILED', 1)).toEqual(['JOURNAL_FAILED', 1]);
   });
