@@ -13,7 +13,11 @@ interface YText {
 
 interface Provider {
   readonly isSynced: boolean;
-  readonly document: { getText(name: string): YText };
+  readonly document: {
+    readonly clientID: number;
+    readonly store: object;
+    getText(name: string): YText;
+  };
   attach(): void;
   setAwarenessField(name: string, value: unknown): void;
   destroy(): void;
@@ -23,6 +27,7 @@ const { HocuspocusProvider, HocuspocusProviderWebsocket } = await peer<{
   HocuspocusProvider: new (options: object) => Provider;
   HocuspocusProviderWebsocket: new (options: object) => { destroy(): void };
 }>('@hocuspocus/provider');
+const { getState } = await peer<{ getState(store: object, client: number): number }>('yjs');
 
 // Redis only relays here, so it stores nothing.
 const redisPort = String((await freePorts(1))[0]);
@@ -47,12 +52,16 @@ try {
           const provider = new HocuspocusProvider({ name, websocketProvider: socket });
           provider.attach();
           provider.setAwarenessField('name', 'Guest');
+          const { store, clientID } = provider.document;
           const note = provider.document.getText('note');
           note.observe((_, { local }) => local || onRemoteEdit());
           return {
+            id: clientID,
             isLoaded: () => provider.isSynced,
-            length: () => note.length,
+            written: () => getState(store, clientID),
+            seen: (writer) => getState(store, writer),
             type: (keys) => note.insert(note.length, keys),
+            moveCursor: (cursor) => provider.setAwarenessField('cursor', cursor),
             close: () => provider.destroy(),
           };
         },

@@ -11,6 +11,13 @@ export const bench: Bench = {
   keepsData: true,
   settings: { rooms: '100', seconds: '10' },
   measures: [
+    { name: 'lone keystroke, median delay', unit: 'ms', better: 'lower' },
+    {
+      name: 'lone keystroke, in bare commits',
+      unit: 'times',
+      better: 'lower',
+      target: 'ours <= 3',
+    },
     { name: 'typing, edits', unit: 'per CPU s', better: 'higher', target: 'ratio >= 2' },
     { name: 'typing, edits without the databases', unit: 'per CPU s', better: 'higher' },
     { name: 'typing, median delay', unit: 'ms', better: 'lower' },

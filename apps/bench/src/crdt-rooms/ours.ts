@@ -18,12 +18,19 @@ await measure({
     return {
       open(name, onRemoteEdit) {
         const document = new Document({ replica: self, schema });
-        const room = joinRoom(document, { name, transport, presence: { name: 'Guest' } });
+        const room = joinRoom(document, {
+          name,
+          transport,
+          presence: { name: 'Guest', cursor: '' },
+        });
         document.onChange((_, origin) => origin === 'remote' && onRemoteEdit());
         return {
+          id: document.replica,
           isLoaded: () => room.status.isLoaded,
-          length: () => document.value.note.length,
+          written: () => document.edits,
+          seen: (writer) => document.version().get(writer) ?? 0,
           type: (keys) => void document.change(({ note }) => note.insert(note.length, keys)),
+          moveCursor: (cursor) => room.setPresence({ cursor }),
           close: () => room.leave(),
         };
       },

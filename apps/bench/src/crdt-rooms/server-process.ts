@@ -15,6 +15,8 @@ export async function openPool(): Promise<Pool> {
 export function serve(port: number): void {
   process.on('disconnect', () => process.exit());
   process.on('message', () => {
+    // The buffers that one collection finds dead are still counted until the next one.
+    globalThis.gc?.();
     globalThis.gc?.();
     const { heapUsed, arrayBuffers } = process.memoryUsage();
     process.send?.(heapUsed + arrayBuffers);

@@ -1,6 +1,6 @@
 /**
- * Starts PostgreSQL and two servers, and runs the clients in this process. Each room has a writer on
- * one server and a reader on the other, and the writers alternate between the servers.
+ * Starts PostgreSQL and two servers, and runs the clients in this process. Each room has three
+ * writers, two on one server and one on the other, whose cursors move with each keystroke.
  */
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
@@ -9,13 +9,19 @@ import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import type { RoundReport } from '../bench.ts';
+import { median } from '../comparison.ts';
 import { isSelected } from '../contender.ts';
 import { startPostgres } from '../saga/postgres.ts';
+import { openBareCommit } from './bare-commit.ts';
 
 interface Editor {
+  readonly id: number;
   isLoaded(): boolean;
-  length(): number;
+  /** This editor's own entry in its version vector, and that of another writer. */
+  written(): number;
+  seen(writer: number): number;
   type(keys: string): void;
+  moveCursor(cursor: string): void;
   close(): void;
 }
 
@@ -35,45 +41,55 @@ const { values } = parseArgs({ strict: false });
 const FOLDER = String(values.folder);
 const ROOMS = Number(values.rooms);
 const DURATION_MS = 1_000 * Number(values.seconds);
-const KEYSTROKE_MS = 100;
-/** Edits per room that a saturating writer may be ahead of its reader. */
+const WRITERS = 3;
+/** The mean pause of one writer, which makes ten keystrokes a second in a room. */
+const KEYSTROKE_MS = 300;
+const LONE_KEYSTROKE_MS = 40;
+/** Edits that a saturating writer may be ahead of the others. */
 const WINDOW = 8;
 const ROOMS_PER_CONNECTION = 50;
 /** Opening waits for the servers after this many connections to each. */
 const CONNECTIONS_AT_ONCE = 10;
 const TIMEOUT_MS = 120_000;
 
-/** A writer and a reader of one room. */
-class Pair {
-  readonly #writer: Editor;
-  readonly #reader: Editor;
-  /** When each edit was made that the reader lacks. */
-  readonly #sentAtMs: number[] = [];
-  #typed = 0;
+/** One user of a room. An edit is seen once all the other users have it. */
+class Writer {
+  readonly #editor: Editor;
+  readonly #team: readonly Writer[];
+  readonly #unseen: { readonly count: number; readonly atMs: number }[] = [];
   onSeen: (delayMs: number) => void = () => {};
 
-  constructor(writer: Connection, reader: Connection) {
-    const room = crypto.randomUUID();
-    this.#writer = writer.open(room, () => {});
-    this.#reader = reader.open(room, () => {
-      const seen = this.#sentAtMs.length - (this.#typed - this.#reader.length());
-      for (const atMs of this.#sentAtMs.splice(0, seen)) this.onSeen(performance.now() - atMs);
+  constructor(connection: Connection, room: string, team: readonly Writer[]) {
+    this.#team = team;
+    this.#editor = connection.open(room, () => {
+      for (const writer of team) if (writer !== this) writer.#reportSeen();
     });
   }
 
   get isIdle(): boolean {
-    return this.#writer.isLoaded() && this.#reader.isLoaded() && this.#sentAtMs.length === 0;
+    return this.#editor.isLoaded() && this.#unseen.length === 0;
   }
 
   type(keys = 'e'): void {
-    this.#sentAtMs.push(performance.now());
-    this.#typed += keys.length;
-    this.#writer.type(keys);
+    const atMs = performance.now();
+    this.#editor.type(keys);
+    const count = this.#editor.written();
+    this.#unseen.push({ count, atMs });
+    this.#editor.moveCursor(`${this.#editor.id}.${count}`);
   }
 
   close(): void {
-    this.#writer.close();
-    this.#reader.close();
+    this.#editor.close();
+  }
+
+  #reportSeen(): void {
+    if (this.#unseen.length === 0) return;
+    const seen = Math.min(...this.#team.map((each) => each.#editor.seen(this.#editor.id)));
+    const edits = this.#unseen.splice(
+      0,
+      this.#unseen.findLastIndex(({ count }) => count <= seen) + 1,
+    );
+    for (const { atMs } of edits) this.onSeen(performance.now() - atMs);
   }
 }
 
@@ -87,21 +103,28 @@ export async function measure({ program, broker, connect, ...about }: Contender)
     const servers: ChildProcess[] = [];
     const urls: string[] = [];
     const opened: { close(): unknown }[] = [];
-    const open = async (rooms: number, perConnection: number): Promise<Pair[]> => {
-      const pairs: Pair[] = [];
-      for (let connections = 1; pairs.length < rooms; connections += 1) {
-        const [one, other] = urls.map((url) => connect(url)) as [Connection, Connection];
-        const added = Array.from(
-          { length: Math.min(perConnection, rooms - pairs.length) },
-          (_, nth) =>
-            (pairs.length + nth) % 2 === 0 ? new Pair(one, other) : new Pair(other, one),
+    const open: Site['open'] = async (rooms, users, perConnection) => {
+      const writers: Writer[] = [];
+      for (let batch = 0; batch * perConnection < rooms; batch += 1) {
+        const connections = Array.from({ length: users }, (_, nth) =>
+          connect(urls[(batch + nth) % 2] as string),
         );
-        opened.push(...added, one, other);
-        pairs.push(...added);
-        if (connections % CONNECTIONS_AT_ONCE === 0) await untilIdle(pairs);
+        for (
+          let left = Math.min(perConnection, rooms - batch * perConnection);
+          left > 0;
+          left -= 1
+        ) {
+          const room = crypto.randomUUID();
+          const team: Writer[] = [];
+          for (const connection of connections) team.push(new Writer(connection, room, team));
+          writers.push(...team);
+          opened.push(...team);
+        }
+        opened.push(...connections);
+        if ((batch + 1) % CONNECTIONS_AT_ONCE === 0) await untilIdle(writers);
       }
-      await untilIdle(pairs);
-      return pairs;
+      await untilIdle(writers);
+      return writers;
     };
     try {
       for (const nth of [0, 1]) {
@@ -117,7 +140,13 @@ export async function measure({ program, broker, connect, ...about }: Contender)
 
   try {
     const figures: Figures = {};
-    for (const [row, part] of Object.entries({ typing, saturated, memory })) {
+    // Typing warms the servers up for the lone keystrokes.
+    const unsaturated = async (site: Site): Promise<Figures> => ({
+      ...(await typing(site)),
+      ...(await lone(site)),
+    });
+    if (isSelected('typing', 'lone')) Object.assign(figures, await withServers(unsaturated));
+    for (const [row, part] of Object.entries({ saturated, memory })) {
       if (isSelected(row)) Object.assign(figures, await withServers(part));
     }
     console.log(JSON.stringify({ ...about, figures } satisfies RoundReport));
@@ -131,27 +160,51 @@ type Figures = Record<string, number>;
 interface Site {
   readonly servers: readonly ChildProcess[];
   readonly databases: readonly number[];
-  open(rooms: number, perConnection: number): Promise<Pair[]>;
+  open(rooms: number, users: number, perConnection: number): Promise<Writer[]>;
+}
+
+/** One keystroke at a time on idle servers, alternating with the least that PostgreSQL needs for it. */
+async function lone(site: Site): Promise<Figures> {
+  const writers = await site.open(1, WRITERS, 1);
+  const bare = await openBareCommit(FOLDER);
+  const [delays, bareDelays]: [number[], number[]] = [[], []];
+  for (const endMs = performance.now() + DURATION_MS / 2; performance.now() < endMs; ) {
+    const writer = writers[delays.length % WRITERS] as Writer;
+    const seen = new Promise<number>((resolve) => {
+      writer.onSeen = resolve;
+    });
+    writer.type();
+    delays.push(await seen);
+    await setTimeout(LONE_KEYSTROKE_MS / 2);
+    bareDelays.push(await bare.measure());
+    await setTimeout(LONE_KEYSTROKE_MS / 2);
+  }
+  await bare.close();
+  return {
+    'lone keystroke, median delay': median(delays),
+    'lone keystroke, in bare commits': median(delays) / median(bareDelays),
+  };
 }
 
 async function typing(site: Site): Promise<Figures> {
-  const pairs = await site.open(ROOMS, 1);
+  const writers = await site.open(ROOMS, WRITERS, 1);
   let isOver = false;
-  const typists = pairs.map(async (pair, nth) => {
-    // A fixed schedule, so that a slow server does not lower its own load.
-    let dueMs = performance.now() + (KEYSTROKE_MS * nth) / ROOMS;
-    for (; !isOver; dueMs += KEYSTROKE_MS) {
+  const typists = writers.map(async (writer) => {
+    // The schedule ignores the servers, so that a slow one does not lower its own load. Pauses vary,
+    // so that the writers of a room sometimes collide.
+    let dueMs = performance.now() + KEYSTROKE_MS * Math.random();
+    for (; !isOver; dueMs += KEYSTROKE_MS * (0.5 + Math.random())) {
       await setTimeout(Math.max(0, dueMs - performance.now()));
-      pair.type();
+      writer.type();
     }
   });
   const delays: number[] = [];
-  for (const pair of pairs) pair.onSeen = (delayMs) => delays.push(delayMs);
+  for (const writer of writers) writer.onSeen = (delayMs) => delays.push(delayMs);
   const { servers, all } = await cpuAfterWarmUp(site, () => delays.splice(0));
   const sorted = delays.toSorted((a, b) => a - b);
   isOver = true;
   await Promise.all(typists);
-  await untilIdle(pairs);
+  await untilIdle(writers);
   return {
     'typing, edits': sorted.length / all,
     'typing, edits without the databases': sorted.length / servers,
@@ -161,32 +214,33 @@ async function typing(site: Site): Promise<Figures> {
 }
 
 async function saturated(site: Site): Promise<Figures> {
-  const pairs = await site.open(ROOMS, 1);
+  const writers = await site.open(ROOMS, WRITERS, 1);
   let [edits, isOver] = [0, false];
-  for (const pair of pairs) {
-    pair.onSeen = () => {
+  for (const writer of writers) {
+    writer.onSeen = () => {
       edits += 1;
-      setImmediate(() => isOver || pair.type());
+      setImmediate(() => isOver || writer.type());
     };
-    for (let nth = 0; nth < WINDOW; nth += 1) pair.type();
+    for (let nth = 0; nth < WINDOW; nth += 1) writer.type();
   }
   const { all, seconds } = await cpuAfterWarmUp(site, () => (edits = 0));
   const figures = { 'saturated, edits': edits / seconds, 'saturated, edits by CPU': edits / all };
   isOver = true;
-  await untilIdle(pairs);
+  await untilIdle(writers);
   return figures;
 }
 
-/** Ten times as many rooms as in the other parts, of 1,000 characters each. */
+/** Ten times as many rooms as in the other parts, each with 1,000 characters and a user per server. */
 async function memory({ servers: [server], open }: Site): Promise<Figures> {
   const bytes = (): Promise<number> => {
     server?.send('memory');
     return answerOf(server as ChildProcess);
   };
   const before = await bytes();
-  const pairs = await open(10 * ROOMS, ROOMS_PER_CONNECTION);
-  for (const pair of pairs) pair.type('lorem ipsu'.repeat(100));
-  await untilIdle(pairs);
+  const writers = await open(10 * ROOMS, 2, ROOMS_PER_CONNECTION);
+  for (const writer of writers.filter((_, nth) => nth % 2 === 0))
+    writer.type('lorem ipsu'.repeat(100));
+  await untilIdle(writers);
   // Lets delayed writes finish.
   await setTimeout(Math.min(3_000, DURATION_MS));
   return { 'memory of open rooms': ((await bytes()) - before) / 1e6 };
@@ -227,9 +281,9 @@ function answerOf(server: ChildProcess): Promise<number> {
   });
 }
 
-async function untilIdle(pairs: readonly Pair[]): Promise<void> {
+async function untilIdle(writers: readonly Writer[]): Promise<void> {
   const deadline = performance.now() + TIMEOUT_MS;
-  while (!pairs.every(({ isIdle }) => isIdle)) {
+  while (!writers.every(({ isIdle }) => isIdle)) {
     if (performance.now() > deadline) throw new Error('a reader has not received all edits');
     await setTimeout(5);
   }
