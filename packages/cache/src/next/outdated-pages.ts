@@ -3,21 +3,27 @@
  *
  * A build's files outlast every entry of the cache, so an old page would return when the ordinary
  * record of its revalidation expires. The tags of prerendered pages therefore have a lasting record
- * too. Redis may lose it, so each server also remembers what it has seen, and writes that back.
+ * too. Redis may miss or lose it, so each server also remembers what it has seen, and writes that
+ * back. It does not wait for a request, because the page's visitors may all go to other servers.
  */
+import { systemClock } from '@ds/clock';
 import type { TieredCache } from '../redis/tiered-cache.ts';
 import type { Build } from './build.ts';
 
 /** Every value of a `TieredCache` needs a TTL. */
 const LASTING_MS = 10 * 365 * 86_400_000;
+const RESTORE_DELAY_MS = 1_000;
 
 export class OutdatedPages {
   readonly #cache: TieredCache<unknown>;
   /** For each tag, the time up to which builds have outdated pages with it. */
   readonly #known = new Map<string, number>();
+  #isRestoreScheduled = false;
 
   constructor(cache: TieredCache<unknown>) {
     this.#cache = cache;
+    // A cache from an older copy of this package lacks the method.
+    cache.onReset?.(() => this.#scheduleRestore());
   }
 
   /** The first server dates a build for all, because a later one may have newer copies of its files. */
@@ -36,7 +42,7 @@ export class OutdatedPages {
 
   /**
    * Outdates the pages with `tag` in the builds up to `atMs`, and returns the latest such time that
-   * any server has recorded. A write that Redis misses is repeated by the next call.
+   * any server has recorded. A write that Redis misses is repeated until it succeeds.
    */
   async record(tag: string, atMs: number): Promise<number> {
     const key = `next1:built-tag:${tag}`;
@@ -46,7 +52,27 @@ export class OutdatedPages {
       if (latestMs > sharedMs) await this.#cache.setMax(key, latestMs, LASTING_MS);
     } catch (error) {
       if (Object(error).code !== 'CACHE_TIER_AWAY') throw error;
+      this.#scheduleRestore();
     }
     return latestMs;
+  }
+
+  #scheduleRestore(): void {
+    if (this.#isRestoreScheduled || this.#known.size === 0) return;
+    this.#isRestoreScheduled = true;
+    systemClock.setTimer(RESTORE_DELAY_MS, () => void this.#restore());
+  }
+
+  async #restore(): Promise<void> {
+    this.#isRestoreScheduled = false;
+    try {
+      for (const tag of this.#known.keys()) {
+        await this.record(tag, 0);
+        if (this.#isRestoreScheduled) return;
+      }
+    } catch (error) {
+      if (Object(error).code === 'CACHE_CLOSED') return;
+      console.warn('@ds/cache: could not record which prerendered pages are outdated', error);
+    }
   }
 }

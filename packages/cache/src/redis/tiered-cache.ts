@@ -177,6 +177,7 @@ export class TieredCache<V> implements Disposable {
   readonly #changes = new Map<string, () => void>();
   /** Counted here, because one call may read `#cache` twice, or find an invalid entry in it. */
   readonly #counts = { hits: 0, misses: 0, staleHits: 0 };
+  readonly #resetListeners: (() => void)[] = [];
   #loadsAlone = 0;
   #closed = false;
 
@@ -220,6 +221,11 @@ export class TieredCache<V> implements Disposable {
     const bounded = new Cache({ ...this.#memoryOptions, maxWeight, weigh: bytesOf });
     this.#changed(undefined);
     this.#cache = bounded;
+  }
+
+  /** Calls `listener` when the store may have lost all its keys. For the handler of Next.js. @private */
+  onReset(listener: () => void): void {
+    this.#resetListeners.push(listener);
   }
 
   /** Returns the value from memory if it is valid. Unlike {@link getShared}, it does not contact the store. */
@@ -647,6 +653,7 @@ export class TieredCache<V> implements Disposable {
     if (key === undefined) {
       this.#cache.clear();
       this.#reads.clear();
+      if (!this.#closed) for (const listener of this.#resetListeners) listener();
     } else {
       this.#cache.delete(key);
       this.#reads.delete(key);

@@ -70,6 +70,25 @@ describe.skipIf(!hasRedis)('on a TieredCache', { timeout: 60_000 }, () => {
       return { serverDistDir: id, fs: { readFile } };
     };
 
+    it('outdates a prerendered page after Redis has refused or lost the record', async () => {
+      const cache = open<unknown>();
+      const build = buildOf('one', undefined, ['/new']);
+      const admin = new (nextCacheHandler(open()))(build);
+      const isOutdated = async (): Promise<void> => {
+        const entry = await new (nextCacheHandler(cache))(build).get('/new');
+        expect(entry?.lastModified).toBe(-1);
+      };
+      const setMaxMemory = (bytes: number) =>
+        server.nodes[0]!.call('CONFIG', 'SET', 'maxmemory', bytes);
+      await admin.get('/new');
+      await setMaxMemory(1);
+      const rendering = admin.set('/new', page('a')).finally(() => setMaxMemory(0));
+      await expect(rendering).rejects.toMatchObject({ code: 'CACHE_TIER_AWAY' });
+      await eventually(isOutdated);
+      await cache.clear();
+      await eventually(isOutdated);
+    });
+
     it('weighs its memory in bytes, with or without a maxWeight', async () => {
       const [usual, small] = [open<unknown>(), open<unknown>({ cache: { maxWeight: 25_000 } })];
       for (const cache of [usual, small]) {
