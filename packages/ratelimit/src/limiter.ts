@@ -52,5 +52,7 @@ export interface Limiter extends AsyncLimiter {
 
 /** Reads a private function of a limiter, past the `get` trap of a proxy that wraps its methods. */
 export function hookOf<Hook>(limiter: AsyncLimiter, name: symbol): Hook | undefined {
-  return Object.getOwnPropertyDescriptor(limiter, name)?.value;
+  if (!(name in limiter)) return undefined;
+  // A proxy that creates its limiter on first use has no properties of its own.
+  return Object.getOwnPropertyDescriptor(limiter, name)?.value ?? Reflect.get(limiter, name);
 }

@@ -25,14 +25,14 @@ export type HandlerOf<Rest extends unknown[], Result> = (
 
 /**
  * Refuses a request, or calls `serve`, which resolves to the response's status. It rejects with a
- * real error of the handler.
+ * real error of the handler. If the gate resolves to undefined, the response is left as it is.
  * @param rest the host's further arguments
  */
 type Gate = (
   request: Request,
   serve: () => Promise<number>,
   rest: readonly unknown[],
-) => Promise<LimitResponse>;
+) => Promise<LimitResponse | undefined>;
 
 /** As `isRedirectError` and `isHTTPAccessFallbackError` of Next.js read it. */
 const NEXT_DIGEST = /^(?:NEXT_REDIRECT;.*|NEXT_HTTP_ERROR_FALLBACK);(\d{3});?$/s;
@@ -49,7 +49,9 @@ export function wrapHandler<Rest extends unknown[]>(
       outcome = new Promise((resolve) => resolve(handler(request, ...rest)));
       return outcome.then(statusOfResult, statusOfThrown);
     };
-    const { headers, refusal } = await gate(request, serve, rest);
+    const verdict = await gate(request, serve, rest);
+    if (verdict === undefined) return outcome;
+    const { headers, refusal } = verdict;
     if (refusal) return new Response(refusal.body, { status: refusal.status, headers });
     return withHeaders(await outcome, headers);
   };
@@ -82,7 +84,7 @@ function statusOfThrown(thrown: unknown): number {
 
 function withHeaders(response: HandlerResult, headers: LimitResponse['headers']): HandlerResult {
   // A WebSocket upgrade (101) or a network error response cannot be copied.
-  if (!response || response.status < 200 || Object.keys(headers).length === 0) return response;
+  if (!response || response.status < 200) return response;
   // Copy the response, because the headers of a fetched one are immutable.
   const copy = new Response(response.body, response);
   for (const name in headers) {

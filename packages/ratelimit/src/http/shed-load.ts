@@ -110,7 +110,7 @@ export function shedLoadFetch<Rest extends unknown[]>(
   const admit = admitRequest('shedLoadFetch', capacity, options, false);
   return wrapHandler('shedLoadFetch', handler, async (request, serve) => {
     const served = await admit(request, serve, (status) => status, request.signal);
-    return 'shed' in served ? served.shed : { headers: {} };
+    return 'shed' in served ? served.shed : undefined;
   });
 }
 

@@ -19,6 +19,17 @@ function ignoringCase(limiter: AsyncLimiter): AsyncLimiter {
   });
 }
 
+/** Has an empty target, like a proxy that creates its limiter on first use. */
+function forwarding(limiter: AsyncLimiter): AsyncLimiter {
+  return new Proxy({} as AsyncLimiter, {
+    has: (_, name) => name in limiter,
+    get(_, name) {
+      const member: unknown = Reflect.get(limiter, name);
+      return typeof member === 'function' ? member.bind(limiter) : member;
+    },
+  });
+}
+
 /** @param open returns the limiters of two servers */
 export function testReservations(open: () => Promise<AsyncLimiter[]>): void {
   async function serversFor(key: string, wrap = (limiter: AsyncLimiter) => limiter) {
@@ -63,6 +74,12 @@ export function testReservations(open: () => Promise<AsyncLimiter[]>): void {
     expect((await limiter.decide('mixed')).allowed).toBe(false);
     await finish(401);
     await vi.waitFor(async () => expect(await retrySeconds()).toBe(BLOCK_SECONDS), patiently);
+  });
+
+  it('a proxy with an empty target reserves', async () => {
+    const { finish, retrySeconds } = await serversFor('forwarded', forwarding);
+    expect(await retrySeconds()).toBeLessThan(BLOCK_SECONDS / 2);
+    await finish(200);
   });
 
   it('requests that have failed start a block', async () => {

@@ -49,3 +49,21 @@ it('a refund goes to waitUntil, or else delays the response for at most timeoutM
   await clock.run(1);
   expect(responded).toHaveBeenCalledOnce();
 });
+
+it('the response to an exempt request has mutable headers too', async () => {
+  const serve = rateLimitFetch(() => Response.redirect(REQUEST.url), POLICY, { key: () => false });
+  const { headers } = await serve(REQUEST);
+  headers.set('vary', 'origin');
+  expect(headers.get('vary')).toBe('origin');
+});
+
+it('a request that an override denies does not put off a block', async () => {
+  class Denying extends RateLimiter {
+    override decide(key: string) {
+      return { ...super.decide(key), allowed: false };
+    }
+  }
+  const limiter = new Denying({ ...POLICY, blockMs: 1e9, clock: new ManualClock() });
+  await rateLimitFetch(() => new Response(), limiter, FAILED)(REQUEST);
+  await vi.waitFor(() => expect(limiter.decide('ada').retryAfterMs).toBe(1e9));
+});
