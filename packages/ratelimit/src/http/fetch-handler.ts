@@ -11,17 +11,11 @@
 import { argument, callable, hasMethods } from '@ds/internal';
 import { type LimitResponse, mergeHeader } from './response.ts';
 
-/** What a Fetch API handler may return. */
-export type HandlerResult = Response | null | void;
-
 /** A Fetch API handler, as in workers, Bun and Deno. */
-export type Handler<Rest extends unknown[]> = HandlerOf<Rest, Response>;
-
-/** A handler that may also return nothing, as in Next.js and Bun. */
-export type HandlerOf<Rest extends unknown[], Result> = (
+export type Handler<Rest extends unknown[]> = (
   request: Request,
   ...rest: Rest
-) => Result | Promise<Result>;
+) => Response | Promise<Response>;
 
 /**
  * Refuses a request, or calls `serve`, which resolves to the response's status. It rejects with a
@@ -39,12 +33,12 @@ const NEXT_DIGEST = /^(?:NEXT_REDIRECT;.*|NEXT_HTTP_ERROR_FALLBACK);(\d{3});?$/s
 
 export function wrapHandler<Rest extends unknown[]>(
   who: string,
-  handler: HandlerOf<Rest, HandlerResult>,
+  handler: Handler<Rest>,
   gate: Gate,
-): (request: Request, ...rest: Rest) => Promise<HandlerResult> {
+): (request: Request, ...rest: Rest) => Promise<Response> {
   argument(`${who}: the handler`, handler, callable);
   return async (request, ...rest) => {
-    let outcome: Promise<HandlerResult> | undefined;
+    let outcome!: Promise<Response>;
     const serve = (): Promise<number> => {
       outcome = new Promise((resolve) => resolve(handler(request, ...rest)));
       return outcome.then(statusOfResult, statusOfThrown);
@@ -70,7 +64,7 @@ export async function finishInRequest(
   else await work;
 }
 
-function statusOfResult(response: HandlerResult): number {
+function statusOfResult(response: Response | undefined): number {
   // `Response.error()` has the status 0.
   return response ? response.status || 500 : 200;
 }
@@ -82,7 +76,7 @@ function statusOfThrown(thrown: unknown): number {
   return Number(status);
 }
 
-function withHeaders(response: HandlerResult, headers: LimitResponse['headers']): HandlerResult {
+function withHeaders(response: Response, headers: LimitResponse['headers']): Response {
   // A WebSocket upgrade (101) or a network error response cannot be copied.
   if (!response || response.status < 200) return response;
   // Copy the response, because the headers of a fetched one are immutable.

@@ -1,13 +1,7 @@
 /** Rate limiting for Fetch API handlers: workers, Bun, Deno, Next.js and Hono. */
 
 import type { RequestLimit } from './choose-limiter.ts';
-import {
-  finishInRequest,
-  type Handler,
-  type HandlerOf,
-  type HandlerResult,
-  wrapHandler,
-} from './fetch-handler.ts';
+import { finishInRequest, type Handler, wrapHandler } from './fetch-handler.ts';
 import { type GateOptions, requestLimiter } from './rate-limit-request.ts';
 import type { HonoFields, WithFields } from './request-types.ts';
 
@@ -16,22 +10,11 @@ import type { HonoFields, WithFields } from './request-types.ts';
  * 'minute' }, { key }) }`.
  * @param options must include `key`, because a `Request` has no client address
  */
-export function rateLimitFetch<Rest extends unknown[], Result extends HandlerResult = Response>(
-  handler: HandlerOf<Rest, Result>,
-  limit: RequestLimit<Request>,
-  options: GateOptions<Request>,
-): (request: Request, ...rest: Rest) => Promise<Response | Exclude<Result, Response>>;
-/** For a handler that always returns a `Response`. */
 export function rateLimitFetch<Rest extends unknown[]>(
   handler: Handler<Rest>,
   limit: RequestLimit<Request>,
   options: GateOptions<Request>,
-): (request: Request, ...rest: Rest) => Promise<Response>;
-export function rateLimitFetch<Rest extends unknown[]>(
-  handler: HandlerOf<Rest, HandlerResult>,
-  limit: RequestLimit<Request>,
-  options: GateOptions<Request>,
-): (request: Request, ...rest: Rest) => Promise<HandlerResult> {
+): (request: Request, ...rest: Rest) => Promise<Response> {
   const decide = requestLimiter('rateLimitFetch', limit, options);
   return wrapHandler('rateLimitFetch', handler, async (request, serve, rest) => {
     const verdict = await decide(request);

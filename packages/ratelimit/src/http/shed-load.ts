@@ -10,7 +10,7 @@ import { admitRequest, type ShedOptions } from './admit-request.ts';
 import type { IncomingRequest } from './client-address.ts';
 import type { FastifyReply, FastifyRequest } from './fastify.ts';
 import type { HonoContext } from './fetch.ts';
-import { type Handler, type HandlerOf, type HandlerResult, wrapHandler } from './fetch-handler.ts';
+import { type Handler, wrapHandler } from './fetch-handler.ts';
 import type { NodeMiddleware, OutgoingResponse } from './node.ts';
 import { type ClosingResponse, requestEnd } from './request-end.ts';
 import type { FastifyFields, HonoFields, NodeFields, WithFields } from './request-types.ts';
@@ -91,22 +91,11 @@ export function shedLoadFastify<Request extends FastifyRequest = FastifyRequest>
 }
 
 /** For Fetch API handlers. The slot is released when the handler returns its `Response`. */
-export function shedLoadFetch<Rest extends unknown[], Result extends HandlerResult = Response>(
-  handler: HandlerOf<Rest, Result>,
-  capacity: Capacity,
-  options?: ShedOptions<Request>,
-): (request: Request, ...rest: Rest) => Promise<Response | Exclude<Result, Response>>;
-/** For a handler that always returns a `Response`. */
 export function shedLoadFetch<Rest extends unknown[]>(
   handler: Handler<Rest>,
   capacity: Capacity,
   options?: ShedOptions<Request>,
-): (request: Request, ...rest: Rest) => Promise<Response>;
-export function shedLoadFetch<Rest extends unknown[]>(
-  handler: HandlerOf<Rest, HandlerResult>,
-  capacity: Capacity,
-  options?: ShedOptions<Request>,
-): (request: Request, ...rest: Rest) => Promise<HandlerResult> {
+): (request: Request, ...rest: Rest) => Promise<Response> {
   const admit = admitRequest('shedLoadFetch', capacity, options, false);
   return wrapHandler('shedLoadFetch', handler, async (request, serve) => {
     const served = await admit(request, serve, (status) => status, request.signal);

@@ -6,3 +6,8 @@ export const asHandler = (limited: ReturnType<typeof rateLimitFetch>): Handler<[
 export function limitAll(...given: Parameters<typeof rateLimitFetch<[]>>): Handler<[]> {
   return rateLimitFetch(...given);
 }
+
+export const unlimited: typeof rateLimitFetch =
+  (handler) =>
+  async (request, ...rest) =>
+    handler(request, ...rest);
