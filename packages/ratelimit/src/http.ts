@@ -8,7 +8,7 @@ export {
   rateLimitFastify,
 } from './http/fastify.ts';
 export { type HonoContext, rateLimitFetch, rateLimitHono } from './http/fetch.ts';
-export type { Handler, HandlerResult } from './http/fetch-handler.ts';
+export type { Handler } from './http/fetch-handler.ts';
 export { type KoaContext, rateLimitKoa, shedLoadKoa } from './http/koa.ts';
 export { type NodeMiddleware, type OutgoingResponse, rateLimit } from './http/node.ts';
 export type { GateOptions } from './http/rate-limit-request.ts';

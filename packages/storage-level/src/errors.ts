@@ -57,6 +57,7 @@ const CODES: Readonly<Record<StorageErrorCode, StoreLevelErrorCode>> = {
   STORAGE_EXISTS: 'LEVEL_IO_ERROR',
   STORAGE_NOT_A_DIRECTORY: 'LEVEL_IO_ERROR',
   STORAGE_NOT_A_FILE: 'LEVEL_IO_ERROR',
+  STORAGE_ABORTED: 'LEVEL_IO_ERROR',
 };
 
 /** Wraps a `StorageError` in a `StoreLevelError`; returns any other error unchanged. */
