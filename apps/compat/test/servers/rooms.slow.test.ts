@@ -1,6 +1,7 @@
 /**
  * Three room servers in processes of their own share a journal, and are killed in turn while clients
- * edit over WebSockets. One client is that of release 0.7.0, if the git history has it.
+ * edit over WebSockets. One server and one client are those of release 0.8.0, and one client is that of
+ * 0.7.0, if the git history has them.
  */
 import { type ChildProcess, fork } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
@@ -26,17 +27,31 @@ import type { RoomServerSettings } from './room-server.ts';
 const PATIENCE = { timeout: 240_000, interval: 100 };
 const TIMEOUT_MS = 600_000;
 const directory = mkdtempSync(join(tmpdir(), 'ds-rooms-'));
-const program = join(directory, 'server.mjs');
 const source = (name: string): string => fileURLToPath(new URL(name, import.meta.url));
-let openReleasedClient = openRoomClient;
+const program = join(directory, 'server.mjs');
+const previousProgram = join(directory, 'previous-server.mjs');
+let openPreviousClient: typeof openRoomClient;
+let openOldClient: typeof openRoomClient;
+
+function checkoutOf(version: string): string {
+  if (!hasRelease(version) && process.env.CI !== 'true') return ROOT;
+  const checkout = join(directory, version);
+  extractRelease(version, checkout);
+  return checkout;
+}
+
+async function clientOf(checkout: string, name: string): Promise<typeof openRoomClient> {
+  const file = join(directory, name);
+  await bundle(source('room-client.ts'), checkout, file);
+  return (await import(pathToFileURL(file).href)).openRoomClient;
+}
 
 beforeAll(async () => {
+  const previous = checkoutOf('0.8.0');
   await bundle(source('room-server.ts'), ROOT, program);
-  if (!hasRelease('0.7.0')) return;
-  const [checkout, file] = [join(directory, 'release'), join(directory, 'client.mjs')];
-  extractRelease('0.7.0', checkout);
-  await bundle(source('room-client.ts'), checkout, file);
-  openReleasedClient = (await import(pathToFileURL(file).href)).openRoomClient;
+  await bundle(source('room-server.ts'), previous, previousProgram);
+  openPreviousClient = await clientOf(previous, 'previous-client.mjs');
+  openOldClient = await clientOf(checkoutOf('0.7.0'), 'old-client.mjs');
 }, TIMEOUT_MS);
 
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
@@ -52,7 +67,8 @@ async function survivesKills(
     });
   const start = (nth: number) => {
     const settings = JSON.stringify({ port: ports[nth], ...settingsOf(nth) });
-    return answerOf((servers[nth] = fork(program, [settings], { execArgv: [] })));
+    const file = nth === 2 ? previousProgram : program;
+    return answerOf((servers[nth] = fork(file, [settings], { execArgv: [] })));
   };
   const kill = async (nth: number) => {
     if (servers[nth]?.kill('SIGKILL')) await once(servers[nth], 'exit');
@@ -74,7 +90,11 @@ async function survivesKills(
   await Promise.all(all.map(start));
   await Promise.all(servers.map((server) => server.send('apply the template') && answerOf(server)));
 
-  const clients = [connect('old', 0, openReleasedClient), connect('ada', 1), connect('ben', 2)];
+  const clients = [
+    connect('old', 0, openOldClient),
+    connect('ada', 1, openPreviousClient),
+    connect('ben', 2),
+  ];
   const written = ['template'];
   const write = ({ document }: RoomClient, content = '') => {
     written.push(`edit ${written.length}`);
@@ -110,7 +130,7 @@ async function survivesKills(
   await Promise.all(clients.map((client) => client.close()));
   await Promise.all(all.map(kill));
   await Promise.all(all.map(start));
-  const late = connect('late', 0, openReleasedClient);
+  const late = connect('late', 0, openOldClient);
   await expect.poll(() => late.room.status.isLoaded, PATIENCE).toBe(true);
   expect(namesAt(late)).toEqual(agreed);
   const stored = new Set(late.document.value.items.map(({ content }) => content));
