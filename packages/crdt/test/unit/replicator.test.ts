@@ -57,6 +57,27 @@ function connect(replicated: readonly Replicable[], options = {}) {
 }
 
 describe('a replicator', () => {
+  it('tries a saturated channel once per batch, and sends at once after it has drained', async () => {
+    const text = new Text({ replica: 1 });
+    let [attempts, outcome] = [0, 'saturated'];
+    const send = (_: string, { kind }: SyncMessage) => {
+      if (kind === 'update') attempts += 1;
+      return outcome;
+    };
+    const { clock, replicators } = connect([text], { channel: { ...wire().ends[0], send } });
+    const type = async () => {
+      text.insert(0, 'a');
+      replicators[0]?.changed();
+    };
+    for (let key = 0; key < 50; key += 1) await type();
+    expect(attempts).toBe(1);
+    outcome = 'queued';
+    await clock.run(100);
+    expect(attempts).toBe(2);
+    await type();
+    expect(attempts).toBe(3);
+  });
+
   it('sends only missing changes, with one update per batch', () => {
     const [a, b] = [new Text({ replica: 1 }), new Text({ replica: 2 })];
     const { clock, deliver, sent, replicators } = connect([a, b]);
