@@ -256,6 +256,11 @@ export class Backlog {
     this.#beforePreview = undefined;
   }
 
+  /** As of the last record of the log, without a preview. */
+  get committed(): Pick<Backlog, 'counters' | 'replayFrom'> {
+    return this.#beforePreview ?? this;
+  }
+
   get isPreviewing(): boolean {
     return this.#beforePreview !== undefined;
   }

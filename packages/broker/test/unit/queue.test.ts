@@ -1,4 +1,5 @@
 import { readFileSync } from 'node:fs';
+import { sleep } from '@ds/clock';
 import { ManualClock } from '@ds/clock/memory';
 import { type Journal, openJournal, type StreamWrite } from '@ds/journal';
 import { MemoryStore } from '@ds/storage/memory';
@@ -267,6 +268,23 @@ describe('a work queue', () => {
       expect(await producer.counts()).toEqual({ ...EMPTY, completed: 100 });
     },
   );
+
+  it('keeps the jobs of the inbox that it reads during a trim', async () => {
+    const { queue, clock, journal, open } = await setUp();
+    const retain = journal.retain.bind(journal);
+    const trims = vi.spyOn(journal, 'retain').mockImplementation(async (...given) => {
+      await sleep(clock, 50);
+      return retain(...given);
+    });
+    const producer = await open();
+    for (const i of range(300)) await producer.add(i);
+    await queue.cancel(await producer.add('unwanted'));
+    expect(trims).toHaveBeenCalled();
+    for (const i of range(300)) await producer.add(i);
+    await queue.counts();
+    await clock.run(500);
+    expect(await producer.counts()).toEqual({ ...EMPTY, waiting: 600 });
+  });
 
   it('runs a job once although the reply to every append is lost', async () => {
     const { queue, clock, journal, open } = await setUp();
