@@ -1,6 +1,9 @@
 import { expect, it } from 'vitest';
 import { z } from 'zod';
-import { findRepeatedTransform } from '../../src/stores/client/repeated-transform.ts';
+import {
+  findRepeatedTransform,
+  keepingUnchanged,
+} from '../../src/stores/client/repeated-transform.ts';
 
 /** The path of the field for which an update that returns only new objects is refused. */
 async function refused(
@@ -32,6 +35,14 @@ it('a revision counter and a derived field may change, and hide no conversion', 
   expect(await find(z.number())).toBeUndefined();
   const euros = z.number().default(1);
   expect(await find(euros.transform((price) => 100 * price))).toEqual(['price']);
+});
+
+it('a schema that sorts a changed array transforms none of its elements', async () => {
+  const update = { stored: ['b', 'c'], given: ['b', 'c', 'a'], originals: new Map() };
+  const sort = (tags: unknown) => ({ value: [...(tags as string[])].sort() });
+  expect(keepingUnchanged(update, ['a', 'b', 'c'])).toEqual(['a', 'b', 'c']);
+  expect(await findRepeatedTransform(sort, update)).toBeUndefined();
+  expect(keepingUnchanged({ ...update, given: ['b', 'c'] }, ['c', 'b'])).toEqual(['b', 'c']);
 });
 
 it.for<[string, unknown, (value: never) => unknown]>([

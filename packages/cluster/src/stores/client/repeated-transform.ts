@@ -78,6 +78,7 @@ function* transformedFields(update: Update, output: unknown): Generator<string[]
   // An absent field may get a default.
   if (given === undefined || isSame(output, given)) return;
   const stored = originals.get(given) ?? update.stored;
+  if (isReordering(output, given) && !isSame(given, stored)) return;
   if (!haveSameShape(output, given)) {
     if (isSame(given, stored)) yield [];
     return;
@@ -119,6 +120,10 @@ async function validateOutput(validate: Validate, output: unknown): Promise<Sche
   } catch (error) {
     return { issues: [{ message: String(error) }] };
   }
+}
+
+function isReordering(a: unknown, b: unknown): boolean {
+  return Array.isArray(a) && Array.isArray(b) && isSame(a.map(textOf).sort(), b.map(textOf).sort());
 }
 
 function haveSameShape(a: unknown, b: unknown): boolean {
