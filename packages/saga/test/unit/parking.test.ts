@@ -85,6 +85,21 @@ describe('a bug', () => {
   });
 });
 
+it('a compensation waits for code that can replay the results that it uses', async () => {
+  const released: unknown[] = [];
+  const code = (name: string) =>
+    saga('order', async (ctx) => {
+      let seat: string | undefined;
+      await ctx.step('open', { ...done, compensate: () => released.push(seat) });
+      seat = await ctx.step(name, { run: () => '12A' });
+      await ctx.receive('paid');
+    });
+  const { deploy, after, client } = await service(code('choose'));
+  await deploy(code('renamed'));
+  expect([(await after(client.cancel('s'))).state, released]).toEqual(['parked', []]);
+  expect([(await deploy(code('choose'))).ending, released]).toEqual(['compensated', ['12A']]);
+});
+
 it('a saga with a signal that only newer code reads resumes after the deploy', async () => {
   const old = saga('account', { signals: { entry: null } }, async (ctx) => {
     await ctx.receive('entry');
