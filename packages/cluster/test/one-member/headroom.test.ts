@@ -5,6 +5,7 @@ import { hostAccessOf, nodeFileSystem } from '@ds/storage/node';
 import { expect, it, vi } from 'vitest';
 import { Headroom } from '../../src/member/files/headroom.ts';
 import { OwnDisk } from '../../src/member/health/own-disk.ts';
+import { runHeadroom } from './headroom-scenario.ts';
 
 const KIB = 1_024;
 const FULL = expect.objectContaining({ code: 'STORAGE_FULL' });
@@ -134,4 +135,59 @@ it.each([
 
 it("an engine keeps its worker threads on a member's disk", () => {
   expect(hostAccessOf(new Headroom(nodeFileSystem(), new ManualClock()).fileSystem)).toBeDefined();
+});
+
+it('only the change in the size of a file is claimed or credited', () => {
+  const { base, create, data } = volume();
+  const file = create(data, 'reserve', 30);
+  create(data, 'log', 1_000).preallocate(1_470 * KIB);
+  create(base, 'other', 90);
+  file.truncate(10 * KIB);
+  expect(data.freeBytes!('d')).toBe(20 * KIB);
+  file.preallocate(15 * KIB);
+  expect(data.freeBytes!('d')).toBe(15 * KIB);
+  file.write(0, Uint8Array.of(1));
+  data.remove('d/reserve');
+  file.close();
+  expect(data.freeBytes!('d')).toBe(30 * KIB);
+});
+
+it('a removal before the first write does not switch the headroom off', () => {
+  const { base, create, data } = volume();
+  create(base, 'old', 10).close();
+  data.remove('d/old');
+  expect(data.freeBytes!('d')).toBe(1_500 * KIB);
+});
+
+it.each(['freeBytes', 'volumeBytes'])('a file system without %s has no headroom', (method) => {
+  const { base, create, data } = volume();
+  Object.assign(base, { [method]: undefined });
+  expect(create(data, 'table', 1_600).size()).toBe(1_600 * KIB);
+});
+
+it('syncs, locks and renames reach the disk, and their failures reach the store', () => {
+  const { base, data } = volume();
+  const fail = (): never => {
+    throw new Error('broken');
+  };
+  const open = () => ({ datasync: fail, datasyncBlocking: fail });
+  Object.assign(base, { open, syncDirectory: fail, lock: fail, rename: fail, link: fail });
+  const file = data.open('d/log', { mode: 'write' });
+  expect(() => file.datasync()).toThrow('broken');
+  expect(() => file.datasyncBlocking!()).toThrow('broken');
+  for (const method of ['syncDirectory', 'lock', 'rename', 'link'] as const)
+    expect(() => data[method]('d/a', 'd/b'), method).toThrow('broken');
+});
+
+it.each(['machine', 'log'])('a disk is full while the %s uses its reserve', (part) => {
+  const { clock, headroom } = volume();
+  const store = { status: () => ({ bytes: 0 }) };
+  const core = { machine: {}, store, [part]: { isLowOnSpace: true } };
+  const disk = new OwnDisk({ ...core, headroom, clock, directory: 'd' } as never);
+  expect(disk.check().isFull).toBe(true);
+});
+
+it('a random workload leaves space for the log, and can spend its reserve', async () => {
+  for (let seed = 0; seed < 10; seed += 1)
+    expect((await runHeadroom(seed)).refusals, `seed ${seed}`).toBeGreaterThan(0);
 });

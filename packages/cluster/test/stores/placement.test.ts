@@ -11,6 +11,7 @@ import {
 } from '../../src/stores/catalog-records.ts';
 import {
   commonRelease,
+  hasSuccessor,
   type Layout,
   nextPlacement,
   placeStore,
@@ -261,4 +262,19 @@ it('a shard that lacks a replica gets none on a full disk, until that has space'
   expect(holds(model.plan('s'), 'c')).toBe(false);
   model.space.set('c', { ...FULL, isFull: false, roomBytes: 100 * MIB });
   expect(holds(model.plan('s'), 'c')).toBe(true);
+});
+
+it('only a member that is up, has space and lacks the shard can succeed another', () => {
+  const model = new Model();
+  for (const name of 'abc') model.join(name);
+  model.create('s', { topology: 'raft' });
+  const store = model.stores.get('s')!;
+  for (const name of 'de') model.join(name);
+  model.down.add('d');
+  model.space.set('e', { isFull: true, roomBytes: 0, largestReplicas: [] });
+  model.hosts.set('a', { ...model.hosts.get('a')!, state: 'draining' });
+  expect(hasSuccessor(store, store.shards[0]!, 'a', model)).toBe(false);
+  expect(model.plan('s').shards[0]!.members.toSorted()).toEqual(['a', 'b', 'c']);
+  model.space.clear();
+  expect(hasSuccessor(store, store.shards[0]!, 'a', model)).toBe(true);
 });
