@@ -106,3 +106,21 @@ it.each(['it', 'the journal'])('stops reading when %s is closed', async (which) 
   await site.pass(5_000);
   expect([site.positions, site.failures.length]).toEqual([[], which === 'it' ? 0 : 1]);
 });
+
+it.each([
+  ['JOURNAL_FAILED', 'after some seconds'],
+  ['JOURNAL_CLOSED', 'immediately'],
+])('takes %s for an outage %s', async (code, when) => {
+  const site = new Follower();
+  const error = failure(code);
+  await site.pass(60_000);
+  site.failReads(error);
+  await site.start();
+  site.journal.read = () => {
+    throw error;
+  };
+  await site.pass(4_000);
+  expect(site.feed.outage).toEqual(when === 'immediately' ? { error } : undefined);
+  await site.pass(4_000);
+  expect(site.feed.outage).toEqual({ error });
+});

@@ -277,3 +277,11 @@ it("passes on another link's request", async () => {
   await server.settle(other.close());
   expect(server.events).toEqual(['recheck a']);
 });
+
+it('closes the logs that are still open, so that none writes afterwards', async () => {
+  const server = new Server();
+  await server.create();
+  const log = await server.open();
+  await server.settle(server.link.close());
+  expect(() => log.cursor.assertFresh()).toThrow(StaleRoom);
+});

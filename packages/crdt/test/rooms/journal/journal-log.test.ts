@@ -265,3 +265,33 @@ it('stores the watermark of an imported room', async () => {
   await site.save(one);
   expect((await site.open()).mark).toEqual({ atMs: 1, known, settled: known });
 });
+
+it('closes only after a write that was queued behind another', async () => {
+  const site = new Servers();
+  const [log] = await site.pair();
+  const edit = client(1);
+  let release = () => {};
+  site.journal.onAppend = vi.fn().mockImplementationOnce(() => {
+    log.apply(edit());
+    site.beforeAppend(() => new Promise<void>((resolve) => (release = resolve)));
+  });
+  log.apply(edit());
+  const saving = Promise.all([log.save(), log.save()]);
+  await site.pass();
+  const closed = vi.fn();
+  const closing = log.close().then(closed);
+  await site.pass();
+  expect(closed).not.toHaveBeenCalled();
+  release();
+  await site.settle(Promise.all([saving, closing]));
+  expect((await site.open()).countOf(1)).toBe(2);
+});
+
+it('appends an edit as an update before a snapshot has it, also after a lost race', async () => {
+  const site = new Servers();
+  const [one, two] = await site.pair();
+  advanceWatermark(one);
+  await site.save(two, client(2)());
+  await site.save(one, client(1)());
+  expect(site.types()).toEqual(['snapshot', 'update', 'update', 'snapshot']);
+});
