@@ -1,7 +1,7 @@
 import { ManualClock } from '@ds/clock/memory';
 import { SimDisk, seededRandom } from '@ds/sim';
 import { StorageError } from '@ds/storage';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { MemoryRaftLog } from '../../src/log/memory-log.ts';
 import { DivergenceGuard } from '../../src/member/divergence-guard.ts';
 import type { PeerRequest, Report } from '../../src/member/peer-protocol.ts';
@@ -23,7 +23,7 @@ const digest = effectOf({ isDigest: true });
 function group(...ids: string[]) {
   const clock = new ManualClock();
   const members = new Map<string, Member>();
-  const state = { leader: ids[0]!, voters: ids, down: [] as string[] };
+  const state = { term: 1, leader: ids[0]!, voters: ids, down: [] as string[] };
   const transfers: string[] = [];
   type Member = Awaited<ReturnType<typeof build>>;
 
@@ -43,7 +43,7 @@ function group(...ids: string[]) {
       ...{ self, maxCommandBytes: 50 },
       get core() {
         return {
-          term: 1,
+          term: state.term,
           leader: state.leader,
           role: state.leader === self ? 'leader' : 'follower',
         };
@@ -66,7 +66,8 @@ function group(...ids: string[]) {
     };
     const start = () =>
       new DivergenceGuard({
-        ...{ ...parts, hasApply: true, heartbeatIntervalMs: HEARTBEAT_MS, signal: closed.signal },
+        ...{ ...parts, heartbeatIntervalMs: HEARTBEAT_MS, signal: closed.signal },
+        hasApply: options.rule !== null,
         peers: {
           ask,
           reportOf: (id: string) => reports.get(id),
@@ -151,6 +152,22 @@ describe("a former leader's checksum", () => {
     expect(a.alert().includes('other code has acknowledged')).toBe(!mayAnswer);
   });
 
+  it.each([{ vouched: 2 }, { hasDiffered: true }])(
+    'stops no leader once it has %o',
+    async (facts) => {
+      const [a, , former] = await group('a', 'b', 'c').ran([other], [other], [add]);
+      a.guard.noteAnnounced(former.machine.lineage.checksum);
+      Object.assign(a.firstRuns, facts);
+      expect(await a.verify()).toBe(true);
+    },
+  );
+
+  it('stops no leader that has not applied its entry', async () => {
+    const [a] = await group('a', 'b').ran([add], [add]);
+    a.guard.noteAnnounced({ index: 3, origin: 0, sum: 1 });
+    expect(await a.verify()).toBe(true);
+  });
+
   it('survives a restart, and is not replaced by an earlier one', async () => {
     const { ran, start } = group('a', 'b');
     const [a] = await ran([add]);
@@ -232,6 +249,54 @@ describe('a follower', () => {
     expect(b.guard.isConfirmed(0)).toBe(false);
   });
 
+  it('confirms nothing with an answer from an earlier term', async () => {
+    const { ran, finish, state } = group('a', 'b');
+    const [a, b] = await ran([add], [add]);
+    a.lead();
+    const confirming = b.guard.confirm();
+    state.term = 2;
+    await finish(confirming);
+    expect(b.guard.isConfirmed()).toBe(false);
+  });
+
+  it('without apply needs a confirmation only for a state that apply has written', async () => {
+    const { ran, start } = group('a', 'b');
+    const [, { store }] = await ran([add], [add]);
+    const members = [await start('b', { rule: null }), await start('b', { rule: null, store })];
+    expect(members.map(({ guard }) => guard.isConfirmed())).toEqual([true, false]);
+  });
+
+  it('stays blocked if it agrees only with an earlier state of the leader', async () => {
+    const { ran, finish } = group('a', 'b');
+    const [a, b] = await ran([add], [add]);
+    a.lead();
+    await b.commit(1);
+    b.firstRuns.disown(true);
+    await finish(b.guard.confirm());
+    expect(b.guard.state).toBe('blocked');
+  });
+
+  it('whose copy fails still differs, and tries again at once if the leader is closing', async () => {
+    const { start, finish } = group('a', 'b');
+    const [a, b] = [await start('a'), await start('b', { rule: other })];
+    for (const { commit } of [a, b]) await commit(5, 5);
+    a.lead();
+    const part = vi.spyOn(a.source, 'part').mockResolvedValue(undefined as never);
+    await finish(b.guard.confirm());
+    await finish(b.guard.close());
+    b.guard.update(false);
+    b.guard.tick();
+    expect([b.guard.state, b.firstRuns.vouched, b.alert()]).toEqual([
+      'differing',
+      0,
+      expect.stringContaining('diverged'),
+    ]);
+    part.mockRestore();
+    await finish(b.guard.repair(true));
+    // It vouches for no more than its source, which has answered no command.
+    expect([b.count(), b.firstRuns.vouched]).toEqual([10, 1]);
+  });
+
   it('confirms nothing without the leader', async () => {
     const { ran, finish, state } = group('a', 'b');
     const [, b] = await ran([add], [add]);
@@ -272,6 +337,17 @@ describe('a follower', () => {
     ]);
     await finish(again.guard.confirm());
     expect(again.alert()).toBe('');
+  });
+
+  it('that is blocked copies only a leader that answers', async () => {
+    const { ran, finish } = group('a', 'b');
+    const [a, b] = await ran([add], [other]);
+    b.firstRuns.disown(true);
+    await finish(b.guard.repair());
+    expect([b.guard.state, b.guard.awaitsCopy]).toEqual(['blocked', true]);
+    a.lead();
+    await finish(b.guard.repair());
+    expect([b.count(), b.guard.usablePeers]).toEqual([10, ['a']]);
   });
 
   it('doubles the pause between its copies', async () => {
@@ -328,6 +404,8 @@ describe('a follower', () => {
       await finish(b.guard.confirm());
       a.guard.receiveReport(b.guard.report);
       expect([a.firstRuns.hasDiffered, b.firstRuns.hasDiffered]).toEqual([isExempt, isExempt]);
+      const restarted = await start('a', { version, disk: a.disk, store: a.store });
+      expect(restarted.firstRuns.hasDiffered).toBe(isExempt);
     },
   );
 
@@ -435,6 +513,7 @@ describe('a member', () => {
     await finish(a.guard.repair());
     expect(a.alert()).toMatch(/so start c: .* acceptNewOutcomes/);
     expect(b.alert()).not.toContain('so start');
+    expect(a.guard.refusal).toBeUndefined();
     state.down = [];
     a.guard.tick();
     await finish(a.guard.close());
@@ -555,6 +634,89 @@ describe('a new leader', () => {
       release();
       expect(await a.verify()).toBe(false);
     }
+  });
+
+  it('vouches for the commands that it answers, until a digest restarts its checksum', async () => {
+    const [a] = await group('a', 'b').ran([add], [add]);
+    a.lead();
+    await a.commit(1);
+    expect(a.guard.report.vouched).toBe(3);
+    await a.commit(digest);
+    expect(a.guard.state).toBe('following');
+  });
+
+  it('is verified anew in each term, once it has applied the earlier terms', async () => {
+    const { ran, state } = group('a', 'b');
+    const [a] = await ran([add], [add]);
+    a.lead();
+    state.term = 2;
+    expect(await a.verify()).toBe(false);
+    await a.commit({ kind: 'no-op', term: 2 });
+    expect([await a.verify(), a.alert()]).toEqual([true, '']);
+    a.guard.update(false);
+    expect(a.guard.isAnswering).toBe(false);
+  });
+
+  it('that is deposed while it asks neither answers nor fails', async () => {
+    const { ran, state, wait } = group('a', 'b');
+    const [a] = await ran([add], [add]);
+    a.guard.update(true);
+    state.leader = 'b';
+    await wait(HEARTBEAT_MS);
+    expect([a.guard.state, a.failures]).toEqual(['following', []]);
+  });
+
+  it('that is deposed just before its search times out neither answers nor fails', async () => {
+    const { ran, state, wait } = group('a', 'b');
+    const [a] = await ran([add]);
+    a.guard.update(true);
+    await settled();
+    state.leader = 'b';
+    await wait(10_000);
+    expect([a.guard.state, a.failures]).toEqual(['following', []]);
+  });
+
+  it('whose checksum began at an upgrade does not give way to one of another origin', async () => {
+    const [a] = await group('a', 'b').ran([add], [add, 2]);
+    a.machine.lineage.origin = 1;
+    expect(await a.verify()).toBe(true);
+  });
+
+  it('does not decide by the answers to an earlier verification', async () => {
+    const { ran, state, wait } = group('a', 'b');
+    const [a] = await ran([add], [add]);
+    a.guard.update(true);
+    a.guard.update(false);
+    state.down = ['b'];
+    a.guard.update(true);
+    await wait(HEARTBEAT_MS);
+    expect(a.guard.state).toBe('verifying');
+  });
+
+  it.each([
+    ['waits', 'vouches for more than it has replayed', add, 2, []],
+    ['waits', 'is needed for a majority', add, 1, ['b']],
+    ['waits', 'may break a tie', other, 1, []],
+    ['does not wait', 'cannot change the result', add, 1, []],
+  ])('%s for a lagging member that %s', async (verb, _, rule, vouched, down) => {
+    const { ran, start, state, wait } = group('a', 'b', 'c');
+    const [a] = await ran([add], [rule]);
+    const c = await start('c');
+    await c.commit(5);
+    c.firstRuns.vouched = vouched;
+    state.down = down;
+    a.guard.update(true);
+    await wait(HEARTBEAT_MS);
+    expect(a.guard.state).toBe(verb === 'waits' ? 'verifying' : 'answering');
+    await c.commit(5);
+    await wait(HEARTBEAT_MS);
+    expect(a.guard.state).toBe('answering');
+  });
+
+  it('is not outvoted by members that are blocked', async () => {
+    const [a, b, c] = await group('a', 'b', 'c').ran([add], [other], [other]);
+    for (const { firstRuns } of [b, c]) firstRuns.disown(true);
+    expect(await a.verify()).toBe(true);
   });
 
   it('decides once a majority has answered', async () => {

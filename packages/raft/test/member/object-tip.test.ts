@@ -49,6 +49,22 @@ it.each(Object.entries(MOVES))('a large array that is %s is logged as a move', (
   expect(text(resolveMoves(shop(500), moved))).toBe(text(tipOf(shop(500))(command, 0, false)));
 });
 
+it.each<[string, Command]>([
+  ['have a value between them', ({ today }) => [today[0], null, today[1]]],
+  ['are of different arrays', ({ today, all }) => [today[0], all[1]]],
+  ['are of a nested array', ({ archive }) => [...(archive.old as Order[])]],
+])('a move keeps items with consecutive indexes that %s', (_, select) => {
+  const before = () => ({
+    ...shop(2),
+    all: [order(2), order(3)],
+    archive: { old: [order(4), order(5)] },
+  });
+  const command: Command = (state) => (state.archive.day = select(state, 0));
+  const moved = tipOf(before())(command);
+  expect(text(moved)).toContain('pieces');
+  expect(text(resolveMoves(before(), moved))).toBe(text(tipOf(before())(command, 0, false)));
+});
+
 it('a tip and the committed state that it shares each equal a serial run, at any lag', () => {
   const commands: Command[] = [
     ...Object.values(MOVES),
