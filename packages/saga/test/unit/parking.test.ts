@@ -233,6 +233,15 @@ describe('after the pivot', () => {
     expect((await after(client.signal('s', 'end'))).output).toBe('by hand');
   });
 
+  it("retry does not replace another saga that has the child's id", async () => {
+    const { all, carrier } = shop((ctx, ship) => ctx.receive('go').then(() => ship('parcel')));
+    carrier.isDown = false;
+    const { client, after } = await service(...all);
+    await after(client.startByName('shipment', 'parcel'));
+    expect((await after(client.signal('s', 'go'))).state).toBe('parked');
+    expect([(await after(client.retry('s'))).state, carrier.keys.length]).toEqual(['parked', 1]);
+  });
+
   it('retry does not repeat a child whose failure was caught', async () => {
     const { all, carrier } = shop(async (_, ship) => {
       await ship().catch(() => 'optional');
