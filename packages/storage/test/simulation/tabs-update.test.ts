@@ -1,7 +1,7 @@
 /** Updates, and the writes of a page that was left: rules 6 and 7 of src/tabs/protocol.ts. */
 import fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
-import { typedStore } from '../../src/index.ts';
+import { StorageError, typedStore } from '../../src/index.ts';
 import { settle, World } from './tabs-world.ts';
 
 const increment = (count = 0): number => count + 1;
@@ -118,4 +118,37 @@ it('a host that checks no conditions only reports whether an update was applied'
   await world.handOver();
   expect(await world.finish(Promise.all(calls))).toEqual([1, 'STORAGE_UNSUPPORTED']);
   expect(typedStore(world.store).get('a')).toBe(1);
+});
+
+it('a late conflict does not revive an update that was withdrawn', async () => {
+  const { world, db } = await started();
+  const change = vi.fn(increment);
+  const updating = db.update('a', change);
+  await world.deliver(0);
+  await settle();
+  const late = world.queues[1]!.splice(0);
+  expect(late).toHaveLength(1);
+  world.leaveAndReturn(0);
+  for (const queue of [0, 1]) await world.deliver(queue);
+  world.queues[1]!.unshift(...late);
+  expect(await world.finish(updating)).toBe('STORAGE_ABORTED');
+  expect([change.mock.calls, await world.finish(db.keys())]).toEqual([[], []]);
+});
+
+it('a withdrawn write that was applied, but not synced, is not reported as aborted', async () => {
+  const { world, db } = await started();
+  const writing = db.put('a', 1, { durable: true });
+  vi.spyOn(world.store, 'sync').mockRejectedValue(new StorageError('STORAGE_IO', 'broken'));
+  await world.deliver(0);
+  await settle();
+  world.leaveAndReturn(0);
+  expect(await world.finish(writing)).toBe('STORAGE_IO');
+});
+
+it('an update that returns nothing or a promise is told the remedy', async () => {
+  const { world, db } = await started<unknown>(undefined, { encoding: 'msgpack' });
+  for (const change of [() => {}, async () => 1]) {
+    const message = db.update('a', change).catch((error) => error.message);
+    expect(await world.finish(message)).toContain('must return the new value synchronously');
+  }
 });
