@@ -162,6 +162,7 @@ it('a removal before the first write does not switch the headroom off', () => {
 it.each(['freeBytes', 'volumeBytes'])('a file system without %s has no headroom', (method) => {
   const { base, create, data } = volume();
   Object.assign(base, { [method]: undefined });
+  expect(data.freeBytes!('d')).toBe(base.freeBytes?.('d'));
   expect(create(data, 'table', 1_600).size()).toBe(1_600 * KIB);
 });
 
@@ -190,4 +191,11 @@ it.each(['machine', 'log'])('a disk is full while the %s uses its reserve', (par
 it('a random workload leaves space for the log, and can spend its reserve', async () => {
   for (let seed = 0; seed < 10; seed += 1)
     expect((await runHeadroom(seed)).refusals, `seed ${seed}`).toBeGreaterThan(0);
+});
+
+it('free space is measured at the directory, because an open file may have been removed', () => {
+  const { base, create, data } = volume();
+  const freeBytes = vi.spyOn(base, 'freeBytes');
+  create(data, 'log', 1);
+  expect(new Set(freeBytes.mock.calls.flat())).toEqual(new Set(['d']));
 });

@@ -5,6 +5,7 @@ import { RELEASE } from '../../src/releases/features.ts';
 import {
   type HostRecord,
   leaversOf,
+  proposed,
   retired,
   type StoreRecord,
   settled,
@@ -277,4 +278,18 @@ it('only a member that is up, has space and lacks the shard can succeed another'
   expect(model.plan('s').shards[0]!.members.toSorted()).toEqual(['a', 'b', 'c']);
   model.space.clear();
   expect(hasSuccessor(store, store.shards[0]!, 'a', model)).toBe(true);
+});
+
+it('a member gets no new replica of a shard until it has retired its former one', () => {
+  const model = new Model();
+  for (const name of 'abc') model.join(name);
+  model.create('s', { topology: 'raft' });
+  model.join('d');
+  const store = model.stores.get('s')!;
+  const shard = settled(proposed(store.shards[0]!, ['b', 'c', 'd']));
+  model.stores.set('s', { ...store, shards: [shard] });
+  model.hosts.set('d', { ...model.hosts.get('d')!, state: 'draining' });
+  expect(model.plan('s').shards[0]!.members).not.toContain('a');
+  model.stores.set('s', { ...store, shards: [retired(shard, 'a')] });
+  expect(model.plan('s').shards[0]!.members).toContain('a');
 });
