@@ -8,6 +8,7 @@ import { changesSince, extract, extractFile, type Recording } from './extract.ts
 /** The changes that harm no program, each with the text by which UPGRADING.md names it. */
 const ACCEPTED: Readonly<Record<string, string>> = {
   '@ds/cluster RestoreStoresOptions.objects': 'skippedObjectStores',
+  '@ds/crdt ReplicatorOptions.batchMs': 'batchMs: 20',
 };
 const GOLDEN = join(import.meta.dirname, 'golden');
 

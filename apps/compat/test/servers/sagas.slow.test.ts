@@ -16,7 +16,7 @@ import { ROOT } from '../api/releases.ts';
 import { bundle, extractRelease, hasRelease } from '../upgrade/bundle.ts';
 import type { Call, Effect, SagaWorkerSettings } from './saga-worker.ts';
 
-const RELEASE = '0.7.0';
+const RELEASE = '0.8.0';
 const WAIT = { timeout: 120_000, interval: 100 };
 const SOURCE = join(import.meta.dirname, 'saga-worker.ts');
 const work = mkdtempSync(join(tmpdir(), 'ds-sagas-'));
@@ -205,7 +205,6 @@ describeWithPostgres('saga workers on PostgreSQL', () => {
 
       await load();
       for (const nth of [0, 1]) await replace(nth, CURRENT);
-      // The release reads no inbox, so UPGRADING.md asks for this wait before a rollback.
       await awaitEntries();
       for (const nth of [0, 1]) await replace(nth, RELEASED);
       await awaitOrders();
