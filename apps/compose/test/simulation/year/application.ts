@@ -37,7 +37,12 @@ export const STOCK_FORMS: readonly StockForm[] = [
   {
     mayChange: false,
     open: (options, release) =>
-      openRaftMember({ ...options, initial: {} as Reservations, apply: stockRule(release) }),
+      openRaftMember({
+        ...options,
+        initial: {} as Reservations,
+        apply: stockRule(release),
+        applyVersion: String(release.unitsPerOrder),
+      }),
   },
   {
     mayChange: true,
