@@ -489,6 +489,18 @@ describe('a member', () => {
     });
   });
 
+  it('reports all the first runs after the one that it cannot replay, up to a digest', async () => {
+    const { start } = group('a', 'b');
+    const before = await start('b');
+    await before.commit(1, 2, 3);
+    const { checksum } = before.machine.lineage;
+    before.machine.onBatch = (index) => (before.firstRuns.vouched = index);
+    await before.commit(digest, 4);
+    const after = await start('b', { rule: other, code: 2, disk: before.disk });
+    await after.commit(1);
+    expect(after.guard.report.announced).toEqual(checksum);
+  });
+
   it('relies only on peers that are sound, and knows which of them have other code', async () => {
     const { ran, start, members } = group('a', 'b', 'c', 'd', 'e');
     const [a, , , d] = await ran([add], [add], [other], [other]);

@@ -127,6 +127,13 @@ export async function runDeployEvent(
     if (event !== 'leader killed last') order.push(...order.splice(0, Math.floor(3 * random())));
     const mayStop = isChanged && (event === 'leader killed last' || event === 'all killed');
     if (event === 'all killed') {
+      if (seed % 2 === 1) {
+        // The followers replay less than the leader, which alone has run the last order.
+        for (const id of MEMBERS)
+          if (!leads(id)) void Promise.allSettled([open.get(id)!.takeSnapshot()]);
+        const before = orders;
+        await world.runUntil(() => orders > before, { withinMs: 8_000 });
+      }
       for (const id of MEMBERS) await stop(id, true);
       await start(MEMBERS, 2);
     } else {
