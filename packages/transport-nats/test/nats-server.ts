@@ -9,6 +9,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 // @boundaries-ignore how tests choose ports is decided once, at the root
 import { freePort } from '../../../scripts/testing/free-port.ts';
+// @boundaries-ignore how tests pause a process is decided once, at the root
+import { freeze } from '../../../scripts/testing/freeze.ts';
 
 // Debian installs it outside the PATH of ordinary users.
 const program = ['nats-server', '/usr/sbin/nats-server'].find(
@@ -126,8 +128,8 @@ export class NatsServer {
   }
 
   /** Pauses the server process, leaving its connections open. */
-  freeze(): void {
-    this.#process?.kill('SIGSTOP');
+  freeze(): Promise<void> {
+    return freeze(this.#process!);
   }
 
   thaw(): void {

@@ -10,6 +10,8 @@ import { join } from 'node:path';
 import { Redis } from 'ioredis';
 // @boundaries-ignore how tests choose ports is decided once, at the root
 import { freePort } from '../../../../scripts/testing/free-port.ts';
+// @boundaries-ignore how tests pause a process is decided once, at the root
+import { freeze } from '../../../../scripts/testing/freeze.ts';
 
 const found = spawnSync('redis-server', ['--version']).error === undefined;
 export const hasRedis: boolean = found || process.env.CI === 'true';
@@ -60,8 +62,8 @@ export class RedisServer {
   }
 
   /** Pauses the server process, leaving its connections open. */
-  freeze(): void {
-    this.#process?.kill('SIGSTOP');
+  freeze(): Promise<void> {
+    return freeze(this.#process!);
   }
 
   thaw(): void {

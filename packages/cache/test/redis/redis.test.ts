@@ -152,7 +152,7 @@ describe.skipIf(!hasRedis)('a cache in memory over Redis', () => {
     const clock = new ManualClock();
     const cache = open<number>({ clock, timeoutMs: 2_000, maxStaleMs: 4_000 });
     await cache.fetch('held', () => 1);
-    server.freeze();
+    await server.freeze();
     try {
       const fetched = cache.fetch('key', () => 2);
       clock.advance(3_000);
@@ -183,7 +183,7 @@ describe.skipIf(!hasRedis)('a cache in memory over Redis', () => {
     const clock = new ManualClock();
     const [one, other] = [open<string>({ clock, timeoutMs: 20_000 }), open<string>()];
     await one.fetch('key', () => 'old');
-    server.freeze();
+    await server.freeze();
     try {
       const deleted = one.delete('key');
       clock.advance(30_000);

@@ -7,6 +7,8 @@ import { join } from 'node:path';
 import { describe } from 'vitest';
 // @boundaries-ignore how tests choose ports is decided once, at the root
 import { freePort } from '../../../../scripts/testing/free-port.ts';
+// @boundaries-ignore how tests pause a process is decided once, at the root
+import { freeze } from '../../../../scripts/testing/freeze.ts';
 
 const isInstalled = spawnSync('etcd', ['--version']).status === 0;
 
@@ -21,7 +23,8 @@ export interface EtcdCluster {
   /** With another `token`, a single member starts a new, empty cluster. */
   start(member: number, token?: string): void;
   kill(member: number): Promise<void>;
-  signal(member: number, signal: 'SIGSTOP' | 'SIGCONT'): void;
+  freeze(member: number): Promise<void>;
+  thaw(member: number): void;
   ask<T>(path: string, body: object, options?: { member?: number; token?: string }): Promise<T>;
   stop(): Promise<void>;
 }
@@ -67,7 +70,8 @@ export async function startEtcd(
       const child = children[member]!;
       if (child.kill('SIGKILL')) await once(child, 'exit');
     },
-    signal: (member, signal) => void children[member]!.kill(signal),
+    freeze: (member) => freeze(children[member]!),
+    thaw: (member) => void children[member]!.kill('SIGCONT'),
     async ask<T>(path: string, body: object, { member = 0, token = '' } = {}) {
       const response = await fetch(`${endpoints[member]}/v3/${path}`, {
         method: 'POST',

@@ -265,8 +265,8 @@ describeWithEtcd('a Kv on etcd', () => {
     await next(1);
     await writer.put('a', '1');
     expect(await next(1)).toEqual(['a=1']);
-    cluster.signal(follower, 'SIGSTOP');
-    onTestFinished(() => cluster.signal(follower, 'SIGCONT'));
+    await cluster.freeze(follower);
+    onTestFinished(() => cluster.thaw(follower));
     await writer.put('b', '2');
     expect(await next(1)).toEqual(['b=2']);
   });

@@ -90,7 +90,7 @@ describe.skipIf(!hasNats)('opening', () => {
 
   it('fails for a server that does not respond, and can be aborted', async () => {
     const server = await start();
-    server.freeze();
+    await server.freeze();
     await expect(join('a', server, { connect: { timeout: 50 } })).rejects.toMatchObject({
       code: 'NATS_TRANSPORT_UNREACHABLE',
     });
@@ -355,7 +355,7 @@ describe.skipIf(!hasNats)('when a server fails', () => {
       // An attempt on the frozen server would outlast the test.
       connect: { noRandomize: true, pingInterval: 300, timeout: 600_000 },
     });
-    first.freeze();
+    await first.freeze();
     await until(() => a.transport.status().server === `127.0.0.1:${second.port}`);
     expect(a.problems[0]!.message).toContain(
       `lost the connection to NATS at 127.0.0.1:${first.port}`,
@@ -391,7 +391,7 @@ describe.skipIf(!hasNats)('when a server fails', () => {
   it('close resolves although the server does not respond', async () => {
     const server = await start();
     const a = await join('a', server, { deadAfterMs: 100, connect: { pingInterval: 60_000 } });
-    server.freeze();
+    await server.freeze();
     await a.transport.close();
     expect(a.transport.status().server).toBeUndefined();
   });
