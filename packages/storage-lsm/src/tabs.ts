@@ -1,3 +1,3 @@
-export type { TabStore, TabStoreOptions, WatchEvent } from '@ds/storage/tabs';
+export type { TabStore, TabStoreOptions, TabWatchOptions, WatchEvent } from '@ds/storage/tabs';
 export { connectLsm } from './tabs/connect.ts';
 export { serveLsm } from './tabs/serve.ts';

@@ -7,4 +7,4 @@ export {
   type TabWorker,
 } from './tabs/page.ts';
 export type { WatchEvent } from './tabs/protocol.ts';
-export type { TabStore } from './tabs/tab-store.ts';
+export type { TabStore, TabWatchOptions } from './tabs/tab-store.ts';

@@ -13,7 +13,8 @@ import { workerSource } from './worker-source.ts';
  * @example
  * ```ts
  * const db = await connectBtree<{ text: string }>('notes');
- * db.watch({ prefix: ['note'] }, async () => console.log(await db.range({ prefix: ['note'] })));
+ * const show = async () => console.log(await db.range({ prefix: ['note'] }));
+ * db.watch({ prefix: ['note'] }, show, { merge: true });
  * await db.put(['note', 1], { text: 'hello' });
  * ```
  */

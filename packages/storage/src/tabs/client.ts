@@ -95,10 +95,10 @@ export class StoreClient {
   }
 
   /** Returns the function that ends the watch. */
-  watch(range: TypedKeyRange, listener: Listener): () => void {
+  watch(range: TypedKeyRange, listener: Listener, merges = false): () => void {
     if (this.#end !== undefined) throw this.#end.error;
     const number = ++this.#lastNumber;
-    const watcher = new Watcher(range, listener);
+    const watcher = new Watcher(range, listener, merges);
     this.#watchers.set(number, watcher);
     this.#send([number, { type: 'watch', range }]);
     return () => {

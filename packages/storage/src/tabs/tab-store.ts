@@ -1,5 +1,5 @@
 /** The store that a page sees: checks and copies the arguments, and hands the call to its client. */
-import { argument, callable, show } from '@ds/internal';
+import { argument, callable, checkOptions, flag, show } from '@ds/internal';
 import { StorageError } from '../errors.ts';
 import type { WriteOptions } from '../key-value-store.ts';
 import {
@@ -18,6 +18,16 @@ import type { WatchEvent } from './protocol.ts';
 import { copyKey, copyRange, toWireBatch } from './wire-batch.ts';
 
 type Durability = Pick<WriteOptions, 'durable'>;
+
+/** The options of {@link TabStore.watch}. */
+export interface TabWatchOptions {
+  /**
+   * Merges the batches that arrive together, or while a promise that the listener returned is
+   * pending, into one event. Set it if the listener reads the whole range again.
+   * @default false
+   */
+  readonly merge?: boolean | undefined;
+}
 
 /**
  * An ordered map that all tabs of the origin share, as `connectBtree` and `connectLsm` return it.
@@ -139,18 +149,22 @@ export class TabStore<V = unknown, K extends Key = Key> implements AsyncDisposab
   }
 
   /**
-   * Calls `listener` after later writes of any tab to the keys within `range`; `{}` means all keys.
-   * Writes that arrive together, or while a promise that the listener returned is pending, are merged
-   * into one event. Returns the function that ends the watch. To miss nothing, watch first and then read.
+   * Calls `listener` after each later write of any tab to the keys within `range`; `{}` means all
+   * keys. Returns the function that ends the watch. To miss nothing, watch first and then read.
    * @throws {StorageError} `STORAGE_INVALID_RANGE`, `STORAGE_CLOSED`, `STORAGE_CLEARED`
    */
-  watch(range: TypedKeyRange, listener: (event: WatchEvent<K>) => unknown): () => void {
+  watch(
+    range: TypedKeyRange,
+    listener: (event: WatchEvent<K>) => unknown,
+    options?: TabWatchOptions,
+  ): () => void {
     const copy = copyBounds(range ?? null);
     if ('limit' in copy || 'reverse' in copy) {
       throw new StorageError('STORAGE_INVALID_RANGE', 'a watch takes no limit and no reverse');
     }
     argument('watch: the listener', listener, callable);
-    return this.#open().watch(copy, listener as (event: WatchEvent) => unknown);
+    const { merge } = checkOptions('watch', options, { merge: flag });
+    return this.#open().watch(copy, listener as (event: WatchEvent) => unknown, merge);
   }
 
   /** Resolves once all earlier writes are durable. */

@@ -189,16 +189,32 @@ it('a watcher hears of its keys from any tab, and is reset when it may have miss
   ]);
 });
 
-it('a listener gets one event for the writes of a message, or during its last call', async () => {
+it('a listener gets an event for each batch, even if its promise never settles', async () => {
+  const world = await started();
+  const db = world.connect();
+  await world.deliverAll();
+  const events: unknown[] = [];
+  db.watch({}, (event) => {
+    events.push(event.type === 'change' ? event.keys : event.type);
+    return new Promise(() => {});
+  });
+  await world.finish(Promise.all([db.put('a', 1), db.deleteRange({ gte: 'z' }), db.put('b', 1)]));
+  await world.finish(db.put('c', 1));
+  expect(events).toEqual([['a'], 'reset', ['b'], ['c']]);
+  expect(() => db.watch({}, () => {}, { merge: 1 as never })).toThrow(TypeError);
+});
+
+it('`merge` gives one event for the writes of a message, or during the last call', async () => {
   const world = await started();
   const db = world.connect();
   await world.deliverAll();
   const events: unknown[] = [];
   let finish = () => {};
-  const stop = db.watch({}, (event) => {
+  const listener = (event: WatchEvent) => {
     events.push(event.type === 'change' ? event.keys : event.type);
     return new Promise<void>((resolve) => (finish = resolve));
-  });
+  };
+  const stop = db.watch({}, listener, { merge: true });
   await world.finish(Promise.all([db.put('a', 1), db.put('b', 1)]));
   for (const key of ['c', 'd']) await world.finish(db.put(key, 1));
   expect(events).toHaveLength(1);
