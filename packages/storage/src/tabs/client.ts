@@ -42,6 +42,8 @@ export interface ClientOptions {
   post(message: ClientMessage): void;
   /** Asks the current host for a welcome. */
   sayHello(): void;
+  /** Whether the page is being left or frozen. */
+  isLeaving(): boolean;
   /** Why there may be no host, and the remedy, if the page knows that. */
   whySilent?(): string | undefined;
   /** Called once, when this client makes no more calls. */
@@ -51,6 +53,7 @@ export interface ClientOptions {
 interface Pending {
   call: Call;
   readonly calledAtMs: number;
+  readonly wasLeaving: boolean;
   /** For an update: makes its next attempt. */
   readonly retry: ((conflict: Conflict) => Write) | undefined;
   /** For a withdrawn write: its error, unless it turns out to have been applied. */
@@ -88,7 +91,8 @@ export class StoreClient {
       const call: Call = [++this.#lastNumber, request];
       if (this.#pending.size === 0) this.#silentMs = 0;
       const calledAtMs = this.#options.clock.now();
-      this.#pending.set(call[0], { call, calledAtMs, retry, resolve, reject });
+      const wasLeaving = this.#options.isLeaving();
+      this.#pending.set(call[0], { call, calledAtMs, wasLeaving, retry, resolve, reject });
       this.#send(call);
       this.#keepTicking();
     });
@@ -127,12 +131,12 @@ export class StoreClient {
     this.#session = undefined;
   }
 
-  /** Ensures that no pending write is applied from now on. The client must be disconnected. */
+  /** Withdraws the writes that the page made while leaving. The client must be disconnected. */
   withdrawWrites(): void {
     const { name: path } = this.#options;
     const message = `a write to ${path} was not applied, because the page was left or frozen first; read the current value, and write again if needed`;
     const error = new StorageError('STORAGE_ABORTED', message, { path });
-    for (const pending of this.#pending.values()) withdraw(pending, error);
+    for (const pending of this.#pending.values()) if (pending.wasLeaving) withdraw(pending, error);
   }
 
   /** Rejects all pending and later calls with `error`. Idempotent. */

@@ -11,6 +11,7 @@ async function started<V = number>(...given: ConstructorParameters<typeof World>
   await world.handOver();
   const tabs = [world.connect<V>(), world.connect<V>(), world.connect<V>()] as const;
   await world.deliverAll();
+  world.isLeaving = true;
   return { world, tabs, db: tabs[0], other: tabs[1] };
 }
 
@@ -32,6 +33,7 @@ describe('under handovers and Back', () => {
         const start = (call: Promise<unknown>) =>
           calls.push(call.catch(({ code }) => expect(code).toBe('STORAGE_ABORTED')));
         for (const [kind, at] of steps) {
+          world.isLeaving = calls.length % 2 === 0;
           if (kind === 'deliver') await world.deliver(at);
           else if (kind === 'hand over') await world.handOver();
           else if (kind === 'back') world.leaveAndReturn(at);
@@ -60,7 +62,7 @@ describe('under handovers and Back', () => {
   });
 });
 
-it('a page that returns learns the outcomes of its writes, and applies none of them', async () => {
+it('a page that returns learns the outcomes of its last saves, and applies none of them', async () => {
   const { world, db } = await started();
   const calls: Promise<unknown>[] = [db.put('sent', 1)];
   await world.deliver(0);
