@@ -81,7 +81,8 @@ export async function tabMedium(endpoint: Endpoint): Promise<Attachment> {
     );
   }
   const attachment = await attach(endpoint);
-  return 'document' in globalThis ? followPage(endpoint, attachment) : attachment;
+  // `document` is no sign of a page, because a worker may define it for a library that needs a DOM.
+  return 'onpagehide' in globalThis ? followPage(endpoint, attachment) : attachment;
 }
 
 /** Replaces the attachment each time that the page passes through the back/forward cache. */

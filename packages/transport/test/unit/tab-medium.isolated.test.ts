@@ -181,24 +181,78 @@ it('a tab is notified of no failure after it has left, even if the lock was gran
   expect(a.events).toEqual(before);
 });
 
+/** Makes the next node that of a page. Returns the function that fires the page's events. */
+function openPage({ persisted = true } = {}) {
+  type Listener = (event: object) => unknown;
+  const listeners = new Set<AddEventListenerOptions & { type: string; listener: Listener }>();
+  const addEventListener = (type: string, listener: Listener, options: AddEventListenerOptions) =>
+    listeners.add({ type, listener, capture: false, ...options });
+  vi.stubGlobal('onpagehide', null).stubGlobal('window', { addEventListener });
+  return (...types: string[]) => {
+    const results: unknown[] = [];
+    for (const type of types) {
+      for (const capture of [true, false]) {
+        for (const each of [...listeners]) {
+          if (each.type !== type || each.capture !== capture || each.signal?.aborted) continue;
+          if (each.once) listeners.delete(each);
+          results.push(each.listener({ persisted }));
+        }
+      }
+    }
+    // Rejects if a listener does, but does not wait for one that waits for its id.
+    return Promise.race([Promise.all(results).then(() => settle()), settle()]);
+  };
+}
+
+it('a worker that defines `document` joins', async () => {
+  openBrowser();
+  await join('b');
+  vi.stubGlobal('document', {});
+  expect((await join('a')).events).toEqual(['b joined']);
+});
+
+it('a page keeps its one node through the events of loading and unloading', async () => {
+  const browser = openBrowser();
+  const b = await join('b');
+  const fire = openPage({ persisted: false });
+  await join('a');
+  await fire('pageshow', 'pagehide');
+  expect([b.events, browser.sentinels.size]).toEqual([['a joined'], 2]);
+});
+
+it('a page can send from every `pagehide`, and sends nothing while it is cached', async () => {
+  openBrowser();
+  const b = await join('b');
+  const fire = openPage();
+  const a = await join('a');
+  await fire('pagehide');
+  a.send('b', 0);
+  await fire('pageshow');
+  window.addEventListener('pagehide', () => a.send('b', 1));
+  await fire('pagehide');
+  expect(b.events.join()).toBe('a joined,a left,a joined,a {"ack":1},a left');
+});
+
+it('a page that is left again as it gets its id back keeps no lock', async () => {
+  const browser = openBrowser();
+  const fire = openPage();
+  await join('a');
+  await fire('pagehide');
+  let leaving: Promise<unknown> | undefined;
+  browser.refuses = (name) => {
+    if (name.startsWith('@ds/transport node ')) leaving = fire('pagehide');
+    return false;
+  };
+  await fire('pageshow');
+  await leaving;
+  expect([browser.held.size, browser.channels.size, browser.sentinels.size]).toEqual([0, 0, 0]);
+  browser.refuses = () => true;
+  await expect(fire('pageshow')).rejects.toMatchObject({ code: 'TRANSPORT_UNAVAILABLE' });
+});
+
 it('a cached page frees its id, and waits for it on its return unless it has closed', async () => {
   const browser = openBrowser();
   const b = await join('b');
-  const openPage = () => {
-    const phases = [new EventTarget(), new EventTarget()];
-    const window = {
-      addEventListener: (type: string, listener: () => void, options: AddEventListenerOptions) =>
-        phases[options.capture ? 0 : 1]!.addEventListener(type, listener, options),
-    };
-    vi.stubGlobal('document', {}).stubGlobal('window', window);
-    return (...types: string[]) => {
-      for (const type of types) {
-        const event = Object.assign(new Event(type), { persisted: true });
-        for (const phase of phases) phase.dispatchEvent(event);
-      }
-      return settle();
-    };
-  };
   const fire = openPage();
   const a = await join('a');
   window.addEventListener('pagehide', () => a.send('b', 0), { once: true });
