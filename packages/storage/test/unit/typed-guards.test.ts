@@ -14,6 +14,7 @@ import { MemoryStore } from '../../src/memory.ts';
 import { Codec } from '../../src/typed/codec.ts';
 import { decodeKey, encodeKey } from '../../src/typed/keys.ts';
 import { openTyped } from '../../src/typed/open.ts';
+import { SharedStructures } from '../../src/typed/shared-structures.ts';
 import { TypedStore } from '../../src/typed/store.ts';
 import { decodeBorrowedValue, decodeValue, encodeValue } from '../../src/typed/values.ts';
 
@@ -415,6 +416,50 @@ describe('shared structures', () => {
     expect(() => bothCorrupt.db.get(0)).toThrow(coded('CORRUPT'));
     const failing = await reopen(store, (key) => (key[0] === 0x0f ? closed : undefined));
     await expect(failing.db.put(1, { b: 2 })).rejects.toBe(closed);
+  });
+
+  it('get a lost copy back with the next put, each under its own number', async () => {
+    const store = await written({ a: 1 }, { b: 2 });
+    const whole = [...store.range()];
+    await store.write([{ type: 'deleteRange', prefix: hex('0f') }]);
+    const { db } = await reopen(store);
+    await db.put(1, { b: 2 });
+    expect([...db.store.range({})]).toEqual(whole);
+  });
+
+  it('are all deleted with the entries, and a reader learns their successors', async () => {
+    const store = await written({ a: 1 }, { b: 2 });
+    const [db, reader] = [typedStore(store, MSGPACK), typedReader(store, MSGPACK)];
+    expect(reader.get(0)).toEqual({ a: 1 });
+    const receipt = { key: hex('0f746162732f'), value: hex('01') };
+    await store.write([{ type: 'put', ...receipt }]);
+    await db.deleteRange({ all: true });
+    expect([...store.range()]).toEqual([receipt]);
+    await db.put(0, { c: 3 });
+    expect(reader.get(0)).toEqual({ c: 3 });
+  });
+
+  it('of a pending write stay unsaved when damage is found', () => {
+    const structures = new SharedStructures({ get: fail(corrupt), range: () => [] }, 100);
+    structures.add(['a']);
+    structures.load();
+    expect(structures.unsaved()?.puts).toHaveLength(2);
+  });
+
+  it("come from the engine's copy under damage, which only a healthy writer replaces", () => {
+    const load = (get: () => undefined, maxValueBytes: number) => {
+      const structureBackup = { read: () => [['a']], write: vi.fn() };
+      const structures = new SharedStructures(
+        { get, range: () => [], structureBackup },
+        maxValueBytes,
+      );
+      structures.load();
+      structures.backUp();
+      return [structures.fields, structureBackup.write.mock.calls.length];
+    };
+    expect(load(fail(corrupt), 100)).toEqual([[['a']], 0]);
+    expect(load(() => undefined, 0)).toEqual([[], 0]);
+    expect(load(() => undefined, 100)).toEqual([[], 1]);
   });
 
   it('are not made of more than 128 fields or 4096 bytes', async () => {
