@@ -91,7 +91,7 @@ it('no file has the field names of an emptied and compacted store', async () => 
       .filter((name) => Buffer.from(readWholeFile(fileSystem, `d/${name}`)).includes('ada@'));
   await db.put('k', { 'ada@example.org': 1 });
   expect(holders()).toContain(STRUCTURES);
-  await db.deleteRange({ all: true });
+  await db.clear();
   await db.compactRange();
   await db.close();
   expect(holders()).toEqual([]);

@@ -200,7 +200,7 @@ describe('inline structures', () => {
 });
 
 describe('shared structures', () => {
-  it('are hidden from scans, and are stored anew after a deletion of everything', async () => {
+  it('are hidden from scans, and outlive a deletion of everything', async () => {
     const db = typedStore(new MemoryStore(), MSGPACK);
     await db.put(null, { a: 1 });
     await db.put(Uint8Array.of(255), { b: 2 });

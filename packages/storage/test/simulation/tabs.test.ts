@@ -229,6 +229,20 @@ it('`merge` gives one event for the writes of a message, or during the last call
   expect(events).toEqual([['a', 'b'], ['c', 'd'], 'reset']);
 });
 
+it('only a batch that just deletes every key deletes the field names', async () => {
+  const world = new World(undefined, { encoding: 'msgpack' });
+  await world.handOver();
+  const db = world.connect();
+  const hasName = () =>
+    [...world.store.range({})].some(({ value }) => Buffer.from(value).includes('ada@'));
+  const put = { type: 'put', key: 'k', value: { 'ada@example.org': 1 } } as const;
+  await world.finish(db.write([{ type: 'deleteRange', all: true }, put]));
+  await world.finish(db.deleteRange({ prefix: 'other' }));
+  expect([await world.finish(db.keys()), hasName()]).toEqual([['k'], true]);
+  await world.finish(db.deleteRange({ all: true }));
+  expect([await world.finish(db.keys()), hasName()]).toEqual([[], false]);
+});
+
 it('a full store can be emptied, and deleting every key keeps its identity', async () => {
   const store = recordingStore();
   const world = await started(store);

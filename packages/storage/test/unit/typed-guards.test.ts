@@ -427,13 +427,23 @@ describe('shared structures', () => {
     expect([...db.store.range({})]).toEqual(whole);
   });
 
-  it('are all deleted with the entries, and a reader learns their successors', async () => {
+  it('outlast a `deleteRange` of all keys, so raw entries can be restored later', async () => {
+    const store = await written({ a: 1 });
+    const db = typedStore(store, MSGPACK);
+    const backup = [...store.range()];
+    await db.deleteRange({ all: true });
+    await db.put(1, { b: 2 });
+    await store.write(backup.map((entry) => ({ type: 'put', ...entry })));
+    expect((await reopen(store)).db.getMany([0, 1])).toEqual([{ a: 1 }, { b: 2 }]);
+  });
+
+  it('are all deleted by `clear`, and a reader learns their successors', async () => {
     const store = await written({ a: 1 }, { b: 2 });
     const [db, reader] = [typedStore(store, MSGPACK), typedReader(store, MSGPACK)];
     expect(reader.get(0)).toEqual({ a: 1 });
     const receipt = { key: hex('0f746162732f'), value: hex('01') };
     await store.write([{ type: 'put', ...receipt }]);
-    await db.deleteRange({ all: true });
+    await db.clear();
     expect([...store.range()]).toEqual([receipt]);
     await db.put(0, { c: 3 });
     expect(reader.get(0)).toEqual({ c: 3 });
