@@ -276,7 +276,7 @@ describe('a follower', () => {
     expect(b.guard.state).toBe('blocked');
   });
 
-  it('whose copy fails still differs, and tries again at once if the leader is closing', async () => {
+  it('whose copy fails still differs, and retries immediately if the leader is closing', async () => {
     const { start, finish } = group('a', 'b');
     const [a, b] = [await start('a'), await start('b', { rule: other })];
     for (const { commit } of [a, b]) await commit(5, 5);
@@ -413,7 +413,7 @@ describe('a follower', () => {
     [2, true],
     [1, false],
   ])(
-    'with the code %s starts its pauses anew after a copy that has held: %s',
+    'with the code %s resets its back-off after a copy that has held: %s',
     async (code, isPrompt) => {
       const { start, wait } = group('a', 'b');
       const [a, b] = [await start('a'), await start('b', { rule: other, code })];
@@ -657,7 +657,7 @@ describe('a new leader', () => {
     expect(a.guard.state).toBe('following');
   });
 
-  it('is verified anew in each term, once it has applied the earlier terms', async () => {
+  it('is verified again in each term, once it has applied the earlier terms', async () => {
     const { ran, state } = group('a', 'b');
     const [a] = await ran([add], [add]);
     a.lead();

@@ -15,7 +15,7 @@ export class AppendSize {
   /** The version after which the next transition did not fit in an append of its own. */
   oversizedTransition: { readonly version: number; readonly error: RangeError } | undefined;
 
-  /** How to make the transitions after `version`; undefined for all at once. */
+  /** How to make the transitions after `version`; undefined for all in one append. */
   stepwiseAfter(version: number): Stepwise | undefined {
     if (this.mode === 'whole') return undefined;
     const known = this.oversizedTransition;
