@@ -210,9 +210,9 @@ getModuleContext({ ...settings, onError: console.error, onWarning: console.error
         expect(await (await fetch(`${one}/limited`)).text(), logs()).toBe('served');
         expect((await fetch(`${one}/limited`)).status).toBe(429);
 
-        for (const attempt of ['first', 'second']) {
+        for (const status of [307, 429]) {
           const login = await fetch(`${one}/api/login`, { method: 'POST', redirect: 'manual' });
-          expect(login.status, attempt).toBe(307);
+          expect(login.status).toBe(status);
         }
         for (const url of ['/about', '/feed', '/terms'].flatMap((path) => [
           one + path,

@@ -1,12 +1,9 @@
 /**
- * Puts a rate limit or load shedding around a Fetch API handler. Hosts differ in how one may end:
+ * Puts a rate limit or load shedding around a Fetch API handler. The host gets back whatever the
+ * handler returned or threw.
  *
- * - Next.js middleware returns nothing to let a request through, as Bun's handlers do after
- *   `server.upgrade`. That is a success.
- * - Next.js implements `redirect()`, `notFound()` and the like by throwing an error whose `digest`
- *   has the response's status. Any other exception is a failure.
- *
- * The host gets back whatever the handler returned or threw.
+ * Next.js middleware returns nothing to let a request through, as Bun's handlers do after
+ * `server.upgrade`. That is a success.
  */
 import { argument, callable, hasMethods } from '@ds/internal';
 import { type LimitResponse, mergeHeader } from './response.ts';
@@ -18,8 +15,8 @@ export type Handler<Rest extends unknown[]> = (
 ) => Response | Promise<Response>;
 
 /**
- * Refuses a request, or calls `serve`, which resolves to the response's status. It rejects with a
- * real error of the handler. If the gate resolves to undefined, the response is left as it is.
+ * Refuses a request, or calls `serve`, which resolves to the response's status. It rejects with
+ * whatever the handler threw. If the gate resolves to undefined, the response is left as it is.
  * @param rest the host's further arguments
  */
 type Gate = (
@@ -27,9 +24,6 @@ type Gate = (
   serve: () => Promise<number>,
   rest: readonly unknown[],
 ) => Promise<LimitResponse | undefined>;
-
-/** As `isRedirectError` and `isHTTPAccessFallbackError` of Next.js read it. */
-const NEXT_DIGEST = /^(?:NEXT_REDIRECT;.*|NEXT_HTTP_ERROR_FALLBACK);(\d{3});?$/s;
 
 export function wrapHandler<Rest extends unknown[]>(
   who: string,
@@ -41,7 +35,7 @@ export function wrapHandler<Rest extends unknown[]>(
     let outcome!: Promise<Response>;
     const serve = (): Promise<number> => {
       outcome = new Promise((resolve) => resolve(handler(request, ...rest)));
-      return outcome.then(statusOfResult, statusOfThrown);
+      return outcome.then(statusOfResult);
     };
     const verdict = await gate(request, serve, rest);
     if (verdict === undefined) return outcome;
@@ -67,13 +61,6 @@ export async function finishInRequest(
 function statusOfResult(response: Response | undefined): number {
   // `Response.error()` has the status 0.
   return response ? response.status || 500 : 200;
-}
-
-function statusOfThrown(thrown: unknown): number {
-  const { digest } = Object(thrown);
-  const status = typeof digest === 'string' && NEXT_DIGEST.exec(digest)?.[1];
-  if (!status) throw thrown;
-  return Number(status);
 }
 
 function withHeaders(response: Response, headers: LimitResponse['headers']): Response {

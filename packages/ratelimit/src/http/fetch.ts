@@ -19,6 +19,7 @@ export function rateLimitFetch<Rest extends unknown[]>(
   return wrapHandler('rateLimitFetch', handler, async (request, serve, rest) => {
     const verdict = await decide(request);
     if (verdict.refusal) return verdict;
+    // Even a thrown redirect is a failure, because a login may throw one after a wrong password.
     let status = 500;
     try {
       status = await serve();

@@ -98,9 +98,21 @@ export function shedLoadFetch<Rest extends unknown[]>(
 ): (request: Request, ...rest: Rest) => Promise<Response> {
   const admit = admitRequest('shedLoadFetch', capacity, options, false);
   return wrapHandler('shedLoadFetch', handler, async (request, serve) => {
-    const served = await admit(request, serve, (status) => status, request.signal);
+    const work = (): Promise<number> => serve().catch(statusOfThrown);
+    const served = await admit(request, work, (status) => status, request.signal);
     return 'shed' in served ? served.shed : undefined;
   });
+}
+
+/** As `isRedirectError` and `isHTTPAccessFallbackError` of Next.js read it. */
+const NEXT_DIGEST = /^(?:NEXT_REDIRECT;.*|NEXT_HTTP_ERROR_FALLBACK);(\d{3});?$/s;
+
+/** `redirect()` and `notFound()` of Next.js throw their status, which is no sign of overload. */
+function statusOfThrown(thrown: unknown): number {
+  const { digest } = Object(thrown);
+  const status = typeof digest === 'string' && NEXT_DIGEST.exec(digest)?.[1];
+  if (!status) throw thrown;
+  return Number(status);
 }
 
 /** As in `app.use(shedLoadHono({ limit: 'adaptive' }))`. */

@@ -1,7 +1,7 @@
 import { ManualClock } from '@ds/clock/memory';
-import { expect, expectTypeOf, it, onTestFinished, vi } from 'vitest';
+import { describe, expect, expectTypeOf, it, onTestFinished, vi } from 'vitest';
 import { rateLimitFetch, shedLoadFetch } from '../../src/http.ts';
-import { RateLimiter } from '../../src/index.ts';
+import { ConcurrencyLimiter, RateLimiter } from '../../src/index.ts';
 
 const REQUEST = new Request('http://localhost/');
 const POLICY = { limit: 1, per: 'day' } as const;
@@ -17,16 +17,50 @@ it('a handler that returns nothing has succeeded', async () => {
   expectTypeOf<ReturnType<typeof rateLimitFetch>>().returns.resolves.toEqualTypeOf<Response>();
 });
 
-it.each([
-  ['NEXT_REDIRECT;replace;/a;404;307;', true],
-  ['NEXT_HTTP_ERROR_FALLBACK;401', false],
-  ['307', false],
-  [undefined, false],
-])('an error with the digest %s reaches the host; refunded: %s', async (digest, isRefunded) => {
+const REDIRECT = 'NEXT_REDIRECT;replace;/a;503;307;';
+
+describe.each([
+  [REDIRECT, false],
+  ['NEXT_HTTP_ERROR_FALLBACK;404', false],
+  ['307', true],
+  [undefined, true],
+])('an error with the digest %s reaches the host', (digest, isRealError) => {
   const thrown = Object.assign(new Error('NEXT_REDIRECT'), { digest });
+  const handler = (): never => {
+    throw thrown;
+  };
+
+  it.each(['all', 'failed', 'successful'] as const)('as a failure for count %s', async (count) => {
+    const limiter = new RateLimiter(POLICY);
+    const serve = rateLimitFetch(handler, limiter, { ...FAILED, count });
+    await expect(serve(REQUEST)).rejects.toBe(thrown);
+    expect(limiter.peek('ada').allowed).toBe(count === 'successful');
+  });
+
+  it(`as a failure for load shedding: ${isRealError}`, async () => {
+    const limiter = new ConcurrencyLimiter({ limit: 1 });
+    const run = vi.spyOn(limiter, 'run');
+    await expect(shedLoadFetch(handler, limiter)(REQUEST)).rejects.toBe(thrown);
+    expect(run.mock.settledResults[0]!.type).toBe(isRealError ? 'rejected' : 'fulfilled');
+  });
+});
+
+it('a login that refunds before it throws a redirect is not limited', async () => {
+  const limiter = new RateLimiter({ ...POLICY, blockMs: 1e9 });
+  const login = (): never => {
+    limiter.refund('ada');
+    throw Object.assign(new Error('NEXT_REDIRECT'), { digest: REDIRECT });
+  };
+  await expect(rateLimitFetch(login, limiter, FAILED)(REQUEST)).rejects.toThrow('NEXT_REDIRECT');
+  expect(limiter.peek('ada').allowed).toBe(true);
+});
+
+it.each([
+  ['redirect', true, Response.redirect(REQUEST.url)],
+  ['network error', false, Response.error()],
+])('a returned %s is refunded: %s', async (_, isRefunded, response) => {
   const limiter = new RateLimiter(POLICY);
-  const shedding = shedLoadFetch(() => Promise.reject(thrown), { limit: 1 });
-  await expect(rateLimitFetch(shedding, limiter, FAILED)(REQUEST)).rejects.toBe(thrown);
+  await rateLimitFetch(() => response, limiter, FAILED)(REQUEST);
   expect(limiter.peek('ada').allowed).toBe(isRefunded);
 });
 
