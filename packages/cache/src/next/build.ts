@@ -1,6 +1,9 @@
 /**
  * Reads the build that a server of Next.js runs: its identity, and the pages that it prerendered.
  *
+ * A page misses the revalidations since its build began. File times cannot tell when that was,
+ * because a deploy may reset them, so the handler writes the time into the build.
+ *
  * Source: server/lib/incremental-cache/file-system-cache.ts of Next.js 16.0 and 16.5.
  */
 
@@ -8,15 +11,21 @@
 export interface BuildFiles {
   /** Without an encoding, it returns bytes. */
   readFile(path: string, encoding: 'utf8'): Promise<unknown>;
-  /** Dates the build. */
+  /** Creates a directory unless it exists. Used only during the build. */
+  mkdir?(path: string): Promise<unknown>;
+  /** Used only during the build. */
+  writeFile?(path: string, text: string): Promise<unknown>;
+  /** Gives the age of a build that ran without the handler. */
   stat?(path: string): Promise<{ readonly mtime: Date }>;
 }
 
 export interface Build {
   /** Next.js gives all builds that have a `deploymentId` the same `BUILD_ID`, so that id is added. */
   readonly id: string;
-  /** When `BUILD_ID` was written, which precedes the prerendering, or copied to this server. */
-  readonly writtenAtMs: number;
+  /** When the prerendering began. If that is unknown, 1, which precedes every revalidation. */
+  readonly startedAtMs: number;
+  /** The time from which Next.js counts a page's `revalidate` period. */
+  readonly lastModified: number;
   /** Whether each server keeps the results of `'use cache'` in its own memory. */
   readonly hasLocalUseCache: boolean;
   /** Whether it prerendered the page with this cache key, or found that there is none. */
@@ -39,6 +48,9 @@ interface PrerenderManifest {
   readonly notFoundRoutes?: readonly string[];
 }
 
+/** In `pages`, which `output: 'standalone'` copies whole. */
+const START_FILE = 'pages/ds-cache-build-time.txt';
+
 /** Later versions of Next.js 16 put this in front of a page's path. */
 const ROUTE_SCOPE = /^\/route-cache\/\w+\/\w+\/\$/;
 
@@ -55,6 +67,22 @@ export function pathTagOf(key: string): string {
 export function tagsOf(page: unknown): string[] {
   const header: unknown = Object(page).headers?.['x-next-cache-tags'];
   return typeof header === 'string' ? header.split(',') : [];
+}
+
+/** Each worker of `next build` creates a handler before it renders, and the first dates the build. */
+export async function dateBuild(
+  fs: BuildFiles,
+  serverDistDir: string,
+  nowMs: number,
+): Promise<void> {
+  if (process.env.NEXT_PHASE !== 'phase-production-build') return;
+  try {
+    if ((await filesIn(fs, serverDistDir).text(START_FILE)) !== undefined) return;
+    await fs.mkdir?.(`${serverDistDir}/pages`);
+    await fs.writeFile?.(`${serverDistDir}/${START_FILE}`, `${nowMs}`);
+  } catch (error) {
+    console.warn('@ds/cache: could not record the time of the build', error);
+  }
 }
 
 /**
@@ -88,11 +116,14 @@ export async function readBuild(
       return dynamicRoutes[srcRoute]?.fallback === false && !dataRoute?.endsWith('.json');
     }),
   );
+  const startedAtMs = Number(await files.text(START_FILE));
   let tags: Promise<ReadonlySet<string>> | undefined;
   return {
     id: id.trim() + (deploymentId ? `/${deploymentId}` : ''),
-    // Reproducible images date their files at 0, which here stands for "never".
-    writtenAtMs: (await fs.stat?.(`${serverDistDir}/../BUILD_ID`))?.mtime.getTime() || 1,
+    startedAtMs: startedAtMs || 1,
+    // Reproducible images date their files at 0, which Next.js would take for "now".
+    lastModified:
+      startedAtMs || (await fs.stat?.(`${serverDistDir}/../BUILD_ID`))?.mtime.getTime() || 1,
     hasLocalUseCache:
       Boolean(config.cacheComponents || config.experimental?.useCache) &&
       !config.cacheHandlers?.default &&

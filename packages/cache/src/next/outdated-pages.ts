@@ -8,7 +8,6 @@
  */
 import { systemClock } from '@ds/clock';
 import type { TieredCache } from '../redis/tiered-cache.ts';
-import type { Build } from './build.ts';
 
 /** Every value of a `TieredCache` needs a TTL. */
 const LASTING_MS = 10 * 365 * 86_400_000;
@@ -24,13 +23,6 @@ export class OutdatedPages {
     this.#cache = cache;
     // A cache from an older copy of this package lacks the method.
     cache.onReset?.(() => this.#scheduleRestore());
-  }
-
-  /** The first server dates a build for all, because a later one may have newer copies of its files. */
-  async builtAtMs({ id, writtenAtMs }: Build): Promise<number> {
-    const options = { ttlMs: LASTING_MS };
-    const firstMs = await this.#cache.fetch(`next1:build:${id}`, () => writtenAtMs, options);
-    return Math.min(firstMs as number, writtenAtMs);
   }
 
   /** Like {@link record}, but only in this server's memory. Returns the latest known time. */

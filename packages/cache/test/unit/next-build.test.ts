@@ -1,10 +1,16 @@
 /** The pages that a build has prerendered. scripts/test/release runs real builds. */
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { nextCacheHandler } from '../../src/next.ts';
 import { SharedMap } from './shared-map.ts';
 
+type Files = Record<string, string | undefined>;
+
+/** A deploy has reset the modification times, to after every revalidation. */
+const COPIED_AT_MS = 8e12;
 const META = JSON.stringify({ headers: { 'x-next-cache-tags': 'posts' } });
-const FILES: Record<string, string> = {
+const START = '/pages/ds-cache-build-time.txt';
+const FILES: Files = {
+  [START]: '1000',
   '/../BUILD_ID': 'one',
   '/../prerender-manifest.json': JSON.stringify({
     routes: { '/': { srcRoute: '/' }, '/first': { srcRoute: '/[post]' } },
@@ -17,10 +23,14 @@ const FILES: Record<string, string> = {
   '/app/unlisted.html': 'left over',
 };
 
-function startServer(cache: SharedMap, writtenAtMs = 1_000) {
+function startServer(cache: SharedMap, changes: Files = {}) {
   const fs = {
-    readFile: async (path: string) => FILES[path] ?? Promise.reject({ code: 'ENOENT' }),
-    stat: async () => ({ mtime: new Date(writtenAtMs) }),
+    async readFile(path: string, encoding?: string) {
+      const text = { ...FILES, ...changes }[path] ?? (await Promise.reject({ code: 'ENOENT' }));
+      return encoding ? text : Buffer.from(text);
+    },
+    writeFile: async (path: string, text: string) => Object.assign(changes, { [path]: text }),
+    stat: async () => ({ mtime: new Date(COPIED_AT_MS) }),
   };
   return new (nextCacheHandler(cache.asTiered))({ fs });
 }
@@ -45,14 +55,37 @@ it('a revalidation lasts for the tags of the build, but not for a later build', 
   expireOrdinaryKeys(cache);
   expect([...cache.entries.keys()]).toEqual(['next1:built-tag:posts']);
   expect(await startServer(cache).get('/index')).toBeNull();
-  expect(await startServer(cache, Date.now() + 1).get('/index')).not.toBeNull();
+  expect(
+    await startServer(cache, { [START]: `${Date.now() + 60_000}` }).get('/index'),
+  ).not.toBeNull();
 });
 
-it('a server with newer copies of the files reads the lasting records of format 1', async () => {
-  const cache = new SharedMap();
-  await cache.set('next1:build:one', 1_000);
-  await cache.set('next1:built-tag:posts', 2_000);
-  expect(await startServer(cache, 3_000).get('/index')).toBeNull();
+it.each(['1000', '', undefined])(
+  'a build dated %j gets the revalidations before its deploy',
+  async (start) => {
+    for (const record of ['next1:tag:posts', 'next1:built-tag:posts']) {
+      const cache = new SharedMap();
+      const deploy = () => startServer(cache, { [START]: start }).get('/index');
+      expect(await deploy()).toMatchObject({ lastModified: start ? 1_000 : COPIED_AT_MS });
+      await cache.set(record, 2_000);
+      expect(await deploy()).toBeNull();
+      expireOrdinaryKeys(cache);
+      expect(await deploy()).toBeNull();
+    }
+  },
+);
+
+it('only the first handler of `next build` dates the build', async () => {
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const startAfter = async (start: string | undefined) => {
+    const files = { [START]: start };
+    await startServer(new SharedMap(), files).get('/index');
+    return files[START];
+  };
+  expect(await startAfter(undefined)).toBeUndefined();
+  vi.stubEnv('NEXT_PHASE', 'phase-production-build');
+  expect(await startAfter(undefined)).toMatch(/^\d{13}$/);
+  expect(await startAfter('1000')).toBe('1000');
 });
 
 it('a replaced page does not return when its successor expires, or Redis loses all', async () => {
