@@ -1,7 +1,8 @@
 /** Tests of the tiered cache that need no server. */
 import { ManualClock } from '@ds/clock/memory';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { instant, Lease } from '../../src/lease.ts';
+import { nextCacheHandler } from '../../src/next.ts';
 import { CacheError, type Tier, TieredCache } from '../../src/redis.ts';
 import { byHand, settled } from '../unit/by-hand.ts';
 
@@ -101,4 +102,31 @@ describe('with an available store', () => {
       expect(cache.get('a')).toBeUndefined();
     }
   });
+});
+
+it.each([
+  [{}, 2 * 302 + 4 + 3 + 1_100],
+  [{ maxWeight: 1_000 }, 302 + 3 + 100],
+])('with %j, the handler of Next.js has values weighed in bytes', async (options, weight) => {
+  const cache = new TieredCache<unknown>({
+    maxEntries: 9,
+    tier,
+    clock: new ManualClock(),
+    ...options,
+  });
+  nextCacheHandler(cache);
+  for (const length of [1_000, 100]) {
+    expect(await cache.fetch(`${length}`, () => 'x'.repeat(length))).toHaveLength(length);
+  }
+  expect(cache.status().weight).toBe(weight);
+});
+
+it('a loss of all keys is reported, until the cache is closed', () => {
+  const [onChange, listener] = [vi.fn(), vi.fn()];
+  const cache = new TieredCache({ maxEntries: 9, tier: { ...tier, onChange } });
+  cache.onReset(listener);
+  for (const key of ['a', undefined]) onChange.mock.lastCall![0](key);
+  expect(listener).toHaveBeenCalledOnce();
+  cache.close();
+  expect(listener).toHaveBeenCalledOnce();
 });

@@ -4,6 +4,7 @@ import Keyv from 'keyv';
 import * as vitest from 'vitest';
 import { Cache } from '../../src/index.ts';
 import * as entry from '../../src/keyv.ts';
+import { SharedMap } from './shared-map.ts';
 
 const cache = new Cache<string, unknown>({ maxEntries: 100 });
 
@@ -94,4 +95,30 @@ sweepValidation(entry, {
       on: { args: () => [] },
     },
   },
+});
+
+vitest.describe('on a shared cache', () => {
+  const { expect, it } = vitest;
+  const open = () => new entry.KeyvStore(new SharedMap().asTiered);
+
+  // Keyv 6 subscribes to errors, but sets no namespace. scripts/test/release runs the real one.
+  it('the calls of Keyv 6 delete one key, or clear one namespace', async () => {
+    const store = open().on();
+    const keys = ['users::a', 'users::b::c', 'teams::a'];
+    for (const key of keys) await store.set(key, 1);
+    expect(await store.deleteMany(['users::a', 'users::z'])).toEqual([true, false]);
+    expect(await store.getMany(keys)).toEqual([undefined, 1, 1]);
+    for await (const [key] of store.iterator('users')) expect(await store.delete(key)).toBe(true);
+    expect(await store.getMany(keys)).toEqual([undefined, undefined, 1]);
+    await expect(store.iterator('users::b').next()).rejects.toThrow('cannot list its keys');
+  });
+
+  it('other callers cannot iterate, but can clear their namespace', async () => {
+    const store = open();
+    await expect(store.iterator('users').next()).rejects.toThrow('cannot list its keys');
+    store.namespace = 'users';
+    await store.set('a', 1);
+    await store.clear();
+    expect(await store.get('a')).toBeUndefined();
+  });
 });

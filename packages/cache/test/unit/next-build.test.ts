@@ -26,7 +26,8 @@ const FILES: Files = {
 function startServer(cache: SharedMap, changes: Files = {}) {
   const fs = {
     async readFile(path: string, encoding?: string) {
-      const text = { ...FILES, ...changes }[path] ?? (await Promise.reject({ code: 'ENOENT' }));
+      const text = { ...FILES, ...changes }[path];
+      if (text === undefined) return Promise.reject({ code: 'ENOENT' });
       return encoding ? text : Buffer.from(text);
     },
     writeFile: async (path: string, text: string) => Object.assign(changes, { [path]: text }),
@@ -109,4 +110,80 @@ it('a revalidated page of a closed route stays expired while its rendering fails
   expireOrdinaryKeys(cache);
   await server.set('/first', (await server.get('/first'))!.value);
   expect(await server.get('/first')).toMatchObject({ lastModified: -1 });
+});
+
+it("a revalidation outdates the server's build, even if the build's clock was ahead", async () => {
+  const server = startServer(new SharedMap(), { [START]: `${COPIED_AT_MS}` });
+  await server.revalidateTag('posts');
+  expect(await server.get('/index')).toBeNull();
+});
+
+it('a page of a closed route stays valid if Next.js stores it again', async () => {
+  const server = startServer(new SharedMap());
+  const { value, lastModified } = (await server.get('/first'))!;
+  expect(lastModified).toBe(1_000);
+  await server.set('/first', value);
+  expect((await server.get('/first'))!.lastModified).toBeGreaterThan(1_000);
+});
+
+it('a page is not served without its files, or from those of another route', async () => {
+  const key = '/route-cache/APP_PAGE/0a/$/index';
+  const server = startServer(new SharedMap(), {
+    '/app/index.meta': JSON.stringify({ routeCache: { key } }),
+    '/app/first.html': undefined,
+  });
+  expect(await server.get(key)).not.toBeNull();
+  expect(await server.get(key.replace('0a', '0b'))).toBeNull();
+  expect(await server.get('/first')).toBeNull();
+});
+
+it.each([
+  ['APP_ROUTE', { '/app/index.body': 'feed' }, { body: Buffer.from('feed') }],
+  ['PAGES', { '/pages/index.html': 'a', '/pages/index.json': '[1]' }, { html: 'a', pageData: [1] }],
+  ['APP_PAGE', { '/app/index.rsc': 'all' }, { rscData: Buffer.from('all') }],
+  [
+    'APP_PAGE',
+    {
+      '/app/index.meta': JSON.stringify({ postponed: 'state', segmentPaths: ['/_tree'] }),
+      '/app/index.prefetch.rsc': 'part',
+      '/app/index.segments/_tree.segment.rsc': 'tree',
+    },
+    { rscData: Buffer.from('part'), segmentData: new Map([['/_tree', Buffer.from('tree')]]) },
+  ],
+])('an entry of the kind %s is read from its files', async (kind, files, value) => {
+  const entry = await startServer(new SharedMap(), files).get('/index', { kind });
+  expect(entry?.value).toMatchObject({ kind, ...value });
+});
+
+it.each(['/[post]', '/de/[post]', '/index/index', '/a/index'])(
+  'the page %s is listed',
+  async (key) => {
+    const server = startServer(new SharedMap(), {
+      '/../required-server-files.json': JSON.stringify({ config: { i18n: { locales: ['de'] } } }),
+      '/../prerender-manifest.json': JSON.stringify({
+        routes: { '/index': {}, '/a/index': {} },
+        dynamicRoutes: { '/[post]': { fallback: '/[post].html' } },
+      }),
+      [`/app${key}.html`]: 'found',
+    });
+    expect(await server.get(key)).toMatchObject({ value: { html: 'found' } });
+  },
+);
+
+it("builds share no rendered pages, but a revalidation of the page's path", async () => {
+  const cache = new SharedMap();
+  const [one, other] = [startServer(cache), startServer(cache, { '/../BUILD_ID': 'two' })];
+  await one.set('/new', { html: 'new' });
+  expect([await one.get('/new'), await other.get('/new')]).toEqual([expect.anything(), null]);
+  await other.revalidateTag('next1:path:/new');
+  expect(await one.get('/new')).toBeNull();
+});
+
+it('a failed rendering does not renew the 404 of the build', async () => {
+  const manifest = JSON.stringify({ notFoundRoutes: ['/draft'] });
+  const server = startServer(new SharedMap(), { '/../prerender-manifest.json': manifest });
+  await server.revalidateTag('next1:path:/draft');
+  const cache = new SharedMap();
+  await startServer(cache).set('/draft', null, (await server.get('/draft'))!);
+  expect(cache.entries.size).toBe(0);
 });

@@ -1,5 +1,8 @@
 /** The rules of src/next/cache-handler.ts that depend on exact times. test/redis has the others. */
+import { setImmediate } from 'node:timers/promises';
+import { systemClock } from '@ds/clock';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { OutdatedPages } from '../../src/next/outdated-pages.ts';
 import { ServedTags } from '../../src/next/served-tags.ts';
 import { nextCacheHandler } from '../../src/next.ts';
 import { SharedMap } from './shared-map.ts';
@@ -121,4 +124,36 @@ it('a page answers for the oldest data that was served since it began', () => {
   served.note('a', 20, 400);
   const fromMs = [200, 201, 400, 401].map((startedAtMs) => served.invalidFromMs('a', startedAtMs));
   expect(fromMs).toEqual([11, 21, 21, 401]);
+});
+
+it('lost records of outdated pages are written back, with one attempt a second', async () => {
+  const setTimer = vi.spyOn(systemClock, 'setTimer').mockReturnValue({ cancel() {} });
+  const fireOnlyTimer = async (): Promise<void> => {
+    expect(setTimer).toHaveBeenCalledExactlyOnceWith(1_000, expect.any(Function));
+    const [, fire] = setTimer.mock.lastCall!;
+    setTimer.mockClear();
+    fire();
+    await setImmediate();
+  };
+  const cache = Object.assign(new SharedMap(), { onReset: vi.fn() });
+  const setMax = vi.spyOn(cache, 'setMax');
+  const outdated = new OutdatedPages(cache.asTiered);
+  for (const tag of 'aab') await outdated.record(tag, 5);
+  const tenYearsMs = 3_650 * 86_400_000;
+  expect(setMax.mock.calls).toEqual(
+    [...'ab'].map((tag) => [`next1:built-tag:${tag}`, 5, tenYearsMs]),
+  );
+
+  cache.entries.clear();
+  setMax.mockRejectedValueOnce({ code: 'CACHE_TIER_AWAY' });
+  const [reset] = cache.onReset.mock.lastCall!;
+  reset();
+  reset();
+  await fireOnlyTimer();
+  expect(cache.entries.size).toBe(0);
+  await fireOnlyTimer();
+  expect(cache.entries.size).toBe(2);
+
+  setMax.mockRejectedValueOnce(new Error('a bug'));
+  await expect(outdated.record('a', 6)).rejects.toThrow('a bug');
 });

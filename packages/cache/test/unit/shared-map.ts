@@ -1,6 +1,6 @@
 import type { TieredCache } from '../../src/redis.ts';
 
-/** The part of a `TieredCache` that the handler of Next.js uses, without Redis and without delays. */
+/** The part of a `TieredCache` that the adapters use, without Redis and without delays. */
 export class SharedMap {
   readonly entries: Map<string, { value: unknown; tags: readonly string[] }> = new Map();
   ttlMs = 600_000;
@@ -23,6 +23,10 @@ export class SharedMap {
 
   async setMax(key: string, value: number): Promise<void> {
     await this.set(key, Math.max(value, Number(this.entries.get(key)?.value ?? 0)));
+  }
+
+  async delete(key: string): Promise<void> {
+    this.entries.delete(key);
   }
 
   async deleteTag(tag: string): Promise<void> {

@@ -43,3 +43,15 @@ it('only the deadlines that passed before the input was read expire', () => {
   loop.turn(400);
   expect(expire).toHaveBeenCalledExactlyOnceWith(400);
 });
+
+it.each([setReplyTimer, setOutageTimer])(
+  '%o needs only a setTimer, which may return nothing',
+  (set) => {
+    const [loop, expire] = [eventLoop(), vi.fn()];
+    const setTimer = (delayMs: number, fire: () => void) =>
+      void loop.setTimer(delayMs, fire) as never;
+    set({ setTimer }, 8, expire).cancel();
+    for (let turn = 0; turn < 8; turn += 1) loop.turn(1);
+    expect(expire).toHaveBeenCalledOnce();
+  },
+);

@@ -22,6 +22,7 @@ const REDIRECT = 'NEXT_REDIRECT;replace;/a;503;307;';
 describe.each([
   [REDIRECT, false],
   ['NEXT_HTTP_ERROR_FALLBACK;404', false],
+  ['NEXT_HTTP_ERROR_FALLBACK;500', true],
   ['307', true],
   [undefined, true],
 ])('an error with the digest %s reaches the host', (digest, isRealError) => {
@@ -99,4 +100,25 @@ it('a request that an override denies does not put off a block', async () => {
   const limiter = new Denying({ ...POLICY, blockMs: 1e9, clock: new ManualClock() });
   await rateLimitFetch(() => new Response(), limiter, FAILED)(REQUEST);
   await vi.waitFor(() => expect(limiter.decide('ada').retryAfterMs).toBe(1e9));
+});
+
+it('both an allowed and a denied response have the headers of the limit', async () => {
+  const serve = rateLimitFetch(() => new Response(), POLICY, { key: () => 'ada' });
+  for (const expected of [200, 429]) {
+    const { status, headers } = await serve(REQUEST);
+    expect([status, headers.has('ratelimit')]).toEqual([expected, true]);
+  }
+});
+
+it('a request releases each key that an override reserved, and later calls reserve none', async () => {
+  class WithTotal extends RateLimiter {
+    override decide(key: string) {
+      if (key === 'ada') for (const _ of ['allowed', 'denied']) super.decide('total');
+      return super.decide(key);
+    }
+  }
+  const limiter = new WithTotal({ ...POLICY, blockMs: 1e9, clock: new ManualClock() });
+  await rateLimitFetch(() => Response.error(), limiter, FAILED)(REQUEST);
+  limiter.decide('bob');
+  for (const key of ['total', 'ada', 'bob']) expect(limiter.decide(key).retryAfterMs).toBe(1e9);
 });
