@@ -52,7 +52,6 @@ export interface PostgresPool<Client extends PostgresClient = PostgresClient> {
  */
 export const MAX_IDLE_MS = 15_000;
 const IDLE_TIMEOUT = 'idle_in_transaction_session_timeout';
-const HEARTBEAT_INTERVAL_MS = MAX_IDLE_MS / 3;
 
 /** Expressions that make a transaction independent of the defaults of the role or database. */
 export const SETTINGS: string = `${durableCommit}, ${peerTimeout(MAX_IDLE_MS)}`;
@@ -82,24 +81,30 @@ const MAX_STANDBY_CONNECTIONS = 10;
 const withIdleLimit = new WeakMap<PostgresClient, number>();
 
 /**
- * Runs application code that may leave the transaction idle. Heartbeats hold off the journal's idle
- * timeout, which then ends only the transaction of a process that is cut off or frozen. Once the
- * code has run for as long as the server's own timeout, that one applies again, and ends code that hangs.
+ * Returns SQL to append to the last statement before application code. It restores the server's own
+ * idle timeout, which may have been raised to let that code block. The append lock sets the limit again.
+ */
+export function ownIdleTimeout(client: PostgresClient): string {
+  const ownMs = withIdleLimit.get(client);
+  return ownMs ? `; SET LOCAL ${IDLE_TIMEOUT} = ${ownMs}` : '';
+}
+
+/**
+ * Runs application code that may leave the transaction idle. If the server has no idle timeout,
+ * heartbeats hold off the journal's, which then ends only the transaction of a process that is cut off
+ * or frozen.
  */
 export async function keepingAlive(client: PostgresClient, run: () => unknown): Promise<void> {
   let timer: Timer | undefined;
-  const ownMs = withIdleLimit.get(client);
-  const schedule = (elapsedMs: number): void => {
-    timer = systemClock.setTimer(HEARTBEAT_INTERVAL_MS, () => {
-      const isIdle = (client as { readyForQuery?: boolean }).readyForQuery !== false;
-      const isLast = isIdle && elapsedMs >= (ownMs || Number.POSITIVE_INFINITY);
-      const statement = isLast ? `SET LOCAL ${IDLE_TIMEOUT} = ${ownMs}` : '-- heartbeat';
+  const schedule = (): void => {
+    timer = systemClock.setTimer(MAX_IDLE_MS / 3, () => {
       // The transaction's next statement reports a lost connection.
-      if (isIdle) client.query(statement).catch(() => {});
-      if (!isLast) schedule(elapsedMs + HEARTBEAT_INTERVAL_MS);
+      if ((client as { readyForQuery?: boolean }).readyForQuery !== false)
+        client.query('-- heartbeat').catch(() => {});
+      schedule();
     });
   };
-  if (ownMs !== undefined) schedule(HEARTBEAT_INTERVAL_MS);
+  if (withIdleLimit.get(client) === 0) schedule();
   try {
     await run();
   } finally {
