@@ -994,36 +994,58 @@ describe('a server that cannot read the journal', () => {
   });
 });
 
-describe('a callback that changes its room after a deletion', () => {
-  it.each(['onChange', 'onChange with a store', 'follow'])(
-    'creates nothing, whereas another caller does: %s',
-    async (kind) => {
-      const site = new Site();
-      const gates: (() => void)[] = [];
-      const handle = async (room: string) => {
-        if (gates.length === 2) return;
-        await new Promise<void>((resolve) => gates.push(resolve));
-        await one.add(room, 'preview');
-        await new Promise<void>((resolve) => gates.push(resolve));
-      };
-      const storage: object = kind.endsWith('store')
-        ? { journal: undefined, store: new MemoryStore() }
-        : {};
-      const one = site.server({ ...storage, ...(kind !== 'follow' && { onChange: handle }) });
-      const following =
-        kind === 'follow' && one.rooms.follow({ name: 'previews', handle }).catch(String);
-      await one.add('a', 'milk');
-      await site.pass(100);
-      await (kind.endsWith('store') ? one : site.server()).rooms.delete('a');
-      gates[0]!();
-      await site.pass(200);
-      expect(await one.titles('a')).toEqual([]);
-      await one.add('a', 'anew');
-      expect([await one.titles('a'), site.failures]).toEqual([['anew'], []]);
-      gates[1]!();
-      await Promise.all([one.rooms.close(), following]);
-    },
-  );
+describe('a change from onChange', () => {
+  const storages = ['journal', 'store'];
+  const optionsFor = (storage: string): object =>
+    storage === 'store' ? { journal: undefined, store: new MemoryStore() } : {};
+
+  it.each(storages)('does not outlive a deletion that is under way, in a %s', async (storage) => {
+    const onChange = vi.fn();
+    const { rooms, add, titles } = new Site().server({ ...optionsFor(storage), onChange });
+    onChange.mockImplementationOnce(() => add('a', 'preview'));
+    await Promise.all([add('a', 'milk'), rooms.delete('a')]);
+    await onChange.mock.results[0]!.value;
+    expect(await titles('a')).toEqual([]);
+  });
+
+  it('does not outlive the second of two deletions', async () => {
+    const onChange = vi.fn();
+    const { rooms, add, titles } = new Site().server({ onChange });
+    onChange.mockImplementationOnce(() => add('a', 'preview'));
+    await Promise.all([rooms.delete('a'), add('a', 'milk'), rooms.delete('a')]);
+    await onChange.mock.results[0]!.value;
+    expect(await titles('a')).toEqual([]);
+  });
+
+  it.each(storages)('creates the room once the deletion is done, in a %s', async (storage) => {
+    const onChange = vi.fn();
+    const { rooms, add, titles } = new Site().server({ ...optionsFor(storage), onChange });
+    let drain = () => {};
+    onChange.mockImplementationOnce(async () => {
+      await new Promise<void>((resolve) => (drain = resolve));
+      await add('a', 'a queued job');
+    });
+    await add('a', 'milk');
+    await rooms.delete('a');
+    drain();
+    await onChange.mock.results[0]!.value;
+    expect(await titles('a')).toEqual(['a queued job']);
+  });
+
+  it.each(['a', 'b'])('creates room %s if the hook itself deletes it', async (room) => {
+    const onChange = vi.fn();
+    const { rooms, add, titles } = new Site().server({ onChange });
+    onChange.mockImplementationOnce(() => Promise.all([rooms.delete(room), add(room, 'anew')]));
+    await add('a', 'milk');
+    await onChange.mock.results[0]!.value;
+    expect(await titles(room)).toEqual(['anew']);
+  });
+
+  it('keeps no other caller from creating the room behind a deletion', async () => {
+    const { rooms, add, titles } = new Site().server({ onChange: () => new Promise(() => {}) });
+    await Promise.all([add('a', 'milk').then(() => add('a', 'anew')), rooms.delete('a')]);
+    expect(await titles('a')).toEqual(['anew']);
+  });
 });
 
 describe('a handler of follow', () => {
