@@ -1068,6 +1068,7 @@ describe('a handler of follow', () => {
     const following = rooms
       .follow({
         name: 'search',
+        saved: true,
         handle: (_, saved) => calls.push([saved.version, saved.value(schema).todos.length]),
       })
       .catch(String);

@@ -9,7 +9,7 @@
  * A call covers its room up to a version of the stream, and the records up to there cause no other.
  * The lag is therefore about one call per busy room, however many edits they get.
  */
-import { argument, callable, type Fields, required, signal, word } from '@ds/internal';
+import { argument, callable, type Fields, flag, required, signal, word } from '@ds/internal';
 import type { DocumentSchema } from '../../document/options.ts';
 import { record as aRecord, type ValueOf } from '../../document/schema.ts';
 import { exceeds } from '../../sync/version-vector.ts';
@@ -32,25 +32,33 @@ export interface SavedRoom {
 }
 
 /** The options of {@link Rooms.follow}. */
-export interface FollowSavedRoomsOptions {
+export interface FollowRoomsOptions {
   /** The name of the checkpoint, 1 to 128 bytes. Only one process may use a name at a time. */
   readonly name: string;
   /**
-   * Called with the name of a room that was changed or deleted, and with its durable content. The room
-   * stays loaded meanwhile. Calls are sequential, and one may cover many changes.
+   * Called with the name of a room that was changed or deleted. The room stays loaded meanwhile.
+   * Calls are sequential, and one may cover many changes.
    */
-  readonly handle: (room: string, saved: SavedRoom) => unknown;
+  readonly handle: (room: string) => unknown;
   /** Stops the consumer, which rejects with `signal.reason`. @default undefined */
   readonly signal?: AbortSignal;
 }
 
-/** The options of {@link Rooms.follow} for a handler that needs only the room's name. */
-export interface FollowRoomsOptions extends FollowSavedRoomsOptions {
-  /** As in {@link FollowSavedRoomsOptions}. */
-  readonly handle: (room: string) => unknown;
+/** The options of {@link Rooms.follow} for a handler that reads only durable content. */
+export interface FollowSavedRoomsOptions extends Omit<FollowRoomsOptions, 'handle'> {
+  /** Gives `handle` its second argument. */
+  readonly saved: true;
+  /** As in {@link FollowRoomsOptions}, but also called with the room's durable content. */
+  readonly handle: (room: string, saved: SavedRoom) => unknown;
 }
 
-export const FOLLOW_FIELDS: Fields<FollowSavedRoomsOptions> = {
+export interface AnyFollowOptions extends FollowRoomsOptions {
+  readonly saved?: boolean;
+  readonly handle: (room: string, saved?: SavedRoom) => unknown;
+}
+
+export const FOLLOW_FIELDS: Fields<AnyFollowOptions> = {
+  saved: flag,
   name: /* @__PURE__ */ required(/* @__PURE__ */ word(128)),
   handle: /* @__PURE__ */ required(callable),
   signal,
