@@ -1084,18 +1084,28 @@ describe('a handler of follow', () => {
 });
 
 describe('a room that is unloaded', () => {
-  it('is compacted by its writer, and loads from there although older records are held', async () => {
+  it("causes no call of follow's handler, which by default gets only the name", async () => {
+    const site = new Site();
+    const { rooms, add } = site.server();
+    for (let nth = 0; nth < 50; nth += 1) await add('a', 'milk');
+    const handle = vi.fn();
+    const ended = expect(rooms.follow({ name: 'mail', handle })).rejects.toThrow('closed');
+    await site.pass(12_000, 500);
+    expect([rooms.status().rooms, handle.mock.calls]).toEqual([{}, [['a']]]);
+    await Promise.all([rooms.close(), ended]);
+  });
+
+  it('loads from its last snapshot although older records are held', async () => {
     const site = new Site();
     await site.journal.moveCheckpoint('stopped', { from: 0, to: 1 });
-    const [writer, reader] = [site.server(), site.server({ lingerMs: 100 })];
+    const [writer, reader] = [site.server(), site.server()];
     for (let nth = 0; nth < 200; nth += 1) await writer.add('a', 'milk');
-    await reader.titles('a');
+    await writer.add('a', noise(220_000));
+    await reader.titles('b');
     await site.pass(500);
-    expect(site.types().at(-1)).toBe('change');
-    await site.pass(11_000, 500);
     expect(site.types().at(-1)).toBe('snapshot');
     const { queries } = site.journal;
-    expect(await reader.titles('a')).toHaveLength(200);
+    expect(await reader.titles('a')).toHaveLength(201);
     expect([site.journal.queries - queries, site.failures]).toEqual([2, []]);
   });
 });
