@@ -1041,6 +1041,38 @@ describe('a change from onChange', () => {
     expect(await titles(room)).toEqual(['anew']);
   });
 
+  it('does not outlive a deletion that began while a keystroke was being saved', async () => {
+    const site = new Site();
+    const onChange = vi.fn();
+    const { rooms, page, add, titles } = site.server({ onChange, sharePresence: false });
+    const alice = page('a');
+    await site.pass(100);
+    const append = site.journal.append.bind(site.journal);
+    vi.spyOn(site.journal, 'append').mockImplementation(async (writes) => {
+      await new Promise<void>((resolve) => site.clock.setTimer(200, resolve));
+      return append(writes);
+    });
+    onChange.mockImplementationOnce(() => add('a', titlesOf(rooms.value('a', schema)).join()));
+    alice.add('milk');
+    await site.pass(100);
+    alice.room.leave();
+    await Promise.all([rooms.delete('a'), site.pass(2_000)]);
+    expect([await titles('a'), onChange.mock.calls, site.failures]).toEqual([[], [['a']], []]);
+  });
+
+  it('is not affected by a deletion that has finished', async () => {
+    const site = new Site();
+    const onChange = vi.fn();
+    const [one, two] = [site.server({ onChange }), site.server()];
+    await one.rooms.delete('a');
+    onChange.mockImplementationOnce(() =>
+      Promise.all([two.rooms.delete('a'), one.add('a', 'anew')]),
+    );
+    await one.add('a', 'milk');
+    await Promise.all([onChange.mock.results[0]!.value, site.pass(500)]);
+    expect(await one.titles('a')).toEqual(['anew']);
+  });
+
   it('keeps no other caller from creating the room behind a deletion', async () => {
     const { rooms, add, titles } = new Site().server({ onChange: () => new Promise(() => {}) });
     await Promise.all([add('a', 'milk').then(() => add('a', 'anew')), rooms.delete('a')]);

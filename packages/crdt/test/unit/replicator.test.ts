@@ -78,6 +78,39 @@ describe('a replicator', () => {
     expect(attempts).toBe(3);
   });
 
+  it('counts no update that a saturated channel refused as sent', () => {
+    const text = new Text({ replica: 1 });
+    const channel = { ...wire().ends[0], send: () => 'saturated' };
+    const { clock, replicators } = connect([text], { channel });
+    text.insert(0, 'a');
+    replicators[0]?.changed();
+    clock.advance(20);
+    expect(replicators[0]?.status()).toMatchObject({ sentUpdates: 0 });
+  });
+
+  it('delays even the first change by a given batchMs', async () => {
+    const text = new Text({ replica: 1 });
+    const { clock, sent, replicators } = connect([text], { batchMs: 20 });
+    sent.length = 0;
+    text.insert(0, 'a');
+    replicators[0]?.changed();
+    await clock.run(19);
+    expect(sent).toEqual([]);
+    await clock.run(1);
+    expect(sent).toMatchObject([{ kind: 'update' }]);
+  });
+
+  it('sends nothing after it is closed', async () => {
+    const text = new Text({ replica: 1 });
+    const { clock, sent, replicators } = connect([text]);
+    sent.length = 0;
+    text.insert(0, 'a');
+    replicators[0]?.changed();
+    replicators[0]?.close();
+    await clock.run(100);
+    expect(sent).toEqual([]);
+  });
+
   it('sends only missing changes, with one update per batch', () => {
     const [a, b] = [new Text({ replica: 1 }), new Text({ replica: 2 })];
     const { clock, deliver, sent, replicators } = connect([a, b]);

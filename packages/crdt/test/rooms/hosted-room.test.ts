@@ -1,0 +1,79 @@
+/** What a loaded room may send while a write is in flight. */
+import { ManualClock } from '@ds/clock/memory';
+import { MemoryStore } from '@ds/storage/memory';
+import { expect, it, vi } from 'vitest';
+import { documentIdOf } from '../../src/rooms/document-identity.ts';
+import { HostedRoom, type RoomHost } from '../../src/rooms/hosted-room.ts';
+import { StoreLog } from '../../src/rooms/store-log.ts';
+import { schema } from './test-server.ts';
+
+const NO_ORIGIN = { origin: new Uint8Array(0) };
+
+/** Opens a room whose first write waits for `finish`. */
+function writingRoom() {
+  const [clock, store] = [new ManualClock(), new MemoryStore()];
+  const send = vi.fn<RoomHost['send']>();
+  const log = new StoreLog(store, 'a', { clock, pruneAfterMs: undefined });
+  const room = new HostedRoom('a', log, {
+    clock,
+    send,
+    random: Math.random,
+    pacer: undefined,
+    exchangeMs: 10_000,
+    maxDocumentBytes: 2 ** 20,
+    warn() {},
+    publish() {},
+    changed() {},
+    mayHaveChanged() {},
+    failed: (_, error) => expect.fail(String(error)),
+  });
+  const write = store.write.bind(store);
+  let resume = () => {};
+  const writes = vi.spyOn(store, 'write').mockImplementationOnce(async (...all) => {
+    await new Promise<void>((resolve) => (resume = resolve));
+    return write(...all);
+  });
+  const add = () => room.change(schema, ({ todos }) => todos.push({ title: 'milk' }));
+  const saved = add();
+  const finish = () => {
+    resume();
+    return saved;
+  };
+  const recipients = () => [...new Set(send.mock.calls.map(([to]) => to))];
+  return { room, clock, writes, add, finish, recipients };
+}
+
+it('sends nothing before a write is durable, and then only to remaining members', async () => {
+  const { room, clock, finish, recipients } = writingRoom();
+  for (const peer of ['alice', 'evicted']) room.admit(peer, 'read', NO_ORIGIN);
+  await clock.run(100);
+  expect([room.isSaved, recipients()]).toEqual([false, []]);
+  room.remove('evicted');
+  await finish();
+  expect([room.isSaved, recipients()]).toEqual([true, ['alice']]);
+});
+
+it('sends nothing once it is closed', async () => {
+  const { room, finish, recipients } = writingRoom();
+  room.admit('alice', 'read', NO_ORIGIN);
+  await Promise.all([room.close(), finish()]);
+  expect(recipients()).toEqual([]);
+});
+
+it('has one write in flight at a time', async () => {
+  const { clock, writes, add, finish } = writingRoom();
+  const later = [add(), add()];
+  await clock.run(100);
+  expect(writes).toHaveBeenCalledTimes(1);
+  await Promise.all([finish(), ...later]);
+  expect(writes).toHaveBeenCalledTimes(2);
+});
+
+it("keeps a member's document identity when its access is checked again", async () => {
+  const { room, finish } = writingRoom();
+  await finish();
+  const origin = documentIdOf(room.log.document, room.log.document.version());
+  room.admit('alice', 'write', { origin });
+  room.admit('alice', 'read', NO_ORIGIN);
+  expect(room.members.get('alice')?.origin).toEqual(origin);
+});
