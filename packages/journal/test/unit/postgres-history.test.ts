@@ -80,3 +80,18 @@ it('a brief observation suffices only on the same primary, with its gap known', 
   expect(history.complete(SEEN, 'b 0 10 500')).toBeDefined();
   expect(history.complete(SEEN, 'b 0 2000 600')).toBeUndefined();
 });
+
+it.each<[string, Partial<Observed>, number, string | undefined]>([
+  ['that a primary has shown', {}, 10, 'a'],
+  ['beyond the end', {}, 11, undefined],
+  ['that a standby has shown', { isStandby: true }, 10, undefined],
+  ['before the first append of a run', { run: 'b' }, 10, undefined],
+  ['in a gap', { epoch: { run: 'a', gaps: [[2, 8]] } }, 5, undefined],
+  ['of a lost history', { position: 8, askedAt: 400 }, 5, undefined],
+])('a position %s (%j, %i) is known to exist in run %s', (_, change, position, run) => {
+  const history = new History(() => {});
+  history.advance(SEEN);
+  expect(history.runWith(position)).toBeUndefined();
+  history.compare(SEEN, { ...INTACT, ...change });
+  expect(history.runWith(position)).toBe(run);
+});
