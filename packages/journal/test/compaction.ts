@@ -16,6 +16,6 @@ export async function expectCompaction<Tx>(journal: Journal<Tx>): Promise<void> 
   await journal.retain('crdt-rooms/signals', { fromVersion: 3 });
   expect(await read()).toEqual([3, 1, 2, 3]);
   await expect(read({ category: 'crdt-rooms' })).rejects.toMatchObject(removed);
-  await journal.retain('order/2', { fromVersion: 3 });
+  await journal.retain('order/2', { fromVersion: 2 });
   await expect(read()).rejects.toMatchObject(removed);
 }
