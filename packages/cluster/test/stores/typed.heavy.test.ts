@@ -116,23 +116,27 @@ describe.each(['member', 'client'] as const)('on a %s', (kind) => {
     return [...cart, ...saved].map(({ price }) => price);
   }
 
-  it('a new object is an input, even if it equals a stored one elsewhere', () =>
+  it('prices of 1 and 100 euros that are converted back are stored, with one warning', () =>
     run(async () => {
       const change: Change = ({ cart }) => ({
         cart: [...cart.map(({ price }) => ({ price: price / 100 })), { price: 4 }],
         saved: [],
       });
-      expect(await changeBasket(change)).toEqual([100, 10_000, 400]);
-      expect(await changeBasket(change, 'keep')).toEqual([100, 10_000, 400]);
+      const earlier = cluster.alerts.length;
+      for (const option of [undefined, undefined, 'transform'] as const) {
+        expect(await changeBasket(change, option)).toEqual([100, 10_000, 400]);
+      }
+      const warning = expect.stringMatching(/cart.1.price.*converted already.*unchangedFields/);
+      expect(cluster.alerts.slice(earlier)).toEqual(kind === 'member' ? [warning] : []);
     }));
 
   it.each<[string, Change]>([
     ['cart.1.price', ({ cart }) => ({ cart: [{ price: 4 }, cart.shift()!], saved: [] })],
     ['saved.0.price', ({ cart }) => ({ cart: [{ price: 4 }], saved: [cart[0]!] })],
-  ])('an object that moves to %s is left alone, and unchangedFields decides', (path, change) =>
+  ])('an object that moves to %s is converted again only on request', (path, change) =>
     run(async () => {
       expect(await changeBasket(change)).toBe(path);
-      expect(await changeBasket(change, 'keep')).toEqual([400, 100]);
+      expect(await changeBasket(change, 'keep')).toBe(path);
       expect(await changeBasket(change, 'transform')).toEqual([400, 10_000]);
     }),
   );

@@ -7,12 +7,15 @@
  * meant to repeat. A conversion of euros to cents is none of these. A schema does not declare its
  * transforms, so this file finds out by running it, unless the user has set `unchangedFields`.
  */
+import { isPlainObject } from '@ds/internal';
 import type { SchemaResult } from '../../interfaces/standard-schema.ts';
 import { copyOf } from './ordered-calls.ts';
 
 type Validate = (value: unknown) => SchemaResult<unknown> | Promise<SchemaResult<unknown>>;
+/** Whether a record holds that value. */
+type Search = (column: string, value: unknown) => boolean;
 
-/** One call of the callback of `update`, or one field of it. */
+/** One call of the callback of `update`. */
 export interface Update {
   readonly stored: unknown;
   /** What the callback returned. */
@@ -23,11 +26,29 @@ export interface Update {
 
 export interface RepeatedTransform {
   readonly path: string[];
-  /** Whether a further run leaves the field as it is. That is true of rounding as of lowercasing. */
-  readonly isIdempotent: boolean;
+  /**
+   * - `repeated`: each run of the schema changes the field again.
+   * - `ambiguous`: the same, but a correct callback may well have returned this value.
+   * - `idempotent`: a further run leaves the field as it is. That is true of rounding as of lowercasing.
+   */
+  readonly kind: 'repeated' | 'ambiguous' | 'idempotent';
 }
 
-/** Prefers a transform that is not idempotent. A value that the schema rejects has none. */
+/** A value, or a part of it at any depth. */
+interface Field {
+  readonly value: unknown;
+  readonly path: string[];
+  /** The path without array indexes, which the same field of all elements shares. */
+  readonly column: string;
+  readonly isInArray: boolean;
+  readonly parts: ReadonlyMap<string, Field>;
+  /** The stored value at its path, which an object takes along if it moves. */
+  readonly stored: unknown;
+  /** Whether the field was left alone, or equals a stored value that the callback may have moved. */
+  readonly mayBeStored: boolean;
+}
+
+/** Returns the most serious kind. A value that the schema rejects has none. */
 export async function findRepeatedTransform(
   validate: Validate,
   update: Update,
@@ -38,56 +59,148 @@ export async function findRepeatedTransform(
   const second = await validateOutput(validate, first.value);
   // It runs last, so a timestamp that changed between the first two runs differs here too.
   const rerun = await validate(given);
-  let idempotent: RepeatedTransform | undefined;
-  const tried = new Set<string | undefined>();
-  for (const path of transformedFields(update, first.value)) {
-    const before = fieldAt(given, path);
+  const wasStored = searchIn(update.stored);
+  const isOutput = searchIn(first.value);
+  let found: RepeatedTransform | undefined;
+  const tried = new Set<string>();
+  for (const field of transformedFields(fieldsOf(update, wasStored), first.value)) {
+    const { path, column, value } = field;
     const [once, twice, again] = [first, second, rerun].map((run) =>
       fieldAt(Object(run).value, path),
     );
-    const isCounter = typeof before === 'number' && once === before + 1 && twice === before + 2;
+    const isCounter = typeof value === 'number' && once === value + 1 && twice === value + 2;
     if (isCounter || !isSame(once, again)) continue;
     const isIdempotent = !second.issues && isSame(once, twice);
+    if (isIdempotent && (found || !field.mayBeStored)) continue;
+    // With prices of 1 and 100 euros, 100 is both the cents of one and the euros of the other.
+    const isRoundTrip = !isLeftAlone(field) && wasStored(column, once) && isOutput(column, value);
+    const isAmbiguous = isRoundTrip || !field.mayBeStored;
+    const kind = isIdempotent ? 'idempotent' : isAmbiguous ? 'ambiguous' : 'repeated';
     // A warning is not worth a run of the schema for each element of an array.
-    if (isIdempotent && (idempotent || tried.has(path.at(-1)))) continue;
-    tried.add(path.at(-1));
-    if (await isDerived(validate, given, once, path)) continue;
-    if (!isIdempotent) return { path, isIdempotent };
-    idempotent = { path, isIdempotent };
+    if (kind !== 'repeated' && tried.has(kind + column)) continue;
+    tried.add(kind + column);
+    if (!(await isDerived(validate, given, once, path))) found = { path, kind };
+    // It may only seem derived, because a schema that sorts has put another element in its place.
+    else if (field.isInArray && !isIdempotent) found = { path, kind: 'ambiguous' };
+    if (found?.kind === 'repeated') break;
   }
-  return idempotent;
+  return found;
 }
 
-/** The schema's `output`, in which the fields that were left alone have their stored values. */
-export function keepingUnchanged(update: Update, output: unknown): unknown {
-  // The schema may have frozen its output.
-  const root = { value: copyOf(output) };
-  for (const path of transformedFields(update, output)) {
-    const names = ['value', ...path];
-    Object(fieldAt(root, names.slice(0, -1)))[names.at(-1)!] = copyOf(fieldAt(update.given, path));
-  }
-  return root.value;
+/** The fields that may hold a stored value, and that differ in the schema's `output`. */
+function* transformedFields(field: Field, output: unknown): Generator<Field> {
+  const { value, stored, isInArray } = field;
+  if (isSame(output, value)) return;
+  // The callback has converted it back. In an array, its position may have held another element.
+  if (!isInArray && isSame(output, stored)) return;
+  if (isReordering(output, value) && !isLeftAlone(field)) return;
+  if (haveSameShape(output, value)) {
+    for (const [name, part] of field.parts) {
+      if (Object.hasOwn(Object(output), name)) yield* transformedFields(part, Object(output)[name]);
+    }
+  } else if (flatten(field).some(({ mayBeStored }) => mayBeStored)) yield field;
 }
 
 /**
- * The paths of the fields that the callback has left alone, and that differ in the schema's `output`.
- * A field is left alone if it equals the stored one at its path, which an object takes along if it moves.
+ * The schema's `output`, in which the fields that were left alone have their stored values.
+ * @param refuse is called with the path of a value that may be a stored one, and cannot be kept
  */
-function* transformedFields(update: Update, output: unknown): Generator<string[]> {
-  const { given, originals } = update;
-  // An absent field may get a default.
-  if (given === undefined || isSame(output, given)) return;
-  const stored = originals.get(given) ?? update.stored;
-  if (isReordering(output, given) && !isSame(given, stored)) return;
-  if (!haveSameShape(output, given)) {
-    if (isSame(given, stored)) yield [];
-    return;
+export function keepingUnchanged(
+  update: Update,
+  output: unknown,
+  refuse: (path: string[]) => never,
+): unknown {
+  function keep(field: Field, result: unknown): unknown {
+    const { value, parts } = field;
+    if (isSame(result, value)) return result;
+    if (hasParts(value) && !Array.isArray(value) && isPlainObject(result)) {
+      const kept = Object.entries(result).map(([name, part]) =>
+        parts.has(name) ? [name, keep(parts.get(name)!, part)] : [name, part],
+      );
+      return Object.fromEntries(kept);
+    }
+    if (isLeftAlone(field)) return copyOf(value);
+    const endangered = findEndangered(field, result);
+    return endangered ? refuse(endangered.path) : result;
   }
-  for (const [name, part] of Object.entries(output as object)) {
-    if (!Object.hasOwn(given as object, name)) continue;
-    const field = { stored: Object(stored)[name], given: Object(given)[name], originals };
-    for (const path of transformedFields(field, part)) yield [name, ...path];
+  return keep(fieldsOf(update, searchIn(update.stored)), output);
+}
+
+/**
+ * A stored value within a changed `field` that the schema may have transformed. A schema may sort or
+ * filter, so nothing tells which element of its `output` comes from which. Whole columns are compared.
+ */
+function findEndangered(field: Field, output: unknown): Field | undefined {
+  const results = columnsOf(fieldsOf({ given: output }, undefined, field.column));
+  const valuesOf = (fields: Field[] = []): unknown[] => fields.map(({ value }) => value);
+  for (const [column, fields] of columnsOf(field)) {
+    const found = fields.find(({ mayBeStored }) => mayBeStored);
+    if (found && !isReordering(valuesOf(results.get(column)), valuesOf(fields))) return found;
   }
+  return undefined;
+}
+
+/** The tree of the fields of `update.given`. */
+function fieldsOf(update: Partial<Update>, wasStored?: Search, rootColumn = ''): Field {
+  function visit(place: Omit<Field, 'parts'>): Field {
+    const { value, path, column } = place;
+    const stored = update.originals?.get(value) ?? place.stored;
+    const mayBeStored =
+      wasStored !== undefined &&
+      (place.mayBeStored || isSame(value, stored) || wasStored(column, value));
+    const isArray = Array.isArray(value);
+    const parts = new Map<string, Field>();
+    for (const [name, part] of hasParts(value) ? Object.entries(value) : []) {
+      // An absent field may get a default.
+      if (part === undefined) continue;
+      const inner = visit({
+        value: part,
+        stored: Object(stored)[name],
+        mayBeStored,
+        path: [...path, name],
+        column: column + (isArray ? '[]' : JSON.stringify(name)),
+        isInArray: place.isInArray || isArray,
+      });
+      parts.set(name, inner);
+    }
+    return { ...place, stored, mayBeStored, parts };
+  }
+  const root = { path: [], column: rootColumn, mayBeStored: false, isInArray: false };
+  return visit({ ...root, value: update.given, stored: update.stored });
+}
+
+function flatten(field: Field): Field[] {
+  return [field, ...[...field.parts.values()].flatMap(flatten)];
+}
+
+/** The fields that have no parts, by column. */
+function columnsOf(root: Field): Map<string, Field[]> {
+  const columns = new Map<string, Field[]>();
+  for (const field of flatten(root).filter(({ parts }) => parts.size === 0)) {
+    if (!columns.has(field.column)) columns.set(field.column, []);
+    columns.get(field.column)!.push(field);
+  }
+  return columns;
+}
+
+/** A callback can move an object to any field, and another value along with its array's elements. */
+function searchIn(record: unknown): Search {
+  const keyOf = (column: string, value: unknown): string =>
+    `${hasParts(value) ? '' : column}=${textOf(value)}`;
+  let keys: Set<string> | undefined;
+  return (column, value) => {
+    keys ??= new Set(flatten(fieldsOf({ given: record })).map((at) => keyOf(at.column, at.value)));
+    return keys.has(keyOf(column, value));
+  };
+}
+
+/** An object that serializes itself, such as a date, counts as one value. Its own fields may be cyclic. */
+function hasParts(value: unknown): value is object {
+  return typeof value === 'object' && value !== null && typeof Object(value).toJSON !== 'function';
+}
+
+function isLeftAlone({ value, stored }: Field): boolean {
+  return isSame(value, stored);
 }
 
 /** Whether the schema gives a field the same `output` if its input lacks that field. */
