@@ -1,7 +1,7 @@
 /** What a member concludes from the conditions that the others report. */
 import { ManualClock } from '@ds/clock/memory';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import type { Condition } from '../../src/member/health/conditions.ts';
+import { type Condition, decodeCondition } from '../../src/member/health/conditions.ts';
 import { MemberHealth } from '../../src/member/health/member-health.ts';
 
 const MIB = 2 ** 20;
@@ -130,3 +130,12 @@ it('a stuck member asks which of its stores were dropped, and believes only memb
   });
   expect(learned).toEqual(['own']);
 });
+
+it.each(['stores', 'dropped'])(
+  'a condition may lack `%s`, which must otherwise list ids',
+  (name) => {
+    expect(decodeCondition(HEALTHY)).toEqual(HEALTHY);
+    expect(decodeCondition({ ...HEALTHY, [name]: ['id'] })).toMatchObject({ [name]: ['id'] });
+    expect(() => decodeCondition({ ...HEALTHY, [name]: 'id' })).toThrow();
+  },
+);
