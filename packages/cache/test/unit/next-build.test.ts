@@ -187,3 +187,19 @@ it('a failed rendering does not renew the 404 of the build', async () => {
   await startServer(cache).set('/draft', null, (await server.get('/draft'))!);
   expect(cache.entries.size).toBe(0);
 });
+
+it('a tag that the build lacks gets no lasting record', async () => {
+  const cache = new SharedMap();
+  await cache.set('next1:tag:user', 2_000);
+  await startServer(cache).set('/profile', { html: 'a' }, { tags: ['user'] });
+  expireOrdinaryKeys(cache);
+  expect(cache.entries.size).toBe(0);
+});
+
+it("a failed read of the build's tags is repeated", async () => {
+  const files = { '/app/first.meta': '{' };
+  const server = startServer(new SharedMap(), files);
+  await expect(server.revalidateTag('posts')).rejects.toThrow(SyntaxError);
+  files['/app/first.meta'] = META;
+  await expect(server.revalidateTag('posts')).resolves.toBeUndefined();
+});
