@@ -137,9 +137,10 @@ it.each([8, 64])('the preferred leaders of %i Raft shards are spread evenly', (s
 });
 
 it.each([
-  [[RELEASE, RELEASE], RELEASE],
-  [[RELEASE, RELEASE - 1], RELEASE - 1],
-  [[RELEASE + 1, RELEASE + 1], RELEASE],
+  // A higher number would leave the store without hosts after a rollback to 0.8.0.
+  [[RELEASE, RELEASE], 8],
+  [[RELEASE, 7], 7],
+  [[RELEASE + 1, RELEASE + 1], 8],
   [[RELEASE, undefined], undefined],
 ])('members of the releases %j give a Raft store the release %s', (releases, expected) => {
   const model = new Model();

@@ -25,7 +25,7 @@
  */
 import { MAX_LISTED_REPLICAS } from '../../member/health/conditions.ts';
 import type { MemberSpace } from '../../member/health/member-health.ts';
-import { FIRST_CONFIGURED_RELEASE, RELEASE } from '../../releases/features.ts';
+import { FIRST_CONFIGURED_RELEASE, LAST_CONFIGURED_RELEASE } from '../../releases/features.ts';
 import {
   type HostRecord,
   isMoving,
@@ -60,7 +60,10 @@ export interface Layout {
  * so that a store gets every feature that all of them have. Undefined while one reports none.
  */
 export function commonRelease({ members, hosts }: Layout): number | undefined {
-  const lowest = Math.min(RELEASE, ...members.map((member) => hosts.get(member)?.release ?? 0));
+  const lowest = Math.min(
+    LAST_CONFIGURED_RELEASE,
+    ...members.map((member) => hosts.get(member)?.release ?? 0),
+  );
   return lowest < FIRST_CONFIGURED_RELEASE ? undefined : lowest;
 }
 
