@@ -1,7 +1,8 @@
-/** What a loaded room may send while a write is in flight. */
+/** What a loaded room accepts, and what it may send while a write is in flight. */
 import { ManualClock } from '@ds/clock/memory';
 import { MemoryStore } from '@ds/storage/memory';
 import { expect, it, vi } from 'vitest';
+import { Document } from '../../src/document.ts';
 import { documentIdOf } from '../../src/rooms/document-identity.ts';
 import { HostedRoom, type RoomHost } from '../../src/rooms/hosted-room.ts';
 import { StoreLog } from '../../src/rooms/store-log.ts';
@@ -40,7 +41,7 @@ function writingRoom() {
     return saved;
   };
   const recipients = () => [...new Set(send.mock.calls.map(([to]) => to))];
-  return { room, clock, writes, add, finish, recipients };
+  return { room, send, clock, writes, add, finish, recipients };
 }
 
 it('sends nothing before a write is durable, and then only to remaining members', async () => {
@@ -77,3 +78,24 @@ it("keeps a member's document identity when its access is checked again", async 
   room.admit('alice', 'read', NO_ORIGIN);
   expect(room.members.get('alice')?.origin).toEqual(origin);
 });
+
+it.each([
+  ['write', [], 'saved', 2],
+  ['read', [{ reason: 'read-only' }], 'refused', 1],
+] as const)(
+  'with %s access, an update gets %j before any write, and ends as %s',
+  async (access, early, kind, length) => {
+    const { room, send, finish } = writingRoom();
+    await finish();
+    room.admit('alice', access, NO_ORIGIN);
+    send.mockClear();
+    const bytes = new Document({ replica: 1, schema }).change(({ todos }) =>
+      todos.push({ title: 'tea' }),
+    );
+    room.receive('alice', { kind: 'update', bytes });
+    expect(send.mock.calls.map(([, message]) => message)).toMatchObject(early);
+    await room.flush();
+    expect(send).toHaveBeenCalledWith('alice', expect.objectContaining({ kind }));
+    expect(room.view(schema).value.todos).toHaveLength(length);
+  },
+);
