@@ -139,6 +139,18 @@ export function wholeNumber(option, text, least) {
 }
 
 /**
+ * Sagas and queues store the stack of an error, so its length decides when a simulated disk fills.
+ * The bundle's path differs between processes, and Node's own frames between its versions.
+ * @param {Error} error
+ * @param {NodeJS.CallSite[]} sites
+ */
+function stackWithoutPaths(error, sites) {
+  const own = sites.filter((site) => !site.getFileName()?.startsWith('node:'));
+  const names = own.map((site) => site.getFunctionName() ?? '<anonymous>');
+  return [Error.prototype.toString.call(error), ...names].join('\n    at ');
+}
+
+/**
  * Bundles and imports a TypeScript module. Loading it module by module, as vitest does, makes
  * cross-module calls slower and a long simulation 50% slower.
  */
@@ -161,6 +173,7 @@ export async function load(file, dist) {
       },
       plugins: [{ name: 'evidence', resolveId: { order: 'pre', handler: leaveOut }, transform }],
     });
+    Error.prepareStackTrace = stackWithoutPaths;
     const module = await import(pathToFileURL(join(outDir, 'run.mjs')).href);
     if (typeof module.run !== 'function') throw new Stop(`${file} exports no function named run.`);
     return { run: module.run, scenarios: module.scenarios ?? [], close: remove };
