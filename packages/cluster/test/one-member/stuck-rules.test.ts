@@ -118,7 +118,7 @@ it('a member whose disk hangs loses its lock, and the operator is told that it i
     member: third,
     force: false,
   });
-  await expect(stalled).rejects.toThrow(`'${victim}' is behind`);
+  await expect(stalled).rejects.toThrow(`stalled for 1000 ms: '${victim}' is behind`);
 
   world.crash(leader);
   await network.until(() => network.at(third).status().leader === undefined);
