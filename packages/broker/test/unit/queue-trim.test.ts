@@ -47,11 +47,12 @@ it('the log keeps every waiting job, and about 1 MiB of finished ones', async ()
 
   // The last jobs finish while a trim is in progress.
   const retain = journal.retain.bind(journal);
-  vi.spyOn(journal, 'retain').mockImplementation(async (...given) => {
+  const trims = vi.spyOn(journal, 'retain').mockImplementation(async (...given) => {
     await sleep(clock, 50);
     return retain(...given);
   });
   for (const id of ids) await queue.cancel(id);
+  expect(trims).toHaveBeenCalledOnce();
   await clock.run(200);
   expect(await largeJobsIn(logStream('q'))).toBe(7);
 });
