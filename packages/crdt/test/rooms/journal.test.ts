@@ -1127,6 +1127,19 @@ describe('a room that is unloaded', () => {
     await Promise.all([rooms.close(), ended]);
   });
 
+  it('is compacted with compactOnUnload, but only by its writer', async () => {
+    const site = new Site();
+    const writer = site.server({ compactOnUnload: true });
+    const reader = site.server({ compactOnUnload: true, lingerMs: 100 });
+    for (let nth = 0; nth < 200; nth += 1) await writer.add('a', 'milk');
+    await reader.titles('a');
+    await site.pass(500);
+    expect(site.types().at(-1)).toBe('change');
+    await site.pass(11_000, 500);
+    expect(site.types().at(-1)).toBe('snapshot');
+    expect([(await reader.titles('a')).length, site.failures]).toEqual([200, []]);
+  });
+
   it('loads from its last snapshot although older records are held', async () => {
     const site = new Site();
     await site.journal.moveCheckpoint('stopped', { from: 0, to: 1 });

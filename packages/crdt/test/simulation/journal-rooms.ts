@@ -76,7 +76,12 @@ export async function runJournalRooms(
       const { code } = error as { code?: string };
       if (!code?.startsWith('JOURNAL_')) violations.push(`${self} failed: ${error}`);
     };
-    const limits = { exchangeMs: EXCHANGE_MS, lingerMs: 100, pruneAfterMs: 41 * DAY_MS };
+    const limits = {
+      exchangeMs: EXCHANGE_MS,
+      lingerMs: 100,
+      pruneAfterMs: 41 * DAY_MS,
+      compactOnUnload: true,
+    };
     const access = () => 'write' as const;
     const rooms = new Rooms({ transport, journal, access, onFailure, clock, random, ...limits });
     const change = async (): Promise<void> => {

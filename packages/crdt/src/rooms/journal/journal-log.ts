@@ -26,6 +26,9 @@ import { decodeSnapshot, type Entry, encodeSnapshot, PART_BYTES } from './record
 import { type Draft, StreamCursor, type StreamPorts } from './stream-cursor.ts';
 
 const MIN_COMPACT_BYTES = 2 ** 18;
+/** A room that is unloaded is compacted sooner: after about 30 records, and a quarter of its size. */
+const MIN_UNLOAD_BYTES = 2 ** 13;
+const MIN_UNLOAD_SHARE = 1 / 4;
 
 export interface JournalLogPorts extends StreamPorts {
   readonly pruneAfterMs: number | undefined;
@@ -133,6 +136,14 @@ export class JournalLog extends RoomLog {
       // A room without clients is compacted nowhere else.
       if (this.#isLong) await this.#save();
     });
+  }
+
+  /** Shortens the next load of a saved room. A server that has only read the room writes nothing. */
+  async compact(): Promise<void> {
+    const { hasAppended, tailBytes } = this.cursor;
+    const minBytes = Math.max(MIN_UNLOAD_BYTES, MIN_UNLOAD_SHARE * (this.#snapshot?.bytes ?? 0));
+    if (!hasAppended || tailBytes < minBytes) return;
+    await this.#exclusively(() => this.#writeSnapshot(this.#draftSnapshot()));
   }
 
   /** Lets the writes in flight finish. */

@@ -114,6 +114,7 @@ export class StreamCursor {
   #stale: StaleRoom | undefined;
   /** The approximate cost of loading the records after the last snapshot, in bytes. */
   tailBytes = 0;
+  hasAppended = false;
 
   /** @param merge applies an entry, or throws if that is impossible */
   constructor(
@@ -308,6 +309,7 @@ export class StreamCursor {
       return;
     }
     this.#ports.timed?.(this.#ports.clock.monotonic() - startMs);
+    this.hasAppended = true;
     answered?.({ state: 'acknowledged' });
     this.#losses = 0;
     // A snapshot's watermark is dated by the journal, and only a read tells that time.
