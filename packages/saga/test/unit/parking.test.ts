@@ -287,3 +287,19 @@ it.each([false, true])(
     expect([state, ...log]).toEqual(isDecided ? ['parked', 'held'] : ['ended', 'held', 'released']);
   },
 );
+
+it.each([
+  ['a pivot in doubt', 'pivot', new Error('timed out')],
+  ['a refused step', 'step', new NonRetryableError('declined')],
+] as const)('%s after the first pivot parks, and reaches no catch', async (_, kind, error) => {
+  const { first } = await service(
+    saga('plan', async (ctx) => {
+      await ctx.pivot('deposit', done);
+      const failing = { run: () => Promise.reject(error), retry: { attempts: 1 } };
+      await (kind === 'pivot' ? ctx.pivot('rest', failing) : ctx.step('rest', failing)).catch(
+        () => 'caught',
+      );
+    }),
+  );
+  expect(first).toMatchObject({ state: 'parked', parked: [{ step: 'rest' }] });
+});
