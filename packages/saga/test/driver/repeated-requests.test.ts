@@ -1,5 +1,5 @@
 /** A start or signal that is decided again, after a conflict or a lost reply, takes effect once. */
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { Refusal } from '../../src/core/acceptance.ts';
 import { RunCore } from '../../src/core/run-core.ts';
 import { type Definition, saga } from '../../src/index.ts';
@@ -53,7 +53,7 @@ async function worker(takeover: object[] = []) {
     ...appended,
     ...Array(await journal.head(streams.messages)).fill('message'),
   ];
-  return { send, effects };
+  return { send, effects, requests, journal };
 }
 
 describe('a signal whose reply is lost', () => {
@@ -67,6 +67,13 @@ describe('a signal whose reply is lost', () => {
     expect(await effects()).toEqual([expected]);
     await send({ signal }, core);
     expect(await effects()).toHaveLength(2);
+  });
+
+  it('does not skip the inbox while its first append may still arrive', async () => {
+    const { send, effects, journal } = await worker();
+    vi.spyOn(journal, 'append').mockResolvedValueOnce({ position: 1, versions: [1], added: 1 });
+    await send({ signal }, coreOf(once, ownedByOther), coreOf(once));
+    expect(await effects()).toEqual(['message']);
   });
 
   it('stays in the inbox if its sender has become the owner', async () => {
@@ -134,4 +141,22 @@ it('a repeated start reports the run that first had its key', async () => {
     knowing('w#2', '2@2'),
   );
   expect([accepted.run, await effects()]).toEqual(['1@1', []]);
+});
+
+it('a receipt gets the key of its signal, or the id of its message', async () => {
+  const { send, requests } = await worker();
+  const keyed = { signal, idempotencyKey: 'k' };
+  expect(await send(keyed, coreOf(once))).toMatchObject({ signalKey: 'user:k' });
+  await send({ signal }, coreOf(asFunction));
+  const request = { ...keyed, start: startOf(asFunction) };
+  const accepted = await requests.submit('s', request as never, { stream: 'r', writes: () => [] });
+  expect(accepted.message).toEqual({ id: 'k', isFollowed: false });
+});
+
+it('a refusal says whether the run had ended', async () => {
+  const { send } = await worker();
+  const core = coreOf(once, { type: 'cancelled', reason: 'no' });
+  await expect(send({ signal }, core)).rejects.toMatchObject({ hasEnded: false });
+  core.ending = 'compensated';
+  await expect(send({ signal }, core)).rejects.toMatchObject({ hasEnded: true });
 });
