@@ -85,7 +85,7 @@ it('tryLock waits for a slow member to learn that the lock was released', async 
   expect(await network.run(network.at(victim).tryLock('l', () => 1))).toMatchObject({ value: 1 });
 });
 
-it('a member whose disk hangs loses its lock, and the operator is told that it is behind', async () => {
+it('a member whose disk hangs loses its lock, and is reported as lagging', async () => {
   const { network, world, leader, victim, third } = await setUp();
   const member = network.at(victim);
   const terms: AbortSignal[] = [];

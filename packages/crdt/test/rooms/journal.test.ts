@@ -999,7 +999,7 @@ describe('a change from onChange', () => {
   const optionsFor = (storage: string): object =>
     storage === 'store' ? { journal: undefined, store: new MemoryStore() } : {};
 
-  it.each(storages)('does not outlive a deletion that is under way, in a %s', async (storage) => {
+  it.each(storages)('does not outlive a deletion in progress, in a %s', async (storage) => {
     const onChange = vi.fn();
     const { rooms, add, titles } = new Site().server({ ...optionsFor(storage), onChange });
     onChange.mockImplementationOnce(() => add('a', 'preview'));
@@ -1035,10 +1035,10 @@ describe('a change from onChange', () => {
   it.each(['a', 'b'])('creates room %s if the hook itself deletes it', async (room) => {
     const onChange = vi.fn();
     const { rooms, add, titles } = new Site().server({ onChange });
-    onChange.mockImplementationOnce(() => Promise.all([rooms.delete(room), add(room, 'anew')]));
+    onChange.mockImplementationOnce(() => Promise.all([rooms.delete(room), add(room, 'bread')]));
     await add('a', 'milk');
     await onChange.mock.results[0]!.value;
-    expect(await titles(room)).toEqual(['anew']);
+    expect(await titles(room)).toEqual(['bread']);
   });
 
   it('does not outlive a deletion that began while a keystroke was being saved', async () => {
@@ -1066,17 +1066,17 @@ describe('a change from onChange', () => {
     const [one, two] = [site.server({ onChange }), site.server()];
     await one.rooms.delete('a');
     onChange.mockImplementationOnce(() =>
-      Promise.all([two.rooms.delete('a'), one.add('a', 'anew')]),
+      Promise.all([two.rooms.delete('a'), one.add('a', 'bread')]),
     );
     await one.add('a', 'milk');
     await Promise.all([onChange.mock.results[0]!.value, site.pass(500)]);
-    expect(await one.titles('a')).toEqual(['anew']);
+    expect(await one.titles('a')).toEqual(['bread']);
   });
 
   it('keeps no other caller from creating the room behind a deletion', async () => {
     const { rooms, add, titles } = new Site().server({ onChange: () => new Promise(() => {}) });
-    await Promise.all([add('a', 'milk').then(() => add('a', 'anew')), rooms.delete('a')]);
-    expect(await titles('a')).toEqual(['anew']);
+    await Promise.all([add('a', 'milk').then(() => add('a', 'bread')), rooms.delete('a')]);
+    expect(await titles('a')).toEqual(['bread']);
   });
 });
 

@@ -7,7 +7,7 @@ import { openLsm, salvageLsmStore } from '../../src/index.ts';
 
 const PATH = 'd/lsm-structures';
 
-/** A closed store with the structure `['a']`, which lies in the first of two tables. */
+/** A closed store with the structure `['a']`, which is stored in the first of two tables. */
 async function written() {
   const fileSystem = new MemoryFileSystem();
   const options = { fileSystem, encoding: 'msgpack' } as const;
