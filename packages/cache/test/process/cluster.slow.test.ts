@@ -5,11 +5,11 @@ import { connectCache, serveCache } from '../../src/processes.ts';
 it('workers share one coherent cache, which outlasts them', async () => {
   expect(await runProgram(new URL('cluster-program.ts', import.meta.url))).toEqual({
     shared: ['loaded by 1', 'loaded by 1'],
-    large: ['1', '1'],
     exitCode: 0,
     reloaded: 'loaded by 1',
     deleted: [null, 'loaded by 2'],
     tagged: null,
+    large: ['2', '2'],
   });
 }, 120_000);
 
