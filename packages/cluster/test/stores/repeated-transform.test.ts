@@ -62,7 +62,8 @@ it.for<[string, unknown, (value: never) => unknown]>([
   ['drops an element', ['a', 'a', 'a'], (list: string[]) => list.slice(1)],
   ['wraps null', null, (inner: unknown) => ({ inner })],
   ['unwraps', { inner: null }, (outer: object | null) => Object(outer).inner],
-  ['serializes', {}, (value: object) => JSON.stringify(value)],
+  ['serializes', { n: 1 }, (value: object) => JSON.stringify(value)],
+  ['splits a text, and throws on the list', 'a,b', (text: string) => text.split(',')],
 ])('a transform of the whole value is found if it %s', async ([, stored, transform]) => {
   const validate = (value: unknown) => ({ value: transform(value as never) });
   expect(await refused(validate, stored, stored)).toEqual([]);
@@ -140,4 +141,63 @@ it('a schema that sorts does not hide the conversion of a stored price', async (
   const sort = (prices: unknown) => ({ value: toCents(prices as number[]).sort((a, b) => a - b) });
   const update = { stored: [300], given: [300, 2], originals: new Map() };
   expect(await findRepeatedTransform(sort, update)).toEqual({ path: ['0'], kind: 'ambiguous' });
+});
+
+const inCents = z.number().transform((price) => 100 * price);
+const lowercase = z.string().toLowerCase();
+const meter = z
+  .object({ n: z.number(), last: z.number().default(0), change: z.number().optional() })
+  .transform(({ n, last }) => ({ n, last: n, change: n - last }));
+const cyclic = { toJSON: () => 'now', self: {} };
+cyclic.self = cyclic;
+
+it.each<[string, z.ZodRawShape, object, object, string | undefined]>([
+  ['an invalid value', { a: inCents, b: inCents }, { a: 200 }, { b: 'x' }, undefined],
+  ['a field that the schema strips', {}, { a: 1 }, {}, undefined],
+  ['a stored value that is normalized', { a: lowercase }, { a: 'A' }, {}, 'idempotent a'],
+  ['a bigint as input', { a: z.coerce.string(), b: inCents }, { b: 200 }, { a: 1n }, 'repeated b'],
+  ['a cycle behind toJSON', { a: z.any(), b: inCents }, { b: 200 }, { a: cyclic }, 'repeated b'],
+  [
+    'a nested field that is derived',
+    { a: meter },
+    { a: { n: 1, last: 1, change: 1 } },
+    { a: { n: 6, last: 1, change: 1 } },
+    undefined,
+  ],
+  [
+    'a stored array that is reversed',
+    { a: z.array(z.string()).transform((list) => list.toReversed()) },
+    { a: ['x', 'y'] },
+    {},
+    'repeated a.0',
+  ],
+  [
+    'a changed array that is reversed',
+    { a: z.array(z.string()).transform((list) => list.toReversed()) },
+    { a: ['x', 'y'] },
+    { a: ['x', 'y', 'z'] },
+    undefined,
+  ],
+  [
+    'a stored price after one that equals the default',
+    { a: z.array(z.object({ price: z.number().default(200).pipe(inCents) })) },
+    { a: [{ price: 200 }, { price: 300 }] },
+    {},
+    'repeated a.1.price',
+  ],
+  [
+    'a doubtful price before a normalized field',
+    { a: z.array(inCents), b: lowercase },
+    { a: [100, 10_000], b: 'B' },
+    { a: [1, 100, 4] },
+    'ambiguous a.1',
+  ],
+])('an update is classified correctly with %s', async (_, shape, stored, changed, expected) => {
+  const update = { stored, given: { ...stored, ...changed }, originals: new Map() };
+  const found = await findRepeatedTransform(z.object(shape)['~standard'].validate, update);
+  expect(found && `${found.kind} ${found.path.join('.')}`).toBe(expected);
+});
+
+it("'keep' keeps a stored text or array that the schema would wrap in an object", () => {
+  for (const stored of ['a', ['a']]) expect(kept(stored, stored, { stored })).toEqual(stored);
 });
