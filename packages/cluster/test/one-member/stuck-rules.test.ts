@@ -150,6 +150,21 @@ it('a member with an unconfirmed catalog sweeps only once a drop is reported', a
   expect([replicaFiles(network, victim), host.setAside]).toEqual([[], [unlisted]]);
 });
 
+// A replica that opens waits only for the newest sweep, so two must never overlap.
+it('a reported drop starts no sweep while another is running', async () => {
+  const { network, world, victim, hostOf } = await setUp();
+  await world.runFor(1_000);
+  const host = await hostOf(victim);
+  host.sweeping = Promise.resolve();
+  host.catalog.learnOfDrops(host.catalog.ids());
+  await world.runFor(1_000);
+  expect(replicaFiles(network, victim)).not.toEqual([]);
+
+  host.sweeping = undefined;
+  await world.runFor(1_000);
+  expect(replicaFiles(network, victim)).toEqual([]);
+});
+
 it('a full member gets no replica of a new store', async () => {
   const { world, leader, victim, hostOf } = await setUp();
   await world.runFor(1_000);

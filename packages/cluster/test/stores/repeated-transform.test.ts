@@ -61,6 +61,7 @@ it.for<[string, unknown, (value: never) => unknown]>([
   ['appends an element', ['a'], (list: string[]) => [...list, 'a']],
   ['drops an element', ['a', 'a', 'a'], (list: string[]) => list.slice(1)],
   ['wraps null', null, (inner: unknown) => ({ inner })],
+  ['wraps a text', 'a', (inner: unknown) => ({ inner })],
   ['unwraps', { inner: null }, (outer: object | null) => Object(outer).inner],
   ['serializes', { n: 1 }, (value: object) => JSON.stringify(value)],
   ['splits a text, and throws on the list', 'a,b', (text: string) => text.split(',')],

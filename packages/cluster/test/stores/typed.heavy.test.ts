@@ -141,6 +141,16 @@ describe.each(['member', 'client'] as const)('on a %s', (kind) => {
     }),
   );
 
+  it('an object that is both edited and moved is not converted again', () =>
+    run(async () => {
+      const change: Change = ({ cart }) => ({
+        cart: [],
+        saved: [Object.assign(cart[0]!, { note: 'later' })],
+      });
+      expect(await changeBasket(change)).toBe('saved.0.price');
+      expect(await changeBasket(change, 'keep')).toBe('saved.0.price');
+    }));
+
   // A simulated client's alerts are not recorded.
   it.each([
     [undefined, 0, Number(kind === 'member')],
