@@ -16,7 +16,7 @@ it('a backup has format 2 once one of its stores can have expiries', async () =>
     for (const allowStale of [false, true]) {
       const backup = await cluster.run(collect(backupStores(a, { allowStale })));
       expect(Buffer.concat(backup).readUInt32BE(STORES_MAGIC.length)).toBe(version);
-      expect((await verifyBackup(backup)).stores).toHaveLength(version);
+      expect((await verifyBackup(backup)).stores.map(({ name }) => name)).toContain(topology);
     }
   }
 });
