@@ -1,4 +1,6 @@
 /** Nodes on loopback sockets, each link through a proxy that tests can cut. */
+
+import { reservePorts } from '@ds/internal/reserve-ports';
 import type { NodeId } from '@ds/transport';
 import {
   openWebSocketTransport,
@@ -122,10 +124,8 @@ function wireName(a: NodeId, b: NodeId): string {
   return a < b ? `${a} ${b}` : `${b} ${a}`;
 }
 
-/** An address that refuses connections: a loopback port that was opened and closed again. */
+/** An address that refuses connections. No server that asks for port 0 can be given its port. */
 export async function closedAddress(): Promise<string> {
-  const probe = await open('probe', { listen: { host: '127.0.0.1', port: 0 } });
-  const address = `ws://127.0.0.1:${probe.port}`;
-  await probe.close();
-  return address;
+  const [port] = await reservePorts(1);
+  return `ws://127.0.0.1:${port}`;
 }

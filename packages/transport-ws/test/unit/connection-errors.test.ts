@@ -1,6 +1,8 @@
 /** The reason for a failed connection reaches both the operator and waiting callers. */
 import { connect } from 'node:net';
 import { systemClock } from '@ds/clock';
+import { ManualClock } from '@ds/clock/memory';
+import { reservePorts } from '@ds/internal/reserve-ports';
 import { Requests, type TransportError } from '@ds/transport';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { notConnected } from '../../src/connection/connection-errors.ts';
@@ -81,13 +83,32 @@ describe('a node that is rejected', () => {
 });
 
 describe('an unreachable peer', () => {
-  it('is reported only after several attempts, since it may be starting', async () => {
+  const DEAD_AFTER_MS = 1_000;
+
+  /** Opens `a` on a manual clock, with an address for `b` at which nothing listens. */
+  async function dialing() {
     const { told, onProblem } = listening();
+    const clock = new ManualClock();
     const address = await closedAddress();
-    const a = await open('a', { peers: { b: address }, onProblem });
-    await until(() => a.status().links.b!.failures === 3);
+    const timing = { clock, heartbeatIntervalMs: 100, deadAfterMs: DEAD_AFTER_MS };
+    const a = await open('a', { peers: { b: address }, onProblem, ...timing });
+    const link = () => a.status().links.b!;
+    /** Time passes only between attempts, so none of them times out. */
+    const failUntil = async (failures: number) => {
+      for (;;) {
+        await until(() => link().state === 'waiting', 'a failure');
+        if (link().failures >= failures) return;
+        clock.advance(1);
+      }
+    };
+    return { a, address, clock, told, failUntil };
+  }
+
+  it('is reported only after several attempts, since it may be starting', async () => {
+    const { a, address, told, failUntil } = await dialing();
+    await failUntil(3);
     expect(told).toEqual([]);
-    await until(() => a.status().links.b!.failures > 12);
+    await failUntil(13);
     expect(told).toEqual(['b: undefined']);
     const { cause } = await failureOf(a, 'b');
     expect((cause as Error).message).toBe(
@@ -100,19 +121,29 @@ describe('an unreachable peer', () => {
     expect(a.problemWith('a')).toBeUndefined();
   });
 
-  it('has no error while connected, and is reported again after a later failure', async () => {
-    const { told, onProblem } = listening();
-    const options = { onProblem, heartbeatIntervalMs: 5, deadAfterMs: 20 };
-    const a = await open('a', { peers: { b: await closedAddress() }, ...options });
-    await until(() => told.length === 1);
-    const b = await open('b');
+  it.each([
+    ['is reported again after a stable connection', DEAD_AFTER_MS, 2],
+    ['is not reported again while it flaps', DEAD_AFTER_MS - 1, 1],
+  ])('has no error while connected, and %s', async (_, upMs, reports) => {
+    const { a, clock, told, failUntil } = await dialing();
+    await failUntil(13);
+    const [port] = await reservePorts(1);
+    const b = await open('b', { listen: { port: port! } });
     a.setPeer('b', url(b));
-    await until(() => [...a.peers()].length === 1);
+    await until(() => [...a.peers(), ...b.peers()].length === 2);
+
+    // A message halfway through keeps `a` from taking `b` for dead.
+    clock.advance(upMs / 2);
+    await new Promise((resolve) => {
+      a.channel('c', String).onMessage(resolve);
+      b.channel('c', String).send('a', 'alive');
+    });
+    clock.advance(upMs / 2);
     expect(a.problemWith('b')).toBeUndefined();
-    await new Promise((resolve) => setTimeout(resolve, 40));
+
     await b.close();
-    await until(() => told.length === 2);
-    expect(told).toEqual(['b: undefined', 'b: undefined']);
+    await failUntil(13);
+    expect(told).toEqual(Array(reports).fill('b: undefined'));
   });
 });
 
