@@ -84,6 +84,8 @@ describe('a node that is rejected', () => {
 
 describe('an unreachable peer', () => {
   const DEAD_AFTER_MS = 1_000;
+  /** The eighth failure is reported. The later ones show that it is reported only once. */
+  const MANY_FAILURES = 13;
 
   /** Opens `a` on a manual clock, with an address for `b` at which nothing listens. */
   async function dialing() {
@@ -108,7 +110,7 @@ describe('an unreachable peer', () => {
     const { a, address, told, failUntil } = await dialing();
     await failUntil(3);
     expect(told).toEqual([]);
-    await failUntil(13);
+    await failUntil(MANY_FAILURES);
     expect(told).toEqual(['b: undefined']);
     const { cause } = await failureOf(a, 'b');
     expect((cause as Error).message).toBe(
@@ -126,7 +128,8 @@ describe('an unreachable peer', () => {
     ['is not reported again while it flaps', DEAD_AFTER_MS - 1, 1],
   ])('has no error while connected, and %s', async (_, upMs, reports) => {
     const { a, clock, told, failUntil } = await dialing();
-    await failUntil(13);
+    await failUntil(MANY_FAILURES);
+    // Reserved, because `a` keeps dialling this port after `b` has closed.
     const [port] = await reservePorts(1);
     const b = await open('b', { listen: { port: port! } });
     a.setPeer('b', url(b));
@@ -142,7 +145,7 @@ describe('an unreachable peer', () => {
     expect(a.problemWith('b')).toBeUndefined();
 
     await b.close();
-    await failUntil(13);
+    await failUntil(MANY_FAILURES);
     expect(told).toEqual(Array(reports).fill('b: undefined'));
   });
 });
