@@ -55,6 +55,9 @@ export interface Mark extends Revertible {
   readonly value: Plain;
   readonly from: Gap;
   readonly to: Gap;
+  /** The indexes of `from` and `to` when the spans were last read. */
+  start: number;
+  end: number;
 }
 
 /** An object with fields: the document root, a list item or a map entry. */
@@ -92,6 +95,12 @@ export class Item {
   }
 }
 
+/** A present key of a map or set, with the item of a map entry. */
+export interface Member {
+  readonly key: Key;
+  readonly item: Item | undefined;
+}
+
 /** Shared by all lists and texts, which have no entries. Never modified. */
 const NO_ENTRIES: Map<Key, OneOrMany<Entry>> = new Map();
 
@@ -101,29 +110,42 @@ export class Container {
   readonly key: string;
   /**
    * The sentinel that precedes the container's elements (fugue-order.ts), and the number of visible
-   * elements. The sentinel is negative for a map or set.
+   * elements. For a map or set, the sentinel is negative; a map's length is that of `value`.
    */
   readonly head: number;
   length = 0;
-  /** The marks of a text, and its cached spans. */
+  /** The marks of a text. */
   marks: OneOrMany<Mark> | undefined;
-  spans: unknown;
   /** Whether `value` does not show this list's items at their indexes, as in `content()`. */
   isHidden = false;
-  /** The cached visible items of a list. */
-  order: readonly Item[] | undefined;
   /** The insertions and removals of each key of a map or set. */
   readonly entries: Map<Key, OneOrMany<Entry>>;
-  /** Includes every present key. Reads drop the absent ones, and so visit each of them once. */
-  keys: Set<Key> | undefined;
+  /** The present keys in sorted order, except for the changes of those in `changedKeys`. */
+  members: Member[] | undefined;
+  changedKeys: Set<Key> | undefined;
   value: unknown;
   isFresh = false;
+  /** How many leading and trailing elements of a list or text are still as in `value`. */
+  prefix = 0;
+  suffix = 0;
 
   constructor(item: Item, key: string, head: number) {
     this.item = item;
     this.key = key;
     this.head = head;
     this.entries = head < 0 ? new Map() : NO_ENTRIES;
+  }
+
+  cache(value: unknown): void {
+    this.value = value;
+    this.isFresh = true;
+    this.prefix = this.suffix = this.length;
+  }
+
+  /** Makes the next read start over. */
+  invalidate(): void {
+    this.isFresh = false;
+    this.prefix = this.suffix = 0;
   }
 }
 

@@ -17,6 +17,7 @@
  */
 import type { EventGraph, EventRange } from '../text/event-graph.ts';
 import { BEFORE, NO_ID, type SpanCursor, SpanTree } from '../text/span-tree.ts';
+import type { Container } from './contents.ts';
 
 const MAX_SCANNED_TOMBSTONES = 8;
 
@@ -124,23 +125,33 @@ export class Elements {
     return this.#tree.visibleHere ? index + 1 : index;
   }
 
-  /**
-   * Adds `by` to the deletion count of `count` elements from `element` on. Returns the change in
-   * the number of visible elements.
-   */
-  hide(element: number, count: number, by: number): number {
+  /** Adds `by` to the deletion count of `count` elements of `list` from `element` on. */
+  hide(list: Container, element: number, count: number, by: number): void {
     const tree = this.#tree;
-    let more = 0;
     for (let done = 0; done < count; ) {
       tree.seekId(element + done);
       const taken = tree.isolate(count - done);
       const before = tree.hiddenHere;
-      if (before === 0) more -= taken;
-      else if (before + by === 0) more += taken;
+      const shown = before + by === 0 ? taken : 0;
+      list.length += before === 0 ? -taken : shown;
       tree.changeState(0, by);
+      this.touch(list, element + done, shown);
       done += taken;
     }
-    return more;
+  }
+
+  /** Records that `list` has changed at `element`, and in `count` visible elements from it on. */
+  touch(list: Container, element: number, count: number): void {
+    list.isFresh = false;
+    if (list.prefix + list.suffix === 0) return;
+    const index = this.indexOf(list.head, element);
+    list.prefix = Math.min(list.prefix, index);
+    list.suffix = Math.max(0, Math.min(list.suffix, list.length - index - count));
+  }
+
+  /** Returns the elements between the unchanged ends of `list`, or undefined for all of them. */
+  changedIn({ head, prefix, suffix, length }: Container): EventRange[] | undefined {
+    return prefix + suffix > 0 ? this.rangesAt(head, prefix, length - prefix - suffix) : undefined;
   }
 
   /** Calls `visit` with each run of visible elements after `head`. */

@@ -2,7 +2,7 @@
 import { anyArray, argument, integer } from '@ds/internal';
 import type { Container, Item, Placement } from './contents.ts';
 import { isWhole, matchCopies } from './match-copies.ts';
-import { reuseIfEqual } from './registers.ts';
+import { reuseIfEqual, withMiddle } from './registers.ts';
 import type { ValueOf } from './schema.ts';
 import { bind, type DraftOf, type Field, type GivenOf, type Schema, type Type } from './schema.ts';
 import type { State } from './state.ts';
@@ -71,7 +71,8 @@ export function readItem(state: State, item: Item, field: Field): unknown {
     item.value = field.read(state, item, item.value);
     item.type = field;
     item.isFresh = true;
-    if (typeof item.value === 'object' && item.value !== null) state.show(item.value, item);
+    const { container, value } = item;
+    if (container && typeof value === 'object' && value !== null) state.show(value, item);
   }
   return item.value;
 }
@@ -90,11 +91,10 @@ export class ListField implements Field {
     const list = state.container(item, this.key);
     if (list === undefined) return reuseIfEqual(before, []);
     if (!list.isFresh) {
-      list.order ??= state.itemsOf(list);
       const items = this.items();
-      const values = list.order.map((each) => readItem(state, each, items));
-      list.value = reuseIfEqual(list.value, values);
-      list.isFresh = true;
+      const changed = state.itemsOf(list, state.elements.changedIn(list));
+      const values = changed.map((each) => readItem(state, each, items));
+      list.cache(withMiddle(list.value as unknown[] | undefined, list.prefix, list.suffix, values));
     }
     return list.value;
   }
@@ -119,7 +119,7 @@ export class ListField implements Field {
     const { state } = transaction;
     const shown = this.read(state, item, undefined) as readonly unknown[];
     const list = state.container(item, this.key) as Container;
-    const there = list?.order ?? [];
+    const there = list ? state.itemsOf(list) : [];
     // Match an object to the item that it was read from, and a primitive to an equal item.
     const nameOf = (each: unknown): unknown => state.shownAs(each as object) ?? each;
     const named = new Map<unknown, Item[]>();

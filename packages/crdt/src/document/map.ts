@@ -1,8 +1,8 @@
 /** The map and set fields. */
-import { argument, type Validator, validator } from '@ds/internal';
+import { argument, countWhile, type Validator, validator } from '@ds/internal';
 import { compareKeys, type Key } from '../encoding/keys.ts';
 import { isWellFormed } from '../encoding/plain.ts';
-import { type Container, type Entry, type Item, latest } from './contents.ts';
+import { type Container, type Entry, type Item, latest, type Member } from './contents.ts';
 import { readItem } from './list.ts';
 import { reuseIfEqual } from './registers.ts';
 import {
@@ -68,11 +68,28 @@ function entryOf(container: Container | undefined, key: Key): Entry | undefined 
   return entry?.exists ? entry : undefined;
 }
 
+/** Up to this many new keys are inserted one by one. More are appended and sorted. */
+const FEW_KEYS = 32;
+
 /** Returns the present keys that `accepts` allows, sorted identically on all replicas. */
-function keysOf<K extends Key>(container: Container | undefined, { accepts }: Validator<K>): K[] {
-  const keys = container?.keys ?? new Set();
-  for (const key of keys) if (!entryOf(container, key)) keys.delete(key);
-  return ([...keys] as K[]).filter((key) => accepts(key)).sort(compareKeys);
+function membersOf(container: Container | undefined, { accepts }: Validator<Key>): Member[] {
+  if (container === undefined) return [];
+  const { members = [], changedKeys } = container;
+  if (!changedKeys?.size) return members;
+  const isFew = changedKeys.size <= FEW_KEYS;
+  const sorted = isFew ? members : members.filter(({ key }) => !changedKeys.has(key));
+  for (const key of changedKeys) {
+    const entry = accepts(key) ? entryOf(container, key) : undefined;
+    const at = isFew ? countWhile(sorted, (each) => compareKeys(each.key, key) < 0) : sorted.length;
+    if (sorted[at]?.key === key) sorted.splice(at, 1);
+    if (entry) sorted.splice(at, 0, { key, item: entry.item });
+  }
+  changedKeys.clear();
+  return (container.members = isFew ? sorted : sorted.sort((a, b) => compareKeys(a.key, b.key)));
+}
+
+function keysOf<K extends Key>(container: Container | undefined, kind: Validator<K>): K[] {
+  return membersOf(container, kind).map(({ key }) => key as K);
 }
 
 class MapField implements Field {
@@ -88,17 +105,17 @@ class MapField implements Field {
     const map = state.container(item, this.key);
     if (map === undefined) return before ?? Object.freeze({});
     if (!map.isFresh) {
-      const value = keysOf(map, keyKind).map((key) => {
-        const entry = entryOf(map, key)?.item as Item;
-        return [key, readItem(state, entry, this.entries)] as const;
-      });
+      const members = membersOf(map, keyKind);
       const old = map.value as Readonly<Record<string, unknown>> | undefined;
-      const isSame =
-        old !== undefined &&
-        Object.keys(old).length === value.length &&
-        value.every(([key, entry]) => old[key] === entry);
-      if (!isSame) map.value = Object.freeze(Object.fromEntries(value));
-      map.isFresh = true;
+      let isSame = old !== undefined && map.length === members.length;
+      // Without a prototype, V8 fills a hash table instead of deriving one shape per key.
+      const value: Record<string, unknown> = Object.create(null);
+      for (const { key, item: entry } of members) {
+        const part = (value[key as string] = readItem(state, entry as Item, this.entries));
+        isSame &&= old?.[key as string] === part;
+      }
+      map.length = members.length;
+      map.cache(isSame ? old : Object.freeze(Object.setPrototypeOf(value, Object.prototype)));
     }
     return map.value;
   }
@@ -127,7 +144,7 @@ class Draft implements MapDraft<unknown, unknown> {
   }
 
   get size(): number {
-    return this.keys().length;
+    return membersOf(this.#map, keyKind).length;
   }
 
   keys(): readonly string[] {
@@ -211,10 +228,7 @@ class SetField implements Field {
   read(state: State, item: Item, before: unknown): unknown {
     const set = state.container(item, this.#key);
     if (set === undefined) return reuseIfEqual(before, []);
-    if (!set.isFresh) {
-      set.value = reuseIfEqual(set.value, keysOf(set, element));
-      set.isFresh = true;
-    }
+    if (!set.isFresh) set.cache(reuseIfEqual(set.value, keysOf(set, element)));
     return set.value;
   }
 
@@ -229,7 +243,7 @@ class SetField implements Field {
       has,
       get size() {
         transaction.check();
-        return keysOf(transaction.state.container(item, key), element).length;
+        return membersOf(transaction.state.container(item, key), element).length;
       },
       add(...added) {
         for (const each of added) {

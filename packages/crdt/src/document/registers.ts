@@ -162,6 +162,24 @@ export function reuseIfEqual<T>(before: unknown, list: readonly T[]): readonly T
   return isSame ? old : Object.freeze(list);
 }
 
+/** Returns a frozen copy of `old` with `middle` between its ends, or `old` if that is the same. */
+export function withMiddle<T>(
+  old: readonly T[] | undefined,
+  prefix: number,
+  suffix: number,
+  middle: readonly T[],
+): readonly T[] {
+  if (old === undefined) return Object.freeze(middle);
+  const fits = prefix + middle.length + suffix === old.length;
+  if (fits && middle.every((each, nth) => each === old[prefix + nth])) return old;
+  // V8 spreads a frozen array fifty times faster than it slices one.
+  const copy = [...old];
+  if (!fits)
+    return Object.freeze(copy.slice(0, prefix).concat(middle, copy.slice(old.length - suffix)));
+  middle.forEach((each, nth) => void (copy[prefix + nth] = each));
+  return Object.freeze(copy);
+}
+
 function isValue({ isAddition, value }: Write, { accepts }: Validator): boolean {
   return !isAddition && accepts(value);
 }

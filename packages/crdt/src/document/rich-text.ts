@@ -6,7 +6,8 @@
  * the total order wins. The mark's expansion decides whether it covers text typed at its end: bold
  * expands, a link does not. Marks with different names overlap, so each comment has its own name.
  *
- * Cost of a read: O(m log m) for all m marks ever applied, plus the text.
+ * Cost of a read: after typing, the changed spans and one quick step per span and per mark. After
+ * formatting, O(m log m) for all m marks ever applied, plus the text.
  * Source: G. Litt, S. Lim, M. Kleppmann, P. van Hardenberg, "Peritext: A CRDT for Collaborative
  * Rich Text Editing", 2022.
  */
@@ -16,7 +17,7 @@ import { plainCopy } from '../encoding/plain.ts';
 import { plain } from '../validators.ts';
 import { all, type Container, type Gap, type Item, type Mark } from './contents.ts';
 import { NONE } from './operation.ts';
-import { reuseIfEqual } from './registers.ts';
+import { reuseIfEqual, withMiddle } from './registers.ts';
 import { isRecord, type Type } from './schema.ts';
 import type { State } from './state.ts';
 import { strict } from './strict-draft.ts';
@@ -98,15 +99,51 @@ class RichTextField extends TextField {
   override read(state: State, item: Item, before: unknown): unknown {
     const text = state.container(item, this.key);
     if (text === undefined) return reuseIfEqual(before, []);
-    const old = before as readonly Span[] | undefined;
-    text.spans ??= reuseIfEqual(
-      old,
-      spansOf(state, text, this.textOf(state, item), this.expansion).map((span, index) => {
-        const was = old?.[index];
-        return was?.text === span.text && isEqual(was.marks, span.marks) ? was : span;
-      }),
+    const old = text.value;
+    if (typeof old !== 'object') text.invalidate();
+    if (!text.isFresh) text.cache(this.#reread(state, text));
+    const spans = text.value as readonly Span[];
+    // An assignment passes its spans as `before`, to find out whether they are unchanged.
+    const given = before === old ? undefined : (before as readonly Span[] | undefined);
+    const isSame =
+      given?.length === spans.length && spans.every((span, nth) => isSameSpan(given[nth], span));
+    return isSame ? given : spans;
+  }
+
+  override textOf(state: State, item: Item): string {
+    const text = state.container(item, this.key);
+    return text ? state.textOf(text) : '';
+  }
+
+  /** Reads the spans that touch the changed part, and keeps the others. */
+  #reread(state: State, text: Container): readonly Span[] {
+    const { head, prefix, suffix, length } = text;
+    const cached = typeof text.value === 'object' ? (text.value as readonly Span[]) : undefined;
+    const old = [...(cached ?? [])];
+    const sizeOf = (nth: number): number => (old[nth] as Span).text.length;
+    let [first, last, from, to] = [0, old.length, 0, length];
+    while (first < last && from + sizeOf(first) < prefix) from += sizeOf(first++);
+    while (first < last && to - sizeOf(last - 1) > length - suffix) to -= sizeOf(--last);
+    let growth = to - from;
+    for (let nth = first; nth < last; nth += 1) growth -= sizeOf(nth);
+    const moved = (index: number, gap: Gap, open: number): number => {
+      if (index < prefix) return index;
+      const isInSuffix = suffix > 0 && index + growth > length - suffix;
+      return isInSuffix ? index + growth : indexOfGap(state, text, gap, open);
+    };
+    const marks: MarkedRange[] = [];
+    for (const mark of all<Mark>(text.marks)) {
+      if (!mark.isActive) continue;
+      const start = Math.max((mark.start = moved(mark.start, mark.from, 0)), from) - from;
+      const end = Math.min((mark.end = moved(mark.end, mark.to, length)), to) - from;
+      const { name, value } = mark;
+      if (start < end && expansionOf(this.expansion, name)) marks.push({ name, value, start, end });
+    }
+    const content = state.textOf(text, state.elements.rangesAt(head, from, to - from));
+    const spans = spansOf(marks, content, this.expansion).map((span, nth) =>
+      isSameSpan(old[first + nth], span) ? (old[first + nth] as Span) : span,
     );
-    return text.spans;
+    return withMiddle(cached, first, old.length - last, spans);
   }
 
   override assign(transaction: Transaction, item: Item, value: unknown): void {
@@ -222,16 +259,20 @@ function expansionOf(
   return expansion.get(name) ?? expansion.get(name.replace(/:.*/s, ':*'));
 }
 
+type MarkedRange = Pick<Mark, 'name' | 'value' | 'start' | 'end'>;
+
+function indexOfGap({ elements }: State, { head }: Container, gap: Gap, open: number): number {
+  if (gap.element === NONE) return open;
+  return gap.isBefore ? elements.indexOf(head, gap.element) : elements.endOf(head, gap.element);
+}
+
 /** Returns the active marks that cover visible characters, in the total order. */
 function rangesOf(
-  { elements }: State,
+  state: State,
   text: Container,
   isWanted: (name: string) => boolean,
-): { name: string; value: Plain; start: number; end: number }[] {
-  const indexOf = ({ element, isBefore }: Gap, end: number): number => {
-    if (element === NONE) return end;
-    return isBefore ? elements.indexOf(text.head, element) : elements.endOf(text.head, element);
-  };
+): MarkedRange[] {
+  const indexOf = (gap: Gap, open: number): number => indexOfGap(state, text, gap, open);
   return all<Mark>(text.marks)
     .filter(({ name, isActive }) => isActive && isWanted(name))
     .map(({ name, value, from, to }) => {
@@ -242,12 +283,10 @@ function rangesOf(
 
 /** Splits the text into maximal spans with equal marks. */
 function spansOf(
-  state: State,
-  text: Container,
+  marks: MarkedRange[],
   content: string,
   expansion: ReadonlyMap<string, MarkExpansion>,
 ): readonly Span[] {
-  const marks = rangesOf(state, text, (name) => expansionOf(expansion, name) !== undefined);
   const cuts = new Set([0, content.length, ...marks.flatMap(({ start, end }) => [start, end])]);
   const borders = [...cuts].sort((a, b) => a - b);
   const places = new Map(borders.map((border, index) => [border, index]));
@@ -304,7 +343,11 @@ function joined(
       spans.push(Object.freeze({ text, marks: Object.freeze(kept) }));
     }
   });
-  return Object.freeze(spans);
+  return spans;
+}
+
+function isSameSpan(a: Span | undefined, b: Span): boolean {
+  return a?.text === b.text && isEqual(a.marks, b.marks);
 }
 
 function isEqual(a: unknown, b: unknown): boolean {

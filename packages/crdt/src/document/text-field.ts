@@ -40,9 +40,11 @@ export class TextField implements Field {
   textOf(state: State, item: Item): string {
     const text = state.container(item, this.key);
     if (text === undefined) return '';
+    if (typeof text.value !== 'string') text.invalidate();
     if (!text.isFresh) {
-      text.value = state.textOf(text);
-      text.isFresh = true;
+      const old = typeof text.value === 'string' ? text.value : '';
+      const middle = state.textOf(text, state.elements.changedIn(text));
+      text.cache(old.slice(0, text.prefix) + middle + old.slice(old.length - text.suffix));
     }
     return text.value as string;
   }

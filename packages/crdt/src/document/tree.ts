@@ -65,8 +65,7 @@ class TreeField extends ListField {
     const lists = [state.container(item, this.key)];
     for (const list of lists) {
       if (list === undefined || list.isFresh) continue;
-      list.order ??= state.itemsOf(list);
-      for (const node of list.order) {
+      for (const node of state.itemsOf(list, state.elements.changedIn(list))) {
         if (node.isFresh) continue;
         nodes.push(node);
         lists.push(state.container(node, 'lchildren'));

@@ -166,7 +166,7 @@ export class Layout {
     this.#treeParents = new Map();
     const childrenOf = (item: Item, key: string): readonly Item[] => {
       const list = state.container(item, key);
-      return list ? (list.order ?? state.itemsOf(list)) : [];
+      return list ? state.itemsOf(list) : [];
     };
     const pending = childrenOf(owner, `l${fields.name}`).toReversed();
     for (const item of pending) this.#treeParents.set(item, undefined);
