@@ -220,6 +220,12 @@ export class OperationReader {
     return operations;
   }
 
+  /** Goes on to the author's next commit, whose first event is `event`. */
+  restart(event: number): void {
+    this.#event = event;
+    this.#item = NONE;
+  }
+
   read(): Operation {
     const reader = this.#reader;
     const event = this.#event;

@@ -140,7 +140,8 @@ export class BitReader {
 
   /** Loads two more bytes. Reading past the end yields zeros. */
   #fill(): void {
-    const [bytes, at] = [this.#bytes, this.#position];
+    const bytes = this.#bytes;
+    const at = this.#position;
     const next = (bytes[at] as number) | ((bytes[at + 1] as number) << 8);
     this.#buffer |= next << this.#bits;
     this.#position = at + 2;
