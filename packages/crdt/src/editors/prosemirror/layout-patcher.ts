@@ -1,6 +1,6 @@
 /**
- * Applies the commonest edits to a parsed layout in place: typing and deleting within a block,
- * splitting a block, and inserting new blocks before one.
+ * Applies the commonest edits to a parsed layout in place: typing, deleting and formatting within a
+ * block, splitting a block, and inserting new blocks before one.
  *
  * Invariant: a patched layout equals the one that a parse would give (layout.ts). Whenever that is
  * in doubt a method returns false, and the caller parses the field again.
@@ -9,13 +9,14 @@
  */
 
 import { countWhile } from '@ds/internal';
-import type { Container, Item, Mark } from '../../document/contents.ts';
+import { all, type Container, type Item, type Mark } from '../../document/contents.ts';
 import { type ListField, readItem } from '../../document/list.ts';
 import {
   ERASE,
   eventsOf,
   INSERT,
   LEAVE,
+  MARK,
   NONE,
   type Operation,
   TYPE,
@@ -26,12 +27,14 @@ import type { State } from '../../document/state.ts';
 import type { Line } from './block-tree.ts';
 import { type BlockData, type Entry, entryOf, takeSlot } from './block-tree.ts';
 import type { Layout } from './layout.ts';
+import { liveMarks } from './live-marks.ts';
 import {
   type Address,
   addressAt,
   appendSpan,
   CLOSE,
   indexOf,
+  MOVE_MARK,
   OPEN,
   type PlacedMark,
   placeMarks,
@@ -173,6 +176,7 @@ export class LayoutPatcher {
         return line !== undefined && line === last && edits.within.add(line);
       });
     }
+    if (kind === MARK) return this.#format(operation, edits);
     // A new record, and its type, attributes and parent, matter only to a new block.
     if (kind === INSERT) {
       return state.containerAt(event, INSERT) === state.container(owner, recordsKey(fields));
@@ -181,6 +185,19 @@ export class LayoutPatcher {
     if (item !== NONE) return (state.itemOf(item)?.id ?? NONE) >= first && this.#isInRecord(item);
     // A write without a key announces how far back its author may undo.
     return key === '' ? kind === WRITE : !key.startsWith(fields.name, 1);
+  }
+
+  /** Adds a mark that lies within one line, and follows all earlier marks in the total order. */
+  #format({ event, parent }: Operation, edits: Edits): boolean {
+    const text = this.#state.containerAt(parent, TYPE);
+    const mark = all<Mark>(text?.marks).findLast((each) => each.event <= event);
+    if (text === undefined || mark?.event !== event || mark.name === MOVE_MARK) return false;
+    const [placed] = placeMarks(this.#state, text, [mark]);
+    const line = placed && this.lineAt(text, placed.start);
+    if (!line || line !== this.lineAt(text, placed.end)) return false;
+    line.marks = liveMarks(this.#state, text, [...line.marks, mark]).map((each) => each.mark);
+    edits.within.add(line);
+    return true;
   }
 
   #isInRecord(maker: number): boolean {

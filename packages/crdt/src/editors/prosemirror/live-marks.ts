@@ -10,14 +10,14 @@
  */
 
 import { countWhile } from '@ds/internal';
-import type { Container, Gap } from '../../document/contents.ts';
+import type { Container, Gap, Mark } from '../../document/contents.ts';
 import { NONE } from '../../document/operation.ts';
 import type { State } from '../../document/state.ts';
 import { type PlacedMark, placeMarks } from './sequence.ts';
 
 /** Returns the placed marks of a text that matter, in the total order. */
-export function liveMarks(state: State, text: Container): PlacedMark[] {
-  return withoutIdleRemovals(withoutOverwritten(state, text, placeMarks(state, text)));
+export function liveMarks(state: State, text: Container, marks?: readonly Mark[]): PlacedMark[] {
+  return withoutIdleRemovals(withoutOverwritten(state, text, placeMarks(state, text, marks)));
 }
 
 /** Drops each mark that a later one with the same name and visible range covers. */
