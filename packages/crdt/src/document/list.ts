@@ -1,12 +1,12 @@
 /** The list field, whose items can be moved concurrently with edits and other moves. */
-import { anyArray, argument, integer } from '@ds/internal';
+import { anyArray, argument } from '@ds/internal';
 import type { Container, Item, Placement } from './contents.ts';
 import { isWhole, matchCopies } from './match-copies.ts';
 import { reuseIfEqual, withMiddle } from './registers.ts';
 import type { ValueOf } from './schema.ts';
 import { bind, type DraftOf, type Field, type GivenOf, type Schema, type Type } from './schema.ts';
 import type { State } from './state.ts';
-import { strict } from './strict-draft.ts';
+import { strict, upTo } from './strict-draft.ts';
 import type { Transaction } from './transaction.ts';
 
 /** Selects an item by its current index, or by an object that `value` returned at any time. */
@@ -200,7 +200,7 @@ class Draft implements ListDraft<object, unknown, unknown> {
   }
 
   insert(index: number, ...items: readonly unknown[]): void {
-    const start = argument('insert: the index', index, integer(0, this.length));
+    const start = upTo('insert: the index', index, this.length);
     this.#field.insert(this.#transaction, this.#item, start, items);
   }
 
@@ -211,7 +211,7 @@ class Draft implements ListDraft<object, unknown, unknown> {
   delete(which: Which<object>, count = 1): void {
     if (count === 0) return;
     const index = this.#indexOf('delete', which);
-    argument('delete: the count', count, integer(0, this.length - index));
+    upTo('delete: the count', count, this.length - index);
     for (let rest = count; rest > 0; rest -= 1) this.#transaction.remove(this.#itemAt(index));
   }
 
@@ -223,7 +223,7 @@ class Draft implements ListDraft<object, unknown, unknown> {
     }
     const from = moved.place.list === this.#list ? this.#indexOf('move', which) : -1;
     const last = from < 0 ? this.length : this.length - 1;
-    argument('move: the index', index, integer(0, last));
+    upTo('move: the index', index, last);
     if (from === index) return;
     for (let each: Item | undefined = this.#item; each; each = each.container?.item) {
       if (each === moved) throw new RangeError('move: an item cannot be in itself');
@@ -249,7 +249,7 @@ class Draft implements ListDraft<object, unknown, unknown> {
     const index = typeof which === 'number' ? which : this.#placeOf(this.#known(who, which));
     if (typeof which !== 'number' && index < 0) throw new RangeError(`${who}: ${GONE}`);
     if (this.length === 0) throw new RangeError(`${who}: this list is empty`);
-    return argument(`${who}: the index`, index, integer(0, this.length - 1));
+    return upTo(`${who}: the index`, index, this.length - 1);
   }
 
   #find(who: string, which: Which<object>): Item {

@@ -11,7 +11,7 @@
  * Source: G. Litt, S. Lim, M. Kleppmann, P. van Hardenberg, "Peritext: A CRDT for Collaborative
  * Rich Text Editing", 2022.
  */
-import { argument, integer, oneOf, type Validator, validator } from '@ds/internal';
+import { argument, oneOf, type Validator, validator } from '@ds/internal';
 import type { Plain } from '../encoding/plain.ts';
 import { plainCopy } from '../encoding/plain.ts';
 import { plain } from '../validators.ts';
@@ -20,7 +20,7 @@ import { NONE } from './operation.ts';
 import { reuseIfEqual, withMiddle } from './registers.ts';
 import { isRecord, type Type } from './schema.ts';
 import type { State } from './state.ts';
-import { strict } from './strict-draft.ts';
+import { strict, upTo } from './strict-draft.ts';
 import { PlainTextDraft, type TextDraft, TextField } from './text-field.ts';
 import type { Transaction } from './transaction.ts';
 
@@ -224,8 +224,8 @@ class Draft extends PlainTextDraft implements RichTextDraft<string> {
 
   mark(position: number, count: number, name: string, ...values: readonly Plain[]): void {
     const { expansion, key } = this.#field;
-    argument('mark: the position', position, integer(0, this.length));
-    argument('mark: the count', count, integer(0, this.length - position));
+    upTo('mark: the position', position, this.length);
+    upTo('mark: the count', count, this.length - position);
     const kind = typeof name === 'string' ? expansionOf(expansion, name.toWellFormed()) : undefined;
     if (kind === undefined) argument('mark: the name', name, oneOf(...expansion.keys()));
     // An explicit undefined, such as a missing URL, is rejected instead of defaulting to true.

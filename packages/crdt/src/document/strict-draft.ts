@@ -2,11 +2,17 @@
  * Makes drafts throw on unsupported property access. Otherwise `todos[0] = milk` or `cart.apples =
  * 3` would set an ordinary property, and the change would be lost silently.
  */
-import { show } from '@ds/internal';
+import { argument, integer, show } from '@ds/internal';
 
 /** Whether `await`, `JSON.stringify` or the runtime probe arbitrary objects for this property. */
 export function isProbedProperty(name: string | symbol): boolean {
   return typeof name === 'symbol' || name === 'then' || name === 'toJSON';
+}
+
+/** Validates an integer from 0 to `most`. Builds the validator's message only if it is needed. */
+export function upTo(what: string, value: number, most: number): number {
+  const isValid = Number.isInteger(value) && value >= 0 && value <= most;
+  return isValid ? value : argument(what, value, integer(0, most));
 }
 
 export function strict<Draft extends object>(draft: Draft): Draft {

@@ -1,10 +1,10 @@
 /** The collaborative plain text field. */
-import { argument, integer, text as textKind } from '@ds/internal';
+import { argument, text as textKind } from '@ds/internal';
 import { changeBetween } from '../text/diff.ts';
 import type { Container, Item } from './contents.ts';
 import type { Field, Type } from './schema.ts';
 import type { State } from './state.ts';
-import { strict } from './strict-draft.ts';
+import { strict, upTo } from './strict-draft.ts';
 import type { Transaction } from './transaction.ts';
 
 /** The draft of a text inside `change`. Positions count UTF-16 code units, as in strings. */
@@ -80,14 +80,14 @@ export class PlainTextDraft implements TextDraft {
   }
 
   insert(position: number, text: string): void {
-    argument('insert: the position', position, integer(0, this.length));
+    upTo('insert: the position', position, this.length);
     argument('insert: the text', text, textKind);
     this.#transaction.type(this.#item, this.#field.key, position, text);
   }
 
   delete(position: number, count = 1): void {
-    argument('delete: the position', position, integer(0, this.length));
-    argument('delete: the count', count, integer(0, this.length - position));
+    upTo('delete: the position', position, this.length);
+    upTo('delete: the count', count, this.length - position);
     this.#transaction.erase(this.#item, this.#field.key, position, count);
   }
 
