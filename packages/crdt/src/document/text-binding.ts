@@ -84,7 +84,7 @@ export class TextBinding {
       // A base snapshot renumbers all events, so fall back to comparing the strings.
       const edits =
         state === old
-          ? editsBetween(before, this.#runs, () => this.toString())
+          ? editsBetween(before, this.#runs, (range) => state.textOf(text as Container, [range]))
           : editFrom(was === undefined ? '' : old.textOf(was), this.toString());
       if (edits.length > 0) listener(edits);
     });
@@ -126,23 +126,37 @@ function editFrom(before: string, after: string): readonly TextEdit[] {
   return [{ from: position, to: position + deleted, insert: inserted }];
 }
 
-/** Computes the edits between two sequences of character runs. `textOf` returns the new text. */
+/** Computes the edits between two sequences of character runs. `textOf` reads a run. */
 export function editsBetween(
   before: readonly EventRange[],
   after: readonly EventRange[],
-  textOf: () => string,
+  textOf: (range: EventRange) => string,
 ): readonly TextEdit[] {
-  const [had, has] = [inOrder(before), inOrder(after)];
-  const edits: { from: number; to: number; start: number; end: number }[] = [];
-  const [old, now] = [new Walk(before), new Walk(after)];
+  // Skip the equal runs at both ends, which after a keystroke are nearly all.
+  const isSame = (a?: EventRange, b?: EventRange): boolean =>
+    a?.start === b?.start && a?.end === b?.end;
+  const most = Math.min(before.length, after.length);
+  let [head, tail, skipped] = [0, 0, 0];
+  for (; head < most && isSame(before[head], after[head]); head += 1) {
+    const { start, end } = before[head] as EventRange;
+    skipped += end - start;
+  }
+  while (head + tail < most && isSame(before.at(-1 - tail), after.at(-1 - tail))) tail += 1;
+  const [was, is] = [
+    before.slice(head, before.length - tail),
+    after.slice(head, after.length - tail),
+  ];
+  const [had, has] = [inOrder(was), inOrder(is)];
+  const edits: { from: number; to: number; insert: string }[] = [];
+  const [old, now] = [new Walk(was), new Walk(is)];
   const change = (deleted: number, inserted: number): void => {
+    const from = skipped + old.position;
+    const insert = textOf({ start: now.event, end: now.event + inserted });
     const last = edits.at(-1);
-    if (last?.to !== old.position || last.end !== now.position) {
-      const [from, start] = [old.position, now.position];
-      edits.push({ from, to: from + deleted, start, end: start + inserted });
-    } else {
+    if (last?.to !== from) edits.push({ from, to: from + deleted, insert });
+    else {
       last.to += deleted;
-      last.end += inserted;
+      last.insert += insert;
     }
   };
   while (old.event >= 0 || now.event >= 0) {
@@ -159,8 +173,7 @@ export function editsBetween(
       now.advance(same);
     }
   }
-  const text = edits.length > 0 ? textOf() : '';
-  return edits.map(({ from, to, start, end }) => ({ from, to, insert: text.slice(start, end) }));
+  return edits;
 }
 
 /** A cursor over runs of characters. */
