@@ -18,6 +18,7 @@ import {
   TRANSPORT_WITH_PEERS,
   validator,
 } from '@ds/internal';
+import { ByteReader } from '../encoding/bytes.ts';
 import type { CrdtError } from '../errors.ts';
 import { Status } from '../status.ts';
 import type { Replicated } from '../sync/deprecated.ts';
@@ -27,6 +28,7 @@ import { versionOf } from '../sync/replicator-options.ts';
 import type { SyncMessage } from '../sync/sync-message.ts';
 import { undecodableWarning } from '../sync/sync-message.ts';
 import { decodeVersion, type VersionVector } from '../sync/version-vector.ts';
+import { readColumn } from '../text/sections.ts';
 import { documentIdOf, SERVER } from './document-identity.ts';
 import { isPresence, type Presence, type PresenceOf } from './presence.ts';
 import { PresenceClient } from './presence-client.ts';
@@ -93,6 +95,8 @@ const FINAL: ReadonlySet<string> = new Set([
 ]);
 const DIVERGED: ReadonlySet<string> = new Set(['another-document', 'replica-taken']);
 const FIRST_RETRY_MS = 500;
+/** The replicator sends a larger update in parts. */
+const MAX_UNPACKED_BYTES = 2 ** 19;
 
 /**
  * Syncs `document` with its room on the server until `leave()`. Client and server exchange missing
@@ -295,6 +299,9 @@ export class Room<P extends Presence = Presence> {
       case 'people':
         if (isIn(this.#servers.get(from))) this.#presence?.receive(message);
         break;
+      case 'packed':
+        this.#unpack(from, message.bytes);
+        break;
       case 'join':
       case 'leave':
       case 'here':
@@ -302,6 +309,17 @@ export class Room<P extends Presence = Presence> {
       default:
         if (isIn(this.#servers.get(from))) this.#deliver(from, message);
     }
+  }
+
+  #unpack(from: string, packed: Uint8Array): void {
+    let bytes: Uint8Array;
+    try {
+      bytes = readColumn(new ByteReader(packed), undefined, MAX_UNPACKED_BYTES);
+    } catch (error) {
+      this.#rejected(from, error as CrdtError);
+      return;
+    }
+    this.#receive(from, { room: this.#name, kind: 'update', bytes });
   }
 
   #join(server: string): void {
@@ -323,7 +341,13 @@ export class Room<P extends Presence = Presence> {
   #sendJoin(server: string): void {
     const { replica } = this.#document;
     const origin = documentIdOf(this.#document, this.#version());
-    this.#multiplexer.send(server, { room: this.#name, kind: 'join', origin, replica });
+    this.#multiplexer.send(server, {
+      room: this.#name,
+      kind: 'join',
+      origin,
+      replica,
+      unpacks: true,
+    });
   }
 
   #enter(server: string, access: Access | undefined): void {
