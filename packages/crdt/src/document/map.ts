@@ -120,6 +120,11 @@ class MapField implements Field {
     return map.value;
   }
 
+  step(state: State, item: Item, key: string | number): readonly [Item | undefined, Field] {
+    const map = keyKind.accepts(`${key}`) ? state.container(item, this.key) : undefined;
+    return [entryOf(map, `${key}`)?.item, this.entries];
+  }
+
   draft(transaction: Transaction, item: Item): unknown {
     return strict(new Draft(transaction, item, this));
   }

@@ -31,6 +31,12 @@ export interface Field {
   read(state: State, item: Item, before: unknown): unknown;
   draft(transaction: Transaction, item: Item): unknown;
   assign(transaction: Transaction, item: Item, value: unknown): void;
+  /** Finds the field at one step of a path, and the item that has it, without reading anything. */
+  step?(
+    state: State,
+    item: Item,
+    key: string | number,
+  ): readonly [Item | undefined, Field | undefined];
 }
 
 /** A primitive is shorthand for `lww(value)`. An object is a group of named fields. */
@@ -136,6 +142,10 @@ class Fields implements Field {
       const isShown = item.value && field.read(transaction.state, item, before) === part;
       if (!isShown) field.assign(transaction, item, part);
     }
+  }
+
+  step(_: State, item: Item, key: string | number): readonly [Item, Field | undefined] {
+    return [item, this.#fields.get(key as string)];
   }
 
   get names(): string[] {
