@@ -66,7 +66,7 @@ export class Item {
   readonly id: number;
   /** The creating event that is first in the total order. Local operations reference this one. */
   name: number;
-  /** The map that contains the entry, or the list in which the item was last visible. */
+  /** The map that contains the entry, or the list of the item's winning placement. */
   container: Container | undefined;
   /** The key of a map entry. */
   readonly key: Key | undefined;
