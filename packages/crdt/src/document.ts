@@ -1,18 +1,16 @@
-export { anchorAt, type PlaceInText, positionOf } from './document/anchor.ts';
-export * from './document/deprecated.ts';
-export { Document } from './document/document.ts';
-export type { DocumentChange, Path } from './document/document-change.ts';
-export { type ListDraft, list, type Which } from './document/list.ts';
-export { type MapDraft, map, type SetDraft, set } from './document/map.ts';
-export { mergeUpdates } from './document/merge-updates.ts';
+export * from './document/api/deprecated.ts';
+export { Document } from './document/api/document.ts';
+export { mergeUpdates } from './document/api/merge-updates.ts';
 export type {
   ChangeOptions,
   DocumentListener,
   DocumentOptions,
   DocumentSchema,
   Store,
-} from './document/options.ts';
-export { type Pruning, pruning } from './document/prune.ts';
+} from './document/api/options.ts';
+export { anchorAt, type PlaceInText, positionOf } from './document/bindings/anchor.ts';
+export { type ListDraft, list, type Which } from './document/fields/list.ts';
+export { type MapDraft, map, type SetDraft, set } from './document/fields/map.ts';
 export {
   type CounterDraft,
   counter,
@@ -20,21 +18,23 @@ export {
   type MultiValueDraft,
   max,
   multiValue,
-} from './document/registers.ts';
+} from './document/fields/registers.ts';
 export {
   type MarkExpansion,
   type RichTextDraft,
   richText,
   type Span,
-} from './document/rich-text.ts';
-export type { DraftOf, GivenOf, Schema, Type, ValueOf } from './document/schema.ts';
-export { type TextDraft, text } from './document/text-field.ts';
+} from './document/fields/rich-text.ts';
+export type { DraftOf, GivenOf, Schema, Type, ValueOf } from './document/fields/schema.ts';
+export { type TextDraft, text } from './document/fields/text-field.ts';
 export {
   type GivenNode,
   type NodeDraft,
   type TreeDraft,
   type TreeNode,
   tree,
-} from './document/tree.ts';
+} from './document/fields/tree.ts';
+export { type Pruning, pruning } from './document/snapshots/prune.ts';
+export type { DocumentChange, Path } from './document/state/document-change.ts';
 export { CrdtError, type CrdtErrorCode } from './errors.ts';
 export type { Reports, VersionVector } from './text/update.ts';

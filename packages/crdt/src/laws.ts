@@ -15,7 +15,7 @@
  */
 import { argument, callable, checkOptions, integer, object, required, text } from '@ds/internal';
 import { decode, encode, type Lattice, type ReplicaId } from './state-based/crdt.ts';
-import { lattice } from './validators.ts';
+import { lattice } from './state-based/validators.ts';
 
 /** The required functions of vitest, jest, or node:test with an `expect`. */
 export interface LawRunner {

@@ -1,4 +1,4 @@
-export type { Path } from './document/document-change.ts';
+export type { Path } from './document/state/document-change.ts';
 export {
   type Block,
   type BlockDraft,

@@ -1,5 +1,5 @@
 /** Deprecated names of `@ds/crdt/browser`. */
-import type { DocumentSchema } from '../document/options.ts';
+import type { DocumentSchema } from '../document/api/options.ts';
 import type {
   PersistedDocument,
   PersistenceProblem,

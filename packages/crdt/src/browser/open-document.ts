@@ -20,10 +20,10 @@ import {
   required,
   validator,
 } from '@ds/internal';
-import { Document } from '../document/document.ts';
-import { type DocumentSchema, PRUNING } from '../document/options.ts';
-import type { Pruning } from '../document/prune.ts';
-import { isRecord } from '../document/schema.ts';
+import { Document } from '../document/api/document.ts';
+import { type DocumentSchema, PRUNING } from '../document/api/options.ts';
+import { isRecord } from '../document/fields/schema.ts';
+import type { Pruning } from '../document/snapshots/prune.ts';
 import { openIndexedDb } from './indexed-db.ts';
 import {
   applyAll,

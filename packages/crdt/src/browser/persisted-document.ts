@@ -2,8 +2,8 @@
 
 import type { Clock } from '@ds/clock';
 import { SharedTimer } from '@ds/internal';
-import type { Document } from '../document/document.ts';
-import type { DocumentSchema } from '../document/options.ts';
+import type { Document } from '../document/api/document.ts';
+import type { DocumentSchema } from '../document/api/options.ts';
 import { CrdtError } from '../errors.ts';
 import { Status } from '../status.ts';
 import { EventCounter } from '../sync/event-counter.ts';

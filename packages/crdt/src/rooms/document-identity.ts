@@ -7,7 +7,7 @@
  * may join any room.
  */
 
-import { BASE } from '../document/commits.ts';
+import { BASE } from '../document/history/commits.ts';
 import { ByteReader } from '../encoding/bytes.ts';
 import type { VersionVector } from '../text/update.ts';
 

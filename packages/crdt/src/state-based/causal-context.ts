@@ -13,8 +13,8 @@
 
 import type { ByteReader, ByteWriter } from '../encoding/bytes.ts';
 import { malformed } from '../errors.ts';
-import { checkReplica } from '../validators.ts';
 import { type ReplicaId, readReplica } from './crdt.ts';
+import { checkReplica } from './validators.ts';
 
 /** The encoding multiplies a counter by two, which must remain a safe integer. */
 export const MAX_COUNTER: number = 2 ** 52 - 1;

@@ -8,8 +8,8 @@
 
 import type { ByteReader, ByteWriter } from '../encoding/bytes.ts';
 import { malformed } from '../errors.ts';
-import { checkReplica } from '../validators.ts';
 import { type Crdt, type ReplicaId, readReplica } from './crdt.ts';
+import { checkReplica } from './validators.ts';
 
 /** A flat array of (replica, count) pairs, sorted by replica. */
 export type Counts = number[];

@@ -11,7 +11,7 @@
 import { argument, bytes as bytesKind } from '@ds/internal';
 import { ByteReader, ByteWriter } from '../encoding/bytes.ts';
 import { CrdtError } from '../errors.ts';
-import { lattice } from '../validators.ts';
+import { lattice } from './validators.ts';
 
 /** Identifies a writer: an integer below 2^32 that no two replicas may use concurrently. */
 export type ReplicaId = number;

@@ -2,8 +2,8 @@
 
 import type { ByteReader, ByteWriter } from '../encoding/bytes.ts';
 import { compareKeys, type Key, readKey, writeKey } from '../encoding/keys.ts';
-import { storedKey } from '../validators.ts';
 import type { Crdt, ReplicaId } from './crdt.ts';
+import { storedKey } from './validators.ts';
 
 /** The state of a {@link twoPhaseSet}: its value is `added` without `removed`. */
 export interface TwoPhase<Element extends Key> {

@@ -8,9 +8,9 @@
 import type { ByteReader, ByteWriter } from '../encoding/bytes.ts';
 import { checkDuplicate, compareKeys, type Key, readKey, writeKey } from '../encoding/keys.ts';
 import { type Plain, readPlain, writePlain } from '../encoding/plain.ts';
-import { storedKey, storedValue } from '../validators.ts';
 import type { Crdt, ReplicaId } from './crdt.ts';
 import { isLater, NEVER, readStamp, type Stamp, stampAfter, writeStamp } from './lww-timestamp.ts';
+import { storedKey, storedValue } from './validators.ts';
 
 /** The last write to one key of an LWW map or set. */
 export interface Entry<Value extends Plain> {

@@ -1,8 +1,8 @@
 /** The timestamp of a last-writer-wins write, totally ordered by time, then by replica id. */
 
 import type { ByteReader, ByteWriter } from '../encoding/bytes.ts';
-import { checkReplica } from '../validators.ts';
 import { type ReplicaId, readReplica } from './crdt.ts';
+import { checkReplica } from './validators.ts';
 
 /** The timestamp of a last-writer-wins write. The greater one wins. */
 export interface Stamp {

@@ -9,11 +9,11 @@
  */
 import { argument, object } from '@ds/internal';
 import type { Key } from '../encoding/keys.ts';
-import { storedKey } from '../validators.ts';
 import { type Causal, causal, deltaOf, type StoreType } from './causal.ts';
 import { CausalContext } from './causal-context.ts';
 import type { Crdt, ReplicaId } from './crdt.ts';
 import { dotMap } from './dot-map.ts';
+import { storedKey } from './validators.ts';
 
 type State<Name extends Key, Store> = Causal<Map<Name, Store>>;
 

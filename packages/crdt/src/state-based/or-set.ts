@@ -7,12 +7,12 @@
  */
 
 import type { Key } from '../encoding/keys.ts';
-import { storedKey } from '../validators.ts';
 import { type Causal, causal, deltaOf, type StoreType } from './causal.ts';
 import { CausalContext } from './causal-context.ts';
 import type { Crdt, ReplicaId } from './crdt.ts';
 import { dotMap } from './dot-map.ts';
 import { type Dots, dotSet } from './dots.ts';
+import { storedKey } from './validators.ts';
 
 /** Each element of an OR-Set, with the dots of its additions that no removal has observed. */
 export type OrSetStore<Element extends Key> = Map<Element, Dots>;

@@ -12,8 +12,8 @@
 
 import { type Plain, readPlain, writePlain } from '../encoding/plain.ts';
 import { malformed } from '../errors.ts';
-import { checkReplica, storedValue } from '../validators.ts';
 import { type Crdt, type ReplicaId, readReplica } from './crdt.ts';
+import { checkReplica, storedValue } from './validators.ts';
 
 /** A node in the Fugue tree of an {@link orderedList}. */
 export interface Item<Value extends Plain> {

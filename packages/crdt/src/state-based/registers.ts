@@ -2,11 +2,11 @@
 
 import type { ByteReader } from '../encoding/bytes.ts';
 import { type Plain, readPlain, writePlain } from '../encoding/plain.ts';
-import { storedValue } from '../validators.ts';
 import { type Causal, causal, deltaOf, type StoreType } from './causal.ts';
 import type { Crdt, ReplicaId } from './crdt.ts';
 import { dotFunction, type ValuedDots, valuesInOrder } from './dots.ts';
 import { isLater, NEVER, readStamp, type Stamp, stampAfter, writeStamp } from './lww-timestamp.ts';
+import { storedValue } from './validators.ts';
 
 /** The state of an {@link lwwRegister}. */
 export interface LastWrite<Value extends Plain> {

@@ -3,7 +3,7 @@
  *
  * Each insertion has a left and a right origin: its neighbours in its author's version. The spans
  * between them that the author had not seen are concurrent with it. They are ordered by their
- * origins, and by id where both origins are equal. A `Document` uses ../document/fugue-order.ts.
+ * origins, and by id where both origins are equal. A `Document` uses ../document/state/fugue-order.ts.
  *
  * Source: M. Weidner and M. Kleppmann, "The Art of the Fugue", 2023.
  */

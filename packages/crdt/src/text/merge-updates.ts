@@ -1,8 +1,8 @@
-/** Merges the updates of a text without its history. See ../sync/merged-update.ts. */
+/** Merges the updates of a text without its history. See ./merged-update.ts. */
 import { countWhile } from '@ds/internal';
 import { ByteReader, ByteWriter } from '../encoding/bytes.ts';
-import { checkUpdates, MergedUpdate, type Run } from '../sync/merged-update.ts';
 import { readBase } from './base-snapshot.ts';
+import { checkUpdates, MergedUpdate, type Run } from './merged-update.ts';
 import { BACKSPACE, DELETE, INSERT } from './operation-log.ts';
 import {
   BASE,

@@ -2,7 +2,10 @@
  * Generates well-formed commits that no honest replica would create: they reference characters as
  * items, move map entries, put items into themselves and revert arbitrary events.
  */
-import { Commits } from '../../src/document/commits.ts';
+
+import { Transaction } from '../../src/document/changes/transaction.ts';
+import { Inbox, updateOf } from '../../src/document/changes/update.ts';
+import { Commits } from '../../src/document/history/commits.ts';
 import {
   ADD,
   ENTER,
@@ -15,10 +18,8 @@ import {
   OperationWriter,
   REVERT,
   TYPE,
-} from '../../src/document/operation.ts';
-import { State } from '../../src/document/state.ts';
-import { Transaction } from '../../src/document/transaction.ts';
-import { Inbox, updateOf } from '../../src/document/update.ts';
+} from '../../src/document/history/operation.ts';
+import { State } from '../../src/document/state/state.ts';
 
 const FIELDS = ['rtitle', 'rcount', 'sset', 'mmap', 'litems', 'tnote', 'r', 'lunheard'];
 const LETTERS = ['r', 'r', 'r', 'ms', 'ms', 'l', 'l', 't', '', '', '', 't'];

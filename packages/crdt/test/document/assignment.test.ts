@@ -1,6 +1,6 @@
 /** Assignment of whole arrays and objects, as React apps and drag-and-drop libraries do it. */
 import { describe, expect, it } from 'vitest';
-import type { Schema } from '../../src/document/schema.ts';
+import type { Schema } from '../../src/document/fields/schema.ts';
 import { counter, Document, list, map, multiValue, set, text, tree } from '../../src/document.ts';
 
 function pair<S extends { readonly [name: string]: Schema }>(schema: S) {

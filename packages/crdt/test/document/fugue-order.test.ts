@@ -1,6 +1,6 @@
 import { seededRandom } from '@ds/sim';
 import { expect, it } from 'vitest';
-import { Elements } from '../../src/document/fugue-order.ts';
+import { Elements } from '../../src/document/state/fugue-order.ts';
 import { EventGraph } from '../../src/text/event-graph.ts';
 
 interface Element {

@@ -1,7 +1,7 @@
 /** Counts the operations and spans that one change and read visit, after a long history. */
 import { afterEach, expect, it, vi } from 'vitest';
-import { all } from '../../src/document/contents.ts';
-import { partsOf } from '../../src/document/document.ts';
+import { partsOf } from '../../src/document/api/document.ts';
+import { all } from '../../src/document/state/contents.ts';
 import { SpanTree } from '../../src/text/span-tree.ts';
 import { type Doc, open } from './schema.ts';
 

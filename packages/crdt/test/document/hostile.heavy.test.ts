@@ -1,7 +1,7 @@
 import { seededRandom } from '@ds/sim';
 import { describe, expect, it } from 'vitest';
-import { ERASE, WRITE } from '../../src/document/operation.ts';
-import { updateOf } from '../../src/document/update.ts';
+import { updateOf } from '../../src/document/changes/update.ts';
+import { ERASE, WRITE } from '../../src/document/history/operation.ts';
 import {
   CrdtError,
   counter,

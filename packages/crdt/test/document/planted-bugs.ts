@@ -1,11 +1,12 @@
 /** Document mutants, each with one planted bug. */
-import { Commits } from '../../src/document/commits.ts';
-import { latest } from '../../src/document/contents.ts';
-import { Elements } from '../../src/document/fugue-order.ts';
-import { MoveResolver } from '../../src/document/move-resolution.ts';
-import { NONE } from '../../src/document/operation.ts';
-import { pruning } from '../../src/document/prune.ts';
-import { Transaction } from '../../src/document/transaction.ts';
+
+import { Transaction } from '../../src/document/changes/transaction.ts';
+import { Commits } from '../../src/document/history/commits.ts';
+import { NONE } from '../../src/document/history/operation.ts';
+import { pruning } from '../../src/document/snapshots/prune.ts';
+import { latest } from '../../src/document/state/contents.ts';
+import { Elements } from '../../src/document/state/fugue-order.ts';
+import { MoveResolver } from '../../src/document/state/move-resolution.ts';
 import { EventGraph } from '../../src/text/event-graph.ts';
 import { RevertReach } from '../../src/text/reverts.ts';
 import { BEFORE } from '../../src/text/span-tree.ts';

@@ -1,10 +1,10 @@
 /** Document pruning: retained state, rejected edits and offline replicas. */
 import { seededRandom } from '@ds/sim';
 import { describe, expect, it } from 'vitest';
-import { runToCompletion } from '../../src/document/cooperative-scheduling.ts';
-import { partsOf } from '../../src/document/document.ts';
-import { prune } from '../../src/document/prune.ts';
-import { TextBinding, type TextEdit } from '../../src/document/text-binding.ts';
+import { partsOf } from '../../src/document/api/document.ts';
+import { TextBinding, type TextEdit } from '../../src/document/bindings/text-binding.ts';
+import { runToCompletion } from '../../src/document/snapshots/cooperative-scheduling.ts';
+import { prune } from '../../src/document/snapshots/prune.ts';
 import {
   anchorAt,
   CrdtError,

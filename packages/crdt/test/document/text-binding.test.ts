@@ -1,6 +1,6 @@
 import { seededRandom } from '@ds/sim';
 import { expect, it } from 'vitest';
-import { TextBinding, type TextEdit } from '../../src/document/text-binding.ts';
+import { TextBinding, type TextEdit } from '../../src/document/bindings/text-binding.ts';
 import { Document, list, text } from '../../src/document.ts';
 
 const schema = { notes: list({ note: text() }) };

@@ -2,8 +2,8 @@
 import { EditorState, Plugin, TextSelection } from 'prosemirror-state';
 import type { EditorView } from 'prosemirror-view';
 import { describe, expect, it, vi } from 'vitest';
-import { Elements } from '../../src/document/fugue-order.ts';
-import { State } from '../../src/document/state.ts';
+import { Elements } from '../../src/document/state/fugue-order.ts';
+import { State } from '../../src/document/state/state.ts';
 import { Document } from '../../src/document.ts';
 import { content, redo, sharedContent, undo } from '../../src/prosemirror.ts';
 import { type Edit, p, schema, start, sync, User } from './user.ts';

@@ -1,7 +1,7 @@
 /** Server memory and storage for long-lived documents and malicious clients. */
 import { MemoryNetwork } from '@ds/transport/memory';
 import { describe, expect, it, vi } from 'vitest';
-import { OperationReader } from '../../src/document/operation.ts';
+import { OperationReader } from '../../src/document/history/operation.ts';
 import { Document, pruning } from '../../src/document.ts';
 import { Rooms } from '../../src/rooms.ts';
 import { encodeVersion } from '../../src/sync.ts';

@@ -11,7 +11,7 @@
  */
 import type { Clock } from '@ds/clock';
 import { drawFaults, type NodeEnvironment, seededRandom, World } from '@ds/sim';
-import { partsOf } from '../../src/document/document.ts';
+import { partsOf } from '../../src/document/api/document.ts';
 import { Document, list, pruning, text } from '../../src/document.ts';
 import { decodeSnapshot, EntryAssembler } from '../../src/rooms/journal/records.ts';
 import {

@@ -9,7 +9,7 @@
  */
 import { chaos, drawFaults, type NodeEnvironment, seededRandom, World } from '@ds/sim';
 import { MemoryStore } from '@ds/storage/memory';
-import { partsOf } from '../../src/document/document.ts';
+import { partsOf } from '../../src/document/api/document.ts';
 import { Document, list, pruning, text } from '../../src/document.ts';
 import { joinRoom, type Room, type RoomStore, Rooms, type RoomTransport } from '../../src/rooms.ts';
 

@@ -9,12 +9,12 @@
 import { Annotation, EditorState, type Extension, Transaction } from '@codemirror/state';
 import { EditorView, keymap, ViewPlugin, type ViewUpdate } from '@codemirror/view';
 import { argument, checkOptions, type Fields, object, oneOf } from '@ds/internal';
-import { aPath } from '../../document/anchor.ts';
-import type { Document } from '../../document/document.ts';
-import type { Path } from '../../document/document-change.ts';
-import type { UndoScope } from '../../document/field-scope.ts';
-import type { DocumentSchema } from '../../document/options.ts';
-import { TextBinding, type TextEdit } from '../../document/text-binding.ts';
+import type { Document } from '../../document/api/document.ts';
+import type { DocumentSchema } from '../../document/api/options.ts';
+import { aPath } from '../../document/bindings/anchor.ts';
+import type { UndoScope } from '../../document/bindings/field-scope.ts';
+import { TextBinding, type TextEdit } from '../../document/bindings/text-binding.ts';
+import type { Path } from '../../document/state/document-change.ts';
 import { changeBetween } from '../../text/diff.ts';
 import { type CursorRoom, cursorOf, cursorsOf } from '../remote-cursors.ts';
 import { remoteCursors, setRemoteCursors } from './remote-cursors.ts';

@@ -1,8 +1,8 @@
 /** Translates anchors between the texts of blocks, as `value` shows them, and the stored strands. */
 import { argument, integer } from '@ds/internal';
-import { anchorIn, type DerivedTexts } from '../../document/anchor.ts';
-import type { DocumentParts } from '../../document/document.ts';
-import { type Path, pathOf } from '../../document/document-change.ts';
+import type { DocumentParts } from '../../document/api/document.ts';
+import { anchorIn, type DerivedTexts } from '../../document/bindings/anchor.ts';
+import { type Path, pathOf } from '../../document/state/document-change.ts';
 import type { Entry, Line } from './block-tree.ts';
 import type { Layout } from './layout.ts';
 import { indexOf } from './sequence.ts';

@@ -1,6 +1,7 @@
 /** The blocks of a `content()` field, as layout.ts reads them from the sequence. */
-import type { Item, Mark } from '../../document/contents.ts';
-import type { Span } from '../../document/rich-text.ts';
+
+import type { Span } from '../../document/fields/rich-text.ts';
+import type { Item, Mark } from '../../document/state/contents.ts';
 import type { Plain } from '../../encoding/plain.ts';
 import { type Address, MOVE_MARK, type Run } from './sequence.ts';
 

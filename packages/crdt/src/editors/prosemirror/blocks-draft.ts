@@ -1,13 +1,13 @@
 /** The draft of a `content()` field whose structure an editor has changed. */
 import { anyArray, argument, integer, oneOf, text as textKind } from '@ds/internal';
-import type { Item } from '../../document/contents.ts';
-import type { Which } from '../../document/list.ts';
-import type { MarkExpansion, RichTextDraft, Span } from '../../document/rich-text.ts';
-import { record as aRecord } from '../../document/schema.ts';
-import { strict } from '../../document/strict-draft.ts';
+import type { Which } from '../../document/fields/list.ts';
+import type { MarkExpansion, RichTextDraft, Span } from '../../document/fields/rich-text.ts';
+import { record as aRecord } from '../../document/fields/schema.ts';
+import { strict } from '../../document/fields/strict-draft.ts';
+import type { Item } from '../../document/state/contents.ts';
 import { type Plain, plainCopy } from '../../encoding/plain.ts';
+import { plain } from '../../state-based/validators.ts';
 import { changeBetween } from '../../text/diff.ts';
-import { plain } from '../../validators.ts';
 import { type Entry, type Line, linesOf } from './block-tree.ts';
 import type { Block, BlockDraft, BlocksDraft, GivenBlock } from './content.ts';
 import { type Address, CLOSE, isEqual, STRUCTURE } from './sequence.ts';

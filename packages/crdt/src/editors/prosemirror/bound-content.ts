@@ -1,12 +1,12 @@
 /** A handle that tracks a `content()` field across moves of its item and snapshot replacement. */
 import type { Schema } from 'prosemirror-model';
-import { fieldAt } from '../../document/anchor.ts';
-import { ANY_STEP, type Document, partsOf } from '../../document/document.ts';
-import type { Path } from '../../document/document-change.ts';
-import { fieldScope, type UndoScope } from '../../document/field-scope.ts';
-import { ItemBinding } from '../../document/item-binding.ts';
-import type { DocumentSchema } from '../../document/options.ts';
-import type { StepFilter } from '../../document/undo-stack.ts';
+import { ANY_STEP, type Document, partsOf } from '../../document/api/document.ts';
+import type { DocumentSchema } from '../../document/api/options.ts';
+import { fieldAt } from '../../document/bindings/anchor.ts';
+import { fieldScope, type UndoScope } from '../../document/bindings/field-scope.ts';
+import { ItemBinding } from '../../document/bindings/item-binding.ts';
+import type { StepFilter } from '../../document/changes/undo-stack.ts';
+import type { Path } from '../../document/state/document-change.ts';
 import { type Content, contentOf } from './content.ts';
 import { firstBlocks, isNew } from './initial-blocks.ts';
 

@@ -6,8 +6,8 @@
  */
 import { crc32 } from '@ds/internal';
 import type { Node, Schema } from 'prosemirror-model';
-import { Document } from '../../document/document.ts';
-import type { DocumentSchema } from '../../document/options.ts';
+import { Document } from '../../document/api/document.ts';
+import type { DocumentSchema } from '../../document/api/options.ts';
 import { SERVER } from '../../rooms/document-identity.ts';
 import { type BlocksDraft, content, type GivenBlock } from './content.ts';
 

@@ -9,8 +9,8 @@
  */
 
 import { countWhile } from '@ds/internal';
-import { all, type Container, type Item, type Mark } from '../../document/contents.ts';
-import { type ListField, readItem } from '../../document/list.ts';
+import { type ListField, readItem } from '../../document/fields/list.ts';
+import type { Span } from '../../document/fields/rich-text.ts';
 import {
   ERASE,
   eventsOf,
@@ -21,9 +21,9 @@ import {
   type Operation,
   TYPE,
   WRITE,
-} from '../../document/operation.ts';
-import type { Span } from '../../document/rich-text.ts';
-import type { State } from '../../document/state.ts';
+} from '../../document/history/operation.ts';
+import { all, type Container, type Item, type Mark } from '../../document/state/contents.ts';
+import type { State } from '../../document/state/state.ts';
 import type { Line } from './block-tree.ts';
 import { type BlockData, type Entry, entryOf, takeSlot } from './block-tree.ts';
 import type { Layout } from './layout.ts';

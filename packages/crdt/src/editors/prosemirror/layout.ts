@@ -7,10 +7,11 @@
  * Cost: typing and Enter reread only their block (layout-patcher.ts). Any other change rereads the
  * field.
  */
-import type { Container, Item } from '../../document/contents.ts';
-import type { Span } from '../../document/rich-text.ts';
-import type { Field } from '../../document/schema.ts';
-import type { State } from '../../document/state.ts';
+
+import type { Span } from '../../document/fields/rich-text.ts';
+import type { Field } from '../../document/fields/schema.ts';
+import type { Container, Item } from '../../document/state/contents.ts';
+import type { State } from '../../document/state/state.ts';
 import type { Plain } from '../../encoding/plain.ts';
 import { type BlockData, type Entry, entryOf, type Line, NO_DATA, takeSlot } from './block-tree.ts';
 import { LayoutPatcher } from './layout-patcher.ts';

@@ -1,7 +1,7 @@
 /** The text of a leaf in the tree of blocks, which drafts edit until an editor restructures it. */
-import type { RichTextDraft } from '../../document/rich-text.ts';
-import type { Type } from '../../document/schema.ts';
-import { strict } from '../../document/strict-draft.ts';
+import type { RichTextDraft } from '../../document/fields/rich-text.ts';
+import type { Type } from '../../document/fields/schema.ts';
+import { strict } from '../../document/fields/strict-draft.ts';
 import { STRUCTURE } from './sequence.ts';
 
 type AnyType = Type<unknown, unknown, unknown>;

@@ -10,9 +10,9 @@
  */
 
 import { countWhile } from '@ds/internal';
-import type { Container, Gap, Mark } from '../../document/contents.ts';
-import { NONE } from '../../document/operation.ts';
-import type { State } from '../../document/state.ts';
+import { NONE } from '../../document/history/operation.ts';
+import type { Container, Gap, Mark } from '../../document/state/contents.ts';
+import type { State } from '../../document/state/state.ts';
 import { type PlacedMark, placeMarks } from './sequence.ts';
 
 /** Returns the placed marks of a text that matter, in the total order. */

@@ -1,10 +1,11 @@
 /** The edits of the sequence (sequence.ts) that the editor binding and the draft are built from. */
-import type { Gap, Item } from '../../document/contents.ts';
-import type { ListField } from '../../document/list.ts';
-import { NONE } from '../../document/operation.ts';
-import type { MarkExpansion } from '../../document/rich-text.ts';
-import type { State } from '../../document/state.ts';
-import type { Transaction } from '../../document/transaction.ts';
+
+import type { Transaction } from '../../document/changes/transaction.ts';
+import type { ListField } from '../../document/fields/list.ts';
+import type { MarkExpansion } from '../../document/fields/rich-text.ts';
+import { NONE } from '../../document/history/operation.ts';
+import type { Gap, Item } from '../../document/state/contents.ts';
+import type { State } from '../../document/state/state.ts';
 import type { Plain } from '../../encoding/plain.ts';
 import type { Line } from './block-tree.ts';
 import type { BlockDraft } from './content.ts';

@@ -8,6 +8,9 @@
  *
  * Source of block markers in one sequence: the rich text schema of Automerge.
  */
+
+import type { Span } from '../../document/fields/rich-text.ts';
+import { NONE } from '../../document/history/operation.ts';
 import {
   all,
   type Container,
@@ -15,10 +18,8 @@ import {
   type Item,
   latest,
   type Mark,
-} from '../../document/contents.ts';
-import { NONE } from '../../document/operation.ts';
-import type { Span } from '../../document/rich-text.ts';
-import type { State } from '../../document/state.ts';
+} from '../../document/state/contents.ts';
+import type { State } from '../../document/state/state.ts';
 import type { Plain } from '../../encoding/plain.ts';
 
 /** Starts a leaf block. The block's record is created by the event before this character. */

@@ -5,11 +5,11 @@
 import { argument, checkOptions, type Fields, object, oneOf } from '@ds/internal';
 import { type Command, Plugin, PluginKey, type Transaction } from 'prosemirror-state';
 import type { DecorationSet, EditorView } from 'prosemirror-view';
-import { aPath } from '../../document/anchor.ts';
-import { type Document, partsOf } from '../../document/document.ts';
-import type { Path } from '../../document/document-change.ts';
-import type { UndoScope } from '../../document/field-scope.ts';
-import type { DocumentSchema } from '../../document/options.ts';
+import { type Document, partsOf } from '../../document/api/document.ts';
+import type { DocumentSchema } from '../../document/api/options.ts';
+import { aPath } from '../../document/bindings/anchor.ts';
+import type { UndoScope } from '../../document/bindings/field-scope.ts';
+import type { Path } from '../../document/state/document-change.ts';
 import type { CursorRoom } from '../remote-cursors.ts';
 import { Binding, causes, type Grouping, type Rendering } from './binding.ts';
 import { BoundContent } from './bound-content.ts';

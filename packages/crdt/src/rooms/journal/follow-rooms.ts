@@ -10,8 +10,8 @@
  * The lag is therefore about one call per busy room, however many edits they get.
  */
 import { argument, callable, type Fields, flag, required, signal, word } from '@ds/internal';
-import type { DocumentSchema } from '../../document/options.ts';
-import { record as aRecord, type ValueOf } from '../../document/schema.ts';
+import type { DocumentSchema } from '../../document/api/options.ts';
+import { record as aRecord, type ValueOf } from '../../document/fields/schema.ts';
 import { exceeds } from '../../sync/version-vector.ts';
 import type { HostedRoom } from '../hosted-room.ts';
 import type { JournalLog } from './journal-log.ts';

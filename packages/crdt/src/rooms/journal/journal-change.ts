@@ -14,8 +14,8 @@
  * only if the append is known to have failed. If that cannot be told any more, the call rejects.
  */
 import { equalBytes } from '@ds/internal';
-import type { DocumentSchema } from '../../document/options.ts';
-import type { DraftOf } from '../../document/schema.ts';
+import type { DocumentSchema } from '../../document/api/options.ts';
+import type { DraftOf } from '../../document/fields/schema.ts';
 import type { HostedRoom } from '../hosted-room.ts';
 import type { JournalLog } from './journal-log.ts';
 import { NO_BYTES } from './records.ts';

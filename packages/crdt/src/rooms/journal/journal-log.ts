@@ -12,11 +12,10 @@
  * and prunes nothing has no new commits in its body, so a server that follows the stream skips it.
  */
 import { crc32, Semaphore } from '@ds/internal';
-import { BASE } from '../../document/commits.ts';
-import { partsOf } from '../../document/document.ts';
-import { split } from '../../document/prune.ts';
-
-import { eachCommit } from '../../document/update.ts';
+import { partsOf } from '../../document/api/document.ts';
+import { eachCommit } from '../../document/changes/update.ts';
+import { BASE } from '../../document/history/commits.ts';
+import { split } from '../../document/snapshots/prune.ts';
 import { malformed } from '../../errors.ts';
 import { exceeds, type VersionVector } from '../../sync/version-vector.ts';
 import { documentIdOf } from '../document-identity.ts';

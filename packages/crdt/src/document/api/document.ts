@@ -1,0 +1,498 @@
+/**
+ * A replicated document of lists, maps, sets, texts, counters and registers, described by a schema
+ * (schema.ts).
+ *
+ * Each call of `change` is one transaction: one update, one change event and one undo step.
+ * Replicas that apply the same updates converge, regardless of order and duplication. The result
+ * equals a sequential execution of the changes (state.ts).
+ *
+ * Cost, for a list of n items: O(log n) per change. The next read of `value` rereads what changed,
+ * and makes a shallow copy of each list or map that contains it. History takes about 10 bytes per
+ * change until it is pruned (prune.ts).
+ */
+import {
+  anyArray,
+  argument,
+  bytes as bytesKind,
+  callable,
+  checkOptions,
+  type Fields,
+  integer,
+  positive,
+  required,
+} from '@ds/internal';
+import { CrdtError, malformed } from '../../errors.ts';
+import { Listeners } from '../../listeners.ts';
+import { replicaIdOf, replicaOrName } from '../../replica-name.ts';
+import { exceeds } from '../../sync/version-vector.ts';
+import { type Reports, type VersionVector, versionVector } from '../../text/update.ts';
+import { replayUnderNewId } from '../changes/reassign-replica.ts';
+import { Transaction } from '../changes/transaction.ts';
+import { revertibleOf } from '../changes/undo-scope.ts';
+import { type Step, type StepFilter, UndoStack } from '../changes/undo-stack.ts';
+import { Inbox, updateAt, updateFor } from '../changes/update.ts';
+import { readItem } from '../fields/list.ts';
+import { bind, type DraftOf, type Field, type ValueOf } from '../fields/schema.ts';
+import { BASE, Commits } from '../history/commits.ts';
+import { OperationWriter } from '../history/operation.ts';
+import { isArchive, readArchive, writeArchive } from '../history/serialize.ts';
+import type { ReplicaState } from '../snapshots/base-snapshot.ts';
+import { ChangeEvent, type Path } from '../state/document-change.ts';
+import { State, type Touched } from '../state/state.ts';
+import {
+  CHANGE_FIELDS,
+  type ChangeOptions,
+  type DocumentListener,
+  type DocumentOptions,
+  type DocumentSchema,
+  FIELDS,
+  type Store,
+} from './options.ts';
+
+/** Gives other modules of this package access to a document's private state. */
+export let partsOf: <S extends DocumentSchema>(document: Document<S>) => DocumentParts;
+
+export interface DocumentParts {
+  readonly state: State;
+  readonly commits: Commits;
+  /** Replaces the document's history and state. */
+  begin(copy: ReplicaState): void;
+  /** Runs a transaction, like `Document.change`. With `mergeUndo` null, it cannot be undone. */
+  change(act: (transaction: Transaction) => void, mergeUndo: boolean | null): Uint8Array;
+  /** Like `Document.undo` and `redo`, for the last step that `filter` accepts. */
+  revert(which: 'undo' | 'redo', filter: StepFilter): Uint8Array;
+  canRevert(which: 'undo' | 'redo', filter: StepFilter): boolean;
+}
+
+export const ANY_STEP: StepFilter = () => true;
+
+/**
+ * A replicated document of lists, trees, maps, sets, texts, counters and registers, described by a
+ * schema. Replicas that have applied the same updates are equal, regardless of order and
+ * duplication.
+ *
+ * @example
+ * ```ts
+ * const schema = { todos: list({ title: '', done: false }) };
+ * const alice = new Document({ replica: 1, schema });
+ * const bob = new Document({ replica: 2, schema });
+ * bob.apply(alice.change(({ todos }) => todos.push({ title: 'Buy milk' })));
+ * bob.value.todos; // [{ title: 'Buy milk', done: false }]
+ * ```
+ */
+export class Document<S extends DocumentSchema> {
+  static {
+    partsOf = (document) => ({
+      state: document.#state,
+      commits: document.#commits,
+      begin: (copy) => document.#begin(copy),
+      change: (act, mergeUndo) => document.#change(act, mergeUndo),
+      revert: (which, filter) => document.#revert(which, filter),
+      canRevert: (which, filter) =>
+        document.#steps[which === 'undo' ? 'canUndo' : 'canRedo'](filter),
+    });
+  }
+
+  /** The id under which this replica writes. */
+  readonly replica: number;
+  readonly #options: DocumentOptions<S>;
+  #commits!: Commits;
+  #state!: State;
+  #inbox!: Inbox;
+  #writer: OperationWriter | undefined;
+  readonly #field: Field;
+  #steps!: UndoStack;
+  /** The first local event that this replica has announced it may still revert. */
+  #undoFloor = 0;
+  #listeners: Listeners<Parameters<DocumentListener>> | undefined;
+  /**
+   * Local commits that no returned update has included yet. A change that throws leaves such
+   * commits, and other replicas need them to apply the next update.
+   */
+  #unsent: number[] = [];
+  /** The event that listeners are currently receiving. */
+  #currentEvent: ChangeEvent | undefined;
+  #isChanging = false;
+
+  constructor(options: DocumentOptions<S>) {
+    const given = checkOptions('Document', options, FIELDS as Fields<DocumentOptions<S>>);
+    this.replica = replicaIdOf(given.replica);
+    this.#options = { ...given, pruning: given.pruning ?? given.forgetting };
+    this.#field = bind(given.schema);
+    const commits = new Commits();
+    this.#begin({ commits, state: new State(commits) });
+  }
+
+  /**
+   * Loads a document and its history from the result of {@link save}.
+   * @throws {CrdtError} `CRDT_MALFORMED` for corrupt data, `CRDT_FORMAT` for an unsupported format.
+   */
+  static load<S extends DocumentSchema>(
+    bytes: Uint8Array,
+    options: DocumentOptions<S>,
+  ): Document<S> {
+    const document = new Document(options);
+    readArchive(
+      argument('Document.load: the bytes', bytes, bytesKind),
+      (update) => void document.#receive(update),
+    );
+    return document;
+  }
+
+  /**
+   * Serializes the document and its history for {@link Document.load}. {@link pending} commits are
+   * excluded, and must be fetched again.
+   */
+  save(): Uint8Array {
+    this.#checkIdle('save');
+    return writeArchive(updateFor(this.#commits, new Map()));
+  }
+
+  /** The content as frozen plain data. Unchanged parts keep their object identity between reads. */
+  get value(): ValueOf<S> {
+    return readItem(this.#state, this.#state.root, this.#field) as ValueOf<S>;
+  }
+
+  /** Returns the part of {@link value} at `path`, without copying the maps that contain it. */
+  valueAt(path: Path): unknown {
+    argument('valueAt: the path', path, anyArray);
+    const state = this.#state;
+    let owner = { item: state.root, field: this.#field, depth: 0 };
+    for (let { field, depth } = owner; depth < path.length && field.step; ) {
+      const [item, next] = field.step(state, owner.item, path[depth++] as string);
+      if (item === undefined || next === undefined) return undefined;
+      field = next;
+      if (item !== owner.item) owner = { item, field, depth };
+    }
+    const value = readItem(state, owner.item, owner.field);
+    return path
+      .slice(owner.depth)
+      .reduce((part, key) => (part as Record<string, unknown>)?.[key], value);
+  }
+
+  /**
+   * Runs `edit` on a draft as one transaction: one update, one change event and one undo step. If
+   * `edit` throws, its changes are rolled back. Returns the update to send to other replicas.
+   */
+  change(edit: (draft: DraftOf<S>) => unknown, options?: ChangeOptions): Uint8Array {
+    argument('change: the callback', edit, callable);
+    const given = options === undefined ? {} : checkOptions('change', options, CHANGE_FIELDS);
+    const { joins = false, mergeUndo = joins, undoable = true } = given;
+    return this.#change(
+      (transaction) => {
+        const draft = this.#field.draft(transaction, this.#state.root);
+        assertSynchronous(edit(draft as DraftOf<S>));
+      },
+      undoable ? mergeUndo : null,
+    );
+  }
+
+  /** Whether there is a local change to undo. */
+  get canUndo(): boolean {
+    return this.#steps.canUndo(ANY_STEP);
+  }
+
+  /** Whether there is an undone change to redo. */
+  get canRedo(): boolean {
+    return this.#steps.canRedo(ANY_STEP);
+  }
+
+  /**
+   * Undoes this replica's last change and preserves the changes of others. An item that the change
+   * created stays if others have since edited it. Returns the update to send, which is empty if
+   * there is nothing to undo.
+   */
+  undo(): Uint8Array {
+    return this.#revert('undo', ANY_STEP);
+  }
+
+  /** Redoes the last undone change. Returns the update to send. */
+  redo(): Uint8Array {
+    return this.#revert('redo', ANY_STEP);
+  }
+
+  /**
+   * Drops the undo history, for example after filling in a template.
+   * @param edits drop only the steps that start before this value of {@link edits}
+   */
+  clearUndo(edits: number = this.edits): void {
+    this.#steps.clear(argument('clearUndo: the edits', edits, integer(0)));
+  }
+
+  /**
+   * Applies a remote update. Commits with missing dependencies are buffered until those arrive.
+   * Returns the version that the update covers.
+   * @throws {CrdtError} `CRDT_MALFORMED` for an invalid update, of which the valid prefix is
+   *   applied. `CRDT_LIMIT` if the buffer is full. `CRDT_REPLICA_TAKEN` if two writers use one
+   *   replica id; the rest of the update is applied.
+   */
+  apply(update: Uint8Array): VersionVector {
+    argument('apply: the update', update, bytesKind);
+    if (isArchive(update)) throw malformed('a saved document: use Document.load');
+    return this.#act('apply', 'remote', () => this.#receive(update));
+  }
+
+  /**
+   * Recovers from `CRDT_REPLICA_TAKEN`. Returns a new document in which the local changes since the
+   * divergence are replayed under the new id. Use it instead of this one.
+   */
+  withNewReplicaId(options: {
+    /** An id that no other replica uses. */
+    readonly replica: number | string;
+  }): Document<S> {
+    const { replica } = checkOptions('withNewReplicaId', options, {
+      replica: required(replicaOrName),
+    });
+    if (replicaIdOf(replica) === this.replica) throw new RangeError('replica must be a new id');
+    this.#checkIdle('withNewReplicaId');
+    const replacement = new Document({ ...this.#options, replica });
+    const until = new Map(this.version());
+    until.set(this.replica, this.#inbox.conflictAt ?? this.edits);
+    replacement.apply(updateFor(this.#commits, new Map(), { until }));
+    const from = { replica: this.replica, sequence: replacement.version().get(this.replica) ?? 0 };
+    replayUnderNewId(this.#commits, replacement.#commits, from, (act) =>
+      replacement.#transact(act),
+    );
+    return replacement;
+  }
+
+  /** The number of buffered commits whose dependencies have not arrived. */
+  get pending(): number {
+    return this.#inbox.pending;
+  }
+
+  /** The number of events that this replica has created. */
+  get edits(): number {
+    return this.#commits.graph.count(this.replica);
+  }
+
+  /**
+   * Returns the version vector: the number of known events per replica. With `after`, lists only
+   * the replicas that have events beyond the first `after` known here.
+   */
+  version(after?: number): VersionVector {
+    return this.#commits.graph.counts(after);
+  }
+
+  /**
+   * Returns one update with the events that `known` lacks, or an empty one. With `maxBytes`, the
+   * update ends soon after that size; call again with the advanced version for the rest. If `known`
+   * includes the first `after` events known here, pass `after` to skip them.
+   */
+  updateSince(known: VersionVector = new Map(), maxBytes?: number, after?: number): Uint8Array {
+    argument('updateSince: the version', known, versionVector);
+    if (maxBytes !== undefined) argument('updateSince: maxBytes', maxBytes, positive);
+    this.#checkIdle('updateSince');
+    return updateFor(this.#commits, known, { maxBytes, after });
+  }
+
+  /**
+   * Returns the value at an earlier {@link version} of any replica. Cost: O(history up to it).
+   * @throws {RangeError} if the version includes events that are unknown here.
+   */
+  at(known: VersionVector): ValueOf<S> {
+    argument('at: the version', known, versionVector);
+    const past = new Document(this.#options);
+    past.apply(updateFor(this.#commits, new Map(), { until: known }));
+    if (past.pending > 0 || exceeds(known, past.version())) {
+      throw new RangeError('unknown version');
+    }
+    return past.value;
+  }
+
+  /**
+   * Replaces causally stable history, including deleted content, with a base snapshot. Returns the
+   * number of pruned events. The value is unchanged. Saved data and updates shrink, and so does
+   * memory after the next load. {@link at} can no longer read earlier versions. Replicas may prune
+   * independently.
+   *
+   * `reports` maps the id or name of every other replica that may still edit, or has changes in
+   * flight, to its last reported {@link version}. Edits of an omitted replica that depend on pruned history
+   * fail with `CRDT_FORGOTTEN`. Changes that a listed replica can still undo are retained. Cost:
+   * O(n log n) in the known events.
+   * @throws {TypeError} if the document was created without `pruning`.
+   */
+  prune(reports: Reports): number {
+    const { pruning } = this.#options;
+    if (!pruning) throw new TypeError('the `pruning` option is required');
+    this.#checkIdle('forget');
+    const sequence = this.#steps.first ?? this.edits;
+    // `pruning` resolves names itself, which keeps that code out of bundles that do not prune. Its
+    // released type mentions only ids.
+    const byId = reports as ReadonlyMap<number, VersionVector>;
+    return pruning.forget(this.#commits, byId, { replica: this.replica, sequence });
+  }
+
+  /**
+   * Returns a key for a list item from `value`. It is the same on all replicas for the item's
+   * lifetime, so it suits React's `key`.
+   */
+  keyOf(item: object): string {
+    const found = this.#state.shownAs(item);
+    if (found === undefined) {
+      throw new TypeError('keyOf takes a list item from `value`');
+    }
+    const { graph } = this.#commits;
+    return `${graph.replicaOf(found.id)}.${graph.sequenceOf(found.id)}`;
+  }
+
+  /** The arguments for React: `useSyncExternalStore(...document.store)` returns {@link value}. */
+  readonly store: Store<ValueOf<S>> = [
+    (tell) => this.onChange(() => tell()),
+    () => this.value,
+    () => this.value,
+  ];
+
+  /** Calls `listener` after each local or remote change. Returns an unsubscribe function. */
+  onChange(listener: DocumentListener): () => void {
+    return (this.#listeners ??= new Listeners()).add(listener);
+  }
+
+  /** @deprecated Use {@link version}. */
+  known(after?: number): VersionVector {
+    return this.version(after);
+  }
+
+  /** @deprecated Use {@link prune}. */
+  forget(reports: ReadonlyMap<number, VersionVector>): number {
+    return this.prune(reports);
+  }
+
+  /** @deprecated Use {@link withNewReplicaId}. */
+  renewed(options: { readonly replica: number }): Document<S> {
+    return this.withNewReplicaId(options);
+  }
+
+  #begin({ commits, state }: ReplicaState): void {
+    const { replica } = this;
+    const { maxUndoSteps = 1000, maxPendingBytes = 16 * 2 ** 20 } = this.#options;
+    this.#commits = commits;
+    this.#state = state;
+    this.#inbox = new Inbox(commits, state, replica, maxPendingBytes);
+    this.#steps = new UndoStack(maxUndoSteps);
+    this.#writer = undefined;
+    this.#unsent = [];
+  }
+
+  #receive(update: Uint8Array): VersionVector {
+    if (update[0] !== BASE) return this.#inbox.receive(update);
+    const { pruning } = this.#options;
+    if (!pruning) {
+      throw new CrdtError('CRDT_FORMAT', 'the `pruning` option is required');
+    }
+    const { copy, counts, rest } = pruning.receive(update, this.version());
+    if (copy) this.#begin(copy);
+    return new Map([...counts, ...this.#inbox.receive(rest)]);
+  }
+
+  #change(act: (transaction: Transaction) => void, mergeUndo: boolean | null): Uint8Array {
+    const first = this.edits;
+    return this.#edit('change', () => {
+      let count = 0;
+      try {
+        this.#transact((transaction) => {
+          act(transaction);
+          count = this.edits - first;
+          const kept = this.#steps.first ?? first;
+          // Announce the first event that this replica may still undo, so that others do not prune
+          // it. An announcement interrupts a run of typing, so wait for an eighth of the history.
+          if (this.#options.pruning && count > 0 && 8 * (kept - this.#undoFloor) > first - kept) {
+            transaction.write(this.#state.root, '', (this.#undoFloor = kept));
+          }
+        });
+        if (mergeUndo !== null) this.#steps.add({ first, count }, mergeUndo);
+      } catch (error) {
+        count = this.edits - first;
+        if (count > 0) this.#transact((transaction) => transaction.revert(first, count));
+        throw error;
+      }
+    });
+  }
+
+  #revert(which: 'undo' | 'redo', filter: StepFilter): Uint8Array {
+    const revertible = (step: Step): Step =>
+      revertibleOf(step, this.#state, this.#commits, this.replica);
+    const next = (): Step | undefined =>
+      which === 'undo' ? this.#steps.undo(filter, revertible) : this.#steps.redo(filter);
+    return this.#edit(which, () =>
+      this.#transact((transaction) => {
+        for (const { first, count } of next() ?? []) transaction.revert(first, count);
+      }),
+    );
+  }
+
+  /** Runs a local edit and returns the update to send. */
+  #edit(who: string, edit: () => void): Uint8Array {
+    const before = this.#unsent.length;
+    let told: number[] = [];
+    try {
+      this.#act(who, 'local', () => {
+        edit();
+        if (this.#unsent.length > before) told = this.#unsent.splice(0);
+      });
+    } catch (error) {
+      // A listener threw, so the caller never gets this update. Include it in the next one.
+      this.#unsent.unshift(...told);
+      throw error;
+    }
+    return updateAt(this.#commits, told);
+  }
+
+  /** Runs `act` and records its operations, if any, as one commit, even if it throws. */
+  #transact(act: (transaction: Transaction) => void): void {
+    const commits = this.#commits;
+    this.#writer ??= new OperationWriter(commits.graph, commits.fieldsOf(this.replica));
+    const transaction = new Transaction(this.#state, commits, this.replica, this.#writer);
+    try {
+      act(transaction);
+    } finally {
+      if (transaction.finish()) {
+        this.#inbox.hasEdited = true;
+        this.#unsent.push(commits.length - 1);
+      }
+    }
+  }
+
+  /** Runs a mutation and notifies the listeners, even if `act` throws. */
+  #act<Result>(who: string, origin: 'local' | 'remote', act: () => Result): Result {
+    this.#checkIdle(who);
+    this.#currentEvent?.settle();
+    const { graph } = this.#commits;
+    const start = graph.length;
+    let touched: Touched[] = [];
+    this.#state.touched = this.#listeners?.all.size ? touched : undefined;
+    this.#isChanging = true;
+    try {
+      return act();
+    } finally {
+      this.#isChanging = false;
+      this.#state.touched = undefined;
+      const now = this.#commits.graph;
+      // A base snapshot replaced the state, so report the root as changed.
+      if (now !== graph) touched = [{ item: this.#state.root, key: '' }];
+      if ((now !== graph || now.length > start) && this.#listeners?.all.size) {
+        const before = this.#currentEvent;
+        this.#currentEvent = new ChangeEvent(this.#state, now, touched, start);
+        try {
+          this.#listeners.emit([[this.#currentEvent, origin]]);
+        } finally {
+          this.#currentEvent = before;
+        }
+      }
+    }
+  }
+
+  #checkIdle(who: string): void {
+    if (this.#isChanging) throw new TypeError(`${who} must not be called within a change`);
+  }
+}
+
+/**
+ * Rejects an async callback, whose code after `await` would run after the transaction has ended.
+ */
+function assertSynchronous(result: unknown): void {
+  if (typeof (result as { then?: unknown } | undefined)?.then !== 'function') return;
+  // The promise may reject later. Mark it handled, because the caller gets the error below.
+  Promise.resolve(result).catch(() => {});
+  throw new TypeError('change: the callback must not await');
+}

@@ -1,0 +1,67 @@
+/**
+ * Selects the undo steps that changed one field and nothing else, so that an editor's undo leaves
+ * the rest of the document alone.
+ *
+ * Cost: a step is decoded once, when an undo first considers it.
+ */
+
+import { type Document, partsOf } from '../api/document.ts';
+import type { DocumentSchema } from '../api/options.ts';
+import type { Step, StepFilter } from '../changes/undo-stack.ts';
+import { ERASE, INSERT, MOVE, type Operation, REMOVE, TYPE, WRITE } from '../history/operation.ts';
+import type { Container, Item } from '../state/contents.ts';
+import type { State } from '../state/state.ts';
+import type { ItemBinding } from './item-binding.ts';
+
+/** `'field'`: an editor undoes only changes of its own field. `'document'`: any local change. */
+export type UndoScope = 'field' | 'document';
+
+/** @param name the field of `owner`, without its type letter */
+export function fieldScope(
+  document: Document<DocumentSchema>,
+  owner: ItemBinding,
+  name: string,
+): StepFilter {
+  const known = new WeakMap<Step, boolean>();
+  const isInField = (place: Pick<Container, 'item' | 'key'> | undefined): boolean => {
+    while (place && place.item !== owner.item) place = place.item.container;
+    return place !== undefined && place.key.slice(1).replace(/\/\/.*/, '') === name;
+  };
+  const changesOnlyField = (step: Step): boolean => {
+    const { state } = partsOf(document);
+    for (const operation of operationsOf(step, state, document.replica)) {
+      if (!placesOf(operation, state).every(isInField)) return false;
+    }
+    return true;
+  };
+  return (step) => {
+    // An editor of a removed item accepts no edits, so its undo must reach the removal.
+    if (owner.path === undefined) return true;
+    if (!known.has(step)) known.set(step, changesOnlyField(step));
+    return known.get(step) as boolean;
+  };
+}
+
+function* operationsOf(step: Step, { commits }: State, replica: number): Generator<Operation> {
+  for (const { first, count } of step) {
+    for (const { start, end } of commits.graph.rangesOf(replica, first, count)) {
+      for (let index = commits.indexOf(start); index <= commits.indexOf(end - 1); index += 1) {
+        yield* commits.operationsOf(index);
+      }
+    }
+  }
+}
+
+/** The fields that an operation changed. */
+function placesOf(
+  { kind, event, item, key, target, ranges }: Operation,
+  state: State,
+): (Pick<Container, 'item' | 'key'> | undefined)[] {
+  if (kind === INSERT || kind === MOVE || kind === TYPE) return [state.containerAt(event, kind)];
+  if (kind === ERASE) return ranges.map(({ start }) => state.containerAt(start, TYPE));
+  if (kind === REMOVE) return [state.itemOf(target)?.container];
+  // A write without a key announces how far back its author may undo.
+  if (kind === WRITE && key === '') return [];
+  const changed: Item | undefined = state.itemOf(item);
+  return [changed && { item: changed, key }];
+}

@@ -1,0 +1,219 @@
+/**
+ * Exposes one text field to an editor: tracks it across moves of its item, and reports changes as
+ * positional edits.
+ *
+ * Characters have stable ids and never change order, so the edits follow from comparing the visible
+ * ids before and after a change. Cost: O(r log r) per document change, for r runs of characters.
+ */
+
+import { countWhile } from '@ds/internal';
+import { changeBetween } from '../../text/diff.ts';
+import type { EventRange } from '../../text/event-graph.ts';
+import { ANY_STEP, type Document, partsOf } from '../api/document.ts';
+import type { DocumentSchema } from '../api/options.ts';
+import type { StepFilter } from '../changes/undo-stack.ts';
+import type { Container } from '../state/contents.ts';
+import type { Path } from '../state/document-change.ts';
+import { anchorIn, fieldAt, placeOf } from './anchor.ts';
+import { fieldScope, type UndoScope } from './field-scope.ts';
+import { ItemBinding } from './item-binding.ts';
+
+/** Replaces the range [`from`, `to`) of the text before the change with `insert`. */
+export interface TextEdit {
+  readonly from: number;
+  readonly to: number;
+  readonly insert: string;
+}
+
+export class TextBinding {
+  readonly #document: Document<DocumentSchema>;
+  readonly #owner: ItemBinding;
+  readonly #key: string;
+  readonly #undoable: StepFilter;
+  #runs: readonly EventRange[] = [];
+
+  constructor(document: Document<DocumentSchema>, path: Path, undoScope: UndoScope = 'field') {
+    const { item, key } = fieldAt(partsOf(document).state, path);
+    this.#document = document;
+    this.#owner = new ItemBinding(document, item);
+    this.#key = key;
+    this.#undoable =
+      undoScope === 'field' ? fieldScope(document, this.#owner, key.slice(1)) : ANY_STEP;
+  }
+
+  revert(which: 'undo' | 'redo'): void {
+    partsOf(this.#document).revert(which, this.#undoable);
+  }
+
+  toString(): string {
+    const text = this.#text;
+    return text === undefined ? '' : partsOf(this.#document).state.textOf(text);
+  }
+
+  /** Whether the text is visible. A removed text must not be edited, because it may be pruned. */
+  get isVisible(): boolean {
+    return this.#owner.path !== undefined;
+  }
+
+  /** Applies non-overlapping edits, given in ascending order, as one change; see `DocumentParts`. */
+  edit(edits: readonly TextEdit[], mergeUndo: boolean | null): void {
+    const { item } = this.#owner;
+    if (item === undefined) return;
+    partsOf(this.#document).change((transaction) => {
+      let moved = 0;
+      for (const { from, to, insert } of edits) {
+        transaction.erase(item, this.#key, from + moved, to - from);
+        transaction.type(item, this.#key, from + moved, insert);
+        moved += insert.length - (to - from);
+      }
+    }, mergeUndo);
+  }
+
+  /**
+   * Calls `listener` with the edits of each change to this text. Returns an unsubscribe function.
+   */
+  onChange(listener: (edits: readonly TextEdit[]) => void): () => void {
+    this.#runs = this.#visibleRuns();
+    let { state } = partsOf(this.#document);
+    let text = this.#text;
+    return this.#document.onChange(() => {
+      const [old, was, before] = [state, text, this.#runs];
+      ({ state } = partsOf(this.#document));
+      text = this.#text;
+      this.#runs = this.#visibleRuns();
+      // A base snapshot renumbers all events, so fall back to comparing the strings.
+      const edits =
+        state === old
+          ? editsBetween(before, this.#runs, (range) => state.textOf(text as Container, [range]))
+          : editFrom(was === undefined ? '' : old.textOf(was), this.toString());
+      if (edits.length > 0) listener(edits);
+    });
+  }
+
+  anchorAt(position: number): string {
+    const { item } = this.#owner;
+    const parts = partsOf(this.#document);
+    return item ? anchorIn(parts, { item, key: this.#key }, position, 'left') : '';
+  }
+
+  /** Resolves an anchor in this text. Returns undefined if it belongs to another text. */
+  positionOf(anchor: string): number | undefined {
+    const place = placeOf(partsOf(this.#document), anchor);
+    const isHere = place?.key === this.#key && place.item === this.#owner.item;
+    return isHere ? place.position : undefined;
+  }
+
+  get #text(): Container | undefined {
+    const { item } = this.#owner;
+    return item && partsOf(this.#document).state.container(item, this.#key);
+  }
+
+  /** Returns the visible characters as ranges of event numbers. */
+  #visibleRuns(): readonly EventRange[] {
+    const text = this.#text;
+    const runs: EventRange[] = [];
+    if (text === undefined) return runs;
+    const { elements } = partsOf(this.#document).state;
+    elements.each(text.head, (start, count) => runs.push({ start, end: start + count }));
+    return runs;
+  }
+}
+
+function editFrom(before: string, after: string): readonly TextEdit[] {
+  const change = changeBetween(before, after);
+  if (change === undefined) return [];
+  const { position, deleted, inserted } = change;
+  return [{ from: position, to: position + deleted, insert: inserted }];
+}
+
+/** Computes the edits between two sequences of character runs. `textOf` reads a run. */
+export function editsBetween(
+  before: readonly EventRange[],
+  after: readonly EventRange[],
+  textOf: (range: EventRange) => string,
+): readonly TextEdit[] {
+  // Skip the equal runs at both ends, which after a keystroke are nearly all.
+  const isSame = (a?: EventRange, b?: EventRange): boolean =>
+    a?.start === b?.start && a?.end === b?.end;
+  const most = Math.min(before.length, after.length);
+  let [head, tail, skipped] = [0, 0, 0];
+  for (; head < most && isSame(before[head], after[head]); head += 1) {
+    const { start, end } = before[head] as EventRange;
+    skipped += end - start;
+  }
+  while (head + tail < most && isSame(before.at(-1 - tail), after.at(-1 - tail))) tail += 1;
+  const [was, is] = [
+    before.slice(head, before.length - tail),
+    after.slice(head, after.length - tail),
+  ];
+  const [had, has] = [inOrder(was), inOrder(is)];
+  const edits: { from: number; to: number; insert: string }[] = [];
+  const [old, now] = [new Walk(was), new Walk(is)];
+  const change = (deleted: number, inserted: number): void => {
+    const from = skipped + old.position;
+    const insert = textOf({ start: now.event, end: now.event + inserted });
+    const last = edits.at(-1);
+    if (last?.to !== from) edits.push({ from, to: from + deleted, insert });
+    else {
+      last.to += deleted;
+      last.insert += insert;
+    }
+  };
+  while (old.event >= 0 || now.event >= 0) {
+    const gone = old.event < 0 ? 0 : lengthOutside(has, old.event, old.rest);
+    const come = now.event < 0 ? 0 : lengthOutside(had, now.event, now.rest);
+    if (gone > 0 || come > 0) {
+      change(gone, come);
+      old.advance(gone);
+      now.advance(come);
+    } else {
+      // Both cursors are at the same character.
+      const same = Math.min(old.rest, now.rest);
+      old.advance(same);
+      now.advance(same);
+    }
+  }
+  return edits;
+}
+
+/** A cursor over runs of characters. */
+class Walk {
+  position = 0;
+  readonly #runs: readonly EventRange[];
+  #index = 0;
+  #offset = 0;
+
+  constructor(runs: readonly EventRange[]) {
+    this.#runs = runs;
+  }
+
+  /** The event number of the current character, or -1 at the end. */
+  get event(): number {
+    const run = this.#runs[this.#index];
+    return run === undefined ? -1 : run.start + this.#offset;
+  }
+
+  /** The number of characters left in the current run. */
+  get rest(): number {
+    const run = this.#runs[this.#index];
+    return run === undefined ? 0 : run.end - run.start - this.#offset;
+  }
+
+  /** Advances by `count`, which must not exceed {@link rest}. */
+  advance(count: number): void {
+    const isEnd = count === this.rest;
+    this.position += count;
+    this.#offset = isEnd ? 0 : this.#offset + count;
+    if (isEnd && count > 0) this.#index += 1;
+  }
+}
+
+function inOrder(runs: readonly EventRange[]): readonly EventRange[] {
+  return [...runs].sort((a, b) => a.start - b.start);
+}
+
+/** Counts the leading characters of [`event`, `event + count`) that are not in `runs`. */
+function lengthOutside(runs: readonly EventRange[], event: number, count: number): number {
+  const next = runs[countWhile(runs, ({ end }) => end <= event)];
+  return next === undefined ? count : Math.min(count, Math.max(0, next.start - event));
+}

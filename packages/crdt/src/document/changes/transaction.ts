@@ -1,0 +1,200 @@
+/**
+ * A local transaction. Each operation is applied immediately, so that the next one sees it, and is
+ * encoded into the transaction's single commit.
+ */
+import type { Key } from '../../encoding/keys.ts';
+import type { Plain } from '../../encoding/plain.ts';
+import type { EventRange } from '../../text/event-graph.ts';
+import { BEFORE } from '../../text/span-tree.ts';
+import { MAX_EVENTS } from '../../text/update.ts';
+import type { Commits } from '../history/commits.ts';
+import {
+  ADD,
+  ENTER,
+  ERASE,
+  eventsOf,
+  INSERT,
+  KEEP,
+  LEAVE,
+  MARK,
+  MOVE,
+  NONE,
+  type Operation,
+  type OperationWriter,
+  REMOVE,
+  REVERT,
+  TYPE,
+  WRITE,
+} from '../history/operation.ts';
+import { all, type Entry, type Item, latest, type Mark, type Write } from '../state/contents.ts';
+import { fold } from '../state/fold.ts';
+import type { State } from '../state/state.ts';
+
+type Details = Partial<Pick<Operation, 'parent' | 'isBefore' | 'target' | 'ranges'>>;
+
+const NO_DETAILS: Details = {};
+const NO_RANGES: readonly EventRange[] = [];
+
+export class Transaction {
+  readonly state: State;
+  readonly #commits: Commits;
+  readonly #replica: number;
+  readonly #start: number;
+  readonly #writer: OperationWriter;
+  #isFinished = false;
+
+  constructor(state: State, commits: Commits, replica: number, writer: OperationWriter) {
+    this.state = state;
+    this.#commits = commits;
+    this.#replica = replica;
+    this.#start = commits.graph.length;
+    this.#writer = writer;
+    writer.clear();
+  }
+
+  /** Ends the transaction. Returns whether it had operations, and so produced a commit. */
+  finish(): boolean {
+    this.#isFinished = true;
+    if (this.#commits.graph.length === this.#start) return false;
+    this.#commits.write(this.#start, this.#writer);
+    return true;
+  }
+
+  /** Throws if a draft is used after its `change` callback has returned. */
+  check(): void {
+    if (this.#isFinished) throw new TypeError('the draft expired: call change() again');
+  }
+
+  write(item: Item, key: string, value: Plain): void {
+    this.#do(WRITE, item.name, key, value);
+  }
+
+  add(item: Item, key: string, amount: number): void {
+    this.#do(ADD, item.name, key, amount);
+  }
+
+  /** Writes to a multi-value register, superseding `replaced`. Concurrent writes remain. */
+  keep(item: Item, key: string, value: Plain, replaced: readonly Write[]): void {
+    const ranges = replaced.map(({ event }) => ({ start: event, end: event + 1 }));
+    this.#do(KEEP, item.name, key, value, { ranges });
+  }
+
+  /**
+   * Inserts a map entry or set element. An existing one is inserted again under this author, once,
+   * so that it survives if the others undo their insertions.
+   */
+  enter(item: Item, key: string, name: Key): Item {
+    const entries = this.state.container(item, key)?.entries.get(name);
+    const newest = latest(entries);
+    const removal = newest?.exists ? newest.after : (newest?.event ?? NONE);
+    // Set elements have no content, so they need no reference to the preceding removal.
+    const target = key < 's' ? removal : NONE;
+    const { graph } = this.#commits;
+    // Find the last removal, or this author's own insertion since then.
+    const isRelevant = ({ event, isActive, exists }: Entry): boolean =>
+      isActive && (!exists || graph.replicaOf(event) === this.#replica);
+    let found = fold<Entry, Entry | undefined>(
+      all(entries),
+      this.#replica,
+      (last, each) => (isRelevant(each) ? each : last),
+      undefined,
+    );
+    if (found?.exists && found.after !== target) {
+      found = all(entries).findLast(
+        (each) => isRelevant(each) && (!each.exists || each.after === target),
+      );
+    }
+    if (found?.exists) return found.item as Item;
+    return this.state.itemOf(this.#do(ENTER, item.name, key, name, { target })) as Item;
+  }
+
+  leave(item: Item, key: string, name: Key): void {
+    this.#do(LEAVE, item.name, key, name);
+  }
+
+  /** Inserts a new list item. */
+  insert(item: Item, key: string, index: number): Item {
+    const seat = this.#insertionPoint(item, key, index);
+    return this.state.itemOf(this.#do(INSERT, item.name, key, null, seat)) as Item;
+  }
+
+  /** Moves an item of this or another list in front of the item at `index`. */
+  move(moved: Item, item: Item, key: string, index: number): void {
+    const seat = this.#insertionPoint(item, key, index);
+    this.#do(MOVE, item.name, key, null, { ...seat, target: moved.id });
+  }
+
+  remove({ id }: Item): void {
+    this.#do(REMOVE, NONE, '', null, { target: id });
+  }
+
+  type(item: Item, key: string, index: number, text: string): void {
+    if (text !== '') this.#do(TYPE, item.name, key, text, this.#insertionPoint(item, key, index));
+  }
+
+  erase(item: Item, key: string, index: number, count: number): void {
+    const text = this.state.container(item, key);
+    if (text === undefined || count === 0) return;
+    this.#do(ERASE, NONE, '', null, {
+      ranges: this.state.elements.rangesAt(text.head, index, count),
+    });
+  }
+
+  /** Applies a mark between two boundaries of a text. */
+  mark(item: Item, key: string, mark: Pick<Mark, 'name' | 'value' | 'from' | 'to'>): void {
+    const { name, value, from, to } = mark;
+    const details = { parent: from.element, isBefore: from.isBefore, target: to.element };
+    this.#do(MARK, item.name, key, [name.toWellFormed(), value, to.isBefore], details);
+  }
+
+  /** Reverts some of this author's earlier events, or restores them if they are reverted. */
+  revert(sequence: number, count: number): void {
+    const ranges = this.#commits.graph.rangesOf(this.#replica, sequence, count);
+    this.#do(REVERT, NONE, '', null, { ranges });
+  }
+
+  /** Replays an operation of another document, mapping its event references with `translate`. */
+  replay(
+    operation: Operation,
+    translate: (event: number) => number | undefined,
+  ): number | undefined {
+    const { kind, key, value, isBefore } = operation;
+    const [item, parent, target] = [operation.item, operation.parent, operation.target].map(
+      (event) => (event === NONE ? NONE : translate(event)),
+    );
+    const ranges: EventRange[] = [];
+    for (const { start, end } of operation.ranges) {
+      for (let event = start; event < end; event += 1) {
+        const found = translate(event);
+        const last = ranges.at(-1);
+        if (found === undefined) return undefined;
+        if (last?.end === found) ranges[ranges.length - 1] = { start: last.start, end: found + 1 };
+        else ranges.push({ start: found, end: found + 1 });
+      }
+    }
+    if (item === undefined || parent === undefined || target === undefined) return undefined;
+    return this.#do(kind, item, key, value, { parent, isBefore, target, ranges });
+  }
+
+  #insertionPoint(item: Item, key: string, index: number): Details {
+    const container = this.state.container(item, key);
+    if (container === undefined) return NO_DETAILS;
+    const { parent, isBefore } = this.state.elements.parentAt(container.head, index);
+    return parent < BEFORE ? { parent, isBefore } : NO_DETAILS;
+  }
+
+  #do(kind: number, item: number, key: string, value: Plain, details = NO_DETAILS): number {
+    this.check();
+    const { parent = NONE, isBefore = false, target = NONE, ranges = NO_RANGES } = details;
+    const { graph } = this.#commits;
+    const count = eventsOf({ kind, value });
+    if (graph.count(this.#replica) + count > MAX_EVENTS) {
+      throw new RangeError('too many events');
+    }
+    const event = this.#commits.append(this.#replica, count, graph.heads);
+    const operation = { kind, event, item, key, parent, isBefore, target, value, ranges };
+    this.#writer.write(operation);
+    this.state.apply(operation);
+    return event;
+  }
+}

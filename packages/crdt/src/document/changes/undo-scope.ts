@@ -1,0 +1,98 @@
+/**
+ * Decides which events of an undo step to revert.
+ *
+ * Reverting the creation of an item would hide everything in it. An item therefore stays if it
+ * holds work from outside the step, and so do its ancestors. It keeps the register values that it
+ * was created with, such as its name. The rest of the step is reverted.
+ *
+ * The decision is local: other replicas receive ordinary reverts of the remaining events.
+ *
+ * Cost: O(operations of the step), plus the direct content of the items that it created.
+ */
+import type { Commits } from '../history/commits.ts';
+import { ENTER, INSERT, WRITE } from '../history/operation.ts';
+import { all, type Container, type Item, type Revertible } from '../state/contents.ts';
+import type { State } from '../state/state.ts';
+import type { OwnEvents, Step } from './undo-stack.ts';
+
+/** Returns `step` without the events that create items which others have filled. */
+export function revertibleOf(step: Step, state: State, commits: Commits, replica: number): Step {
+  const { graph } = commits;
+  const isInStep = (event: number): boolean => {
+    const sequence = graph.sequenceOf(event);
+    return (
+      graph.replicaOf(event) === replica &&
+      step.some(({ first, count }) => sequence >= first && sequence < first + count)
+    );
+  };
+  const stays = ({ event, isActive }: Revertible): boolean => isActive && !isInStep(event);
+  const isFilled = ({ head, entries }: Container): boolean => {
+    let found = [...entries.values()].some((each) => all(each).findLast(stays)?.exists);
+    if (head < 0) return found;
+    state.elements.each(head, (element, count) => {
+      for (let event = element; !found && event < element + count; event += 1) {
+        found = !isInStep(event);
+      }
+    });
+    return found;
+  };
+
+  const created = creationsOf(step, state, commits, replica);
+  const kept = new Set<number>();
+  for (const [start, creation] of created) {
+    const { writes, containers } = state.fieldsOf(start);
+    if (!writes.some(stays) && !containers.some(isFilled)) continue;
+    let item = start;
+    for (let events: number[] | undefined = creation; events; events = created.get(item)) {
+      if (kept.has(events[0] as number)) break;
+      // A map entry that another replica also inserted stays anyway.
+      const entries = all(item.container?.entries.get(item.key as string));
+      if (entries.some((entry) => entry.item === item && stays(entry))) break;
+      for (const event of events) kept.add(event);
+      if (item.removals > 0) break;
+      const places = all(item.places);
+      item = (((places.findLast(stays) ?? places[0])?.list ?? item.container) as Container).item;
+    }
+  }
+  const sequences = [...kept].map((event) => graph.sequenceOf(event)).sort((a, b) => a - b);
+  return step.flatMap((events) => without(events, sequences));
+}
+
+/** Returns the items that a step created, each with its creating event and its initial writes. */
+function creationsOf(
+  step: Step,
+  state: State,
+  commits: Commits,
+  replica: number,
+): Map<Item, number[]> {
+  const created = new Map<Item, number[]>();
+  for (const { first, count } of step) {
+    for (const { start, end } of commits.graph.rangesOf(replica, first, count)) {
+      for (let index = commits.indexOf(start); index <= commits.indexOf(end - 1); index += 1) {
+        for (const { kind, event, item: maker } of commits.operationsOf(index)) {
+          if (event < start || event >= end) continue;
+          const isCreation = kind === INSERT || kind === ENTER;
+          const item = state.itemOf(isCreation ? event : maker);
+          const events = item && created.get(item);
+          if (item && isCreation) created.set(item, [event]);
+          else if (kind === WRITE && events && commits.indexOf(events[0] as number) === index) {
+            events.push(event);
+          }
+        }
+      }
+    }
+  }
+  return created;
+}
+
+/** Splits a run of events around the ascending `sequences`. */
+function without({ first, count }: OwnEvents, sequences: readonly number[]): OwnEvents[] {
+  const end = first + count;
+  const runs: OwnEvents[] = [];
+  let from = first;
+  for (const gap of [...sequences.filter((each) => each >= first && each < end), end]) {
+    if (gap > from) runs.push({ first: from, count: gap - from });
+    from = gap + 1;
+  }
+  return runs;
+}

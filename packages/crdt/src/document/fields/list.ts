@@ -1,0 +1,269 @@
+/** The list field, whose items can be moved concurrently with edits and other moves. */
+import { anyArray, argument } from '@ds/internal';
+import type { Transaction } from '../changes/transaction.ts';
+import type { Container, Item, Placement } from '../state/contents.ts';
+import type { State } from '../state/state.ts';
+import { isWhole, matchCopies } from './match-copies.ts';
+import { reuseIfEqual, withMiddle } from './registers.ts';
+import type { ValueOf } from './schema.ts';
+import { bind, type DraftOf, type Field, type GivenOf, type Schema, type Type } from './schema.ts';
+import { strict, upTo } from './strict-draft.ts';
+
+/** Selects an item by its current index, or by an object that `value` returned at any time. */
+export type Which<Value> = number | (Value extends object ? Value : never);
+
+/** The draft of a list inside `change`. */
+export interface ListDraft<Value, Draft, Given> extends Iterable<Draft> {
+  /** The number of items, including the changes made so far. */
+  readonly length: number;
+  /** Returns the draft of an item. */
+  at(which: Which<Value>): Draft;
+  /** Returns the index of an item, or -1 if it is no longer in this list. */
+  indexOf(which: Which<Value>): number;
+  /** Appends items. Fields that an item omits have the schema's initial values. */
+  push(...items: readonly Given[]): void;
+  /** Inserts items before the one at `index`. */
+  insert(index: number, ...items: readonly Given[]): void;
+  /** Assigns an item. For an object, only the given fields are assigned. */
+  set(which: Which<Value>, item: Given): void;
+  /** Removes `count` items (default 1), starting with the selected one. */
+  delete(which: Which<Value>, count?: number): void;
+  /**
+   * Moves an item so that it ends up at `index`. The item may come from another list whose `list()`
+   * was given the same schema object.
+   */
+  move(which: Which<Value>, index: number): void;
+}
+
+/**
+ * A list. Concurrent insertions at one position are all kept. Of concurrent moves of one item, one
+ * wins. A removal wins over concurrent edits and moves; undoing it restores the item with those
+ * edits.
+ */
+export function list<S extends Schema>(
+  items: S,
+): Type<
+  readonly ValueOf<S>[],
+  ListDraft<ValueOf<S>, DraftOf<S>, GivenOf<S>>,
+  readonly GivenOf<S>[]
+> {
+  return {
+    bind(name, depth) {
+      const item = bindItem(items, depth + 1);
+      return new ListField(`l${name}`, () => item);
+    },
+  };
+}
+
+/** Caches the field of each item schema. Lists that share a field can move items between them. */
+const bound: WeakMap<object, Field> = new WeakMap();
+
+function bindItem(items: Schema, depth: number): Field {
+  if (typeof items !== 'object') return bind(items, '', depth);
+  let field = bound.get(items);
+  if (field === undefined) bound.set(items, (field = bind(items, '', depth)));
+  return field;
+}
+
+/** Returns the plain value of an item, reusing the cached one if it is unchanged. */
+export function readItem(state: State, item: Item, field: Field): unknown {
+  if (!item.isFresh) {
+    item.value = field.read(state, item, item.value);
+    item.type = field;
+    item.isFresh = true;
+    const { container, value } = item;
+    if (container && typeof value === 'object' && value !== null) state.show(value, item);
+  }
+  return item.value;
+}
+
+export class ListField implements Field {
+  readonly key: string;
+  /** Returns the field type of the items. Lazy, because a tree's item type contains this list. */
+  readonly items: () => Field;
+
+  constructor(key: string, items: () => Field) {
+    this.key = key;
+    this.items = items;
+  }
+
+  read(state: State, item: Item, before: unknown): unknown {
+    const list = state.container(item, this.key);
+    if (list === undefined) return reuseIfEqual(before, []);
+    if (!list.isFresh) {
+      const items = this.items();
+      const changed = state.itemsOf(list, state.elements.changedIn(list));
+      const values = changed.map((each) => readItem(state, each, items));
+      list.cache(withMiddle(list.value as unknown[] | undefined, list.prefix, list.suffix, values));
+    }
+    return list.value;
+  }
+
+  draft(transaction: Transaction, item: Item): unknown {
+    return strict(new Draft(transaction, item, this));
+  }
+
+  /** Takes the items as an array, because a spread could exceed the argument limit. */
+  insert(transaction: Transaction, item: Item, start: number, values: readonly unknown[]): void {
+    values.forEach((value, nth) => {
+      this.items().assign(transaction, transaction.insert(item, this.key, start + nth), value);
+    });
+  }
+
+  /**
+   * Diffs an assigned array against the list, as after drag and drop. Recreating every item instead
+   * would duplicate the list when two replicas assign concurrently.
+   */
+  assign(transaction: Transaction, item: Item, value: unknown): void {
+    const values = argument(this.key.slice(1) || 'an item', value, anyArray);
+    const { state } = transaction;
+    const shown = this.read(state, item, undefined) as readonly unknown[];
+    const list = state.container(item, this.key) as Container;
+    const there = list ? state.itemsOf(list) : [];
+    // Match an object to the item that it was read from, and a primitive to an equal item.
+    const nameOf = (each: unknown): unknown => state.shownAs(each as object) ?? each;
+    const named = new Map<unknown, Item[]>();
+    there.forEach((each, index) => {
+      const name = nameOf(shown[index]);
+      const same = named.get(name);
+      if (same) same.push(each);
+      else named.set(name, [each]);
+    });
+    const wanted = values.map((each) => named.get(nameOf(each))?.shift());
+    const kept = new Set(wanted);
+    const copies = [...values.keys()].filter(
+      (index) => !wanted[index] && typeof values[index] === 'object',
+    );
+    const originals = [...there.keys()].filter((index) => !kept.has(there[index]));
+    for (const [copy, original] of matchCopies(values, copies, shown, originals)) {
+      const each = there[original] as Item;
+      kept.add((wanted[copy] = each));
+      this.items().assign(transaction, each, values[copy]);
+    }
+    there.forEach((each, index) => {
+      if (kept.has(each)) return;
+      // Treat a new object at the same index as an edit, as produced by `todos.map(...)`.
+      const isChanged = there.length === values.length && wanted[index] === undefined;
+      if (isChanged && isWhole(values[index], shown[index])) {
+        this.items().assign(transaction, (wanted[index] = each), values[index]);
+      } else transaction.remove(each);
+    });
+    const draft = new Draft(transaction, item, this);
+    wanted.forEach((each, index) => {
+      if (each === undefined) {
+        this.insert(transaction, item, index, [values[index]]);
+        return;
+      }
+      const other = state.itemAt(list, index);
+      if (other === each) return;
+      // Either of two moves gives this order. Choose the one that moves the dragged item.
+      if (state.itemAt(list, index + 1) !== each) {
+        draft.move(state.elements.indexOf(list.head, (each.place as Placement).event), index);
+      } else draft.move(index, Math.min(wanted.indexOf(other), draft.length - 1));
+    });
+  }
+}
+
+class Draft implements ListDraft<object, unknown, unknown> {
+  readonly #transaction: Transaction;
+  readonly #item: Item;
+  readonly #field: ListField;
+
+  constructor(transaction: Transaction, item: Item, field: ListField) {
+    this.#transaction = transaction;
+    this.#item = item;
+    this.#field = field;
+  }
+
+  get length(): number {
+    this.#transaction.check();
+    return this.#list?.length ?? 0;
+  }
+
+  at(which: Which<object>): unknown {
+    return this.#field.items().draft(this.#transaction, this.#find('at', which));
+  }
+
+  indexOf(which: Which<object>): number {
+    return this.#placeOf(this.#known('indexOf', which));
+  }
+
+  /** Returns the index of an item, or -1 if it is not in this list. */
+  #placeOf(item: Item): number {
+    const list = this.#list;
+    if (list === undefined || item.place?.list !== list) return -1;
+    return this.#transaction.state.elements.indexOf(list.head, item.place.event);
+  }
+
+  push(...items: readonly unknown[]): void {
+    this.#field.insert(this.#transaction, this.#item, this.length, items);
+  }
+
+  insert(index: number, ...items: readonly unknown[]): void {
+    const start = upTo('insert: the index', index, this.length);
+    this.#field.insert(this.#transaction, this.#item, start, items);
+  }
+
+  set(which: Which<object>, value: unknown): void {
+    this.#field.items().assign(this.#transaction, this.#find('set', which), value);
+  }
+
+  delete(which: Which<object>, count = 1): void {
+    if (count === 0) return;
+    const index = this.#indexOf('delete', which);
+    upTo('delete: the count', count, this.length - index);
+    for (let rest = count; rest > 0; rest -= 1) this.#transaction.remove(this.#itemAt(index));
+  }
+
+  move(which: Which<object>, index: number): void {
+    const moved = this.#known('move', which);
+    if (moved.place === undefined) throw new RangeError(`move: ${GONE}`);
+    if (typeof which === 'object' && moved.type !== this.#field.items()) {
+      throw new TypeError('move: the lists must share a schema');
+    }
+    const from = moved.place.list === this.#list ? this.#indexOf('move', which) : -1;
+    const last = from < 0 ? this.length : this.length - 1;
+    upTo('move: the index', index, last);
+    if (from === index) return;
+    for (let each: Item | undefined = this.#item; each; each = each.container?.item) {
+      if (each === moved) throw new RangeError('move: an item cannot be in itself');
+    }
+    // The item still occupies its old position, which shifts a later target by one.
+    const behind = from >= 0 && from < index ? 1 : 0;
+    this.#transaction.move(moved, this.#item, this.#field.key, index + behind);
+  }
+
+  *[Symbol.iterator](): IterableIterator<unknown> {
+    for (let index = 0; index < this.length; index += 1) yield this.at(index);
+  }
+
+  get #list(): Container | undefined {
+    return this.#transaction.state.container(this.#item, this.#field.key);
+  }
+
+  #itemAt(index: number): Item {
+    return this.#transaction.state.itemAt(this.#list as Container, index);
+  }
+
+  #indexOf(who: string, which: Which<object>): number {
+    const index = typeof which === 'number' ? which : this.#placeOf(this.#known(who, which));
+    if (typeof which !== 'number' && index < 0) throw new RangeError(`${who}: ${GONE}`);
+    if (this.length === 0) throw new RangeError(`${who}: this list is empty`);
+    return upTo(`${who}: the index`, index, this.length - 1);
+  }
+
+  #find(who: string, which: Which<object>): Item {
+    return this.#itemAt(this.#indexOf(who, which));
+  }
+
+  /** Resolves `which` to an item, which may since have been moved to another list or removed. */
+  #known(who: string, which: Which<object>): Item {
+    this.#transaction.check();
+    if (typeof which === 'number') return this.#find(who, which);
+    const item = this.#transaction.state.shownAs(which);
+    if (item !== undefined) return item;
+    throw new TypeError(`${who} takes an index or a list item from \`value\``);
+  }
+}
+
+const GONE = 'the item is not in this list';

@@ -1,0 +1,271 @@
+/** The map and set fields. */
+import { argument, countWhile, type Validator, validator } from '@ds/internal';
+import { compareKeys, type Key } from '../../encoding/keys.ts';
+import { isWellFormed } from '../../encoding/plain.ts';
+import type { Transaction } from '../changes/transaction.ts';
+import { type Container, type Entry, type Item, latest, type Member } from '../state/contents.ts';
+import type { State } from '../state/state.ts';
+import { readItem } from './list.ts';
+import { reuseIfEqual } from './registers.ts';
+import {
+  bind,
+  type DraftOf,
+  type Field,
+  type GivenOf,
+  record,
+  type Schema,
+  type Type,
+  type ValueOf,
+} from './schema.ts';
+import { strict } from './strict-draft.ts';
+
+/** The draft of a map inside `change`. */
+export interface MapDraft<Draft, Given> {
+  /** The number of entries, including the changes made so far. */
+  readonly size: number;
+  /** Returns the keys that have an entry. */
+  keys(): readonly string[];
+  /** Whether the key has an entry. */
+  has(key: string): boolean;
+  /** Returns the draft of an entry, or undefined if the key is absent. */
+  get(key: string): Draft | undefined;
+  /** Returns the draft of an entry, creating it if absent. Concurrent creations yield one entry. */
+  getOrInsert(key: string, given?: Given): Draft;
+  /** Assigns an entry, creating it if absent. For an object, only the given fields are assigned. */
+  set(key: string, given: Given): void;
+  /** Removes an entry, if present. An entry that is created afterwards starts empty. */
+  delete(key: string): void;
+}
+
+/**
+ * A map with string keys. Entries created concurrently under one key merge into one. Of a
+ * concurrent set and delete, the later in the total order wins.
+ */
+export function map<S extends Schema>(
+  entries: S,
+): Type<
+  { readonly [key: string]: ValueOf<S> },
+  MapDraft<DraftOf<S>, GivenOf<S>>,
+  { readonly [key: string]: GivenOf<S> }
+> {
+  let entry: Field | undefined;
+  return {
+    bind(name, depth) {
+      entry ??= bind(entries, '', depth + 1);
+      return new MapField(`m${name}`, entry);
+    },
+  };
+}
+
+const keyKind: Validator<string> = /* @__PURE__ */ validator(
+  'a well-formed string, not __proto__',
+  (value) => typeof value === 'string' && value !== '__proto__' && isWellFormed(value),
+);
+
+/** Returns the winning entry for `key`, or undefined if the key is absent. */
+function entryOf(container: Container | undefined, key: Key): Entry | undefined {
+  const entry = latest(container?.entries.get(key));
+  return entry?.exists ? entry : undefined;
+}
+
+/** Up to this many new keys are inserted one by one. More are appended and sorted. */
+const FEW_KEYS = 32;
+
+/** Returns the present keys that `accepts` allows, sorted identically on all replicas. */
+function membersOf(container: Container | undefined, { accepts }: Validator<Key>): Member[] {
+  if (container === undefined) return [];
+  const { members = [], changedKeys } = container;
+  if (!changedKeys?.size) return members;
+  const isFew = changedKeys.size <= FEW_KEYS;
+  const sorted = isFew ? members : members.filter(({ key }) => !changedKeys.has(key));
+  for (const key of changedKeys) {
+    const entry = accepts(key) ? entryOf(container, key) : undefined;
+    const at = isFew ? countWhile(sorted, (each) => compareKeys(each.key, key) < 0) : sorted.length;
+    if (sorted[at]?.key === key) sorted.splice(at, 1);
+    if (entry) sorted.splice(at, 0, { key, item: entry.item });
+  }
+  changedKeys.clear();
+  return (container.members = isFew ? sorted : sorted.sort((a, b) => compareKeys(a.key, b.key)));
+}
+
+function keysOf<K extends Key>(container: Container | undefined, kind: Validator<K>): K[] {
+  return membersOf(container, kind).map(({ key }) => key as K);
+}
+
+class MapField implements Field {
+  readonly key: string;
+  readonly entries: Field;
+
+  constructor(key: string, entries: Field) {
+    this.key = key;
+    this.entries = entries;
+  }
+
+  read(state: State, item: Item, before: unknown): unknown {
+    const map = state.container(item, this.key);
+    if (map === undefined) return before ?? Object.freeze({});
+    if (!map.isFresh) {
+      const members = membersOf(map, keyKind);
+      const old = map.value as Readonly<Record<string, unknown>> | undefined;
+      let isSame = old !== undefined && map.length === members.length;
+      // Without a prototype, V8 fills a hash table instead of deriving one shape per key.
+      const value: Record<string, unknown> = Object.create(null);
+      for (const { key, item: entry } of members) {
+        const part = (value[key as string] = readItem(state, entry as Item, this.entries));
+        isSame &&= old?.[key as string] === part;
+      }
+      map.length = members.length;
+      map.cache(isSame ? old : Object.freeze(Object.setPrototypeOf(value, Object.prototype)));
+    }
+    return map.value;
+  }
+
+  step(state: State, item: Item, key: string | number): readonly [Item | undefined, Field] {
+    const map = keyKind.accepts(`${key}`) ? state.container(item, this.key) : undefined;
+    return [entryOf(map, `${key}`)?.item, this.entries];
+  }
+
+  draft(transaction: Transaction, item: Item): unknown {
+    return strict(new Draft(transaction, item, this));
+  }
+
+  assign(transaction: Transaction, item: Item, value: unknown): void {
+    const given = argument(this.key.slice(1) || 'an item', value, record);
+    const draft = new Draft(transaction, item, this);
+    for (const key of draft.keys()) if (!Object.hasOwn(given, key)) draft.delete(key);
+    for (const [key, entry] of Object.entries(given)) draft.set(key, entry);
+  }
+}
+
+class Draft implements MapDraft<unknown, unknown> {
+  readonly #transaction: Transaction;
+  readonly #item: Item;
+  readonly #field: MapField;
+
+  constructor(transaction: Transaction, item: Item, field: MapField) {
+    this.#transaction = transaction;
+    this.#item = item;
+    this.#field = field;
+  }
+
+  get size(): number {
+    return membersOf(this.#map, keyKind).length;
+  }
+
+  keys(): readonly string[] {
+    return keysOf(this.#map, keyKind);
+  }
+
+  has(key: string): boolean {
+    return this.#find('has', key) !== undefined;
+  }
+
+  get(key: string): unknown {
+    const entry = this.#find('get', key);
+    return entry && this.#field.entries.draft(this.#transaction, entry);
+  }
+
+  getOrInsert(key: string, given?: unknown): unknown {
+    if (!this.#find('getOrInsert', key) && given !== undefined) this.set(key, given);
+    const entry = this.#transaction.enter(this.#item, this.#field.key, key);
+    return this.#field.entries.draft(this.#transaction, entry);
+  }
+
+  set(key: string, given: unknown): void {
+    this.#find('set', key);
+    const entry = this.#transaction.enter(this.#item, this.#field.key, key);
+    this.#field.entries.assign(this.#transaction, entry, given);
+  }
+
+  delete(key: string): void {
+    if (this.#find('delete', key)) this.#transaction.leave(this.#item, this.#field.key, key);
+  }
+
+  get #map(): Container | undefined {
+    this.#transaction.check();
+    return this.#transaction.state.container(this.#item, this.#field.key);
+  }
+
+  #find(who: string, key: string): Item | undefined {
+    return entryOf(this.#map, argument(`${who}: the key`, key, keyKind))?.item;
+  }
+}
+
+/** The draft of a set inside `change`. */
+export interface SetDraft<T extends Key> {
+  /** The number of elements, including the changes made so far. */
+  readonly size: number;
+  /** Whether the set contains the element, compared by value. */
+  has(element: T): boolean;
+  /** Adds the elements. The set holds each once. */
+  add(...elements: readonly T[]): void;
+  /** Removes the element, if present. */
+  delete(element: T): void;
+}
+
+/**
+ * A set of strings, numbers, booleans or null, read as a sorted array. Of a concurrent add and
+ * delete of one element, the later in the total order wins.
+ */
+export function set<T extends Key = string>(): Type<readonly T[], SetDraft<T>, readonly T[]> {
+  return { bind: (name) => new SetField(`s${name}`) };
+}
+
+const element: Validator<Key> = /* @__PURE__ */ validator(
+  'a well-formed string, a finite number, true, false or null',
+  (value) =>
+    typeof value === 'string'
+      ? isWellFormed(value)
+      : value === null || typeof value === 'boolean' || Number.isFinite(value),
+);
+const elements = /* @__PURE__ */ validator<readonly Key[]>(
+  `an array, each element ${element.words}`,
+  (value) => Array.isArray(value) && value.every(element.accepts),
+);
+
+class SetField implements Field {
+  readonly #key: string;
+
+  constructor(key: string) {
+    this.#key = key;
+  }
+
+  read(state: State, item: Item, before: unknown): unknown {
+    const set = state.container(item, this.#key);
+    if (set === undefined) return reuseIfEqual(before, []);
+    if (!set.isFresh) set.cache(reuseIfEqual(set.value, keysOf(set, element)));
+    return set.value;
+  }
+
+  draft(transaction: Transaction, item: Item): SetDraft<Key> {
+    const key = this.#key;
+    const has = (each: Key): boolean => {
+      transaction.check();
+      const set = transaction.state.container(item, key);
+      return entryOf(set, argument('an element', each, element)) !== undefined;
+    };
+    return strict({
+      has,
+      get size() {
+        transaction.check();
+        return membersOf(transaction.state.container(item, key), element).length;
+      },
+      add(...added) {
+        for (const each of added) {
+          transaction.enter(item, key, argument('an element', each, element));
+        }
+      },
+      delete(each) {
+        if (has(each)) transaction.leave(item, key, each);
+      },
+    });
+  }
+
+  assign(transaction: Transaction, item: Item, value: unknown): void {
+    const given = argument(this.#key.slice(1) || 'an item', value, elements);
+    const draft = this.draft(transaction, item);
+    const there = keysOf(transaction.state.container(item, this.#key), element);
+    for (const each of there) if (!given.includes(each)) draft.delete(each);
+    for (const each of given) draft.add(each);
+  }
+}

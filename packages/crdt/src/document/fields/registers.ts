@@ -1,0 +1,233 @@
+/** Register and counter fields. Each type resolves concurrent writes differently. */
+import { argument, finite, type Validator, validator } from '@ds/internal';
+import type { Plain } from '../../encoding/plain.ts';
+import { plainCopy } from '../../encoding/plain.ts';
+import { plain } from '../../state-based/validators.ts';
+import type { Transaction } from '../changes/transaction.ts';
+import { all, type Item, latest, type Write } from '../state/contents.ts';
+import { fold } from '../state/fold.ts';
+import type { State } from '../state/state.ts';
+import type { Field, Type } from './schema.ts';
+import { strict } from './strict-draft.ts';
+
+/** A last-writer-wins register. Of concurrent writes, the same one wins on all replicas. */
+export function lww<T>(initial: T): Type<T, T, T> {
+  const accepted = like(initial as Plain);
+  const start = plainCopy(initial as Plain);
+  return {
+    bind: (name) => {
+      const key = `r${name}`;
+      const read = (state: State, item: Item): unknown => {
+        const writes = state.writes(item, key);
+        const newest = latest(writes);
+        if (newest === undefined) return start;
+        // Fast path: the newest write nearly always has the field's type.
+        if (isValue(newest, accepted)) return newest.value;
+        const found = all(writes).findLast((write) => write.isActive && isValue(write, accepted));
+        return found === undefined ? start : found.value;
+      };
+      return {
+        read,
+        draft: ({ state }, item) => read(state, item),
+        assign: (transaction, item, value) =>
+          transaction.write(item, key, plainCopy(argument(name || 'an item', value, accepted))),
+      };
+    },
+  };
+}
+
+/** A register that holds the highest number ever assigned. Assignments cannot lower it. */
+export function max(initial = 0): Type<number, number, number> {
+  argument('max: the initial value', initial, finite);
+  return {
+    bind: (name) => {
+      const key = `r${name}`;
+      const read = (state: State, item: Item): number =>
+        Math.max(initial, fold(all(state.writes(item, key)), 'max', higher, -Infinity));
+      return {
+        read,
+        draft: ({ state }, item) => read(state, item),
+        assign(transaction, item, value) {
+          const given = argument(name || 'an item', value, finite);
+          if (given > read(transaction.state, item)) transaction.write(item, key, given);
+        },
+      };
+    },
+  };
+}
+
+/** The draft of a {@link counter} inside `change`. */
+export interface CounterDraft {
+  /** The current sum, including the changes made so far. */
+  readonly value: number;
+  /** Adds `amount`, which may be negative. Concurrent additions all count. */
+  add(amount: number): void;
+  /** Resets the counter to `value`. Two concurrent resets to 1 give 1. */
+  set(value: number): void;
+}
+
+/** A counter that sums concurrent additions. */
+export function counter(initial = 0): Type<number, CounterDraft, number> {
+  argument('counter: the initial value', initial, finite);
+  return {
+    bind: (name) => {
+      const key = `r${name}`;
+      const read = (state: State, item: Item): number =>
+        sumOf(all(state.writes(item, key)), initial);
+      const assign: Field['assign'] = (transaction, item, value) =>
+        transaction.write(item, key, argument(name || 'an item', value, finite));
+      return {
+        read,
+        assign,
+        draft: (transaction, item): CounterDraft =>
+          strict({
+            get value() {
+              return read(transaction.state, item);
+            },
+            add: (amount) =>
+              transaction.add(item, key, argument('add: the amount', amount, finite)),
+            set: (value) => assign(transaction, item, value),
+          }),
+      };
+    },
+  };
+}
+
+/** The draft of a {@link multiValue} register inside `change`. */
+export interface MultiValueDraft<T> {
+  /** The current values: several after concurrent writes, otherwise one. */
+  readonly values: readonly T[];
+  /** Replaces all current values with `value`. */
+  set(value: T): void;
+}
+
+/** The arrays that multi-value registers have returned, as opposed to values that are arrays. */
+const valueLists: WeakSet<object> = /* @__PURE__ */ new WeakSet();
+
+/**
+ * A multi-value register. It keeps all concurrent writes, and always has at least one value. It can
+ * be assigned one value, or its array from `value`, as when an item is copied.
+ */
+export function multiValue<T>(initial: T): Type<readonly T[], MultiValueDraft<T>, T> {
+  const accepted = like(initial as Plain);
+  const start = plainCopy(initial as Plain);
+  return {
+    bind: (name) => {
+      const key = `r${name}`;
+      const read = (state: State, item: Item, before: unknown): readonly Plain[] => {
+        const values = state.concurrent
+          .of(item, key)
+          .filter((write) => isValue(write, accepted))
+          .map(({ value }) => value);
+        if (values.length === 0) values.push(start);
+        valueLists.add(values);
+        return reuseIfEqual(before, values);
+      };
+      const write = (transaction: Transaction, item: Item, values: readonly unknown[]): void => {
+        values.forEach((value, nth) => {
+          const given = plainCopy(argument(name || 'an item', value, accepted));
+          transaction.keep(
+            item,
+            key,
+            given,
+            nth > 0 ? [] : transaction.state.concurrent.of(item, key),
+          );
+        });
+      };
+      return {
+        read,
+        assign(transaction, item, value) {
+          const isList =
+            Array.isArray(value) &&
+            value.length > 0 &&
+            (valueLists.has(value) || !accepted.accepts(value));
+          write(transaction, item, isList ? value : [value]);
+        },
+        draft: (transaction, item): MultiValueDraft<T> =>
+          strict({
+            get values() {
+              return read(transaction.state, item, undefined) as readonly T[];
+            },
+            set: (value) => write(transaction, item, [value]),
+          }),
+      };
+    },
+  };
+}
+
+/** Returns `before` if it has the same elements as `list`, otherwise `list`, frozen. */
+export function reuseIfEqual<T>(before: unknown, list: readonly T[]): readonly T[] {
+  const old = before as readonly T[] | undefined;
+  const isSame = old?.length === list.length && list.every((each, index) => each === old[index]);
+  return isSame ? old : Object.freeze(list);
+}
+
+/** Returns a frozen copy of `old` with `middle` between its ends, or `old` if that is the same. */
+export function withMiddle<T>(
+  old: readonly T[] | undefined,
+  prefix: number,
+  suffix: number,
+  middle: readonly T[],
+): readonly T[] {
+  if (old === undefined) return Object.freeze(middle);
+  const fits = prefix + middle.length + suffix === old.length;
+  if (fits && middle.every((each, nth) => each === old[prefix + nth])) return old;
+  // V8 spreads a frozen array fifty times faster than it slices one.
+  const copy = [...old];
+  if (!fits)
+    return Object.freeze(copy.slice(0, prefix).concat(middle, copy.slice(old.length - suffix)));
+  middle.forEach((each, nth) => void (copy[prefix + nth] = each));
+  return Object.freeze(copy);
+}
+
+function isValue({ isAddition, value }: Write, { accepts }: Validator): boolean {
+  return !isAddition && accepts(value);
+}
+
+/** Returns a validator for values of the same type as `initial`. Null allows any plain data. */
+function like(initial: Plain): Validator<Plain> {
+  argument('the initial value', initial, plain);
+  if (initial === null) return plain;
+  const type = typeof initial;
+  if (type === 'number') return finite;
+  if (type !== 'object') {
+    return validator(
+      type === 'string' ? 'a string' : 'true or false',
+      (value) => typeof value === type,
+    );
+  }
+  const isList = Array.isArray(initial);
+  return validator(
+    `an ${isList ? 'array' : 'object'} of ${plain.words}`,
+    (value) =>
+      typeof value === 'object' &&
+      value !== null &&
+      Array.isArray(value) === isList &&
+      plain.accepts(value),
+  );
+}
+
+function isNumber(write: Write): boolean {
+  return write.isActive && isValue(write, finite);
+}
+
+function higher(most: number, write: Write): number {
+  return isNumber(write) ? Math.max(most, write.value as number) : most;
+}
+
+function lastReset(start: number | undefined, write: Write): number | undefined {
+  return isNumber(write) ? (write.value as number) : start;
+}
+
+function addedSinceReset(total: number, write: Write): number {
+  if (isNumber(write)) return 0;
+  return write.isActive && write.isAddition ? total + (write.value as number) : total;
+}
+
+function sumOf(writes: readonly Write[], initial: number): number {
+  // Add the start value last, so that replicas with pruned additions get the same float result.
+  return (
+    fold(writes, 'sum', addedSinceReset, 0) +
+    (fold(writes, 'reset', lastReset, undefined) ?? initial)
+  );
+}

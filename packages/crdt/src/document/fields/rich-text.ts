@@ -1,0 +1,355 @@
+/**
+ * The rich text field: a text with formatting marks, such as bold, links and comments.
+ *
+ * A mark spans two boundaries, each before or after a character, so it covers text that is
+ * concurrently inserted between them. Of several marks with one name on a character, the last in
+ * the total order wins. The mark's expansion decides whether it covers text typed at its end: bold
+ * expands, a link does not. Marks with different names overlap, so each comment has its own name.
+ *
+ * Cost of a read: after typing, the changed spans and one quick step per span and per mark. After
+ * formatting, O(m log m) for all m marks ever applied, plus the text.
+ * Source: G. Litt, S. Lim, M. Kleppmann, P. van Hardenberg, "Peritext: A CRDT for Collaborative
+ * Rich Text Editing", 2022.
+ */
+import { argument, oneOf, type Validator, validator } from '@ds/internal';
+import type { Plain } from '../../encoding/plain.ts';
+import { plainCopy } from '../../encoding/plain.ts';
+import { plain } from '../../state-based/validators.ts';
+import type { Transaction } from '../changes/transaction.ts';
+import { NONE } from '../history/operation.ts';
+import { all, type Container, type Gap, type Item, type Mark } from '../state/contents.ts';
+import type { State } from '../state/state.ts';
+import { reuseIfEqual, withMiddle } from './registers.ts';
+import { isRecord, type Type } from './schema.ts';
+import { strict, upTo } from './strict-draft.ts';
+import { PlainTextDraft, type TextDraft, TextField } from './text-field.ts';
+
+/** Whether a mark covers text typed at its end: `'expand'` for bold, `'none'` for a link. */
+export type MarkExpansion = 'expand' | 'none';
+
+/** @deprecated Use {@link MarkExpansion}: `'expand'` for `'grows'`, `'none'` for `'stays'`. */
+export type Growth = 'grows' | 'stays';
+
+const MARKS: Validator<object> = /* @__PURE__ */ validator(
+  'an object of "expand" or "none"',
+  (value) =>
+    isRecord(value) &&
+    Object.values(value as object).every((each) =>
+      ['expand', 'none', 'grows', 'stays'].includes(each),
+    ),
+);
+
+/** The names that a declared mark allows: `'comment:*'` stands for `'comment:'` and any id. */
+type MarkName<Name extends string> = Name extends `${infer Family}:*`
+  ? `${Family}:${string}`
+  : Name;
+
+/** Restricts an overload to declarations that include a family. */
+type WithFamily<Name> = [Extract<Name, `${string}:*`>] extends [never] ? never : unknown;
+
+/** A run of characters with the same marks. */
+export interface Span<Name extends string = string> {
+  /** The characters, without formatting. */
+  readonly text: string;
+  /** The value of each mark that covers them, by name. */
+  readonly marks: { readonly [Each in Name]?: Plain };
+}
+
+/** The draft of a rich text inside `change`. */
+export interface RichTextDraft<Name extends string> extends TextDraft {
+  /** Marks `count` characters from `position` on. The value null removes the mark. */
+  mark(position: number, count: number, name: Name, value?: Plain): void;
+}
+
+/**
+ * A text with the given marks, as in `{ bold: 'expand', link: 'none' }`. A name such as
+ * `'comment:*'` declares a family of overlapping marks: `'comment:1'`, `'comment:2'` and so on. The
+ * text can be assigned a string, or spans from `value`, as when an item is copied.
+ */
+export function richText<Name extends string>(
+  marks: { readonly [Each in Name]: MarkExpansion | Growth } & WithFamily<Name>,
+): Type<
+  readonly Span<MarkName<Name>>[],
+  RichTextDraft<MarkName<Name>>,
+  string | readonly Span<MarkName<Name>>[]
+>;
+/** A text with the given marks, as in `{ bold: 'expand', link: 'none' }`. */
+export function richText<Name extends string>(
+  marks: { readonly [Each in Name]: MarkExpansion | Growth },
+): Type<readonly Span<Name>[], RichTextDraft<Name>, string | readonly Span<Name>[]>;
+export function richText(
+  marks: Readonly<Record<string, MarkExpansion | Growth>>,
+): Type<unknown, unknown, unknown> {
+  argument('richText: the marks', marks, MARKS);
+  const expansion = new Map<string, MarkExpansion>();
+  for (const [name, given] of Object.entries(marks)) {
+    expansion.set(name.toWellFormed(), given === 'expand' || given === 'grows' ? 'expand' : 'none');
+  }
+  return { bind: (name) => new RichTextField(`t${name}`, expansion) };
+}
+
+class RichTextField extends TextField {
+  readonly expansion: ReadonlyMap<string, MarkExpansion>;
+
+  constructor(key: string, expansion: ReadonlyMap<string, MarkExpansion>) {
+    super(key);
+    this.expansion = expansion;
+  }
+
+  override read(state: State, item: Item, before: unknown): unknown {
+    const text = state.container(item, this.key);
+    if (text === undefined) return reuseIfEqual(before, []);
+    const old = text.value;
+    if (typeof old !== 'object') text.invalidate();
+    if (!text.isFresh) text.cache(this.#reread(state, text));
+    const spans = text.value as readonly Span[];
+    // An assignment passes its spans as `before`, to find out whether they are unchanged.
+    const given = before === old ? undefined : (before as readonly Span[] | undefined);
+    const isSame =
+      given?.length === spans.length && spans.every((span, nth) => isSameSpan(given[nth], span));
+    return isSame ? given : spans;
+  }
+
+  override textOf(state: State, item: Item): string {
+    const text = state.container(item, this.key);
+    return text ? state.textOf(text) : '';
+  }
+
+  /** Reads the spans that touch the changed part, and keeps the others. */
+  #reread(state: State, text: Container): readonly Span[] {
+    const { head, prefix, suffix, length } = text;
+    const cached = typeof text.value === 'object' ? (text.value as readonly Span[]) : undefined;
+    const old = [...(cached ?? [])];
+    const sizeOf = (nth: number): number => (old[nth] as Span).text.length;
+    let [first, last, from, to] = [0, old.length, 0, length];
+    while (first < last && from + sizeOf(first) < prefix) from += sizeOf(first++);
+    while (first < last && to - sizeOf(last - 1) > length - suffix) to -= sizeOf(--last);
+    let growth = to - from;
+    for (let nth = first; nth < last; nth += 1) growth -= sizeOf(nth);
+    const moved = (index: number, gap: Gap, open: number): number => {
+      if (index < prefix) return index;
+      const isInSuffix = suffix > 0 && index + growth > length - suffix;
+      return isInSuffix ? index + growth : indexOfGap(state, text, gap, open);
+    };
+    const marks: MarkedRange[] = [];
+    for (const mark of all<Mark>(text.marks)) {
+      if (!mark.isActive) continue;
+      const start = Math.max((mark.start = moved(mark.start, mark.from, 0)), from) - from;
+      const end = Math.min((mark.end = moved(mark.end, mark.to, length)), to) - from;
+      const { name, value } = mark;
+      if (start < end && expansionOf(this.expansion, name)) marks.push({ name, value, start, end });
+    }
+    const content = state.textOf(text, state.elements.rangesAt(head, from, to - from));
+    const spans = spansOf(marks, content, this.expansion).map((span, nth) =>
+      isSameSpan(old[first + nth], span) ? (old[first + nth] as Span) : span,
+    );
+    return withMiddle(cached, first, old.length - last, spans);
+  }
+
+  override assign(transaction: Transaction, item: Item, value: unknown): void {
+    if (typeof value === 'string') {
+      new Draft(transaction, item, this).set(value);
+      return;
+    }
+    const spans = argument(this.key.slice(1) || 'an item', value, spansKind);
+    const draft = new Draft(transaction, item, this);
+    const before = this.read(transaction.state, item, undefined) as readonly Span[];
+    draft.set(spans.map(({ text }) => text).join(''));
+    for (const name of new Set(before.flatMap(({ marks }) => Object.keys(marks)))) {
+      draft.mark(0, draft.length, name, null);
+    }
+    let position = 0;
+    for (const { text, marks } of spans) {
+      for (const [name, mark] of Object.entries(marks)) {
+        draft.mark(position, text.length, name, mark as Plain);
+      }
+      position += text.length;
+    }
+  }
+
+  override draft(transaction: Transaction, item: Item): TextDraft {
+    return strict(new Draft(transaction, item, this));
+  }
+}
+
+const spansKind: Validator<readonly Span[]> = /* @__PURE__ */ validator(
+  'a string, or an array of { text, marks }',
+  (value) =>
+    Array.isArray(value) &&
+    value.every((span) => typeof span?.text === 'string' && isRecord(span.marks)),
+);
+
+class Draft extends PlainTextDraft implements RichTextDraft<string> {
+  readonly #transaction: Transaction;
+  readonly #item: Item;
+  readonly #field: RichTextField;
+
+  constructor(transaction: Transaction, item: Item, field: RichTextField) {
+    super(transaction, item, field);
+    this.#transaction = transaction;
+    this.#item = item;
+    this.#field = field;
+  }
+
+  /**
+   * New text goes in front of deleted characters, and so inside a link that ended with them. Such a
+   * link is removed from the new text. Peritext inserts after those characters instead, but pruned
+   * replicas no longer know them.
+   */
+  override insert(position: number, text: string): void {
+    super.insert(position, text);
+    const { state } = this.#transaction;
+    const { elements } = state;
+    const container = state.container(this.#item, this.#field.key);
+    if (text === '' || container?.marks === undefined) return;
+    const end = position + text.length;
+    const next = elements.after(elements.at(container.head, end - 1));
+    if (next < 0 || elements.endOf(container.head, next) > end) return;
+    const { expansion } = this.#field;
+    const inside = new Map<string, Plain>();
+    const following = new Map<string, Plain>();
+    for (const mark of rangesOf(
+      state,
+      container,
+      (name) => expansionOf(expansion, name) === 'none',
+    )) {
+      if (mark.start < end && end <= mark.end) inside.set(mark.name, mark.value);
+      if (mark.start <= end && end < mark.end) following.set(mark.name, mark.value);
+    }
+    for (const [name, value] of inside) {
+      if (value !== null && !isEqual(value, following.get(name)))
+        this.mark(position, text.length, name, null);
+    }
+  }
+
+  mark(position: number, count: number, name: string, ...values: readonly Plain[]): void {
+    const { expansion, key } = this.#field;
+    upTo('mark: the position', position, this.length);
+    upTo('mark: the count', count, this.length - position);
+    const kind = typeof name === 'string' ? expansionOf(expansion, name.toWellFormed()) : undefined;
+    if (kind === undefined) argument('mark: the name', name, oneOf(...expansion.keys()));
+    // An explicit undefined, such as a missing URL, is rejected instead of defaulting to true.
+    const value = values.length > 0 ? values[0] : true;
+    const given = plainCopy(argument('mark: the value', value as Plain, plain));
+    if (count === 0) return;
+    const { state } = this.#transaction;
+    const { elements } = state;
+    const { head } = state.container(this.#item, key) as Container;
+    const first = elements.at(head, position);
+    const last = elements.at(head, position + count - 1);
+    // Text typed after a link must not be linked, nor text typed next to a range that was unlinked.
+    const grows = kind === 'expand' || given === null;
+    const from: Gap =
+      kind === 'none' && given === null
+        ? { element: position === 0 ? NONE : elements.at(head, position - 1), isBefore: false }
+        : { element: first, isBefore: true };
+    const next = elements.after(last);
+    const to: Gap = grows
+      ? { element: next < 0 ? NONE : next, isBefore: true }
+      : { element: last, isBefore: false };
+    this.#transaction.mark(this.#item, key, { name, value: given, from, to });
+  }
+}
+
+/** Returns the expansion of a mark or of its family, or undefined if neither is declared. */
+function expansionOf(
+  expansion: ReadonlyMap<string, MarkExpansion>,
+  name: string,
+): MarkExpansion | undefined {
+  return expansion.get(name) ?? expansion.get(name.replace(/:.*/s, ':*'));
+}
+
+type MarkedRange = Pick<Mark, 'name' | 'value' | 'start' | 'end'>;
+
+function indexOfGap({ elements }: State, { head }: Container, gap: Gap, open: number): number {
+  if (gap.element === NONE) return open;
+  return gap.isBefore ? elements.indexOf(head, gap.element) : elements.endOf(head, gap.element);
+}
+
+/** Returns the active marks that cover visible characters, in the total order. */
+function rangesOf(
+  state: State,
+  text: Container,
+  isWanted: (name: string) => boolean,
+): MarkedRange[] {
+  const indexOf = (gap: Gap, open: number): number => indexOfGap(state, text, gap, open);
+  return all<Mark>(text.marks)
+    .filter(({ name, isActive }) => isActive && isWanted(name))
+    .map(({ name, value, from, to }) => {
+      return { name, value, start: indexOf(from, 0), end: indexOf(to, text.length) };
+    })
+    .filter(({ start, end }) => start < end);
+}
+
+/** Splits the text into maximal spans with equal marks. */
+function spansOf(
+  marks: MarkedRange[],
+  content: string,
+  expansion: ReadonlyMap<string, MarkExpansion>,
+): readonly Span[] {
+  const cuts = new Set([0, content.length, ...marks.flatMap(({ start, end }) => [start, end])]);
+  const borders = [...cuts].sort((a, b) => a - b);
+  const places = new Map(borders.map((border, index) => [border, index]));
+  const found: Record<string, Plain>[] = borders.slice(1).map(() => ({}));
+  // Process the newest mark first. A union-find per name skips the intervals that are already
+  // decided.
+  const nexts = new Map<string, Map<number, number>>();
+  for (const { name, value, start, end } of marks.reverse()) {
+    let next = nexts.get(name);
+    if (next === undefined) nexts.set(name, (next = new Map()));
+    const last = places.get(end) as number;
+    for (let at = free(next, places.get(start) as number); at < last; at = free(next, at + 1)) {
+      if (value !== null) (found[at] as Record<string, Plain>)[name] = value;
+      next.set(at, at + 1);
+    }
+  }
+  return joined(found, borders, content, [...expansion.keys()]);
+}
+
+/** Returns the first interval from `at` on that has no mark of this name yet. */
+function free(next: Map<number, number>, at: number): number {
+  let end = at;
+  while (next.has(end)) end = next.get(end) as number;
+  // Path compression.
+  for (let each = at; each !== end; ) {
+    const after = next.get(each) as number;
+    next.set(each, end);
+    each = after;
+  }
+  return end;
+}
+
+function joined(
+  found: readonly Readonly<Record<string, Plain>>[],
+  borders: readonly number[],
+  content: string,
+  names: readonly string[],
+): readonly Span[] {
+  const spans: Span[] = [];
+  found.forEach((marks, index) => {
+    const text = content.slice(borders[index], borders[index + 1]);
+    const last = spans.at(-1);
+    // Declared marks come first, in the order of the schema, then the members of families.
+    const members = Object.keys(marks).filter((name) => !names.includes(name));
+    const shown = [...names.filter((name) => Object.hasOwn(marks, name)), ...members.sort()];
+    const isSame =
+      last !== undefined &&
+      Object.keys(last.marks).length === shown.length &&
+      shown.every((name) => isEqual(last.marks[name], marks[name]));
+    if (isSame)
+      spans[spans.length - 1] = Object.freeze({ text: last.text + text, marks: last.marks });
+    else if (text !== '') {
+      const kept = Object.fromEntries(shown.map((name) => [name, marks[name] as Plain]));
+      spans.push(Object.freeze({ text, marks: Object.freeze(kept) }));
+    }
+  });
+  return spans;
+}
+
+function isSameSpan(a: Span | undefined, b: Span): boolean {
+  return a?.text === b.text && isEqual(a.marks, b.marks);
+}
+
+function isEqual(a: unknown, b: unknown): boolean {
+  return a === b || JSON.stringify(a ?? null) === JSON.stringify(b ?? null);
+}

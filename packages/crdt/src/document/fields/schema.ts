@@ -1,0 +1,204 @@
+/**
+ * The schema defines a document's fields and their merge semantics. Its fields exist implicitly on
+ * every replica, so independently created replicas can merge.
+ *
+ * The schema governs how operations are read, not which are accepted. A newer application may add
+ * fields, which older replicas store and forward. A value of the wrong type, such as a number in a
+ * string field, is ignored on read.
+ */
+import { argument, show, type Validator, validator } from '@ds/internal';
+import { isWellFormed } from '../../encoding/plain.ts';
+import type { Transaction } from '../changes/transaction.ts';
+import type { Item } from '../state/contents.ts';
+import type { State } from '../state/state.ts';
+import { lww } from './registers.ts';
+import { isProbedProperty } from './strict-draft.ts';
+
+/**
+ * A field type. `Value` is the type read from `value`, `Draft` the type inside `change`, and
+ * `Given` the type that can be assigned.
+ */
+export interface Type<Value, Draft, Given> {
+  /** Creates the field called `name`, at nesting level `depth`. */
+  bind(name: string, depth: number): Field;
+  /** Never set. Carries the type parameters for the compiler. */
+  readonly types?: readonly [Value, Draft, Given];
+}
+
+/** A field type bound to its key within an item. */
+export interface Field {
+  /** Returns the plain value, reusing the unchanged parts of the previous value `before`. */
+  read(state: State, item: Item, before: unknown): unknown;
+  draft(transaction: Transaction, item: Item): unknown;
+  assign(transaction: Transaction, item: Item, value: unknown): void;
+  /** Finds the field at one step of a path, and the item that has it, without reading anything. */
+  step?(
+    state: State,
+    item: Item,
+    key: string | number,
+  ): readonly [Item | undefined, Field | undefined];
+}
+
+/** A primitive is shorthand for `lww(value)`. An object is a group of named fields. */
+export type Schema =
+  | string
+  | number
+  | boolean
+  | Type<unknown, unknown, unknown>
+  | { readonly [name: string]: Schema };
+
+type Wide<S> = S extends string ? string : S extends number ? number : boolean;
+type Plain = string | number | boolean;
+
+/** The plain value of a schema, as read from `value`. */
+export type ValueOf<S> =
+  S extends Type<infer Value, infer _, infer __>
+    ? Value
+    : S extends Plain
+      ? Wide<S>
+      : { readonly [Name in keyof S]: ValueOf<S[Name]> };
+
+/** The draft of a schema inside `change`. */
+export type DraftOf<S> =
+  S extends Type<infer _, infer Draft, infer __>
+    ? Draft
+    : S extends Plain
+      ? Wide<S>
+      : { -readonly [Name in keyof S]: DraftOf<S[Name]> };
+
+/** The values that can be assigned to a schema. Omitted fields of an object keep their values. */
+export type GivenOf<S> =
+  S extends Type<infer _, infer __, infer Given>
+    ? Given
+    : S extends Plain
+      ? Wide<S>
+      : { readonly [Name in keyof S]?: GivenOf<S[Name]> };
+
+const MAX_DEPTH = 32;
+
+const schemaKind = validator<Schema>(
+  'an initial value, an object or a type',
+  (value) => ['string', 'number', 'boolean'].includes(typeof value) || isRecord(value),
+);
+export const record: Validator<Readonly<Record<string, unknown>>> = /* @__PURE__ */ validator<
+  Readonly<Record<string, unknown>>
+>('an object', isRecord);
+
+export function bind(schema: Schema, name = '', depth = 0): Field {
+  argument(name === '' ? 'a schema' : `the schema of ${name}`, schema, schemaKind);
+  if (depth > MAX_DEPTH) throw new TypeError('the schema is cyclic or too deep');
+  if (typeof schema !== 'object') return lww(schema).bind(name, depth);
+  if (typeof schema.bind === 'function')
+    return (schema as Type<never, never, never>).bind(name, depth);
+  return new Fields(name, schema as Readonly<Record<string, Schema>>, depth);
+}
+
+/** Whether `value` is a plain object. The contents of a Date or Map would be lost silently. */
+export function isRecord(value: unknown): boolean {
+  return Object.prototype.toString.call(value) === '[object Object]';
+}
+
+/** A group of named fields. */
+class Fields implements Field {
+  readonly #name: string;
+  readonly #fields: ReadonlyMap<string, Field>;
+
+  constructor(name: string, schema: Readonly<Record<string, Schema>>, depth: number) {
+    const fields = new Map<string, Field>();
+    for (const [each, type] of Object.entries(schema)) {
+      if (each === '' || each === '__proto__' || each.includes('/') || !isWellFormed(each)) {
+        throw new TypeError(`invalid field name ${show(each)}`);
+      }
+      fields.set(each, bind(type, name === '' ? each : `${name}/${each}`, depth + 1));
+    }
+    this.#name = name;
+    this.#fields = fields;
+  }
+
+  read(state: State, item: Item, before: unknown): unknown {
+    const old = before as Readonly<Record<string, unknown>> | undefined;
+    const value: Record<string, unknown> = {};
+    let isSame = old !== undefined;
+    for (const [name, field] of this.#fields) {
+      const part = field.read(state, item, old?.[name]);
+      value[name] = part;
+      if (part !== old?.[name]) isSame = false;
+    }
+    return isSame ? old : Object.freeze(value);
+  }
+
+  draft(transaction: Transaction, item: Item): unknown {
+    return new Proxy({}, new FieldsDraft(this, transaction, item));
+  }
+
+  assign(transaction: Transaction, item: Item, value: unknown): void {
+    const given = argument(this.#name || 'an item', value, record);
+    for (const [name, part] of Object.entries(given)) {
+      if (part === undefined) continue;
+      const field = this.field(name);
+      // Skip unchanged fields, so that `{ ...todo, done: true }` preserves concurrent edits of the
+      // title.
+      const before = Array.isArray(part) ? part : undefined;
+      const isShown = item.value && field.read(transaction.state, item, before) === part;
+      if (!isShown) field.assign(transaction, item, part);
+    }
+  }
+
+  step(_: State, item: Item, key: string | number): readonly [Item, Field | undefined] {
+    return [item, this.#fields.get(key as string)];
+  }
+
+  get names(): string[] {
+    return [...this.#fields.keys()];
+  }
+
+  has(name: string | symbol): boolean {
+    return this.#fields.has(name as string);
+  }
+
+  field(name: string): Field {
+    const field = this.#fields.get(name);
+    if (field !== undefined) return field;
+    throw new TypeError(`no field ${show(name)}; the fields are ${this.names.join(', ')}`);
+  }
+}
+
+/** The proxy handler that exposes exactly the schema's fields as properties. */
+class FieldsDraft implements ProxyHandler<object> {
+  readonly #fields: Fields;
+  readonly #transaction: Transaction;
+  readonly #item: Item;
+
+  constructor(fields: Fields, transaction: Transaction, item: Item) {
+    this.#fields = fields;
+    this.#transaction = transaction;
+    this.#item = item;
+  }
+
+  get(_: object, name: string | symbol): unknown {
+    if (isProbedProperty(name) && !this.#fields.has(name)) return undefined;
+    return this.#fields.field(name as string).draft(this.#transaction, this.#item);
+  }
+
+  set(_: object, name: string | symbol, value: unknown): boolean {
+    this.#fields.field(String(name)).assign(this.#transaction, this.#item, value);
+    return true;
+  }
+
+  has(_: object, name: string | symbol): boolean {
+    return this.#fields.has(name);
+  }
+
+  ownKeys(): string[] {
+    return this.#fields.names;
+  }
+
+  getOwnPropertyDescriptor(_: object, name: string | symbol): PropertyDescriptor | undefined {
+    if (!this.#fields.has(name)) return undefined;
+    return { value: this.get(_, name), enumerable: true, configurable: true };
+  }
+
+  deleteProperty(_: object, name: string | symbol): boolean {
+    throw new TypeError(`${String(name)} is a schema field: set it`);
+  }
+}

@@ -1,0 +1,105 @@
+/** The collaborative plain text field. */
+import { argument, text as textKind } from '@ds/internal';
+import { changeBetween } from '../../text/diff.ts';
+import type { Transaction } from '../changes/transaction.ts';
+import type { Container, Item } from '../state/contents.ts';
+import type { State } from '../state/state.ts';
+import type { Field, Type } from './schema.ts';
+import { strict, upTo } from './strict-draft.ts';
+
+/** The draft of a text inside `change`. Positions count UTF-16 code units, as in strings. */
+export interface TextDraft {
+  /** The length in UTF-16 code units. */
+  readonly length: number;
+  /** Returns the whole current text. */
+  toString(): string;
+  /** Inserts `text` before the character at `position`. */
+  insert(position: number, text: string): void;
+  /** Deletes `count` characters (default 1) from `position` on. */
+  delete(position: number, count?: number): void;
+  /** Replaces the content with `text` by editing only the differing middle. Suits input fields. */
+  set(text: string): void;
+}
+
+/** A text, initially empty. Concurrent insertions are all kept and do not interleave. */
+export function text(): Type<string, TextDraft, string> {
+  return { bind: (name) => new TextField(`t${name}`) };
+}
+
+export class TextField implements Field {
+  readonly key: string;
+
+  constructor(key: string) {
+    this.key = key;
+  }
+
+  read(state: State, item: Item, _before: unknown): unknown {
+    return this.textOf(state, item);
+  }
+
+  textOf(state: State, item: Item): string {
+    const text = state.container(item, this.key);
+    if (text === undefined) return '';
+    if (typeof text.value !== 'string') text.invalidate();
+    if (!text.isFresh) {
+      const old = typeof text.value === 'string' ? text.value : '';
+      const middle = state.textOf(text, state.elements.changedIn(text));
+      text.cache(old.slice(0, text.prefix) + middle + old.slice(old.length - text.suffix));
+    }
+    return text.value as string;
+  }
+
+  draft(transaction: Transaction, item: Item): TextDraft {
+    return strict(new PlainTextDraft(transaction, item, this));
+  }
+
+  assign(transaction: Transaction, item: Item, value: unknown): void {
+    const text = argument(this.key.slice(1) || 'an item', value, textKind);
+    new PlainTextDraft(transaction, item, this).set(text);
+  }
+}
+
+export class PlainTextDraft implements TextDraft {
+  readonly #transaction: Transaction;
+  readonly #item: Item;
+  readonly #field: TextField;
+
+  constructor(transaction: Transaction, item: Item, field: TextField) {
+    this.#transaction = transaction;
+    this.#item = item;
+    this.#field = field;
+  }
+
+  get length(): number {
+    this.#transaction.check();
+    return this.#text?.length ?? 0;
+  }
+
+  toString(): string {
+    return this.#field.textOf(this.#transaction.state, this.#item);
+  }
+
+  insert(position: number, text: string): void {
+    upTo('insert: the position', position, this.length);
+    argument('insert: the text', text, textKind);
+    this.#transaction.type(this.#item, this.#field.key, position, text);
+  }
+
+  delete(position: number, count = 1): void {
+    upTo('delete: the position', position, this.length);
+    upTo('delete: the count', count, this.length - position);
+    this.#transaction.erase(this.#item, this.#field.key, position, count);
+  }
+
+  set(text: string): void {
+    argument('set: the text', text, textKind);
+    const change = changeBetween(this.toString(), text);
+    if (change === undefined) return;
+    this.delete(change.position, change.deleted);
+    this.insert(change.position, change.inserted);
+  }
+
+  get #text(): Container | undefined {
+    return this.#transaction.state.container(this.#item, this.#field.key);
+  }
+}

@@ -1,0 +1,276 @@
+/**
+ * The history of a document as a log of commits, one per transaction.
+ *
+ * A commit is stored and forwarded in its author's encoding. It is therefore applied atomically,
+ * and two replicas can detect different commits under one id. It is decoded again only when part of
+ * it is reverted. The log frames it as an update does when it omits the id, which the graph has, so
+ * a run of one author's commits is received and sent by copying one slice.
+ *
+ * The height of an event is the length of its longest path to the root of the event graph, like a
+ * Lamport timestamp. It is the same on every replica, and exceeds the height of each causal
+ * predecessor. Sorting by height, then by id, gives the total order of events.
+ *
+ * Cost: O(log commits) per lookup; 8 bytes of index per commit.
+ */
+import { varintBytes } from '@ds/internal';
+import { ByteReader, ByteWriter } from '../../encoding/bytes.ts';
+import { readString } from '../../encoding/keys.ts';
+import { writeValue } from '../../encoding/plain.ts';
+import { malformed } from '../../errors.ts';
+import { EventGraph, insert, isSame, type Version } from '../../text/event-graph.ts';
+import { Int32Vector } from '../../text/int32-vector.ts';
+import { type EventId, MAX_EVENTS, MAX_REPLICA, type VersionVector } from '../../text/update.ts';
+import { type Names, type Operation, OperationReader, type OperationWriter } from './operation.ts';
+
+/** The header of a commit, which precedes its operations. */
+export interface CommitHead extends EventId {
+  /** The parents other than the author's previous event. Empty if that event was the only head. */
+  readonly others: readonly EventId[];
+  /** Field keys that the author uses for the first time. */
+  readonly fields: readonly string[];
+  /** Positioned at the first operation. */
+  readonly reader: ByteReader;
+}
+
+export interface Operations {
+  readonly operations: readonly Operation[];
+  readonly count: number;
+  /** A referenced event that is unknown here. If set, `operations` must not be applied. */
+  readonly missing: EventId | undefined;
+}
+
+/** The first byte of an update that starts with a {@link BaseSnapshot} instead of a commit. */
+export const BASE = 0;
+
+/**
+ * Flag: the commit directly continues the previous one by the same author, so its id is omitted.
+ */
+export const CONTINUES = 2;
+
+const scratch: ByteWriter = /* @__PURE__ */ new ByteWriter(128);
+
+/** The snapshot that replaces pruned events, framed as the start of an update. */
+export interface BaseSnapshot {
+  readonly bytes: Uint8Array;
+  readonly counts: VersionVector;
+  /** The number of pruned events. */
+  readonly total: number;
+}
+
+export class Commits {
+  readonly graph: EventGraph;
+  /** Replaces the commits before index `first`. */
+  base: BaseSnapshot | undefined;
+  first = 0;
+  /**
+   * Resolves the references of new commits. After pruning, it hides the pruned events of the graph.
+   */
+  names: Names['graph'];
+  /** The number of pruned events that the snapshot omitted from the graph. */
+  omitted = 0;
+  /** The height of the first event of each run in the graph. */
+  readonly #heights: Int32Vector = new Int32Vector();
+  readonly #bytes: ByteWriter = new ByteWriter(0);
+  /** For each commit, its first event and its byte offset. */
+  readonly #starts: Int32Vector = new Int32Vector();
+  readonly #offsets: Int32Vector = new Int32Vector();
+  readonly #fields: Map<number, string[]> = new Map();
+
+  /** @param height the height of the first event, if the graph is not empty */
+  constructor(graph: EventGraph = new EventGraph(), height?: number) {
+    this.graph = graph;
+    this.names = graph;
+    if (height !== undefined) this.#heights.push(height);
+  }
+
+  get length(): number {
+    return this.#starts.length;
+  }
+
+  /** Appends `count` events after `parents`. Returns the number of the first. */
+  append(replica: number, count: number, parents: Version): number {
+    const { graph } = this;
+    let height = 0;
+    for (const parent of parents) height = Math.max(height, this.heightOf(parent) + 1);
+    const first = graph.append(replica, count, parents);
+    if (graph.runs > this.#heights.length) this.#heights.push(height);
+    return first;
+  }
+
+  heightOf(event: number): number {
+    const run = this.graph.runOf(event);
+    return this.#heights.at(run) + event - this.graph.startOf(run);
+  }
+
+  /** Returns a replica's field table. Its operations refer to fields by their index in it. */
+  fieldsOf(replica: number): string[] {
+    let fields = this.#fields.get(replica);
+    if (fields === undefined) this.#fields.set(replica, (fields = []));
+    return fields;
+  }
+
+  /**
+   * Extends a replica's field table. Uses a loop, because a spread could exceed the argument limit.
+   */
+  learn(replica: number, fields: readonly string[]): void {
+    const known = this.fieldsOf(replica);
+    for (const field of fields) known.push(field);
+  }
+
+  /** Stores a received commit whose first event is `start`. */
+  keep(start: number, bytes: Uint8Array, { replica, sequence, fields }: CommitHead): void {
+    this.learn(replica, fields);
+    const body = bytes.subarray(varintBytes(replica) + varintBytes(sequence));
+    this.note(start, 0);
+    this.#bytes.integer(4 * body.length + CONTINUES);
+    this.#bytes.bytes(body);
+  }
+
+  /** Indexes a commit whose frame will start `offset` bytes after the present end of the log. */
+  note(start: number, offset: number): void {
+    this.#starts.push(start);
+    this.#offsets.push(this.#bytes.length + offset);
+  }
+
+  /** Stores the frames of the commits that were just noted. */
+  keepFrames(frames: Uint8Array): void {
+    this.#bytes.bytes(frames);
+  }
+
+  /** Encodes and stores a local commit whose first event is `start`. */
+  write(start: number, { fields, bytes }: OperationWriter): void {
+    const { graph } = this;
+    const writer = scratch;
+    writer.clear();
+    const replica = graph.replicaOf(start);
+    const others = graph.parents(start).filter((event) => graph.replicaOf(event) !== replica);
+    writer.integer(2 * others.length + (fields.length > 0 ? 1 : 0));
+    for (const event of others) {
+      writer.integer(graph.replicaOf(event));
+      writer.integer(graph.sequenceOf(event));
+    }
+    if (fields.length > 0) writer.integer(fields.length);
+    for (const field of fields) writeValue(writer, field);
+    this.note(start, 0);
+    this.#bytes.integer(4 * (writer.length + bytes.length) + CONTINUES);
+    this.#bytes.bytes(writer.view());
+    this.#bytes.bytes(bytes.view());
+  }
+
+  /** Returns the index of the commit that contains `event`. */
+  indexOf(event: number): number {
+    return this.#starts.lastAtMost(event);
+  }
+
+  startOf(index: number): number {
+    return this.#starts.at(index);
+  }
+
+  /** Returns the number of the first event after a commit. */
+  endOf(index: number): number {
+    return index + 1 < this.length ? this.#starts.at(index + 1) : this.graph.length;
+  }
+
+  idOf(index: number): EventId {
+    const start = this.startOf(index);
+    return { replica: this.graph.replicaOf(start), sequence: this.graph.sequenceOf(start) };
+  }
+
+  /** Returns a view of the frames of the commits [`from`, `to`), valid until the next is stored. */
+  framesOf(from: number, to: number): Uint8Array {
+    const end = to < this.length ? this.#offsets.at(to) : this.#bytes.length;
+    return this.#bytes.view().subarray(this.#offsets.at(from), end);
+  }
+
+  /** Returns the first commit whose frame starts at least `bytes` after that of `index`. */
+  indexAfter(index: number, bytes: number): number {
+    return this.#offsets.lastAtMost(this.#offsets.at(index) + Math.ceil(bytes) - 1) + 1;
+  }
+
+  /** Returns a view of a commit without its id. */
+  bodyOf(index: number): Uint8Array {
+    const reader = new ByteReader(this.#bytes.view(), this.#offsets.at(index));
+    return reader.bytes(Math.floor(reader.integer() / 4));
+  }
+
+  /** Returns a copy of a commit in its author's encoding. */
+  bytesOf(index: number): Uint8Array {
+    return named(this.bodyOf(index), this.idOf(index));
+  }
+
+  /** The first event after the base snapshot. New commits must follow all earlier events. */
+  get kept(): number {
+    return this.endOf(this.first - 1);
+  }
+
+  /** Decodes the operations of a commit. */
+  operationsOf(index: number): readonly Operation[] {
+    const start = this.startOf(index);
+    return this.read(readHead(this.bodyOf(index), this.idOf(index)), start).operations;
+  }
+
+  /**
+   * Decodes the operations after a freshly read header. `start` numbers the commit's first event.
+   */
+  read({ replica, sequence, fields, reader }: CommitHead, start: number): Operations {
+    const known = this.fieldsOf(replica);
+    const isNew = start === this.graph.length;
+    const all = isNew && fields.length > 0 ? [...known, ...fields] : known;
+    const source = new OperationReader(reader, all, {
+      graph: isNew ? this.names : this.graph,
+      replica,
+      sequence,
+      start,
+    });
+    const operations = source.readAll();
+    const count = source.end - start;
+    if (count === 0) throw malformed('invalid operation');
+    if (sequence + count > MAX_EVENTS || start + count > MAX_EVENTS) {
+      throw malformed('too many events');
+    }
+    return { operations, count, missing: source.missing };
+  }
+
+  /** Returns the parents of a commit as local event numbers. All of them must be known. */
+  parentsOf({ replica, others }: CommitHead): Version {
+    const { graph } = this;
+    const own = graph.lastOf(replica);
+    const events: number[] = [];
+    for (const other of others) insert(events, graph.eventOf(other.replica, other.sequence));
+    const isTold = own < 0 || (events.length > 0 && isSame(events, graph.heads));
+    if (!isTold && !(events.length > 0 && graph.holds(events, own))) insert(events, own);
+    return events;
+  }
+}
+
+/** Restores the omitted id `next` at the front of a commit that continues the previous one. */
+export function named(bytes: Uint8Array, next: EventId | undefined): Uint8Array {
+  if (next === undefined) throw malformed('invalid operation');
+  const writer = new ByteWriter(bytes.length + 10);
+  writer.integer(next.replica);
+  writer.integer(next.sequence);
+  writer.bytes(bytes);
+  // V8 keeps a small array on its heap, and a view would move it off. A copy is cheaper.
+  return writer.take();
+}
+
+/**
+ * @param id the commit's id, if `bytes` omit it
+ * @throws {CrdtError} `CRDT_MALFORMED`
+ */
+export function readHead(bytes: Uint8Array, id?: EventId): CommitHead {
+  const reader = new ByteReader(bytes);
+  const replica = id?.replica ?? reader.atMost(MAX_REPLICA, 'a replica');
+  const sequence = id?.sequence ?? reader.atMost(MAX_EVENTS, 'a sequence');
+  const others: EventId[] = [];
+  const code = reader.atMost(2 * reader.remaining + 1, 'a length');
+  for (let rest = Math.floor(code / 2); rest > 0; rest -= 1) {
+    const other = reader.atMost(MAX_REPLICA, 'a replica');
+    if (other === replica) throw malformed('invalid operation');
+    others.push({ replica: other, sequence: reader.atMost(MAX_EVENTS, 'a sequence') });
+  }
+  const fields: string[] = [];
+  let rest = code % 2 === 0 ? 0 : reader.atMost(reader.remaining, 'a length');
+  for (; rest > 0; rest -= 1) fields.push(readString(reader, reader.byte()));
+  return { replica, sequence, others, fields, reader };
+}

@@ -1,0 +1,454 @@
+/**
+ * The materialized state of a document.
+ *
+ * An operation is immutable, and is either active or reverted by its author. A field's value is its
+ * last active write in the total order (commits.ts), so the result equals a sequential execution. A
+ * character or item is visible if its insertion is active and none of its removals is.
+ *
+ * Invariant: the state is a function of the set of events, regardless of arrival order. A
+ * meaningless operation, such as moving a character, is a no-op on every replica.
+ */
+import type { Key } from '../../encoding/keys.ts';
+import type { Plain } from '../../encoding/plain.ts';
+import type { EventRange } from '../../text/event-graph.ts';
+import { Int32Vector } from '../../text/int32-vector.ts';
+import { RevertStates } from '../../text/reverts.ts';
+import type { Commits } from '../history/commits.ts';
+import {
+  ADD,
+  ENTER,
+  ERASE,
+  eventsOf,
+  INSERT,
+  KEEP,
+  LEAVE,
+  MARK,
+  MOVE,
+  NONE,
+  type Operation,
+  REVERT,
+  TYPE,
+} from '../history/operation.ts';
+import { ConcurrentWrites } from './concurrent-writes.ts';
+import {
+  all,
+  Characters,
+  Container,
+  type Entry,
+  Item,
+  type Mark,
+  type OneOrMany,
+  type Placement,
+  type Revertible,
+  type Write,
+} from './contents.ts';
+import { invalidateFolds } from './fold.ts';
+import { Elements } from './fugue-order.ts';
+import { MoveResolver } from './move-resolution.ts';
+
+type Event = Pick<Revertible, 'event'>;
+
+/** The objects that later operations can reference: placements, character runs and entries. */
+type Named = Placement | Characters | Entry;
+
+/** A changed field. */
+export interface Touched {
+  readonly item: Item;
+  readonly key: string;
+}
+
+/** The number of operations that `recent` holds at least. */
+const RECENT = 200;
+
+export class State {
+  readonly root: Item = new Item(NONE, undefined);
+  #elements: Elements | undefined;
+  /**
+   * Maps each object in `value` to its item. Null for an initial value that several items share.
+   */
+  readonly #shown: WeakMap<object, Item | null> = new WeakMap();
+  /** Collects the changed fields. Undefined while the document has no listeners. */
+  touched: Touched[] | undefined;
+  /** The latest operations, oldest first. Undefined until a reader sets it to an array. */
+  recent: Operation[] | undefined;
+  readonly commits: Commits;
+  readonly #reverted: RevertStates = new RevertStates(0);
+  /** The writes in the total order, indexed by field key, then by item. */
+  readonly #writes: Map<string, Map<number, OneOrMany<Write>>> = new Map();
+  readonly #containers: Map<string, Map<number, Container>> = new Map();
+  readonly places: MoveResolver = new MoveResolver((a, b) => this.#isBefore(a, b));
+  #concurrent: ConcurrentWrites | undefined;
+  /** The map entries that were created after a removal, by map, key and removal. */
+  #recreated: Map<string, Item> | undefined;
+  /** The referenceable objects, sorted by event number, and their event numbers. */
+  readonly #named: Named[] = [];
+  readonly #events: Int32Vector = new Int32Vector();
+
+  constructor(commits: Commits) {
+    this.commits = commits;
+  }
+
+  /** Allocated on first use, like the other parts that many documents never need. */
+  get elements(): Elements {
+    return (this.#elements ??= new Elements(this.commits.graph));
+  }
+
+  get concurrent(): ConcurrentWrites {
+    return (this.#concurrent ??= new ConcurrentWrites((a, b) => this.#isBefore(a, b)));
+  }
+
+  /** Returns the writes of a field in the total order. */
+  writes(item: Item, key: string): OneOrMany<Write> | undefined {
+    return this.#writes.get(key)?.get(item.id);
+  }
+
+  container(item: Item, key: string): Container | undefined {
+    return this.#containers.get(key)?.get(item.id);
+  }
+
+  /** Returns the writes and containers of all fields of an item, including unknown fields. */
+  fieldsOf({ id }: Item): { writes: Write[]; containers: Container[] } {
+    return {
+      writes: [...this.#writes.values()].flatMap((each) => all(each.get(id))),
+      containers: [...this.#containers.values()].flatMap((each) => each.get(id) ?? []),
+    };
+  }
+
+  /** Records that `value` was read from `item`. */
+  show(value: object, item: Item): void {
+    const other = this.#shown.get(value);
+    this.#shown.set(value, other === undefined || other === item ? item : null);
+  }
+
+  /**
+   * Returns the list item that `value` was read from, or undefined if it is unknown or ambiguous.
+   */
+  shownAs(value: object): Item | undefined {
+    const item = this.#shown.get(value);
+    return item?.places === undefined ? undefined : item;
+  }
+
+  /** Returns the visible items of a list in order, or only those in `ranges`. */
+  itemsOf(list: Container, ranges?: readonly EventRange[]): Item[] {
+    const items: Item[] = [];
+    const append = (element: number, count: number): void => {
+      // Consecutively inserted items may share one run.
+      for (let event = element; event < element + count; event += 1) {
+        items.push((this.#at(event) as Placement).item);
+      }
+    };
+    if (ranges) for (const { start, end } of ranges) append(start, end - start);
+    else this.elements.each(list.head, append);
+    return items;
+  }
+
+  itemAt(list: Container, index: number): Item {
+    return (this.#at(this.elements.at(list.head, index)) as Placement).item;
+  }
+
+  /** Returns the visible characters of a text, or only those in `ranges`. */
+  textOf(text: Container, ranges?: readonly EventRange[]): string {
+    let result = '';
+    const append = (element: number, count: number): void => {
+      for (let event = element; event < element + count; ) {
+        const run = this.#at(event) as Characters;
+        const from = event - run.event;
+        const part = run.text.slice(from, from + element + count - event);
+        result += part;
+        event += part.length;
+      }
+    };
+    if (ranges) for (const { start, end } of ranges) append(start, end - start);
+    else this.elements.each(text.head, append);
+    return result;
+  }
+
+  /** @param _parts the number of operations that were merged into this one (commit-run.ts) */
+  apply(operation: Operation, _parts?: number): void {
+    const { kind, event, ranges } = operation;
+    if (this.recent?.push(operation) === 2 * RECENT) this.recent.splice(0, RECENT);
+    if (kind <= KEEP) this.#write(operation);
+    else if (kind <= LEAVE) this.#enter(operation);
+    else if (kind <= TYPE) this.#put(operation);
+    else if (kind < REVERT) this.#setActive(operation, event, event + 1, true);
+    else if (kind === MARK) this.#mark(operation);
+    else if (ranges.length === 0 || !this.#reverted.isUniform(ranges)) {
+      this.#reverted.flip(event, []);
+    } else {
+      const isActive = this.#reverted.flip(event, ranges) < 0;
+      for (const range of ranges) this.#setRangeActive(range, isActive);
+    }
+  }
+
+  /** Returns the item that an event created or placed, if any. */
+  itemOf(maker: number): Item | undefined {
+    if (maker === NONE) return this.root;
+    const made = this.#at(maker);
+    return made instanceof Characters ? undefined : made?.item;
+  }
+
+  #write({ kind, event, item: maker, key, value, ranges }: Operation): void {
+    const item = key === '' ? undefined : this.itemOf(maker);
+    if (item === undefined) return;
+    const replaced = kind === KEEP ? ranges.map(({ start }) => start) : undefined;
+    const write = { event, isActive: true, value, isAddition: kind === ADD, replaced };
+    const writes = mapIn(this.#writes, key);
+    writes.set(item.id, this.#with(writes.get(item.id), write));
+    if (replaced) this.concurrent.add(item, key, write);
+    this.#change(item, key);
+  }
+
+  #enter({ kind, event, item: maker, key, value, target: after }: Operation): void {
+    const map = this.#open(maker, key);
+    if (map === undefined) return;
+    const entries = map.entries.get(value as Key);
+    const isThere = kind === ENTER;
+    let item: Item | undefined;
+    if (isThere && key.startsWith('m')) {
+      const name = after === NONE ? '' : JSON.stringify([map.item.id, key, value, after]);
+      item = name
+        ? this.#recreated?.get(name)
+        : all(entries).find((entry) => entry.item && entry.after === NONE)?.item;
+      item ??= new Item(event, map, value as Key);
+      if (name) (this.#recreated ??= new Map()).set(name, item);
+    }
+    const entry: Entry = { event, isActive: true, exists: isThere, after, item };
+    if (item && this.#isBefore(entry, { event: item.name })) item.name = event;
+    map.entries.set(value as Key, this.#with(entries, entry));
+    (map.changedKeys ??= new Set()).add(value as Key);
+    this.#name(event, entry);
+    this.#changeAll(map);
+  }
+
+  /**
+   * Inserts or moves an item, or inserts characters, at a parent element or the head of a field.
+   */
+  #put({ kind, event, item: maker, key, parent, isBefore, target, value }: Operation): void {
+    const list = parent === NONE ? this.#open(maker, key) : this.containerAt(parent, kind);
+    const item = kind === MOVE ? this.itemOf(target) : undefined;
+    if (list === undefined || (kind === MOVE && item?.places === undefined)) return;
+    const count = kind === TYPE ? (value as string).length : 1;
+    this.elements.insert(event, count, parent === NONE ? list.head : parent, isBefore);
+    list.length += count;
+    this.elements.touch(list, event, count);
+    if (kind === TYPE) {
+      this.#nameCharacters(event, list, value as string);
+      this.#changeAll(list);
+      return;
+    }
+    const made = item ?? new Item(event, list);
+    const place: Placement = { event, isActive: true, item: made, list, skipped: false };
+    list.item.isParent = true;
+    made.places = this.#with(made.places, place);
+    this.#name(event, place);
+    if (item === undefined) {
+      made.winner = place;
+      made.place = place;
+      this.#changeAll(list);
+      return;
+    }
+    // New elements start visible. Hide this one until it is known to be the winning placement.
+    this.elements.hide(list, event, 1, 1);
+    this.#settle(place);
+  }
+
+  #mark({ event, item: maker, key, parent, isBefore, target, value }: Operation): void {
+    const text = this.#open(maker, key);
+    const ends = [parent, target].filter((element) => element !== NONE);
+    if (text === undefined) return;
+    if (ends.some((element) => this.containerAt(element, TYPE) !== text)) return;
+    const [name, given, isEndBefore] = value as [string, Plain, boolean];
+    const from = { element: parent, isBefore };
+    const to = { element: target, isBefore: isEndBefore };
+    const mark: Mark = { event, isActive: true, name, value: given, from, to, start: 0, end: 0 };
+    text.marks = this.#with(text.marks, mark);
+    text.invalidate();
+    this.#changeAll(text);
+  }
+
+  /** Returns the list or text that contains `element`, if its type fits the operation `kind`. */
+  containerAt(element: number, kind: number): Container | undefined {
+    const named = this.#at(element);
+    if (named instanceof Characters) return kind === TYPE ? named.container : undefined;
+    return kind !== TYPE && named !== undefined && 'list' in named ? named.list : undefined;
+  }
+
+  /** Reverts or restores the operations in a range of events. */
+  #setRangeActive({ start, end }: EventRange, isActive: boolean): void {
+    const commits = this.commits;
+    for (let index = commits.indexOf(start); index < commits.length; index += 1) {
+      if (commits.startOf(index) >= end) return;
+      for (const operation of commits.operationsOf(index)) {
+        const from = Math.max(start, operation.event);
+        const to = Math.min(end, operation.event + eventsOf(operation));
+        if (from < to) this.#setActive(operation, from, to, isActive);
+      }
+    }
+  }
+
+  /** Reverts or restores an operation. For typed text, only the events in [`from`, `to`). */
+  #setActive(operation: Operation, from: number, to: number, isActive: boolean): void {
+    const { kind, event, item: maker, key, value, target, ranges } = operation;
+    const removes = isActive ? 1 : -1;
+    if (kind <= LEAVE || kind === MARK) {
+      const item = this.itemOf(maker);
+      if (item === undefined) return;
+      const there = kind < ENTER ? undefined : this.container(item, key);
+      const entries = there?.entries.get(value as Key) ?? there?.marks;
+      set(there ? entries : this.writes(item, key), event, isActive);
+      if (kind === KEEP) this.concurrent.update(event);
+      there?.changedKeys?.add(value as Key);
+      there?.invalidate();
+      if (there) this.#changeAll(there);
+      else this.#change(item, key);
+    } else if (kind === TYPE) this.#hide({ start: from, end: to }, -removes);
+    else if (kind === ERASE) for (const range of ranges) this.#hide(range, removes);
+    else {
+      const item = this.itemOf(kind === INSERT ? event : target);
+      // Map entries have no placements, and are removed only by `LEAVE`.
+      if (item?.places === undefined) return;
+      if (kind === MOVE) {
+        const place = set(item.places, event, isActive);
+        if (place) this.#settle(place as Placement);
+      } else {
+        item.removals += kind === INSERT ? -removes : removes;
+        this.#show(item);
+      }
+    }
+  }
+
+  /** Re-resolves moves after `place` changed, and updates the visibility of the affected items. */
+  #settle(place: Placement): void {
+    for (const each of this.places.settle(place)) this.#show(each);
+  }
+
+  /** Makes an item visible at its winning placement only, or nowhere if it is removed. */
+  #show(item: Item): void {
+    const place = item.removals === 0 ? item.winner : undefined;
+    const before = item.place;
+    item.container = item.winner?.list ?? item.container;
+    if (place === before) return;
+    item.place = place;
+    for (const each of [before, place]) {
+      if (each === undefined) continue;
+      const { list, event } = each;
+      this.elements.hide(list, event, 1, each === place ? -1 : 1);
+      this.#changeAll(list);
+    }
+  }
+
+  /** Adds `by` to the deletion count of the characters in a range of events. */
+  #hide({ start, end }: EventRange, by: number): void {
+    for (let event = start; event < end; ) {
+      const index = this.#events.lastAtMost(event);
+      const named = this.#named[index];
+      const next = index + 1 < this.#events.length ? this.#events.at(index + 1) : end;
+      if (named instanceof Characters && event < named.event + named.text.length) {
+        const count = Math.min(end, named.event + named.text.length) - event;
+        this.elements.hide(named.container, event, count, by);
+        this.#changeAll(named.container);
+        event += count;
+      } else event = next;
+    }
+  }
+
+  /** Invalidates the cached values of a list, text, map or set. */
+  #changeAll(container: Container): void {
+    container.isFresh = false;
+    this.#change(container.item, container.key);
+  }
+
+  #change(item: Item, key: string): void {
+    this.touched?.push({ item, key });
+    // Invalidate the cached values of the ancestors, stopping at one that is already invalid.
+    for (let each: Item | undefined = item; each?.isFresh; each = each.container?.item) {
+      each.isFresh = false;
+      if (each.place) this.elements.touch(each.place.list, each.place.event, 1);
+      else if (each.places === undefined) each.container?.invalidate();
+    }
+  }
+
+  #open(maker: number, key: string): Container | undefined {
+    const item = key === '' ? undefined : this.itemOf(maker);
+    if (item === undefined) return undefined;
+    const containers = mapIn(this.#containers, key);
+    let container = containers.get(item.id);
+    if (container === undefined) {
+      const head = 'lt'.includes(key[0] as string) ? this.elements.begin() : NONE;
+      containers.set(item.id, (container = new Container(item, key, head)));
+    }
+    return container;
+  }
+
+  /** Inserts an operation at its position in the total order, which is usually the end. */
+  #with<Of extends Revertible>(few: OneOrMany<Of> | undefined, added: Of): OneOrMany<Of> {
+    if (few === undefined) return added;
+    const done = Array.isArray(few) ? few : [few];
+    let at = done.length;
+    if (this.#isBefore(added, done[at - 1] as Of)) {
+      let low = 0;
+      while (low < at) {
+        const middle = (low + at) >>> 1;
+        if (this.#isBefore(added, done[middle] as Of)) at = middle;
+        else low = middle + 1;
+      }
+    }
+    if (at === done.length) done.push(added);
+    else {
+      done.splice(at, 0, added);
+      invalidateFolds(done, at);
+    }
+    return done;
+  }
+
+  #isBefore({ event: a }: Event, { event: b }: Event): boolean {
+    const commits = this.commits;
+    return (commits.heightOf(a) - commits.heightOf(b) || commits.graph.compareIds(a, b)) < 0;
+  }
+
+  #name(event: number, named: Named): void {
+    this.#events.push(event);
+    this.#named.push(named);
+  }
+
+  #nameCharacters(event: number, container: Container, text: string): void {
+    const last = this.#named.at(-1);
+    const continues =
+      last instanceof Characters &&
+      last.container === container &&
+      last.event + last.text.length === event;
+    if (continues) last.text += text;
+    else this.#name(event, new Characters(event, container, text));
+  }
+
+  /** Returns the object that `event` created, or the character run that contains it. */
+  #at(event: number): Named | undefined {
+    const last = this.#events.length - 1;
+    // Fast path: most references are to the newest object.
+    const isLast = last >= 0 && event >= this.#events.at(last);
+    const named = this.#named[isLast ? last : this.#events.lastAtMost(event)];
+    const length = named instanceof Characters ? named.text.length : 1;
+    return named !== undefined && event < named.event + length ? named : undefined;
+  }
+}
+
+function set(
+  done: OneOrMany<Revertible> | undefined,
+  event: number,
+  isActive: boolean,
+): Revertible | undefined {
+  const operations = all(done);
+  const index = operations.findLastIndex((each) => each.event === event);
+  const found = operations[index];
+  if (found) {
+    found.isActive = isActive;
+    invalidateFolds(operations, index);
+  }
+  return found;
+}
+
+function mapIn<Of>(maps: Map<string, Map<number, Of>>, key: string): Map<number, Of> {
+  let map = maps.get(key);
+  if (map === undefined) maps.set(key, (map = new Map()));
+  return map;
+}
