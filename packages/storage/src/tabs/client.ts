@@ -42,8 +42,6 @@ export interface ClientOptions {
   post(message: ClientMessage): void;
   /** Asks the current host for a welcome. */
   sayHello(): void;
-  /** Whether the page is being left or frozen. */
-  isLeaving(): boolean;
   /** Why there may be no host, and the remedy, if the page knows that. */
   whySilent?(): string | undefined;
   /** Called once, when this client makes no more calls. */
@@ -53,7 +51,6 @@ export interface ClientOptions {
 interface Pending {
   call: Call;
   readonly calledAtMs: number;
-  readonly wasLeaving: boolean;
   /** For an update: makes its next attempt. */
   readonly retry: ((conflict: Conflict) => Write) | undefined;
   /** For a withdrawn write: its error, unless it turns out to have been applied. */
@@ -91,8 +88,7 @@ export class StoreClient {
       const call: Call = [++this.#lastNumber, request];
       if (this.#pending.size === 0) this.#silentMs = 0;
       const calledAtMs = this.#options.clock.now();
-      const wasLeaving = this.#options.isLeaving();
-      this.#pending.set(call[0], { call, calledAtMs, wasLeaving, retry, resolve, reject });
+      this.#pending.set(call[0], { call, calledAtMs, retry, resolve, reject });
       this.#send(call);
       this.#keepTicking();
     });
@@ -131,12 +127,12 @@ export class StoreClient {
     this.#session = undefined;
   }
 
-  /** Withdraws the writes that the page made while leaving. The client must be disconnected. */
+  /** Withdraws every pending write (rule 6). The client must be disconnected. */
   withdrawWrites(): void {
     const { name: path } = this.#options;
     const message = `a write to ${path} was not applied, because the page was left or frozen first; read the current value, and write again if needed`;
     const error = new StorageError('STORAGE_ABORTED', message, { path });
-    for (const pending of this.#pending.values()) if (pending.wasLeaving) withdraw(pending, error);
+    for (const pending of this.#pending.values()) withdraw(pending, error);
   }
 
   /** Rejects all pending and later calls with `error`. Idempotent. */

@@ -130,13 +130,6 @@ async function untilShown(signal: AbortSignal | undefined): Promise<void> {
   await orAborted(shown, signal);
 }
 
-/** Asks for the current event, because the application's listeners may run before this module's. */
-function isInLeavingEvent(): boolean {
-  const type = window.event?.type;
-  if (type === 'visibilitychange') return document.hidden;
-  return type === 'beforeunload' || type === 'pagehide' || type === 'freeze';
-}
-
 /** The URL of each script. It is never revoked, because a page may become the host again. */
 const urls = /* @__PURE__ */ new Map<string, string>();
 
@@ -201,7 +194,6 @@ class PageLink {
         void this.#hostIfVacant();
         this.#sayHello();
       },
-      isLeaving: () => this.#presence === undefined || isInLeavingEvent(),
       whySilent: () => this.#workerFailure,
       onEnd: () => {
         ended.abort();

@@ -27,7 +27,7 @@ describe('a client', () => {
     const [sayHello, onEnd] = [vi.fn(), vi.fn()];
     const post = (message: ClientMessage) => void posted.push(message);
     const options = { name: 'store', kind: KIND, clock, timeoutMs: 4_000 };
-    const client = new StoreClient({ ...options, post, sayHello, onEnd, isLeaving: () => false });
+    const client = new StoreClient({ ...options, post, sayHello, onEnd });
     const outcomes: unknown[] = [];
     const tab = {
       ...{ client, clock, posted, sayHello, onEnd, outcomes },

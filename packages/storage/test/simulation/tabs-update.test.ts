@@ -11,7 +11,6 @@ async function started<V = number>(...given: ConstructorParameters<typeof World>
   await world.handOver();
   const tabs = [world.connect<V>(), world.connect<V>(), world.connect<V>()] as const;
   await world.deliverAll();
-  world.isLeaving = true;
   return { world, tabs, db: tabs[0], other: tabs[1] };
 }
 
@@ -33,7 +32,6 @@ describe('under handovers and Back', () => {
         const start = (call: Promise<unknown>) =>
           calls.push(call.catch(({ code }) => expect(code).toBe('STORAGE_ABORTED')));
         for (const [kind, at] of steps) {
-          world.isLeaving = calls.length % 2 === 0;
           if (kind === 'deliver') await world.deliver(at);
           else if (kind === 'hand over') await world.handOver();
           else if (kind === 'back') world.leaveAndReturn(at);

@@ -21,8 +21,6 @@ export class World {
   store: KeyValueStore;
   host!: StoreHost;
   resignations = 0;
-  /** Whether calls count as made while their page is being left. */
-  isLeaving = false;
   /** May change a message on its way to the host, to plant a bug. */
   onCalls: ((message: ClientMessage) => void) | undefined;
   readonly #kind: StoreKind;
@@ -80,7 +78,6 @@ export class World {
         up.push(() => this.host.receive(id, copy));
       },
       sayHello,
-      isLeaving: () => this.isLeaving,
       onEnd() {},
     });
     this.clients.push(client);

@@ -36,7 +36,7 @@ async function openPage() {
     confirm: async () => {},
     onFailure: () => expect.unreachable(),
   });
-  const window = { ...eventTarget(), event: undefined as Event | undefined };
+  const window = eventTarget();
   const document = { ...eventTarget(), hidden: false };
   const worker = vi.fn((): TabWorker => {
     let listener: ((event: object) => void) | undefined;
@@ -70,11 +70,9 @@ async function openPage() {
     fire(...types: string[]): void {
       for (const type of types) {
         if (type === 'visibilitychange') document.hidden = !document.hidden;
-        window.event = new Event(type);
         for (const phase of [window.capture, page.targetOf(type).bubble]) {
-          phase.dispatchEvent(window.event);
+          phase.dispatchEvent(new Event(type));
         }
-        window.event = undefined;
       }
     },
   };
@@ -107,7 +105,7 @@ it.each([
   ['visibilitychange', 'pagehide', 'pageshow'],
   ['pagehide', 'freeze', 'resume'],
   ['freeze', 'visibilitychange', 'resume'],
-])('a save from %s is not applied late, but an earlier write continues', async (...types) => {
+])('neither a save from %s nor any other pending write is applied late', async (...types) => {
   const page = await openPage();
   const writes: Promise<unknown>[] = [];
   const write = (key: string) => writes.push(codeOf(db.put(key, 1)));
@@ -118,15 +116,15 @@ it.each([
   write('while away');
   page.fire(types[2]);
   expect(await outcomeOf(Promise.all(writes))).toEqual([
-    'ok',
+    'STORAGE_ABORTED',
     'STORAGE_ABORTED',
     'STORAGE_ABORTED',
   ]);
-  expect(await db.keys()).toEqual(['earlier']);
+  expect(await db.keys()).toEqual([]);
 });
 
 it.each(['resume', 'visibilitychange', 'pageshow'])(
-  'a write from the %s of a returning page is applied, even if it leaves again',
+  'a write from the %s of a returning page is applied',
   async (type) => {
     const page = await openPage();
     page.document.hidden = true;
@@ -135,7 +133,7 @@ it.each(['resume', 'visibilitychange', 'pageshow'])(
       writing ??= codeOf(db.put('k', 1));
     });
     const db = await page.connect();
-    page.fire('pagehide', type, 'pagehide', 'pageshow');
+    page.fire('pagehide', type, 'pageshow');
     expect(await outcomeOf(writing)).toBe('ok');
   },
 );
