@@ -41,6 +41,12 @@ export interface Savepoint {
   readonly operations: number;
 }
 
+/**
+ * The last write before each savepoint. The count alone cannot show that a savepoint was rolled back,
+ * because later writes reach the same count again.
+ */
+const lastWriteBefore = /* @__PURE__ */ new WeakMap<Savepoint, BoundedOperation | undefined>();
+
 export interface TransactionOptions {
   readonly limits: Limits;
   readonly pages: PageSource;
@@ -143,18 +149,27 @@ export class Transaction extends ForwardingReader implements Disposable {
   /** Marks the current point, to which `rollbackTo` can return. */
   savepoint(): Savepoint {
     this.#check();
-    return { operations: this.#operations.length };
+    const savepoint = { operations: this.#operations.length };
+    lastWriteBefore.set(savepoint, this.#operations.at(-1));
+    return savepoint;
   }
 
   /**
    * Undoes all writes made since the savepoint.
-   * @throws {RangeError} if the savepoint itself has been rolled back
+   * @throws {RangeError} if a write before the savepoint has been rolled back, or belongs to another
+   *   transaction
    */
-  rollbackTo({ operations }: Savepoint): void {
+  rollbackTo(savepoint: Savepoint): void {
     this.#check();
-    if (!(operations >= 0 && operations <= this.#operations.length)) {
-      throw new RangeError('invalid savepoint: the transaction was rolled back to an earlier one');
+    const { operations } = savepoint;
+    const lastWrite = lastWriteBefore.get(savepoint);
+    const isDiscarded = lastWrite !== undefined && lastWrite !== this.#operations[operations - 1];
+    if (isDiscarded || !(operations >= 0 && operations <= this.#operations.length)) {
+      throw new RangeError(
+        'invalid savepoint: the transaction was rolled back to an earlier one, or did not create it',
+      );
     }
+
     const kept = this.#operations.slice(0, operations);
     this.#operations = [];
     this.#memtable = new Memtable(this.#options.lastSequence + 1, FIRST_BYTES);

@@ -117,6 +117,27 @@ describe('a transaction', () => {
     await expect(second.commit()).rejects.toMatchObject({ code: 'STORAGE_CLOSED' });
   });
 
+  it('never accepts a discarded savepoint again, or one of another transaction', async () => {
+    await using store = await open();
+    const foreign = await store.transact((other) => {
+      other.delete(text('x'));
+      return other.savepoint();
+    });
+    using transaction = await store.begin();
+    const outer = transaction.savepoint();
+    transaction.put(text('a'), text('1'));
+    const inner = transaction.savepoint();
+    transaction.rollbackTo(outer);
+    transaction.put(text('a'), text('1'));
+    transaction.put(text('b'), text('2'));
+
+    expect(() => transaction.rollbackTo(inner)).toThrow(RangeError);
+    expect(() => transaction.rollbackTo(foreign)).toThrow(RangeError);
+    expect(keysOf(transaction)).toBe('a b');
+    transaction.rollbackTo(outer);
+    expect(keysOf(transaction)).toBe('');
+  });
+
   it('rolls back to a savepoint, which invalidates later savepoints', async () => {
     await using store = await open();
     const transaction = await store.begin();
