@@ -34,6 +34,7 @@ import {
   type AbstractPutOptions,
   AbstractSnapshot,
 } from 'abstract-level';
+import { approximateSize } from './approximate-size.ts';
 import { levelError, StoreLevelError } from './errors.ts';
 import { readsViews, StoreIterator, StoreKeyIterator, StoreValueIterator } from './iterators.ts';
 import { attachOpenError } from './open-errors.ts';
@@ -189,6 +190,32 @@ export class StoreLevel<K = string, V = string> extends AbstractLevel<Uint8Array
   override clear<L = K>(options: AbstractClearOptions<L> & SyncOption): Promise<void>;
   override clear(options?: AbstractClearOptions<K>): Promise<void> {
     return super.clear(options as AbstractClearOptions<K>);
+  }
+
+  /**
+   * Estimates the bytes of the keys from `start` up to, but excluding, `end`, as classic-level does.
+   * The LSM tree reports its tables, without recent writes. The B+tree multiplies a sample by the
+   * range's count. Other stores add up a range of under 256 entries, and otherwise report their
+   * whole size.
+   */
+  async approximateSize(
+    start: K,
+    end: K,
+    options?: Pick<AbstractDelOptions<K>, 'keyEncoding'>,
+  ): Promise<number> {
+    if (start === undefined || end === undefined) {
+      throw new TypeError('approximateSize: start and end are required');
+    }
+    if (this.status === 'opening') await this.open({ passive: true });
+
+    const encoding = this.keyEncoding<K, Uint8Array, K>(options?.keyEncoding ?? this.keyEncoding());
+    const gte = toStoredKey(encoding.encode(start));
+    const lt = toStoredKey(encoding.encode(end));
+    try {
+      return this.#afterYield(approximateSize(this.store, { gte, lt }));
+    } catch (error) {
+      throw levelError(error);
+    }
   }
 
   protected async _open(options: AbstractOpenOptions): Promise<void> {
@@ -391,6 +418,7 @@ function manifest(
     permanence,
     createIfMissing: canTellExistence,
     errorIfExists: canTellExistence,
+    additionalMethods: { approximateSize: true },
     signals: { iterators: true },
   };
 }
