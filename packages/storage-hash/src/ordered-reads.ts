@@ -59,6 +59,7 @@ export function rangeOf(source: ViewSource, bounds: Bounds): EntryRange {
  */
 function entriesOf(view: View, bounds: Bounds, source: ViewSource): IterableIterator<Entry> {
   const locations = walk(view.root, bounds);
+  let left = bounds.limit ?? Number.POSITIVE_INFINITY;
   const end = (): IteratorResult<Entry> => {
     locations.return();
     view.release();
@@ -72,6 +73,8 @@ function entriesOf(view: View, bounds: Bounds, source: ViewSource): IterableIter
         if (step.done) return end();
         const { key, value: location } = step.value;
         const entry = { key: copyOf(key, 0, key.length), value: source.values.read(location) };
+        left -= 1;
+        if (left === 0) end();
         return { done: false, value: entry };
       } catch (error) {
         end();

@@ -125,6 +125,9 @@ export interface Entry {
 /**
  * Entries in key order. `for await` yields to the event loop every few milliseconds; a plain `for`
  * blocks the thread until it ends. Each loop over it starts a new scan.
+ *
+ * A scan keeps the data that it reads from being freed until it reaches its end or its `limit`, or
+ * its loop exits. If you call `next()` yourself and stop earlier, call the iterator's `return()`.
  */
 export interface EntryRange extends Iterable<Entry>, AsyncIterable<Entry> {}
 

@@ -96,17 +96,26 @@ export class WriteSet implements Transaction {
     const { limit = Number.POSITIVE_INFINITY, ...unlimited } = bounds;
     let left = limit;
     if (left === 0) return;
+
     const changes = this.#open(unlimited);
+    let atLimit: Entry | undefined;
     try {
       const stored = this.#reader.range(unlimited);
       for (const entry of changes ? this.#merge(stored, changes) : stored) {
-        yield entry;
         left -= 1;
-        if (left === 0) return;
+        if (left === 0) {
+          const { key, value } = entry;
+          atLimit = bounds.views ? { key: this.#copy(key), value: this.#copy(value) } : entry;
+          break;
+        }
+        yield entry;
       }
     } finally {
       if (changes) this.#openRanges?.delete(changes);
     }
+
+    // Yielded after the reader's scan has ended, because the caller may never ask for another.
+    if (atLimit !== undefined) yield atLimit;
   }
 
   put(key: Uint8Array, value: Uint8Array): void {
