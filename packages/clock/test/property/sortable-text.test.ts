@@ -20,8 +20,10 @@ it('sortable text parses back, and sorts by timestamp and then by node', () => {
   fc.assert(
     fc.property(stamps, stamps, (a, b) => {
       expect(parseSortableTimestamp(textOf(a))).toEqual(a);
-      const order = Math.sign(compareTimestamps(a, b)) || compareText(a.node, b.node);
-      expect(compareText(textOf(a), textOf(b))).toBe(order);
+      for (const other of [b, { ...a, node: b.node }]) {
+        expect(Math.sign(compareTimestamps(a, other))).toBe(compareText(textOf(a), textOf(other)));
+      }
+      expect(compareTimestamps(a, { wallMs: a.wallMs, logical: a.logical })).toBe(0);
     }),
     { seed: 1 },
   );

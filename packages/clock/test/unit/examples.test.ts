@@ -32,3 +32,12 @@ it('the cart loses nothing that was not read', async () => {
     'merged: milk, eggs, tea',
   ]);
 });
+
+it('devices with wrong clocks agree on the last write, in any order of delivery', async () => {
+  expect(await printedBy(() => import('../../examples/users-devices.ts'))).toEqual([
+    'watch: not saved, please correct the date',
+    'phone: Trip to Oslo',
+    'laptop: Trip to Oslo',
+    'tablet: Trip to Oslo',
+  ]);
+});
