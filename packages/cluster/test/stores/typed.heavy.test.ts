@@ -109,7 +109,7 @@ describe.each(['member', 'client'] as const)('on a %s', (kind) => {
     try {
       await update(baskets, 'ada', (basket) => change(basket!), ports);
     } catch (error) {
-      expect(String(error)).toContain('unchangedFields');
+      expect(String(error)).toContain('convert values before the write');
       return Object(error).cause[0].path.join('.');
     }
     const { cart, saved } = (await baskets.get('ada'))!.value;
@@ -126,7 +126,7 @@ describe.each(['member', 'client'] as const)('on a %s', (kind) => {
       for (const option of [undefined, undefined, 'transform'] as const) {
         expect(await changeBasket(change, option)).toEqual([100, 10_000, 400]);
       }
-      const warning = expect.stringMatching(/cart.1.price.*converted already.*unchangedFields/);
+      const warning = expect.stringMatching(/cart.1.price.*converted already.*before the write$/);
       expect(cluster.alerts.slice(earlier)).toEqual(kind === 'member' ? [warning] : []);
     }));
 
@@ -174,7 +174,7 @@ describe.each(['member', 'client'] as const)('on a %s', (kind) => {
           expect((await products.get('tea'))!.value).toEqual({ rate, stock });
         }
         await expect(restock(-1)).rejects.toMatchObject({ cause: [{ path: ['stock'] }] });
-        const warning = expect.stringMatching(/'rates'.*field .rate.*unchangedFields/);
+        const warning = expect.stringMatching(/'rates'.*field .rate.*before the write$/);
         expect(cluster.alerts.slice(earlier)).toEqual(Array(warnings).fill(warning));
       }),
   );
