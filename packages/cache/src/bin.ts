@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 /** `npx @ds/cache simulate REQUESTS`: replays a request trace through every eviction policy. */
 import { readFileSync, writeFileSync } from 'node:fs';
-import { createProgram, integerFrom, runProgram } from '@ds/internal/command';
+import { createProgram, integerFrom, runProgram, writeOut } from '@ds/internal/command';
 import { parseTrace } from './bin/trace-file.ts';
 import { curves, picture, report } from './simulation-report.ts';
 
@@ -18,7 +18,10 @@ program
   .action(simulate);
 void runProgram(program);
 
-function simulate(file: string, { capacity, svg }: { capacity: number; svg?: string }): void {
+async function simulate(
+  file: string,
+  { capacity, svg }: { capacity: number; svg?: string },
+): Promise<void> {
   const name = file === '-' ? 'standard input' : file;
   const requests = parseTrace(readFileSync(file === '-' ? 0 : file), name);
   if (new Set(requests).size === requests.length) {
@@ -26,9 +29,12 @@ function simulate(file: string, { capacity, svg }: { capacity: number; svg?: str
   }
   const rates = curves(requests, capacity, (name) => process.stderr.write(`${name} ... `));
   process.stderr.write('\n');
-  console.log(report(requests, rates));
-  if (svg !== undefined) {
-    writeFileSync(svg, picture(rates));
-    console.log(`\nplot written to ${svg}`);
+
+  try {
+    await writeOut(`${report(requests, rates)}\n`);
+  } finally {
+    // The plot is wanted even if the reader of the report has exited.
+    if (svg !== undefined) writeFileSync(svg, picture(rates));
   }
+  if (svg !== undefined) await writeOut(`\nplot written to ${svg}\n`);
 }

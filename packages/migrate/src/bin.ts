@@ -1,6 +1,6 @@
 #!/usr/bin/env node
 /** The command `ds-migrate`. */
-import { createProgram, runProgram, UsageError } from '@ds/internal/command';
+import { createProgram, OutputError, runProgram, UsageError, writeOut } from '@ds/internal/command';
 import { Option } from 'commander';
 import { MigrateError } from './errors.ts';
 import { type MigrateProgress, type MigrateReport, migrate } from './migrate.ts';
@@ -33,6 +33,7 @@ const program = createProgram('ds-migrate', DESCRIPTION)
 
 void runProgram(program, (error) => {
   if (error instanceof UsageError) return { exitCode: 2, isNamed: true };
+  if (error instanceof OutputError) return { isNamed: true };
   if (error instanceof MigrateError)
     return { message: `${error.code}: ${error.message}`, isNamed: true };
   return { message: (error as Error).stack ?? String(error) };
@@ -42,8 +43,8 @@ async function convert(directory: string, { dryRun = false, btree, quiet }: Flag
   if (directory === '') program.error('the directory must not be empty');
   const onProgress = quiet ? () => {} : progressPrinter();
   const report = await migrate({ directory, dryRun, btreeKind: btree, onProgress });
-  printReport(report, directory);
   if (report.units.some(({ status }) => status === 'failed')) process.exitCode = 1;
+  await printReport(report, directory);
 }
 
 function progressPrinter(): (progress: MigrateProgress) => void {
@@ -57,12 +58,12 @@ function progressPrinter(): (progress: MigrateProgress) => void {
   };
 }
 
-function printReport({ units, skipped }: MigrateReport, directory: string): void {
+async function printReport({ units, skipped }: MigrateReport, directory: string): Promise<void> {
   for (const { path, reason } of skipped) console.error(`not searched (${reason}): ${path}`);
   for (const { kind, paths, status, error } of units) {
     const what = `${kind} ${paths.join(', ')}`;
     if (error) console.error(`failed: ${what}\n  ${error.code}: ${error.message}`);
-    else console.log(`${status === 'pending' ? 'would convert' : 'converted'} ${what}`);
+    else await writeOut(`${status === 'pending' ? 'would convert' : 'converted'} ${what}\n`);
   }
-  if (units.length === 0) console.log(`nothing to convert in ${directory}`);
+  if (units.length === 0) await writeOut(`nothing to convert in ${directory}\n`);
 }

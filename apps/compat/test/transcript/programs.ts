@@ -73,9 +73,29 @@ export class Programs {
     return { exitCode: child.exitCode, stdout };
   }
 
+  /**
+   * Runs `line` in a shell, which limits each file to `kibibytes`. As on a full disk, the system
+   * accepts a part of the write that crosses the limit.
+   */
+  async runWithSpace(
+    kibibytes: number | 'unlimited',
+    line: string,
+    env: RunOptions['env'] = {},
+  ): Promise<{ exitCode: number | null; stderr: string }> {
+    const script = `ulimit -f ${kibibytes}; exec "$0" ${line.replace(' ', '.mjs ')}`;
+    const child = spawn('bash', ['-c', script, process.execPath], {
+      cwd: this.directory,
+      env,
+      stdio: ['ignore', 'ignore', 'pipe'],
+    });
+    this.#children.push(child);
+    const [stderr] = await Promise.all([text(child.stderr), once(child, 'close')]);
+    return { exitCode: child.exitCode, stderr };
+  }
+
   /** Starts `line` and resolves when it prints its URL. */
-  start(line: string): Promise<Service> {
-    const child = this.#spawn(line);
+  start(line: string, env?: RunOptions['env']): Promise<Service> {
+    const child = this.#spawn(line, env);
     const closed = once(child, 'close');
     const stop = async (): Promise<number | null> => {
       child.kill('SIGTERM');

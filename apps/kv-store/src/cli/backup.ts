@@ -5,11 +5,11 @@
  * until the entire file is verified.
  */
 
-import { createReadStream, createWriteStream } from 'node:fs';
-import { realpath, rename, rm, stat } from 'node:fs/promises';
-import { pipeline } from 'node:stream/promises';
+import { createReadStream } from 'node:fs';
+import { realpath, stat } from 'node:fs/promises';
+import { addAbortSignal } from 'node:stream';
 import { eitherSignal } from '@ds/internal';
-import { retryWhileBusy } from '@ds/internal/busy-files';
+import { replaceFile } from '@ds/internal/command';
 import { printable } from '@ds/internal/terminal';
 import type { KvClient, KvEntry, KvOperation } from '../client/http-client.ts';
 import { KvError } from '../errors.ts';
@@ -29,16 +29,17 @@ export async function runBackup(
   signal: AbortSignal,
 ): Promise<void> {
   const target = await targetOf(file);
-  const part = `${target}.part`;
+  async function* download(): AsyncGenerator<Uint8Array> {
+    yield* addAbortSignal(signal, await client.backup({ signal }));
+  }
+
   try {
-    const lines = await client.backup({ signal });
-    // Make the backup readable only by its owner.
-    await pipeline(lines, createWriteStream(part, { flush: true, mode: 0o600 }), { signal });
-    const entries = await checkFile(part);
-    await retryWhileBusy(() => rename(part, target));
+    let entries = 0;
+    await replaceFile(target, download(), async (partialPath) => {
+      entries = await checkFile(partialPath);
+    });
     await printLine(`${file} holds all ${entries} entries; digest verified`);
   } catch (error) {
-    await rm(part, { force: true });
     throw asInputError(file, error);
   }
 }

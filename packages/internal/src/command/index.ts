@@ -1,6 +1,6 @@
 /** What the commands share. It loads commander, so no library entry may import it. */
 export { hasStore, importInstalled, isPostgresUrl, openPool, openStoreIn } from './installed.ts';
-export { columns, note, OutputError, Progress, writeAll, writeOut } from './output.ts';
+export { columns, note, OutputError, Progress, syncOutput, writeAll, writeOut } from './output.ts';
 export {
   createProgram,
   type Failure,
@@ -10,4 +10,5 @@ export {
   runProgram,
   UsageError,
 } from './program.ts';
+export { replaceFile } from './replace-file.ts';
 export { whyNoSecretFile } from './secret-file.ts';

@@ -1,6 +1,8 @@
 /** Results go to standard output; warnings and progress to standard error. */
+import { fstatSync, fsyncSync, writeFileSync } from 'node:fs';
 import { escapeControls } from '../terminal.ts';
 
+const STDOUT = 1;
 const TERMINAL_EVERY_MS = 100;
 const LOG_EVERY_MS = 5_000;
 
@@ -25,12 +27,34 @@ export function writeAll(data: string | Uint8Array): Promise<void> {
   return write(data, 'OUTPUT_FAILED');
 }
 
-function write(data: string | Uint8Array, whenClosed: OutputError['code']): Promise<void> {
+/** Makes an export or backup durable. A network file system may report a full disk only now. */
+export function syncOutput(): void {
+  try {
+    if (isRedirectedToFile()) fsyncSync(STDOUT);
+  } catch (cause) {
+    throw new OutputError('OUTPUT_FAILED', cause as Error);
+  }
+}
+
+async function write(data: string | Uint8Array, whenClosed: OutputError['code']): Promise<void> {
+  try {
+    // `process.stdout` takes a short write to a file, as on a full disk, for a success.
+    if (isRedirectedToFile()) writeFileSync(STDOUT, data);
+    else await writeToStream(data);
+  } catch (error) {
+    const cause = error as NodeJS.ErrnoException;
+    throw new OutputError(cause.code === 'EPIPE' ? whenClosed : 'OUTPUT_FAILED', cause);
+  }
+}
+
+function isRedirectedToFile(): boolean {
+  // A worker thread's output has no descriptor, and goes to its parent.
+  return process.stdout.fd === STDOUT && fstatSync(STDOUT).isFile();
+}
+
+function writeToStream(data: string | Uint8Array): Promise<void> {
   return new Promise((resolve, reject) => {
-    process.stdout.write(data, (cause?: NodeJS.ErrnoException | null) => {
-      if (!cause) resolve();
-      else reject(new OutputError(cause.code === 'EPIPE' ? whenClosed : 'OUTPUT_FAILED', cause));
-    });
+    process.stdout.write(data, (error) => (error ? reject(error) : resolve()));
   });
 }
 

@@ -1,9 +1,9 @@
 /** Reads and writes text lines without losing or garbling any. */
 
 import { isUtf8 } from 'node:buffer';
-import { fstatSync, fsyncSync, writeFileSync } from 'node:fs';
 import { getHeapStatistics } from 'node:v8';
 import { containerOf } from '@ds/internal';
+import { syncOutput, writeAll } from '@ds/internal/command';
 
 export interface Line {
   readonly number: number;
@@ -16,7 +16,6 @@ const [LF, CR] = [0x0a, 0x0d];
  * takes several times its size.
  */
 const MAX_LINE_BYTES = Math.min(2 ** 27, Math.floor(getHeapStatistics().heap_size_limit / 16));
-const STDOUT = 1;
 const OUTPUT_CHUNK_LENGTH = 2 ** 16;
 
 /** Yields the non-blank lines of UTF-8 text, or of UTF-16 text that has a byte order mark. */
@@ -82,26 +81,14 @@ async function* asUtf8(input: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
  * @param isLive writes each line immediately
  */
 export async function writeLines(lines: AsyncIterable<string>, isLive: boolean): Promise<void> {
-  const isFile = fstatSync(STDOUT).isFile();
   let text = '';
-  const flush = async (isLast = false): Promise<void> => {
-    try {
-      // `process.stdout` ignores a short write to a file, as on a full disk.
-      if (isFile) writeFileSync(STDOUT, text);
-      else if (text !== '') {
-        await new Promise<void>((resolve, reject) =>
-          process.stdout.write(text, (error) => (error ? reject(error) : resolve())),
-        );
-      }
-      if (isFile && isLast) fsyncSync(STDOUT);
-      text = '';
-    } catch (cause) {
-      throw new Error(`the output is incomplete: ${(cause as Error).message}`, { cause });
-    }
-  };
   for await (const line of lines) {
     text += `${line}\n`;
-    if (isLive || text.length >= OUTPUT_CHUNK_LENGTH) await flush();
+    if (!isLive && text.length < OUTPUT_CHUNK_LENGTH) continue;
+    await writeAll(text);
+    text = '';
   }
-  await flush(true);
+
+  if (text !== '') await writeAll(text);
+  syncOutput();
 }

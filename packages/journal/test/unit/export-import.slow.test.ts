@@ -52,7 +52,7 @@ it('the output to a full device fails', ({ skip }) => {
   skip(!existsSync('/dev/full'));
   const full = openSync('/dev/full', 'w');
   expect(() => run(['export', 'source'], '', { stdio: ['pipe', full, 'pipe'] })).toThrow(
-    'the output is incomplete',
+    'cannot write the output',
   );
   closeSync(full);
 });

@@ -4,6 +4,7 @@
  */
 import { request as httpRequest, type IncomingMessage } from 'node:http';
 import { request as httpsRequest } from 'node:https';
+import { OutputError } from '@ds/internal/command';
 import { encodeRecords } from '../../stores/backup-source/record-pages.ts';
 import {
   ADMIN_PATH,
@@ -152,6 +153,8 @@ export class AdminClient {
         this.#current = index;
         return result;
       } catch (error) {
+        // This machine's full disk or closed pipe says nothing about the member.
+        if (error instanceof OutputError && !interrupted.aborted) throw error;
         const failure = failureOf(error, endpoint, interrupted);
         if (failure.code !== UNREACHABLE) throw failure;
         const late = `${endpoint}: no result within ${timeoutMs} ms; is a majority of the voters up, and has this member free disk space? See 'ds-cluster status'`;

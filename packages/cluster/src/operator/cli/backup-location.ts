@@ -1,10 +1,7 @@
 /** Where a backup is kept. The commands know a location only as a stream of bytes. */
 
 import { createReadStream, existsSync, statSync } from 'node:fs';
-import { open, rename, rm } from 'node:fs/promises';
-import { dirname } from 'node:path';
-import { retryWhileBusy } from '@ds/internal/busy-files';
-import { writeAll } from '@ds/internal/command';
+import { replaceFile, syncOutput, writeAll } from '@ds/internal/command';
 import { CommandError, invalid } from './exit-codes.ts';
 
 export interface Location {
@@ -41,6 +38,7 @@ function standardStreams(): Location {
       if (process.stdout.isTTY)
         throw invalid('a backup is binary: redirect the output, or pass a file');
       for await (const chunk of chunks) await writeAll(chunk);
+      syncOutput();
     },
   };
 }
@@ -57,32 +55,16 @@ function file(path: string): Location {
       return createReadStream(path, { highWaterMark: 2 ** 20 });
     },
     async write(chunks) {
-      const partial = `${path}.${process.pid}.partial`;
-      const handle = await open(partial, 'w', 0o600).catch((cause: Error) => {
-        throw invalid(`cannot create '${path}': ${cause.message}`, cause);
-      });
-      // Names the file, because a full disk could also be that of a member.
-      const fail = (cause: NodeJS.ErrnoException): never => {
-        const message = `cannot write '${path}': ${cause.message}; choose another location, or free space`;
-        throw new CommandError(cause.code ?? 'EIO', message, { cause });
-      };
       try {
-        for await (const chunk of chunks) await handle.writeFile(chunk).catch(fail);
-        await handle.sync().catch(fail);
-        await handle.close();
-        await retryWhileBusy(() => rename(partial, path));
-      } finally {
-        await handle.close();
-        await rm(partial, { force: true });
+        await replaceFile(path, chunks);
+      } catch (error) {
+        const { syscall, code = 'EIO', message } = error as NodeJS.ErrnoException;
+        if (syscall === undefined) throw error;
+        if (syscall === 'open') throw invalid(`cannot create '${path}': ${message}`, error);
+        // Names the file, because a full disk could also be that of a member.
+        const text = `cannot write '${path}': ${message}; choose another location, or free space`;
+        throw new CommandError(code, text, { cause: error });
       }
-      await syncDirectory(dirname(path));
     },
   };
-}
-
-/** Makes the rename durable. Windows cannot open a directory. */
-async function syncDirectory(path: string): Promise<void> {
-  if (process.platform === 'win32') return;
-  const directory = await open(path, 'r');
-  await directory.sync().finally(() => directory.close());
 }

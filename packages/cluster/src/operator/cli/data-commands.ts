@@ -1,5 +1,5 @@
 /** The commands that query, count, export and import the entries of a store. */
-import { integerFrom, note, writeAll, writeOut } from '@ds/internal/command';
+import { integerFrom, note, syncOutput, writeAll, writeOut } from '@ds/internal/command';
 import { printableJson } from '@ds/internal/terminal';
 import { type Command, Option } from 'commander';
 import type { DataEntry, IndexBound } from '../admin/data-operations.ts';
@@ -116,6 +116,8 @@ async function exportEntries(
   };
   const range = { store, prefix: Buffer.from(prefix).toString('base64') };
   await session.client.call('export', range, { isLong: true, onEntry });
+  syncOutput();
+
   if (conflicts === 0) return;
   note(
     `${conflicts} keys have concurrent values; an import writes the newest, and a backup keeps all`,
