@@ -1,6 +1,6 @@
 /**
- * A member that is two releases behind is refused, the features and limits of the previous release
- * hold beside it, and clients of every release are served.
+ * A member that is too old is refused, the features and limits of the accepted releases
+ * hold beside them, and clients of every release are served.
  */
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
@@ -17,7 +17,8 @@ import { bundle, extractRelease, hasRelease } from './bundle.ts';
 
 /** Releases before 0.4.0 cannot be told apart, so one stands for them. */
 const TOO_OLD = ['0.3.0', '0.4.0', '0.5.0', '0.6.0', '0.7.0'];
-const RELEASES = ['0.2.0', ...TOO_OLD, PREVIOUS_RELEASE];
+const ACCEPTED = ['0.8.0', PREVIOUS_RELEASE];
+const RELEASES = ['0.2.0', ...TOO_OLD, ...ACCEPTED];
 const KEY = 'a secret of more than 32 characters';
 const TOKEN = 'a token of more than thirty-two characters';
 const TTL_KEYS = 10_000;
@@ -59,13 +60,13 @@ describe.skipIf(!RELEASES.every(hasRelease) && process.env.CI !== 'true')('the w
     };
   }
 
-  test(`the features of ${PREVIOUS_RELEASE} work beside its members, and after their upgrade`, async () => {
+  test.for(ACCEPTED)('the features of %s work before and after its upgrade', async (release) => {
     const members = await freeAddresses(['a', 'b']);
     const optionsOf = (self: string) => {
-      const directory = join(work, 'features', self);
+      const directory = join(work, `features-${release}`, self);
       return { name: 'mixed', self, members, key: KEY, directory, onProblem: () => {} };
     };
-    const old = await startMember(PREVIOUS_RELEASE, optionsOf('a'));
+    const old = await startMember(release, optionsOf('a'));
     await using b = await openCluster(optionsOf('b'));
     // With two replicas, nothing commits unless both releases accept it.
     const shop = await b.store('shop', { topology: 'raft', replicas: 2 }, { encoding: 'text' });
@@ -127,14 +128,15 @@ describe.skipIf(!RELEASES.every(hasRelease) && process.env.CI !== 'true')('the w
     }, PATIENT);
   });
 
-  test(`keys with a TTL have their own limit beside a member of ${PREVIOUS_RELEASE}`, async () => {
+  // That release asks every member before it enables the limit.
+  test('keys with a TTL have their own limit beside a member of 0.8.0', async () => {
     const members = await freeAddresses(['a', 'b', 'c']);
     const optionsOf = (self: string) => {
       const directory = join(work, 'ttl', self);
       return { name: 'mixed', self, members, key: KEY, directory };
     };
     const open = (self: string) => openCluster({ ...optionsOf(self), onProblem: () => {} });
-    const old = await startMember(PREVIOUS_RELEASE, optionsOf('a'));
+    const old = await startMember('0.8.0', optionsOf('a'));
     await using b = await open('b');
     await using c = await open('c');
     // An election on a busy machine may fail a write, and repeating this one is harmless.
