@@ -6,6 +6,7 @@ import { RAFT_FORMATS } from './raft.ts';
 import { RAFT_MEMBER_FORMATS } from './raft-member.ts';
 import { RECORD_FORMATS } from './records.ts';
 import { SAGA_FORMATS } from './saga.ts';
+import { SAGA_FUNCTION_FORMATS } from './saga-functions.ts';
 import { SAGA_RUN_FORMATS } from './saga-runs.ts';
 import { STORAGE_FORMATS } from './storage.ts';
 import { TYPED_FORMATS } from './typed.ts';
@@ -25,6 +26,7 @@ export const LIBRARY_FORMATS: readonly Format[] = [
   ...RAFT_MEMBER_FORMATS,
   ...JOURNAL_FORMATS,
   ...SAGA_FORMATS,
+  ...SAGA_FUNCTION_FORMATS,
   ...SAGA_RUN_FORMATS,
   ...RECORD_FORMATS,
   ...VALUE_FORMATS,

@@ -171,8 +171,38 @@ const eventStore = defineFormat({
   },
 });
 
+/** Retention has removed records of a room, which must not stop a reader from before them. */
+const trimmedRooms = defineFormat({
+  name: 'journal-trimmed-rooms',
+  async open(directory) {
+    const store = await openLsm(directory);
+    const journal = await openJournal({ store, clock: clockFrom() });
+    const append = (stream: string, data: number) =>
+      journal.append([{ stream, records: [{ type: 'changed', data }] }]);
+    return { journal, append, close: closing(journal, store) };
+  },
+  async fill({ journal, append }) {
+    await append('order/1', 1);
+    for (const edit of [2, 3, 4]) await append('crdt-rooms/essay', edit);
+    await append('order/1', 5);
+    await journal.retain('crdt-rooms/essay', { maxRecords: 1 });
+  },
+  async read({ journal }) {
+    const found: unknown[] = [];
+    for await (const page of journal.read({ after: 1 })) {
+      found.push(...page.map(({ data }) => data));
+    }
+    return found;
+  },
+  async update({ append }, before) {
+    await append('order/1', 6);
+    return [...before, 6];
+  },
+});
+
 export const JOURNAL_FORMATS: readonly Format[] = [
   journalFormat('journal', openEmbeddedJournal),
   shredding,
   eventStore,
+  trimmedRooms,
 ];

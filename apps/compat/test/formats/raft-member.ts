@@ -67,6 +67,50 @@ const store = bank('raft-member-store', (options) =>
   }),
 );
 
+/** The records of its first runs depend on `applyVersion`. */
+const versioned = bank('raft-member-versioned', (options) =>
+  openRaftMember({
+    ...options,
+    initial: {} as Balances,
+    applyVersion: 'no fees',
+    apply(balances, { account, amount }: Deposit) {
+      balances[account] = (balances[account] ?? 0) + amount;
+      return balances[account];
+    },
+  }),
+);
+
+const SMALL_MESSAGE_BYTES = 65_536;
+
+/** A day's sales exceed a log entry, so the command that closes the day is logged as a move. */
+const moves = defineFormat({
+  name: 'raft-member-moves',
+  crash: true,
+  open: (directory) =>
+    openRaftMember({
+      ...optionsOf(directory, new MemoryNetwork({ maxMessageBytes: SMALL_MESSAGE_BYTES })),
+      initial: { today: [] as { note: string }[], closed: [] as { note: string }[][] },
+      execute(sales, command: { readonly note: string } | 'close') {
+        if (command === 'close') {
+          sales.closed.push(sales.today);
+          sales.today = [];
+        } else sales.today.push(command);
+      },
+    }),
+  async fill(member) {
+    for (const letter of 'abcdefghij') {
+      await member.propose({ note: letter.repeat(SMALL_MESSAGE_BYTES / 8) });
+    }
+    await member.takeSnapshot();
+    await member.propose('close');
+  },
+  read: (member) => member.query(),
+  async update(member, before) {
+    await member.propose({ note: 'later' });
+    return { ...before, today: [{ note: 'later' }] };
+  },
+});
+
 async function rosterOf(ring: Ring) {
   await ring.ready();
   await waitUntil('the removals', () => ring.status().leaving.length === 0);
@@ -100,4 +144,4 @@ const ring = defineFormat({
   },
 });
 
-export const RAFT_MEMBER_FORMATS: readonly Format[] = [object, store, ring];
+export const RAFT_MEMBER_FORMATS: readonly Format[] = [object, store, versioned, moves, ring];

@@ -3,9 +3,13 @@
  * clock, so lifetimes and refill periods are a century long.
  */
 import assert from 'node:assert/strict';
+import { promises as fs } from 'node:fs';
+import { join } from 'node:path';
+import { nextCacheHandler } from '@ds/cache/next';
 import { RedisTier, TieredCache } from '@ds/cache/redis';
 import { RedisLimiter } from '@ds/ratelimit/redis';
 import type { Redis } from 'ioredis';
+import { writeTree } from '../packs/pack.ts';
 import { CENTURY_MS, closing, defineFormat, type Format, hex, openFiles } from './format.ts';
 
 /** A private server, whose data these formats replace. */
@@ -83,6 +87,58 @@ const cache = defineFormat({
   },
 });
 
+const PAGES = ['built', 'revalidated', 'rendered'];
+
+/** The files that `next build` leaves for the prerendered pages, each tagged with its name. */
+function writeNextBuild(directory: string): void {
+  const routes = Object.fromEntries(PAGES.map((name) => [`/${name}`, { srcRoute: `/${name}` }]));
+  const files: Record<string, string> = {
+    BUILD_ID: 'first',
+    'prerender-manifest.json': JSON.stringify({ routes }),
+    'server/pages/ds-cache-build-time.txt': '1000',
+  };
+  for (const name of PAGES) {
+    files[`server/app/${name}.html`] = 'from the build';
+    files[`server/app/${name}.rsc`] = name;
+    files[`server/app/${name}.meta`] = JSON.stringify({ headers: { 'x-next-cache-tags': name } });
+  }
+  writeTree(
+    directory,
+    Object.entries(files).map(([path, text]) => [path, Buffer.from(text)]),
+  );
+}
+
+const nextPages = defineFormat({
+  name: 'redis-next-pages',
+  async open(directory, server: RedisHost) {
+    const dump = await openDump(directory, server);
+    const tier = new RedisTier({ redis: dump.redis, timeoutMs: TIMEOUT_MS });
+    const tiered = new TieredCache({ tier, maxEntries: 100, ttlMs: CENTURY_MS });
+    const Handler = nextCacheHandler(tiered);
+    const build = join(directory, 'build');
+    // Next.js creates a handler for each request.
+    const request = () => new Handler({ serverDistDir: join(build, 'server'), fs });
+    return { build, request, close: closing(dump, tiered) };
+  },
+  async fill({ build, request }) {
+    writeNextBuild(build);
+    await request().revalidateTag('revalidated');
+    await request().set('/rendered', { kind: 'APP_PAGE', html: 'from a server' }, {});
+  },
+  async read({ request }) {
+    const pages: Record<string, unknown> = {};
+    for (const name of PAGES) {
+      const entry = await request().get(`/${name}`, { kind: 'APP_PAGE' });
+      pages[name] = entry && Object(entry.value).html;
+    }
+    return pages;
+  },
+  async update({ request }, before) {
+    await request().revalidateTag('built');
+    return { ...before, built: null };
+  },
+});
+
 const limiter = defineFormat({
   name: 'redis-limiter',
   async open(directory, server: RedisHost) {
@@ -106,4 +162,4 @@ const limiter = defineFormat({
   },
 });
 
-export const REDIS_FORMATS: readonly Format<RedisHost>[] = [cache, limiter];
+export const REDIS_FORMATS: readonly Format<RedisHost>[] = [cache, nextPages, limiter];

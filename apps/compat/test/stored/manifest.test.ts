@@ -50,6 +50,10 @@ const SEALED: Record<string, { readonly lines: number; readonly sha256: string }
     lines: 13,
     sha256: 'e3703c257bdea7f7234508377b66f5aed55d14621fa689221c2aa063c9a924cd',
   },
+  '0.9.0': {
+    lines: 611,
+    sha256: 'ea26544b8d541d605d4f76f3f0ac959912b2a2deba4811ee916e8fbc2427beff',
+  },
 };
 
 /** The digest of each packed API report, because a diff does not show what changed in a pack. */
@@ -62,6 +66,7 @@ const SEALED_REPORTS: Record<string, string> = {
   '0.6.0': 'b8bf53a89a80a9f6744e173277a49b42453bb1990bd1c987f55a381026e2b418',
   '0.7.0': '7170f0a4a10388c8a8ceeb5ef18ce08cf6f0e34dbe64df58b856c624c0b06b46',
   '0.8.0': 'ac605fd87bdcf68100ae96cf605cff43f919db3c5642b597ba5cc46e50a14e50',
+  '0.9.0': 'f775d7a8ecf435f7436802aec6348b80cf2dc9e0a86968000ba7b6484e2774ae',
 };
 
 const manifestOf = (files: FileTree): string[] =>

@@ -1,0 +1,71 @@
+/** Histories of functions with a time, an error's code, and an operator's answers to a declined pivot. */
+import assert from 'node:assert/strict';
+import { NonRetryableError, openSagas, saga } from '@ds/saga';
+import { clockFrom, DAY_MS, EPOCH_MS, type Format, waitUntil, withOpen } from './format.ts';
+import { openLsm } from './storage.ts';
+
+const TRIPS = ['parked', 'retried', 'skipped'];
+
+/** @param declined the ids of the trips whose second pivot fails */
+async function open(directory: string, day: number, declined: ReadonlySet<string>) {
+  const calls: string[] = [];
+  const trip = saga('trip', async (ctx, id: string) => {
+    const beganOnDay = Math.floor((ctx.now() - EPOCH_MS) / DAY_MS);
+    const reset = Object.assign(new Error('no answer'), { code: 'ECONNRESET' });
+    const code = await ctx
+      .step('quote', { run: () => Promise.reject(reset), retry: { attempts: 1 } })
+      .catch((error: { code?: string }) => error.code);
+
+    await ctx.pivot('pay', { run: () => void calls.push(`pay ${id}`) });
+    const ticket = await ctx.pivot('issue', {
+      run() {
+        if (declined.has(id)) throw new NonRetryableError('declined');
+        calls.push(`issue ${id}`);
+        return 'issued';
+      },
+    });
+
+    await ctx.receive('board');
+    return { beganOnDay, code, ticket };
+  });
+
+  const store = await openLsm(directory);
+  const clock = clockFrom(EPOCH_MS + day * DAY_MS);
+  const sagas = await openSagas({ store, sagas: [trip], clock });
+  const reach = (id: string, state: string): Promise<void> =>
+    waitUntil(`${id} to be ${state}`, async () => (await sagas.show(id))?.state === state);
+  const close = async (): Promise<void> => {
+    await sagas.close({ graceMs: 0 });
+    await store.close();
+  };
+  return { sagas, trip, calls, reach, close };
+}
+
+const functions: Format = {
+  name: 'saga-functions',
+  async write(directory) {
+    const declined = new Set(TRIPS);
+    await withOpen(open(directory, 0, declined), async ({ sagas, trip, reach }) => {
+      for (const id of TRIPS) await sagas.start(trip, id, id);
+      for (const id of TRIPS) await reach(id, 'parked');
+
+      declined.delete('retried');
+      await sagas.retry('retried');
+      await sagas.skip('skipped', 'issue', 'by hand');
+      for (const id of ['retried', 'skipped']) await reach(id, 'waiting');
+    });
+    const tickets = ['issued', 'issued', 'by hand'];
+    return tickets.map((ticket) => ({ beganOnDay: 0, code: 'ECONNRESET', ticket }));
+  },
+  check: (directory, records) =>
+    withOpen(open(directory, 1, new Set()), async ({ sagas, calls, reach }) => {
+      await reach('parked', 'parked');
+      await sagas.retry('parked');
+      for (const id of TRIPS) await sagas.signal(id, 'board');
+
+      assert.deepEqual(await Promise.all(TRIPS.map((id) => sagas.result(id))), records);
+      assert.deepEqual(calls, ['issue parked'], 'only the declined pivot may run again');
+    }),
+};
+
+export const SAGA_FUNCTION_FORMATS: readonly Format[] = [functions];
