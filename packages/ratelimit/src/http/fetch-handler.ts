@@ -8,9 +8,9 @@
 import { argument, callable, hasMethods } from '@ds/internal';
 import { type LimitResponse, mergeHeader } from './response.ts';
 
-/** A Fetch API handler, as in workers, Bun and Deno. */
-export type Handler<Rest extends unknown[]> = (
-  request: Request,
+/** A Fetch API handler, as in workers, Bun and Deno. Next.js passes a subclass of `Request`. */
+export type Handler<Rest extends unknown[], HostRequest extends Request = Request> = (
+  request: HostRequest,
   ...rest: Rest
 ) => Response | Promise<Response>;
 
@@ -19,17 +19,17 @@ export type Handler<Rest extends unknown[]> = (
  * whatever the handler threw. If the gate resolves to undefined, the response is left as it is.
  * @param rest the host's further arguments
  */
-type Gate = (
-  request: Request,
+type Gate<HostRequest> = (
+  request: HostRequest,
   serve: () => Promise<number>,
   rest: readonly unknown[],
 ) => Promise<LimitResponse | undefined>;
 
-export function wrapHandler<Rest extends unknown[]>(
+export function wrapHandler<Rest extends unknown[], HostRequest extends Request = Request>(
   who: string,
-  handler: Handler<Rest>,
-  gate: Gate,
-): (request: Request, ...rest: Rest) => Promise<Response> {
+  handler: Handler<Rest, HostRequest>,
+  gate: Gate<HostRequest>,
+): (request: HostRequest, ...rest: Rest) => Promise<Response> {
   argument(`${who}: the handler`, handler, callable);
   return async (request, ...rest) => {
     let outcome!: Promise<Response>;

@@ -10,11 +10,11 @@ import type { HonoFields, WithFields } from './request-types.ts';
  * 'minute' }, { key }) }`.
  * @param options must include `key`, because a `Request` has no client address
  */
-export function rateLimitFetch<Rest extends unknown[]>(
-  handler: Handler<Rest>,
-  limit: RequestLimit<Request>,
-  options: GateOptions<Request>,
-): (request: Request, ...rest: Rest) => Promise<Response> {
+export function rateLimitFetch<Rest extends unknown[], HostRequest extends Request = Request>(
+  handler: Handler<Rest, HostRequest>,
+  limit: RequestLimit<HostRequest>,
+  options: GateOptions<HostRequest>,
+): (request: HostRequest, ...rest: Rest) => Promise<Response> {
   const decide = requestLimiter('rateLimitFetch', limit, options);
   return wrapHandler('rateLimitFetch', handler, async (request, serve, rest) => {
     const verdict = await decide(request);

@@ -91,11 +91,11 @@ export function shedLoadFastify<Request extends FastifyRequest = FastifyRequest>
 }
 
 /** For Fetch API handlers. The slot is released when the handler returns its `Response`. */
-export function shedLoadFetch<Rest extends unknown[]>(
-  handler: Handler<Rest>,
+export function shedLoadFetch<Rest extends unknown[], HostRequest extends Request = Request>(
+  handler: Handler<Rest, HostRequest>,
   capacity: Capacity,
-  options?: ShedOptions<Request>,
-): (request: Request, ...rest: Rest) => Promise<Response> {
+  options?: ShedOptions<HostRequest>,
+): (request: HostRequest, ...rest: Rest) => Promise<Response> {
   const admit = admitRequest('shedLoadFetch', capacity, options, false);
   return wrapHandler('shedLoadFetch', handler, async (request, serve) => {
     const work = (): Promise<number> => serve().catch(statusOfThrown);

@@ -17,6 +17,27 @@ it('a handler that returns nothing has succeeded', async () => {
   expectTypeOf<ReturnType<typeof rateLimitFetch>>().returns.resolves.toEqualTypeOf<Response>();
 });
 
+it("a handler and its options may take the host's subclass of Request", async () => {
+  class HostRequest extends Request {
+    readonly user: string = 'ada';
+  }
+  const greet = shedLoadFetch((request: HostRequest) => new Response(request.user), { limit: 1 });
+  const serve = rateLimitFetch(greet, POLICY, { key: (request) => request.user });
+  expect(await (await serve(new HostRequest(REQUEST))).text()).toBe('ada');
+
+  const key = (request: Request) => request.url;
+  expectTypeOf(rateLimitFetch(greet, POLICY, { key }))
+    .parameter(0)
+    .toEqualTypeOf<HostRequest>();
+  const narrow = ({ url }: { url: string }) => new Response(url);
+  expectTypeOf(rateLimitFetch(narrow, POLICY, FAILED))
+    .parameter(0)
+    .toEqualTypeOf<Request>();
+  expectTypeOf(rateLimitFetch<[]>(narrow, POLICY, { key }))
+    .parameter(0)
+    .toEqualTypeOf<Request>();
+});
+
 const REDIRECT = 'NEXT_REDIRECT;replace;/a;503;307;';
 
 describe.each([
