@@ -18,6 +18,7 @@ export type { AsyncLimiter, Decision, Limiter } from './limiter.ts';
 export type { AlgorithmName, Period, RateLimiterOptions } from './policy.ts';
 export { Quota, type QuotaOptions, type QuotaStatus } from './quota.ts';
 export { RateLimiter, type RateLimiterStatus } from './rate-limiter.ts';
+export { type LimiterBackend, type RemoteDecision, RemoteLimiter } from './remote-limiter.ts';
 export {
   provideReserve,
   type Reservation,

@@ -14,6 +14,11 @@ export function provideNextQuota(limiter: AsyncLimiter, compute: NextQuota): voi
   Object.defineProperty(limiter, NEXT_QUOTA, { value: compute });
 }
 
+/** Whether any copy of this package has created the limiter. */
+export function isOwnLimiter(limiter: AsyncLimiter): boolean {
+  return NEXT_QUOTA in limiter;
+}
+
 /** For a limiter that provides nothing, this is the time until all quota is restored. */
 export function nextQuotaMs(limiter: AsyncLimiter, key: string, decision: Decision): number {
   const compute = hookOf<NextQuota>(limiter, NEXT_QUOTA);

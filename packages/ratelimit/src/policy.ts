@@ -151,3 +151,12 @@ export function readPolicy(options: RateLimiterOptions, who = 'RateLimiter'): Po
   }
   return { limit, window, burst, ticksPerMs };
 }
+
+/** Validates like {@link readPolicy}, and returns the sustained rate. */
+export function rateOf(
+  options: RateLimiterOptions,
+  who?: string,
+): { limit: number; windowMs: number } {
+  const { limit, window, ticksPerMs } = readPolicy(options, who);
+  return { limit, windowMs: window / ticksPerMs };
+}

@@ -104,9 +104,10 @@ function denial(retryAfterMs: number, resetAfterMs = retryAfterMs): Decision {
   return { allowed: false, remaining: 0, retryAfterMs, resetAfterMs };
 }
 
-/** The reply is a decision: `{ 1 if allowed, remaining, retryAfterMs, resetAfterMs }`. */
+/** The reply is a decision: `{ 1 if allowed, remaining, retryAfterMs, resetAfterMs }`. A probe gets 0. */
 const DECIDE = `
 local function decide(key, state, limit, how)
+  if how == 'look' then return 0 end
   local ttl, blockMs = string.match(how, '^hit:(%d+):(%d+)')
   ttl, blockMs = tonumber(ttl), tonumber(blockMs)
   local blocked = state and #state == 8 and blockOf(state) or 0

@@ -134,7 +134,6 @@ function deciderOf(options: NestThrottlerStorageOptions): Decide {
   );
   return async (key, policy) => {
     try {
-      guard.throwIfUnavailable();
       const decision = decisionOf(await script.run(stepOf(`ratelimit:${name}:{${key}}:h`, policy)));
       fallback.noteBlock(key, policy.blockMs > 0 ? decision.retryAfterMs : 0);
       return decision;

@@ -22,8 +22,8 @@ export class TimeoutGuard {
     return this.#outage !== undefined;
   }
 
-  /** Throws while the server is marked unavailable, but lets one probe through every `retryMs`. */
-  throwIfUnavailable(): void {
+  /** Throws while the server is marked unavailable, except once every `retryMs`. */
+  throwUnlessProbeIsDue(): void {
     const outage = this.#outage;
     if (!outage) return;
     const nowMs = this.#clock.monotonic();
@@ -31,8 +31,8 @@ export class TimeoutGuard {
     outage.retryAtMs = nowMs + this.#retryMs;
   }
 
-  /** Runs the call, and rejects if it exceeds the timeout. */
-  wait<T>(ask: () => Promise<T>): Promise<T> {
+  /** Runs the call, and rejects if it exceeds the timeout. An answer after that goes to `onLate`. */
+  wait<T>(ask: () => Promise<T>, onLate: (answer: T) => void): Promise<T> {
     return new Promise((resolve, reject) => {
       let isInTime = true;
       const timer = setOutageTimer(this.#clock, this.#timeoutMs, () => {
@@ -41,11 +41,13 @@ export class TimeoutGuard {
         this.#markUnavailable(error);
         reject(error);
       });
+
       ask().then(
         (answer) => {
           timer.cancel();
           this.#outage = undefined;
-          resolve(answer);
+          if (isInTime) resolve(answer);
+          else onLate(answer);
         },
         (error) => {
           timer.cancel();

@@ -6,10 +6,13 @@ import { vi } from 'vitest';
 /** One end of an IPC channel. Like Node's, it carries JSON in order. */
 class Channel extends EventEmitter {
   other: Channel | undefined;
+  /** The messages that a stalled receiver has not read. */
+  unread: object[] | undefined;
 
   send(message: object): void {
     const copy = JSON.parse(JSON.stringify(message));
-    void setImmediate().then(() => this.other?.emit('message', copy));
+    if (this.unread) this.unread.push(copy);
+    else void setImmediate().then(() => this.other?.emit('message', copy));
   }
 }
 
@@ -36,6 +39,19 @@ async function inProcess<T>(channel: Channel, cluster: object, open: () => Promi
 
 export class FakeCluster extends EventEmitter {
   readonly isWorker = false;
+  readonly #toPrimary: Channel[] = [];
+
+  stallPrimary(): void {
+    for (const channel of this.#toPrimary) channel.unread = [];
+  }
+
+  resumePrimary(): void {
+    for (const channel of this.#toPrimary) {
+      const { unread = [] } = channel;
+      channel.unread = undefined;
+      for (const message of unread) channel.send(message);
+    }
+  }
 
   inPrimary<T>(open: () => Promise<T>): Promise<T> {
     return inProcess(new Channel(), this, open);
@@ -44,6 +60,7 @@ export class FakeCluster extends EventEmitter {
   inNewWorker<T>(open: () => Promise<T>): Promise<T> {
     const [inParent, inChild] = [new Channel(), new Channel()];
     [inParent.other, inChild.other] = [inChild, inParent];
+    this.#toPrimary.push(inChild);
     this.emit('fork', inParent);
     return inProcess(inChild, { isWorker: true }, open);
   }

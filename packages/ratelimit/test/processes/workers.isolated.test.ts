@@ -1,9 +1,11 @@
+import { setImmediate } from 'node:timers/promises';
 import { openPrimaryTransport } from '@ds/transport/processes';
-import { expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { nextQuotaMs } from '../../src/next-quota.ts';
 import { type Answer, type Batch, openExchange, SERVICE } from '../../src/processes/messages.ts';
 import { connectLimiter, serveLimiters, type WorkerLimiterOptions } from '../../src/processes.ts';
 import { reserve } from '../../src/reservations.ts';
+import { type OutageRig, testBlocksInOutages, testOutages } from '../conformance/outage-suite.ts';
 import { FakeCluster, promptly } from './fake-cluster.ts';
 
 const DAY_MS = 86_400_000;
@@ -102,7 +104,7 @@ it('without a primary, a worker enforces the limit alone, and its updates fail',
   const isAllowed = async (cost: number) => (await promptly(one.decide('ada', cost))).allowed;
   expect([await isAllowed(3), await isAllowed(1)]).toEqual([true, false]);
   await expect(promptly(one.refund('ada'))).rejects.toMatchObject(UNAVAILABLE);
-  await expect(promptly(one.block('ada', 1))).rejects.toMatchObject(UNAVAILABLE);
+  await expect(promptly(one.block('bob', 1))).rejects.toMatchObject(UNAVAILABLE);
   expect(await isAllowed(1)).toBe(true);
   expect(one.status()).toEqual({ problem: expect.any(String), allowedAlone: 4 });
 });
@@ -152,4 +154,27 @@ it('a worker keeps the blocks that it knows of when the primary is gone', async 
   await delivered();
   const decisions = await Promise.all([one.decide('ada'), other.decide('ada'), one.decide('bob')]);
   expect(decisions.map(({ allowed }) => allowed)).toEqual([false, false, true]);
+});
+
+describe('with a primary that stalls', () => {
+  async function open(policy: WorkerLimiterOptions): Promise<OutageRig> {
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] });
+    onTestFinished(() => void vi.useRealTimers());
+    const { cluster, one } = await start({ ...policy, timeoutMs: 2_000 });
+    return {
+      limiter: one,
+      stall: () => cluster.stallPrimary(),
+      resume: () => cluster.resumePrimary(),
+      pass: (ms) => vi.advanceTimersByTime(ms),
+      async run(call) {
+        let isSettled = false;
+        void Promise.allSettled([call]).then(() => (isSettled = true));
+        for (; !isSettled; await setImmediate()) vi.advanceTimersByTime(50);
+        return call;
+      },
+    };
+  }
+
+  testOutages(open);
+  testBlocksInOutages(open);
 });

@@ -1,0 +1,128 @@
+/** A limiter whose counts are in another process: the primary of `node:cluster`, or a cluster's leader. */
+import { argument, positive } from '@ds/internal';
+import type { Reporter } from './diagnostics.ts';
+import { FallbackLimiter, isOutage, type Update, type WhenUnavailable } from './fallback.ts';
+import type { AsyncLimiter, Decision } from './limiter.ts';
+import { provideNextQuota } from './next-quota.ts';
+import { type RateLimiterOptions, rateOf } from './policy.ts';
+import { checkKeyAndCost } from './rate-limiter.ts';
+import { provideReserve, type Reservation, type ReserveIfAsked } from './reservations.ts';
+
+/** @private */
+export interface RemoteDecision extends Decision {
+  /** The time until the key gains more quota. */
+  readonly nextQuotaMs?: number | undefined;
+  /** Of a reservation, and the amount of its `release`. */
+  readonly group?: number | undefined;
+  /** For how long the key is denied whatever the cost. */
+  readonly blockedMs?: number | undefined;
+}
+
+/**
+ * Carries calls to the other process. They reject with `RATELIMIT_UNAVAILABLE` during an outage.
+ * @private
+ */
+export interface LimiterBackend {
+  /** Why the latest call failed, or undefined if it did not. */
+  readonly problem: string | undefined;
+  decide(
+    operation: 'decide' | 'peek' | 'reserve',
+    key: string,
+    cost: number,
+  ): Promise<RemoteDecision>;
+  update(operation: Update['operation'] | 'release', key: string, amount: number): Promise<unknown>;
+}
+
+/** The time until more quota is available, which only the middleware asks for. */
+const NEXT_QUOTA_MS = /* @__PURE__ */ new WeakMap<Decision, number>();
+
+/** @private */
+export class RemoteLimiter implements AsyncLimiter {
+  readonly policy: AsyncLimiter['policy'];
+  readonly #backend: LimiterBackend;
+  readonly #fallback: FallbackLimiter;
+  readonly #reserveIfAsked: ReserveIfAsked | undefined;
+
+  constructor(
+    backend: LimiterBackend,
+    policy: RateLimiterOptions,
+    whenUnavailable: WhenUnavailable,
+    reporter: Reporter,
+  ) {
+    this.policy = rateOf(policy);
+    this.#backend = backend;
+    this.#fallback = new FallbackLimiter(whenUnavailable, policy, reporter);
+
+    provideNextQuota(this, (_, decision) => NEXT_QUOTA_MS.get(decision) ?? decision.resetAfterMs);
+    if (policy.blockMs === undefined) return;
+    this.#reserveIfAsked = provideReserve(this, (key, cost) => this.#decide('reserve', key, cost));
+  }
+
+  decide(key: string, cost = 1): Promise<Decision> {
+    return Promise.resolve(this.#reserveIfAsked?.(key, cost) ?? this.#decide('decide', key, cost));
+  }
+
+  peek(key: string, cost = 1): Promise<Decision> {
+    return this.#decide('peek', key, cost);
+  }
+
+  async refund(key: string, cost = 1): Promise<void> {
+    await this.#update('refund', checkedKey(key, cost), cost);
+  }
+
+  async penalize(key: string, cost = 1): Promise<void> {
+    await this.#update('penalize', checkedKey(key, cost), cost);
+  }
+
+  async block(key: string, durationMs: number): Promise<void> {
+    const checked = checkedKey(key, 0);
+    argument('block: durationMs', durationMs, positive);
+    await this.#update('block', checked, Math.min(durationMs, Number.MAX_SAFE_INTEGER));
+  }
+
+  async reset(key: string): Promise<void> {
+    await this.#update('reset', checkedKey(key, 0), 0);
+  }
+
+  status(): { problem: string | undefined; allowedAlone: number } {
+    return { problem: this.#backend.problem, allowedAlone: this.#fallback.allowed };
+  }
+
+  async #decide(
+    operation: 'decide' | 'peek' | 'reserve',
+    givenKey: string,
+    cost: number,
+  ): Promise<Reservation> {
+    const key = checkedKey(givenKey, cost);
+    let answer: RemoteDecision;
+    try {
+      answer = await this.#backend.decide(operation, key, cost);
+    } catch (error) {
+      if (!isOutage(error)) throw error;
+      return this.#fallback[operation](key, cost, error.message, error.cause);
+    }
+
+    const { allowed, remaining, retryAfterMs, resetAfterMs } = answer;
+    const { nextQuotaMs = resetAfterMs, group = 0, blockedMs = 0 } = answer;
+    const decision = { allowed, remaining, retryAfterMs, resetAfterMs };
+    this.#fallback.noteBlock(key, blockedMs);
+    if (allowed && nextQuotaMs < resetAfterMs) NEXT_QUOTA_MS.set(decision, nextQuotaMs);
+    if (operation !== 'reserve' || !allowed) return decision;
+
+    const release = async (): Promise<void> => {
+      await this.#backend.update('release', key, group);
+    };
+    return Object.assign(decision, { release });
+  }
+
+  #update(operation: Update['operation'], key: string, amount: number): Promise<void> {
+    const send = (): Promise<unknown> => this.#backend.update(operation, key, amount);
+    return this.#fallback.update({ operation, key, amount }, send);
+  }
+}
+
+/** A lone surrogate cannot be encoded, so the key is treated as having U+FFFD in its place. */
+function checkedKey(key: string, cost: number): string {
+  checkKeyAndCost(key, cost);
+  return key.toWellFormed();
+}

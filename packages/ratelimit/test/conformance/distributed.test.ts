@@ -1,0 +1,32 @@
+import { World } from '@ds/sim';
+import { onTestFinished } from 'vitest';
+import { DistributedLimiter } from '../../src/distributed.ts';
+import { testOutages } from './outage-suite.ts';
+
+testOutages(async (policy) => {
+  const world = new World({ seed: 1, network: { delay: { kind: 'constant', ms: 1 } } });
+  onTestFinished(() => world.close());
+  const ownerOf = () => ({ node: 'owner', epoch: 1 });
+  const start = (id: string) =>
+    world.addNode(
+      id,
+      ({ transport, clock, random }) =>
+        new DistributedLimiter({ ...policy, transport, clock, random, ownerOf }),
+    );
+  start('owner');
+  const caller = start('caller');
+  await world.runFor(100);
+
+  return {
+    limiter: caller.handle,
+    stall: () => world.pause('owner'),
+    resume: () => world.resume('owner'),
+    pass: (ms) => world.runFor(ms),
+    async run(call) {
+      let isSettled = false;
+      void Promise.allSettled([call]).then(() => (isSettled = true));
+      await world.runUntil(() => isSettled, { withinMs: 60_000 });
+      return call;
+    },
+  };
+});
