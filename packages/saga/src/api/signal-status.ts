@@ -6,8 +6,12 @@ import { userKey } from '../core/request-keys.ts';
 import type { RunCore } from '../core/run-core.ts';
 import { hasInbox } from '../core/signal-rules.ts';
 import { SagaError } from '../definition/errors.ts';
+import { RETRY_MS } from '../store/constants.ts';
 import type { HistoryStore } from '../store/history-store.ts';
 import { isConflict } from '../store/journal-errors.ts';
+import { newestMatch } from '../store/newest-record.ts';
+import { REFUSED, type SagaRequest } from '../store/request-format.ts';
+import type { KeptRefusal } from '../store/request-outcomes.ts';
 
 /** Signals of one name that a saga has been sent and has not read. */
 export interface UnreadSignals {
@@ -92,6 +96,35 @@ export async function verdictOn<Tx>(
       throw new SagaError('SAGA_NOT_FOUND', message, { id });
     }
     await sleep(clock, backoffMs(round, 5, 250), signal);
+  }
+}
+
+/**
+ * Waits until the owner has checked the signal of a transaction, which another worker has put in the
+ * inbox unchecked. Resolves with the reason if the owner has refused it.
+ */
+export async function refusalByOwner<Tx>(
+  histories: HistoryStore<Tx>,
+  clock: Clock,
+  { id, requestId }: SagaRequest,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  for (let round = 0; ; round += 1) {
+    const inbox = await histories.inbox(id);
+    const message = await inbox.newest(({ data }) => Object(data).requestId === requestId);
+    if (message === undefined || message.isChecked) return undefined;
+
+    if (message.version <= inbox.cursor.seen) {
+      if (!(await inbox.refusalOf(message))) return undefined;
+      // That stream lacks a signal which the saga accepted, and merely ended without reading.
+      const isIt = ({ request }: KeptRefusal): boolean => request.requestId === requestId;
+      return (await newestMatch(histories.journal, { stream: REFUSED }, isIt))?.reason;
+    }
+
+    // Nobody reads the inbox of a saga that is parked as a whole, or has expired.
+    const core = await histories.replayIfAny(id);
+    if (core === undefined || core.stranded) return undefined;
+    await sleep(clock, backoffMs(round, 5, RETRY_MS), signal);
   }
 }
 

@@ -6,11 +6,17 @@ import { argument, requireSync, show } from '@ds/internal';
 import { duration } from '../definition/builder.ts';
 import { titleOf } from '../definition/outline.ts';
 import type { Context, Node, SagaIdentity } from '../definition/steps.ts';
-import { decideOnFailure, recorded } from './failure-policy.ts';
+import { decideOnFailure, isBug, recorded } from './failure-policy.ts';
 import type { SagaEvent } from './history.ts';
 import { recordable } from './history.ts';
 import { neverStarted, type RunCore } from './run-core.ts';
-import { awaitedNames, checkedPayload, signalNamed, signalOf } from './signal-rules.ts';
+import {
+  awaitedNames,
+  checkedPayload,
+  parkingForCheck,
+  signalNamed,
+  signalOf,
+} from './signal-rules.ts';
 import type { Action, Effect, Scope } from './steps-and-compensation.ts';
 
 type Begin = Extract<Action, { readonly do: 'begin' }>;
@@ -68,18 +74,25 @@ export function advance(
 /** Checks the signals that were sent by processes without the definition. */
 export function checkSignals(core: RunCore): SagaEvent[] {
   if (core.ending !== undefined || core.unchecked.length === 0) return [];
-  const events = core.unchecked.flatMap((sent): SagaEvent[] => {
+  const events: SagaEvent[] = [];
+  for (const sent of core.unchecked) {
     const { name, payload } = sent;
     try {
       const checked = checkedPayload(signalNamed(name, core)[1], payload);
-      return [
+      events.push(
         { type: 'signal-checked', name },
         { ...sent, type: 'signalled', payload: checked },
-      ];
+      );
     } catch (error) {
-      return [{ type: 'signal-checked', name, error: recorded(error) }];
+      // A saga that is compensating needs no signal, and must not stop for one.
+      if (isBug(error) && core.direction === 'forward') {
+        if (!core.stranded) events.push(parkingForCheck(name, error));
+        break;
+      }
+      events.push({ type: 'signal-checked', name, error: recorded(error) });
     }
-  });
+  }
+
   for (const event of events) core.apply(event);
   return events;
 }

@@ -7,7 +7,10 @@ export class InboxView<Tx> {
   inbox: Inbox<Tx> | undefined;
   /** Whether a message may have been appended since the last read. */
   isBehind = false;
-  /** When the last read began. Undefined if no other process can send a signal. */
+  /**
+   * The last read has found every signal that was acknowledged or committed before this time.
+   * Undefined if no other process can send a signal.
+   */
   readAtMs: number | undefined;
   readonly #deps: RunDependencies<Tx>;
   readonly #id: string;
@@ -20,7 +23,8 @@ export class InboxView<Tx> {
 
   read(): Promise<Inbox<Tx>> {
     this.isBehind = false;
-    if (this.#deps.isShared) this.readAtMs = this.#deps.clock.now();
+    const { isShared, requests, clock } = this.#deps;
+    if (isShared) this.readAtMs = requests?.watermarkMs ?? clock.now();
     this.inbox ??= new Inbox(this.#deps.histories.journal, this.#id);
     return this.inbox.refresh();
   }

@@ -24,6 +24,8 @@ export interface RunDependencies<Tx> {
   readonly ownership: Pick<Ownership, 'name' | 'admits'> & Notifier;
   /** Whether other workers may share the journal. */
   readonly isShared: boolean;
+  /** Set if transactions can signal: those committed before the watermark have reached the inboxes. */
+  readonly requests?: { readonly watermarkMs: number } | undefined;
   readonly context: ContextParts;
   /** Called after an append that has a message for a saga which this worker is responsible for. */
   readonly onMessage: (id: string) => void;
@@ -53,6 +55,8 @@ export type RunOutcome =
       readonly due: readonly Effect[];
       /** Whether its function has a turn, and waits for the quarantine. */
       readonly hasTurn: boolean;
+      /** Whether a wait for a signal is overdue, but a transaction may have sent that signal in time. */
+      readonly awaitsRequests: boolean;
       readonly wakeAtMs: number;
     }
   /** The run is finished. The saga must be resumed at `wakeAtMs`, if that is finite. */

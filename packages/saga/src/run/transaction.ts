@@ -6,6 +6,7 @@
 import { isError, type RunningOperation, requireSync } from '@ds/internal';
 import { recordable } from '../core/history.ts';
 import { contextOf, resultFor } from '../core/internal-transitions.ts';
+import { reportingMisuse } from '../core/misuse.ts';
 import type { RunCore } from '../core/run-core.ts';
 import type { Effect } from '../core/steps-and-compensation.ts';
 import { detached } from './async-context.ts';
@@ -36,9 +37,10 @@ export function transacting<Tx>(
     // The commit that calls this may belong to another request.
     return detached(operation ? () => operation.run(work) : work);
   };
-  const checked = (value: unknown): unknown => {
+  const checked = reportingMisuse((value: unknown): unknown => {
+    if (!isAsynchronous) requireSync('a transaction', value, 'await in a step before it');
     return isForward ? recordable('what it returned', value) : undefined;
-  };
+  });
   const refuse = (error: unknown): never => {
     transaction.thrown = { error };
     throw error;
@@ -46,7 +48,7 @@ export function transacting<Tx>(
   const now = (tx: Tx): void => {
     let result: unknown;
     try {
-      result = checked(requireSync('a transaction', call(tx), 'await in a step before it'));
+      result = checked(call(tx));
     } catch (error) {
       refuse(error);
     }

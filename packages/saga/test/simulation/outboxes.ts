@@ -50,6 +50,11 @@ export class Outboxes {
     return result;
   }
 
+  /** The store relays nothing for a while. */
+  stall(store: string, ms: number): void {
+    this.#relays.set(store, Promise.all([this.#relays.get(store), this.#elapse(ms)]));
+  }
+
   #elapse(ms: number): Promise<void> {
     return new Promise((resolve) => this.#environment.clock.setTimer(ms, resolve));
   }

@@ -17,7 +17,14 @@ it('a handle follows its signal when a transaction repeats it within one append'
 });
 
 function evidence(runs: readonly RequestsRun[]): void {
-  for (const field of ['carts', 'refused', 'held', 'replaced', 'lostReplies'] as const) {
+  for (const field of [
+    'carts',
+    'refused',
+    'held',
+    'replaced',
+    'lostReplies',
+    'closeCalls',
+  ] as const) {
     expect(
       runs.reduce((sum, run) => sum + run[field], 0),
       field,

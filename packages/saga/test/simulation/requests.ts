@@ -6,6 +6,7 @@
  *  2. A handle resolves with the result of its own run.
  *  3. A signal that was committed after its saga's start is applied, even from another store.
  *  4. A refused request is visible to its caller and to the operator, and blocks no other.
+ *  5. A signal that was committed before its wait's deadline wins, and a wait without one times out.
  */
 import { openJournal } from '@ds/journal';
 import { drawOne, World } from '@ds/sim';
@@ -20,6 +21,8 @@ export interface RequestsRun {
   readonly held: number;
   readonly replaced: number;
   readonly lostReplies: number;
+  /** Signals that were committed just before their deadline. */
+  readonly closeCalls: number;
 }
 
 const CHECKOUT = 'checkout';
@@ -76,14 +79,17 @@ async function run(world: World, warnings: () => number): Promise<RequestsRun> {
       return payload;
     },
   });
+  const invoice = saga('invoice', (ctx, dueMs: number) =>
+    ctx.receive('paid', { timeoutMs: dueMs - ctx.now() }),
+  );
   const hanging = saga('hanging').pivot('work', { run: () => new Promise(() => {}) });
 
   const database = world.addNode('database', async (environment) => {
     const journal = await openJournal({ store: new MemoryStore(), clock: environment.clock });
-    return { journal, outboxes: new Outboxes(journal, environment) };
+    return { clock: environment.clock, journal, outboxes: new Outboxes(journal, environment) };
   });
   await world.runFor(1);
-  const { journal, outboxes } = database.handle;
+  const { clock, journal, outboxes } = database.handle;
   let lostReplies = 0;
   let isCalm = true;
   const losesReply = (): boolean => !isCalm && random() < 0.02 && ++lostReplies > 0;
@@ -91,7 +97,7 @@ async function run(world: World, warnings: () => number): Promise<RequestsRun> {
     world.addNode(id, (environment) =>
       openSagas({
         journal: { ...distant(journal, environment, losesReply), ...outboxes.methods },
-        sagas: id === 'client' ? [] : [cart, payment, review, hanging],
+        sagas: id === 'client' ? [] : [cart, payment, review, hanging, invoice],
         clock: environment.clock,
         random: environment.random,
         leaseMs: 4_000,
@@ -187,6 +193,18 @@ async function run(world: World, warnings: () => number): Promise<RequestsRun> {
     refused += isSecondRefused ? 3 : 2;
   };
 
+  let closeCalls = 0;
+  const bill = async (id: string): Promise<void> => {
+    const dueMs = Math.ceil(clock.now()) + 400;
+    const started = await client!.startByName('invoice', id, dueMs);
+    await elapse(Math.max(0, dueMs - clock.now() - 1 - random() * 50));
+    const isPaid = clock.now() < dueMs && random() < 0.8;
+    if (isPaid) await inStore((transaction) => client!.signal(id, 'paid', true, { transaction }));
+    closeCalls += Number(isPaid);
+    const hasSignal = (await started.result()) === true;
+    check(hasSignal === isPaid, 'a committed signal wins against a later timeout', [id, isPaid]);
+  };
+
   const times = async (count: number, restMs: number, work: (serial: number) => Promise<void>) => {
     for (let serial = 0; serial < count; serial += 1) {
       await elapse(random() * restMs);
@@ -195,7 +213,8 @@ async function run(world: World, warnings: () => number): Promise<RequestsRun> {
   };
   const shop = (name: string) =>
     times(6, 50, (serial) => add('c', `${random() < 0.3 ? CHECKOUT : 'item'} ${name}${serial}`));
-  if (random() < 0.5) world.after(random() * 500, () => world.crash('crashing'));
+  const crashesEarly = random() < 0.5;
+  if (crashesEarly) world.after(random() * 500, () => world.crash('crashing'));
   const all = async (): Promise<void> => {
     await inStore((transaction) => client!.startByName('hanging', 'h', null, { transaction }));
     await Promise.all([
@@ -209,6 +228,11 @@ async function run(world: World, warnings: () => number): Promise<RequestsRun> {
     await client!.receipt('c', 'none');
     await add('c', `${CHECKOUT} at last`);
     await Promise.all(waits);
+
+    isCalm = false;
+    outboxes.hasOutages = true;
+    if (!crashesEarly) world.after(random() * 1_000, () => world.crash('crashing'));
+    await Promise.all(['i', 'j'].map((id) => times(2, 50, (serial) => bill(id + serial))));
   };
   all().then(end, end);
   await world.runUntil(() => outcome !== undefined, { withinMs: 120_000 });
@@ -243,5 +267,6 @@ async function run(world: World, warnings: () => number): Promise<RequestsRun> {
     held,
     replaced: await count('saga-receipt/runs/c'),
     lostReplies,
+    closeCalls,
   };
 }

@@ -1,0 +1,143 @@
+/** Mistakes that the package itself detects, and how an operator finishes the sagas that they park. */
+import { describe, expect, it } from 'vitest';
+import { type Definition, saga } from '../../src/index.ts';
+import { Fixture } from './fixture.ts';
+import { sharedJournal } from './shared-journal.ts';
+
+const date = () => new Date(0);
+const down = { run: () => Promise.reject(new Error('503')), retry: { attempts: 1 } };
+
+async function started(definition: Definition) {
+  const place = new Fixture({ sagas: [definition] });
+  const sagas = await place.open();
+  await place.until(sagas.startByName(definition.name, 's'));
+  const outcome = (of = sagas) => place.until(of.result('s').catch(({ code }) => code));
+  return { place, sagas, outcome, first: await outcome() };
+}
+
+describe.each(
+  Object.entries({
+    "a step's result": (ctx) => ctx.step('load', { run: date }),
+    "a catch's result": (ctx) => ctx.step('load', { ...down, catch: date }),
+    "a transaction's result": (ctx) => ctx.transaction('load', { run: date }),
+    'an async transaction': (ctx) => ctx.transaction('load', { async run() {} }),
+    attempts: (ctx) => ctx.step('load', { run() {}, retry: { attempts: Infinity } }),
+    'a sleep': (ctx) => ctx.sleep(Number.NaN),
+    'a time': (ctx) => ctx.sleepUntil(-1),
+    'a timeout': (ctx) => ctx.receive('paid', { timeoutMs: Number.NaN }),
+    'a child that no worker has': (ctx) =>
+      ctx.child(
+        'parcel',
+        saga('parcel', async () => {}),
+      ),
+  }),
+)('a mistake in %s', (_, mistake) => {
+  it('parks only with parkOnBug, and only if the function does not catch it', async () => {
+    const catching = async (ctx) => {
+      try {
+        await mistake(ctx);
+      } catch (cause) {
+        throw new RangeError('rejected', { cause });
+      }
+    };
+    const outcomeOf = async (parkOnBug, body) =>
+      (await started(saga('order', { parkOnBug }, body))).first;
+    expect(await outcomeOf(true, mistake)).toBe('SAGA_PARKED');
+    expect(await outcomeOf(true, catching)).toBe('SAGA_COMPENSATED');
+    expect(await outcomeOf(false, mistake)).toBe('SAGA_COMPENSATED');
+  });
+});
+
+it("a step's own error is no misuse, whatever its name", async () => {
+  const run = () => Promise.reject(Object.assign(new RangeError('no'), { name: 'ResultError' }));
+  const order = saga('order', { parkOnBug: true }, (ctx) => ctx.step('load', { ...down, run }));
+  expect((await started(order)).first).toBe('SAGA_COMPENSATED');
+});
+
+describe('steps whose results have parked their saga', () => {
+  const release = (result: () => unknown, keys: string[] = []) =>
+    saga('order', { parkOnBug: true }, (ctx) => {
+      const run = ({ idempotencyKey }) => keys.push(idempotencyKey) && result();
+      const compensate = () => void keys.push('refund');
+      return Promise.all([1, 2].map(() => ctx.step('charge', { run, compensate })));
+    });
+
+  it('run again under their first keys at each retry', async () => {
+    const keys: string[] = [];
+    const { place, sagas, outcome } = await started(release(date, keys));
+    await place.until(sagas.retry('s'));
+    expect(await outcome()).toBe('SAGA_PARKED');
+    await place.until(sagas.close());
+
+    const fixed = await place.open({ sagas: [release(() => 'paid', keys)] });
+    await place.until(fixed.retry('s'));
+    expect(await outcome(fixed)).toEqual(['paid', 'paid']);
+    const [first, second] = new Set(keys);
+    expect(keys).toEqual([first, second, first, second, first, second]);
+  });
+
+  it('can be skipped', async () => {
+    const { place, sagas, outcome } = await started(release(date));
+    for (const step of ['charge', 'charge#2']) await place.until(sagas.skip('s', step, step));
+    expect(await outcome()).toEqual(['charge', 'charge#2']);
+  });
+
+  it('can be compensated', async () => {
+    const calls: string[] = [];
+    const { place, sagas, outcome } = await started(release(date, calls));
+    await place.until(sagas.compensate('s'));
+    expect(await outcome()).toBe('SAGA_COMPENSATED');
+    expect(calls.slice(2)).toEqual(['refund', 'refund']);
+  });
+});
+
+it.each([0, 5_000])(
+  'an unawaited step that failed %i ms before the pivot can be skipped',
+  async (ms) => {
+    const order = saga('order', async (ctx) => {
+      void ctx.step('analytics', down);
+      void ctx.step('audit', down);
+      if (ms > 0) await ctx.sleep(ms);
+      const sent = await ctx.pivot('ship', { run: () => 'sent' });
+      await ctx.sleep(1_000);
+      return sent;
+    });
+    const { place, sagas, outcome } = await started(order);
+    for (const step of ['audit', 'analytics']) {
+      expect(await outcome()).toBe('SAGA_PARKED');
+      await place.until(sagas.skip('s', step));
+    }
+    expect(await outcome()).toBe('sent');
+  },
+);
+
+it("a bug in a builder's check waits for a parallel step, and lets no timeout pass", async () => {
+  const { join, pass, until } = await sharedJournal();
+  const calls: (() => void)[] = [];
+  const release = (check: (payload: unknown) => unknown) =>
+    saga('order').parallel({
+      payment: (branch) => branch.signal('paid', { check, timeoutMs: 500 }),
+      parcel: (branch) =>
+        branch.step('pack', {
+          run: () => new Promise<void>((end) => calls.push(end)),
+          compensate: null,
+        }),
+    });
+  const bad = await join([
+    release(() => {
+      throw new ReferenceError('oops');
+    }),
+  ]);
+  const client = await join([]);
+  await until(bad.startByName('order', 's'));
+  await until(client.signal('s', 'paid', 7));
+  await pass(3);
+  calls[0]!();
+  await expect(until(bad.result('s'))).rejects.toMatchObject({ code: 'SAGA_PARKED' });
+
+  await until(bad.close());
+  await join([release(Number)]);
+  await pass(3);
+  expect(await until(client.result('s'))).toEqual({ paid: 7 });
+  expect(calls).toHaveLength(1);
+});

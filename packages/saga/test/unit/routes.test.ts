@@ -1,0 +1,114 @@
+/** The routes of a request, on a model of a cluster. PostgreSQL and `@ds/cluster` run the same suite. */
+import { openJournal } from '@ds/journal';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { type Definition, saga } from '../../src/index.ts';
+import { testRoute } from '../routes.ts';
+import { distant } from '../simulation/distant-journal.ts';
+import { Outboxes } from '../simulation/outboxes.ts';
+import { Fixture } from './fixture.ts';
+
+async function cluster(isInTransaction: boolean) {
+  const place = new Fixture({ sagas: [] });
+  const { clock } = place;
+  const environment = { clock, random: () => 0.5 };
+  const embedded = await openJournal({ store: place.store, clock });
+  const outboxes = new Outboxes(embedded, environment as never);
+  const untilRelayed = vi.fn(outboxes.methods.untilRelayed);
+  return {
+    outboxes,
+    untilRelayed,
+    join: (sagas: Definition[], options = {}) => {
+      const journal = { ...distant(embedded, environment), ...outboxes.methods, untilRelayed };
+      return place.openBeside({ journal, sagas, ...options });
+    },
+    send: (call) =>
+      place.until(
+        isInTransaction
+          ? outboxes.transaction('a', (transaction) => call({ transaction }))
+          : call({}),
+      ),
+    until: (promise) => place.until(promise),
+    skip: (ms: number) => clock.run(ms),
+  };
+}
+
+function warnings() {
+  const warn = vi.spyOn(console, 'warn').mockImplementation(() => {});
+  onTestFinished(() => warn.mockRestore());
+  return warn;
+}
+
+describe('directly', () => testRoute(() => cluster(false), 'worker'));
+describe('from a client', () => testRoute(() => cluster(false)));
+describe('in a transaction', () => testRoute(() => cluster(true)));
+
+describe('a timeout', () => {
+  const order = saga('order', (ctx) => ctx.receive('paid', { timeoutMs: 1_000 }));
+  const nap = saga('nap', (ctx) => ctx.sleep(10).then(() => ctx.step('wake', { run: () => 1 })));
+
+  it('waits for a store that is down, and holds up no other saga', async () => {
+    const { join, send, until, skip, outboxes } = await cluster(true);
+    const worker = await join([order, nap], { maxRunning: 1 });
+    const run = await until(worker.start(order, 'o'));
+    outboxes.stall('a', 30_000);
+    await send((options) => worker.signal('o', 'paid', 7, options));
+    await skip(2_000);
+    await until(worker.start(nap, 'n'));
+    await skip(1_000);
+    expect(await until(worker.describe('n'))).toMatchObject({ output: 1 });
+    expect(await until(run.result())).toBe(7);
+  });
+
+  it('goes ahead with a warning after a minute, but not past the signals of other stores', async () => {
+    const warn = warnings();
+    const { join, send, until, skip, outboxes } = await cluster(true);
+    const worker = await join([order]);
+    for (const id of ['paid', 'unpaid']) await until(worker.start(order, id));
+    outboxes.stall('a', 50_000);
+    outboxes.stall('b', 86_400_000);
+    await send((options) => worker.signal('paid', 'paid', 7, options));
+    await skip(60_000);
+    expect(await until(worker.describe('paid'))).toMatchObject({ output: 7 });
+    expect(await until(worker.describe('unpaid'))).toMatchObject({ ending: 'completed' });
+    expect(warn.mock.calls).toEqual([[expect.stringContaining('unavailable store')]]);
+  });
+
+  it('that waits for a store does not delay a shutdown', async () => {
+    const { join, until, skip, outboxes } = await cluster(true);
+    const worker = await join([order]);
+    await until(worker.start(order, 'o'));
+    outboxes.stall('a', 30_000);
+    await skip(2_000);
+    const closed = vi.fn();
+    void worker.close().then(closed);
+    await skip(100);
+    expect(closed).toHaveBeenCalled();
+  });
+
+  it('shares its question to the stores with the others, and a sleep asks none', async () => {
+    const { join, until, skip, untilRelayed } = await cluster(true);
+    const worker = await join([order, nap]);
+    await until((await until(worker.start(nap, 'n'))).result());
+    await skip(60_000);
+    expect(untilRelayed).not.toHaveBeenCalled();
+    const ids = Array.from({ length: 50 }, (_, at) => `${at}`);
+    await until(Promise.all(ids.map((id) => worker.start(order, id))));
+    await skip(2_000);
+    expect(await until(worker.list({ state: 'ended' }))).toHaveLength(51);
+    expect(untilRelayed).toHaveBeenCalledTimes(1);
+  });
+});
+
+it("the owner's refusal of a transaction's signal is logged, and rejects its handle", async () => {
+  const warn = warnings();
+  const { join, send, until } = await cluster(true);
+  const cart = saga('cart', { signals: { item: null } }, (ctx) => ctx.receive('item'));
+  await join([saga('other').signal('go')]);
+  const owner = await join([cart]);
+  await until(owner.start(cart, 'c'));
+  const run = await send((options) =>
+    owner.signalWithStart('cart', 'c', { name: 'x', ...options }),
+  );
+  await expect(until(run.result())).rejects.toThrow("has no signal 'x'");
+  expect(warn.mock.calls).toEqual([[expect.stringContaining("has no signal 'x'")]]);
+});
