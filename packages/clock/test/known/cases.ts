@@ -13,7 +13,7 @@ export const present: boolean = existsSync(file);
 export const leftOut: boolean = !present && !isDataRequired;
 
 /** The text from a heading up to the next one of any level. */
-export function section(heading: string): string {
+function section(heading: string): string {
   if (!present) throw new Error(`the known answers are not at ${file}`);
   const lines = readFileSync(file, 'utf8').split('\n');
   const start = lines.findIndex((line) => /^#+ /.test(line) && line.includes(heading));

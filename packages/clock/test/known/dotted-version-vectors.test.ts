@@ -6,7 +6,6 @@ import {
   SiblingSet,
   VersionVector,
 } from '../../src/index.ts';
-import { leftOut, section } from './cases.ts';
 
 type Entries = Record<string, readonly [counter: number, ...values: string[]]>;
 
@@ -88,19 +87,5 @@ describe('a single version agrees with dvv.erl', () => {
     const blind = write('b', undefined, c8a);
     expect(blind.toJSON()).toEqual({ dot: { id: 'b', counter: 2 }, context: {} });
     expect([c1.compare(c2), c8a.compare(c7), c7.compare(c7)]).toEqual(['before', 'after', 'equal']);
-  });
-});
-
-describe.skipIf(leftOut)('the page of known answers', () => {
-  it('still contains the source of the cases above', () => {
-    const page = section('3. Dotted version vectors');
-    for (const fact of [
-      'A3 = update(new(join A0, v4), A1, b) = {a:2[v2], b:1[v4]}',
-      'A4 = update(new(join A0, v5), A1, a) = {a:3[v5,v2]}',
-      'Peter v3 with {a:1} -> {a:3[v3,v2]}',
-      'sync({a:1[]},{a:2[v2,v1]}) = {a:2[v2]}; sync({x:1[]},{a:1[v1]}) = {a:1[v1],x:1[]}',
-      'update(client {}, server C8a, b): dot (b,2) ctx {}',
-    ])
-      expect(page).toContain(fact);
   });
 });

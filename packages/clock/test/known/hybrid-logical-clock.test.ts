@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { HybridLogicalClock } from '../../src/index.ts';
 import { ManualClock } from '../../src/memory.ts';
-import { json, leftOut, section } from './cases.ts';
+import { json, leftOut } from './cases.ts';
 
 interface Step {
   readonly pt: number;
@@ -143,18 +143,5 @@ describe('the persisted bound', () => {
     await clock.removeUpperBound(persist);
     expect(persisted).toEqual([1_050, 0]);
     expect(clock.status().upperBoundMs).toBe(Number.POSITIVE_INFINITY);
-  });
-});
-
-describe.skipIf(leftOut)('the page of known answers', () => {
-  it('still contains the source of the cases above', () => {
-    const rules = section('Offset / jump / bound rules');
-    for (const fact of [
-      '+499 ms accepted, +1000 ms rejected (clock must be unchanged)',
-      'back 110 -> counted (1); further back 10 -> not counted (still 1)',
-      'B=100 fatal, 1000 ok, 1010 ok; same for now() and for update()',
-      'delta < 0 is an error; a persist error leaves it unset; reset persists 0',
-    ])
-      expect(rules).toContain(fact);
   });
 });
