@@ -13,9 +13,13 @@ import { build } from '../setup/build.mjs';
 import { Progress } from '../setup/progress.mjs';
 import { Stop } from '../setup/stop.mjs';
 import { members, ROOT } from '../setup/workspace.mjs';
+import { soakFor } from '../testing/timed-soak.mjs';
 
 /** The exit code that shells use after a Ctrl-C. */
 const INTERRUPTED = 130;
+
+/** The default of `--seeds` in a soak by time, where it is the minimum. */
+const DEFAULT_MIN_SEEDS = 20;
 
 /**
  * @template Result what the package's file gives, and when
@@ -29,7 +33,7 @@ const INTERRUPTED = 130;
  * @returns {Promise<number>} the exit code
  */
 export async function evidence({ name, defaultSeeds, defaultFirstSeed, args, report, passed }) {
-  const { member, json, dist, record, seeds, firstSeed, scenario } = parse(
+  const { member, json, dist, record, seeds, minutes, firstSeed, scenario } = parse(
     name,
     defaultSeeds,
     defaultFirstSeed,
@@ -54,7 +58,9 @@ export async function evidence({ name, defaultSeeds, defaultFirstSeed, args, rep
     signal: interrupt.signal,
     progress: (/** @type {string} */ text) => progress.update(text),
   };
-  const outcome = await module.run(options, scenario).finally(module.close);
+  const runRound = (/** @type {typeof options} */ round) => module.run(round, scenario);
+  const running = minutes ? soakFor(minutes * 60_000, options, runRound) : runRound(options);
+  const outcome = await running.finally(module.close);
   const result = {
     package: member.name,
     date: new Date().toISOString(),
@@ -68,7 +74,7 @@ export async function evidence({ name, defaultSeeds, defaultFirstSeed, args, rep
   else report(result);
   if (interrupt.signal.aborted) return INTERRUPTED;
   if (record && name === 'soak' && passed(result)) {
-    recordSoak({ name: member.name, scenario, seeds, hash: sources });
+    recordSoak({ name: member.name, scenario, seeds: result.seeds, hash: sources });
   }
   return passed(result) ? 0 : 1;
 }
@@ -89,7 +95,7 @@ function parse(name, defaultSeeds, defaultFirstSeed, args) {
   const known = [...members('packages'), ...members('apps')].filter(({ dir }) =>
     existsSync(join(dir, 'test', `${name}.ts`)),
   );
-  const usage = `usage: npm run ${name} -- PACKAGE [--seeds N] [--first-seed N] [--scenario NAME] [--dist] [--json]${name === 'soak' ? ' [--record]' : ''}`;
+  const usage = `usage: npm run ${name} -- PACKAGE [--seeds N] [--first-seed N] [--scenario NAME] [--dist] [--json]${name === 'soak' ? ' [--minutes N] [--record]' : ''}`;
   const list = `Packages with a test/${name}.ts: ${known.map((m) => m.name).join(', ') || 'none'}.`;
   if (args.length === 0 || args.includes('--help')) throw new Stop(`${usage}\n${list}`);
   let parsed;
@@ -98,7 +104,8 @@ function parse(name, defaultSeeds, defaultFirstSeed, args) {
       args,
       allowPositionals: true,
       options: {
-        seeds: { type: 'string', default: String(defaultSeeds) },
+        seeds: { type: 'string' },
+        ...(name === 'soak' && { minutes: { type: 'string' } }),
         'first-seed': { type: 'string', default: String(defaultFirstSeed) },
         scenario: { type: 'string' },
         dist: { type: 'boolean', default: false },
@@ -119,13 +126,20 @@ function parse(name, defaultSeeds, defaultFirstSeed, args) {
         : 'Name one package.';
     throw new Stop(`${wrong}\n${usage}\n${list}`);
   }
-  const seeds = wholeNumber('--seeds', values.seeds, 1);
+
+  const minutes = values.minutes === undefined ? undefined : Number(values.minutes);
+  if (minutes !== undefined && !(minutes > 0 && Number.isFinite(minutes))) {
+    throw new Stop(`--minutes must be a positive number, got '${values.minutes}'.`);
+  }
+  const seedsText = values.seeds ?? String(minutes ? DEFAULT_MIN_SEEDS : defaultSeeds);
+  const seeds = wholeNumber('--seeds', seedsText, 1);
   const firstSeed = wholeNumber('--first-seed', values['first-seed'], 0);
   return {
     member,
     json: values.json,
     dist: values.dist,
     record: values.record,
+    minutes,
     seeds,
     firstSeed,
     scenario: values.scenario,

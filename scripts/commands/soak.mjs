@@ -1,4 +1,4 @@
-// `npm run soak -- PACKAGE [--seeds N] [--first-seed N] [--json]`: the long simulations.
+// `npm run soak -- PACKAGE [--seeds N] [--minutes N] [--first-seed N] [--json]`: the long simulations.
 // Unlike the tests, a soak starts at a random seed by default. The report names that seed.
 import { randomInt } from 'node:crypto';
 import { evidence } from './evidence.mjs';
