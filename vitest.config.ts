@@ -1,8 +1,19 @@
-// Tests come in two tiers, selected by DS_TIER: `quick` for `npm test`, `release` for
-// `npm run test:release`. Without DS_TIER, as in `npx vitest packages/raft`, every test runs.
+// The one configuration of all tests. vitest also finds it from the folder of a package or app, and
+// then runs only the tests of that member.
+//
+// Tests come in two tiers, selected by `--mode`: `quick` for `npm test`, `release` for
+// `npm run test:release`. Without it, as in `npx vitest packages/raft`, every test runs.
 // A file's name or folder selects its tier and its process: see "Tests" in CONTRIBUTING.md.
-import { defineConfig } from 'vitest/config';
+import { join, relative } from 'node:path';
+import { defineConfig, type TestProjectConfiguration } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
+
+type Tier = 'quick' | 'release';
+
+const ROOT = import.meta.dirname;
+
+/** The workspace member in whose folder vitest was started, such as `packages/raft`. */
+const MEMBER = /^(packages|apps)[\\/][^\\/]+/.exec(relative(ROOT, process.cwd()))?.[0];
 
 /** Release tier. Each file gets its own process. */
 const SLOW = [
@@ -14,7 +25,7 @@ const SLOW = [
 /** Release tier. These only compute, and share processes, which saves them seconds of warm-up. */
 const HEAVY = ['**/*.heavy.test.ts'];
 
-/** Release tier, and only with DS_EXTENDED, so that `.ci/run` ends within an hour on two cores. */
+/** Release tier, and only with DS_EXTENDED, to keep `.ci/run` short. */
 const EXTENDED = ['**/*.extended.test.ts'];
 
 const RELEASE_ONLY = [...SLOW, ...HEAVY];
@@ -35,23 +46,10 @@ const QUICK_ISOLATED = ['**/*.isolated.test.ts'];
 /** The share of each simulation's seeds that fits the time budget of a tier. */
 const TIER_SEEDS = '0.1';
 
-const { DS_TIER: tier, DS_SEEDS, DS_FIRST_SEED, DS_EXTENDED } = process.env;
+const { DS_SEEDS, DS_FIRST_SEED, DS_EXTENDED } = process.env;
 
-/**
- * Timeouts only catch hangs, and leave room for a busy machine. A quick file needs a few seconds of
- * CPU, unless DS_SEEDS multiplies its work.
- */
-const TIMEOUT_MS = tier === 'quick' && !DS_SEEDS ? 60_000 : 600_000;
-
-const anywhere = (patterns: string[]) => patterns.map((each) => `{packages,apps,scripts}/${each}`);
-const exclude = [
-  '**/{node_modules,dist,.ds}/**',
-  ...(tier === 'quick' ? RELEASE_ONLY : []),
-  ...(tier === 'release' && !DS_EXTENDED ? EXTENDED : []),
-];
-const isolated = anywhere([...SLOW, ...(tier === 'release' ? [] : QUICK_ISOLATED)]);
-const computing = tier === 'release' ? anywhere(LONG_SIMULATIONS) : [];
-const shared = anywhere(tier === 'release' ? HEAVY : ['**/*.test.ts']);
+const anywhere = (patterns: string[]): string[] =>
+  MEMBER ? patterns : patterns.map((each) => `{packages,apps,scripts}/${each}`);
 
 // Packages are tested from their sources, so no build has to come first.
 const conditions = ['@ds/source', 'node'];
@@ -79,7 +77,6 @@ const LATE_OPTIMIZATION = lateOptimization(500_000);
 
 /** For the heavy files and simulations of the release tier: between that and V8's default. */
 const LONG_RUN_OPTIMIZATION = lateOptimization(160_000);
-const SHARED_OPTIMIZATION = tier === 'release' ? LONG_RUN_OPTIMIZATION : LATE_OPTIMIZATION;
 
 /** Lets scripts/testing/in-thread-hooks.mjs halve the time that a test file takes to load. */
 const FAST_IMPORTS = process.version.startsWith('v20.') ? ['--expose-internals'] : [];
@@ -94,10 +91,7 @@ const nativeImports = {
  * In the release tier, tests that only compute use the time in which the others wait (see
  * vitest-task.mjs). They yield the processor to those, and so may take several times as long.
  */
-const background =
-  tier === 'release'
-    ? { env: { DS_BACKGROUND: '1' }, testTimeout: 1_800_000, hookTimeout: 1_800_000 }
-    : {};
+const BACKGROUND = { env: { DS_BACKGROUND: '1' }, testTimeout: 1_800_000, hookTimeout: 1_800_000 };
 
 /**
  * Keeps a member's files together, so that its result is known early. Within a project the
@@ -114,58 +108,85 @@ class ByMember extends BaseSequencer {
   }
 }
 
-export default defineConfig({
-  resolve: { conditions },
-  ssr: { resolve: { conditions } },
-  test: {
-    testTimeout: TIMEOUT_MS,
-    hookTimeout: TIMEOUT_MS,
-    env: {
-      DS_SEEDS: DS_SEEDS || (tier ? TIER_SEEDS : '1'),
-      DS_FIRST_SEED: DS_FIRST_SEED || '0',
-      DS_REQUIRE_EVIDENCE: '1',
+/** Divides a tier's files by the kind of process that they need. */
+function projectsOf(tier: Tier | undefined): TestProjectConfiguration[] {
+  const exclude = [
+    '**/{node_modules,dist,.ds}/**',
+    ...(tier === 'quick' ? RELEASE_ONLY : []),
+    ...(tier === 'release' && !DS_EXTENDED ? EXTENDED : []),
+  ];
+  const isolated = anywhere([...SLOW, ...(tier === 'release' ? [] : QUICK_ISOLATED)]);
+  const computing = tier === 'release' ? anywhere(LONG_SIMULATIONS) : [];
+  const shared = anywhere(tier === 'release' ? HEAVY : ['**/*.test.ts']);
+
+  const background = tier === 'release' ? BACKGROUND : {};
+  const sharedOptimization = tier === 'release' ? LONG_RUN_OPTIMIZATION : LATE_OPTIMIZATION;
+
+  return [
+    {
+      extends: true,
+      test: {
+        ...nativeImports,
+        ...background,
+        name: 'shared',
+        isolate: false,
+        execArgv: [...FAST_IMPORTS, LARGE_NURSERY, ...(tier ? sharedOptimization : [])],
+        include: shared,
+        exclude: [...exclude, ...isolated, ...MOCKING],
+      },
     },
-    sequence: { setupFiles: 'list', sequencer: ByMember },
-    projects: [
-      {
-        extends: true,
-        test: {
-          ...nativeImports,
-          ...background,
-          name: 'shared',
-          isolate: false,
-          execArgv: [...FAST_IMPORTS, LARGE_NURSERY, ...(tier ? SHARED_OPTIMIZATION : [])],
-          include: shared,
-          exclude: [...exclude, ...isolated, ...MOCKING],
-        },
+    {
+      extends: true,
+      test: {
+        ...nativeImports,
+        name: 'isolated',
+        execArgv: FAST_IMPORTS,
+        // The programs that release tests start would inherit `execArgv`. The setup file sets these.
+        env: { DS_V8_FLAGS: tier ? LATE_OPTIMIZATION.join(' ') : '' },
+        include: isolated,
+        exclude: [...exclude, ...computing],
       },
-      {
-        extends: true,
-        test: {
-          ...nativeImports,
-          name: 'isolated',
-          execArgv: FAST_IMPORTS,
-          // The programs that release tests start would inherit `execArgv`. The setup file sets these.
-          env: { DS_V8_FLAGS: tier ? LATE_OPTIMIZATION.join(' ') : '' },
-          include: isolated,
-          exclude: [...exclude, ...computing],
-        },
+    },
+    {
+      extends: true,
+      test: {
+        ...nativeImports,
+        ...background,
+        name: 'computing',
+        execArgv: [...FAST_IMPORTS, LARGE_NURSERY, ...LONG_RUN_OPTIMIZATION],
+        include: computing,
+        exclude,
       },
-      {
-        extends: true,
-        test: {
-          ...nativeImports,
-          ...background,
-          name: 'computing',
-          execArgv: [...FAST_IMPORTS, LARGE_NURSERY, ...LONG_RUN_OPTIMIZATION],
-          include: computing,
-          exclude,
-        },
+    },
+    {
+      extends: true,
+      test: { name: 'mocking', setupFiles: [SETUP], include: tier === 'release' ? [] : MOCKING },
+    },
+  ];
+}
+
+export default defineConfig(({ mode }) => {
+  const tier = mode === 'quick' || mode === 'release' ? mode : undefined;
+  // Timeouts only catch hangs, and leave room for a busy machine. A quick file needs a few seconds
+  // of CPU, unless DS_SEEDS multiplies its work.
+  const timeoutMs = tier === 'quick' && !DS_SEEDS ? 60_000 : 600_000;
+
+  return {
+    root: ROOT,
+    resolve: { conditions },
+    ssr: { resolve: { conditions } },
+    test: {
+      dir: join(ROOT, MEMBER ?? ''),
+      testTimeout: timeoutMs,
+      hookTimeout: timeoutMs,
+      env: {
+        DS_TIER: tier ?? '',
+        DS_SEEDS: DS_SEEDS || (tier ? TIER_SEEDS : '1'),
+        DS_FIRST_SEED: DS_FIRST_SEED || '0',
+        DS_REQUIRE_EVIDENCE: '1',
       },
-      {
-        extends: true,
-        test: { name: 'mocking', setupFiles: [SETUP], include: tier === 'release' ? [] : MOCKING },
-      },
-    ],
-  },
+      sequence: { setupFiles: 'list', sequencer: ByMember },
+      projects: projectsOf(tier),
+    },
+  };
 });

@@ -7,6 +7,7 @@
 
 const OLDEST_NODE = [20, 19];
 const COMMANDS = [
+  'build',
   'demo',
   'docs',
   'reference',

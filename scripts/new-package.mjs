@@ -55,8 +55,8 @@ function manifest() {
     scripts: {
       build: 'tsup',
       prepack: 'tsup',
-      test: 'node ../../scripts/testing/vitest-task.mjs quick',
-      'test:release': 'node ../../scripts/testing/vitest-task.mjs release',
+      test: 'vitest run --mode quick',
+      'test:release': 'vitest run --mode release',
     },
     publishConfig: { access: 'public' },
     devDependencies: { '@ds/internal': 'workspace:*' },

@@ -7,7 +7,6 @@ import { build, turbo } from '../setup/build.mjs';
 import { handOver } from '../setup/child.mjs';
 import { Stop } from '../setup/stop.mjs';
 import { members, publicPackages, ROOT, readJson } from '../setup/workspace.mjs';
-import { dataHint } from '../testing/data-tests.mjs';
 import { environmentHash } from '../testing/environment.mjs';
 import { nameOf } from '../testing/member-reporter.mjs';
 import {
@@ -18,6 +17,7 @@ import {
   taskLine,
   writeReport,
 } from '../testing/report.mjs';
+import { skipLines } from '../testing/skips.mjs';
 
 /**
  * @typedef {import('../testing/report.mjs').TaskResult} TaskResult
@@ -51,9 +51,10 @@ export async function run(args) {
   const results = await Promise.all([runChecks(checks, flags), runTests(tests, flags)]);
 
   const totals = countResults(results.flat(), IS_CI);
-  for (const title of totals.skipped) console.log(`skipped: ${title}`);
-  const hint = dataHint(totals.skipped);
-  if (hint) console.log(hint);
+  if (verbose) {
+    for (const { title } of totals.skipped) console.log(`skipped: ${title}`);
+  }
+  for (const line of skipLines(totals.skipped)) console.log(line);
   for (const title of totals.failed) console.log(`FAILED: ${title}`);
   console.log(`\n${summaryLine(totals)}`);
   const [passed, failed, skipped] = [totals.passed, totals.failed.length, totals.skipped.length];

@@ -5,8 +5,8 @@ import { passed as soakPassed } from '../commands/soak.mjs';
 import { parse } from '../commands/test.mjs';
 import { handOver } from '../setup/child.mjs';
 import { members } from '../setup/workspace.mjs';
-import { dataHint } from '../testing/data-tests.mjs';
 import { countResults, summaryLine, taskLine } from '../testing/report.mjs';
+import { skipLines } from '../testing/skips.mjs';
 
 describe('the selection of tasks', () => {
   const all = [...members('packages'), ...members('apps')];
@@ -29,8 +29,8 @@ describe('the selection of tasks', () => {
 
   it.each(all)('finds both test tasks in $name', ({ manifest }) => {
     expect(manifest.scripts).toMatchObject({
-      test: 'node ../../scripts/testing/vitest-task.mjs quick',
-      'test:release': 'node ../../scripts/testing/vitest-task.mjs release',
+      test: 'vitest run --mode quick',
+      'test:release': expect.stringMatching(/^vitest run --mode release/),
     });
   });
 });
@@ -68,10 +68,22 @@ describe('the final count', () => {
     expect(count(true, files, true)).toBe('0 passed, 2 failed');
   });
 
-  it('points to the list of data sets only if a skipped test reads one', () => {
-    const skipped = ['log.test.ts: needs Redis', 'packages/raft/test/known/quorum.test.ts: agrees'];
-    expect(dataHint(skipped)).toContain('docs/evidence.md#known-answers');
-    expect(dataHint(skipped.slice(0, 1))).toBeUndefined();
+  it('is preceded by one line for each reason to skip', () => {
+    const twice = file('passed', ['skipped', 'skipped']);
+    const files = [
+      { ...twice, name: 'packages/raft/test/known/quorum.test.ts' },
+      { ...twice, name: 'packages/clock/test/known/hybrid-timestamp.test.ts' },
+      {
+        ...twice,
+        assertionResults: [{ status: 'skipped', fullName: 'draws', note: 'no Firefox' }],
+      },
+      twice,
+    ];
+    expect(skipLines(countResults([{ task: 'task', ok: true, files }], false).skipped)).toEqual([
+      'skipped 4: no data set in DS_DATA (see docs/evidence.md#known-answers)',
+      'skipped 1: no Firefox',
+      expect.stringMatching(/^skipped 2: a program/),
+    ]);
   });
 
   it('counts a file that did not load, and an error outside every test', () => {

@@ -18,18 +18,8 @@ export const DATA_TESTS = [
   'packages/txn/test/known/recorded.',
 ];
 
-/**
- * Tells a contributor where to find the data, if one of the tests needs a data set.
- * @param {string[]} titles of skipped tests, each of which starts with the path of its file
- * @returns {string | undefined}
- */
-export function dataHint(titles) {
-  if (!titles.some(readsData)) return undefined;
-  return 'Some skipped tests need a data set in DS_DATA: see docs/evidence.md#known-answers';
-}
-
 /** @param {string} file */
-function readsData(file) {
+export function readsData(file) {
   return DATA_TESTS.some((start) => file.startsWith(start));
 }
 

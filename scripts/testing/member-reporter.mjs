@@ -157,10 +157,11 @@ export function nameOf(/** @type {string} */ dir) {
  */
 function resultOf(module, message) {
   const assertionResults = Array.from(module.children.allTests(), (test) => {
-    const { state, errors = [] } = test.result();
+    const { state, note, errors = [] } = test.result();
     return {
       status: state,
       fullName: test.fullName,
+      note,
       failureMessages: errors.map((error) => `${error.name}: ${error.message}`),
     };
   });

@@ -8,8 +8,9 @@ const MAX_CAUSE_LINES = 3;
 const MAX_CAUSE_COLUMNS = 300;
 
 /**
- * @typedef {{ passed: number, failed: string[], skipped: string[] }} Totals
- * @typedef {{ status: string, fullName: string, failureMessages?: string[] | null }} TestResult
+ * @typedef {{ passed: number, failed: string[], skipped: import('./skips.mjs').Skip[] }} Totals
+ * @typedef {{ status: string, fullName: string, note?: string,
+ *   failureMessages?: string[] | null }} TestResult
  * @typedef {{ name: string, status: string, message?: string, durationMs?: number,
  *   cpuMs?: number, assertionResults: TestResult[] }} FileResult
  * @typedef {{ task: string, ok: boolean, files?: FileResult[] }} TaskResult
@@ -69,7 +70,7 @@ export function countResults(tasks, isCi) {
           totals.failed.push(withCause(title, test.failureMessages?.[0]));
         else if (isCi && !lacksData(name))
           totals.failed.push(`${title} (skipped, which CI=true does not allow)`);
-        else totals.skipped.push(title);
+        else totals.skipped.push({ file: name, title, note: test.note });
       }
       const hasFailedTest = assertionResults.some((test) => test.status === 'failed');
       if (status === 'failed' && !hasFailedTest) totals.failed.push(withCause(name, message));

@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import { relative } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, beforeEach, expect } from 'vitest';
+import { ROOT } from '../setup/workspace.mjs';
 import { disableAsyncContexts } from './async-contexts.ts';
 import { takeCpuMs } from './cpu-time.ts';
 
@@ -30,7 +31,7 @@ function reseed(scope: string): void {
   counter = 1;
 }
 
-reseed(relative(process.cwd(), expect.getState().testPath ?? ''));
+reseed(relative(ROOT, expect.getState().testPath ?? ''));
 beforeEach(({ task }) => reseed(task.id));
 afterAll(disableAsyncContexts);
 // biome-ignore lint/correctness/noEmptyPattern: vitest requires a pattern for the fixtures

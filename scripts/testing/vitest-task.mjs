@@ -2,7 +2,7 @@
 // the reports that `npm test` counts. All members run together, so that the modules which they
 // have in common are loaded and optimized once per worker.
 //
-// usage: node vitest-task.mjs quick|release [--quiet] [FOLDER...]   (default: the working directory)
+// usage: node vitest-task.mjs quick|release [--quiet] FOLDER...
 import { availableParallelism } from 'node:os';
 import { join, relative, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
@@ -31,11 +31,10 @@ const { values, positionals } = parseArgs({
   allowPositionals: true,
 });
 const [tier, ...folders] = positionals;
-const dirs = (folders.length > 0 ? folders : ['.']).map((folder) => resolve(folder));
+const dirs = folders.map((folder) => resolve(folder));
 
 // Tests resolve paths such as DS_DATA against the repository root.
 process.chdir(ROOT);
-process.env.DS_TIER = tier;
 // The tests start thousands of Node processes.
 keepCertificatesForDownloads();
 const results = new MemberResults(dirs, tier, LANES[tier].length);
@@ -45,6 +44,7 @@ const runs = LANES[tier].map((lane) => {
   const reporter = new MemberReporter(results);
   return startVitest('test', filters, {
     ...lane,
+    mode: tier,
     run: true,
     passWithNoTests: true,
     reporters: values.quiet ? [reporter] : ['default', reporter],
