@@ -18,8 +18,7 @@ import {
   TRANSPORT_WITH_PEERS,
   validator,
 } from '@ds/internal';
-import { ByteReader } from '../encoding/bytes.ts';
-import type { CrdtError } from '../errors.ts';
+import { CrdtError } from '../errors.ts';
 import { Status } from '../status.ts';
 import type { Replicated } from '../sync/deprecated.ts';
 import { EventCounter } from '../sync/event-counter.ts';
@@ -28,7 +27,7 @@ import { versionOf } from '../sync/replicator-options.ts';
 import type { SyncMessage } from '../sync/sync-message.ts';
 import { undecodableWarning } from '../sync/sync-message.ts';
 import { decodeVersion, type VersionVector } from '../sync/version-vector.ts';
-import { readColumn } from '../text/sections.ts';
+import { decompressUpdate } from './compressed-updates.ts';
 import { documentIdOf, SERVER } from './document-identity.ts';
 import { isPresence, type Presence, type PresenceOf } from './presence.ts';
 import { PresenceClient } from './presence-client.ts';
@@ -95,8 +94,6 @@ const FINAL: ReadonlySet<string> = new Set([
 ]);
 const DIVERGED: ReadonlySet<string> = new Set(['another-document', 'replica-taken']);
 const FIRST_RETRY_MS = 500;
-/** The replicator sends a larger update in parts. */
-const MAX_UNPACKED_BYTES = 2 ** 19;
 
 /**
  * Syncs `document` with its room on the server until `leave()`. Client and server exchange missing
@@ -299,8 +296,8 @@ export class Room<P extends Presence = Presence> {
       case 'people':
         if (isIn(this.#servers.get(from))) this.#presence?.receive(message);
         break;
-      case 'packed':
-        this.#unpack(from, message.bytes);
+      case 'update':
+        if (isIn(this.#servers.get(from))) this.#receiveUpdate(from, message.bytes);
         break;
       case 'join':
       case 'leave':
@@ -311,15 +308,16 @@ export class Room<P extends Presence = Presence> {
     }
   }
 
-  #unpack(from: string, packed: Uint8Array): void {
+  #receiveUpdate(from: string, sent: Uint8Array): void {
     let bytes: Uint8Array;
     try {
-      bytes = readColumn(new ByteReader(packed), undefined, MAX_UNPACKED_BYTES);
+      bytes = decompressUpdate(sent);
     } catch (error) {
-      this.#rejected(from, error as CrdtError);
+      if (!(error instanceof CrdtError)) throw error;
+      this.#rejected(from, error);
       return;
     }
-    this.#receive(from, { room: this.#name, kind: 'update', bytes });
+    this.#deliver(from, { kind: 'update', bytes });
   }
 
   #join(server: string): void {
@@ -346,7 +344,7 @@ export class Room<P extends Presence = Presence> {
       kind: 'join',
       origin,
       replica,
-      unpacks: true,
+      acceptsCompressed: true,
     });
   }
 

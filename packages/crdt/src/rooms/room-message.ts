@@ -45,13 +45,8 @@ export type RoomMessage = {
       readonly origin: Uint8Array;
       /** The client's replica id. */
       readonly replica: number;
-      /** Whether the client reads `packed` messages. Clients up to 0.9.0 omit it. */
-      readonly unpacks?: boolean;
-    }
-  | {
-      readonly kind: 'packed';
-      /** A large update from the server, compressed. */
-      readonly bytes: Uint8Array;
+      /** Whether the server may compress its updates. Clients up to 0.9.0 omit it. */
+      readonly acceptsCompressed?: boolean;
     }
   | {
       readonly kind: 'joined';
@@ -137,10 +132,13 @@ export function decodeRoomMessage(plain: unknown): RoomMessage {
       return { room, kind };
     case 'join':
       if (!(origin instanceof Uint8Array)) throw malformed('a join without origin');
-      return { room, kind, origin, replica: count(replica), unpacks: rest.unpacks === true };
-    case 'packed':
-      if (!(rest.bytes instanceof Uint8Array)) throw malformed('a message without bytes');
-      return { room, kind, bytes: rest.bytes };
+      return {
+        room,
+        kind,
+        origin,
+        replica: count(replica),
+        acceptsCompressed: rest.acceptsCompressed === true,
+      };
     case 'joined':
       if (access !== 'write' && access !== 'read') throw malformed('invalid access');
       return {

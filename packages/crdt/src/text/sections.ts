@@ -32,13 +32,13 @@ export function writeColumn(
   writer.bytes(shorter);
 }
 
+/** @param maxBytes bounds the allocation. By default it allows four bytes for each character. */
 export function readColumn(
   reader: ByteReader,
   dictionary: Uint8Array = NOTHING,
-  most: number = 4 * MAX_EVENTS,
+  maxBytes: number = 4 * MAX_EVENTS,
 ): Uint8Array {
-  // Bound the allocation: a character takes at most four bytes.
-  const length = reader.atMost(most, 'a length');
+  const length = reader.atMost(maxBytes, 'a length');
   const packed = reader.bytes(reader.integer());
   return packed.length === length ? packed : decompress(packed, length, dictionary);
 }

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { Document, pruning } from '../../src/document.ts';
+import { Document, pruning, text } from '../../src/document.ts';
 import { openServerDocument, replicaOf, weightOfAll } from '../../src/rooms/server-document.ts';
 
 it('loads a pruned document whole, and counts its memory', () => {
@@ -12,4 +12,15 @@ it('loads a pruned document whole, and counts its memory', () => {
   const loaded = openServerDocument(pruned.save());
   expect(replicaOf(loaded, schema, Math.random).value).toEqual(client.value);
   expect(weightOfAll(loaded)).toBeGreaterThan(1_000);
+});
+
+it('counts the same memory whether keystrokes arrive one by one or as a run', () => {
+  const client = new Document({ replica: 1, schema: { note: text() } });
+  const live = openServerDocument();
+  for (const [at, key] of [...'café au lait '.repeat(40)].entries()) {
+    live.apply(client.change(({ note }) => note.insert(at, key)));
+  }
+  for (let at = 400; at > 300; at -= 1) live.apply(client.change(({ note }) => note.delete(at, 1)));
+
+  expect(weightOfAll(openServerDocument(client.save()))).toBe(weightOfAll(live));
 });
