@@ -96,6 +96,6 @@ it.each([
     expect(send.mock.calls.map(([, message]) => message)).toMatchObject(early);
     await room.flush();
     expect(send).toHaveBeenCalledWith('alice', expect.objectContaining({ kind }));
-    expect(room.view(schema).value.todos).toHaveLength(length);
+    expect(room.views.latest(schema).value.todos).toHaveLength(length);
   },
 );

@@ -12,7 +12,6 @@
 import { argument, callable, type Fields, flag, required, signal, word } from '@ds/internal';
 import type { DocumentSchema } from '../../document/api/options.ts';
 import { record as aRecord, type ValueOf } from '../../document/fields/schema.ts';
-import { exceeds } from '../../sync/version-vector.ts';
 import type { HostedRoom } from '../hosted-room.ts';
 import type { JournalLog } from './journal-log.ts';
 import {
@@ -70,8 +69,7 @@ export function savedRoomOf(room: HostedRoom, log: JournalLog): SavedRoom {
     version: log.cursor.version,
     value(schema) {
       argument('value: the schema', schema, aRecord);
-      const view = room.view(schema);
-      return exceeds(view.version(), durable) ? view.at(durable) : view.value;
+      return room.views.savedValue(schema, durable);
     },
   };
 }

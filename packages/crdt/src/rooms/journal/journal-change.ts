@@ -55,7 +55,7 @@ export class JournalChange<S extends DocumentSchema> {
       room.pruneIfDue();
       return true;
     } catch (error) {
-      room.discardView();
+      room.views.discardLatest();
       this.hasChanged = this.#isIn(log);
       if (error instanceof StaleRoom) return false;
       throw error;
@@ -78,7 +78,7 @@ export class JournalChange<S extends DocumentSchema> {
   /** Returns false if the callback changed nothing. */
   async #run(room: HostedRoom, log: JournalLog): Promise<boolean> {
     const { changes } = log;
-    const view = room.view(this.#schema);
+    const view = room.views.latest(this.#schema);
     const { replica, edits: before } = view;
     const update = view.change(this.#edit);
     const { edits: after } = view;
@@ -87,7 +87,7 @@ export class JournalChange<S extends DocumentSchema> {
       return false;
     }
     room.prepareFor(update);
-    await room.whileTentative(async () => {
+    await room.views.whileTentative(async () => {
       await room.flush();
       this.#inDoubt.set(replica, after);
       await log.appendChange({
@@ -104,7 +104,7 @@ export class JournalChange<S extends DocumentSchema> {
       // The stream has moved on without the update, so it can never land and its ids are free again.
       // A new replica id for each rerun would stay in every version vector permanently.
       this.#inDoubt.delete(replica);
-      room.discardView(replica);
+      room.views.discardLatest(replica);
     });
     return true;
   }

@@ -20,6 +20,7 @@ import { malformed } from '../../errors.ts';
 import { exceeds, type VersionVector } from '../../sync/version-vector.ts';
 import { documentIdOf } from '../document-identity.ts';
 import { RoomLog, type Watermark } from '../room-log.ts';
+import type { DurableVersion } from '../room-views.ts';
 import { openServerDocument, prunedVersion } from '../server-document.ts';
 import { decodeSnapshot, type Entry, encodeSnapshot, PART_BYTES } from './records.ts';
 import { type Draft, StreamCursor, type StreamPorts } from './stream-cursor.ts';
@@ -108,8 +109,8 @@ export class JournalLog extends RoomLog {
   }
 
   /** Returns a copy of the version that the stream holds. */
-  durableVersion(): VersionVector {
-    return new Map(this.#durable);
+  durableVersion(): DurableVersion {
+    return { version: new Map(this.#durable), prefix: this.#durablePrefix };
   }
 
   /** The document's identity, if clients may have seen it. */
