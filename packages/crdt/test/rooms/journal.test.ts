@@ -994,6 +994,40 @@ describe('a server that cannot read the journal', () => {
   });
 });
 
+describe('a server that loses its journal before its first room', () => {
+  function cutOff(code = 'JOURNAL_FAILED') {
+    const site = new Site();
+    const reads = vi.spyOn(site.journal, 'read').mockImplementation(() => {
+      throw failure(code);
+    });
+    return { site, reads, ...site.server() };
+  }
+
+  it.each([
+    ['one request', 6_000],
+    ['no request', 66_000],
+  ])('reports that after %s, and recovers without a client', async (cause, ms) => {
+    const { site, reads, rooms } = cutOff();
+    if (cause === 'one request') await expect(rooms.load('a')).rejects.toThrow('JOURNAL_FAILED');
+    await site.pass(ms - 2_000, 500);
+    expect(rooms.status().journalFailure).toBeUndefined();
+    await site.pass(2_000, 500);
+    expect(rooms.status().journalFailure).toBe('Error: JOURNAL_FAILED');
+
+    reads.mockRestore();
+    await site.pass(2_000, 500);
+    expect(rooms.status().journalFailure).toBeUndefined();
+  });
+
+  it.each(['it', 'the journal'])('stops trying once %s is closed', async (which) => {
+    const { site, reads, rooms } = cutOff(which === 'it' ? 'JOURNAL_FAILED' : 'JOURNAL_CLOSED');
+    await expect(rooms.load('a')).rejects.toThrow('JOURNAL_');
+    if (which === 'it') await rooms.close();
+    await site.pass(10_000, 500);
+    expect(reads).toHaveBeenCalledTimes(1);
+  });
+});
+
 describe('a change from onChange', () => {
   const storages = ['journal', 'store'];
   const optionsFor = (storage: string): object =>

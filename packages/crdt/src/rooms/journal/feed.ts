@@ -104,6 +104,17 @@ export class Feed {
     void this.#follow();
   }
 
+  /** Counts a failed read towards an {@link outage}, which lasts until the feed reads again. */
+  noteFailure(error: unknown): void {
+    const nowMs = this.#clock.monotonic();
+    this.#failingSinceMs ??= nowMs;
+    const isFinal = factsOf(error).code === 'JOURNAL_CLOSED';
+    if (!isFinal && nowMs - this.#failingSinceMs < OUTAGE_MS) return;
+
+    this.outage = { error };
+    this.#listener.cutOff();
+  }
+
   close(): void {
     this.#ending.abort();
     this.reads.close();
@@ -126,14 +137,6 @@ export class Feed {
     // The time of a live read includes waiting, so a server that never appends has only this sample.
     this.reads.observe(this.#clock.monotonic() - startMs);
     return newest;
-  }
-
-  #noteFailure(error: unknown, isFinal: boolean): void {
-    const nowMs = this.#clock.monotonic();
-    this.#failingSinceMs ??= nowMs;
-    if (!isFinal && nowMs - this.#failingSinceMs < OUTAGE_MS) return;
-    this.outage = { error };
-    this.#listener.cutOff();
   }
 
   async #seekEnd(): Promise<void> {
@@ -206,7 +209,7 @@ export class Feed {
         if (code === 'JOURNAL_REMOVED') gap ??= { isHistoryLost };
         // A single failure is usually a lost connection, which the next read replaces.
         else if (failures === 1 || code === 'JOURNAL_CLOSED') this.#listener.failed(error);
-        this.#noteFailure(error, code === 'JOURNAL_CLOSED');
+        this.noteFailure(error);
         if (code === 'JOURNAL_CLOSED') return;
       }
       const deadline = this.#clock.monotonic() + backoffMs(failures, FIRST_RETRY_MS, MAX_RETRY_MS);
