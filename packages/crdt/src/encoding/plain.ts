@@ -13,7 +13,7 @@ export type Plain = Key | Uint8Array | readonly Plain[] | { readonly [key: strin
 const BYTES = 5;
 const ARRAY = 6;
 const OBJECT = 7;
-const MAX_DEPTH = 64;
+export const MAX_DEPTH = 64;
 
 export function writePlain(writer: ByteWriter, value: Plain, depth = 0): void {
   if (depth > MAX_DEPTH) throw new RangeError(`a value nested deeper than ${MAX_DEPTH}`);

@@ -48,3 +48,12 @@ it('an imported document opens in TipTap, and is rendered as the same HTML', asy
     html,
   );
 });
+
+it('TipTap keeps saving after a list whose start is not a number', async () => {
+  const { document, editor } = open(1);
+  await Promise.resolve();
+  editor.commands.setContent('<p>a</p><ol start=""><li>one</li></ol><p>end</p>');
+  editor.commands.insertContentAt(2, 'b');
+  expect(editor.state.doc.textContent).toBe('aboneend');
+  expect(exportContent(document.value.body, editor.schema)).toEqual(editor.getJSON());
+});

@@ -3,10 +3,11 @@
  * and remote changes and undos become editor transactions.
  *
  * Invariant: after each transaction the editor's content equals the text. Both count UTF-16 code
- * units, and the line separator is fixed so that CodeMirror does not normalize characters.
+ * units, and the line separator is fixed so that CodeMirror does not normalize characters. An edit
+ * that cannot be written is taken back, and CodeMirror reports the cause to its `exceptionSink`.
  */
 
-import { Annotation, EditorState, type Extension, Transaction } from '@codemirror/state';
+import { Annotation, EditorState, type Extension, Prec, Transaction } from '@codemirror/state';
 import { EditorView, keymap, ViewPlugin, type ViewUpdate } from '@codemirror/view';
 import { argument, checkOptions, type Fields, object, oneOf } from '@ds/internal';
 import type { Document } from '../../document/api/document.ts';
@@ -83,7 +84,10 @@ export function sharedText<S extends DocumentSchema>(
     EditorView.clipboardInputFilter.of((pasted) => pasted.replace(/\r\n?/g, LINE_SEPARATOR)),
     remoteCursors,
     binding,
-    EditorView.updateListener.of((update) => update.view.plugin(binding)?.write(update)),
+    // An earlier listener could dispatch an edit, which would be written before the one it follows.
+    Prec.highest(
+      EditorView.updateListener.of((update) => update.view.plugin(binding)?.write(update)),
+    ),
     keymap.of([
       { key: 'Mod-z', run: undo, preventDefault: true },
       { key: 'Mod-y', run: redo, preventDefault: true },
@@ -105,6 +109,7 @@ class Binding {
   readonly #text: TextBinding;
   readonly #room: SharedTextRoom | undefined;
   readonly #ends: (() => void)[];
+  #stopWatching: () => void;
   /** Whether the editor mirrors the text. False before the first render and after `destroy`. */
   #isBound = false;
   #isWriting = false;
@@ -125,16 +130,15 @@ class Binding {
     this.#document = document;
     this.#text = text;
     this.#room = room;
+    this.#stopWatching = this.#watchText();
     this.#ends = [
-      text.onChange((edits) => {
-        if (this.#isBound && !this.#isWriting) this.#show(edits);
-      }),
+      () => this.#stopWatching(),
       room?.onStatus(() => {
         if (this.#isBound && room.status.others !== this.#others) this.#show([]);
       }) ?? (() => {}),
     ];
     // CodeMirror forbids dispatching while the view is being constructed.
-    void Promise.resolve().then(() => this.#begin());
+    void Promise.resolve().then(() => this.#showWholeText());
   }
 
   destroy(): void {
@@ -145,25 +149,12 @@ class Binding {
 
   /** Writes the editor's transactions to the document. */
   write({ transactions, selectionSet, docChanged, focusChanged }: ViewUpdate): void {
-    for (const transaction of transactions) {
-      if (!transaction.docChanged || transaction.annotation(fromDocument)) continue;
-      const edits: TextEdit[] = [];
-      transaction.changes.iterChanges((from, to, _newFrom, _newTo, inserted) => {
-        const insert = inserted.sliceString(0, inserted.length, LINE_SEPARATOR);
-        edits.push({ from, to, insert });
-      });
-      const kind = MERGEABLE_EVENTS.find((event) => transaction.isUserEvent(event)) ?? '';
-      const atMs = transaction.annotation(Transaction.time) ?? 0;
-      const last = this.#last;
-      const isSoon = atMs - last.atMs < UNDO_GROUP_MS && last.edits === this.#document.edits;
-      const isUndoable = transaction.annotation(Transaction.addToHistory) !== false;
-      this.#isWriting = true;
-      try {
-        this.#text.edit(edits, isUndoable ? isSoon && kind !== '' && kind === last.kind : null);
-      } finally {
-        this.#isWriting = false;
-      }
-      this.#last = { atMs, kind: isUndoable ? kind : '', edits: this.#document.edits };
+    try {
+      for (const transaction of transactions) this.#writeTransaction(transaction);
+    } catch (error) {
+      // Otherwise the editor would show unsaved text, and later edits would land at wrong positions.
+      this.#restore();
+      throw error;
     }
     if (selectionSet || docChanged || focusChanged) this.#publishCursor();
   }
@@ -178,7 +169,46 @@ class Binding {
     return true;
   }
 
-  #begin(): void {
+  #writeTransaction(transaction: Transaction): void {
+    if (!transaction.docChanged || transaction.annotation(fromDocument)) return;
+
+    const edits: TextEdit[] = [];
+    transaction.changes.iterChanges((from, to, _newFrom, _newTo, inserted) => {
+      const insert = inserted.sliceString(0, inserted.length, LINE_SEPARATOR);
+      edits.push({ from, to, insert });
+    });
+
+    const kind = MERGEABLE_EVENTS.find((event) => transaction.isUserEvent(event)) ?? '';
+    const atMs = transaction.annotation(Transaction.time) ?? 0;
+    const last = this.#last;
+    const isSoon = atMs - last.atMs < UNDO_GROUP_MS && last.edits === this.#document.edits;
+    const isUndoable = transaction.annotation(Transaction.addToHistory) !== false;
+
+    this.#isWriting = true;
+    try {
+      this.#text.edit(edits, isUndoable ? isSoon && kind !== '' && kind === last.kind : null);
+    } finally {
+      this.#isWriting = false;
+    }
+    this.#last = { atMs, kind: isUndoable ? kind : '', edits: this.#document.edits };
+  }
+
+  #watchText(): () => void {
+    return this.#text.onChange((edits) => {
+      if (this.#isBound && !this.#isWriting) this.#show(edits);
+    });
+  }
+
+  #restore(): void {
+    if (this.#ends.length === 0) return;
+    // A change of the document may be in progress. Its edits so far must not be shown twice.
+    this.#stopWatching();
+    this.#stopWatching = this.#watchText();
+    this.#showWholeText();
+  }
+
+  /** Makes the editor equal to the text, whatever it shows now. */
+  #showWholeText(): void {
     if (this.#ends.length === 0) return;
     const shown = this.#view.state.sliceDoc();
     const change = changeBetween(shown, this.#text.toString());

@@ -1,0 +1,55 @@
+// @vitest-environment jsdom
+/** An editor never goes on showing what its document lacks. */
+import type { Extension } from '@codemirror/state';
+import { EditorView } from '@codemirror/view';
+import { expect, it, onTestFinished } from 'vitest';
+import { sharedText } from '../../src/codemirror.ts';
+import { Document, text } from '../../src/document.ts';
+
+async function open(first: Extension = []) {
+  const document = new Document({ replica: 1, schema: { note: text() } });
+  const errors: string[] = [];
+  const sink = EditorView.exceptionSink.of(({ message }) => errors.push(message));
+  const view = new EditorView({ extensions: [first, sink, sharedText(document, ['note'])] });
+  onTestFinished(() => view.destroy());
+  await Promise.resolve();
+
+  const type = (insert: string) =>
+    view.dispatch({ changes: { from: view.state.doc.length, insert } });
+  const both = () => [view.state.sliceDoc(), document.value.note];
+  return { document, view, errors, type, both };
+}
+
+it('takes back and reports an edit that the document refuses', async () => {
+  const { document, errors, type, both } = await open();
+  document.change(({ note }) => {
+    note.insert(0, 'a');
+    type('refused');
+    note.insert(1, 'b');
+  });
+  type('c');
+  expect(both()).toEqual(['abc', 'abc']);
+  expect(errors).toEqual([expect.stringContaining('within a change')]);
+});
+
+it('shows what was stored when a listener of the document throws amid two transactions', async () => {
+  const { document, view, errors, type, both } = await open();
+  const stop = document.onChange(() => {
+    stop();
+    throw new Error('listener');
+  });
+  const first = view.state.update({ changes: { from: 0, insert: 'a' } });
+  view.dispatch([first, first.state.update({ changes: { from: 1, insert: 'b' } })]);
+  type('c');
+  expect([both(), errors]).toEqual([['ac', 'ac'], ['listener']]);
+});
+
+it("stores an edit before the one that another extension's listener adds to it", async () => {
+  const closesBracket = EditorView.updateListener.of(({ state }) => {
+    if (state.sliceDoc().endsWith('(')) type(')');
+  });
+  const { errors, type, both } = await open(closesBracket);
+  type('f');
+  type('(');
+  expect([both(), errors]).toEqual([['f()', 'f()'], []]);
+});
