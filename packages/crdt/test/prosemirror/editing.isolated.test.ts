@@ -139,7 +139,7 @@ describe('undo in an editor', () => {
   });
 });
 
-it('Enter and a keystroke read as much in a long, much commented list as in a short one', async () => {
+it('Enter, a keystroke and formatting read as much in a long, much commented list as in a short one', async () => {
   const readsWith = async (paragraphs: number, comments: number): Promise<number[]> => {
     const items = Array.from({ length: paragraphs }, () =>
       schema.node('quote', null, [p('some ', schema.text('text', [schema.mark('bold')]))]),
@@ -156,6 +156,8 @@ it('Enter and a keystroke read as much in a long, much commented list as in a sh
     ];
     const edits: Edit[] = [
       (tr) => tr.insertText('x', 5),
+      (tr) => tr.addMark(3, 6, schema.mark('italic')),
+      (tr) => tr.removeMark(10, 13, schema.marks.bold),
       (tr) => tr.split(5),
       (tr) => tr.split(19, 2),
     ];

@@ -50,6 +50,8 @@ const BLOCKS = /^(?:\uFDD0[^\uFDD0-\uFDD2]*\uFDD1)+$/;
 /** What new operations did to the lines. */
 interface Edits {
   readonly within: Set<Line>;
+  /** The lines that have new marks, each with the text that stores it. */
+  readonly formatted: Map<Line, Container>;
   /** The number of characters typed outside of all lines, by the line that follows them. */
   readonly before: Map<Line, number>;
 }
@@ -106,6 +108,10 @@ export class LayoutPatcher {
   patch(first: number): boolean {
     const edits = this.#editsSince(first);
     if (edits === undefined) return false;
+
+    for (const [line, text] of edits.formatted) {
+      line.marks = liveMarks(this.#state, text, line.marks).map(({ mark }) => mark);
+    }
     return (
       [...edits.before].every(([line, length]) => this.#insertBefore(line, length, first)) &&
       [...edits.within].every((line) => this.reread(line))
@@ -145,7 +151,7 @@ export class LayoutPatcher {
 
   #editsSince(first: number): Edits | undefined {
     const { recent = [], commits } = this.#state;
-    const edits: Edits = { within: new Set(), before: new Map() };
+    const edits: Edits = { within: new Set(), formatted: new Map(), before: new Map() };
     let next = first;
     for (const operation of recent.slice(countWhile(recent, ({ event }) => event < first))) {
       if (operation.event !== next || !this.#collect(operation, first, edits)) return undefined;
@@ -187,15 +193,27 @@ export class LayoutPatcher {
     return key === '' ? kind === WRITE : !key.startsWith(fields.name, 1);
   }
 
-  /** Adds a mark that lies within one line, and follows all earlier marks in the total order. */
-  #format({ event, parent }: Operation, edits: Edits): boolean {
-    const text = this.#state.containerAt(parent, TYPE);
-    const mark = all<Mark>(text?.marks).findLast((each) => each.event <= event);
-    if (text === undefined || mark?.event !== event || mark.name === MOVE_MARK) return false;
-    const [placed] = placeMarks(this.#state, text, [mark]);
-    const line = placed && this.lineAt(text, placed.start);
-    if (!line || line !== this.lineAt(text, placed.end)) return false;
-    line.marks = liveMarks(this.#state, text, [...line.marks, mark]).map((each) => each.mark);
+  /** Adds a new mark to the line that contains it. */
+  #format({ event, item, key }: Operation, edits: Edits): boolean {
+    const state = this.#state;
+    const owner = state.itemOf(item);
+    const text = owner && state.container(owner, key);
+    if (text === undefined) return false;
+
+    // A line has dropped the marks without effect (live-marks.ts). They could override a concurrent
+    // mark that sorts before them, so the new one must be the last in the total order.
+    const mark = all<Mark>(text.marks).findLast((each) => each.event <= event);
+    if (mark?.event !== event || mark.name === MOVE_MARK) return false;
+    const [placed] = placeMarks(state, text, [mark]);
+    if (placed === undefined) return false;
+
+    // An open end lies outside the text, where only a tree leaf has its delimiters.
+    const line = this.lineAt(text, Math.max(placed.start, 0));
+    const last = this.lineAt(text, Math.min(placed.end, text.length));
+    if (line === undefined || line !== last) return false;
+
+    line.marks.push(mark);
+    edits.formatted.set(line, text);
     edits.within.add(line);
     return true;
   }

@@ -4,8 +4,8 @@
  *
  * Invariant: the tree is a function of the document's state, and contains every visible character
  * exactly once.
- * Cost: typing and Enter reread only their block (layout-patcher.ts). Any other change rereads the
- * field.
+ * Cost: typing, formatting and Enter reread only their block (layout-patcher.ts). Any other change
+ * rereads the field.
  */
 
 import type { Span } from '../../document/fields/rich-text.ts';

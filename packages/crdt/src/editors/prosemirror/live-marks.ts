@@ -3,8 +3,9 @@
  * that editing a block does not slow down with its history.
  *
  * Invariant: the remaining marks format all text as the complete list does, also text that is
- * inserted later, until a mark is added, undone or redone. This holds because the test compares
- * boundaries in the order of all elements, which insertions and deletions never change.
+ * inserted later, until a mark is undone, redone, or added before another in the total order. This
+ * holds because the test compares boundaries in the order of all elements, which insertions and
+ * deletions never change.
  *
  * Cost: O(m log m) for m marks.
  */
@@ -15,7 +16,10 @@ import type { Container, Gap, Mark } from '../../document/state/contents.ts';
 import type { State } from '../../document/state/state.ts';
 import { type PlacedMark, placeMarks } from './sequence.ts';
 
-/** Returns the placed marks of a text that matter, in the total order. */
+/**
+ * Returns the placed marks of a text that matter, in the total order.
+ * @param marks those that touch one line, if the result is needed only for that line
+ */
 export function liveMarks(state: State, text: Container, marks?: readonly Mark[]): PlacedMark[] {
   return withoutIdleRemovals(withoutOverwritten(state, text, placeMarks(state, text, marks)));
 }
