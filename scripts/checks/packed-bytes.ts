@@ -22,7 +22,11 @@ export function packedBytes(source: URL, names: string): number {
 }
 
 /** Bundles a program from source into one browser module. */
-export function bundleOf(contents: string, resolveDir = '/'): Uint8Array {
+export function bundleOf(
+  contents: string,
+  resolveDir = '/',
+  options: { readonly jsx?: 'automatic'; readonly minify?: boolean } = {},
+): Uint8Array {
   const { outputFiles } = buildSync({
     stdin: { contents, resolveDir },
     bundle: true,
@@ -31,6 +35,7 @@ export function bundleOf(contents: string, resolveDir = '/'): Uint8Array {
     format: 'esm',
     target: 'es2022',
     conditions: ['@ds/source'],
+    ...options,
   });
   return outputFiles[0]!.contents;
 }

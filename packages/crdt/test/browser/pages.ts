@@ -45,8 +45,8 @@ export class Pages {
   }
 
   /** `program` resolves its imports relative to this package. */
-  static async open(program: string): Promise<Pages> {
-    const code = bundleOf(program, fileURLToPath(new URL('../..', import.meta.url)));
+  static async open(program: string, options?: Parameters<typeof bundleOf>[2]): Promise<Pages> {
+    const code = bundleOf(program, fileURLToPath(new URL('../..', import.meta.url)), options);
     const server = createServer((request, response) => {
       const isCode = request.url === '/main.js';
       response.writeHead(200, { 'content-type': isCode ? 'text/javascript' : 'text/html' });
