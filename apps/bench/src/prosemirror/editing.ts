@@ -12,10 +12,8 @@ const PARAGRAPHS = 1_000;
 const SENTENCE = 'The quick brown fox jumps over the lazy dog, too. ';
 const SESSIONS = 50;
 
-export async function editingMeasurements<R extends Replica>(
-  kit: Kit,
-  open: (id: number) => R,
-): Promise<Measurements> {
+/** Opens two editors that show the long document. */
+async function openUsers<R extends Replica>(kit: Kit, open: (id: number) => R) {
   const { schema, state, view } = kit;
   const user = (id: number) => {
     const replica = open(id);
@@ -35,11 +33,20 @@ export async function editingMeasurements<R extends Replica>(
   );
   writer.editor.dispatch(writer.editor.state.tr.replaceWith(0, 2, blocks));
   reader.replica.apply(writer.replica.updateFor(reader.replica));
+  return { writer, reader };
+}
 
+export function editingMeasurements<R extends Replica>(
+  kit: Kit,
+  open: (id: number) => R,
+): Measurements {
+  let users: ReturnType<typeof openUsers<R>> | undefined;
   let count = 0;
   /** Returns the mean time of one side. The cursor jumps to another paragraph every 20 keys. */
   const press =
     (key: 'letter' | 'enter', side: 'local' | 'remote') => async (durationMs: number) => {
+      users ??= openUsers(kit, open);
+      const { writer, reader } = await users;
       const { editor } = writer;
       const spent = { local: 0, remote: 0 };
       let keys = 0;
@@ -47,7 +54,7 @@ export async function editingMeasurements<R extends Replica>(
         if (keys % 20 === 0 || key === 'enter') {
           const { doc, tr } = editor.state;
           const $at = doc.resolve((++count * 7_919) % doc.content.size);
-          editor.dispatch(tr.setSelection(state.Selection.near($at)));
+          editor.dispatch(tr.setSelection(kit.state.Selection.near($at)));
         }
         const { tr } = editor.state;
         spent.local += cpuMs(() =>

@@ -57,3 +57,8 @@ export async function loadKit(
     tables,
   };
 }
+
+export interface RecordingReplica extends Replica {
+  /** Returns a function to call after each local edit. It gives the update that a provider sends. */
+  recordUpdates(): () => Uint8Array;
+}

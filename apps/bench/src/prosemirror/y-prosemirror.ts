@@ -1,9 +1,12 @@
 /** y-prosemirror with its sync and undo plugins. Each command is one undo step, as with ours. */
 import { peer, peerVersion, runContender } from '../contender.ts';
 import { editingMeasurements, loadKit, type Replica } from './editing.ts';
+import type { RecordingReplica } from './editor-kit.ts';
+import { growthMeasurements } from './growth.ts';
 
 interface YDoc {
   clientID: number;
+  on(event: 'update', listener: (update: Uint8Array) => void): void;
   getXmlFragment(name: string): object;
 }
 
@@ -27,7 +30,7 @@ const binding = await peer<{
   redoCommand: Replica['redo'];
 }>('y-prosemirror');
 
-interface Theirs extends Replica {
+interface Theirs extends RecordingReplica {
   readonly doc: YDoc;
 }
 
@@ -51,6 +54,11 @@ function open(id: number): Theirs {
     redo: binding.redoCommand,
     updateFor: (other) => yjs.encodeStateAsUpdate(doc, yjs.encodeStateVector(other.doc)),
     apply: (update) => yjs.applyUpdate(doc, update),
+    recordUpdates() {
+      let last: Uint8Array = new Uint8Array(0);
+      doc.on('update', (update) => void (last = update));
+      return () => last;
+    },
     clearUndo: () => undoManager.clear(),
   };
 }
@@ -61,6 +69,6 @@ await runContender(
     version: peerVersion('y-prosemirror'),
     configuration: `yjs ${peerVersion('yjs')}`,
   },
-  await editingMeasurements(kit, open),
+  { ...growthMeasurements(kit, open, 'y-prosemirror'), ...editingMeasurements(kit, open) },
   { warmUpMs: 1_000 },
 );
