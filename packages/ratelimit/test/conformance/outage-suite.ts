@@ -1,6 +1,6 @@
 /** What every shared limiter does with unusual keys, and while its backend is stalled. */
 import { ManualClock } from '@ds/clock/memory';
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { rateLimitFetch } from '../../src/http.ts';
 import type { AsyncLimiter } from '../../src/index.ts';
 
@@ -58,6 +58,9 @@ export function testOutages(open: Open): void {
   });
 
   it('successful requests count neither during an outage nor after it', async () => {
+    // The console of the test runner reads the real clock, which a simulated node must not.
+    const warn = vi.spyOn(console, 'warn').mockImplementation(() => {});
+    onTestFinished(() => warn.mockRestore());
     const rig = await open(POLICY);
     const options = { key: () => 'ada', count: 'failed', clock: new ManualClock() } as const;
     const serve = rateLimitFetch(() => new Response(), rig.limiter, options);
