@@ -170,9 +170,10 @@ export function contextOf(
 }
 
 /** The step's result as its compensation sees it; undefined if its outcome is unknown. */
-export function resultFor({ steps }: RunCore, { step, node, scope }: Effect): unknown {
-  const state = steps.get(step);
-  return state?.status === 'ended' && state.caught ? undefined : scope.results.get(node.name);
+export function resultFor(core: RunCore, { step, node, scope }: Effect): unknown {
+  const state = core.steps.get(step);
+  if (state?.status === 'ended' && state.caught) return core.function?.skippedResult(step);
+  return scope.results.get(node.name);
 }
 
 /** Calls the user's callbacks, which see only recorded data. */

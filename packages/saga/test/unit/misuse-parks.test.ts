@@ -1,6 +1,6 @@
 /** Mistakes that the package itself detects, and how an operator finishes the sagas that they park. */
 import { describe, expect, it } from 'vitest';
-import { type Definition, saga } from '../../src/index.ts';
+import { type Definition, NonRetryableError, saga } from '../../src/index.ts';
 import { Fixture } from './fixture.ts';
 import { sharedJournal } from './shared-journal.ts';
 
@@ -88,6 +88,39 @@ describe('steps whose results have parked their saga', () => {
     await place.until(sagas.compensate('s'));
     expect(await outcome()).toBe('SAGA_COMPENSATED');
     expect(calls.slice(2)).toEqual(['refund', 'refund']);
+  });
+});
+
+describe('a step whose result was not JSON is compensated once', () => {
+  /** @param runs what the step does at each call */
+  async function refundsAfter(runs: (() => unknown)[], skippedWith?: string) {
+    const refunds: unknown[] = [];
+    const order = saga('order', { parkOnBug: true }, async (ctx) => {
+      await ctx.step('charge', {
+        run: () => runs.shift()!(),
+        compensate: ({ result }) => void refunds.push(result),
+      });
+      throw new Error('out of stock');
+    });
+    const { place, sagas, outcome } = await started(order);
+    while ((await outcome()) === 'SAGA_PARKED') {
+      await place.until(skippedWith ? sagas.skip('s', 'charge', skippedWith) : sagas.retry('s'));
+    }
+    expect(await outcome()).toBe('SAGA_COMPENSATED');
+    return refunds;
+  }
+
+  it('with the result of its last run', async () => {
+    expect(await refundsAfter([date, date, () => 'ch_1'])).toEqual(['ch_1']);
+  });
+
+  it('with the result that an operator has given it', async () => {
+    expect(await refundsAfter([date], 'ch_1')).toEqual(['ch_1']);
+  });
+
+  it('even if its last run is declined', async () => {
+    const decline = () => Promise.reject(new NonRetryableError('declined'));
+    expect(await refundsAfter([date, decline])).toEqual([undefined]);
   });
 });
 
