@@ -112,3 +112,24 @@ it("the owner's refusal of a transaction's signal is logged, and rejects its han
   await expect(until(run.result())).rejects.toThrow("has no signal 'x'");
   expect(warn.mock.calls).toEqual([[expect.stringContaining("has no signal 'x'")]]);
 });
+
+it('a committed signal that was valid on arrival is delivered, however late it is read', async () => {
+  const { join, send, until, skip } = await cluster(true);
+  let hasExpired = false;
+  const verify = (payload: unknown): string => {
+    if (hasExpired) throw new Error('the signature has expired');
+    return `verified ${payload}`;
+  };
+  const order = saga('order', { signals: { paid: verify } }, async (ctx) => {
+    await ctx.sleep(20_000);
+    return ctx.receive('paid', { timeoutMs: 1_000 });
+  });
+  const workers = [await join([order]), await join([order])];
+  const runs = await until(Promise.all(workers.map((worker, at) => worker.start(order, `${at}`))));
+  for (const { id } of runs) await send((options) => workers[0]!.signal(id, 'paid', id, options));
+
+  await skip(5_000);
+  hasExpired = true;
+  await skip(20_000);
+  for (const run of runs) expect(await until(run.result())).toBe(`verified ${run.id}`);
+});
