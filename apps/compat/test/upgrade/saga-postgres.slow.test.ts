@@ -1,4 +1,4 @@
-/** Saga workers of this checkout share PostgreSQL with those of the last two releases. */
+/** Saga workers of this checkout share PostgreSQL with those of the last three releases. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -17,12 +17,12 @@ import * as current from './postgres-sagas.ts';
 type Release = typeof current;
 type Worker = Sagas<pg.PoolClient>;
 
+const VERSIONS = ['0.7.0', '0.8.0', '0.9.0'] as const;
 const PATIENT = { timeout: 60_000 };
 
 describeWithPostgres('saga workers on PostgreSQL', () => {
-  describe.skipIf(!hasRelease('0.8.0') && process.env.CI !== 'true')('of several releases', () => {
-    let previous: Release;
-    let outdated: Release;
+  describe.skipIf(!hasRelease('0.7.0') && process.env.CI !== 'true')('of several releases', () => {
+    const releases = {} as Record<(typeof VERSIONS)[number], Release>;
     let pool: pg.Pool;
 
     beforeAll(async () => {
@@ -33,7 +33,7 @@ describeWithPostgres('saga workers on PostgreSQL', () => {
         await bundle(join(import.meta.dirname, 'postgres-sagas.ts'), checkout, file);
         return import(pathToFileURL(file).href);
       };
-      [previous, outdated] = [await load('0.8.0'), await load('0.7.0')];
+      for (const version of VERSIONS) releases[version] = await load(version);
       const server = await startPostgres();
       pool = new pg.Pool({ host: server.folder, user: 'postgres', max: 30 });
       return async () => {
@@ -60,64 +60,157 @@ describeWithPostgres('saga workers on PostgreSQL', () => {
       return worker;
     }
 
-    it('run every step and scheduled time once, through an upgrade and a rollback', async () => {
-      const [calls, ticks, ids]: [string[], string[], string[]] = [[], [], []];
-      const deploy = async (release: Release): Promise<Worker> => {
-        const logged = (name: string) => ({
-          run: ({ sagaId }: { sagaId: string }) => void calls.push(`${sagaId} ${name}`),
-          compensate: () => void calls.push('a compensation'),
-        });
-        const parcel = release
-          .saga<string>('parcel')
-          .sleep('wait', 200)
-          .step('pack', logged('pack'));
-        const order = release.saga('order', async (ctx) => {
-          await ctx.step('reserve', logged('reserve'));
-          const first = await ctx.receive('note');
-          await ctx.child('parcel', parcel, 'tea');
-          const second = await ctx.receive('note');
-          await ctx.pivot('charge', { run: logged('charge').run });
-          return [first, second];
-        });
-        const tick = release.saga('tick').pivot('log', { run: ({ sagaId }) => ticks.push(sagaId) });
-        const worker = await open(release, 'rolling', [order, parcel, tick]);
-        await worker.schedule(tick, 'tick', (ms) => (Math.floor(ms / 500) + 1) * 500);
-        return worker;
-      };
-      const startInTransaction = async (worker: Worker, id: string): Promise<void> => {
-        const transaction = await pool.connect();
+    async function committed<T>(call: (options: { transaction: object }) => Promise<T>) {
+      const transaction = await pool.connect();
+      try {
         await transaction.query('BEGIN');
-        const run = await worker.startByName('order', id, null, { transaction });
+        const result = await call({ transaction });
         await transaction.query('COMMIT');
+        return result;
+      } finally {
         transaction.release();
-        expect(await worker.receipt(id, run.requestId!)).toEqual({ status: 'applied' });
+      }
+    }
+
+    it.each(['0.8.0', '0.9.0'] as const)(
+      'run every step and scheduled time once, through an upgrade from %s and a rollback',
+      async (version) => {
+        const previous = releases[version];
+        const schema = `rolling${version.replaceAll('.', '_')}`;
+        const [calls, ticks, ids]: [string[], string[], string[]] = [[], [], []];
+        const deploy = async (release: Release): Promise<Worker> => {
+          const logged = (name: string) => ({
+            run: ({ sagaId }: { sagaId: string }) => void calls.push(`${sagaId} ${name}`),
+            compensate: () => void calls.push('a compensation'),
+          });
+          const parcel = release
+            .saga<string>('parcel')
+            .sleep('wait', 200)
+            .step('pack', logged('pack'));
+          const order = release.saga('order', { signals: { note: Number } }, async (ctx) => {
+            await ctx.step('reserve', logged('reserve'));
+            const first = await ctx.receive('note');
+            await ctx.child('parcel', parcel, 'tea');
+            const second = await ctx.receive('note');
+            await ctx.pivot('charge', { run: logged('charge').run });
+            return [first, second];
+          });
+          const tick = release
+            .saga('tick')
+            .pivot('log', { run: ({ sagaId }) => ticks.push(sagaId) });
+          const worker = await open(release, schema, [order, parcel, tick]);
+          await worker.schedule(tick, 'tick', (ms) => (Math.floor(ms / 500) + 1) * 500);
+          return worker;
+        };
+        const startInTransaction = async (worker: Worker, id: string): Promise<void> => {
+          const run = await committed((options) => worker.startByName('order', id, null, options));
+          expect(await worker.receipt(id, run.requestId!)).toEqual({ status: 'applied' });
+        };
+
+        // Each phase replaces the older of two workers. An order lasts for three phases.
+        const workers = [await deploy(previous)];
+        const phases = [previous, current, current, previous, previous, current, current];
+        for (const [phase, release] of phases.entries()) {
+          workers.unshift(await deploy(release));
+          await workers[2]?.close({ graceMs: 30_000 });
+          for (let at = 0; at < 4; at += 1) {
+            const [worker, id] = [workers[at % 2]!, `${phase}-${at}`];
+            for (const note of [1, 2]) {
+              const earlier = `${phase - note}-${at}`;
+              if (!ids.includes(earlier)) continue;
+              const send = (options?: object) => worker.signal(earlier, 'note', `${note}`, options);
+              await (version === '0.9.0' && at < 3 ? committed(send) : send());
+            }
+            if (phase >= phases.length - 2) continue;
+            ids.push(id);
+            if (release !== releases['0.8.0'] && at === 0) await startInTransaction(worker, id);
+            else await worker.startByName('order', id);
+          }
+          const before = ticks.length;
+          await expect.poll(() => ticks.length, PATIENT).toBeGreaterThan(before);
+        }
+
+        for (const id of ids) expect(await workers[0]!.result(id)).toEqual([1, 2]);
+        const expected = ids.flatMap((id) => [
+          `${id} reserve`,
+          `${id}/parcel pack`,
+          `${id} charge`,
+        ]);
+        expect(calls.sort()).toEqual(expected.sort());
+        expect(ticks).toEqual([...new Set(ticks)]);
+      },
+    );
+
+    it('keep parked sagas and their signals through an upgrade from 0.9.0 and a rollback', async () => {
+      const previous = releases['0.9.0'];
+      const keys: string[] = [];
+      const refunded: string[] = [];
+      const deploy = (release: Release, code: 'buggy' | 'fixed'): Promise<Worker> => {
+        const isBuggy = code === 'buggy';
+        const paid = (payload: unknown): unknown => {
+          if (isBuggy) throw new ReferenceError('toCents is not defined');
+          return payload;
+        };
+        const options = { parkOnBug: true, signals: { paid } };
+        const order = release.saga('order', options, async (ctx, mistake: string) => {
+          await ctx.step('charge', {
+            run({ idempotencyKey, sagaId }) {
+              if (sagaId === 'rerun') keys.push(idempotencyKey);
+              return isBuggy && mistake === 'result' ? new Date() : 'charged';
+            },
+            compensate: ({ sagaId }) => void refunded.push(sagaId),
+          });
+          if (mistake === 'argument') await ctx.sleep(isBuggy ? Number.NaN : 0);
+          if (mistake === 'unawaited') {
+            const run = () => Promise.reject(new Error('503'));
+            void ctx.step('audit', { run, retry: { attempts: 1 } });
+          }
+          await ctx.pivot('ship', { run() {} });
+          return ctx.receive('paid');
+        });
+        return open(release, 'parked', [order]);
+      };
+      const client = await open(previous, 'parked', []);
+      const reaches = (id: string, status: object) =>
+        expect.poll(() => client.describe(id), PATIENT).toMatchObject(status);
+      const pay = (id: string) => committed((options) => client.signal(id, 'paid', 7, options));
+      const park = async (id: string, mistake: string): Promise<void> => {
+        await client.startByName('order', id, mistake);
+        if (mistake === 'check') await pay(id);
+        await reaches(id, { state: 'parked' });
       };
 
-      // Each phase replaces the older of two workers. An order lasts for three phases.
-      const workers = [await deploy(previous)];
-      const phases = [previous, current, current, previous, previous, current, current];
-      for (const [phase, release] of phases.entries()) {
-        workers.unshift(await deploy(release));
-        await workers[2]?.close({ graceMs: 30_000 });
-        for (let at = 0; at < 4; at += 1) {
-          const [worker, id] = [workers[at % 2]!, `${phase}-${at}`];
-          for (const note of [1, 2]) {
-            const earlier = `${phase - note}-${at}`;
-            if (ids.includes(earlier)) await worker.signal(earlier, 'note', note);
-          }
-          if (phase >= phases.length - 2) continue;
-          ids.push(id);
-          if (release === current && at === 0) await startInTransaction(worker, id);
-          else await worker.startByName('order', id);
-        }
-        const before = ticks.length;
-        await expect.poll(() => ticks.length, PATIENT).toBeGreaterThan(before);
-      }
+      // The upgrade lets an operator skip the step of a saga that 0.9.0 has parked.
+      let worker = await deploy(previous, 'fixed');
+      await park('skipped', 'unawaited');
+      await worker.close();
+      worker = await deploy(current, 'buggy');
+      await vi.waitFor(() => client.skip('skipped', 'audit'), PATIENT);
+      await reaches('skipped', { state: 'waiting' });
 
-      for (const id of ids) expect(await workers[0]!.result(id)).toEqual([1, 2]);
-      const expected = ids.flatMap((id) => [`${id} reserve`, `${id}/parcel pack`, `${id} charge`]);
-      expect(calls.sort()).toEqual(expected.sort());
-      expect(ticks).toEqual([...new Set(ticks)]);
+      await park('rerun', 'result');
+      await worker.close();
+      worker = await deploy(current, 'fixed');
+      await vi.waitFor(() => worker.retry('rerun'), PATIENT);
+      await reaches('rerun', { state: 'waiting' });
+      await worker.close();
+
+      worker = await deploy(current, 'buggy');
+      for (const mistake of ['check', 'argument', 'result']) await park(mistake, mistake);
+      await worker.close();
+
+      // 0.9.0 applies its own rule to a stored bad result, and cannot replay a rerun.
+      worker = await deploy(previous, 'fixed');
+      for (const id of ['skipped', 'argument', 'rerun']) await pay(id);
+      for (const id of ['skipped', 'argument', 'check']) await reaches(id, { output: 7 });
+      await reaches('result', { ending: 'compensated' });
+      await reaches('rerun', { state: 'parked' });
+      await worker.close();
+
+      await deploy(current, 'fixed');
+      await reaches('rerun', { output: 7 });
+      expect(keys).toEqual([keys[0], keys[0]]);
+      expect(refunded).toEqual(['result']);
     });
 
     const approval = ({ saga }: Release): Definition[] => [
@@ -125,6 +218,7 @@ describeWithPostgres('saga workers on PostgreSQL', () => {
     ];
 
     it('let 0.8.0 take over from a worker whose stream has been compacted', async () => {
+      const previous = releases['0.8.0'];
       const first = await open(previous, 'compacted', approval(previous));
       const client = await open(previous, 'compacted', []);
       for (let at = 0; at < 10; at += 1) await client.startByName('approval', `a${at}`);
@@ -141,6 +235,7 @@ describeWithPostgres('saga workers on PostgreSQL', () => {
     });
 
     it('report a worker of 0.7.0 by name, and deliver the signals of its sagas and clients', async () => {
+      const outdated = releases['0.7.0'];
       const warn = vi.spyOn(console, 'warn').mockImplementation(() => {});
       onTestFinished(() => warn.mockRestore());
       const old = await open(outdated, 'outdated', approval(outdated));
