@@ -208,7 +208,8 @@ export class StoreLevel<K = string, V = string> extends AbstractLevel<Uint8Array
     }
     if (this.status === 'opening') await this.open({ passive: true });
 
-    const encoding = this.keyEncoding<K, Uint8Array, K>(options?.keyEncoding ?? this.keyEncoding());
+    // abstract-level accepts any name, an encoding or `undefined`, but has no overload for their union.
+    const encoding = this.keyEncoding<K, K>(options?.keyEncoding as never);
     const gte = toStoredKey(encoding.encode(start));
     const lt = toStoredKey(encoding.encode(end));
     try {
