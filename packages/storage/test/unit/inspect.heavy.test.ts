@@ -79,3 +79,15 @@ it('exits quietly when its output pipe closes', () => {
   const { stdout, stderr } = spawnSync('sh', ['-c', command], { encoding: 'utf8' });
   expect([stdout, stderr]).toEqual(['line 0\n', '']);
 });
+
+it('fails when its output file has no room for the last write', () => {
+  const long = join(directory, 'long.mjs');
+  writeFileSync(
+    long,
+    `import { runInspect } from '${compiled.node}';
+     runInspect('usage', () => ['x'.repeat(5_000)]);`,
+  );
+  const command = `ulimit -f 1; "${process.execPath}" "${long}" inspect . > "${long}.txt"`;
+  const { status, stderr } = spawnSync('sh', ['-c', command], { encoding: 'utf8' });
+  expect([status, stderr]).toEqual([1, expect.stringContaining('cannot write the output')]);
+});
