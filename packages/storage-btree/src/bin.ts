@@ -1,18 +1,29 @@
 #!/usr/bin/env node
-/** `npx @ds/storage-btree inspect FILE [--entries]` prints a store's files as text. */
+/** The commands `inspect` and `salvage` of `npx @ds/storage-btree`. */
 import { basename, dirname } from 'node:path';
-import { runInspect } from '@ds/storage/node';
+import { runInspect, runSalvage } from '@ds/storage/node';
 import { DATA_NAME } from './file-names.ts';
 import { inspect } from './inspect.ts';
+import { salvageBtreeStore } from './salvage/salvage.ts';
 
 const USAGE = `usage: storage-btree inspect FILE [--entries]
+       storage-btree salvage FILE TARGET
 
-Prints the files of a store page by page and reports corruption. Modifies nothing.
-Exits with 1 if a file is damaged, or if there is no store.
 FILE is the store's directory, or the ${DATA_NAME} in it.
---entries  list every entry instead of only counts`;
 
-runInspect(USAGE, ({ directory: path, ...target }) => {
-  const directory = basename(path) === DATA_NAME ? dirname(path) : path;
-  return inspect({ ...target, directory });
-});
+inspect prints the files of a store page by page and reports corruption. Modifies nothing.
+Exits with 1 if a file is damaged, or if there is no store.
+--entries  list every entry instead of only counts
+
+salvage copies what is readable of a damaged store into the empty directory TARGET,
+and lists the lost key ranges. Exits with 3 if there are any, and with 1 if it fails.`;
+
+const directoryOf = (path: string): string => (basename(path) === DATA_NAME ? dirname(path) : path);
+
+if (process.argv[2] === 'salvage') {
+  runSalvage(USAGE, (paths) =>
+    salvageBtreeStore({ ...paths, directory: directoryOf(paths.directory) }),
+  );
+} else {
+  runInspect(USAGE, (target) => inspect({ ...target, directory: directoryOf(target.directory) }));
+}

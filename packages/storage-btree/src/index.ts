@@ -1,3 +1,4 @@
+export type { LostRange, SalvageReport } from '@ds/storage/engine';
 export { type BtreeForest, type ForestOperation, openBtreeForest } from './forest/forest.ts';
 export type { ForestTransaction, TreeInTransaction } from './forest/forest-transaction.ts';
 export type { NamedTree } from './forest/named-tree.ts';
@@ -9,6 +10,7 @@ export type { BtreeSnapshot } from './read/snapshot.ts';
 export type { TreeReport } from './read/verify.ts';
 export type { BtreeReader, Counting } from './read/view-reader.ts';
 export type { ReadOnlyBtreeStore } from './read-only-store.ts';
+export { type SalvageOptions, salvageBtreeStore } from './salvage/salvage.ts';
 export type { BtreeStatus } from './status.ts';
 export type { BtreeStore } from './store.ts';
 export type { Savepoint, Transaction } from './transactions/transaction.ts';

@@ -1,3 +1,4 @@
+export type { LostRange, SalvageReport } from '@ds/storage/engine';
 export { type BlockCodec, snappyCodec } from './block/block-codec.ts';
 export type { CompactionJob, JobShape } from './compaction/compaction-job.ts';
 export type { Compactor, CompactorEvent } from './compaction/compactor.ts';
@@ -10,10 +11,8 @@ export type { Written } from './compaction/table-output.ts';
 export { answerJob, type JobAnswerOptions, type MergeStatus } from './deprecated.ts';
 export { type RunJobOptions, runJob } from './job-runner.ts';
 export { type InspectOptions, inspect } from './maintenance/inspect.ts';
-export type { LostRange } from './maintenance/remains.ts';
 export {
   type SalvageOptions,
-  type SalvageReport,
   salvageLsmStore,
 } from './maintenance/salvage.ts';
 export type { VerifyOptions, VerifyProgress, VerifyReport } from './maintenance/verification.ts';

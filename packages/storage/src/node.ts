@@ -1,4 +1,4 @@
-/** Node-specific exports: the disk file system and the `inspect` command line. */
+/** Node-specific exports: the disk file system and the engines' command lines. */
 export {
   type HostAccess,
   hostAccessOf,
@@ -8,3 +8,4 @@ export {
   spareAddressBytes,
 } from './node-file-system.ts';
 export { type InspectTarget, runInspect } from './node-inspect.ts';
+export { runSalvage } from './node-salvage.ts';

@@ -17,14 +17,12 @@ import type { BtreeStoreOptions } from '../options.ts';
 import { SAFE_DECISIONS } from '../safety-rules.ts';
 import type { BtreeStore } from '../store.ts';
 import type { Transaction } from '../transactions/transaction.ts';
+import { CATALOG, catalogKey, numberIn, prefixOf } from './catalog.ts';
 import { ForestTransaction } from './forest-transaction.ts';
 import { NamedTree, OverlappingTree, treeOf } from './named-tree.ts';
-import { Prefix } from './prefixed.ts';
 
 const NUMBER_BYTES = 2;
 const MAX_TREES = 65_534;
-const CATALOG = prefixOf(0);
-const MAX_NAME_BYTES = 128;
 
 /** An operation on one of the forest's trees. */
 export type ForestOperation = Operation & {
@@ -197,20 +195,4 @@ function numberFor(key: Uint8Array, transaction: Transaction): number {
   }
   transaction.put(key, prefixOf(number).bytes);
   return number;
-}
-
-function numberIn(value: Uint8Array | undefined): number | undefined {
-  return value && value[0]! * 256 + value[1]!;
-}
-
-function prefixOf(number: number): Prefix {
-  return new Prefix(Uint8Array.of(number >> 8, number & 0xff));
-}
-
-function catalogKey(name: string): Uint8Array {
-  const bytes = new TextEncoder().encode(name);
-  if (bytes.length === 0 || bytes.length > MAX_NAME_BYTES) {
-    throw new RangeError(`a tree's name must be 1 to ${MAX_NAME_BYTES} bytes, got ${bytes.length}`);
-  }
-  return CATALOG.before(bytes);
 }

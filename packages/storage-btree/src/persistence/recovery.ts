@@ -25,13 +25,14 @@ import {
   type LogReplay,
   type Memtable,
   removeBestEffort,
-  replayLogs,
+  replayIntactRecords,
   WriteAheadLog,
 } from '@ds/storage/engine';
 import { LOG_FORMAT, numbersOf } from '../file-names.ts';
 import type { ResolvedOptions } from '../options.ts';
 import { changesOf } from '../write/memtable-changes.ts';
 import { WorkingTree } from '../write/working-tree.ts';
+import { withRemedy } from './damage.ts';
 import { type OpenedData, openDataFile } from './data-file.ts';
 import type { Meta } from './meta.ts';
 
@@ -134,10 +135,25 @@ function inOldLogs(tree: Replayed, ends: readonly LogEnd[], options: ResolvedOpt
 
 /** Replays the log records that follow the meta page's tree. @throws {StorageError} */
 export function replay(
-  { storeId, log }: Meta,
+  meta: Meta,
   options: ResolvedOptions,
   take?: (memtable: Memtable) => void,
 ): LogReplay {
+  try {
+    const { damage, ...replayed } = replayUpToDamage(meta, options, take);
+    if (damage !== undefined) throw damage;
+    return replayed;
+  } catch (error) {
+    throw withRemedy(error);
+  }
+}
+
+/** Returns the error of a damaged record. @throws {StorageError} if the log's start is unreadable */
+export function replayUpToDamage(
+  { storeId, log }: Meta,
+  options: ResolvedOptions,
+  take?: (memtable: Memtable) => void,
+): ReturnType<typeof replayIntactRecords> {
   const { logNumber, appliedSequence, syncedSequence } = log;
   if (logNumber === 0) return { memtables: [], lastSequence: appliedSequence, ends: [] };
   const { fileSystem, directory, decisions, bufferBytes } = options;
@@ -148,7 +164,7 @@ export function replay(
     const reason = 'the log is missing; tree.data is self-contained only after a clean close';
     throw corrupt(`${directory}/${fileName(LOG_FORMAT, logNumber)}`, 0, reason);
   }
-  return replayLogs(
+  return replayIntactRecords(
     needed,
     { flushedSequence: appliedSequence, syncedSequence },
     { ...place, decisions, memtableBytes: bufferBytes, ...(take && { take }) },

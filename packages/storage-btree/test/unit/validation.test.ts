@@ -5,6 +5,8 @@ import { sweepValidation } from '@ds/internal/sweep';
 import { MemoryFileSystem } from '@ds/storage/memory';
 import { afterAll } from 'vitest';
 import * as btree from '../../src/index.ts';
+import { emptyMeta } from '../../src/persistence/data-file.ts';
+import { encodeMeta } from '../../src/persistence/meta.ts';
 
 const key = new Uint8Array([1]);
 const batch = [
@@ -21,6 +23,15 @@ const options = (): object => ({
   cacheBytes: 65_536,
   bufferBytes: 4_096,
 });
+
+function withEmptyStore(): MemoryFileSystem {
+  const fileSystem = new MemoryFileSystem();
+  fileSystem.mkdir('d');
+  const file = fileSystem.open('d/tree.data', { mode: 'create' });
+  file.write(0, encodeMeta(emptyMeta({ storeId: 1, isForest: false, pageBytes: 512 })));
+  file.close();
+  return fileSystem;
+}
 
 // The sweep also leaves out `fileSystem`, and the store is then opened on the real disk.
 const scratch = mkdtempSync(join(tmpdir(), 'ds-validation-'));
@@ -47,6 +58,9 @@ sweepValidation(btree, {
       verify: { args: () => [] },
       status: { args: () => [] },
     },
+  },
+  salvageBtreeStore: {
+    args: () => [{ directory: 'd', target: 't', fileSystem: withEmptyStore() }],
   },
   openBtreeForest: {
     args: () => [options()],

@@ -13,6 +13,8 @@ import {
   type Cursor,
   corrupt,
   decodeFileHeader,
+  type LostRange,
+  lossOf,
   Memtable,
   readWholeFile,
   replayBatch,
@@ -35,18 +37,6 @@ import { foldEdits } from '../recovery.ts';
 import type { RunMemory } from '../table/table.ts';
 import type { TableSet } from '../table/table-cache.ts';
 import type { TableFacts, TableFile } from '../table/table-file.ts';
-
-/** Keys whose latest writes may have been lost. A side that is `undefined` is unbounded. */
-export interface LostRange {
-  /** The inclusive lower bound. */
-  readonly gte: Uint8Array | undefined;
-  /** The inclusive upper bound. */
-  readonly lte: Uint8Array | undefined;
-  /** The damaged file. */
-  readonly path: string;
-  /** What is wrong with it. */
-  readonly reason: string;
-}
 
 export interface Remains {
   /** One for each table and log, at its first entry. They only move forward. */
@@ -164,21 +154,6 @@ function readLogs(
     const reason = 'a synced record is incomplete or fails its checksum';
     lost.push(lossOf(corrupt(end.path, end.offset, reason), end.path));
   }
-}
-
-/** Describes damage as the loss of all keys. Rethrows an error that does not indicate damage. */
-function lossOf(error: unknown, path: string): LostRange {
-  if (!(error instanceof StorageError) || !isDamage(error)) throw error;
-  return { gte: undefined, lte: undefined, path: error.path ?? path, reason: error.message };
-}
-
-function isDamage({ code, offset, cause }: StorageError): boolean {
-  // In the first bytes it is a damaged magic number. Elsewhere it is another version or an unknown codec,
-  // and the data is intact.
-  if (code === 'STORAGE_FORMAT') return (offset ?? 0) < 8;
-  // An unreadable sector, unlike a missing permission.
-  if (code === 'STORAGE_IO') return !/^E(ACCES|PERM)$/.test(Object(cause).code);
-  return code === 'STORAGE_CORRUPT' || code === 'STORAGE_NOT_FOUND';
 }
 
 /** A forward cursor over one table, which skips damaged blocks and reports them. */

@@ -84,6 +84,25 @@ export function replayLogs(
   },
   options: LogReplayOptions,
 ): LogReplay {
+  const { damage, ...replay } = replayIntactRecords(
+    numbers,
+    { flushedSequence, syncedSequence },
+    options,
+  );
+  if (damage !== undefined) throw damage;
+  return replay;
+}
+
+/**
+ * Like {@link replayLogs}, but if a synced record is damaged, it returns the records before it
+ * together with the error.
+ * @private
+ */
+export function replayIntactRecords(
+  numbers: readonly number[],
+  { flushedSequence, syncedSequence }: { flushedSequence: number; syncedSequence: number },
+  options: LogReplayOptions,
+): LogReplay & { readonly damage?: StorageError } {
   const { fileSystem, directory, format, decisions, memtableBytes } = options;
   const memtables: Memtable[] = [];
   const ends: LogEnd[] = [];
@@ -122,10 +141,11 @@ export function replayLogs(
     end = { path, offset: scan.endOffset };
     ends.push({ number, offset: scan.endOffset });
   });
-  if (claimed >= next) {
-    throw corrupt(end!.path, end!.offset, 'a synced record is incomplete or fails its checksum');
-  }
-  return { memtables, lastSequence: next - 1, ends };
+
+  const replay = { memtables, lastSequence: next - 1, ends };
+  if (claimed < next) return replay;
+  const reason = 'a synced record is incomplete or fails its checksum';
+  return { ...replay, damage: corrupt(end!.path, end!.offset, reason) };
 }
 
 /**

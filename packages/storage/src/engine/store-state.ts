@@ -5,7 +5,7 @@
  * the data may be lost even though it still reads back (Rebello et al., "Can Applications Recover
  * from fsync Failures?", 2020).
  */
-import { isResourceExhausted, StorageError } from '../errors.ts';
+import { isDamage, isResourceExhausted, StorageError } from '../errors.ts';
 
 /** @private */
 export class StoreState {
@@ -14,8 +14,11 @@ export class StoreState {
   #cause: unknown;
   readonly #onFailure: (error: StorageError) => void;
   readonly #directory: string;
+  readonly #salvage: string | undefined;
 
-  constructor(directory: string, onFailure: (error: StorageError) => void) {
+  /** @param salvage the name of the engine's function that copies a damaged store */
+  constructor(directory: string, onFailure: (error: StorageError) => void, salvage?: string) {
+    this.#salvage = salvage;
     this.#directory = directory;
     this.#onFailure = onFailure;
   }
@@ -36,9 +39,14 @@ export class StoreState {
   /** The error for every write after a failure. */
   failure(): StorageError {
     const reason = this.#cause instanceof Error ? this.#cause.message : String(this.#cause);
+    // Reopening does not repair a damaged file.
+    const until =
+      this.#salvage !== undefined && isDamage(this.#cause)
+        ? `restored from a backup or copied with ${this.#salvage}`
+        : 'reopened';
     return new StorageError(
       'STORAGE_FAILED',
-      `the store in ${this.#directory} failed and rejects writes until it is reopened: ${reason}`,
+      `the store in ${this.#directory} failed and rejects writes until it is ${until}: ${reason}`,
       { path: this.#directory, cause: this.#cause },
     );
   }

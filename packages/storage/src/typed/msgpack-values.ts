@@ -108,6 +108,15 @@ export class MsgpackValues {
   }
 }
 
+/**
+ * The number of shared structures without which a stored value cannot be decoded.
+ * @private
+ */
+export function structuresNeededBy(stored: Uint8Array): number {
+  const isMsgpack = stored.length > TRAILER_BYTES && stored.at(-1) === MSGPACK_TAG;
+  return isMsgpack ? stored.at(-TRAILER_BYTES)! : 0;
+}
+
 let selfContained: MsgpackValues | undefined;
 
 /** For values that use no shared structure. */

@@ -164,6 +164,7 @@ sweepValidation(node, {
   spareAddressBytes: none,
   inheritHostAccess: 'for our own wrappers of a file system that has been validated',
   runInspect: 'a complete program: it reads the command line, prints and sets the exit code',
+  runSalvage: 'a complete program too',
 });
 
 const quiet = { toBe: () => {}, toEqual: () => {} };

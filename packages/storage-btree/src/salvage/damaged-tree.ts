@@ -1,0 +1,124 @@
+/**
+ * Reads the intact entries of a damaged tree in key order, and records the ranges that it lacks.
+ *
+ * | Damaged           | Reported range                         | Entries kept in that range |
+ * |-------------------|----------------------------------------|----------------------------|
+ * | an overflow value | its key                                | none                       |
+ * | a leaf            | the keys between its intact neighbours | none                       |
+ * | a branch          | the same                               | those of its intact leaves |
+ *
+ * The bounds are keys of entries, because a branch's separators are shortened and mean nothing to the
+ * user.
+ */
+import { compareBytes, type Entry } from '@ds/storage';
+import { type LostRange, lossOf } from '@ds/storage/engine';
+import { ofLevel } from '../pages/node-cursor.ts';
+import { readOverflow } from '../pages/overflow.ts';
+import { OVERFLOW, type Page } from '../pages/page.ts';
+import type { Pager } from '../pages/pager.ts';
+import type { TreeReference } from '../pages/tree-reference.ts';
+import type { Meta } from '../persistence/meta.ts';
+import { SAFE_DECISIONS } from '../safety-rules.ts';
+import { type FoundLeaf, findLeaves } from './leaf-search.ts';
+
+/** A subtree holds the keys from `lower` up to, but excluding, `upper`. */
+interface Span {
+  readonly lower: Uint8Array;
+  readonly upper: Uint8Array | undefined;
+}
+
+export class DamagedTree {
+  /** Complete once `entries` is exhausted. */
+  readonly lost: LostRange[] = [];
+  readonly #pager: Pager;
+  readonly #meta: Meta;
+  /** The losses since `#lastKey`, which the next key will bound. */
+  readonly #unbounded: LostRange[] = [];
+  #lastKey: Uint8Array | undefined;
+  /** Searched for at the first damaged branch. */
+  #leaves: readonly FoundLeaf[] | undefined;
+
+  /** `pager` must have no cache, so that it never reuses the memory of a loaded page. */
+  constructor(pager: Pager, meta: Meta) {
+    this.#pager = pager;
+    this.#meta = meta;
+  }
+
+  *entries(): Generator<Entry, void> {
+    const { root } = this.#meta;
+    if (root.page !== 0) yield* this.#visit(root, { lower: new Uint8Array(0), upper: undefined });
+    this.#endLossesAt(undefined);
+  }
+
+  *#visit(tree: TreeReference, span: Span): Generator<Entry, void> {
+    const pager = this.#pager;
+    let page: Page;
+    try {
+      page = ofLevel(tree.level, pager.load(tree.page, tree.checksum), pager);
+    } catch (error) {
+      yield* this.#bypass(tree, span, lossOf(error, pager.file.path));
+      return;
+    }
+
+    if (page.level === 0) {
+      yield* this.#entriesOf(page);
+      return;
+    }
+    for (let index = 0; index < page.count; index += 1) {
+      const upper = index + 1 < page.count ? page.key(index + 1) : span.upper;
+      yield* this.#visit(page.child(index), { lower: page.key(index), upper });
+    }
+  }
+
+  /**
+   * Reads the leaves below a damaged page. Their range is reported even if all are found, because
+   * only the checksum in a parent can show that a leaf is not outdated by a lost write.
+   */
+  *#bypass(tree: TreeReference, span: Span, loss: LostRange): Generator<Entry, void> {
+    const gte = this.#lastKey;
+    let found = 0;
+    for (const leaf of tree.level === 0 ? [] : this.#leavesWithin(span)) {
+      // An outdated leaf may overlap its neighbour.
+      if (this.#lastKey !== undefined && compareBytes(leaf.firstKey, this.#lastKey) <= 0) continue;
+      found += leaf.tree.entries;
+      yield* this.#visit(leaf.tree, span);
+    }
+
+    const reason = `${loss.reason}; ${found} of its ${tree.entries} entries were found`;
+    this.#unbounded.push({ ...loss, gte, reason });
+  }
+
+  #leavesWithin({ lower, upper }: Span): FoundLeaf[] {
+    this.#leaves ??= findLeaves(this.#pager, this.#meta);
+    return this.#leaves.filter(
+      ({ firstKey, lastKey }) =>
+        compareBytes(firstKey, lower) >= 0 &&
+        (upper === undefined || compareBytes(lastKey, upper) < 0),
+    );
+  }
+
+  *#entriesOf(leaf: Page): Generator<Entry, void> {
+    this.#endLossesAt(leaf.key(0));
+    for (let index = 0; index < leaf.count; index += 1) {
+      const key = leaf.key(index);
+      const value = this.#valueOf(leaf, index, key);
+      this.#lastKey = key;
+      if (value !== undefined) yield { key, value };
+    }
+  }
+
+  #valueOf(leaf: Page, index: number, key: Uint8Array): Uint8Array | undefined {
+    leaf.readCell(index);
+    if (leaf.tag !== OVERFLOW) return leaf.bytes.subarray(leaf.valueStart, leaf.valueEnd);
+    try {
+      return readOverflow(leaf.bytes, leaf.valueStart, this.#pager, SAFE_DECISIONS);
+    } catch (error) {
+      this.lost.push({ ...lossOf(error, this.#pager.file.path), gte: key, lte: key });
+      return undefined;
+    }
+  }
+
+  #endLossesAt(lte: Uint8Array | undefined): void {
+    for (const loss of this.#unbounded.splice(0)) this.lost.push({ ...loss, lte });
+  }
+}

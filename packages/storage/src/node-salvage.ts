@@ -1,0 +1,51 @@
+/** The `salvage DIRECTORY TARGET` command line of the engines. */
+import { inspect } from 'node:util';
+import { toHex } from '@ds/internal';
+import type { SalvageReport } from './engine/salvage-report.ts';
+import { printLines, reportFailure } from './node-inspect.ts';
+import type { Key } from './typed/keys.ts';
+
+/**
+ * Runs `salvage` on the paths in the process arguments, and prints its report. The exit code is 0 for
+ * a complete copy, 1 for a failure, 2 for invalid arguments, and 3 for a copy with lost ranges.
+ * @private
+ */
+export function runSalvage(
+  usage: string,
+  salvage: (paths: { directory: string; target: string }) => Promise<SalvageReport>,
+): void {
+  const paths = process.argv.slice(3);
+  const [directory, target] = paths;
+  if (!directory || !target || paths.length > 2 || paths.some((path) => path.startsWith('-'))) {
+    console.error(usage);
+    process.exitCode = 2;
+    return;
+  }
+
+  salvage({ directory, target }).then((report) => {
+    if (report.lost.length > 0) process.exitCode = 3;
+    printLines(describe(report, target));
+  }, reportFailure);
+}
+
+function* describe({ entries, lost }: SalvageReport, target: string): Generator<string, void> {
+  const losses =
+    lost.length === 0 ? 'nothing was lost' : 'keys in these ranges may be missing or outdated:';
+  yield `copied ${entries} entries to ${target}; ${losses}`;
+  for (const { gte, lte, typed, reason } of lost) {
+    const from = gte === undefined ? 'the first key' : showBound(gte, typed.gte);
+    const to = lte === undefined ? 'the last key' : showBound(lte, typed.lte);
+    yield `  from ${from} to ${to}: ${reason}`;
+  }
+}
+
+/** Never shortened, because neighbouring keys often differ only at their ends. */
+function showBound(stored: Uint8Array, typed: Key | undefined): string {
+  if (typed === undefined) return `0x${toHex(stored)}`;
+  const unlimited = {
+    breakLength: Number.POSITIVE_INFINITY,
+    maxArrayLength: null,
+    maxStringLength: null,
+  };
+  return inspect(typed, { ...unlimited, compact: true });
+}
