@@ -89,16 +89,17 @@ export class Slots {
   }
 
   #evict(now: number): void {
-    let [least, leastUsed] = [NO_SLOT, Number.POSITIVE_INFINITY];
+    let victim = NO_SLOT;
+    let leastUsed = Number.POSITIVE_INFINITY;
     for (let seen = 0; seen < CANDIDATES; ) {
       const slot = this.#next();
       if (slot === NO_SLOT) continue;
       seen += 1;
       const used = this.#usage.used(slot, now);
-      if (used < leastUsed) [least, leastUsed] = [slot, used];
+      if (used < leastUsed) [victim, leastUsed] = [slot, used];
     }
     this.forgotten += leastUsed;
-    this.release(least);
+    this.release(victim);
   }
 
   #grow(): void {

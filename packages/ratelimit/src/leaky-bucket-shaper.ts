@@ -104,11 +104,13 @@ export class Shaper {
     const { signal } = checkOptions('turn', options, WAIT);
     signal?.throwIfAborted();
     this.#timer?.check();
+
     const nowMs = this.#clock.monotonic();
     if (this.#queue.size === 0 && nowMs >= this.#nextAtMs) {
       this.#nextAtMs = nowMs + this.#gapMs;
       return;
     }
+
     if (this.#queue.size >= this.#maxWaiting) {
       this.#shed += 1;
       throw new RateLimitError(
@@ -116,6 +118,7 @@ export class Shaper {
         `the queue is full: ${this.#maxWaiting} calls are waiting`,
       );
     }
+
     await new Promise<void>((resolve, reject) => {
       const start = (): void => {
         offAbort(signal, abort);
@@ -129,6 +132,7 @@ export class Shaper {
         }
         reject(signal?.reason);
       };
+
       onAbort(signal, abort);
       this.#queue.add(start);
       this.#armTimer(nowMs);

@@ -101,7 +101,9 @@ export class Quota implements Limiter, AsyncDisposable {
   readonly #onProblem: QuotaOptions['onProblem'];
   readonly #name: string;
   readonly #prefix: Uint8Array;
+  /** The wall time at monotonic time 0, so that steps of the wall clock move no period. */
   readonly #zeroMs: number;
+  /** Counts that have changed since the last save began. */
   #counts = new Map<string, Count>();
   /** Counts in the save that is in flight. */
   #saving = new Map<string, Count>();
@@ -124,6 +126,8 @@ export class Quota implements Limiter, AsyncDisposable {
     this.#name = checked.name ?? 'default';
     this.#prefix = prefixOf(this.#name);
     this.#zeroMs = clock.now() - clock.monotonic();
+
+    // Two instances with one name would overwrite each other's counts.
     const names = open.get(store) ?? new Set();
     if (names.has(this.#name)) {
       throw new TypeError(
@@ -193,10 +197,13 @@ export class Quota implements Limiter, AsyncDisposable {
     if (this.#closed) throw new RateLimitError('RATELIMIT_CLOSED', 'the quota was closed');
     const nowMs = this.#zeroMs + this.#clock.monotonic();
     const count = this.#counts.get(key) ?? this.#read(key);
+
+    // The wall clock was set back since the save. The period must not grow by that much.
     if (count.startMs > nowMs) {
       count.startMs = nowMs;
       this.#take(key, count, 0);
     }
+
     if (count.taken > 0 && nowMs - count.startMs < this.policy.windowMs) return count;
     return { startMs: nowMs, taken: 0, unsaved: 0 };
   }
@@ -213,6 +220,7 @@ export class Quota implements Limiter, AsyncDisposable {
     count.unsaved += cost;
     this.#counts.set(key, count);
     if (this.#closed) return;
+
     this.#timer =
       this.#timer?.check() ??
       new SharedTimer(this.#clock, this.#saveEveryMs, () => {
@@ -241,6 +249,7 @@ export class Quota implements Limiter, AsyncDisposable {
     const puts = [...this.#saving].map(([key, count]): Operation => {
       return { type: 'put', key: keyOf(this.#prefix, key, maxKeyBytes), value: encodeCount(count) };
     });
+
     try {
       await this.#store.write([...this.#sweep(puts.length), ...puts], { durable: true });
       this.#problem = undefined;
@@ -250,8 +259,9 @@ export class Quota implements Limiter, AsyncDisposable {
       if ((error as { code?: unknown } | undefined)?.code === 'STORAGE_CLOSED') this.#closed = true;
       this.#keepUnsaved();
       saveFailed.publish({ name: this.#name, error });
-      if (this.#onProblem)
+      if (this.#onProblem) {
         invokeSafely('@ds/ratelimit: onProblem of a Quota', this.#onProblem, error);
+      }
       throw error;
     } finally {
       this.#saving = new Map();

@@ -96,7 +96,8 @@ export class SlidingLog implements Algorithm {
     const { limit, window } = this.#policy;
     if (cost > limit) return Number.POSITIVE_INFINITY;
     const { entries, first, sum } = this.#logs[slot]!;
-    let [index, excess] = [first, sum + cost - limit];
+    let index = first;
+    let excess = sum + cost - limit;
     for (; excess > entries[index + 1]!; index += 2) excess -= entries[index + 1]!;
     return entries[index]! + window - now;
   }

@@ -47,10 +47,13 @@ export function chooseLimiter<Request>(
     argument(`${who}: the limit`, limiter, LIMITER);
     return mustRefund ? argument(`${who}: the limit`, limiter, REFUNDING) : limiter;
   };
+
   if (typeof limit !== 'function') {
     const limiter = isLimiter(limit) ? checked(limit) : new RateLimiter(limit);
     return () => limiter;
   }
+
+  // A function returns new options for each request, and equal ones must share their counts.
   const created = new Map<string, RateLimiter>();
   const limiterOf = (chosen: Limit): AsyncLimiter => {
     if (isLimiter(chosen)) return checked(chosen);
@@ -66,6 +69,7 @@ export function chooseLimiter<Request>(
     }
     return created.get(id)!;
   };
+
   return (request) => {
     const chosen = invokeAsync(who, 'limit', limit, request, LIMIT);
     return isPromise(chosen) ? chosen.then(limiterOf) : limiterOf(chosen);

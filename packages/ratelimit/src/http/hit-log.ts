@@ -75,6 +75,7 @@ export class HitLog {
       Object.assign(hits, { total: 0, blockedUntilMs: nowMs + blockMs, groups: [] });
       return denial(blockMs);
     }
+
     const lastMs = groups.at(-1)?.expiryMs ?? nowMs;
     if (total >= limit) {
       // After the limit was lowered, several groups may have to expire.
@@ -82,6 +83,7 @@ export class HitLog {
       const freeing = groups.find(({ count }) => (left -= count) < limit)!;
       return denial(freeing.expiryMs - nowMs, lastMs - nowMs);
     }
+
     const dueMs = nowMs + ttlMs;
     const slackMs = limit > MAX_GROUPS ? Math.floor(ttlMs / MAX_GROUPS) : 0;
     let at = groups.length;
@@ -90,6 +92,7 @@ export class HitLog {
     if (next !== undefined && next.expiryMs <= dueMs + 2 * slackMs) next.count += 1;
     else groups.splice(at, 0, { expiryMs: dueMs + slackMs, count: 1 });
     hits.total += 1;
+
     const remaining = limit - hits.total;
     return {
       allowed: true,

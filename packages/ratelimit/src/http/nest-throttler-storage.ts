@@ -17,7 +17,7 @@ import {
 } from '@ds/internal';
 import { FallbackLimiter, WHEN_UNAVAILABLE } from '../fallback.ts';
 import type { Decision } from '../limiter.ts';
-import { ScriptRunner, sha1 } from '../redis/client.ts';
+import { ScriptRunner } from '../redis/client.ts';
 import {
   REDIS_CLIENT,
   RETRY_MS,
@@ -26,6 +26,7 @@ import {
   UNAVAILABLE,
 } from '../redis/redis-limiter.ts';
 import { ServerHealth } from '../redis/server-health.ts';
+import { sha1 } from '../redis/sha1.ts';
 import { TimeoutGuard } from '../redis/timeout-guard.ts';
 import { decisionOf, HIT_LOG_SCRIPT, HitLog, type HitPolicy, stepOf } from './hit-log.ts';
 
@@ -60,7 +61,9 @@ const FIELDS: Fields<NestThrottlerStorageOptions> = {
   maxKeys: integer(1, 2 ** 24),
   clock: CLOCK,
 };
-const [LIMIT, TTL, DURATION] = [number(0, Number.POSITIVE_INFINITY), number(0), anyNumber];
+const LIMIT = number(0, Number.POSITIVE_INFINITY);
+const TTL = number(0);
+const DURATION = anyNumber;
 /** A century stands for any longer time, such as a `blockDuration` of `Infinity`. */
 const MAX_MS = 100 * 365 * 86_400_000;
 const MAX_KEY_LENGTH = 1_024;
@@ -102,12 +105,14 @@ export class NestThrottlerStorage {
     argument('NestThrottlerStorage: limit', limit, LIMIT);
     argument('NestThrottlerStorage: blockDuration', blockMs, DURATION);
     argument("NestThrottlerStorage: the throttler's name", throttlerName, text);
+
     // Nest's own storage accepts both ends: a limit of 0 closes a route, and Infinity opens it,
     // as does a ttl of 0.
     if (limit < 1 || ttlMs === 0 || limit >= 2 ** 52) {
       const timeToExpire = seconds(ttlMs);
       return { totalHits: 1, timeToExpire, isBlocked: limit < 1, timeToBlockExpire: timeToExpire };
     }
+
     const policy = { limit: Math.floor(limit), ttlMs: wholeMs(ttlMs), blockMs: wholeMs(blockMs) };
     // A custom `generateKey` may leave the name out, and may return a key of any length.
     const decision = await this.#decide(shortened(`${throttlerName}:${key}`), policy);
@@ -124,6 +129,7 @@ function deciderOf(options: NestThrottlerStorageOptions): Decide {
   const { client, name = 'nestjs', maxKeys = 1_000_000, clock = systemClock } = options;
   const local = new HitLog(clock, maxKeys);
   if (client === undefined) return (key, policy) => local.decide(key, policy);
+
   const { timeoutMs = TIMEOUT_MS, whenUnavailable = 'local' } = options;
   const guard = new TimeoutGuard(clock, timeoutMs, RETRY_MS);
   const script = new ScriptRunner(client, HIT_LOG_SCRIPT, guard, new ServerHealth(clock));
@@ -132,6 +138,7 @@ function deciderOf(options: NestThrottlerStorageOptions): Decide {
     { clock, maxKeys },
     { source: 'redis', name },
   );
+
   return async (key, policy) => {
     try {
       const decision = decisionOf(await script.run(stepOf(`ratelimit:${name}:{${key}}:h`, policy)));

@@ -103,13 +103,17 @@ export class LeaseServer {
     this.#forget(nowMs);
     const { leaseMs, buckets, firstLease } = this.#options;
     const { key, need, waiting, want, session, serial } = wish;
+
+    // A retry gets the same lease again, or each lost response would drain the bucket.
     const known = this.#requests.get(holder)?.find((each) => each.session === session);
     const earlier = known?.bySerial.get(serial)?.response;
     if (earlier?.key === key) return earlier;
+
     if (!leaseRules.mayLend(wish.epoch, ownEpoch)) return closed(wish, DISAGREEMENT_MS);
     const opensAtMs = leaseRules.opensAtMs(this.#since(sinceEpoch, nowMs), leaseMs);
     if (nowMs < opensAtMs) return closed(wish, Math.ceil(opensAtMs - nowMs));
     if (this.#options.startsEmpty) this.#capLevel(key, nowMs - opensAtMs);
+
     // The level matters only if the request could use more than it needs.
     const remaining = Math.max(waiting, want) > need ? buckets.peek(key).remaining : 0;
     const ahead = Math.min(want, Math.floor(remaining / SHARE));
@@ -117,11 +121,13 @@ export class LeaseServer {
     const decision = buckets.decide(key, tokens);
     // A request for 0 tokens always gets a lease, which carries later refunds back to the owner.
     if (!decision.allowed && tokens > 0) return answerTo(wish, 0, 0, decision);
+
     // If the bucket is empty now, say when it refills, so that the client can deny other calls locally.
     const left = decision.remaining > 0 ? decision : buckets.peek(key);
     const mayExtend = this.#expired - this.#forgotten < MAX_REMEMBERED / 2;
     this.#granted += 1;
     const response = answerTo(wish, firstLease + this.#granted, tokens, left, mayExtend);
+
     const requests =
       known ?? (session === undefined ? undefined : this.#addSession(holder, session));
     const lent: Lent = { holder, overAtMs: nowMs + leaseMs, requests, response, isReturned: false };

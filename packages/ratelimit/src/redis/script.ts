@@ -41,12 +41,14 @@ export function bucketScript(policy: Policy, suffix: string, blockTicks: number)
 local oldKeys = { unpack(KEYS) }
 for i = 1, #keys do oldKeys[i] = sub(keys[i], 1, ${-1 - suffix.length}) end
 local oldStates = pcall('MGET', unpack(oldKeys))
+
 local function read(state)
   if not state or (#state ~= 16 and #state ~= 24) then return 0, now, 0 end
   local debt, at = unpackTo('>dd', state)
   if now > at then debt = max(0, debt - (now - at) * ${limit}) end
   return debt, at, #state == 24 and blockOf(state) or 0
 end
+
 local lastDebt, lastState, lastTtlMs
 local function save(key, debt, blocked)
   if debt ~= lastDebt then
@@ -54,6 +56,7 @@ local function save(key, debt, blocked)
   end
   return write(key, lastState, lastTtlMs, blocked)
 end
+
 local function decide(key, state, change, how, i)
   local debt, at, blocked = 0, now, 0
   if state then debt, at, blocked = read(state) end
@@ -67,6 +70,7 @@ local function decide(key, state, change, how, i)
       if failure then return failure end
     end
   end
+
   local wanted = debt + change
   if how == 'take' or how == 'look' then
     if blocked > 0 then return { debt, blocked } end
@@ -84,6 +88,7 @@ local function decide(key, state, change, how, i)
   end
   return save(key, wanted, blocked) or wanted
 end
+
 local function outcomeOf(reply)
   return type(reply) == 'table' and 'blocked' or reply < 0 and 'denied' or 'allowed'
 end`;
@@ -103,6 +108,7 @@ local function decide(key, state, cost, how)
     start, count, before = unpackTo('>ddd', state)
     if #state == 32 then blocked = blockOf(state) end
   end
+
   local mustWrite = now < start
   if mustWrite then start = now end
   if now - start >= 2 * ${window} then
@@ -111,6 +117,7 @@ local function decide(key, state, cost, how)
     start, count, before = start + ${window}, 0, count
   end
   if count == 0 and before == 0 then start = now end
+
   local left, allowed = start + ${window} - now, true
   if how == 'take' or how == 'look' then
     allowed = blocked == 0 and before * left + (count + cost) * ${window} <= ${limit * window}
@@ -121,6 +128,7 @@ local function decide(key, state, cost, how)
     if how == 'force' then count = min(${MAX_DEBT}, count + cost) end
     if count < 0 then count, before = 0, max(0, before + count) end
   end
+
   if mustWrite then
     local ticks = count > 0 and left + ${window} or before > 0 and left or 0
     local failure = write(key, pack('>ddd', start, count, before), ceil(ticks / ${ticksPerMs}), blocked)
@@ -128,6 +136,7 @@ local function decide(key, state, cost, how)
   end
   return { allowed and 1 or 0, count, before, left, blocked }
 end
+
 local function outcomeOf(reply)
   return reply[5] > 0 and 'blocked' or reply[1] == 0 and 'denied' or 'allowed'
 end`;
@@ -138,6 +147,7 @@ end`;
 function blocking(blockTicks: number, ticksPerMs: number): string {
   return `
 local decideOnly = decide
+
 local function groupsOf(open, changed, change)
   local stored, kept = pcall('MGET', open)[1] or '', {}
   local total, ends = change, now + ${RESERVED_MS * ticksPerMs}
@@ -153,20 +163,24 @@ local function groupsOf(open, changed, change)
   if total > 0 then kept[#kept + 1] = pack('>ddd', changed, total, ends) end
   return table.concat(kept)
 end
+
 local function changeOpen(open, group, change)
   local groups = groupsOf(open, group, change)
   if groups ~= '' then pcall('PSETEX', open, '${RESERVED_MS}', groups) else pcall('DEL', open) end
 end
+
 local function decide(key, state, amount, how, i)
   local open = key .. ':open'
   if how == 'release' then
     changeOpen(open, amount, -1)
     return 0
   end
+
   local group = string.match(how, '^reserve:(.+)')
   if how ~= 'take' and not group then return decideOnly(key, state, amount, how, i) end
   local reply = decideOnly(key, state, amount, 'take', i)
   if type(reply) == 'string' then return reply end
+
   local outcome = outcomeOf(reply)
   if outcome == 'allowed' and group then
     changeOpen(open, tonumber(group), 1)
@@ -195,9 +209,11 @@ local keys, max, min, ceil = KEYS, math.max, math.min, math.ceil
 local time = redis.call('TIME')
 local now = ${now}
 local states, ttlTexts, readOnly = {}, {}
+
 local function blockOf(state)
   return max(0, unpackTo('>d', state, #state - 7) - now)
 end
+
 local function write(key, state, ttlMs, blocked)
   if blocked > 0 then
     state, ttlMs = state .. pack('>d', now + blocked), max(ttlMs, ceil(blocked / ${ticksPerMs}))
@@ -219,6 +235,7 @@ local function write(key, state, ttlMs, blocked)
   end
   states[key] = state
 end${algorithm}${blockTicks > 0 ? blocking(blockTicks, ticksPerMs) : ''}
+
 local replies = redis.call('MGET', unpack(KEYS))
 local amount, how, isMixed = tonumber(ARGV[1]), ARGV[2], #ARGV > 3
 for i = 1, #keys do
@@ -228,6 +245,7 @@ for i = 1, #keys do
   if state == nil then state = replies[i] end
   replies[i] = decide(key, state, amount, how, i)
 end
+
 if readOnly then return readOnly end
 if #ARGV % 2 == 1 then
   local info = pcall('INFO', 'memory')

@@ -51,8 +51,9 @@ export class TimeoutGuard {
         },
         (error) => {
           timer.cancel();
-          if (isInTime && !REPLY.test(String((error as Error | null)?.message)))
+          if (isInTime && !REPLY.test(String((error as Error | null)?.message))) {
             this.#markUnavailable(error);
+          }
           reject(error);
         },
       );
