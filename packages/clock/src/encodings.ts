@@ -201,8 +201,9 @@ export function decodeCausalContext(bytes: Uint8Array): CausalContext {
     for (let i = 0; i < dots; i += 1) {
       const gap = reader.integer();
       counter += gap + 1;
-      if (i + gap === 0 || counter > Number.MAX_SAFE_INTEGER)
+      if (i + gap === 0 || counter > Number.MAX_SAFE_INTEGER) {
         reader.fail('a dot that is not loose');
+      }
       context.add(id, counter);
     }
     left -= dots;

@@ -69,25 +69,30 @@ export async function runSuite(
 function expect(actual: unknown): Expectation {
   return {
     toBe(expected) {
-      if (!Object.is(actual, expected))
+      if (!Object.is(actual, expected)) {
         throw new Error(`expected ${show(expected)}, got ${show(actual)}`);
+      }
     },
     toEqual(expected) {
-      if (!equal(actual, expected))
+      if (!equal(actual, expected)) {
         throw new Error(`expected ${show(expected)}, got ${show(actual)}`);
+      }
     },
   };
 }
 
 function equal(a: unknown, b: unknown): boolean {
-  if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null)
+  if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null) {
     return Object.is(a, b);
+  }
   if (Array.isArray(a) !== Array.isArray(b)) return false;
-  const [keysOfA, keysOfB] = [Object.keys(a), Object.keys(b)];
+  const keysOfA = Object.keys(a);
+  const keysOfB = Object.keys(b);
   return (
     keysOfA.length === keysOfB.length &&
     keysOfA.every((key) => {
-      const [left, right] = [a as Record<string, unknown>, b as Record<string, unknown>];
+      const left = a as Record<string, unknown>;
+      const right = b as Record<string, unknown>;
       return Object.hasOwn(right, key) && equal(left[key], right[key]);
     })
   );

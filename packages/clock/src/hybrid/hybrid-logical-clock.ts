@@ -115,6 +115,7 @@ export class HybridLogicalClock {
     if (!(areNumbers && maxOffsetMs >= 0 && startAboveMs >= -1 && upperBoundMs >= 0)) {
       throw new RangeError('maxOffsetMs, startAboveMs and upperBoundMs must not be negative');
     }
+
     this.#clock = clock;
     this.#maxOffsetMs = maxOffsetMs || Number.POSITIVE_INFINITY;
     this.#forwardJumpMs = this.#maxOffsetMs / 2;
@@ -208,6 +209,7 @@ export class HybridLogicalClock {
     const carries = !isNewWall && logical >= MAX_LOGICAL_IN_64_BITS;
     const wall = isNewWall ? physicalMs : carries ? wallMs + 1 : wallMs;
     const count = isNewWall || carries ? 0 : logical + 1;
+
     this.#checkBound(wall);
     this.#wallMs = wall;
     this.#logical = count;

@@ -193,8 +193,9 @@ export class CausalDelivery<M> {
 }
 
 function checkLimit(limit: number): void {
-  if (!(Number.isFinite(limit) && limit > 0))
+  if (!(Number.isFinite(limit) && limit > 0)) {
     throw new RangeError('maxHeld must be finite and > 0');
+  }
 }
 
 function dotKey(id: string, counter: number): string {

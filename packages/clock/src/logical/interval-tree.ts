@@ -29,11 +29,14 @@ export function splitId(id: Id, depth = 0): [Id, Id] {
   if (depth === MAX_DEPTH) {
     throw new ClockError('CLOCK_LIMIT', `a share can be split at most ${MAX_DEPTH} times`);
   }
-  if (id === 1)
+  if (id === 1) {
     return [
       [1, 0],
       [0, 1],
     ];
+  }
+
+  // A share within one half is split inside that half.
   const [left, right] = id;
   if (left === 0) {
     const [one, other] = splitId(right, depth + 1);
@@ -49,6 +52,8 @@ export function splitId(id: Id, depth = 0): [Id, Id] {
       [other, 0],
     ];
   }
+
+  // A share in both halves divides between them, which keeps the trees shallow.
   return [
     [left, 0],
     [0, right],
@@ -115,8 +120,9 @@ export function joinEvents(a: Events, b: Events): Events {
 
 /** Records one event for `id`. Simplifies the tree if possible (fill), and otherwise grows it. */
 export function eventsAfter(id: Id, events: Events): Events {
-  if (id === 0)
+  if (id === 0) {
     throw new RangeError('an anonymous stamp cannot record events; fork one that has a share');
+  }
   const filled = fill(id, events);
   const result = filled === events ? grow(id, events, 0).events : filled;
   if (maxCount(result) > Number.MAX_SAFE_INTEGER) nextCounter(Number.MAX_SAFE_INTEGER);
@@ -128,7 +134,8 @@ function fill(id: Id, events: Events): Events {
   if (id === 0 || typeof events === 'number') return events;
   if (id === 1) return maxCount(events);
   const [base, left, right] = events;
-  let [filledLeft, filledRight] = [left, right];
+  let filledLeft = left;
+  let filledRight = right;
   if (id[0] === 1) {
     filledRight = fill(id[1], right);
     filledLeft = Math.max(maxCount(left), baseOf(filledRight));

@@ -66,7 +66,8 @@ export class VectorClock {
    */
   receive(remote: VersionVector): VersionVector {
     checkVector(remote);
-    const [ours, theirs] = [this.#vector.get(this.id), remote.get(this.id)];
+    const ours = this.#vector.get(this.id);
+    const theirs = remote.get(this.id);
     if (theirs > ours) {
       const seen = `the remote has seen event ${theirs} of ${JSON.stringify(this.id)}`;
       throw new ClockError('CLOCK_AMNESIA', `${seen}, whose own counter is only ${ours}`);

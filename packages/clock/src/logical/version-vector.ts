@@ -105,7 +105,9 @@ export class VersionVector implements Iterable<[id: string, counter: number]> {
   compare(other: VersionVector): Causality {
     other = checkVector(other);
     if (this.#ids !== other.#ids) return this.#compareWithDifferentIds(other);
-    const [ours, theirs] = [this.#counters, other.#counters];
+
+    const ours = this.#counters;
+    const theirs = other.#counters;
     let seen = 0;
     for (let i = 0; i < ours.length; i += 1) {
       const difference = ours[i]! - theirs[i]!;
@@ -118,7 +120,9 @@ export class VersionVector implements Iterable<[id: string, counter: number]> {
   merge(other: VersionVector): boolean {
     other = checkVector(other);
     if (this.#ids !== other.#ids) return this.#mergeWithDifferentIds(other);
-    const [ours, theirs] = [this.#counters, other.#counters];
+
+    const ours = this.#counters;
+    const theirs = other.#counters;
     let changed = false;
     for (let i = 0; i < ours.length; i += 1) {
       if (theirs[i]! <= ours[i]!) continue;
@@ -209,9 +213,12 @@ export class VersionVector implements Iterable<[id: string, counter: number]> {
   #mergeWithDifferentIds(other: VersionVector): boolean {
     const ids: string[] = [];
     const counters: number[] = [];
-    let [i, j, changed] = [0, 0, false];
+    let i = 0;
+    let j = 0;
+    let changed = false;
     while (i < this.#ids.length || j < other.#ids.length) {
-      const [ours, theirs] = [this.#ids[i], other.#ids[j]];
+      const ours = this.#ids[i];
+      const theirs = other.#ids[j];
       const id = theirs === undefined || (ours !== undefined && ours < theirs) ? ours! : theirs;
       const counter = ours === id ? this.#counters[i++]! : 0;
       const otherCounter = theirs === id ? other.#counters[j++]! : 0;
@@ -219,6 +226,7 @@ export class VersionVector implements Iterable<[id: string, counter: number]> {
       ids.push(id);
       counters.push(Math.max(counter, otherCounter));
     }
+
     checkSize(ids.length);
     // Prefer an existing id array, because other vectors probably share it.
     const known = ids.length === this.#ids.length ? this.#ids : ids;

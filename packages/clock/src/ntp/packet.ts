@@ -142,7 +142,9 @@ function decodeHeader(
   }
   const view = viewOf(packet);
   const flags = view.getUint8(AT.flags);
-  const [leap, version, mode] = [flags >> 6, (flags >> 3) & 7, flags & 7];
+  const leap = flags >> 6;
+  const version = (flags >> 3) & 7;
+  const mode = flags & 7;
   if (version !== 3 && version !== VERSION) throw malformed(`its version is ${version}`);
   if (mode !== expectedMode) throw malformed(`its mode is ${mode}, expected ${expectedMode}`);
   return { view, leap, version };
@@ -150,7 +152,8 @@ function decodeHeader(
 
 /** Returns Unix time in ms. A timestamp omits its era, so take the one nearest to `pivotMs`. */
 function readTimestamp(view: DataView, at: number, pivotMs: number): number {
-  const [seconds, fraction] = [view.getUint32(at), view.getUint32(at + 4)];
+  const seconds = view.getUint32(at);
+  const fraction = view.getUint32(at + 4);
   if (seconds === 0 && fraction === 0) throw malformed('a timestamp is missing');
   const inFirstEraMs = (seconds - UNIX_EPOCH_SECONDS) * 1000;
   const era = Math.round((pivotMs - inFirstEraMs) / ERA_MS);

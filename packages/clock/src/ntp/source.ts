@@ -114,7 +114,8 @@ export function ntpSource(options: NtpSourceOptions): NtpSource {
   const status = (): NtpServerStatus[] => pollers.map((poller) => poller.status());
 
   function combine(best: readonly (Sample | undefined)[]): NtpEstimate {
-    const [nowMs, wallMs] = [clock.monotonic(), clock.now()];
+    const nowMs = clock.monotonic();
+    const wallMs = clock.now();
     const intervals = best.map((sample) => sample && intervalAt(sample, nowMs, maxDriftPpm / 1e6));
     const usable = intervals.filter((interval) => interval !== undefined);
     const selected = select(usable, maxFalsetickers);
