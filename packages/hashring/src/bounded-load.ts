@@ -41,7 +41,8 @@ export class BoundedLoad extends Balancer<BoundedLoadOptions> {
       const nodes = servers.map(({ node, weight }) => ({ id: node, weight }));
       this.#home = new Rendezvous({ epoch, nodes });
     }
-    let [requests, weights] = [1, 0];
+    let requests = 1;
+    let weights = 0;
     servers.forEach(({ outstanding, weight }, node) => {
       requests += outstanding;
       if (!isOut(node)) weights += weight;

@@ -20,7 +20,8 @@ export class HrwScores {
 
   /** Returns the non-excluded node with the highest score for `position`, or -1. */
   highest(position: number, isOut?: IsOut): number {
-    let [winner, most] = [-1, Number.NEGATIVE_INFINITY];
+    let winner = -1;
+    let most = Number.NEGATIVE_INFINITY;
     for (let node = 0; node < this.#firsts.length; node += 1) {
       const hash = Math.imul(position ^ this.#firsts[node]!, 0x9e3779b1) + this.#seconds[node]!;
       let score = mix(hash);

@@ -81,7 +81,8 @@ const key = new Uint32Array(2);
 export function jump(low: number, high: number, buckets: number): number {
   key[0] = low;
   key[1] = high;
-  let [bucket, next] = [-1, 0];
+  let bucket = -1;
+  let next = 0;
   while (next < buckets) {
     bucket = next;
     multiply(key, 0, 0x87b0b0fd, 0x27bb2ee6);

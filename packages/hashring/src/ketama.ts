@@ -96,8 +96,9 @@ function digestsOf(client: string, weight: number, nodes: View['nodes']): number
     return weight > 0 ? 40 : 0;
   }
   const total = weights.reduce((sum, each) => sum + each);
-  if (client === 'hashring' || client === 'memcached')
+  if (client === 'hashring' || client === 'memcached') {
     return Math.floor((weight / total) * 40 * weights.length);
+  }
   const share = fround(fround(weight) / fround(total));
   if (client === 'libketama') return Math.floor(share * 40 * weights.length);
   return Math.floor(fround((fround(share * 160) / 4) * weights.length));

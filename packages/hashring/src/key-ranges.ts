@@ -49,7 +49,8 @@ export class KeyRanges extends View {
   positionOf(key: Key): number {
     const bytes = bytesOf(key, 0);
     const length = byteLength;
-    let [low, high] = [0, this.#starts.length];
+    let low = 0;
+    let high = this.#starts.length;
     while (high - low > 1) {
       const middle = (low + high) >> 1;
       if (compareBytes(bytes, this.#starts[middle]!, length) < 0) high = middle;

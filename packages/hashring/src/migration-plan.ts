@@ -80,21 +80,28 @@ export function planMigration(
   const { copies = 1, keys } = {
     ...checkOptions<typeof options>('planMigration', options, fields),
   };
+
   const moves = new Map<string, Move<Region | Key> & { parts: (Region | Key)[] }>();
   const zones = new Map([...before.nodes, ...after.nodes].map(({ id, zone }) => [id, zone]));
-  const compare = (part: Region | Key, old: readonly string[], now: readonly string[]): void => {
-    const losers = old.filter((id) => !now.includes(id));
-    for (const to of now.filter((id) => !old.includes(id))) {
-      const near = losers.findIndex((id) => zones.get(id) === zones.get(to));
-      const [from = old[0]!] = losers.splice(Math.max(near, 0), 1);
+  const addMoves = (
+    part: Region | Key,
+    oldReplicas: readonly string[],
+    newReplicas: readonly string[],
+  ): void => {
+    const leaving = oldReplicas.filter((id) => !newReplicas.includes(id));
+    for (const to of newReplicas.filter((id) => !oldReplicas.includes(id))) {
+      // Prefer a source in the same zone. If no node gives up its copy, the former owner sends one.
+      const sameZone = leaving.findIndex((id) => zones.get(id) === zones.get(to));
+      const [from = oldReplicas[0]!] = leaving.splice(Math.max(sameZone, 0), 1);
       const name = JSON.stringify([from, to]);
       if (!moves.has(name)) moves.set(name, { from, to, parts: [] });
       moves.get(name)!.parts.push(part);
     }
   };
+
   if (keys) {
     for (const key of keys) {
-      compare(key, preferenceList(before, key, copies), preferenceList(after, key, copies));
+      addMoves(key, preferenceList(before, key, copies), preferenceList(after, key, copies));
     }
   } else {
     const starts = commonStarts(before, after);
@@ -102,9 +109,10 @@ export function planMigration(
       nodesAt(view, typeof start === 'string' ? view.positionOf(start) : start, copies);
     starts.forEach((start, i) => {
       const region = i + 1 < starts.length ? { start, end: starts[i + 1]! } : { start };
-      compare(region, listOf(before, start), listOf(after, start));
+      addMoves(region, listOf(before, start), listOf(after, start));
     });
   }
+
   return [...moves.values()].map((move) => (keys ? move : { ...move, parts: joined(move.parts) }));
 }
 
@@ -121,7 +129,8 @@ function joined(parts: readonly (Region | Key)[]): Region[] {
 
 /** The positions at which the owner may change in either view. */
 function commonStarts(before: View, after: View): (number | string)[] {
-  const [own, others] = [before.borders?.(), after.borders?.()];
+  const own = before.borders?.();
+  const others = after.borders?.();
   if (!own || !others || settingsOf(before) !== settingsOf(after)) {
     const kinds = [before, after].map((view) => view.kind).join(' and ');
     throw new TypeError(`planMigration: ${kinds} share no regions with these settings: pass keys`);

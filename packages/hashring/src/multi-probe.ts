@@ -48,7 +48,8 @@ export class MultiProbe extends View {
   }
 
   locate(position: number, isOut?: IsOut): number {
-    let [nearest, least] = [-1, 2 ** 32];
+    let nearest = -1;
+    let least = 2 ** 32;
     for (let probe = 0; probe < this.probes; probe += 1) {
       const hash = mix(position + Math.imul(probe, GOLDEN));
       const index = this.#points.find(hash, isOut);

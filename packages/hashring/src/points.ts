@@ -87,10 +87,13 @@ export function sortedPoints(shares: readonly number[], pointOf: PointOf): Point
   const hashes = new Uint32Array(total);
   const positions = new Uint32Array(total);
   const nodes = new Uint32Array(total);
+
   let index = 0;
   shares.forEach((share, node) => {
     for (let i = 0; i + 0.5 <= share; i += 1) hashes[index++] = pointOf(node, i);
   });
+
+  // Hashes are uniform, so a bucket has few points, and an insertion moves few of them.
   const starts = bucketStarts(hashes);
   const ends = starts.slice();
   index = 0;

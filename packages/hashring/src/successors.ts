@@ -19,7 +19,8 @@ export class Successors {
   /** Returns the first non-excluded node after `id`, or -1. `id` need not be a member. */
   of(id: string, isOut?: IsOut): number {
     const from = murmur3(id, this.#seed);
-    let [next, least] = [-1, 2 ** 32];
+    let next = -1;
+    let least = 2 ** 32;
     this.#places.forEach((place, node) => {
       const distance = (place - from) >>> 0;
       if (distance < least && this.#nodes[node]!.weight > 0 && !isOut?.(node)) {

@@ -6,10 +6,19 @@
 
 /** Multiplies the number at index `at` in place. */
 export function multiply(numbers: Uint32Array, at: number, low: number, high: number): void {
-  const [ownLow, ownHigh] = [numbers[at]!, numbers[at + 1]!];
-  const [a, b, c, d] = [ownLow & 0xffff, ownLow >>> 16, low & 0xffff, low >>> 16];
-  const [ac, ad, bc] = [a * c, a * d, b * c];
+  const ownLow = numbers[at]!;
+  const ownHigh = numbers[at + 1]!;
+
+  // The product of the low words exceeds 2^53, so it is built from their 16-bit halves.
+  const a = ownLow & 0xffff;
+  const b = ownLow >>> 16;
+  const c = low & 0xffff;
+  const d = low >>> 16;
+  const ac = a * c;
+  const ad = a * d;
+  const bc = b * c;
   const middle = (ac >>> 16) + (ad & 0xffff) + (bc & 0xffff);
+
   numbers[at] = (middle << 16) | (ac & 0xffff);
   numbers[at + 1] =
     b * d +
@@ -25,7 +34,8 @@ export function add(numbers: Uint32Array, at: number, low: number, high: number)
 
 /** Rotates to the left by 1 to 31 bits. */
 export function rotate(numbers: Uint32Array, at: number, bits: number): void {
-  const [low, high] = [numbers[at]!, numbers[at + 1]!];
+  const low = numbers[at]!;
+  const high = numbers[at + 1]!;
   numbers[at] = (low << bits) | (high >>> (32 - bits));
   numbers[at + 1] = (high << bits) | (low >>> (32 - bits));
 }

@@ -158,7 +158,8 @@ function mergeLanes(): void {
 
 /** Mixes eight input bytes into an accumulator. */
 function round(lane: number, bytes: Uint8Array, at: number): void {
-  const [low, high] = [state[lane]!, state[lane + 1]!];
+  const low = state[lane]!;
+  const high = state[lane + 1]!;
   set(lane, wordAt(bytes, at), wordAt(bytes, at + 4));
   multiply(state, lane, ...PRIME2);
   add(state, lane, low, high);

@@ -76,7 +76,7 @@ type Counts = { -readonly [Name in keyof Server]: Server[Name] } & {
 
 const MAX_BACKOFF_ROUNDS = 64;
 /** The weight of the newest latency sample in the moving average. */
-const NEWEST = 0.3;
+const NEWEST_WEIGHT = 0.3;
 const OUTCOME: Fields<Outcome> = { failed: flag, elapsedMs: number(0) };
 const FIELDS: Fields<BalancerOptions> = { epoch: required(integer(0)), nodes: NODES };
 
@@ -115,11 +115,13 @@ export abstract class Balancer<Options extends BalancerOptions = BalancerOptions
   begin(key?: Key): Request {
     const server = this.#choose(key);
     server.outstanding += 1;
+
     let isInFlight = true;
     const end = (outcome?: Outcome | Error): void => {
       if (isInFlight) server.outstanding -= 1;
       const isFirst = isInFlight;
       isInFlight = false;
+
       // Checked structurally, because the error may come from another realm.
       const isError = (outcome as Error | undefined)?.message !== undefined;
       const known = isError ? { failed: true } : checkOptions('end', outcome as Outcome, OUTCOME);
@@ -156,12 +158,13 @@ export abstract class Balancer<Options extends BalancerOptions = BalancerOptions
   /** Returns the non-excluded node with the lowest cost. Ties rotate. */
   protected cheapest(isOut: IsOut, costOf: (server: Server) => number): number {
     const { length } = this.servers;
-    let [best, least] = [-1, Number.POSITIVE_INFINITY];
+    let best = -1;
+    let lowestCost = Number.POSITIVE_INFINITY;
     for (let step = 0; step < length; step += 1) {
       const node = (this.#requests + step) % length;
       if (isOut(node)) continue;
       const cost = costOf(this.servers[node]!);
-      if (best < 0 || cost < least) [best, least] = [node, cost];
+      if (best < 0 || cost < lowestCost) [best, lowestCost] = [node, cost];
     }
     return best;
   }
@@ -172,11 +175,13 @@ export abstract class Balancer<Options extends BalancerOptions = BalancerOptions
       this.servers[node]!.isLeftOut || this.servers[node]!.weight === 0;
     const isBackingOff: IsOut = (node) =>
       isOut(node) || this.servers[node]!.backoffUntil > this.#requests;
+
     let node = this.choose(isBackingOff, key);
     // If every remaining node is backing off, any of them is better than none.
     if (node < 0) node = this.choose(isOut, key);
     const server = this.servers[node];
     if (!server) throw new HashringError('HASHRING_NO_NODES', 'all nodes are left out');
+
     // This request probes the failed node. Other requests skip it until the outcome is known.
     if (server.failures > 0) this.#backOff(server);
     return server;
@@ -186,8 +191,9 @@ export abstract class Balancer<Options extends BalancerOptions = BalancerOptions
     const before = server.averageMs ?? elapsedMs;
     // A fast failure must not lower the average latency.
     if (elapsedMs !== undefined && !(failed && elapsedMs < before!)) {
-      server.averageMs = before! + NEWEST * (elapsedMs - before!);
+      server.averageMs = before! + NEWEST_WEIGHT * (elapsedMs - before!);
     }
+
     server.failures = failed ? server.failures + 1 : 0;
     server.backoffUntil = 0;
     if (failed) this.#backOff(server);

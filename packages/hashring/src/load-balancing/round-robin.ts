@@ -24,23 +24,28 @@ export class RoundRobin extends Balancer {
   }
 
   protected choose(isOut: IsOut): number {
-    let [open, total, saved] = [0, 0, 0];
+    let eligible = 0;
+    let totalWeight = 0;
+    let totalCredit = 0;
     this.servers.forEach((server, node) => {
       if (isOut(node)) return;
-      open += 1;
-      total += server.weight;
-      saved += this.#credits.get(server) ?? 0;
+      eligible += 1;
+      totalWeight += server.weight;
+      totalCredit += this.#credits.get(server) ?? 0;
     });
-    let [chosen, most] = [-1, Number.NEGATIVE_INFINITY];
+
+    let chosen = -1;
+    let maxCredit = Number.NEGATIVE_INFINITY;
     this.servers.forEach((server, node) => {
       if (isOut(node)) return;
       // Re-centre the credits, which sum to 0 unless the membership has changed.
-      const before = (this.#credits.get(server) ?? 0) - saved / open;
-      const credit = Math.max(-2 * total, Math.min(before, 2 * total)) + server.weight;
+      const before = (this.#credits.get(server) ?? 0) - totalCredit / eligible;
+      const credit = Math.max(-2 * totalWeight, Math.min(before, 2 * totalWeight)) + server.weight;
       this.#credits.set(server, credit);
-      if (credit > most) [chosen, most] = [node, credit];
+      if (credit > maxCredit) [chosen, maxCredit] = [node, credit];
     });
-    if (chosen >= 0) this.#credits.set(this.servers[chosen]!, most - total);
+
+    if (chosen >= 0) this.#credits.set(this.servers[chosen]!, maxCredit - totalWeight);
     return chosen;
   }
 }

@@ -24,7 +24,8 @@ export class TwoChoices extends Balancer<TwoChoicesOptions> {
     const { random = Math.random } = this.options;
     const open = [...this.servers.keys()].filter((node) => !isOut(node));
     const draw = (): number => open.splice(Math.floor(random() * open.length), 1)[0] ?? -1;
-    const [one, other] = [draw(), draw()];
+    const one = draw();
+    const other = draw();
     if (other < 0) return one;
     return load(this.servers[other]!) < load(this.servers[one]!) ? other : one;
   }
