@@ -276,7 +276,8 @@ function channelRules(rule: Rule, { expect }: TransportConformance): void {
       const closing = b.channel('two', asIs);
       const two = fixture.collect(closing);
       expect(codeOf(() => b.channel('one', asIs))).toBe('TRANSPORT_CHANNEL_IN_USE');
-      const [toOne, toTwo] = [a.channel('one', asIs), a.channel('two', asIs)];
+      const toOne = a.channel('one', asIs);
+      const toTwo = a.channel('two', asIs);
       toTwo.send('b', 'two');
       await fixture.until(() => two.length === 1);
       closing.close();
@@ -363,7 +364,8 @@ function connectionRules(rule: Rule, { expect }: TransportConformance): void {
       const c = await fixture.network.join('c');
       await fixture.until(() => [...a.peers()].length === 2 && [...c.peers()].length === 2);
       const received = fixture.collect(b.channel('close', asIs));
-      const [fromA, fromB] = [a.channel('close', asIs), b.channel('to a', asIs)];
+      const fromA = a.channel('close', asIs);
+      const fromB = b.channel('to a', asIs);
       const late = fixture.collect(a.channel('to a', asIs));
       const down: NodeId[] = [];
       b.onPeer(({ kind, peer }) => kind === 'down' && down.push(peer));

@@ -85,6 +85,7 @@ export class MemoryNetwork {
     if (maxQueuedBytes < maxMessageBytes) {
       throw new RangeError('MemoryNetwork: maxQueuedBytes must be at least maxMessageBytes');
     }
+
     this.#options = { clock, latencyMs, maxMessageBytes, maxQueuedBytes, onHandlerError };
     this.#inbox = new Inbox(clock, latencyMs);
   }
@@ -101,6 +102,7 @@ export class MemoryNetwork {
         `node '${id}' is on this network already`,
       );
     }
+
     const node = new MemoryTransport(id, this.#options, this.#inbox, () => this.#leave(node));
     this.#nodes.set(id, node);
     for (const other of this.#nodes.values()) if (other !== node) this.#link(node, other);
@@ -118,7 +120,8 @@ export class MemoryNetwork {
   heal(a: NodeId, b: NodeId): void {
     for (const id of [a, b]) checkNodeId(id);
     if (!this.#cuts.delete(linkName(a, b))) return;
-    const [first, second] = [this.#nodes.get(a), this.#nodes.get(b)];
+    const first = this.#nodes.get(a);
+    const second = this.#nodes.get(b);
     if (first && second) this.#link(first, second);
   }
 
@@ -192,8 +195,9 @@ class Inbox {
   }
 
   cancel(): void {
-    for (; this.#oldest !== undefined; this.#oldest = this.#oldest.next)
+    for (; this.#oldest !== undefined; this.#oldest = this.#oldest.next) {
       this.#oldest.timer.cancel();
+    }
     this.#newest = undefined;
     this.#gathering = undefined;
   }
@@ -208,6 +212,8 @@ class Inbox {
     if (this.#newest === undefined) this.#oldest = burst;
     else this.#newest.next = burst;
     this.#newest = burst;
+
+    // A message of a later tick needs a burst of its own, or it would arrive early.
     if (this.#latencyMs > 0) {
       this.#clock.setTimer(0, () => {
         if (this.#gathering === burst) this.#gathering = undefined;
@@ -224,6 +230,7 @@ class Inbox {
       if (burst === this.#newest) this.#newest = undefined;
       if (burst !== last) burst.timer.cancel();
       if (this.#gathering === burst) this.#gathering = undefined;
+
       for (const { link, channel, message, bytes } of burst.envelopes) {
         link.deliver(channel, message, bytes);
       }
@@ -299,10 +306,12 @@ class MemoryTransport implements Transport, AsyncDisposable {
     this.maxMessageBytes = options.maxMessageBytes;
     this.#options = options;
     this.#leave = leave;
+
     const { clock, maxQueuedBytes } = options;
     this.#inbox = inbox;
     this.#loopbackInbox = new Inbox(clock, 0);
     this.#loopback = new Link(this, this, 0, this.#loopbackInbox, maxQueuedBytes);
+
     this.#table = new ChannelTable({
       maxMessageBytes: options.maxMessageBytes,
       onHandlerError: options.onHandlerError,

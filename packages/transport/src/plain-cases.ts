@@ -132,10 +132,12 @@ function cycle(): unknown {
  * @private
  */
 export function sameMessage(a: unknown, b: PlainCase['arrives']): boolean {
-  if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null)
+  if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null) {
     return Object.is(a, b);
+  }
   if (Object.getPrototypeOf(a) !== Object.getPrototypeOf(b)) return false;
-  const [keysOfA, keysOfB] = [Object.keys(a), Object.keys(b)];
+  const keysOfA = Object.keys(a);
+  const keysOfB = Object.keys(b);
   if (a instanceof Uint8Array && b instanceof Uint8Array) {
     return equalBytes(a, b);
   }

@@ -1,11 +1,13 @@
+export type { IpcChannel } from './local/ipc-pipe.ts';
 export type { LocalTransportOptions } from './local/local-transport.ts';
 export {
-  type IpcChannel,
   openPrimaryTransport,
-  openProcessTransport,
   openWorkerTransport,
   PRIMARY,
   type PrimaryTransport,
+} from './local/primary-service.ts';
+export {
+  openProcessTransport,
   ProcessRelay,
   type ProcessTransportOptions,
 } from './local/process-medium.ts';

@@ -98,8 +98,9 @@ export class RpcServer<Request, Response> {
   }
 
   handle(handler: RequestHandler<Request, Response>): Unsubscribe {
-    if (this.#handler !== undefined)
+    if (this.#handler !== undefined) {
       throw new Error('these requests are served already; unsubscribe the existing handler first');
+    }
     this.#handler = handler;
     return () => {
       if (this.#handler === handler) this.#handler = undefined;
@@ -115,6 +116,7 @@ export class RpcServer<Request, Response> {
       this.responses.send(from, [REFUSED, id, why]);
       return;
     }
+
     let request: Request;
     try {
       request = this.#options.decodeRequest(body);
@@ -122,6 +124,7 @@ export class RpcServer<Request, Response> {
       this.responses.send(from, [REFUSED, id, MALFORMED]);
       return;
     }
+
     const serving = new IncomingRequest(from, this.#options.clock.monotonic() + timeoutMs);
     this.#serving.set(key, serving);
     this.#timer.set(serving.deadline);

@@ -117,6 +117,7 @@ export function relayMedium({ pipe, address, remedy, wrap, unwrap }: RelayRoute)
     new Promise((resolve, reject) => {
       const { self, network, timeout } = endpoint;
       const peers = new Set<Address>();
+
       const post = (to: Address, packet: Packet): void =>
         pipe.post({ type: 'packet', from: address, to, packet: wrap(packet) });
       const leave = (): void => {
@@ -130,6 +131,7 @@ export function relayMedium({ pipe, address, remedy, wrap, unwrap }: RelayRoute)
           new TransportError('TRANSPORT_UNAVAILABLE', `no relay answered '${self}'; ${remedy}`),
         );
       };
+
       const handle = (message: RelayMessage): void => {
         if (!('to' in message) || message.to !== address) return;
         switch (message.type) {
@@ -152,6 +154,7 @@ export function relayMedium({ pipe, address, remedy, wrap, unwrap }: RelayRoute)
             reject(idInUse(endpoint));
         }
       };
+
       const stop = pipe.listen(handle, giveUp);
       timeout.addEventListener('abort', giveUp);
       pipe.post({ type: 'join', from: address, id: self, network });

@@ -90,6 +90,7 @@ function followPage(endpoint: Endpoint, first: TabAttachment): Attachment {
   let current: TabAttachment | undefined = first;
   /** Aborted when the node leaves, which ends its wait for the id. */
   let stay = new AbortController();
+
   const leave = async (): Promise<void> => {
     stay.abort();
     const attachment = current;
@@ -108,6 +109,7 @@ function followPage(endpoint: Endpoint, first: TabAttachment): Attachment {
       if (!signal.aborted) throw error;
     }
   };
+
   const closed = new AbortController();
   const { signal } = closed;
   const leaveLast = ({ persisted }: PageTransitionEvent): void => {
@@ -118,6 +120,7 @@ function followPage(endpoint: Endpoint, first: TabAttachment): Attachment {
   // Chromium does not run it, and there the sentinel ends the page.
   window.addEventListener('pagehide', leaveLast, { signal, capture: true });
   window.addEventListener('pageshow', rejoin, { signal });
+
   return {
     post: (to, packet) => current?.post(to, packet),
     leave() {
@@ -142,6 +145,7 @@ async function attach(endpoint: Endpoint): Promise<TabAttachment> {
       { cause: error },
     );
   });
+
   const releaseAddress = await holdAddress(sentinel).catch(async (error: unknown) => {
     await releaseId!();
     throw error;
@@ -318,6 +322,7 @@ class TabNode implements Attachment {
     const [address, peer] = first;
     const channel = new BroadcastChannel([this.#address, address].sort().join(' '));
     peer.channel = channel;
+
     // A peer sends packets only after it has answered a greeting, so its first message is one.
     channel.onmessage = () => {
       channel.onmessage = ({ data }) => {
