@@ -4,6 +4,7 @@ import { seededRandom } from '@ds/sim';
 import { expect, it } from 'vitest';
 import { ObjectTip } from '../../src/member/tip.ts';
 import { resolveMoves } from '../../src/state-machine/draft/moves.ts';
+import { Overlay } from '../../src/state-machine/draft/overlay.ts';
 import { applyPatches, recordChanges } from '../../src/state-machine/object-state.ts';
 import { decodePatches } from '../../src/state-machine/state-json.ts';
 import { bytes, text } from './machine.ts';
@@ -101,6 +102,63 @@ it('a new tip reads only the parts that a command changes', () => {
   const committed = { ...shop(1), all: proxy };
   tipOf(committed)((state) => state.today.push(order(1)));
   expect(committed.today).toHaveLength(1);
+});
+
+it('a new tip lists no keys of the objects that a command writes to', () => {
+  const wide = <Part extends object>(part: Part) =>
+    new Proxy(part, { ownKeys: () => expect.unreachable('the keys were listed') });
+  const committed = wide({ ...shop(0), archive: wide({ old: 1, year: wide({ day: 1 }) }) });
+  const run = tipOf(committed);
+  run(({ archive }) => [delete archive.old, (Object(archive.year).day += 1)]);
+  run(({ archive }) => expect([archive.old, Object(archive.year).day]).toEqual([undefined, 2]));
+  expect([committed.archive.old, committed.archive.year.day]).toEqual([1, 1]);
+});
+
+it('a tip orders its keys as a plain object does, however they are added, deleted and committed', () => {
+  type Tree = { [key: string]: Tree | null };
+  const keys = ['a', 'b', 'c', '7', '10', '01', '4294967294', '4294967295'];
+  for (let seed = 1; seed <= 20; seed += 1) {
+    const random = seededRandom(seed);
+    const anyKey = () => keys[Math.floor(random() * keys.length)]!;
+    const model: Tree = { b: { a: null, 7: null }, 10: null };
+    const committed = structuredClone(model);
+    let command: (state: Tree) => void;
+    const tip = new ObjectTip(committed, (state) => bytes(void command(state as Tree)), false);
+    const inFlight: Uint8Array[] = [];
+
+    for (let step = 0; step < 150; step += 1) {
+      const [outer, key, choice] = [anyKey(), anyKey(), random()];
+      const change = (state: Tree) => {
+        const part = state[outer] ?? state;
+        if (choice < 0.6) delete part[key];
+        if (choice > 0.4) part[key] = choice > 0.8 ? { a: null, 10: null } : null;
+      };
+      command = (state) => {
+        expect(JSON.stringify(state)).toBe(JSON.stringify(model));
+        change(state);
+      };
+      const evaluated = tip.run({} as never);
+      change(model);
+      if (evaluated.patches) tip.keep(evaluated);
+      inFlight.push(...evaluated.changes);
+
+      while (inFlight.length > 0 && random() < 0.4) {
+        applyPatches(committed, decodePatches(inFlight.shift()!));
+        tip.landed();
+      }
+    }
+  }
+});
+
+it('an overlay forgets a deleted key once the deletion has committed', () => {
+  const base: { job?: number } = { job: 1 };
+  const overlay = new Overlay(base);
+  const tombstone = overlay.delete('job');
+  delete base.job;
+  overlay.release(tombstone);
+  // Only a tombstone that is still in memory could hide this.
+  base.job = 2;
+  expect(overlay.get('job')).toBe(2);
 });
 
 it('moves keep their format, and damaged ones change nothing or fit', () => {

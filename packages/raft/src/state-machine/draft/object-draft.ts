@@ -8,16 +8,18 @@
  * deleted and then written moves to the end, so it gets two patches.
  */
 import { DRAFT, Draft, invalidKey, objectToPrimitive, storedValue } from './draft.ts';
+import { fieldOf, keysOf } from './overlay.ts';
 import type { Patch } from './patches.ts';
 
-export class ObjectDraft extends Draft<Readonly<Record<string | symbol, unknown>>> {
+export class ObjectDraft extends Draft {
   #written: Map<string | symbol, unknown> | undefined;
   /** Keys of the base only. */
   #deleted: Set<string | symbol> | undefined;
 
   get(_: object, key: string | symbol): unknown {
     if (this.#written?.has(key)) return this.#written.get(key);
-    if (this.#keeps(key)) return this.scope.view(this.base[key], this, key as string);
+    const kept = this.#kept(key);
+    if (kept !== undefined) return this.scope.view(kept, this, key as string);
     if (key === DRAFT) return this;
     return key === Symbol.toPrimitive ? objectToPrimitive : undefined;
   }
@@ -27,7 +29,7 @@ export class ObjectDraft extends Draft<Readonly<Record<string | symbol, unknown>
   }
 
   ownKeys(): string[] {
-    const keys = Object.keys(this.base);
+    const keys = keysOf(this.base);
     this.scope.listed(keys);
     if (this.#written === undefined && this.#deleted === undefined) return keys;
     // An object puts integer keys first, in ascending order.
@@ -49,7 +51,7 @@ export class ObjectDraft extends Draft<Readonly<Record<string | symbol, unknown>
     this.beforeWrite();
     if (typeof key !== 'string') throw invalidKey(key);
     this.#written?.delete(key);
-    if (Object.hasOwn(this.base, key)) (this.#deleted ??= new Set()).add(key);
+    if (fieldOf(this.base, key) !== undefined) (this.#deleted ??= new Set()).add(key);
     return true;
   }
 
@@ -57,11 +59,11 @@ export class ObjectDraft extends Draft<Readonly<Record<string | symbol, unknown>
     const path = this.path();
     for (const key of this.#deleted ?? []) patches.push([path, key as string]);
     for (const [key, value] of (this.#written ?? []) as Iterable<[string, unknown]>) {
-      const exists = this.#keeps(key);
+      const kept = this.#kept(key);
       if (value === undefined) {
         // JSON omits an undefined field.
-        if (exists) patches.push([path, key]);
-      } else if (!exists || !this.isSame(this.base[key], value)) {
+        if (kept !== undefined) patches.push([path, key]);
+      } else if (!this.isSame(kept, value)) {
         patches.push([path, key, store(key, value)]);
       }
     }
@@ -72,11 +74,11 @@ export class ObjectDraft extends Draft<Readonly<Record<string | symbol, unknown>
   }
 
   protected owns(key: string | symbol): boolean {
-    return this.#written?.has(key) || this.#keeps(key);
+    return this.#written?.has(key) || this.#kept(key) !== undefined;
   }
 
-  /** Whether the base has this field, and the command has never deleted it. */
-  #keeps(key: string | symbol): boolean {
-    return Object.hasOwn(this.base, key) && !this.#deleted?.has(key);
+  /** The base's value; undefined if it has none, or if the command has ever deleted the field. */
+  #kept(key: string | symbol): unknown {
+    return this.#deleted?.has(key) ? undefined : fieldOf(this.base, key);
   }
 }

@@ -25,6 +25,11 @@ export function arrayKeys(length: number): string[] {
   return [...Array.from({ length }, (_, index) => String(index)), 'length'];
 }
 
+/** Returns a shallow copy. Through the proxy of a queue, that would take a trap for each item. */
+export function copyArray(array: readonly unknown[]): unknown[] {
+  return (array as { [HANDLER]?: OffsetArray })[HANDLER]?.copy() ?? array.slice();
+}
+
 /** Splices `array`, and returns the array that must take its place in the state. */
 export function spliceWithOffset(
   array: unknown[],
@@ -84,11 +89,15 @@ class OffsetArray implements ProxyHandler<unknown[]> {
     return items;
   }
 
+  copy(): unknown[] {
+    return this.#items.slice(this.#offset);
+  }
+
   get(items: unknown[], key: string | symbol): unknown {
     if (key === 'length') return items.length - this.#offset;
     if (key === HANDLER) return this;
     // Spares a snapshot one trap for each item.
-    if (key === 'toJSON') return () => items.slice(this.#offset);
+    if (key === 'toJSON') return () => this.copy();
     return Reflect.get(items, this.#shifted(key));
   }
 

@@ -1,0 +1,25 @@
+/**
+ * Keeps the leader's patches out of the committed state, with which its own state shares every part
+ * that no patch has changed (member/tip.ts).
+ *
+ * An object gets an overlay. An array is copied instead, because each splice that commits would shift
+ * the indexes below an overlay. That copies one block of memory, once, and visits no item.
+ */
+import { copyArray } from './offset-array.ts';
+import { Overlay, type Tombstone } from './overlay.ts';
+
+export class CopyOnWrite {
+  /** The arrays that the committed state does not share. */
+  readonly ownArrays: WeakSet<object> = new WeakSet();
+  /** `applyPatches` adds one for each deleted key. Its caller must take them, and later release them. */
+  readonly tombstones: Tombstone[] = [];
+
+  /** Returns `part` if it may be changed, or else the part that must take its place. */
+  writable(part: object): object {
+    if (part instanceof Overlay || this.ownArrays.has(part)) return part;
+    if (!Array.isArray(part)) return new Overlay(part);
+    const copy = copyArray(part);
+    this.ownArrays.add(copy);
+    return copy;
+  }
+}
