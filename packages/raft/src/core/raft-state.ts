@@ -157,6 +157,8 @@ export class RaftState {
   termHistory: TermHistory;
   /** The current leader's history. `undefined` until its first heartbeat. */
   leaderHistory: TermHistory | undefined;
+  /** The leader that `leaderHistory` belongs to. Unlike `leader`, it outlasts a pre-vote. */
+  followed: { readonly leader: NodeId; readonly term: number } | undefined;
   /** A leader that lacked entries committed here, or was a second leader in one term. */
   contradictedBy: NodeId | undefined;
 

@@ -15,7 +15,11 @@ export function enterTerm(raft: RaftState, term: number): void {
 export function becomeFollower(raft: RaftState, leader: NodeId | undefined): void {
   setRole(raft, 'follower');
   raft.leader = leader;
-  raft.leaderHistory = undefined;
+  // On a slow link, a follower times out between two chunks of a snapshot. Without the history of
+  // the leader that it returns to, it would drop every chunk.
+  const isSameLeader = raft.followed?.term === raft.term && raft.followed.leader === leader;
+  if (!isSameLeader) raft.leaderHistory = undefined;
+  raft.followed = leader === undefined ? undefined : { leader, term: raft.term };
   raft.verifiedIndex = raft.commitIndex;
   raft.acknowledgedIndex = 0;
   raft.acknowledgementOwed = false;

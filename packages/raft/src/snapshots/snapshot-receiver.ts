@@ -52,6 +52,7 @@ export class SnapshotReceiver {
     if (this.#incoming?.finishing) return;
     if (this.#incoming?.name !== name) {
       // A middle chunk of an unknown transfer: ask the leader to restart from offset 0.
+      // The sender's probes rely on this response too.
       if (offset > 0) {
         this.#answer(from, id, 0);
         return;

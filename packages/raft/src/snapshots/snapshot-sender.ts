@@ -8,6 +8,11 @@
  * unresponsive follower the snapshot is periodically replaced by a newer one, because an old
  * snapshot is of little use and pins overwritten data in the store.
  *
+ * Silence does not prove a loss: on a slow link the chunks are still queued, and resending them would
+ * only lengthen the queue. So a timeout sends a *probe*, an empty chunk with an unused id, which every
+ * release answers without touching its transfer. The probe queues behind the chunks. They count as
+ * lost only if its response arrives before any acknowledgement.
+ *
  * Invariants: one transfer per follower; at most `snapshotWindowChunks` unacknowledged chunks;
  * every snapshot is released. Cost: one window of chunks in memory per transfer.
  */
@@ -39,13 +44,17 @@ interface Transfer {
   /** All chunks have been read from the snapshot. */
   ended: boolean;
   acknowledged: number;
-  /** Time of the follower's last response, or of the transfer's start. */
+  /** Time of the follower's last acknowledgement, or of the transfer's start. */
   lastContactMs: number;
+  /** The id of the probes that have been sent since the last chunk or acknowledgement. */
+  probeId: number | undefined;
   timer: Timer | undefined;
 }
 
 /** How long a snapshot is kept for an unresponsive follower. */
 const IDLE_TIMEOUT_MS = 60_000;
+/** An offset of 0 would start a new transfer. */
+const PROBE: Chunk = { offset: 1, data: /* @__PURE__ */ new Uint8Array(0), last: false };
 
 export interface SnapshotSenderOptions {
   readonly options: ResolvedOptions;
@@ -84,22 +93,32 @@ export class SnapshotSender {
       ended: false,
       acknowledged: 0,
       lastContactMs: options.clock.monotonic(),
+      probeId: undefined,
       timer: undefined,
     };
     this.#transfers.set(peer, transfer);
     step({ kind: 'snapshot-sending', peer, index: snapshot.index });
-    this.#fill(peer, transfer);
+    // A follower that has only just started or joined may drop the chunk, so the others wait for its response.
+    this.#fill(peer, transfer, 1);
   }
 
-  /** Handles an acknowledgement of `offset` bytes of transfer `id`. */
+  /** Handles an acknowledgement of `offset` bytes of transfer `id`, or the response to a probe. */
   receive({ from, id, offset }: { from: NodeId; id: number; offset: number }): void {
     const transfer = this.#transfers.get(from);
-    if (transfer === undefined || transfer.id !== id) return;
+    if (transfer?.probeId === id) {
+      // One chunk is enough to learn the follower's offset. Its acknowledgement releases the others.
+      transfer.sent = 0;
+      this.#fill(from, transfer, 1);
+      return;
+    }
+
+    if (transfer?.id !== id) return;
     transfer.lastContactMs = this.#context.options.clock.monotonic();
     if (!this.#context.isNeeded(from)) {
       this.#end(from);
       return;
     }
+
     // A lower offset is a reordered response, except that 0 means the follower restarted.
     if (offset < transfer.acknowledged && offset > 0) return;
     if (offset < transfer.acknowledged) this.#rewind(transfer);
@@ -122,23 +141,31 @@ export class SnapshotSender {
   }
 
   #fill(peer: NodeId, transfer: Transfer, maxSent: number = Number.POSITIVE_INFINITY): void {
-    const { options, send } = this.#context;
+    const { options } = this.#context;
     while (transfer.window.length < options.snapshotWindowChunks && !transfer.ended) {
       const next = transfer.chunks.next();
       if (next.done) transfer.ended = true;
       else transfer.window.push(next.value);
     }
-    const { id, term, configuration, snapshot } = transfer;
-    const { index, term: indexTerm } = snapshot;
-    const whole = { kind: 'snapshot', term, id, index, indexTerm, configuration } as const;
+
     while (transfer.sent < Math.min(transfer.window.length, maxSent)) {
-      if (!send(peer, { ...whole, ...transfer.window[transfer.sent]! })) break;
+      if (!this.#send(peer, transfer, transfer.id, transfer.window[transfer.sent]!)) break;
       transfer.sent += 1;
     }
+
+    // An earlier probe is ahead of these chunks, so its response says nothing about them.
+    transfer.probeId = undefined;
     this.#setTimer(peer, transfer);
   }
 
-  /** Retransmission timer: resends one chunk to learn the follower's offset. */
+  #send(peer: NodeId, transfer: Transfer, id: number, chunk: Chunk): boolean {
+    const { term, configuration, snapshot } = transfer;
+    const { index, term: indexTerm } = snapshot;
+    const header = { kind: 'snapshot', term, id, index, indexTerm, configuration } as const;
+    return this.#context.send(peer, { ...header, ...chunk });
+  }
+
+  /** Probes a silent follower, and finally gives the transfer up. */
   #setTimer(peer: NodeId, transfer: Transfer): void {
     const { options, isNeeded, step } = this.#context;
     transfer.timer?.cancel();
@@ -148,8 +175,9 @@ export class SnapshotSender {
         this.#end(peer);
         return step({ kind: 'snapshot-ended', peer });
       }
-      transfer.sent = 0;
-      this.#fill(peer, transfer, 1);
+      transfer.probeId ??= ++this.#id;
+      this.#send(peer, transfer, transfer.probeId, PROBE);
+      this.#setTimer(peer, transfer);
     });
   }
 
