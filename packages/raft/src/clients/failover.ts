@@ -11,6 +11,7 @@ import {
   arrayOf,
   callable,
   checkOptions,
+  eitherSignal,
   type Fields,
   name,
   object,
@@ -58,6 +59,8 @@ export interface RetryPolicy<Response> {
   readonly beforeWait?: ((delayMs: number) => void) | undefined;
   /** Ends the retries with `signal.reason`. */
   readonly signal?: AbortSignal | undefined;
+  /** As `signal`. Combining the two is costly, so only a wait does that. @private */
+  readonly closed?: AbortSignal | undefined;
 }
 
 const SERVERS = arrayOf(name);
@@ -129,11 +132,12 @@ export class Failover {
   /** Repeats `attempt` until its response is final. */
   async retry<Response>(
     attempt: (server: string) => Promise<Response>,
-    { classify, beforeWait, signal }: RetryPolicy<Response>,
+    { classify, beforeWait, signal, closed }: RetryPolicy<Response>,
   ): Promise<Response> {
     let backoff: Backoff | undefined;
     for (;;) {
       signal?.throwIfAborted();
+      closed?.throwIfAborted();
       const asked = this.#server;
       const response = await attempt(asked);
       const retry = classify(response, asked);
@@ -144,7 +148,7 @@ export class Failover {
       const minDelayMs = retry.at === 'leader' ? 0 : (retry.minDelayMs ?? 0);
       const delayMs = Math.max(backoff.nextMs(), minDelayMs);
       beforeWait?.(delayMs);
-      await sleep(this.#clock, delayMs, signal);
+      await sleep(this.#clock, delayMs, closed ? eitherSignal(signal, closed) : signal);
     }
   }
 

@@ -33,7 +33,7 @@ export interface ProposalBatcherOptions {
 interface Call {
   readonly server: NodeId;
   readonly proposal: ProposeRequest;
-  readonly signal: AbortSignal;
+  readonly signal: AbortSignal | undefined;
   readonly abort: () => void;
   readonly resolve: (response: Addressed<ClientResponse>) => void;
   readonly reject: (reason: unknown) => void;
@@ -60,15 +60,15 @@ export class ProposalBatcher {
   propose(
     server: NodeId,
     proposal: ProposeRequest,
-    signal: AbortSignal,
+    signal: AbortSignal | undefined,
   ): Promise<Addressed<ClientResponse>> {
     return new Promise((resolve, reject) => {
-      signal.throwIfAborted();
+      signal?.throwIfAborted();
       if (this.#pending >= MAX_PENDING) {
         const text = `${MAX_PENDING} proposals are already pending; retry later`;
         throw new TransportError('REQUEST_SATURATED', text);
       }
-      const abort = (): void => reject(signal.reason);
+      const abort = (): void => reject(signal?.reason);
       onAbort(signal, abort);
       this.#pending += 1;
       const count = this.#gathered.push({ server, proposal, signal, abort, resolve, reject });
@@ -89,7 +89,7 @@ export class ProposalBatcher {
     let batch: Call[] = [];
     let room = 0;
     for (const call of calls) {
-      if (call.signal.aborted) {
+      if (call.signal?.aborted) {
         this.#settle(call);
         continue;
       }
