@@ -8,7 +8,7 @@
  * begins with `ff`, so an effect cannot be taken for a command. The low four bits of `flags` are those
  * below, and the high four have the format version.
  */
-import { ByteReader, pooledBytes, varintBytes, writeVarint } from '@ds/internal';
+import { ByteReader, privateBytes, varintBytes, writeVarint } from '@ds/internal';
 import { RaftError } from '../errors.ts';
 
 /** Only one process ever leads a term, so no two effects have the same id. */
@@ -63,13 +63,14 @@ export function isSameEffect(a: EffectId, b: EffectId): boolean {
   return a.serial === b.serial && a.term === b.term;
 }
 
+/** The result must not reach a user. The node copies what it appends. */
 export function encodeEffect(effect: Effect): Uint8Array {
   const { base, id, outcome, changes } = effect;
   let size = 2 + varintBytes(base.term) + varintBytes(base.serial);
   size +=
     varintBytes(id.term) + varintBytes(id.serial) + varintBytes(outcome.length) + outcome.length;
   for (const { length } of changes) size += varintBytes(length) + length;
-  const bytes = pooledBytes(size);
+  const bytes = privateBytes(size);
   bytes[0] = MARK;
   bytes[1] =
     (FORMAT << 4) |
