@@ -14,6 +14,7 @@ import { runExecute } from './simulation/execute-scenario.ts';
 import { runGroups } from './simulation/groups-scenario.ts';
 import { runKv } from './simulation/kv-scenario.ts';
 import { runMembers } from './simulation/member-scenario.ts';
+import { REPLACEMENTS, runReplacement } from './simulation/replace-hosts-scenario.ts';
 import { runRollingDeploy } from './simulation/rolling-deploy-scenario.ts';
 import { deferralOf, runRaft } from './simulation/scenario.ts';
 
@@ -38,6 +39,9 @@ export function run(options: SoakOptions): Promise<SoakResult> {
       'orders during a deploy': (await runRollingDeploy(seed)).orders,
       'orders during restarts': (await runDeployEvent(seed, DEPLOYS[seed % DEPLOYS.length]!))
         .orders,
+      'orders while hosts are replaced': (
+        await runReplacement(seed, REPLACEMENTS[seed % REPLACEMENTS.length]!)
+      ).orders,
       'Kv calls': (await runKv(seed)).length,
     };
     return {
