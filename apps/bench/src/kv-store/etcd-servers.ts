@@ -42,3 +42,17 @@ export async function ask(port: number, path: string, json: unknown): Promise<un
   if (!response.ok) throw new Error(await response.text());
   return response.json();
 }
+
+interface Status {
+  readonly leader: string;
+  readonly header: { readonly member_id: string };
+}
+
+/** The client port of the leader. */
+export async function leaderPort(clients: readonly number[]): Promise<number> {
+  for (const port of clients) {
+    const { leader, header } = (await ask(port, '/v3/maintenance/status', {})) as Status;
+    if (leader === header.member_id) return port;
+  }
+  throw new Error('etcd has no leader');
+}

@@ -1,6 +1,6 @@
 /** etcd through the `etcd3` package, connected to the leader, which is etcd's cheapest path. */
 import { peer, peerVersion } from '../contender.ts';
-import { ask, etcdVersion, startEtcd } from '../kv-store/etcd-servers.ts';
+import { etcdVersion, leaderPort, startEtcd } from '../kv-store/etcd-servers.ts';
 import { VALUE } from '../kv-store/store.ts';
 import { type Figures, measure, report, selected, type Topology, whenReady } from './load.ts';
 
@@ -13,11 +13,6 @@ interface Client {
   put(key: string): { value(bytes: Buffer): { exec(): Promise<unknown> } };
   stm(): { transact(body: (tx: Transaction) => Promise<void>): Promise<unknown> };
   close(): void;
-}
-
-interface Status {
-  readonly leader: string;
-  readonly header: { readonly member_id: string };
 }
 
 const { Etcd3 } = await peer<{ Etcd3: new (options: { hosts: string }) => Client }>('etcd3');
@@ -56,12 +51,4 @@ async function measureFresh(
   } finally {
     await servers.stop();
   }
-}
-
-async function leaderPort(clients: readonly number[]): Promise<number> {
-  for (const port of clients) {
-    const { leader, header } = (await ask(port, '/v3/maintenance/status', {})) as Status;
-    if (leader === header.member_id) return port;
-  }
-  throw new Error('etcd has no leader');
 }

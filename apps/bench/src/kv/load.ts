@@ -82,7 +82,7 @@ export async function measure(servers: Servers, put: Put): Promise<Figures> {
 /** Prints the report, with each topology's name before those of its figures. */
 export function report(
   about: Omit<RoundReport, 'figures'>,
-  byTopology: readonly (readonly [Topology, Figures])[],
+  byTopology: readonly (readonly [topology: string, Figures])[],
 ): void {
   const figures = Object.fromEntries(
     byTopology.flatMap(([topology, own]) =>
