@@ -19,7 +19,7 @@ interface Message {
   readonly refusal: string;
 }
 
-const RELEASE = '0.8.0';
+const RELEASE = '0.9.0';
 /** It has neither checksums nor `execute`. */
 const FIRST_RELEASE = '0.7.0';
 const MEMBERS = ['a', 'b', 'c'];
