@@ -157,10 +157,11 @@ export class KeyvStore {
   async *iterator<Value>(namespace?: string): AsyncGenerator<[string, Value], void, undefined> {
     if (isShared(this.#cache)) {
       if (!this.#isUnderKeyv6 || namespaceOf(namespace + ALL_KEYS) !== namespace) {
-        throw new TypeError('KeyvStore: a TieredCache cannot list its keys');
+        refuseListing();
       }
-      // Keyv's own iterator skips a key without a value.
-      return yield [namespace + ALL_KEYS, undefined as Value];
+      // Keyv's `clear` reads only the key of an entry, and its `iterator` also reads the value.
+      const entry: [string, Value] = [namespace + ALL_KEYS, undefined as Value];
+      return yield Object.defineProperty(entry, 1, { get: refuseListing });
     }
     for (const [cacheKey, value] of this.#cache.entries()) {
       const key = this.#keyvKey(cacheKey);
@@ -208,6 +209,10 @@ export class KeyvStore {
     const namespace = this.#namespace!;
     return typeof key === 'string' && key.startsWith(`${namespace}:`) && !namespace.includes(':');
   }
+}
+
+function refuseListing(): never {
+  throw new TypeError('KeyvStore: a TieredCache cannot list its keys');
 }
 
 /** A `TieredCache` cannot list a namespace's keys, so they all carry this tag. */

@@ -25,13 +25,13 @@ for (const cache of [local, tiered]) {
     assert.deepEqual(await prices.hasMany(['a', 'b']), [false, true]);
     assert.deepEqual(await prices.deleteMany(['a', 'b']), [false, true]);
   }
-  const listed = [];
-  try {
+  const list = async () => {
+    const listed = [];
     for await (const entry of prices.iterator()) listed.push(entry);
-  } catch (error) {
-    assert.match(error.message, /a TieredCache cannot list its keys/);
-  }
-  assert.deepEqual(listed, cache === local ? [['::1', 2]] : []);
+    return listed;
+  };
+  if (cache === local) assert.deepEqual(await list(), [['::1', 2]]);
+  else await assert.rejects(list, /a TieredCache cannot list its keys/);
   await prices.clear();
   assert.deepEqual([await prices.get('::1'), await users.get('a')], [undefined, 3]);
   await prices.disconnect();

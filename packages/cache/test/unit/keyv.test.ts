@@ -113,6 +113,11 @@ vitest.describe('on a shared cache', () => {
     await expect(store.iterator('users::b').next()).rejects.toThrow('cannot list its keys');
   });
 
+  it('the iterator of Keyv 6, which reads values, is refused', async () => {
+    const { value: entry } = await open().on().iterator('users').next();
+    expect(() => entry![1]).toThrow('cannot list its keys');
+  });
+
   it('other callers cannot iterate, but can clear their namespace', async () => {
     const store = open();
     await expect(store.iterator('users').next()).rejects.toThrow('cannot list its keys');
