@@ -1,5 +1,5 @@
 /** The adapters of @ds/cache and @ds/ratelimit in their frameworks. toolchain.test.ts runs these. */
-import { cpSync, readFileSync, realpathSync, rmSync } from 'node:fs';
+import { cpSync, readFileSync, realpathSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, type TestContext, vi } from 'vitest';
 import { hasRedis, RedisServer } from '../../../packages/cache/test/redis/redis-server.ts';
@@ -7,6 +7,7 @@ import { capture } from '../../setup/child.mjs';
 import { ROOT } from '../../setup/workspace.mjs';
 import { IS_EXTENDED } from '../../testing/extended.ts';
 import { freePort } from '../../testing/free-port.ts';
+import { compareWithBuiltInCache } from './next-restarts.ts';
 import { USED, usingAllEntries } from './portable-entries.ts';
 import { node, TIMEOUT_MS, unavailable, write } from './project.ts';
 import { start, tool } from './toolchain.ts';
@@ -22,7 +23,7 @@ const CHEAP_BUILD = {
 };
 
 /** Starts a server, and writes `redis.mjs`, whose default export is a client of it. */
-async function provideRedis(project: string, context: TestContext): Promise<void> {
+async function provideRedis(project: string, context: TestContext): Promise<RedisServer> {
   if (!hasRedis) unavailable(context, 'there is no redis-server');
   const server = await RedisServer.start();
   onTestFinished(() => server.close());
@@ -30,6 +31,7 @@ async function provideRedis(project: string, context: TestContext): Promise<void
   const code = `const Redis = process.getBuiltinModule('node:module').createRequire(import.meta.url)(${ioredis});
 export default new Redis(${server.port}, '127.0.0.1', { lazyConnect: true });`;
   write(project, 'redis.mjs', code);
+  return server;
 }
 
 function copy(project: string, file: string): string {
@@ -262,4 +264,17 @@ getModuleContext({ ...settings, onError: console.error, onWarning: console.error
         expect((await read(other, '/hats')).data).toBe(data);
       },
     );
+
+  if (IS_EXTENDED) {
+    it('Next.js shows the pages of its built-in cache through a rebuild and restarts', async (context) => {
+      const cwd = project();
+      const redis = await provideRedis(cwd, context);
+      for (const name of ['app/layout.js', 'cache-handler.mjs', 'shared-cache.mjs'] as const) {
+        write(cwd, name, NEXT_FILES[name]);
+      }
+      const variables = configureNext({ experimental: CHEAP_BUILD });
+      renameSync(join(cwd, 'next.config.js'), join(cwd, 'base.cjs'));
+      await compareWithBuiltInCache(cwd, redis, variables);
+    });
+  }
 }

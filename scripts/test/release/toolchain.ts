@@ -70,8 +70,12 @@ export function removeWorkspace(workspace: string): void {
   rmSync(workspace, { recursive: true, force: true, maxRetries: 5 });
 }
 
-/** Starts a Node program, which is stopped with the test. Returns a reader of its output. */
-export function start(cwd: string, args: string[], variables: object = {}): () => string {
+/** Starts a Node program, which runs until `stop` or the test's end. Returns a reader of its output. */
+export function start(
+  cwd: string,
+  args: string[],
+  variables: object = {},
+): (() => string) & { stop(): Promise<void> } {
   // Tools change their behaviour with many variables, so none is inherited that they do not need.
   const { PATH, SystemRoot } = process.env;
   const env = { PATH, SystemRoot, HOME: cwd, NEXT_TELEMETRY_DISABLED: '1', ...variables };
@@ -80,9 +84,10 @@ export function start(cwd: string, args: string[], variables: object = {}): () =
   let output = '';
   for (const stream of [child.stdout, child.stderr])
     stream.on('data', (chunk) => (output += chunk));
-  onTestFinished(async () => {
+  const stop = async (): Promise<void> => {
     child.kill();
     await exited;
-  });
-  return () => output;
+  };
+  onTestFinished(stop);
+  return Object.assign(() => output, { stop });
 }

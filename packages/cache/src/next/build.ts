@@ -6,6 +6,7 @@
  *
  * Source: server/lib/incremental-cache/file-system-cache.ts of Next.js 16.0 and 16.5.
  */
+import { crc32 } from '@ds/internal';
 
 /** The part of its file system that Next.js passes to a handler. */
 export interface BuildFiles {
@@ -20,7 +21,7 @@ export interface BuildFiles {
 }
 
 export interface Build {
-  /** Next.js gives all builds that have a `deploymentId` the same `BUILD_ID`, so that id is added. */
+  /** Differs between builds, even if they have the same `BUILD_ID` and `deploymentId`. */
   readonly id: string;
   /** When the prerendering began. If that is unknown, 1, which precedes every revalidation. */
   readonly startedAtMs: number;
@@ -46,10 +47,15 @@ interface PrerenderManifest {
   /** `fallback` is false for `dynamicParams = false`, and a string if there is a prerendered shell. */
   readonly dynamicRoutes?: Record<string, { readonly fallback: unknown }>;
   readonly notFoundRoutes?: readonly string[];
+  /** Random keys, which each clean build generates. */
+  readonly preview?: object;
 }
 
 /** In `pages`, which `output: 'standalone'` copies whole. */
 const START_FILE = 'pages/ds-cache-build-time.txt';
+
+/** Next.js writes it once, at the start of each build. */
+const FIRST_FILE = '../diagnostics/framework.json';
 
 /** Later versions of Next.js 16 put this in front of a page's path. */
 const ROUTE_SCOPE = /^\/route-cache\/\w+\/\w+\/\$/;
@@ -69,19 +75,35 @@ export function tagsOf(page: unknown): string[] {
   return typeof header === 'string' ? header.split(',') : [];
 }
 
-/** Each worker of `next build` creates a handler before it renders, and the first dates the build. */
+/** Whether this process is part of `next build`. */
+export function isBuilding(): boolean {
+  return process.env.NEXT_PHASE === 'phase-production-build';
+}
+
+/**
+ * Resolves to the start of the running build. Each of its workers creates a handler before it
+ * renders, and the first one records the time.
+ */
 export async function dateBuild(
   fs: BuildFiles,
   serverDistDir: string,
   nowMs: number,
-): Promise<void> {
-  if (process.env.NEXT_PHASE !== 'phase-production-build') return;
+): Promise<number> {
+  const files = filesIn(fs, serverDistDir);
   try {
-    if ((await filesIn(fs, serverDistDir).text(START_FILE)) !== undefined) return;
+    // With `cleanDistDir: false`, the file may be that of the previous build.
+    const isLeftOver =
+      (await files.modifiedAtMs(START_FILE)) < (await files.modifiedAtMs(FIRST_FILE));
+    const recordedMs = Number(await files.text(START_FILE));
+    if (recordedMs > 0 && !isLeftOver) return recordedMs;
+
     await fs.mkdir?.(`${serverDistDir}/pages`);
     await fs.writeFile?.(`${serverDistDir}/${START_FILE}`, `${nowMs}`);
+    // Workers that start together all write, and the last one counts.
+    return Number(await files.text(START_FILE)) || nowMs;
   } catch (error) {
     console.warn('@ds/cache: could not record the time of the build', error);
+    return nowMs;
   }
 }
 
@@ -117,13 +139,15 @@ export async function readBuild(
     }),
   );
   const startedAtMs = Number(await files.text(START_FILE));
+  // A build that ran without the handler has no start time.
+  const fingerprint = startedAtMs || (manifest.preview && checksumOf(manifest.preview));
   let tags: Promise<ReadonlySet<string>> | undefined;
   return {
-    id: id.trim() + (deploymentId ? `/${deploymentId}` : ''),
+    id:
+      id.trim() + (deploymentId ? `/${deploymentId}` : '') + (fingerprint ? `@${fingerprint}` : ''),
     startedAtMs: startedAtMs || 1,
     // Reproducible images date their files at 0, which Next.js would take for "now".
-    lastModified:
-      startedAtMs || (await fs.stat?.(`${serverDistDir}/../BUILD_ID`))?.mtime.getTime() || 1,
+    lastModified: startedAtMs || (await files.modifiedAtMs('../BUILD_ID')) || 1,
     hasLocalUseCache:
       Boolean(config.cacheComponents || config.experimental?.useCache) &&
       !config.cacheHandlers?.default &&
@@ -143,7 +167,7 @@ export async function readBuild(
 
 type Files = ReturnType<typeof filesIn>;
 
-/** An absent file reads as undefined, or as an empty object. */
+/** An absent file reads as undefined, or as an empty object, and its time is 0. */
 function filesIn(fs: BuildFiles, directory: string) {
   const read = (name: string, encoding?: 'utf8'): Promise<unknown> =>
     fs.readFile(`${directory}/${name}`, encoding!).catch(unlessAbsent);
@@ -152,6 +176,10 @@ function filesIn(fs: BuildFiles, directory: string) {
     bytes: read,
     text,
     json: async (name: string) => JSON.parse((await text(name)) ?? '{}'),
+    async modifiedAtMs(name: string): Promise<number> {
+      const stats = await fs.stat?.(`${directory}/${name}`).catch(unlessAbsent);
+      return stats?.mtime.getTime() ?? 0;
+    },
   };
 }
 
@@ -195,6 +223,10 @@ function pageKeysOf(paths: readonly string[]): ReadonlySet<string> {
     return /^\/index(\/|$)/.test(path) ? `/index${path}` : path;
   });
   return new Set(keys);
+}
+
+function checksumOf(value: object): number {
+  return crc32(new TextEncoder().encode(JSON.stringify(value)));
 }
 
 function unlessAbsent(error: unknown): undefined {

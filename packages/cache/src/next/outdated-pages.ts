@@ -3,10 +3,13 @@
  *
  * A build's files outlast every entry of the cache, so an old page would return when the ordinary
  * record of its revalidation expires. The tags of prerendered pages therefore have a lasting record
- * too. Redis may miss or lose it, so each server also remembers what it has seen, and writes that
- * back. It does not wait for a request, because the page's visitors may all go to other servers.
+ * too, under a durable key, which survives a restart of Redis.
+ *
+ * Redis may still miss or lose a record, so each server also remembers what it has seen, and writes
+ * that back. It does not wait for a request, because the page's visitors may all go to other servers.
  */
 import { systemClock } from '@ds/clock';
+import { DURABLE } from '../redis/entry.ts';
 import type { TieredCache } from '../redis/tiered-cache.ts';
 
 /** Every value of a `TieredCache` needs a TTL. */
@@ -37,11 +40,17 @@ export class OutdatedPages {
    * any server has recorded. A write that Redis misses is repeated until it succeeds.
    */
   async record(tag: string, atMs: number): Promise<number> {
-    const key = `next1:built-tag:${tag}`;
-    const sharedMs = (await this.#cache.fetch(key, () => 0)) as number;
-    const latestMs = this.remember(tag, Math.max(atMs, sharedMs));
+    // Servers of 0.9.0 read and write only the second key.
+    const keys = [`${DURABLE}next1:built-tag:${tag}`, `next1:built-tag:${tag}`];
+    const times = (await Promise.all(
+      keys.map((key) => this.#cache.fetch(key, () => 0)),
+    )) as number[];
+    const latestMs = this.remember(tag, Math.max(atMs, ...times));
+
     try {
-      if (latestMs > sharedMs) await this.#cache.setMax(key, latestMs, LASTING_MS);
+      for (const [at, key] of keys.entries()) {
+        if (latestMs > times[at]!) await this.#cache.setMax(key, latestMs, LASTING_MS);
+      }
     } catch (error) {
       if (Object(error).code !== 'CACHE_TIER_AWAY') throw error;
       this.#scheduleRestore();

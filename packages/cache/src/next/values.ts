@@ -11,6 +11,17 @@ export type Packed =
   | readonly ['array', readonly Packed[]]
   | readonly ['map' | 'object', readonly (readonly [string, Packed])[]];
 
+/** A page or data, as the handler stores it. */
+export interface StoredEntry {
+  readonly entry: Packed;
+  /** When the rendering began. */
+  readonly startedAtMs: number;
+  /** Each tag, with the time from which a revalidation makes the entry invalid. */
+  readonly tags: readonly (readonly [tag: string, sinceMs: number])[];
+  /** Whether it is a copy of the build's files. */
+  readonly isBuilt?: true;
+}
+
 export function pack(value: unknown): Packed {
   // As in JSON, which is how Next.js itself stores a page's props.
   if (typeof value === 'number' && !Number.isFinite(value)) return null;

@@ -19,6 +19,13 @@ const TAGGED = 'v2/';
 /** Half of a surrogate pair, which UTF-8 cannot encode. */
 export const LONE_SURROGATE: RegExp = /\p{Surrogate}/u;
 
+/**
+ * Starts a durable key, which lies outside the namespace, and so survives `clear` and a restart of
+ * Redis. A failed write keeps its old value. That is safe only for a value that never falls and is
+ * never deleted, so that an older one is still true. Other tiers treat it as an ordinary key.
+ */
+export const DURABLE = '@ds/durable:';
+
 /** The part of a key's name after the namespace. */
 export function keySuffix(key: string): string {
   return LONE_SURROGATE.test(key) ? `/key:${JSON.stringify(key)}` : `:${key}`;

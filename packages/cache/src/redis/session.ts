@@ -7,6 +7,7 @@
 import { instant, Lease } from '../lease.ts';
 import {
   CLAIM,
+  DURABLE,
   decodeEntry,
   encodeEntry,
   keySuffix,
@@ -64,6 +65,8 @@ export class Session {
   readonly lease: Lease = new Lease();
   readonly #options: SessionOptions;
   readonly #namespace: Namespace;
+  /** Takes the place of the namespace for durable keys. */
+  readonly #durablePrefix: string;
   readonly #tags = new TagWatches();
   /** This process's claims and their next renewal times, by Redis key. */
   readonly #loading = new Map<string, { readonly claim: string; renewAtMs: number }>();
@@ -78,6 +81,7 @@ export class Session {
 
   constructor(options: SessionOptions) {
     this.#options = options;
+    this.#durablePrefix = `${options.prefix}:durable`;
     this.redis = new Primaries(options);
     this.#namespace = new Namespace(this.redis, {
       prefix: options.prefix,
@@ -220,7 +224,7 @@ export class Session {
     } catch (error) {
       if (!isOutOfMemory(error)) throw error;
       // A full server still deletes, so the old value does not outlive the refused write.
-      await this.#delete(key);
+      if (!key.startsWith(DURABLE)) await this.#delete(key);
       return error as Error;
     } finally {
       const sets = this.#sets.get(key);
@@ -264,7 +268,9 @@ export class Session {
   }
 
   clear(): Promise<void> {
-    this.#sets.clear();
+    for (const key of this.#sets.keys()) {
+      if (!key.startsWith(DURABLE)) this.#sets.delete(key);
+    }
     return this.#namespace.clear();
   }
 
@@ -330,8 +336,8 @@ export class Session {
     const isAboutNamespace = this.#namespace.notice(name);
     if (current === '') return;
     if (isAboutNamespace) this.#check(this.#namespace.refresh());
-    if (!name?.startsWith(current)) return;
-    const { key, tag } = parseSuffix(name.slice(current.length));
+    if (name === undefined) return;
+    const { key, tag } = parseSuffix(this.#suffixOf(name) ?? '');
     if (tag !== undefined) this.#check(this.#readTag(tag));
     if (key === undefined) return;
     const write = this.#writes.get(name);
@@ -353,7 +359,7 @@ export class Session {
   #renewClaims(): void {
     const { clock, claimMs } = this.#options;
     for (const [name, load] of this.#loading) {
-      if (!name.startsWith(this.#namespace.current)) this.#loading.delete(name);
+      if (this.#suffixOf(name) === undefined) this.#loading.delete(name);
       else if (clock.monotonic() >= load.renewAtMs) {
         load.renewAtMs = this.#renewalMs();
         // A failure ends the session, or lets the claim expire.
@@ -371,7 +377,16 @@ export class Session {
   }
 
   #nameOf(key: string): string {
-    return this.#namespace.current + keySuffix(key);
+    const prefix = key.startsWith(DURABLE) ? this.#durablePrefix : this.#namespace.current;
+    return prefix + keySuffix(key);
+  }
+
+  /** The part of a Redis key after its namespace, or undefined if that namespace is not in use. */
+  #suffixOf(name: string): string | undefined {
+    for (const prefix of [this.#namespace.current, this.#durablePrefix]) {
+      if (name.startsWith(prefix)) return name.slice(prefix.length);
+    }
+    return undefined;
   }
 
   #randomId(): string {

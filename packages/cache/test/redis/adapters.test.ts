@@ -85,6 +85,7 @@ describe.skipIf(!hasRedis)('on a TieredCache', { timeout: 60_000 }, () => {
       const rendering = admin.set('/new', page('a')).finally(() => setMaxMemory(0));
       await expect(rendering).rejects.toMatchObject({ code: 'CACHE_TIER_AWAY' });
       await eventually(isOutdated);
+      await server.nodes[0]!.call('FLUSHALL');
       await cache.clear();
       await eventually(isOutdated);
     });

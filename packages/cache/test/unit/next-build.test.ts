@@ -23,7 +23,7 @@ const FILES: Files = {
   '/app/unlisted.html': 'left over',
 };
 
-function startServer(cache: SharedMap, changes: Files = {}) {
+function startServer(cache: SharedMap, changes: Files = {}, times: Record<string, number> = {}) {
   const fs = {
     async readFile(path: string, encoding?: string) {
       const text = { ...FILES, ...changes }[path];
@@ -31,13 +31,13 @@ function startServer(cache: SharedMap, changes: Files = {}) {
       return encoding ? text : Buffer.from(text);
     },
     writeFile: async (path: string, text: string) => Object.assign(changes, { [path]: text }),
-    stat: async () => ({ mtime: new Date(COPIED_AT_MS) }),
+    stat: async (path: string) => ({ mtime: new Date(times[path] ?? COPIED_AT_MS) }),
   };
   return new (nextCacheHandler(cache.asTiered))({ fs });
 }
 
 function expireOrdinaryKeys({ entries }: SharedMap): void {
-  for (const key of entries.keys()) if (/^next1:(page|tag):/.test(key)) entries.delete(key);
+  for (const key of entries.keys()) if (/next1:(page|tag):/.test(key)) entries.delete(key);
 }
 
 it('the listed pages of a build are served, however old it is', async () => {
@@ -54,7 +54,10 @@ it('a revalidation lasts for the tags of the build, but not for a later build', 
   const cache = new SharedMap();
   await startServer(cache).revalidateTag(['posts', 'other']);
   expireOrdinaryKeys(cache);
-  expect([...cache.entries.keys()]).toEqual(['next1:built-tag:posts']);
+  expect([...cache.entries.keys()]).toEqual([
+    '@ds/durable:next1:built-tag:posts',
+    'next1:built-tag:posts',
+  ]);
   expect(await startServer(cache).get('/index')).toBeNull();
   expect(
     await startServer(cache, { [START]: `${Date.now() + 60_000}` }).get('/index'),
@@ -80,13 +83,50 @@ it('only the first handler of `next build` dates the build', async () => {
   onTestFinished(() => void vi.unstubAllEnvs());
   const startAfter = async (start: string | undefined) => {
     const files = { [START]: start };
-    await startServer(new SharedMap(), files).get('/index');
+    await startServer(new SharedMap(), files).get('hash', { kind: 'FETCH' });
     return files[START];
   };
   expect(await startAfter(undefined)).toBeUndefined();
   vi.stubEnv('NEXT_PHASE', 'phase-production-build');
   expect(await startAfter(undefined)).toMatch(/^\d{13}$/);
   expect(await startAfter('1000')).toBe('1000');
+});
+
+it('a build reads only its own data, and servers only what the application caches', async () => {
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const cache = new SharedMap();
+  const server = startServer(cache);
+  const visibleTo = async (handler: typeof server) => {
+    const keys = ['served', 'cached', 'plain'];
+    const entries = await Promise.all(keys.map((key) => handler.get(key, { kind: 'FETCH' })));
+    return keys.filter((_, at) => entries[at] !== null);
+  };
+  await server.set('served', { kind: 'FETCH' });
+  vi.stubEnv('NEXT_PHASE', 'phase-production-build');
+  await startServer(cache).set('cached', { kind: 'FETCH' });
+  await startServer(cache).set('plain', { kind: 'FETCH' }, { isImplicitBuildTimeCache: true });
+
+  expect(await visibleTo(server)).toEqual(['served', 'cached']);
+  expect(await visibleTo(startServer(cache))).toEqual(['cached', 'plain']);
+  expect(await visibleTo(startServer(cache, { [START]: undefined }))).toEqual([]);
+  const inUncleanDirectory = startServer(cache, {}, { [START]: 1_000 });
+  expect(await visibleTo(inUncleanDirectory)).toEqual([]);
+});
+
+it.each([
+  ['with', (nth: number): Files => ({ [START]: `${nth}` })],
+  [
+    'without',
+    (nth: number): Files => ({
+      [START]: undefined,
+      '/../prerender-manifest.json': JSON.stringify({ preview: { previewModeId: nth } }),
+    }),
+  ],
+])('builds with one id that ran %s the handler share no pages', async (_, filesOf) => {
+  const cache = new SharedMap();
+  await startServer(cache, filesOf(1)).set('/new', { html: 'new' });
+  expect(await startServer(cache, filesOf(1)).get('/new')).not.toBeNull();
+  expect(await startServer(cache, filesOf(2)).get('/new')).toBeNull();
 });
 
 it('a replaced page does not return when its successor expires, or Redis loses all', async () => {

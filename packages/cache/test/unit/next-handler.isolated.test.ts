@@ -141,7 +141,10 @@ it('lost records of outdated pages are written back, with one attempt a second',
   for (const tag of 'aab') await outdated.record(tag, 5);
   const tenYearsMs = 3_650 * 86_400_000;
   expect(setMax.mock.calls).toEqual(
-    [...'ab'].map((tag) => [`next1:built-tag:${tag}`, 5, tenYearsMs]),
+    [...'ab'].flatMap((tag) => [
+      [`@ds/durable:next1:built-tag:${tag}`, 5, tenYearsMs],
+      [`next1:built-tag:${tag}`, 5, tenYearsMs],
+    ]),
   );
 
   cache.entries.clear();
@@ -152,7 +155,7 @@ it('lost records of outdated pages are written back, with one attempt a second',
   await fireOnlyTimer();
   expect(cache.entries.size).toBe(0);
   await fireOnlyTimer();
-  expect(cache.entries.size).toBe(2);
+  expect(cache.entries.size).toBe(4);
 
   setMax.mockRejectedValueOnce(new Error('a bug'));
   await expect(outdated.record('a', 6)).rejects.toThrow('a bug');
