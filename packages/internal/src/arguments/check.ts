@@ -54,32 +54,42 @@ export function checkOptions<Options>(
   options: Options | undefined,
   fields: Fields<Options>,
 ): Options {
-  const given = (options === undefined ? {} : options) as Readonly<Record<string, unknown>>;
+  const given = options as Readonly<Record<string, unknown>> | undefined;
   const known = fields as Readonly<Record<string, Validator & { readonly needed?: true }>>;
-  const names = Object.keys(known);
+  if (given !== undefined) checkOptionNames(who, given, known);
+
+  // Read each option once, because a getter could return another value the second time.
+  const taken: Record<string, unknown> = {};
+  for (const name in known) {
+    const kind = known[name]!;
+    const value = given?.[name];
+    if (value !== undefined || kind.needed) {
+      taken[name] = kind.accepts(value) ? value : argument(`${who}: ${name}`, value, kind);
+    }
+  }
+  return taken as Options;
+}
+
+function checkOptionNames(
+  who: string,
+  given: Readonly<Record<string, unknown>>,
+  known: object,
+): void {
   // A class instance with none of the options, such as a promise, is a caller's mistake.
   if (
     !given ||
     typeof given !== 'object' ||
     Array.isArray(given) ||
-    (classOf(given) !== 'Object' && !names.some((name) => name in given))
+    (classOf(given) !== 'Object' && !Object.keys(known).some((name) => name in given))
   ) {
     throw new TypeError(`${who} takes its options as an object, got ${show(given)}`);
   }
   for (const name in given) {
     if (given[name] === undefined || Object.hasOwn(known, name)) continue;
-    throw new TypeError(`${who} has no option '${name}'; its options are ${names.join(', ')}`);
+    throw new TypeError(
+      `${who} has no option '${name}'; its options are ${Object.keys(known).join(', ')}`,
+    );
   }
-  // Read each option once, because a getter could return another value the second time.
-  const taken: Record<string, unknown> = {};
-  for (const name of names) {
-    const kind = known[name]!;
-    const value = given[name];
-    if (value !== undefined || kind.needed) {
-      taken[name] = argument(`${who}: ${name}`, value, kind);
-    }
-  }
-  return taken as Options;
 }
 
 /** Returns a copy of `options` in which each absent or `undefined` option has its default. */
@@ -135,7 +145,8 @@ export function show(value: unknown): string {
 
 /** The name of the class of `value`: `Object` for a plain object. */
 function classOf(value: object): string {
-  return value.constructor?.name ?? 'Object';
+  // Reading the name of a function is slow.
+  return value.constructor === Object ? 'Object' : (value.constructor?.name ?? 'Object');
 }
 
 /**
