@@ -4,16 +4,19 @@
  * A full cache removes one key and inserts another on each miss. That takes 100 ns in a `Map` and
  * 20 ns here, because the insert reuses the hash from the failed lookup.
  *
- * A string's hash samples 6 or 10 characters: the positions that vary most among the
- * current keys, chosen whenever the table grows. In `user:12345:session` these are the digits. An
- * attacker can craft collisions for such a hash. If chains get too long, the positions are chosen
- * again. If that fails, the index switches permanently to a `Map`, whose hash is seeded.
+ * A short string is hashed in full. The hash of a longer one samples its last two characters, and 6
+ * or 10 more: the positions that vary most among the current keys, chosen whenever the table grows.
+ * In `user:12345:session` these are the digits. An attacker can craft collisions for such a hash. If
+ * chains get too long, the positions are chosen again. If that fails, the index switches permanently
+ * to a `Map`, whose hash is seeded.
  *
  * Invariant: key equality is that of a `Map`. Cost: O(1); 16 to 32 bytes per entry plus the key.
  */
 import { hashKey } from './eviction/hash-key.ts';
 import { grown } from './eviction/lists.ts';
 
+/** Sampling would save little on strings up to this length. */
+const MAX_SHORT_LENGTH = 12;
 const SAMPLED = 6;
 /** Six digits distinguish only a million keys, so larger or colliding tables sample more. */
 const SAMPLED_WIDE = 10;
@@ -177,15 +180,28 @@ export class KeyIndex<K> {
   }
 
   #hashOf(key: K): number {
-    if (typeof key !== 'string' || key.length <= this.#last) return hashKey(key);
+    if (typeof key !== 'string') return hashKey(key);
+    return key.length <= MAX_SHORT_LENGTH ? hashShortText(key) : this.#hashSample(key);
+  }
+
+  #hashSample(key: string): number {
+    const { length } = key;
+    if (length <= this.#last) return hashKey(key);
+
     const one =
       key.charCodeAt(this.#a) ^
       (key.charCodeAt(this.#b) << 8) ^
       (key.charCodeAt(this.#c) << 16) ^
       (key.charCodeAt(this.#d) << 24);
-    const other = key.charCodeAt(this.#e) ^ (key.charCodeAt(this.#f) << 8) ^ (key.length << 16);
+    // A numeric id at the end of a key grows beyond the positions that most keys have.
+    const other =
+      key.charCodeAt(this.#e) ^
+      (key.charCodeAt(this.#f) << 8) ^
+      (key.charCodeAt(length - 2) << 16) ^
+      (key.charCodeAt(length - 1) << 24);
     // Two independent multiplications, which the CPU runs in parallel.
-    const hash = Math.imul(one, 0x9e3779b1) ^ Math.imul(other, 0x85ebca6b);
+    const hash =
+      Math.imul(one, 0x9e3779b1) ^ Math.imul(other ^ (other >>> 12), 0x85ebca6b) ^ length;
     return this.#isWide ? this.#widen(hash, key) : hash ^ (hash >>> 16);
   }
 
@@ -227,7 +243,9 @@ export class KeyIndex<K> {
   #rebuild(): void {
     this.#longChains = 0;
     const step = Math.ceil(this.#keys.length / SAMPLE_KEYS);
-    const texts = this.#keys.filter((key, slot) => slot % step === 0 && typeof key === 'string');
+    const texts = this.#keys.filter(
+      (key, slot) => slot % step === 0 && typeof key === 'string' && key.length > MAX_SHORT_LENGTH,
+    );
     this.#isWide = this.#hasResampled || this.#size >= WIDE_FROM_SIZE;
     const chosen = bestPositions(texts as string[], this.#isWide ? SAMPLED_WIDE : SAMPLED);
     this.#last = chosen.at(-1)!;
@@ -246,6 +264,13 @@ export class KeyIndex<K> {
     this.#map = map;
     this.#heads = this.#next = this.#hashes = new Int32Array(0);
   }
+}
+
+/** Like FNV-1a. Unlike {@link hashKey}, it is small enough for V8 to inline. */
+function hashShortText(text: string): number {
+  let hash = text.length;
+  for (let i = 0; i < text.length; i += 1) hash = Math.imul(hash ^ text.charCodeAt(i), 0x9e3779b1);
+  return hash ^ (hash >>> 16);
 }
 
 /**

@@ -41,6 +41,22 @@ describe('the slot of a key', () => {
     );
   });
 
+  it.each(['user:', 'tenant:main:user:'])('has its own hash, if an id after %s grows', (prefix) => {
+    const index = new KeyIndex<string>();
+    const keys = Array.from({ length: 5_000 }, (_, id) => `${prefix}${id}`);
+    for (const [slot, each] of keys.entries()) {
+      index.find(each);
+      index.add(each, slot);
+    }
+
+    const hashes = keys.map((each, slot) => {
+      index.remove(slot);
+      index.find(each);
+      return index.hashOf(each);
+    });
+    expect(new Set(hashes).size).toBeGreaterThan(4_990);
+  });
+
   const count = 30_000;
   it.each([
     ['only at their end', (i: number) => `${'x'.repeat(100)}${i + count}`],
