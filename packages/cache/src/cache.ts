@@ -24,10 +24,12 @@ import {
 } from '@ds/internal';
 import { type BatchLoader, batched } from './batch-load.ts';
 import { CachedClock } from './cached-clock.ts';
+import { noteHit } from './current-load.ts';
 import { loadFailed, loads } from './diagnostics.ts';
 import { checkDump, type DumpedEntry } from './dump.ts';
 import { Entries, type RemovalCause } from './entries.ts';
 import { LatencyHistogram } from './latency-histogram.ts';
+import { contextOf, type Load } from './load.ts';
 import {
   type CacheFetchOptions,
   ENTRY_FIELDS,
@@ -35,7 +37,6 @@ import {
   FETCH_FIELDS,
   type FetchOptions,
   hadNoLoader,
-  KEEP_FIELDS,
   KEY,
   KEYS,
   type LoadContext,
@@ -43,7 +44,7 @@ import {
 } from './loader.ts';
 import { BOUND_FIELDS, CACHE_FIELDS, type CacheBounds, type CacheOptions } from './options.ts';
 import { isDueEarly } from './refresh-ahead.ts';
-import { InFlightLoads, type Load } from './single-flight.ts';
+import { InFlightLoads } from './single-flight.ts';
 
 export type { CacheFetchOptions, EntryOptions, FetchOptions, LoadContext, Loader };
 
@@ -76,6 +77,8 @@ export interface CacheStatus {
 }
 
 const NEVER = Number.POSITIVE_INFINITY;
+/** Stands for omitted options, which need no check. */
+const NO_OPTIONS: CacheFetchOptions = {};
 const SWEPT = 1_000;
 const SWEEP_EVERY_MS = 1;
 /**
@@ -110,6 +113,8 @@ export class Cache<K, V> {
   readonly #graceMs: number;
   /** Whether `set` can take the fast path: no weights, no listener, and one TTL for all entries. */
   readonly #isPlain: boolean;
+  /** Whether a hit may start a refresh. */
+  readonly #refreshesEarly: boolean;
   #hits = 0;
   #misses = 0;
   #staleHits = 0;
@@ -139,6 +144,7 @@ export class Cache<K, V> {
     this.#ttlMs = given.ttlMs ?? NEVER;
     const { weigh, sliding = false, ttlJitter = 0 } = given;
     this.#slides = sliding;
+    this.#refreshesEarly = Boolean(given.refreshAheadMs || given.earlyRefresh);
     if (sliding || given.refreshAheadMs) this.#lifetimes = [];
     const isPlain = (weigh ?? onRemove ?? this.#lifetimes) === undefined && ttlJitter === 0;
     this.#isPlain = isPlain && !given.freeze;
@@ -406,34 +412,46 @@ export class Cache<K, V> {
    * result is stored with the union of their tags and the shortest of their `ttlMs`. Rejects with
    * the loader's error or the reason of `signal`.
    */
-  async fetch(key: K, load: Loader<K, V>, options: CacheFetchOptions = {}): Promise<V> {
-    argument('Cache.fetch: load', load, callable);
-    checkOptions('Cache.fetch', options, FETCH_FIELDS);
-    options.signal?.throwIfAborted();
-    const slot = this.#entries.index.find(key);
-    if (slot >= 0 && options.tags !== undefined) this.#entries.tags.add(slot, options.tags);
-    const remainingMs = slot < 0 ? -NEVER : this.#remaining(slot);
-    if (slot >= 0 && remainingMs > 0) {
+  fetch(key: K, load: Loader<K, V>, options: CacheFetchOptions = NO_OPTIONS): Promise<V> {
+    // An `async` method would wrap the promise of a miss in another one.
+    try {
+      return Promise.resolve(this.#fetch(key, load, options));
+    } catch (error) {
+      return Promise.reject(error);
+    }
+  }
+
+  #fetch(key: K, load: Loader<K, V>, options: CacheFetchOptions): V | Promise<V> {
+    if (typeof load !== 'function') argument('Cache.fetch: load', load, callable);
+    if (options !== NO_OPTIONS) {
+      checkOptions('Cache.fetch', options, FETCH_FIELDS);
+      options.signal?.throwIfAborted();
+    }
+
+    const entries = this.#entries;
+    const slot = entries.index.find(key);
+    if (slot < 0) return this.#fetchMissing(key, load, options);
+    if (options.tags !== undefined) entries.tags.add(slot, options.tags);
+
+    const remainingMs = this.#remaining(slot);
+    if (remainingMs > 0) {
       this.#hits += 1;
-      this.#entries.touch(slot);
-      this.#slide(slot);
-      const value = this.#entries.valueAt(slot);
-      const { meanMs } = this.#durations;
-      const lifetimeMs = this.#lifetimes?.[slot] ?? NEVER;
-      if (isDueEarly(remainingMs, lifetimeMs, meanMs, this.#options, this.#random)) {
+      noteHit();
+      entries.touch(slot);
+      if (this.#slides) this.#slide(slot);
+      const value = entries.valueAt(slot);
+      if (this.#refreshesEarly && this.#isDueEarly(slot, remainingMs))
         this.#refresh(key, load, options);
-      }
       return value;
     }
-    if (slot >= 0 && -remainingMs < (this.#options.staleWhileRevalidateMs ?? 0)) {
+
+    if (-remainingMs < (this.#options.staleWhileRevalidateMs ?? 0)) {
       this.#staleHits += 1;
       const value = this.#entries.valueAt(slot);
       this.#refresh(key, load, options);
       return value;
     }
-    this.#misses += 1;
-    this.#time.invalidate();
-    return this.#loadOrFallBack(key, load, options);
+    return this.#fetchMissing(key, load, options);
   }
 
   /**
@@ -443,7 +461,7 @@ export class Cache<K, V> {
   async fetchMany(
     keys: Iterable<K>,
     load: BatchLoader<K, V>,
-    options: CacheFetchOptions = {},
+    options: CacheFetchOptions = NO_OPTIONS,
   ): Promise<Map<K, V>> {
     argument('Cache.fetchMany: load', load, callable);
     const wanted = [...new Set<K>(argument('Cache.fetchMany: keys', keys, KEYS))];
@@ -530,16 +548,28 @@ export class Cache<K, V> {
     }
   }
 
-  async #loadOrFallBack(key: K, load: Loader<K, V>, options: CacheFetchOptions): Promise<V> {
+  #isDueEarly(slot: number, remainingMs: number): boolean {
+    const lifetimeMs = this.#lifetimes?.[slot] ?? NEVER;
+    return isDueEarly(remainingMs, lifetimeMs, this.#durations.meanMs, this.#options, this.#random);
+  }
+
+  #fetchMissing(key: K, load: Loader<K, V>, options: CacheFetchOptions): Promise<V> {
+    this.#misses += 1;
+    this.#time.invalidate();
+    return this.#loadOrFallBack(key, load, options);
+  }
+
+  #loadOrFallBack(key: K, load: Loader<K, V>, options: CacheFetchOptions): Promise<V> {
     this.#loads.dropAbandoned(key);
     const running = this.#join(key, options) ?? this.#start(key, load, options);
-    // A tag was deleted during this load. Whether the result carries it is known only on
-    // completion.
-    const isLate = this.#loads.sawTagDeletion(running);
-    try {
-      const value = await this.#loads.wait(running, options.signal);
-      return isLate && running.outdated ? await this.fetch(key, load, options) : value;
-    } catch (error) {
+    let result = this.#loads.wait(running, options.signal);
+
+    // A tag was deleted during this load. Whether the result carries it is known only on completion.
+    if (this.#loads.sawTagDeletion(running)) {
+      result = result.then((value) => (running.outdated ? this.fetch(key, load, options) : value));
+    }
+
+    return result.catch((error: unknown) => {
       options.signal?.throwIfAborted();
       const slot = this.#entries.index.find(key);
       if (slot >= 0 && -this.#remaining(slot) < (this.#options.staleIfErrorMs ?? 0)) {
@@ -550,13 +580,13 @@ export class Cache<K, V> {
       const hung = running.inBackground && error === running.controller.signal.reason;
       if (hung) return this.#loadOrFallBack(key, load, options);
       throw error;
-    }
+    });
   }
 
   /** Joins the load in flight for `key`, if any, and merges the caller's TTL and tags into it. */
   #join(key: K, options: EntryOptions): Load<K, V> | undefined {
     const running = this.#loads.get(key);
-    running?.keepAs(this.#ttlMs, options);
+    running?.addCallerOptions(this.#ttlMs, options);
     return running;
   }
 
@@ -567,42 +597,22 @@ export class Cache<K, V> {
 
   #start(key: K, load: Loader<K, V>, options: CacheFetchOptions, inBackground = false): Load<K, V> {
     argument('Cache.fetch: the key', key, KEY);
-    const startedMs = this.#time.now();
     this.#started += 1;
     const operation = loads.hasSubscribers
       ? startOperation(loads, { key, background: inBackground })
       : undefined;
-    let ttlMs: number | undefined;
-    const loaderTags = new Set<string>();
+
     const run = (started: Load<K, V>): V | Promise<V> => {
       started.inBackground = inBackground;
-      started.keepAs(this.#ttlMs, options);
+      started.onFailure = this.#onLoadFailed;
+      started.addCallerOptions(this.#ttlMs, options);
       const slot = this.#entries.index.find(key);
       const previous = slot < 0 ? undefined : this.#entries.valueAt(slot);
-      const keep = (more: EntryOptions): void => {
-        const { tags = [], ...told } = checkOptions('keep', more, KEEP_FIELDS);
-        ttlMs = told.ttlMs ?? ttlMs;
-        for (const tag of tags) loaderTags.add(tag);
-      };
-      const context = { signal: started.controller.signal, previous, keep };
+      const context = contextOf(started, previous);
       return operation ? operation.run(() => load(key, context)) : load(key, context);
     };
-    const running = this.#loads.start(key, run, (value, loaded) => {
-      this.#time.invalidate();
-      this.#durations.record(this.#time.now() - startedMs);
-      // A refresh replaces the value for all its callers, not only for the one that triggered it.
-      const slot = inBackground ? this.#entries.index.find(key) : -1;
-      const tags = [...loaded.tags, ...(slot < 0 ? [] : this.#entries.tags.fromCallers(slot))];
-      const wasDeleted = (tag: string): boolean => this.#loads.wasDeletedDuring(loaded, tag);
-      loaded.outdated = tags.some(wasDeleted) || [...loaderTags].some(wasDeleted);
-      if (loaded.outdated) return;
-      this.#storeLoaded(key, value, { ttlMs: ttlMs ?? loaded.ttlMs, tags }, loaderTags);
-    });
-    running.promise.catch((error: unknown) => {
-      if (hadNoLoader(error)) return;
-      this.#failed += 1;
-      if (loadFailed.hasSubscribers) loadFailed.publish({ key, error });
-    });
+    const running = this.#loads.start(key, run, this.#onLoaded);
+
     if (operation) {
       running.promise.then(
         () => operation.end(),
@@ -615,12 +625,37 @@ export class Cache<K, V> {
     return running;
   }
 
-  #storeLoaded(key: K, value: V, options: EntryOptions, loaderTags: ReadonlySet<string>): void {
+  readonly #onLoadFailed = (error: unknown, key: K): void => {
+    if (hadNoLoader(error)) return;
+    this.#failed += 1;
+    if (loadFailed.hasSubscribers) loadFailed.publish({ key, error });
+  };
+
+  /** Stores the result of a load, unless one of its tags was deleted while it ran. */
+  readonly #onLoaded = (value: V, load: Load<K, V>): void => {
+    this.#time.invalidate();
+    this.#durations.record(this.#time.now() - load.startedAtMs);
+
+    let tags = load.tags && [...load.tags];
+    // A refresh replaces the value for all its callers, not only for the one that triggered it.
+    const slot = load.inBackground ? this.#entries.index.find(load.key) : -1;
+    if (slot >= 0) tags = [...(tags ?? []), ...this.#entries.tags.fromCallers(slot)];
+
+    if (this.#loads.sawTagDeletion(load)) {
+      const allTags = [...(tags ?? []), ...(load.loaderTags ?? [])];
+      load.outdated = allTags.some((tag) => this.#loads.wasDeletedDuring(load, tag));
+      if (load.outdated) return;
+    }
+    const ttlMs = load.loaderTtlMs ?? load.ttlMs;
+    this.#storeLoaded(load.key, value, { ttlMs, tags }, load.loaderTags);
+  };
+
+  #storeLoaded(key: K, value: V, options: EntryOptions, loaderTags?: ReadonlySet<string>): void {
     const isMissing = value === undefined || value === null;
     const ttlMs = isMissing ? (this.#options.missingTtlMs ?? 0) : options.ttlMs;
     if (ttlMs !== 0 && options.ttlMs !== 0) {
-      const isStored = this.#store(key, value, { ...options, ttlMs });
-      if (isStored && loaderTags.size > 0) {
+      const isStored = this.#store(key, value, { ttlMs, tags: options.tags });
+      if (isStored && loaderTags !== undefined) {
         this.#entries.tags.addFromLoader(this.#entries.index.find(key), loaderTags);
       }
     } else {

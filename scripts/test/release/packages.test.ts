@@ -30,7 +30,7 @@ import { importAll, linkOptionalPeers, userOptions } from './user-types.ts';
 /** The limit of the README example, minified and gzipped, and an export that needs no other. */
 const BUNDLES: Record<string, { exampleBytes: number; lone: string }> = {
   clock: { exampleBytes: 4_500, lone: 'compareLamport' },
-  cache: { exampleBytes: 14_000, lone: 'CacheError' },
+  cache: { exampleBytes: 14_600, lone: 'CacheError' },
   ratelimit: { exampleBytes: 4_900, lone: 'RateLimitError' },
   hashring: { exampleBytes: 3_700, lone: 'HashringError' },
   crdt: { exampleBytes: 26_000, lone: 'CrdtError' },

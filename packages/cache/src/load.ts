@@ -1,0 +1,109 @@
+/** One run of a loader, which all concurrent callers of its key share. See single-flight.ts. */
+import type { Timer } from '@ds/clock';
+import { checkOptions } from '@ds/internal';
+import { type EntryOptions, KEEP_FIELDS, type LoadContext } from './loader.ts';
+
+/** A load in the graph of which load waits for which. The graph spans all caches. */
+export interface LoadNode {
+  readonly key: unknown;
+  /** The loads that this one waits for. */
+  needs: Set<LoadNode> | undefined;
+}
+
+/** Most loads have no tags, dependencies or use for a signal, so these are created on first use. */
+export class Load<K, V> implements LoadNode {
+  readonly key: K;
+  /** Settles with the loader's outcome, or rejects when the load is aborted. */
+  readonly promise: Promise<V>;
+  resolve!: (value: V) => void;
+  reject!: (error: unknown) => void;
+  isSettled = false;
+  /** Called when `promise` rejects, before any waiter resumes. */
+  onFailure: ((error: unknown, key: K) => void) | undefined;
+  needs: Set<LoadNode> | undefined;
+  #controller: AbortController | undefined;
+
+  /** Whether the key was set or deleted during the load. */
+  outdated = false;
+  /** Number of tag deletions before the load started. */
+  tagDeletionsBefore = 0;
+  /** The union of the tags of all callers. */
+  tags: Set<string> | undefined;
+  /** The shortest TTL that any caller requested, in ms. */
+  ttlMs: number = Number.POSITIVE_INFINITY;
+  /** The tags that the loader passed to `keep`. */
+  loaderTags: Set<string> | undefined;
+  /** The TTL that the loader passed to `keep`, which overrides that of the callers. */
+  loaderTtlMs: number | undefined;
+
+  /** Whether it started as a background refresh. */
+  inBackground = false;
+  /** Whether the host was asked to finish it after the request that started it. */
+  outlivesRequest = false;
+  /** On the monotonic clock. */
+  readonly startedAtMs: number;
+  /** The waiters' timers for the deadline, and when the latest was set. */
+  readonly timers: Timer[] = [];
+  timerSetAtMs: number = Number.NEGATIVE_INFINITY;
+  waiting = 0;
+
+  constructor(key: K, startedAtMs: number) {
+    this.key = key;
+    this.startedAtMs = startedAtMs;
+    this.promise = new Promise((resolve, reject) => {
+      this.resolve = resolve;
+      this.reject = reject;
+    });
+  }
+
+  get controller(): AbortController {
+    this.#controller ??= new AbortController();
+    return this.#controller;
+  }
+
+  cancelTimers(): void {
+    while (this.timers.length > 0) this.timers.pop()!.cancel();
+  }
+
+  /** Merges one caller's options. `usualMs` is the TTL for a caller that passed none. */
+  addCallerOptions(usualMs: number, { ttlMs = usualMs, tags }: EntryOptions): void {
+    this.ttlMs = Math.min(this.ttlMs, ttlMs);
+    if (tags !== undefined) this.tags = addAll(tags, this.tags);
+  }
+
+  addLoaderOptions({ ttlMs, tags }: EntryOptions): void {
+    this.loaderTtlMs = ttlMs ?? this.loaderTtlMs;
+    if (tags !== undefined) this.loaderTags = addAll(tags, this.loaderTags);
+  }
+}
+
+const LOAD = Symbol('load');
+
+/** Shared, because a getter for each context would make V8 store it as a slow dictionary. */
+const LAZY_SIGNAL: PropertyDescriptor & ThisType<{ [LOAD]: Load<unknown, unknown> }> = {
+  enumerable: true,
+  configurable: true,
+  get() {
+    return this[LOAD].controller.signal;
+  },
+  set(value) {
+    Object.defineProperty(this, 'signal', { value, writable: true });
+  },
+};
+
+/**
+ * Returns the context of a loader. Its signal is created when it is first read, because that can
+ * cost as much as all the rest of a load. It is an own property, or `{ ...context }` would lose it.
+ */
+export function contextOf<K, V>(load: Load<K, V>, previous: V | undefined): LoadContext<V> {
+  const keep = (more: EntryOptions): void => {
+    load.addLoaderOptions(checkOptions('keep', more, KEEP_FIELDS));
+  };
+  const context = Object.defineProperty({ previous, keep }, LOAD, { value: load });
+  return Object.defineProperty(context, 'signal', LAZY_SIGNAL) as LoadContext<V>;
+}
+
+function addAll(tags: readonly string[], set = new Set<string>()): Set<string> {
+  for (const tag of tags) set.add(tag);
+  return set;
+}
