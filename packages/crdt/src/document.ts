@@ -23,9 +23,9 @@ export {
   type MarkExpansion,
   type RichTextDraft,
   richText,
-  type Span,
 } from './document/fields/rich-text.ts';
 export type { DraftOf, GivenOf, Schema, Type, ValueOf } from './document/fields/schema.ts';
+export type { Span } from './document/fields/spans.ts';
 export { type TextDraft, text } from './document/fields/text-field.ts';
 export {
   type GivenNode,
@@ -34,6 +34,7 @@ export {
   type TreeNode,
   tree,
 } from './document/fields/tree.ts';
+export type { ValueAt } from './document/fields/value-at.ts';
 export { type Pruning, pruning } from './document/snapshots/prune.ts';
 export type { DocumentChange, Path } from './document/state/document-change.ts';
 export { CrdtError, type CrdtErrorCode } from './errors.ts';

@@ -75,7 +75,7 @@ export function decompress(
   dictionary: Uint8Array = NONE,
 ): Uint8Array {
   const reader = new BitReader(compressed);
-  const lengths = Uint8Array.from({ length: SYMBOLS + DISTANCES }, () => reader.bits(4));
+  const lengths = new Uint8Array(SYMBOLS + DISTANCES).map(() => reader.bits(4));
   const symbols = decodingTable(lengths.subarray(0, SYMBOLS));
   const distances = decodingTable(lengths.subarray(SYMBOLS));
   const start = dictionary.length;
@@ -92,8 +92,12 @@ export function decompress(
     const length = readNumber(reader, symbol - LENGTHS) + MIN_MATCH;
     const from = at - readNumber(reader, reader.symbol(distances)) - 1;
     if (from < 0 || length > end - at) throw malformed('invalid reference');
-    for (let index = 0; index < length; index += 1) {
-      output[at + index] = output[from + index] as number;
+    // A match that overlaps its source repeats it, which only a copy byte by byte does.
+    if (length > 64 && from + length <= at) output.copyWithin(at, from, from + length);
+    else {
+      for (let index = 0; index < length; index += 1) {
+        output[at + index] = output[from + index] as number;
+      }
     }
     at += length;
   }

@@ -93,3 +93,17 @@ describe('a tree', () => {
     expect(found).toBe(depth);
   });
 });
+
+it('paths can be read after crossed moves and a deletion', () => {
+  const ann = open(1);
+  const ben = open(2);
+  ben.apply(ann.change(({ outline }) => outline.push({ title: 'A' }, { title: 'B' })));
+  const update = ann.change(({ outline }) => outline.at(0).children.move(ann.value.outline[1]!, 0));
+  ben.change(({ outline }) => outline.at(1).children.move(ben.value.outline[0]!, 0));
+  ben.change(({ outline }) => outline.at(0).children.delete(0));
+
+  const reported: unknown[] = [];
+  ben.onChange(({ paths }) => void reported.push(...paths));
+  ben.apply(update);
+  expect(reported).toEqual([['outline']]);
+});

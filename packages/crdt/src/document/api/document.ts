@@ -33,6 +33,7 @@ import { type Step, type StepFilter, UndoStack } from '../changes/undo-stack.ts'
 import { Inbox, updateAt, updateFor } from '../changes/update.ts';
 import { readItem } from '../fields/list.ts';
 import { bind, type DraftOf, type Field, type ValueOf } from '../fields/schema.ts';
+import { readAt, type ValueAt } from '../fields/value-at.ts';
 import { BASE, Commits } from '../history/commits.ts';
 import { OperationWriter } from '../history/operation.ts';
 import { isArchive, readArchive, writeArchive } from '../history/serialize.ts';
@@ -153,21 +154,18 @@ export class Document<S extends DocumentSchema> {
     return readItem(this.#state, this.#state.root, this.#field) as ValueOf<S>;
   }
 
-  /** Returns the part of {@link value} at `path`, without copying the maps that contain it. */
-  valueAt(path: Path): unknown {
+  /**
+   * Returns the part of {@link value} at `path`, or undefined if there is none. Unlike `value`, it
+   * does not copy the lists and maps that contain that part.
+   *
+   * @example
+   * ```ts
+   * board.valueAt(['shapes', id]); // the same object as board.value.shapes[id]
+   * ```
+   */
+  valueAt<const Steps extends Path>(path: Steps): ValueAt<ValueOf<S>, Steps> {
     argument('valueAt: the path', path, anyArray);
-    const state = this.#state;
-    let owner = { item: state.root, field: this.#field, depth: 0 };
-    for (let { field, depth } = owner; depth < path.length && field.step; ) {
-      const [item, next] = field.step(state, owner.item, path[depth++] as string);
-      if (item === undefined || next === undefined) return undefined;
-      field = next;
-      if (item !== owner.item) owner = { item, field, depth };
-    }
-    const value = readItem(state, owner.item, owner.field);
-    return path
-      .slice(owner.depth)
-      .reduce((part, key) => (part as Record<string, unknown>)?.[key], value);
+    return readAt(this.#state, this.#field, path) as ValueAt<ValueOf<S>, Steps>;
   }
 
   /**

@@ -3,10 +3,17 @@ import { anyArray, argument } from '@ds/internal';
 import type { Transaction } from '../changes/transaction.ts';
 import type { Container, Item, Placement } from '../state/contents.ts';
 import type { State } from '../state/state.ts';
+import { reuseIfEqual, withMiddle } from './frozen-arrays.ts';
 import { isWhole, matchCopies } from './match-copies.ts';
-import { reuseIfEqual, withMiddle } from './registers.ts';
-import type { ValueOf } from './schema.ts';
-import { bind, type DraftOf, type Field, type GivenOf, type Schema, type Type } from './schema.ts';
+import {
+  bind,
+  type DraftOf,
+  type Field,
+  type GivenOf,
+  type Schema,
+  type Type,
+  type ValueOf,
+} from './schema.ts';
 import { strict, upTo } from './strict-draft.ts';
 
 /** Selects an item by its current index, or by an object that `value` returned at any time. */
@@ -94,9 +101,17 @@ export class ListField implements Field {
       const items = this.items();
       const changed = state.itemsOf(list, state.elements.changedIn(list));
       const values = changed.map((each) => readItem(state, each, items));
-      list.cache(withMiddle(list.value as unknown[] | undefined, list.prefix, list.suffix, values));
+      const old = list.value as unknown[] | undefined;
+      list.cache(withMiddle(old, list.prefix, list.cachedLength - list.suffix, values));
     }
     return list.value;
+  }
+
+  step(state: State, item: Item, key: string): readonly [Item | undefined, Field] {
+    const list = state.container(item, this.key);
+    const index = Number(key) >>> 0;
+    const isIndex = list !== undefined && `${index}` === key && index < list.length;
+    return [isIndex ? state.itemAt(list, index) : undefined, this.items()];
   }
 
   draft(transaction: Transaction, item: Item): unknown {

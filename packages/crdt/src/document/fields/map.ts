@@ -1,12 +1,12 @@
 /** The map and set fields. */
-import { argument, countWhile, type Validator, validator } from '@ds/internal';
+import { argument, type Validator, validator } from '@ds/internal';
 import { compareKeys, type Key } from '../../encoding/keys.ts';
 import { isWellFormed } from '../../encoding/plain.ts';
 import type { Transaction } from '../changes/transaction.ts';
-import { type Container, type Entry, type Item, latest, type Member } from '../state/contents.ts';
+import type { Container, Item, Member } from '../state/contents.ts';
 import type { State } from '../state/state.ts';
+import { reuseIfEqual } from './frozen-arrays.ts';
 import { readItem } from './list.ts';
-import { reuseIfEqual } from './registers.ts';
 import {
   bind,
   type DraftOf,
@@ -62,34 +62,24 @@ const keyKind: Validator<string> = /* @__PURE__ */ validator(
   (value) => typeof value === 'string' && value !== '__proto__' && isWellFormed(value),
 );
 
-/** Returns the winning entry for `key`, or undefined if the key is absent. */
-function entryOf(container: Container | undefined, key: Key): Entry | undefined {
-  const entry = latest(container?.entries.get(key));
-  return entry?.exists ? entry : undefined;
-}
+/** Returns the present keys, sorted identically on all replicas. */
+function membersOf(container: Container | undefined): readonly Member[] {
+  const changedKeys = container?.changedKeys;
+  const before = container?.members ?? [];
+  if (!changedKeys) return before;
 
-/** Up to this many new keys are inserted one by one. More are appended and sorted. */
-const FEW_KEYS = 32;
-
-/** Returns the present keys that `accepts` allows, sorted identically on all replicas. */
-function membersOf(container: Container | undefined, { accepts }: Validator<Key>): Member[] {
-  if (container === undefined) return [];
-  const { members = [], changedKeys } = container;
-  if (!changedKeys?.size) return members;
-  const isFew = changedKeys.size <= FEW_KEYS;
-  const sorted = isFew ? members : members.filter(({ key }) => !changedKeys.has(key));
+  const members = before.filter(({ key }) => !changedKeys.has(key));
   for (const key of changedKeys) {
-    const entry = accepts(key) ? entryOf(container, key) : undefined;
-    const at = isFew ? countWhile(sorted, (each) => compareKeys(each.key, key) < 0) : sorted.length;
-    if (sorted[at]?.key === key) sorted.splice(at, 1);
-    if (entry) sorted.splice(at, 0, { key, item: entry.item });
+    const entry = container.entryOf(key);
+    if (entry) members.push({ key, item: entry.item });
   }
-  changedKeys.clear();
-  return (container.members = isFew ? sorted : sorted.sort((a, b) => compareKeys(a.key, b.key)));
+  container.changedKeys = undefined;
+  // The unchanged keys are in order, so sorting takes one pass over them.
+  return (container.members = members.sort((a, b) => compareKeys(a.key, b.key)));
 }
 
-function keysOf<K extends Key>(container: Container | undefined, kind: Validator<K>): K[] {
-  return membersOf(container, kind).map(({ key }) => key as K);
+function keysOf(container: Container | undefined): Key[] {
+  return membersOf(container).map(({ key }) => key);
 }
 
 class MapField implements Field {
@@ -105,24 +95,21 @@ class MapField implements Field {
     const map = state.container(item, this.key);
     if (map === undefined) return before ?? Object.freeze({});
     if (!map.isFresh) {
-      const members = membersOf(map, keyKind);
       const old = map.value as Readonly<Record<string, unknown>> | undefined;
-      let isSame = old !== undefined && map.length === members.length;
+      let isSame = old !== undefined && map.length === map.cachedLength;
       // Without a prototype, V8 fills a hash table instead of deriving one shape per key.
       const value: Record<string, unknown> = Object.create(null);
-      for (const { key, item: entry } of members) {
+      for (const { key, item: entry } of membersOf(map)) {
         const part = (value[key as string] = readItem(state, entry as Item, this.entries));
         isSame &&= old?.[key as string] === part;
       }
-      map.length = members.length;
       map.cache(isSame ? old : Object.freeze(Object.setPrototypeOf(value, Object.prototype)));
     }
     return map.value;
   }
 
-  step(state: State, item: Item, key: string | number): readonly [Item | undefined, Field] {
-    const map = keyKind.accepts(`${key}`) ? state.container(item, this.key) : undefined;
-    return [entryOf(map, `${key}`)?.item, this.entries];
+  step(state: State, item: Item, key: string): readonly [Item | undefined, Field] {
+    return [state.container(item, this.key)?.entryOf(key)?.item, this.entries];
   }
 
   draft(transaction: Transaction, item: Item): unknown {
@@ -149,11 +136,11 @@ class Draft implements MapDraft<unknown, unknown> {
   }
 
   get size(): number {
-    return membersOf(this.#map, keyKind).length;
+    return this.#map?.length ?? 0;
   }
 
   keys(): readonly string[] {
-    return keysOf(this.#map, keyKind);
+    return keysOf(this.#map) as string[];
   }
 
   has(key: string): boolean {
@@ -187,7 +174,9 @@ class Draft implements MapDraft<unknown, unknown> {
   }
 
   #find(who: string, key: string): Item | undefined {
-    return entryOf(this.#map, argument(`${who}: the key`, key, keyKind))?.item;
+    const map = this.#map;
+    argument(`${who}: the key`, key, keyKind);
+    return map?.entryOf(key)?.item;
   }
 }
 
@@ -233,7 +222,7 @@ class SetField implements Field {
   read(state: State, item: Item, before: unknown): unknown {
     const set = state.container(item, this.#key);
     if (set === undefined) return reuseIfEqual(before, []);
-    if (!set.isFresh) set.cache(reuseIfEqual(set.value, keysOf(set, element)));
+    if (!set.isFresh) set.cache(reuseIfEqual(set.value, keysOf(set)));
     return set.value;
   }
 
@@ -241,14 +230,14 @@ class SetField implements Field {
     const key = this.#key;
     const has = (each: Key): boolean => {
       transaction.check();
-      const set = transaction.state.container(item, key);
-      return entryOf(set, argument('an element', each, element)) !== undefined;
+      argument('an element', each, element);
+      return transaction.state.container(item, key)?.entryOf(each) !== undefined;
     };
     return strict({
       has,
       get size() {
         transaction.check();
-        return membersOf(transaction.state.container(item, key), element).length;
+        return transaction.state.container(item, key)?.length ?? 0;
       },
       add(...added) {
         for (const each of added) {
@@ -264,7 +253,7 @@ class SetField implements Field {
   assign(transaction: Transaction, item: Item, value: unknown): void {
     const given = argument(this.#key.slice(1) || 'an item', value, elements);
     const draft = this.draft(transaction, item);
-    const there = keysOf(transaction.state.container(item, this.#key), element);
+    const there = keysOf(transaction.state.container(item, this.#key));
     for (const each of there) if (!given.includes(each)) draft.delete(each);
     for (const each of given) draft.add(each);
   }

@@ -7,6 +7,7 @@ import type { Transaction } from '../changes/transaction.ts';
 import { all, type Item, latest, type Write } from '../state/contents.ts';
 import { fold } from '../state/fold.ts';
 import type { State } from '../state/state.ts';
+import { reuseIfEqual } from './frozen-arrays.ts';
 import type { Field, Type } from './schema.ts';
 import { strict } from './strict-draft.ts';
 
@@ -153,31 +154,6 @@ export function multiValue<T>(initial: T): Type<readonly T[], MultiValueDraft<T>
       };
     },
   };
-}
-
-/** Returns `before` if it has the same elements as `list`, otherwise `list`, frozen. */
-export function reuseIfEqual<T>(before: unknown, list: readonly T[]): readonly T[] {
-  const old = before as readonly T[] | undefined;
-  const isSame = old?.length === list.length && list.every((each, index) => each === old[index]);
-  return isSame ? old : Object.freeze(list);
-}
-
-/** Returns a frozen copy of `old` with `middle` between its ends, or `old` if that is the same. */
-export function withMiddle<T>(
-  old: readonly T[] | undefined,
-  prefix: number,
-  suffix: number,
-  middle: readonly T[],
-): readonly T[] {
-  if (old === undefined) return Object.freeze(middle);
-  const fits = prefix + middle.length + suffix === old.length;
-  if (fits && middle.every((each, nth) => each === old[prefix + nth])) return old;
-  // V8 spreads a frozen array fifty times faster than it slices one.
-  const copy = [...old];
-  if (!fits)
-    return Object.freeze(copy.slice(0, prefix).concat(middle, copy.slice(old.length - suffix)));
-  middle.forEach((each, nth) => void (copy[prefix + nth] = each));
-  return Object.freeze(copy);
 }
 
 function isValue({ isAddition, value }: Write, { accepts }: Validator): boolean {

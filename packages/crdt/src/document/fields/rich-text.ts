@@ -6,21 +6,27 @@
  * the total order wins. The mark's expansion decides whether it covers text typed at its end: bold
  * expands, a link does not. Marks with different names overlap, so each comment has its own name.
  *
- * Cost of a read: after typing, the changed spans and one quick step per span and per mark. After
- * formatting, O(m log m) for all m marks ever applied, plus the text.
+ * Cost of a read: the changed spans, and one quick step per span and per mark ever applied.
  * Source: G. Litt, S. Lim, M. Kleppmann, P. van Hardenberg, "Peritext: A CRDT for Collaborative
  * Rich Text Editing", 2022.
  */
 import { argument, oneOf, type Validator, validator } from '@ds/internal';
-import type { Plain } from '../../encoding/plain.ts';
-import { plainCopy } from '../../encoding/plain.ts';
+import { type Plain, plainCopy } from '../../encoding/plain.ts';
 import { plain } from '../../state-based/validators.ts';
 import type { Transaction } from '../changes/transaction.ts';
 import { NONE } from '../history/operation.ts';
-import { all, type Container, type Gap, type Item, type Mark } from '../state/contents.ts';
+import {
+  all,
+  type Container,
+  type Gap,
+  type Item,
+  type Mark,
+  UNKNOWN_INDEX,
+} from '../state/contents.ts';
 import type { State } from '../state/state.ts';
-import { reuseIfEqual, withMiddle } from './registers.ts';
+import { reuseIfEqual, withMiddle } from './frozen-arrays.ts';
 import { isRecord, type Type } from './schema.ts';
+import { isEqual, isSameSpan, type MarkedRange, type Span, spansOf } from './spans.ts';
 import { strict, upTo } from './strict-draft.ts';
 import { PlainTextDraft, type TextDraft, TextField } from './text-field.ts';
 
@@ -46,14 +52,6 @@ type MarkName<Name extends string> = Name extends `${infer Family}:*`
 
 /** Restricts an overload to declarations that include a family. */
 type WithFamily<Name> = [Extract<Name, `${string}:*`>] extends [never] ? never : unknown;
-
-/** A run of characters with the same marks. */
-export interface Span<Name extends string = string> {
-  /** The characters, without formatting. */
-  readonly text: string;
-  /** The value of each mark that covers them, by name. */
-  readonly marks: { readonly [Each in Name]?: Plain };
-}
 
 /** The draft of a rich text inside `change`. */
 export interface RichTextDraft<Name extends string> extends TextDraft {
@@ -100,6 +98,7 @@ class RichTextField extends TextField {
     const text = state.container(item, this.key);
     if (text === undefined) return reuseIfEqual(before, []);
     const old = text.value;
+    // An item from a list with another schema may have been read as a plain text.
     if (typeof old !== 'object') text.invalidate();
     if (!text.isFresh) text.cache(this.#reread(state, text));
     const spans = text.value as readonly Span[];
@@ -117,33 +116,53 @@ class RichTextField extends TextField {
 
   /** Reads the spans that touch the changed part, and keeps the others. */
   #reread(state: State, text: Container): readonly Span[] {
-    const { head, prefix, suffix, length } = text;
+    const { head, prefix, suffix, length, cachedLength } = text;
     const cached = typeof text.value === 'object' ? (text.value as readonly Span[]) : undefined;
     const old = [...(cached ?? [])];
-    const sizeOf = (nth: number): number => (old[nth] as Span).text.length;
-    let [first, last, from, to] = [0, old.length, 0, length];
-    while (first < last && from + sizeOf(first) < prefix) from += sizeOf(first++);
-    while (first < last && to - sizeOf(last - 1) > length - suffix) to -= sizeOf(--last);
-    let growth = to - from;
-    for (let nth = first; nth < last; nth += 1) growth -= sizeOf(nth);
-    const moved = (index: number, gap: Gap, open: number): number => {
-      if (index < prefix) return index;
-      const isInSuffix = suffix > 0 && index + growth > length - suffix;
-      return isInSuffix ? index + growth : indexOfGap(state, text, gap, open);
-    };
-    const marks: MarkedRange[] = [];
-    for (const mark of all<Mark>(text.marks)) {
-      if (!mark.isActive) continue;
-      const start = Math.max((mark.start = moved(mark.start, mark.from, 0)), from) - from;
-      const end = Math.min((mark.end = moved(mark.end, mark.to, length)), to) - from;
-      const { name, value } = mark;
-      if (start < end && expansionOf(this.expansion, name)) marks.push({ name, value, start, end });
+
+    // The spans [first, last) touch the change. One that merely borders on it may have to be joined.
+    let first = 0;
+    let last = 0;
+    let from = 0;
+    let oldTo = 0;
+    while (last < old.length && oldTo <= cachedLength - suffix) {
+      oldTo += (old[last++] as Span).text.length;
+      if (oldTo >= prefix) continue;
+      first = last;
+      from = oldTo;
     }
+    const to = cached ? oldTo + length - cachedLength : length;
+
+    const marks = this.#marksBetween(state, text, from, to);
     const content = state.textOf(text, state.elements.rangesAt(head, from, to - from));
-    const spans = spansOf(marks, content, this.expansion).map((span, nth) =>
+    const spans = spansOf(marks, content, [...this.expansion.keys()]).map((span, nth) =>
       isSameSpan(old[first + nth], span) ? (old[first + nth] as Span) : span,
     );
-    return withMiddle(cached, first, old.length - last, spans);
+    return withMiddle(cached, first, last, spans);
+  }
+
+  /** Updates the indexes of all marks, and returns their parts in [`from`, `to`), counted from `from`. */
+  #marksBetween(state: State, text: Container, from: number, to: number): MarkedRange[] {
+    const { prefix, suffix, length, cachedLength } = text;
+    // Only an index within the changed part needs a search.
+    const updated = (index: number, gap: Gap, open: number): number => {
+      if (index < prefix && index !== UNKNOWN_INDEX) return index;
+      const isInSuffix = suffix > 0 && index > cachedLength - suffix;
+      return isInSuffix ? index + length - cachedLength : indexOfGap(state, text, gap, open);
+    };
+
+    const ranges: MarkedRange[] = [];
+    for (const mark of all<Mark>(text.marks)) {
+      if (!mark.isActive) continue;
+      mark.start = updated(mark.start, mark.from, 0);
+      mark.end = updated(mark.end, mark.to, length);
+      const { name, value } = mark;
+      const start = Math.max(mark.start, from) - from;
+      const end = Math.min(mark.end, to) - from;
+      if (start < end && expansionOf(this.expansion, name))
+        ranges.push({ name, value, start, end });
+    }
+    return ranges;
   }
 
   override assign(transaction: Transaction, item: Item, value: unknown): void {
@@ -259,8 +278,7 @@ function expansionOf(
   return expansion.get(name) ?? expansion.get(name.replace(/:.*/s, ':*'));
 }
 
-type MarkedRange = Pick<Mark, 'name' | 'value' | 'start' | 'end'>;
-
+/** @param open the index of a gap without an element */
 function indexOfGap({ elements }: State, { head }: Container, gap: Gap, open: number): number {
   if (gap.element === NONE) return open;
   return gap.isBefore ? elements.indexOf(head, gap.element) : elements.endOf(head, gap.element);
@@ -279,77 +297,4 @@ function rangesOf(
       return { name, value, start: indexOf(from, 0), end: indexOf(to, text.length) };
     })
     .filter(({ start, end }) => start < end);
-}
-
-/** Splits the text into maximal spans with equal marks. */
-function spansOf(
-  marks: MarkedRange[],
-  content: string,
-  expansion: ReadonlyMap<string, MarkExpansion>,
-): readonly Span[] {
-  const cuts = new Set([0, content.length, ...marks.flatMap(({ start, end }) => [start, end])]);
-  const borders = [...cuts].sort((a, b) => a - b);
-  const places = new Map(borders.map((border, index) => [border, index]));
-  const found: Record<string, Plain>[] = borders.slice(1).map(() => ({}));
-  // Process the newest mark first. A union-find per name skips the intervals that are already
-  // decided.
-  const nexts = new Map<string, Map<number, number>>();
-  for (const { name, value, start, end } of marks.reverse()) {
-    let next = nexts.get(name);
-    if (next === undefined) nexts.set(name, (next = new Map()));
-    const last = places.get(end) as number;
-    for (let at = free(next, places.get(start) as number); at < last; at = free(next, at + 1)) {
-      if (value !== null) (found[at] as Record<string, Plain>)[name] = value;
-      next.set(at, at + 1);
-    }
-  }
-  return joined(found, borders, content, [...expansion.keys()]);
-}
-
-/** Returns the first interval from `at` on that has no mark of this name yet. */
-function free(next: Map<number, number>, at: number): number {
-  let end = at;
-  while (next.has(end)) end = next.get(end) as number;
-  // Path compression.
-  for (let each = at; each !== end; ) {
-    const after = next.get(each) as number;
-    next.set(each, end);
-    each = after;
-  }
-  return end;
-}
-
-function joined(
-  found: readonly Readonly<Record<string, Plain>>[],
-  borders: readonly number[],
-  content: string,
-  names: readonly string[],
-): readonly Span[] {
-  const spans: Span[] = [];
-  found.forEach((marks, index) => {
-    const text = content.slice(borders[index], borders[index + 1]);
-    const last = spans.at(-1);
-    // Declared marks come first, in the order of the schema, then the members of families.
-    const members = Object.keys(marks).filter((name) => !names.includes(name));
-    const shown = [...names.filter((name) => Object.hasOwn(marks, name)), ...members.sort()];
-    const isSame =
-      last !== undefined &&
-      Object.keys(last.marks).length === shown.length &&
-      shown.every((name) => isEqual(last.marks[name], marks[name]));
-    if (isSame)
-      spans[spans.length - 1] = Object.freeze({ text: last.text + text, marks: last.marks });
-    else if (text !== '') {
-      const kept = Object.fromEntries(shown.map((name) => [name, marks[name] as Plain]));
-      spans.push(Object.freeze({ text, marks: Object.freeze(kept) }));
-    }
-  });
-  return spans;
-}
-
-function isSameSpan(a: Span | undefined, b: Span): boolean {
-  return a?.text === b.text && isEqual(a.marks, b.marks);
-}
-
-function isEqual(a: unknown, b: unknown): boolean {
-  return a === b || JSON.stringify(a ?? null) === JSON.stringify(b ?? null);
 }

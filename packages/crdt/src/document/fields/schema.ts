@@ -32,11 +32,7 @@ export interface Field {
   draft(transaction: Transaction, item: Item): unknown;
   assign(transaction: Transaction, item: Item, value: unknown): void;
   /** Finds the field at one step of a path, and the item that has it, without reading anything. */
-  step?(
-    state: State,
-    item: Item,
-    key: string | number,
-  ): readonly [Item | undefined, Field | undefined];
+  step?(state: State, item: Item, key: string): readonly [Item | undefined, Field | undefined];
 }
 
 /** A primitive is shorthand for `lww(value)`. An object is a group of named fields. */
@@ -144,8 +140,8 @@ class Fields implements Field {
     }
   }
 
-  step(_: State, item: Item, key: string | number): readonly [Item, Field | undefined] {
-    return [item, this.#fields.get(key as string)];
+  step(_: State, item: Item, key: string): readonly [Item, Field | undefined] {
+    return [item, this.#fields.get(key)];
   }
 
   get names(): string[] {

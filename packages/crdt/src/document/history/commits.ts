@@ -121,18 +121,18 @@ export class Commits {
   keep(start: number, bytes: Uint8Array, { replica, sequence, fields }: CommitHead): void {
     this.learn(replica, fields);
     const body = bytes.subarray(varintBytes(replica) + varintBytes(sequence));
-    this.note(start, 0);
+    this.addToIndex(start, 0);
     this.#bytes.integer(4 * body.length + CONTINUES);
     this.#bytes.bytes(body);
   }
 
   /** Indexes a commit whose frame will start `offset` bytes after the present end of the log. */
-  note(start: number, offset: number): void {
+  addToIndex(start: number, offset: number): void {
     this.#starts.push(start);
     this.#offsets.push(this.#bytes.length + offset);
   }
 
-  /** Stores the frames of the commits that were just noted. */
+  /** Stores the frames of the commits that were just indexed. */
   keepFrames(frames: Uint8Array): void {
     this.#bytes.bytes(frames);
   }
@@ -151,7 +151,7 @@ export class Commits {
     }
     if (fields.length > 0) writer.integer(fields.length);
     for (const field of fields) writeValue(writer, field);
-    this.note(start, 0);
+    this.addToIndex(start, 0);
     this.#bytes.integer(4 * (writer.length + bytes.length) + CONTINUES);
     this.#bytes.bytes(writer.view());
     this.#bytes.bytes(bytes.view());

@@ -55,10 +55,12 @@ export interface Mark extends Revertible {
   readonly value: Plain;
   readonly from: Gap;
   readonly to: Gap;
-  /** The indexes of `from` and `to` when the spans were last read. */
+  /** The indexes of `from` and `to` when the spans were last read, or {@link UNKNOWN_INDEX}. */
   start: number;
   end: number;
 }
+
+export const UNKNOWN_INDEX = -1;
 
 /** An object with fields: the document root, a list item or a map entry. */
 export class Item {
@@ -104,15 +106,18 @@ export interface Member {
 /** Shared by all lists and texts, which have no entries. Never modified. */
 const NO_ENTRIES: Map<Key, OneOrMany<Entry>> = new Map();
 
-/** A list, text, map or set. */
+/**
+ * A list, text, map or set, with the value that was last read from it.
+ *
+ * Invariant: the first `prefix` and the last `suffix` elements of a list or text are as in `value`.
+ * Every change lowers these two, so a read needs only the elements between them.
+ */
 export class Container {
   readonly item: Item;
   readonly key: string;
-  /**
-   * The sentinel that precedes the container's elements (fugue-order.ts), and the number of visible
-   * elements. For a map or set, the sentinel is negative; a map's length is that of `value`.
-   */
+  /** The sentinel that precedes the elements (fugue-order.ts). Negative for a map or set. */
   readonly head: number;
+  /** The number of visible elements, or of present keys. */
   length = 0;
   /** The marks of a text. */
   marks: OneOrMany<Mark> | undefined;
@@ -125,7 +130,8 @@ export class Container {
   changedKeys: Set<Key> | undefined;
   value: unknown;
   isFresh = false;
-  /** How many leading and trailing elements of a list or text are still as in `value`. */
+  /** The `length` when `value` was read. */
+  cachedLength = 0;
   prefix = 0;
   suffix = 0;
 
@@ -136,10 +142,26 @@ export class Container {
     this.entries = head < 0 ? new Map() : NO_ENTRIES;
   }
 
+  /** Returns the winning entry for `key`, or undefined if the key is absent. */
+  entryOf(key: Key): Entry | undefined {
+    const entry = latest(this.entries.get(key));
+    // A malicious update can give a map a key that no object can have.
+    const isValid = this.key[0] === 's' || (typeof key === 'string' && key !== '__proto__');
+    return isValid && entry?.exists ? entry : undefined;
+  }
+
+  /** Makes a change to the entries of `key`, and keeps `length` and `changedKeys` current. */
+  changeEntries(key: Key, change: () => void): void {
+    if (this.entryOf(key)) this.length -= 1;
+    change();
+    if (this.entryOf(key)) this.length += 1;
+    (this.changedKeys ??= new Set()).add(key);
+  }
+
   cache(value: unknown): void {
     this.value = value;
     this.isFresh = true;
-    this.prefix = this.suffix = this.length;
+    this.prefix = this.suffix = this.cachedLength = this.length;
   }
 
   /** Makes the next read start over. */

@@ -40,6 +40,7 @@ import {
   type OneOrMany,
   type Placement,
   type Revertible,
+  UNKNOWN_INDEX,
   type Write,
 } from './contents.ts';
 import { invalidateFolds } from './fold.ts';
@@ -59,6 +60,8 @@ export interface Touched {
 
 /** The number of operations that `recent` holds at least. */
 const RECENT = 200;
+/** V8 copies a string when it is read after an append, so a long run of characters takes no more. */
+const MAX_JOINED_LENGTH = 1_024;
 
 export class State {
   readonly root: Item = new Item(NONE, undefined);
@@ -214,8 +217,9 @@ export class State {
     }
     const entry: Entry = { event, isActive: true, exists: isThere, after, item };
     if (item && this.#isBefore(entry, { event: item.name })) item.name = event;
-    map.entries.set(value as Key, this.#with(entries, entry));
-    (map.changedKeys ??= new Set()).add(value as Key);
+    map.changeEntries(value as Key, () =>
+      map.entries.set(value as Key, this.#with(entries, entry)),
+    );
     this.#name(event, entry);
     this.#changeAll(map);
   }
@@ -260,10 +264,29 @@ export class State {
     const [name, given, isEndBefore] = value as [string, Plain, boolean];
     const from = { element: parent, isBefore };
     const to = { element: target, isBefore: isEndBefore };
-    const mark: Mark = { event, isActive: true, name, value: given, from, to, start: 0, end: 0 };
+    const mark: Mark = {
+      event,
+      isActive: true,
+      name,
+      value: given,
+      from,
+      to,
+      start: UNKNOWN_INDEX,
+      end: UNKNOWN_INDEX,
+    };
     text.marks = this.#with(text.marks, mark);
-    text.invalidate();
+    this.#touchMarked(text, mark);
     this.#changeAll(text);
+  }
+
+  /** Makes the next read of a text include the characters under a mark. */
+  #touchMarked(text: Container, mark: Mark): void {
+    const { from, to } = mark;
+    mark.start = mark.end = UNKNOWN_INDEX;
+    if (from.element === NONE) text.prefix = 0;
+    else this.elements.touch(text, from.element, 0);
+    if (to.element === NONE) text.suffix = 0;
+    else this.elements.touch(text, to.element, 1);
   }
 
   /** Returns the list or text that contains `element`, if its type fits the operation `kind`. */
@@ -288,20 +311,10 @@ export class State {
 
   /** Reverts or restores an operation. For typed text, only the events in [`from`, `to`). */
   #setActive(operation: Operation, from: number, to: number, isActive: boolean): void {
-    const { kind, event, item: maker, key, value, target, ranges } = operation;
+    const { kind, event, target, ranges } = operation;
     const removes = isActive ? 1 : -1;
-    if (kind <= LEAVE || kind === MARK) {
-      const item = this.itemOf(maker);
-      if (item === undefined) return;
-      const there = kind < ENTER ? undefined : this.container(item, key);
-      const entries = there?.entries.get(value as Key) ?? there?.marks;
-      set(there ? entries : this.writes(item, key), event, isActive);
-      if (kind === KEEP) this.concurrent.update(event);
-      there?.changedKeys?.add(value as Key);
-      there?.invalidate();
-      if (there) this.#changeAll(there);
-      else this.#change(item, key);
-    } else if (kind === TYPE) this.#hide({ start: from, end: to }, -removes);
+    if (kind <= LEAVE || kind === MARK) this.#setActiveInField(operation, isActive);
+    else if (kind === TYPE) this.#hide({ start: from, end: to }, -removes);
     else if (kind === ERASE) for (const range of ranges) this.#hide(range, removes);
     else {
       const item = this.itemOf(kind === INSERT ? event : target);
@@ -317,6 +330,29 @@ export class State {
     }
   }
 
+  /** Reverts or restores a write, an entry or a mark. */
+  #setActiveInField({ kind, event, item: maker, key, value }: Operation, isActive: boolean): void {
+    const item = this.itemOf(maker);
+    if (item === undefined) return;
+    const container = this.container(item, key);
+    if (container === undefined) {
+      set(this.writes(item, key), event, isActive);
+      if (kind === KEEP) this.concurrent.update(event);
+      this.#change(item, key);
+      return;
+    }
+
+    if (kind === MARK) {
+      const mark = set(container.marks, event, isActive);
+      if (mark) this.#touchMarked(container, mark as Mark);
+      else container.invalidate();
+    } else {
+      const entries = container.entries.get(value as Key);
+      container.changeEntries(value as Key, () => set(entries, event, isActive));
+    }
+    this.#changeAll(container);
+  }
+
   /** Re-resolves moves after `place` changed, and updates the visibility of the affected items. */
   #settle(place: Placement): void {
     for (const each of this.places.settle(place)) this.#show(each);
@@ -326,6 +362,7 @@ export class State {
   #show(item: Item): void {
     const place = item.removals === 0 ? item.winner : undefined;
     const before = item.place;
+    // Also for a removed item. With its former list, crossed moves could make it its own ancestor.
     item.container = item.winner?.list ?? item.container;
     if (place === before) return;
     item.place = place;
@@ -415,6 +452,7 @@ export class State {
     const last = this.#named.at(-1);
     const continues =
       last instanceof Characters &&
+      last.text.length < MAX_JOINED_LENGTH &&
       last.container === container &&
       last.event + last.text.length === event;
     if (continues) last.text += text;

@@ -1,6 +1,6 @@
 /** The blocks of a `content()` field, as layout.ts reads them from the sequence. */
 
-import type { Span } from '../../document/fields/rich-text.ts';
+import type { Span } from '../../document/fields/spans.ts';
 import type { Item, Mark } from '../../document/state/contents.ts';
 import type { Plain } from '../../encoding/plain.ts';
 import { type Address, MOVE_MARK, type Run } from './sequence.ts';

@@ -1,8 +1,9 @@
 /** The draft of a `content()` field whose structure an editor has changed. */
 import { anyArray, argument, integer, oneOf, text as textKind } from '@ds/internal';
 import type { Which } from '../../document/fields/list.ts';
-import type { MarkExpansion, RichTextDraft, Span } from '../../document/fields/rich-text.ts';
+import type { MarkExpansion, RichTextDraft } from '../../document/fields/rich-text.ts';
 import { record as aRecord } from '../../document/fields/schema.ts';
+import type { Span } from '../../document/fields/spans.ts';
 import { strict } from '../../document/fields/strict-draft.ts';
 import type { Item } from '../../document/state/contents.ts';
 import { type Plain, plainCopy } from '../../encoding/plain.ts';

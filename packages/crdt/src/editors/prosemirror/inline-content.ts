@@ -12,8 +12,8 @@ import {
   type NodeType,
   type Schema,
 } from 'prosemirror-model';
-import type { Span } from '../../document/fields/rich-text.ts';
 import { isRecord } from '../../document/fields/schema.ts';
+import type { Span } from '../../document/fields/spans.ts';
 import { type Plain, plainCopy } from '../../encoding/plain.ts';
 import type { Line } from './block-tree.ts';
 import {

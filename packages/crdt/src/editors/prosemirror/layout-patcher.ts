@@ -10,7 +10,7 @@
 
 import { countWhile } from '@ds/internal';
 import { type ListField, readItem } from '../../document/fields/list.ts';
-import type { Span } from '../../document/fields/rich-text.ts';
+import type { Span } from '../../document/fields/spans.ts';
 import {
   ERASE,
   eventsOf,

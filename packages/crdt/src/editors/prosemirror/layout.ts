@@ -8,8 +8,8 @@
  * rereads the field.
  */
 
-import type { Span } from '../../document/fields/rich-text.ts';
 import type { Field } from '../../document/fields/schema.ts';
+import type { Span } from '../../document/fields/spans.ts';
 import type { Container, Item } from '../../document/state/contents.ts';
 import type { State } from '../../document/state/state.ts';
 import type { Plain } from '../../encoding/plain.ts';

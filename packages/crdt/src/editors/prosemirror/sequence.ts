@@ -9,7 +9,7 @@
  * Source of block markers in one sequence: the rich text schema of Automerge.
  */
 
-import type { Span } from '../../document/fields/rich-text.ts';
+import type { Span } from '../../document/fields/spans.ts';
 import { NONE } from '../../document/history/operation.ts';
 import {
   all,

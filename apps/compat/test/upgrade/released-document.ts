@@ -1,0 +1,2 @@
+/** The entry that is bundled against a release, for documents.heavy.test.ts. */
+export * from '@ds/crdt/document';
