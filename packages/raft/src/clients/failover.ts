@@ -164,6 +164,8 @@ export class Failover {
     for (;;) {
       const opened = (this.#session ??= this.#openSession());
       let session = this.#registered;
+
+      // A call must not overtake those that still wait, or commands would be numbered out of order.
       if (session === undefined || this.#waiting > 0 || signal?.aborted) {
         this.#waiting += 1;
         try {
@@ -173,6 +175,7 @@ export class Failover {
         }
         if (this.#session === opened) this.#registered = session;
       }
+
       const sequence = session.take();
       if (session.isFull) this.#retire(opened);
       let isExpired = false;
@@ -180,6 +183,7 @@ export class Failover {
         isExpired = true;
         this.#retire(opened);
       };
+
       try {
         const result = await send(() => session.tag(sequence), expire);
         if (!isExpired) return result as Result;

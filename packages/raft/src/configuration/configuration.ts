@@ -264,6 +264,7 @@ function applied(
   const learners = new Set(configuration.learners);
   const learnersNext = new Set(configuration.learnersNext);
   const votersNext = new Set(configuration.votersNext);
+
   for (const change of changes) {
     const { type, id } = change;
     if (type === 'moved') continue;
@@ -271,15 +272,19 @@ function applied(
     learners.delete(id);
     learnersNext.delete(id);
     votersNext.delete(id);
+
+    // An outgoing voter becomes a learner only when the joint configuration is left.
     if (type === 'learner' && change.isVoterNext) votersNext.add(id);
     if (type === 'voter') voters.add(id);
     else if (type === 'learner') (outgoing.includes(id) ? learnersNext : learners).add(id);
   }
+
   if (voters.size === 0) throw refused('no-voters-left', 'no voter would be left');
   const members = sorted(new Set([...voters, ...learners, ...outgoing]));
   if (members.length > MAX_MEMBERS) {
     throw refused('too-many-members', `a cluster must have at most ${MAX_MEMBERS} members`);
   }
+
   return {
     voters: sorted(voters),
     outgoing,

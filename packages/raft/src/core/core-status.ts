@@ -71,6 +71,7 @@ export function statusOf(raft: RaftState): CoreStatus {
     const active = raft.nowMs - progress.lastContactMs < raft.options.electionTimeoutMs;
     peers[peer] = { matchIndex, nextIndex, state, inFlight, active };
   }
+
   return {
     self: raft.self,
     role: raft.role,

@@ -270,6 +270,8 @@ export class RaftCore {
       case 'time':
         this.#tick(event.nowMs, event.random);
         return;
+
+      // Outcomes of sending entries to a follower.
       case 'loaded':
         receiveLoaded(raft, event.peer, event.entries);
         return;
@@ -281,6 +283,8 @@ export class RaftCore {
         if (progress !== undefined) progress.probeSent = false;
         return;
       }
+
+      // Snapshots and compaction.
       case 'snapshot-sending':
         receiveSnapshotSending(raft, event.peer, event.index);
         return;
@@ -296,6 +300,7 @@ export class RaftCore {
       case 'compact':
         compact(raft, event.index, event.tailEntries);
         return;
+
       case 'transfer':
         transfer(raft, event.to);
         return;
@@ -316,11 +321,13 @@ export class RaftCore {
     if (raft.reads.waiting.length + raft.reads.rounds.length + raft.reads.confirmed.length > 0) {
       advanceReads(raft);
     }
+
     invariant(
       raft.commitIndex <= raft.log.lastIndex,
       3,
       'the commit index is beyond the end of the log',
     );
+
     const write = takeWrite(raft);
     const apply = mayApply ? takeApply(raft) : undefined;
     const effects = raft.effects;
@@ -349,6 +356,7 @@ export class RaftCore {
       if (raft.nowMs >= raft.heartbeatDueMs) periodicHeartbeat(raft);
       return;
     }
+
     retryReads(raft);
     if (raft.nowMs >= raft.electionDeadlineMs) campaign(raft, false);
   }
@@ -361,12 +369,15 @@ export class RaftCore {
     }
     if (!raft.peers.includes(from) && !mayBeUnknown(message, raft.term)) return;
     if (message.kind === 'vote' && isDisruptive(raft, message)) return;
+
     if (message.term > raft.term) {
       // A pre-vote request or grant carries a prospective term, which must not be adopted.
       const isPreVote =
         message.kind === 'pre-vote' || (message.kind === 'pre-vote-response' && message.granted);
       if (!isPreVote) enterTerm(raft, message.term);
     }
+
+    // These are handled whatever their term: a stale candidate must learn the current one.
     switch (message.kind) {
       case 'pre-vote':
         receivePreVote(raft, from, message);
@@ -378,6 +389,7 @@ export class RaftCore {
         receiveVote(raft, from, message);
         return;
     }
+
     if (message.term < raft.term) {
       this.#receiveOld(from, message);
       return;
@@ -430,6 +442,8 @@ export class RaftCore {
         receiveSnapshotResponse(raft, from, message);
         return;
     }
+
+    // The others are responses to a leader, which alone tracks progress.
     const progress = raft.progress.get(from);
     if (progress === undefined) return;
     switch (message.kind) {

@@ -173,11 +173,13 @@ export function encodeMessage(
 ): WireMessage {
   const code = CODE[message.kind];
   const { term } = message;
+
   switch (message.kind) {
     case 'append':
       return encodeAppend(message, group, disk);
     case 'append-response':
       return [code, term, message.matchIndex, message.matchTerm, group, disk];
+
     case 'pre-vote':
       return [code, term, ...encodeVoteMetadata(message), group, disk];
     case 'vote':
@@ -185,6 +187,7 @@ export function encodeMessage(
     case 'pre-vote-response':
     case 'vote-response':
       return [code, term, message.granted, ...encodeVoteMetadata(message), group, disk];
+
     case 'append-rejected':
       return [code, term, message.rejectedIndex, message.hintIndex, message.hintTerm, group, disk];
     case 'heartbeat': {
@@ -213,12 +216,15 @@ export function encodeMessage(
         group,
         disk,
       ];
+
     case 'read':
       return [code, term, message.context, group, disk];
     case 'read-response':
       return [code, term, message.context, message.index, group, disk];
+
     case 'timeout-now':
       return [code, term, group, disk];
+
     case 'snapshot': {
       const { id, index, indexTerm, offset, data, last } = message;
       const configuration = encodeConfiguration(message.configuration);
@@ -248,6 +254,7 @@ function decodeBody(kind: RaftMessage['kind'], term: number, f: Fields): RaftMes
       return decodeAppend(term, f);
     case 'append-response':
       return { kind, term, matchIndex: f.index(), matchTerm: f.integer(MAX_TERM) };
+
     case 'pre-vote':
       return { kind, term, ...decodeVoteMetadata(f) };
     case 'vote':
@@ -255,6 +262,7 @@ function decodeBody(kind: RaftMessage['kind'], term: number, f: Fields): RaftMes
     case 'pre-vote-response':
     case 'vote-response':
       return { kind, term, granted: f.boolean(), ...decodeVoteMetadata(f) };
+
     case 'append-rejected':
       return {
         kind,
@@ -282,12 +290,15 @@ function decodeBody(kind: RaftMessage['kind'], term: number, f: Fields): RaftMes
         matchIndex: f.index(),
         matchTerm: f.integer(MAX_TERM),
       };
+
     case 'read':
       return { kind, term, context: f.index() };
     case 'read-response':
       return { kind, term, context: f.index(), index: f.index() };
+
     case 'timeout-now':
       return { kind, term };
+
     case 'snapshot':
       return {
         kind,

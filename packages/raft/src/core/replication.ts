@@ -34,11 +34,14 @@ export function propose(raft: RaftState, proposals: readonly Proposal[]): void {
       refusal = 'RAFT_NOT_LEADER';
       break;
     }
+
+    // An empty pipeline admits any entry, or one above the limit could never be proposed.
     const full = raft.unappliedBytes + entryBytes(proposal) > raft.options.maxUncommittedBytes;
     if (full && raft.unappliedBytes > 0) {
       refusal = 'RAFT_OVERLOADED';
       break;
     }
+
     const { kind, changes, tag } = proposal;
     const command = changes === undefined ? proposal.command : changeMembers(raft, changes);
     if (command instanceof RaftError) {
@@ -48,6 +51,7 @@ export function propose(raft: RaftState, proposals: readonly Proposal[]): void {
     leaderAppend(raft, { kind, command, tag });
     accepted += 1;
   }
+
   const proposed: Proposed = { proposals, accepted, firstIndex, term: raft.term, refusal };
   raft.effects.proposed = [...raft.effects.proposed, proposed];
 }
@@ -76,16 +80,19 @@ function replicateTo(raft: RaftState, progress: Progress, made: AppendMessage[])
       if (progress.inFlight >= maxInFlightMessages) return;
       if (progress.inFlightBytes >= maxInFlightBytes) return;
     }
+
     const first = progress.nextIndex;
     if (first <= raft.replayBaseIndex) {
       wantSnapshot(raft, progress);
       return;
     }
+
     const same = probing ? undefined : made.find((append) => append.previousIndex === first - 1);
     if (same !== undefined) {
       sendAppend(raft, progress, same);
       continue;
     }
+
     let entries: LogEntry[] = [];
     if (first <= log.lastIndex) {
       const { maxBatchBytes } = raft;
@@ -100,6 +107,7 @@ function replicateTo(raft: RaftState, progress: Progress, made: AppendMessage[])
       }
       entries = cached;
     }
+
     const append = appendAfter(raft, first - 1, entries);
     if (!probing) made.push(append);
     sendAppend(raft, progress, append);

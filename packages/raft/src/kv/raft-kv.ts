@@ -180,6 +180,7 @@ class RaftBackend {
     this.#keys = new KeySpace(new Uint8Array(bytesOf('the namespace', namespace)));
     this.#timeouts = new CallTimeouts(clock, timeoutMs);
     this.#hub = new WatchHub({ list: (page) => this.#list(page) });
+
     this.#ownClient = client
       ? undefined
       : new RaftClient({
@@ -194,6 +195,7 @@ class RaftBackend {
           onProblem: () => {},
         });
     this.#client = client ?? this.#ownClient!;
+
     const follow = ({ leader }: RaftStatus): void => {
       this.#leader = leader;
       if (leader !== undefined) this.#ownClient?.setServers([leader]);
@@ -224,6 +226,7 @@ class RaftBackend {
       : this.#inWindow(command.length, call, () => this.#propose(command, writes, call));
   }
 
+  /** Queues a large write until the earlier ones leave room for it. */
   async #inWindow(
     bytes: number,
     call: WriteCall,
@@ -262,6 +265,7 @@ class RaftBackend {
         'delete keys or free disk space';
       throw new KvError('KV_UNAVAILABLE', message);
     }
+
     const timeout = this.#timeouts.start();
     const signal = eitherSignal(call.signal, timeout.signal);
     let mayApply = false;
@@ -276,6 +280,8 @@ class RaftBackend {
         await nextEvent((wake) => this.#node.onChange(wake), signal);
       }
       signal.throwIfAborted();
+
+      // From here on, a failure leaves the outcome unknown. The leader needs no client or session.
       mayApply = true;
       if (this.#leader === this.#node.self) {
         try {
@@ -292,6 +298,7 @@ class RaftBackend {
     } finally {
       this.#timeouts.end(timeout);
     }
+
     const index = indexOf(result, writes, fence);
     bookmark?.advance(this.#storeId!, SOURCE, { epoch: 0, position: index });
     return String(index);
@@ -339,6 +346,7 @@ class RaftBackend {
       while (machine.isRestoring || (isListing && this.#visibleIndex() > machine.appliedIndex)) {
         await nextEvent((wake) => machine.onApplied(wake), signal);
       }
+
       this.#keys.checkFence(machine, fence);
       const result = read(machine);
       bookmark?.advance(this.#storeId!, SOURCE, { epoch: 0, position: this.#visibleIndex() });
@@ -356,6 +364,7 @@ class RaftBackend {
       if (this.#machine.appliedIndex === 0) await this.#node.readIndex({ signal });
       this.#storeId = `raft-${this.#node.status().configuration.group.toString(36)}`;
     }
+
     const position = bookmark.positions(this.#storeId).get(SOURCE)?.position ?? 0;
     if (!waits || position <= this.#machine.appliedIndex) return;
     await this.#node.readIndex({ signal });

@@ -99,9 +99,11 @@ function* inspectSegment(path: string, bytes: Uint8Array, every: boolean): Gener
     yield `${path}: its header is damaged, or was never whole`;
     return;
   }
+
   const { base, last, hardState, start } = header;
   yield `${path}: node '${identity.self}' of cluster '${identity.clusterId}'`;
   yield `  created with entries ${base.index + 1} to ${last.index}, term ${hardState.term}, voted for ${hardState.votedFor ?? 'no candidate'}`;
+
   const counts = new Map<string, number>();
   let at = HEADER_BYTES;
   for (;;) {
@@ -114,6 +116,7 @@ function* inspectSegment(path: string, bytes: Uint8Array, every: boolean): Gener
     if (every) yield `  ${String(position).padStart(10)}  ${text}`;
     at = end;
   }
+
   const sums = [...counts].map(([kind, count]) => `${count} x ${kind}`).join(', ');
   const isBlank = bytes.subarray(at).every((byte) => byte === 0);
   yield `  ${sums || 'no records'}; ${at} of ${bytes.length} bytes`;

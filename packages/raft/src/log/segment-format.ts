@@ -22,6 +22,8 @@ export const RECORD_BYTES = 16;
 const VERSION = 5;
 const DISK_AT = 336;
 const LOG_ID_AT = 1008;
+/** The offset in a header of the cluster id, which the node id follows. */
+const NAMES_AT = 360;
 const NO_VOTE = 0xffff;
 const MAX_ID_BYTES = 255;
 const TEXT = new TextEncoder();
@@ -115,7 +117,7 @@ export function decodeSegmentHeader(
     hardState: {
       term: readU64(bytes, 64),
       votedFor: getVote(bytes, 72),
-      ...known(readU64(bytes, DISK_AT)),
+      ...diskField(readU64(bytes, DISK_AT)),
     },
   };
 }
@@ -166,40 +168,45 @@ export class RecordWriter {
       case 'entry':
         this.#addEntry(record.entry);
         break;
-      case 'hard-state': {
-        const { term, votedFor, disk = 0, holdings = [] } = record.hardState;
-        const at = this.#open(RECORD_HARD_STATE, 0, hardStateBytes(record.hardState));
-        let to = at + RECORD_BYTES;
-        const all = holdings.flatMap((watermark) => [
-          watermark.disk,
-          watermark.index,
-          watermark.term,
-        ]);
-        for (const value of [term, disk, holdings.length, ...all]) {
-          this.#u64(to, value);
-          to += 8;
-        }
-        this.#close(at, putVote(this.#bytes, to, votedFor) - at);
+      case 'hard-state':
+        this.#addHardState(record.hardState);
         break;
-      }
       case 'reset':
-      case 'compact': {
-        const type = record.kind === 'reset' ? RECORD_RESET : RECORD_COMPACT;
-        const configuration = encodeConfiguration(record.base.configuration);
-        const length = RECORD_BYTES + 16 + configuration.length;
-        const at = this.#open(type, 0, length);
-        this.#u64(at + RECORD_BYTES, record.base.index);
-        this.#u64(at + RECORD_BYTES + 8, record.base.term);
-        this.#bytes.set(configuration, at + RECORD_BYTES + 16);
-        this.#close(at, length);
+        this.#addBase(RECORD_RESET, record.base);
         break;
-      }
+      case 'compact':
+        this.#addBase(RECORD_COMPACT, record.base);
+        break;
       case 'synced': {
         const at = this.#open(RECORD_SYNCED, 0, RECORD_BYTES + 8);
         this.#u64(at + RECORD_BYTES, record.before);
         this.#close(at, RECORD_BYTES + 8);
       }
     }
+  }
+
+  #addHardState(hardState: HardState): void {
+    const { term, votedFor, disk = 0, holdings = [] } = hardState;
+    const watermarks = holdings.flatMap((each) => [each.disk, each.index, each.term]);
+
+    const at = this.#open(RECORD_HARD_STATE, 0, hardStateBytes(hardState));
+    let to = at + RECORD_BYTES;
+    for (const value of [term, disk, holdings.length, ...watermarks]) {
+      this.#u64(to, value);
+      to += 8;
+    }
+    this.#close(at, putVote(this.#bytes, to, votedFor) - at);
+  }
+
+  #addBase(type: number, base: LogBase): void {
+    const configuration = encodeConfiguration(base.configuration);
+    const length = RECORD_BYTES + 16 + configuration.length;
+
+    const at = this.#open(type, 0, length);
+    this.#u64(at + RECORD_BYTES, base.index);
+    this.#u64(at + RECORD_BYTES + 8, base.term);
+    this.#bytes.set(configuration, at + RECORD_BYTES + 16);
+    this.#close(at, length);
   }
 
   #addEntry({ index, term, kind, command, tag }: LogEntry): void {
@@ -328,7 +335,7 @@ function decodeHardState(bytes: Uint8Array, body: number): HardState {
   return {
     term: readU64(bytes, body),
     votedFor: getVote(bytes, at),
-    ...known(readU64(bytes, body + 8)),
+    ...diskField(readU64(bytes, body + 8)),
     ...(count > 0 && { holdings }),
   };
 }
@@ -341,6 +348,7 @@ function decodeEntry(bytes: Uint8Array, code: number, body: number, end: number)
   if (code === ENTRY_REGISTER) {
     return { index, term, kind: 'register-session', command: NOTHING, tag: undefined };
   }
+
   let tag: LogEntry['tag'];
   if (code === ENTRY_TAGGED) {
     tag = {
@@ -350,6 +358,7 @@ function decodeEntry(bytes: Uint8Array, code: number, body: number, end: number)
     };
     from += 24;
   }
+
   const kind = code === ENTRY_CONFIGURATION ? 'configuration' : 'command';
   return { index, term, kind, command: bytes.slice(from, end), tag };
 }
@@ -358,6 +367,7 @@ export function align(length: number): number {
   return (length + 7) & ~7;
 }
 
+/** A checksum depends on the record's position, so that a stale record elsewhere is invalid. */
 function seedOf(position: number): number {
   return (position / 8) >>> 0;
 }
@@ -366,7 +376,7 @@ function startHeader(magic: Uint8Array, { clusterId, self, logId }: Identity): U
   const bytes = new Uint8Array(HEADER_BYTES);
   bytes.set(magic);
   new DataView(bytes.buffer).setUint32(8, VERSION);
-  const next = putText(bytes, 360, clusterId);
+  const next = putText(bytes, NAMES_AT, clusterId);
   putText(bytes, next, self);
   writeU64(bytes, LOG_ID_AT, logId);
   return bytes;
@@ -388,12 +398,14 @@ function checkHeader(
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   const end = HEADER_BYTES - 4;
   if (crc32(bytes, 0, end) !== view.getUint32(end)) return false;
+
   const version = view.getUint32(8);
   if (version !== VERSION) {
     const text = `${path} is of format version ${version}; this program reads version ${VERSION}`;
     throw new RaftError('RAFT_FORMAT', text, { path });
   }
-  const [clusterId, next] = getText(bytes, 360);
+
+  const [clusterId, next] = getText(bytes, NAMES_AT);
   const [self] = getText(bytes, next);
   if (clusterId !== identity.clusterId || self !== identity.self) {
     const text =
@@ -415,11 +427,12 @@ export function identityIn(bytes: Uint8Array): Identity | undefined {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   const end = HEADER_BYTES - 4;
   if (crc32(bytes, 0, end) !== view.getUint32(end)) return undefined;
-  const [clusterId, next] = getText(bytes, 360);
+  const [clusterId, next] = getText(bytes, NAMES_AT);
   return { clusterId, self: getText(bytes, next)[0], logId: readU64(bytes, LOG_ID_AT) };
 }
 
-function known(disk: number): { readonly disk?: number } {
+/** A disk id of 0 stands for none. */
+function diskField(disk: number): { readonly disk?: number } {
   return disk > 0 ? { disk } : {};
 }
 

@@ -102,6 +102,7 @@ export async function openMemoryGroup<
   if (!given.execute && !given.apply)
     throw new TypeError('openMemoryGroup: execute is required, or else apply');
   if (members.length === 0) throw new RangeError('openMemoryGroup: members must not be empty');
+
   const network = new MemoryNetwork({ clock });
   const opened = new Map<string, LocalRaftMember<Command, Result, Query, Answer, ObjectChange>>();
   for (const id of members) {
@@ -118,6 +119,7 @@ export async function openMemoryGroup<
       }),
     );
   }
+
   const closed = new AbortController();
   const close = async (): Promise<void> => {
     closed.abort(new RaftError('RAFT_CLOSED', 'the group was closed'));

@@ -79,6 +79,7 @@ const FIELDS: Fields<MemoryClusterOptions> = {
 export async function openMemoryCluster(options: MemoryClusterOptions): Promise<MemoryCluster> {
   checkOptions('openMemoryCluster', options, FIELDS);
   const { apply, members = ['a', 'b', 'c'], clock = recoveringClock(), node = {} } = options;
+
   const network = new MemoryNetwork({ clock });
   const nodes = new Map<string, RaftNode>();
   const machines = new Map<string, KvStateMachine>();
@@ -102,6 +103,7 @@ export async function openMemoryCluster(options: MemoryClusterOptions): Promise<
     return opened;
   };
   for (const self of members) await open(self, members);
+
   const closed = new AbortController();
   const close = async (): Promise<void> => {
     closed.abort(new RaftError('RAFT_CLOSED', 'the cluster was closed'));

@@ -113,6 +113,7 @@ export class MemberChanger {
     const { role, members } = node.status();
     const isConnected = (): boolean => id === transport.self || [...transport.peers()].includes(id);
     if (role !== 'leader' || members.includes(id) || isConnected()) return;
+
     const cleanups: (() => void)[] = [];
     const connected = new Promise<void>((resolve, reject) => {
       cleanups.push(
@@ -130,6 +131,7 @@ export class MemberChanger {
       });
       cleanups.push(() => timer.cancel());
     });
+
     try {
       await orAborted(connected, signal);
     } finally {

@@ -191,6 +191,7 @@ async function openStorage(options: WithTypedView<ReplicaOptions>): Promise<Stor
   const { fileSystem, directory, self, clusterId, segmentBytes } = options;
   const opened = await options.openStore({ fileSystem, directory: `${directory}/store` });
   argument('openStore: the result', opened, storeKind);
+
   try {
     const store = byteStore(opened);
     const log = await openRaftLog({
@@ -200,6 +201,7 @@ async function openStorage(options: WithTypedView<ReplicaOptions>): Promise<Stor
       clusterId,
       ...(segmentBytes !== undefined && { segmentBytes }),
     });
+
     const close = async (): Promise<void> => {
       try {
         await log.close();

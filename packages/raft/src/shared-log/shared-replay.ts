@@ -32,6 +32,7 @@ export async function redoWrites(
 ): Promise<Map<string, unknown>> {
   const files = new Map<string, File | undefined>();
   const failures = new Map<string, unknown>();
+
   const redo = ({ name, position, bytes }: NamedWrite): void => {
     if (!isWanted(name) || failures.has(name)) return;
     try {
@@ -41,6 +42,7 @@ export async function redoWrites(
       failures.set(name, error);
     }
   };
+
   const sync = async (name: string, file: File | undefined): Promise<void> => {
     try {
       await (file?.datasync() ?? syncRemoval(location, name));
@@ -48,6 +50,7 @@ export async function redoWrites(
       failures.set(name, error);
     }
   };
+
   try {
     for (const batch of batches) for (const write of batch) redo(write);
     await Promise.all([...files].map(([name, file]) => sync(name, file)));

@@ -50,14 +50,14 @@ import {
   type WithTypedView,
 } from '@ds/storage';
 import { Listeners, type Unsubscribe } from '@ds/transport';
-import { readU64 } from '../big-endian.ts';
 import { RaftError } from '../errors.ts';
 import { type CommittedEntry, entryBytes } from '../log/entry.ts';
 import type { RaftNode } from '../node/node.ts';
 import { CommandRefusal, refusalFrom, refusalText } from '../refusal.ts';
 import { store as storeKind } from '../validators.ts';
+import { loadSessions } from './load-sessions.ts';
 import { readSnapshot, type SnapshotRecord, writeSnapshot } from './machine-snapshot.ts';
-import { type Answer, isRefusal, type Session, SessionTable } from './sessions.ts';
+import { type Answer, isRefusal, SessionTable } from './sessions.ts';
 import type { ApplyResult, MachineSnapshot, StateMachine } from './state-machine.ts';
 import { decodePosition, encodePosition, POSITION_KEY, SPACE } from './store-keys.ts';
 import { WriteBackCache } from './write-back-cache.ts';
@@ -189,7 +189,7 @@ const FIELDS: Fields<KvStateMachineOptions> = {
 };
 
 /** Results and store operations of a batch that has run but is not yet written. */
-interface Unwritten {
+interface UnwrittenBatch {
   readonly results: readonly ApplyResult[];
   readonly operations: readonly KeyChange[];
   /** The last entry that has a result. */
@@ -211,7 +211,7 @@ export class KeyValueMachine implements KvStateMachine {
   readonly #cache: WriteBackCache;
   #reservedPutBytes = 0;
   readonly #listeners = new Listeners<[]>();
-  #unwritten: Unwritten | undefined;
+  #unwritten: UnwrittenBatch | undefined;
   /** Whether the in-memory session table matches the store plus the unwritten batch. */
   #isTableValid = true;
   #restoring = false;
@@ -223,6 +223,7 @@ export class KeyValueMachine implements KvStateMachine {
     const { maxValueBytes = DEFAULT_RECORD_LIMITS.maxValueBytes } = options;
     this.#limits = { maxKeyBytes, maxValueBytes };
     checkStoreLimits(store, this.#limits);
+
     this.#store = store;
     this.#space = new DiskSpace({
       store,
@@ -299,8 +300,9 @@ export class KeyValueMachine implements KvStateMachine {
 
   async apply(entries: readonly CommittedEntry[], areOwn = false): Promise<readonly ApplyResult[]> {
     // On a retry after a full disk, the commands have already run and only the write is repeated.
-    this.#unwritten ??= this.#run(areOwn ? entries : entries.map(copied));
+    this.#unwritten ??= this.#runBatch(areOwn ? entries : entries.map(copied));
     const { results, operations, position } = this.#unwritten;
+
     if (!this.#cache.tryAdd(operations)) {
       if (!this.#cache.isEmpty) await this.#cache.flush();
       try {
@@ -310,6 +312,7 @@ export class KeyValueMachine implements KvStateMachine {
         await this.#writeInReserve(entries, operations, error);
       }
     }
+
     this.#unwritten = undefined;
     this.#setApplied(position);
     this.#listeners.emit();
@@ -334,10 +337,12 @@ export class KeyValueMachine implements KvStateMachine {
     this.#reservedPutBytes += bytes;
   }
 
-  #run(entries: readonly CommittedEntry[]): Unwritten {
+  /** Runs the commands in memory. Nothing reaches the store yet. */
+  #runBatch(entries: readonly CommittedEntry[]): UnwrittenBatch {
     if (!this.#isTableValid) this.#loadTable();
     // Every earlier batch has been written, and a store retains no buffer of a finished write.
     if (this.#cache.isEmpty) this.#cache.values.rewind();
+
     const changes = new WriteSet(this.#cache, this.#limits, this.#cache.values);
     const results: ApplyResult[] = [];
     for (const entry of entries) {
@@ -350,6 +355,8 @@ export class KeyValueMachine implements KvStateMachine {
       this.startOver();
       throw changes.failure.cause;
     }
+
+    // `settle` may have ended the batch early, even before its first entry.
     const position = entries[results.length - 1] ?? {
       index: this.appliedIndex,
       term: this.appliedTerm,
@@ -360,7 +367,7 @@ export class KeyValueMachine implements KvStateMachine {
     return { results, operations, position };
   }
 
-  protected positionRecord(position: Unwritten['position']): Uint8Array {
+  protected positionRecord(position: UnwrittenBatch['position']): Uint8Array {
     return encodePosition(position);
   }
 
@@ -419,6 +426,8 @@ export class KeyValueMachine implements KvStateMachine {
     this.#restoring = true;
     this.startOver();
     if (!this.#cache.isEmpty) await this.#cache.flush();
+
+    // After a crash from here on, the store must open as empty, and not as a mix of two states.
     await this.#store.write(
       [{ type: 'put', key: POSITION_KEY, value: encodePosition('incomplete') }],
       {
@@ -426,6 +435,7 @@ export class KeyValueMachine implements KvStateMachine {
       },
     );
     await this.#wipe();
+
     let operations: Operation[] = [];
     let bytes = 0;
     for await (const { key, value } of readSnapshot(chunks)) {
@@ -436,6 +446,8 @@ export class KeyValueMachine implements KvStateMachine {
       operations = [];
       bytes = 0;
     }
+
+    // The position comes last, and marks the store as complete.
     operations.push({ type: 'put', key: POSITION_KEY, value: encodePosition(meta) });
     await this.#store.write(operations, { durable: true });
     await this.recover();
@@ -458,25 +470,19 @@ export class KeyValueMachine implements KvStateMachine {
       this.table.register(index, changes);
       return { ok: true, result: NOTHING };
     }
-    if (tag === undefined) return this.#settled(entry, changes);
+    if (tag === undefined) return this.#performAndSettle(entry, changes);
+
     const admission = this.table.admit(index, tag, changes);
     if (admission.kind === 'expired') return { ok: false, code: 'RAFT_SESSION_EXPIRED' };
     if (admission.kind === 'stale') return { ok: false, code: 'RAFT_SESSION_STALE' };
-    if (admission.kind === 'answered') {
-      const { answer } = admission;
-      if (!isRefusal(answer)) return { ok: true, result: ownCopy(answer) };
-      if (answer === 'refused') return REFUSED;
-      return {
-        ...REFUSED,
-        cause: refusalFrom(new TextDecoder('utf-8', { ignoreBOM: true }).decode(answer.refusal)),
-      };
-    }
-    const result = this.#settled(entry, changes);
+    if (admission.kind === 'answered') return resultOf(admission.answer);
+
+    const result = this.#performAndSettle(entry, changes);
     if (result && this.isRemembered(result)) this.table.answer(tag, answerOf(result), changes);
     return result;
   }
 
-  #settled(entry: CommittedEntry, changes: WriteSet): ApplyResult | undefined {
+  #performAndSettle(entry: CommittedEntry, changes: WriteSet): ApplyResult | undefined {
     const result = this.#perform(entry, changes);
     // After an error of the store, the result is none of the command's.
     return this.settle && changes.failure === undefined
@@ -582,6 +588,15 @@ function copied(entry: CommittedEntry): CommittedEntry {
 
 const REFUSED = { ok: false, code: 'RAFT_REFUSED' } as const;
 
+/** The result of a retried command, from what its session has cached. */
+function resultOf(answer: Answer): ApplyResult {
+  if (!isRefusal(answer)) return { ok: true, result: ownCopy(answer) };
+  if (answer === 'refused') return REFUSED;
+  const text = new TextDecoder('utf-8', { ignoreBOM: true }).decode(answer.refusal);
+  return { ...REFUSED, cause: refusalFrom(text) };
+}
+
+/** What a session caches of a result. */
 function answerOf(result: ApplyResult): Answer {
   if (result.ok) return ownCopy(result.result);
   const { cause } = result as { readonly cause?: unknown };
@@ -622,41 +637,4 @@ function* withoutSpace(entries: Iterable<Entry>): Generator<Entry> {
     // V8 keeps up to 64 bytes on the heap, and must move them off it for a view.
     yield { key: key.length <= 64 ? key.slice(1) : key.subarray(1), value };
   }
-}
-
-/**
- * Reads the client sessions from the store.
- * @throws {RaftError} `RAFT_CORRUPT` for a malformed record.
- */
-function loadSessions(store: Reader): Map<number, Session> {
-  const sessions = new Map<number, Session>();
-  const space = (first: number): Bounds => ({
-    gte: Uint8Array.of(first),
-    lt: Uint8Array.of(first + 1),
-  });
-  const answers = (first: number, read: (value: Uint8Array) => Answer): void => {
-    for (const { key, value } of store.range(space(first))) {
-      if (key.length === 17 && readU64(key, 1) === 0) continue;
-      const session = key.length === 17 ? sessions.get(readU64(key, 1)) : undefined;
-      if (session === undefined) throw corruptSessionError(key);
-      session.answers.set(readU64(key, 9), read(value));
-    }
-  };
-  for (const { key, value } of store.range(space(SPACE.session))) {
-    if (key.length !== 9 || value.length !== 16) throw corruptSessionError(key);
-    const session = {
-      lastUsed: readU64(value, 0),
-      acknowledged: readU64(value, 8),
-      answers: new Map(),
-      answerBytes: 0,
-    };
-    if (readU64(key, 1) > 0) sessions.set(readU64(key, 1), session);
-  }
-  answers(SPACE.answer, (value) => value);
-  answers(SPACE.refusal, (refusal) => (refusal.length === 0 ? 'refused' : { refusal }));
-  return sessions;
-}
-
-function corruptSessionError(key: Uint8Array): RaftError {
-  return new RaftError('RAFT_CORRUPT', `the store holds a corrupt session record: key ${key}`);
 }

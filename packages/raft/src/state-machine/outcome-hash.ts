@@ -62,7 +62,11 @@ export class NetChanges {
   /** Adds a change of an object. `state` is as it was before the command. */
   patch(state: unknown, patch: Patch): void {
     let [place, before] = [0, state];
-    for (const key of patch[0]) [place, before] = [placeOf(place, key), fieldOf(before, key)];
+    for (const key of patch[0]) {
+      place = placeOf(place, key);
+      before = fieldOf(before, key);
+    }
+
     if (patch.length === 4) this.#splice(place, before, patch[1], patch[2], patch[3]);
     else this.#assign(placeOf(place, patch[1]), fieldOf(before, patch[1]), patch[2]);
   }
