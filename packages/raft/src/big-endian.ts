@@ -16,7 +16,8 @@ function writeU32(bytes: Uint8Array, at: number, value: number): void {
 
 export function readU64(bytes: Uint8Array, at: number): number {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-  const [high, low] = [view.getUint32(at), view.getUint32(at + 4)];
+  const high = view.getUint32(at);
+  const low = view.getUint32(at + 4);
   // V8 keeps the result of the multiplication as a heap double even when it is small.
   return high === 0 ? low : high * 2 ** 32 + low;
 }

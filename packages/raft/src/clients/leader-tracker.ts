@@ -76,8 +76,9 @@ export class LeaderTracker {
       return undefined;
     }
     const nowMs = this.#clock.monotonic();
-    if (state.name === 'following')
+    if (state.name === 'following') {
       this.#state = state = { name: 'detour', leader, probeDueMs: nowMs };
+    }
     if (nowMs < state.probeDueMs || this.#failing.isAvoided(leader)) return undefined;
     state.probeDueMs = nowMs + PROBE_INTERVAL_MS;
     return leader;

@@ -116,8 +116,9 @@ export function decodeConfiguration(bytes: Uint8Array): Configuration {
   };
   const places = memberInfoTable(membersOf(lists), () => {
     const place = { disk: count(), maxMessageBytes: count(), address: text() };
-    if (encoder.encode(place.address).length > MAX_ADDRESS_BYTES)
+    if (encoder.encode(place.address).length > MAX_ADDRESS_BYTES) {
       throw new TypeError('address too long');
+    }
     return place;
   });
   const configuration: Configuration = { ...lists, places };

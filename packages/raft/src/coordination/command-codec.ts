@@ -210,8 +210,9 @@ function readCommand(bytes: Uint8Array): DecodedCommand {
     const count = reader.integer();
     if (count > 1) throw new RangeError('more than one check');
     const check = count === 1 ? readOperation(reader) : undefined;
-    if (check && check.type !== 'check')
+    if (check && check.type !== 'check') {
       throw new RangeError('the guard of an apply command must be a check');
+    }
     return { kind, command: reader.bytes(reader.remaining), check };
   }
   const number = reader.integer();

@@ -141,9 +141,9 @@ export class CoordinationMap {
     if (lease !== undefined && !this.#hasRoom(changes, operations)) return TOO_MANY;
     for (const operation of operations) {
       const { type, key } = operation;
-      if (type === 'put')
+      if (type === 'put') {
         this.#put(changes, key, { value: operation.value, version: index, lease });
-      else if (type === 'delete') this.#delete(changes, key, index);
+      } else if (type === 'delete') this.#delete(changes, key, index);
     }
     this.#seen = undefined;
     return { status: 'ok', number: index, found };

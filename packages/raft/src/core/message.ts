@@ -382,8 +382,9 @@ function decodeAppend(term: number, f: Fields): AppendMessage {
     const code = head % HEAD_CODES;
     const entryTerm = (head - code) / HEAD_CODES;
     // Terms never decrease within a log, and never exceed the sender's term.
-    if (entryTerm < lastTerm || entryTerm > term || entryTerm === 0)
+    if (entryTerm < lastTerm || entryTerm > term || entryTerm === 0) {
       throw new TypeError('invalid entry term');
+    }
     lastTerm = entryTerm;
     entries.push(decodeEntry(index, entryTerm, code, f));
   }
@@ -392,8 +393,9 @@ function decodeAppend(term: number, f: Fields): AppendMessage {
 }
 
 function decodeEntry(index: number, term: number, code: number, f: Fields): LogEntry {
-  if (code === HEAD_COMMAND)
+  if (code === HEAD_COMMAND) {
     return { index, term, kind: 'command', command: f.bytes(), tag: undefined };
+  }
   if (code === HEAD_TAGGED) {
     const tag: SessionTag = { session: f.index(), sequence: f.index(), acknowledged: f.index() };
     return { index, term, kind: 'command', command: f.bytes(), tag };

@@ -118,8 +118,9 @@ function confirmRounds(raft: RaftState): void {
     reads.rounds.shift();
     answer(raft, index, members);
     if (!raft.options.deferredAppendIntervalMs) continue;
-    for (const follower of raft.progress.values())
+    for (const follower of raft.progress.values()) {
       follower.skipsReadRounds = follower.round < round;
+    }
   }
 }
 

@@ -139,8 +139,9 @@ export class FileRaftLog implements RaftLog {
       const position = this.#index.position(index);
       if (position === undefined) throw new RangeError(`the log holds no entry ${index}`);
       const entry = buffer.read(this.#segmentOf(position), position);
-      if (entry.index !== index)
+      if (entry.index !== index) {
         throw corrupt(this.#segmentOf(position).path, undefined, 'an entry has the wrong index');
+      }
       bytes += entryBytes(entry);
       if (bytes > maxBytes && entries.length > 0) break;
       entries.push(entry);

@@ -325,11 +325,9 @@ function decodeHardState(bytes: Uint8Array, body: number): HardState {
   const holdings: DurableWatermark[] = [];
   let at = body + 24;
   for (; holdings.length < count; at += 24) {
-    const [disk, index, term] = [
-      readU64(bytes, at),
-      readU64(bytes, at + 8),
-      readU64(bytes, at + 16),
-    ];
+    const disk = readU64(bytes, at);
+    const index = readU64(bytes, at + 8);
+    const term = readU64(bytes, at + 16);
     holdings.push({ disk, index, term });
   }
   return {

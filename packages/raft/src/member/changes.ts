@@ -48,7 +48,8 @@ export function storeChanges(
   isTyped: boolean,
 ): StoreChange<unknown, unknown>[] {
   return Array.from({ length: changes.length / 2 }, (_, at) => {
-    const [key, value] = [changes[2 * at]!, changes[2 * at + 1]!];
+    const key = changes[2 * at]!;
+    const value = changes[2 * at + 1]!;
     // A typed value is never empty.
     const isDelete = isTyped ? value.length === 0 : value === DELETED;
     const entry = isTyped

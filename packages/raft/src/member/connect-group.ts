@@ -52,12 +52,17 @@ export function connectRaftGroup<Member extends RaftCalls<never, unknown, never>
   const { transport, clock, random, timeoutMs, onProblem } = CLIENT_FIELDS;
   const given = checkOptions('connectRaftGroup', options, {
     members: required(arrayOf(nodeId)),
-    ...{ transport, clock, random, timeoutMs, onProblem },
+    transport,
+    clock,
+    random,
+    timeoutMs,
+    onProblem,
     name: nameKind,
     encoding: ENCODING,
   });
   const { members: servers, name = 'raft', encoding = 'json', ...ports } = given;
   if (servers.length === 0) throw new RangeError('connectRaftGroup: members must not be empty');
+
   const client = new RaftClient({ ...ports, servers, name: `${name}-client` });
   const { encode, decode } = CODECS[encoding];
   const propose = windowed(client.propose);

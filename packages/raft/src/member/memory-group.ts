@@ -99,8 +99,9 @@ export async function openMemoryGroup<
     },
   );
   const { members = ['a', 'b', 'c'], clock = recoveringClock() } = given;
-  if (!given.execute && !given.apply)
+  if (!given.execute && !given.apply) {
     throw new TypeError('openMemoryGroup: execute is required, or else apply');
+  }
   if (members.length === 0) throw new RangeError('openMemoryGroup: members must not be empty');
 
   const network = new MemoryNetwork({ clock });

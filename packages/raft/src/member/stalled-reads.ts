@@ -42,7 +42,9 @@ export class StalledReads {
 
   #chooseAgain(isStalled: boolean): void {
     const choice = this.#choice;
-    [this.#choice, this.#isStalled, this.#quietTicks] = [new AbortController(), isStalled, 0];
+    this.#choice = new AbortController();
+    this.#isStalled = isStalled;
+    this.#quietTicks = 0;
     choice.abort();
   }
 

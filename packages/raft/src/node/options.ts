@@ -140,8 +140,9 @@ export function checkMembers({
   members,
   transport,
 }: Pick<RaftNodeOptions, 'self' | 'members' | 'transport'>): void {
-  if (new Set(members).size !== members.length)
+  if (new Set(members).size !== members.length) {
     throw new TypeError(`members must not name a node twice, got ${members.join(', ')}`);
+  }
   if (members.length > MAX_MEMBERS) {
     throw new RangeError(
       `a cluster must have at most ${MAX_MEMBERS} members, got ${members.length}`,

@@ -63,8 +63,9 @@ function checkedTag(tag: SessionTag | undefined): SessionTag | undefined {
   if (tag === undefined) return undefined;
   const { session, sequence, acknowledged } = Object(tag) as SessionTag;
   const isValid = isCount(session) && isCount(sequence) && isCount(acknowledged);
-  if (isValid && unknownKey(tag, TAG_KEYS) === undefined)
+  if (isValid && unknownKey(tag, TAG_KEYS) === undefined) {
     return { session, sequence, acknowledged };
+  }
   return checkOptions('propose: tag', tag, TAG);
 }
 

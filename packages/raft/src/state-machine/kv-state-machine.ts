@@ -609,7 +609,8 @@ function checkStoreLimits(
   { maxKeyBytes, maxValueBytes }: RecordLimits,
 ): void {
   // Keys have a one-byte prefix; a cached result's key has 17 bytes and the position has 18.
-  const [keys, values] = [Math.max(maxKeyBytes + 1, 17), Math.max(maxValueBytes, 18)];
+  const keys = Math.max(maxKeyBytes + 1, 17);
+  const values = Math.max(maxValueBytes, 18);
   if (store.maxKeyBytes >= keys && store.maxValueBytes >= values) return;
   throw new RangeError(
     `the store accepts keys of ${store.maxKeyBytes} and values of ${store.maxValueBytes} bytes, ` +

@@ -83,8 +83,9 @@ export class Lineage {
   add(index: number, hash: number): void {
     const recent = (this.#recent ??= new Uint32Array(RECENT_SUMS));
     const before = this.#sum - this.#offset;
-    for (let at = Math.max(this.#last, index - RECENT_SUMS); at < index; at += 1)
+    for (let at = Math.max(this.#last, index - RECENT_SUMS); at < index; at += 1) {
       recent[at % RECENT_SUMS] = before;
+    }
     this.#sum = sumWith(this.#sum, index, hash);
     this.#last = this.lastCommand = index;
     this.#first = Math.max(this.#first, index - RECENT_SUMS);

@@ -24,8 +24,9 @@ export function hashJson(hash: number, value: unknown): number {
   switch (typeof value) {
     case 'string': {
       let next = mix(hash, value.length);
-      for (let at = 0; at < value.length; at += 1)
+      for (let at = 0; at < value.length; at += 1) {
         next = Math.imul(next ^ value.charCodeAt(at), 0x01000193);
+      }
       return next;
     }
     case 'number':
@@ -33,10 +34,13 @@ export function hashJson(hash: number, value: unknown): number {
     case 'object': {
       if (value === null) return mix(hash, -1);
       let next = hash ^ 4;
-      if (Array.isArray(value)) for (const item of value) next = hashJson(next, item);
-      else
-        for (const [key, field] of Object.entries(value))
+      if (Array.isArray(value)) {
+        for (const item of value) next = hashJson(next, item);
+      } else {
+        for (const [key, field] of Object.entries(value)) {
           next = hashJson(hashJson(next ^ 5, key), field);
+        }
+      }
       return mix(next, -2);
     }
     default:
@@ -61,7 +65,8 @@ export class NetChanges {
 
   /** Adds a change of an object. `state` is as it was before the command. */
   patch(state: unknown, patch: Patch): void {
-    let [place, before] = [0, state];
+    let place = 0;
+    let before = state;
     for (const key of patch[0]) {
       place = placeOf(place, key);
       before = fieldOf(before, key);
@@ -90,7 +95,8 @@ export class NetChanges {
     const isSame = (at: number): boolean =>
       hashJson(0, before.at(at)) === hashJson(0, after.at(at));
     const shorter = Math.min(before.length, after.length);
-    let [start, kept] = [0, 0];
+    let start = 0;
+    let kept = 0;
     while (start < shorter && isSame(start)) start += 1;
     while (start + kept < shorter && isSame(-1 - kept)) kept += 1;
     const items = after.slice(start, after.length - kept);

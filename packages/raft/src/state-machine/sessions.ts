@@ -171,11 +171,13 @@ export class SessionTable {
     const first = session.acknowledged + 1;
     session.acknowledged = acknowledged;
     if (acknowledged - first < answers.size) {
-      for (let next = first; next <= acknowledged; next += 1)
+      for (let next = first; next <= acknowledged; next += 1) {
         this.#discard(id, session, next, records);
+      }
     } else {
-      for (const next of answers.keys())
+      for (const next of answers.keys()) {
         if (next <= acknowledged) this.#discard(id, session, next, records);
+      }
     }
   }
 

@@ -19,7 +19,8 @@ function hashEntry(key: Uint8Array, value: Uint8Array | undefined): number {
 
 /** @param state the user's entries, which must not change meanwhile */
 export async function digestStore(state: Reader, clock: Clock): Promise<number> {
-  let [digest, bytes] = [0, 0];
+  let digest = 0;
+  let bytes = 0;
   for (const { key, value } of state.range({ views: true })) {
     digest = (digest + hashEntry(key, value)) >>> 0;
     bytes += ENTRY_BYTES + value.length;

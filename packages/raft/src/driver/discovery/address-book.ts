@@ -61,9 +61,9 @@ export class AddressBook {
     const connected = new Set(this.#options.transport.peers());
     for (const [id, { current, other, failedChecks }] of this.#candidates) {
       if (connected.has(id)) this.#candidates.set(id, { current, other, failedChecks: 0 });
-      else if (failedChecks < MAX_FAILED_CHECKS)
+      else if (failedChecks < MAX_FAILED_CHECKS) {
         this.#candidates.set(id, { current, other, failedChecks: failedChecks + 1 });
-      else {
+      } else {
         this.#candidates.set(id, { current: other, other: current, failedChecks: 0 });
         this.#setPeer(id, other);
       }

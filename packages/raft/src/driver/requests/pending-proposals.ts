@@ -126,8 +126,9 @@ export class PendingProposals {
     for (const pending of this.#gathered) pending.reject(reason);
     const text = `the command was appended, and may or may not be applied: ${reason.message}`;
     const uncertain = new RaftError('RAFT_UNCERTAIN', text, { cause: reason });
-    for (let i = this.#head; i < this.#appended.length; i += 1)
+    for (let i = this.#head; i < this.#appended.length; i += 1) {
       this.#appended[i]!.reject(uncertain);
+    }
     this.#gathered = [];
     this.#appended = [];
     this.#head = 0;

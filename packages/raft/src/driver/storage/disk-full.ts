@@ -42,8 +42,9 @@ export class DiskFullRetry {
         if (!isResourceExhausted(lastError)) throw lastError;
         // Alert once per error code: each attempt may name a new file, and the alerts may be logged
         // to the full disk.
-        if (reportedCode !== lastError.code)
+        if (reportedCode !== lastError.code) {
           alerts.raise(' room', diskFullMessage(lastError), { kind: 'disk-full' });
+        }
         reportedCode = lastError.code;
         await sleep(clock, RETRY_INTERVAL_MS, this.#stopped.signal);
         try {

@@ -94,17 +94,20 @@ export class ArrayDraft extends Draft<readonly unknown[]> {
    */
   sort(compare: unknown = byText): boolean {
     const items = Array.from({ length: this.length }, (_, index) => this.#item(index));
-    if (typeof compare !== 'function' || items.length < 2 || items.includes(undefined))
+    if (typeof compare !== 'function' || items.length < 2 || items.includes(undefined)) {
       return false;
+    }
     const order = [...items.keys()].sort((a, b) => compare(items[a], items[b]));
     this.beforeWrite();
     /** The next position in `order`, and the next of the old indexes. */
-    let [position, index] = [0, 0];
+    let position = 0;
+    let index = 0;
     for (const kept of [...longestAscending(order), order.length]) {
       const moved = order.slice(position, kept).map((from) => items[from]);
       const end = order[kept] ?? items.length;
       if (moved.length > 0 || end > index) this.splice(position, end - index, moved);
-      [position, index] = [kept + 1, end + 1];
+      position = kept + 1;
+      index = end + 1;
     }
     return true;
   }
@@ -199,7 +202,8 @@ export class ArrayDraft extends Draft<readonly unknown[]> {
 }
 
 function byText(a: unknown, b: unknown): number {
-  const [one, other] = [`${a}`, `${b}`];
+  const one = `${a}`;
+  const other = `${b}`;
   return one < other ? -1 : one > other ? 1 : 0;
 }
 

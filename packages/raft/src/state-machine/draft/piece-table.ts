@@ -45,9 +45,9 @@ export class PieceTable {
     for (let left = count; left > 0; ) left -= this.#after.pop()!.length;
     const slot = this.#nextSlot;
     const previous = this.#before.at(-1);
-    if (previous !== undefined && previous.slot + previous.length === slot)
+    if (previous !== undefined && previous.slot + previous.length === slot) {
       previous.length += added;
-    else if (added > 0) this.#before.push({ slot, length: added });
+    } else if (added > 0) this.#before.push({ slot, length: added });
     this.#gap += added;
     this.#nextSlot += added;
     this.length += added - count;
@@ -56,7 +56,8 @@ export class PieceTable {
 
   /** Moves the gap to the start of the piece that has `index`, or to the end. */
   #seek(index: number): void {
-    const [before, after] = [this.#before, this.#after];
+    const before = this.#before;
+    const after = this.#after;
     while (this.#gap > index) {
       this.#gap -= before.at(-1)!.length;
       after.push(before.pop()!);
