@@ -43,7 +43,8 @@ export function readPlain(reader: ByteReader, depth = 0): Plain {
   if (head < BYTES || head > OBJECT) return readScalar(reader, head);
   const length = reader.atMost(reader.remaining, 'a length');
   if (head === BYTES) return reader.bytes(length).slice();
-  if (head === ARRAY) return Array.from({ length }, () => readPlain(reader, depth + 1));
+  // `Array.from` is several times slower, and every mark of a rich text is an array.
+  if (head === ARRAY) return [...Array(length)].map(() => readPlain(reader, depth + 1));
   const object: { [key: string]: Plain } = {};
   for (let index = 0; index < length; index += 1) {
     const key = readString(reader, reader.byte());
@@ -74,7 +75,7 @@ export function plainCopy(value: Plain): Plain {
 /** Deeply freezes `value` in place, except for bytes. */
 export function frozen(value: Plain): Plain {
   if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return value;
-  for (const part of Object.values(value)) frozen(part as Plain);
+  for (const part of Array.isArray(value) ? value : Object.values(value)) frozen(part as Plain);
   return Object.freeze(value);
 }
 

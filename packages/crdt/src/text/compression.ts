@@ -92,12 +92,8 @@ export function decompress(
     const length = readNumber(reader, symbol - LENGTHS) + MIN_MATCH;
     const from = at - readNumber(reader, reader.symbol(distances)) - 1;
     if (from < 0 || length > end - at) throw malformed('invalid reference');
-    // A match that overlaps its source repeats it, which only a copy byte by byte does.
-    if (length > 64 && from + length <= at) output.copyWithin(at, from, from + length);
-    else {
-      for (let index = 0; index < length; index += 1) {
-        output[at + index] = output[from + index] as number;
-      }
+    for (let index = 0; index < length; index += 1) {
+      output[at + index] = output[from + index] as number;
     }
     at += length;
   }

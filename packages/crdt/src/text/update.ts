@@ -259,7 +259,9 @@ export function readText(reader: ByteReader, units: number): string {
       points.push(point);
       count += point > 0xffff ? 2 : 1;
     }
-    text += String.fromCodePoint(...points);
+    // Without a surrogate pair the two are equal, and `fromCharCode` is several times faster.
+    const hasPair = count > text.length + points.length;
+    text += (hasPair ? String.fromCodePoint : String.fromCharCode)(...points);
   }
   if (count > units) throw malformed('invalid UTF-8');
   return text;

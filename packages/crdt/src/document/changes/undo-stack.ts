@@ -42,7 +42,7 @@ export class UndoStack {
   add(events: OwnEvents, mergeUndo: boolean): void {
     if (events.count === 0) return;
     const canJoin = mergeUndo && this.#undone.length === 0;
-    this.#undone.length = 0;
+    this.#undone = [];
     const before = canJoin ? (this.#done.pop() ?? []) : [];
     const last = before.at(-1);
     const continues = last !== undefined && last.first + last.count === events.first;

@@ -156,6 +156,7 @@ class RichTextField extends TextField {
       if (!mark.isActive) continue;
       mark.start = updated(mark.start, mark.from, 0);
       mark.end = updated(mark.end, mark.to, length);
+      if (mark.end <= from || mark.start >= to) continue;
       const { name, value } = mark;
       const start = Math.max(mark.start, from) - from;
       const end = Math.min(mark.end, to) - from;
@@ -224,16 +225,16 @@ class Draft extends PlainTextDraft implements RichTextDraft<string> {
     const end = position + text.length;
     const next = elements.after(elements.at(container.head, end - 1));
     if (next < 0 || elements.endOf(container.head, next) > end) return;
-    const { expansion } = this.#field;
+
+    // The winning links on the last new character, and on the one after it.
     const inside = new Map<string, Plain>();
     const following = new Map<string, Plain>();
-    for (const mark of rangesOf(
-      state,
-      container,
-      (name) => expansionOf(expansion, name) === 'none',
-    )) {
-      if (mark.start < end && end <= mark.end) inside.set(mark.name, mark.value);
-      if (mark.start <= end && end < mark.end) following.set(mark.name, mark.value);
+    for (const { name, value, from, to, isActive } of all<Mark>(container.marks)) {
+      if (!isActive || expansionOf(this.#field.expansion, name) !== 'none') continue;
+      const markStart = indexOfGap(state, container, from, 0);
+      const markEnd = indexOfGap(state, container, to, container.length);
+      if (markStart < end && end <= markEnd) inside.set(name, value);
+      if (markStart <= end && end < markEnd) following.set(name, value);
     }
     for (const [name, value] of inside) {
       if (value !== null && !isEqual(value, following.get(name)))
@@ -282,19 +283,4 @@ function expansionOf(
 function indexOfGap({ elements }: State, { head }: Container, gap: Gap, open: number): number {
   if (gap.element === NONE) return open;
   return gap.isBefore ? elements.indexOf(head, gap.element) : elements.endOf(head, gap.element);
-}
-
-/** Returns the active marks that cover visible characters, in the total order. */
-function rangesOf(
-  state: State,
-  text: Container,
-  isWanted: (name: string) => boolean,
-): MarkedRange[] {
-  const indexOf = (gap: Gap, open: number): number => indexOfGap(state, text, gap, open);
-  return all<Mark>(text.marks)
-    .filter(({ name, isActive }) => isActive && isWanted(name))
-    .map(({ name, value, from, to }) => {
-      return { name, value, start: indexOf(from, 0), end: indexOf(to, text.length) };
-    })
-    .filter(({ start, end }) => start < end);
 }
