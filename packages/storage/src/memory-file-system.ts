@@ -131,34 +131,36 @@ export class MemoryFileSystem implements FileSystem {
     file.handles += 1;
     let closed = false;
     const { content } = file;
-    const use = (position = 0): void => {
+
+    const checkOpen = (position = 0): void => {
       if (closed) throw new StorageError('STORAGE_CLOSED', `${path} is closed`, { path });
       checkInteger('a position or size', position, 0);
     };
-    const change = (position: number): void => {
-      use(position);
+    const checkWritable = (position: number): void => {
+      checkOpen(position);
       if (mode === 'read') {
         throw new StorageError('STORAGE_IO', `${path} is open read-only`, { path });
       }
     };
+
     return {
       path,
       read: (position, target) => {
-        use(position);
+        checkOpen(position);
         checkTransfer(position, target);
         return content.read(position, target);
       },
       write: (position, data) => {
-        change(position);
+        checkWritable(position);
         checkTransfer(position, data);
         this.#write(path, file, position, data);
       },
       truncate: (size) => {
-        change(size);
+        checkWritable(size);
         this.#resize(path, file, size);
       },
       preallocate: (size) => {
-        change(size);
+        checkWritable(size);
         const before = content.size;
         if (size <= before) return;
         try {
@@ -169,10 +171,10 @@ export class MemoryFileSystem implements FileSystem {
         }
       },
       size: () => {
-        use();
+        checkOpen();
         return content.size;
       },
-      datasync: async () => use(),
+      datasync: async () => checkOpen(),
       close: () => {
         if (closed) return;
         closed = true;

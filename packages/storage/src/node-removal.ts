@@ -36,7 +36,8 @@ function isLocalLink(link: string, descriptor: number): boolean {
   // `/proc` may be absent or forbidden, or the file gone. `fstat` works in each case.
   const isLocal = askHost(READ_PROC, () => {
     // The descriptors of another runtime may not be the kernel's.
-    const [linked, open] = [fs.statSync(fs.readlinkSync(link)), fs.fstatSync(descriptor)];
+    const linked = fs.statSync(fs.readlinkSync(link));
+    const open = fs.fstatSync(descriptor);
     const isSame = linked.ino === open.ino && linked.dev === open.dev;
     return isSame && LOCAL_TYPES.includes(fs.statfsSync(link).type);
   });

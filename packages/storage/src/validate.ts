@@ -64,6 +64,7 @@ export function checkBatch(batch: Batch, limits: Limits): void {
       `a batch must be an array of operations, got ${show(batch)}`,
     );
   }
+
   for (const operation of batch as Batch) {
     switch (operation?.type) {
       case 'put':
@@ -96,12 +97,14 @@ export function isDurable(options: WriteOptions | undefined): boolean {
       `write options must be an object such as { durable: true }, got ${show(options)}`,
     );
   }
+
   const { durable = false, useReserve = false, blockingSync = false } = options;
   const unknown = unknownKey(options, WRITE_OPTIONS);
   if (unknown !== undefined) {
     const message = `write has no option '${unknown}'; its options are durable: true, useReserve: true and blockingSync: true`;
     throw invalid('STORAGE_INVALID_ARGUMENT', message);
   }
+
   if (typeof durable !== 'boolean') {
     throw invalid('STORAGE_INVALID_ARGUMENT', `durable must be a boolean, got ${show(durable)}`);
   }
@@ -136,8 +139,9 @@ export function checkBounds(bounds: Bounds): void {
   if (limit !== undefined && !(Number.isSafeInteger(limit) && limit >= 0)) {
     throw invalidRange(`limit must be a non-negative integer, got ${show(limit)}`);
   }
-  if (typeof reverse !== 'boolean')
+  if (typeof reverse !== 'boolean') {
     throw invalidRange(`reverse must be a boolean, got ${show(reverse)}`);
+  }
   if (typeof views !== 'boolean') throw invalidRange(`views must be a boolean, got ${show(views)}`);
 }
 

@@ -45,11 +45,13 @@ export const durabilityTests: readonly RuleTest<FileSystemContext>[] = [
           file.close();
         }
         await current.syncDirectory(root);
+
         current.remove(named('gone'));
         current.rename(named('moved'), `${named('sub')}/moved`);
         current.link(named('linked'), named('second'));
         await current.syncDirectory(named('sub'));
         await current.syncDirectory(root);
+
         current = await crash();
         const ofRound = (name: string) => name.replace(/^[a-z]+/, '') === `${round}`;
         expect(current.list(root).filter(ofRound)).toEqual([
@@ -197,7 +199,8 @@ export const durabilityTests: readonly RuleTest<FileSystemContext>[] = [
     run({ fileSystem, at, expect }) {
       const ids = new Set<number>();
       for (let i = 0; i < 3; i += 1) {
-        const [lock, other] = [fileSystem.lock(at('lock')), fileSystem.lock(at('other'))];
+        const lock = fileSystem.lock(at('lock'));
+        const other = fileSystem.lock(at('other'));
         for (const { id } of [lock, other]) {
           expect(Number.isSafeInteger(id) && id >= 1).toBe(true);
           ids.add(id);

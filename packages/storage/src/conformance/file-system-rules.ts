@@ -111,6 +111,7 @@ export const fileSystemTests: readonly RuleTest<FileSystemContext>[] = [
         next.set(model.subarray(0, size));
         model = next;
       };
+
       for (let step = 0; step < 600; step += 1) {
         const position = draw(9_000);
         const length = draw(10) === 0 ? 0 : draw(5_000);
@@ -129,6 +130,7 @@ export const fileSystemTests: readonly RuleTest<FileSystemContext>[] = [
           file.preallocate(position);
           if (position > model.length) resize(position);
         }
+
         const target = new Uint8Array(length);
         const count = file.read(position, target);
         const wanted = model.subarray(position, position + length);

@@ -54,6 +54,7 @@ export function fileSystemConformance<Subject extends FileSystemUnderTest>(
   const { expect, create, crash, failNextDatasync, fill, lockAndDie, secondView } = options ?? {};
   const abilities = { crash, failNextDatasync, fill, lockAndDie, secondView };
   checkFunctions('the suite of a file system', options, 'describe it expect create');
+
   return registerRules<FileSystemContext>(
     options,
     'a file system',

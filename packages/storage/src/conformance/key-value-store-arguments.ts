@@ -5,7 +5,8 @@ import type { Batch, Bounds, WriteOptions } from '../key-value-store.ts';
 import { type KeyValueStoreContext, put, texts } from './key-value-store-writes.ts';
 import { ascii, rejectedCode, thrownCode } from './observe.ts';
 
-const [B, D] = [ascii('b'), ascii('d')];
+const B = ascii('b');
+const D = ascii('d');
 
 export const argumentTests: readonly RuleTest<KeyValueStoreContext>[] = [
   {

@@ -156,6 +156,7 @@ export const failureTests: readonly RuleTest<KeyValueStoreContext>[] = [
         entries.map((entry) => ({ type: 'put', ...entry })),
         { durable: true },
       );
+
       const errors: unknown[] = [];
       const check = (read: () => void) => {
         try {
@@ -164,6 +165,8 @@ export const failureTests: readonly RuleTest<KeyValueStoreContext>[] = [
           errors.push(error);
         }
       };
+
+      // An engine may find the damage when it opens, or only when it reads.
       let damaged: KeyValueStore | undefined;
       try {
         damaged = await corrupt();
@@ -184,6 +187,7 @@ export const failureTests: readonly RuleTest<KeyValueStoreContext>[] = [
         });
         expect(wrong).toEqual([]);
       }
+
       expect(errors.length > 0).toBe(true);
       for (const error of errors) {
         expect(codeOf(error)).toBe('STORAGE_CORRUPT');

@@ -40,10 +40,12 @@ async function runModel(
   let model: Model = [];
   let snapshots: { snapshot: Snapshot; model: Model }[] = [];
   const keyOf = keys(draw, store.maxKeyBytes);
+
   for (let step = 0; step < steps; step += 1) {
     const replay = `seed ${seed}, step ${step}`;
     const agree = (what: string, actual: string, expected: string) =>
       expect(`${replay}: ${what} ${actual}`).toBe(`${replay}: ${what} ${expected}`);
+
     const kind = draw(20);
     if (kind < 9) {
       const batch = randomBatch(draw, keyOf);
@@ -65,11 +67,13 @@ async function runModel(
       agree(`snapshot get ${hex(key)}`, hex(held.snapshot.get(key)), hex(find(held.model, key)));
       compareRange(draw, keyOf, held.snapshot, held.model, agree);
     }
+
     if (reopen && draw(100) === 0) {
       store = await reopen();
       snapshots = [];
     }
   }
+
   for (const { snapshot } of snapshots) snapshot.release();
 }
 
@@ -127,9 +131,11 @@ function compareRange(
     ...(draw(2) === 0 ? { views: true } : {}),
   };
   const leaveAfter = draw(4) === 0 ? draw(6) : Number.POSITIVE_INFINITY;
+
   const expected = model.filter(({ key }) => withinBounds(key, bounds));
   if (bounds.reverse) expected.reverse();
   expected.length = Math.min(expected.length, bounds.limit ?? expected.length);
+
   const actual: string[] = [];
   let left = false;
   for (const entry of reader.range(bounds)) {
@@ -139,6 +145,7 @@ function compareRange(
     }
     actual.push(entryText(entry));
   }
+
   const wanted = expected.slice(0, left ? leaveAfter : undefined).map(entryText);
   agree(`range ${boundsText(bounds)}`, actual.join(' '), wanted.join(' '));
 }

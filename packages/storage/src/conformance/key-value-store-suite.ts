@@ -79,6 +79,7 @@ export function keyValueStoreConformance<Subject extends KeyValueStoreUnderTest>
     steps = 3_000,
   } = options ?? {};
   checkFunctions('the suite of a key-value store', options, 'describe it expect create');
+
   return registerRules<KeyValueStoreContext>(
     options,
     'a key-value store',

@@ -152,9 +152,11 @@ export const writingTests: readonly RuleTest<KeyValueStoreContext>[] = [
         [delRange({ prefix: 'b', gt: 'c' }), 'a b bb c d'],
         [delRange({ lt: '' }), 'a b bb c d'],
       ];
+
       for (const [deletion, left] of deletions) {
         await store.write(all.map((key) => put(key, '1')));
         await store.write([deletion]);
+
         const keys = Array.from(store.range(), ({ key }) => String.fromCharCode(...key));
         expect(keys.join(' ')).toBe(left);
         const found = all.filter((key) => textOf(store, key) !== undefined);
@@ -168,7 +170,8 @@ export const writingTests: readonly RuleTest<KeyValueStoreContext>[] = [
     title: 'rule 1: a deleteRange removes earlier puts of its batch, but not later ones',
     async run({ store, expect }) {
       await store.write([put('a', '1'), put('b', '1'), put('c', '1'), put('d', '1')]);
-      const [middle, rest] = [delRange({ gte: 'b', lt: 'd' }), delRange({ gte: 'd' })];
+      const middle = delRange({ gte: 'b', lt: 'd' });
+      const rest = delRange({ gte: 'd' });
       await store.write([put('bb', '2'), middle, put('c', '3'), rest]);
       expect(texts(store.range())).toEqual(['a=1', 'c=3']);
       await store.write([put('b', '4')]);

@@ -50,8 +50,9 @@ export function acquireNodeLock(path: string, place: string): Pick<Lock, 'id' | 
   const medium = new LockFiles(place);
   try {
     const { acquired, generation, ...found } = acquire(medium);
-    if (!acquired)
+    if (!acquired) {
       throw locked(path, `${path}/${generation}`, 'owner' in found ? found.owner : undefined);
+    }
     medium.removeLeftovers(generation);
     medium.reserveSpace();
     const record = medium.take();

@@ -97,6 +97,7 @@ export function* acquireSteps<Owner>(
 ): Generator<void, LockOutcome<Owner>, void> {
   let highest = 0;
   for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt += 1) {
+    // Steps 1 and 2: find the latest owner.
     yield;
     const floor = medium.readFloor();
     yield;
@@ -106,15 +107,21 @@ export function* acquireSteps<Owner>(
     if (owner !== undefined && medium.isHeld(owner)) {
       return { acquired: false, generation: highest, owner };
     }
+
+    // Step 3: only one contender can create the next record.
     const generation = highest + 1;
     yield;
     if (!medium.createRecord(generation)) continue;
+
+    // Step 4: the name may have been free only because a later owner had removed its record.
     yield;
     if (medium.readFloor() > highest) {
       yield;
       medium.removeRecord(generation);
       continue;
     }
+
+    // Step 5: the floor rises first, so that step 4 of a slow contender notices the removals.
     yield;
     medium.writeFloor(generation);
     yield* clearBelow(medium, generation);

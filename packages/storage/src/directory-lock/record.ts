@@ -106,8 +106,9 @@ export function locked(path: string, recordPath: string, record?: LockRecord): S
       return `by this process (${process.pid}), ${since}; it is already open, so use that handle, or close it first`;
     }
     const who = `by process ${record.owner.pid} on ${record.owner.host}, ${since}`;
-    if (record.liveness !== 'unknown')
+    if (record.liveness !== 'unknown') {
       return `${who}; stop that process, or open another directory`;
+    }
     return `${who}, which cannot be seen from here (another container or host); ${remove}`;
   };
   return new StorageError('STORAGE_LOCKED', `${path} is locked: ${describe()}`, { path });

@@ -59,7 +59,8 @@ export class DeletedRangeCache {
       if (operation.type === 'put') {
         if (this.#gaps.length > 0) this.#cut(operation.key);
       } else if (operation.type === 'deleteRange') {
-        const [start, end] = [new Uint8Array(operation.gte), new Uint8Array(operation.lt)];
+        const start = new Uint8Array(operation.gte);
+        const end = new Uint8Array(operation.lt);
         this.add({ start, end, since: lastSequence, worth: WORTH_OF_RANGE });
       }
     }
@@ -78,7 +79,8 @@ export class DeletedRangeCache {
     const gap = this.#gaps[index];
     if (gap === undefined || gap.since > sequence) return undefined;
     if (compareRanges(gap.start, 0, gap.start.length, bytes, 0, length) > 0) return undefined;
-    let [first, last] = [index, index];
+    let first = index;
+    let last = index;
     while (this.#touches(first - 1) && this.#gaps[first - 1]!.since <= sequence) first -= 1;
     while (this.#touches(last) && this.#gaps[last + 1]!.since <= sequence) last += 1;
     return { start: this.#gaps[first]!.start, end: this.#gaps[last]!.end };
@@ -104,7 +106,8 @@ export class DeletedRangeCache {
 
   /** Whether gap `index` ends where the next begins. */
   #touches(index: number): boolean {
-    const [gap, next] = [this.#gaps[index], this.#gaps[index + 1]];
+    const gap = this.#gaps[index];
+    const next = this.#gaps[index + 1];
     return gap !== undefined && next !== undefined && compareBytes(gap.end, next.start) === 0;
   }
 

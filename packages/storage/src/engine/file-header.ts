@@ -95,8 +95,9 @@ export function decodeFileHeader<Format extends FileFormatInput = FileFormat>(
   { format, number, path, storeId }: ExpectedHeader<Format>,
   decisions: Pick<LogDecisions, 'checksumMatches'>,
 ): Omit<FileHeader, 'format'> & { readonly format: Format } {
-  if (bytes.length < FILE_HEADER_BYTES)
+  if (bytes.length < FILE_HEADER_BYTES) {
     throw corrupt(path, bytes.length, 'the header is truncated');
+  }
   checkMagic(bytes, format, path);
   if (!decisions.checksumMatches(getU32(bytes, 36), crc32(bytes, 0, 36))) {
     throw corrupt(path, 0, 'the header does not match its checksum');

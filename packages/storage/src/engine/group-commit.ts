@@ -111,19 +111,24 @@ export class GroupCommit {
     try {
       await gather();
       while (this.#waiters.length > 0) {
+        // Writes that arrive during the sync are not covered by it, and form the next group.
         log.flush();
         group = this.#waiters;
         this.#waiters = [];
         const target = lastSequence();
+
         if (!this.#trySyncBlocking(group)) {
           this.#blockedMs = 0;
           this.#blockingSyncs = 0;
           await log.sync();
         }
         this.#syncs += 1;
+
         log.advance(target);
         for (const { resolve } of group) resolve();
         group = [];
+
+        // The resolved writers may write again, and their records then make a sync marker needless.
         await gather();
         if (this.#waiters.length === 0 && !this.#hasFailed) this.#mark();
       }
@@ -138,8 +143,9 @@ export class GroupCommit {
   /** Syncs on this thread for a lone writer that allows it; returns whether it did. */
   #trySyncBlocking(group: readonly Waiter[]): boolean {
     if (group.length > 1 || !group[0]!.mayBlock) return false;
-    if (this.#blockedMs >= MAX_BLOCKED_MS || this.#blockingSyncs >= MAX_BLOCKING_SYNCS)
+    if (this.#blockedMs >= MAX_BLOCKED_MS || this.#blockingSyncs >= MAX_BLOCKING_SYNCS) {
       return false;
+    }
     const { log, clock } = this.#options;
     const startMs = clock?.monotonic() ?? 0;
     if (!log.trySyncBlocking()) return false;

@@ -110,13 +110,15 @@ export function replayIntactRecords(
   let claimed = syncedSequence;
   let end: { path: string; offset: number } | undefined;
   let broken = false;
+
   numbers.forEach((number, index) => {
     const path = `${directory}/${fileName(format, number)}`;
     const bytes = readWholeFile(fileSystem, path);
     const first = readHeader(bytes, number, path, index === 0, options);
     if (first === 'foreign') return;
-    if (first !== next && index === 0)
+    if (first !== next && index === 0) {
       throw corrupt(path, 16, 'the log does not start after the last flushed sequence');
+    }
     if (broken || first !== next) {
       // A segment with a valid header that starts at the wrong sequence ends the replay. A file
       // without a valid header does not: it is an unfinished segment or not a log at all, so the
@@ -126,6 +128,7 @@ export function replayIntactRecords(
       claimed = Math.max(claimed, claimBehind(bytes, FILE_HEADER_BYTES, number, decisions));
       return;
     }
+
     const scan = scanLog(bytes, number, next, decisions, (record) => {
       let memtable = memtables.at(-1);
       if (memtable === undefined || memtable.bytes >= memtableBytes) {

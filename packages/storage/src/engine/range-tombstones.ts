@@ -121,8 +121,11 @@ export class RangeTombstones {
       if (compareBytes(fragment.start, end) >= 0) break;
       const { sequences } = fragment;
       const kept = sequences.filter((each) => each <= newestSnapshot);
+
+      // Before the overlap lies a part of only the old fragment, or of only the new range.
       if (compareBytes(fragment.start, start) < 0) replaced.push(fragment.start, start, sequences);
       else if (compareBytes(at, fragment.start) < 0) replaced.push(at, fragment.start, [sequence]);
+
       const first = compareBytes(fragment.start, at) > 0 ? fragment.start : at;
       const isWithin = compareBytes(fragment.end, end) <= 0;
       at = isWithin ? fragment.end : end;
@@ -130,8 +133,10 @@ export class RangeTombstones {
       if (!isWithin) replaced.push(end, fragment.end, sequences);
     }
     if (compareBytes(at, end) < 0) replaced.push(at, end, [sequence]);
+
     if (this.#isShared || replaced.fragments.length > MANY) {
-      const [before, behind] = [this.#fragments.slice(0, from), this.#fragments.slice(to)];
+      const before = this.#fragments.slice(0, from);
+      const behind = this.#fragments.slice(to);
       this.#fragments = before.concat(replaced.fragments, behind);
       this.#isShared = false;
     } else this.#fragments.splice(from, to - from, ...replaced.fragments);
@@ -166,6 +171,8 @@ export function mergeFragments(
 ): readonly TombstoneFragment[] {
   const filled = sources.filter((source) => source.length > 0);
   if (filled.length <= 1) return filled[0] ?? NO_FRAGMENTS;
+
+  // Between two neighbouring bounds, the same fragments cover every key.
   const starts = filled.flat().sort((a, b) => compareBytes(a.start, b.start));
   const cuts = starts.flatMap(({ start, end }) => [start, end]).sort(compareBytes);
   const run = new FragmentRun();
@@ -175,12 +182,14 @@ export function mergeFragments(
     const start = cuts[i]!;
     const end = cuts[i + 1]!;
     if (compareBytes(start, end) === 0) continue;
+
     open = open.filter((fragment) => compareBytes(fragment.end, start) > 0);
     while (next < starts.length && compareBytes(starts[next]!.start, start) <= 0) {
       open.push(starts[next]!);
       next += 1;
     }
     if (open.length === 0) continue;
+
     const sequences = new Set(open.flatMap((fragment) => fragment.sequences));
     run.push(
       start,

@@ -106,6 +106,7 @@ export function* scanLogInSlices(
   let claimed = 0;
   let at = FILE_HEADER_BYTES;
   let sliceEnd = at + sliceBytes;
+
   while (headerIsValid(bytes, at, decisions)) {
     const payloadStart = at + RECORD_HEADER_BYTES;
     const payloadEnd = payloadStart + getU32(bytes, at + 8);
@@ -113,15 +114,18 @@ export function* scanLogInSlices(
     const firstSequence = getU64(bytes, at + 16);
     const facts = { logNumber: logNumber >>> 0, recordNumber, nextSequence: next, firstSequence };
     if (!decisions.isNextRecord(facts) || !payloadIsValid(bytes, at, decisions)) break;
+
     claimed = Math.max(claimed, getU64(bytes, at + 24));
     if (payloadEnd > payloadStart) {
       next += onRecord({ offset: at, payloadStart, payloadEnd, firstSequence });
     }
     at = payloadEnd;
+
     if (at < sliceEnd) continue;
     sliceEnd = at + sliceBytes;
     yield;
   }
+
   return {
     nextSequence: next,
     endOffset: at,

@@ -69,9 +69,10 @@ export class TombstoneSkipper {
     this.#edge = undefined;
     const since = this.#sequence;
     if (edge === undefined || worth < MIN_CACHED_STEPS || since !== this.#gaps.lastSequence) return;
-    const [here, behind] = [last.copy(), successor(last.view())];
+    const lastKey = last.copy();
+    const afterLast = successor(last.view());
     if (this.#isReverse) {
-      this.#gaps.add({ start: isAlive ? behind : here, end: edge, since, worth });
-    } else this.#gaps.add({ start: edge, end: isAlive ? here : behind, since, worth });
+      this.#gaps.add({ start: isAlive ? afterLast : lastKey, end: edge, since, worth });
+    } else this.#gaps.add({ start: edge, end: isAlive ? lastKey : afterLast, since, worth });
   }
 }

@@ -90,14 +90,18 @@ export class WriteAheadLog {
   readonly #released: LogSegment[] = [];
   /** Obsolete segments kept for recycling. */
   readonly #spare: LogSegment[] = [];
+  /** The sync in flight. There is at most one. */
   #round: Promise<void> | undefined;
+  /** The error of a failed sync, which all later syncs repeat. */
   #failure: unknown;
   #syncedSequence: number;
   /** Bytes written since opening, including headers and sync markers. */
   bytesWritten = 0;
-  /** While it is missing, its space is for reclaiming, so the log preallocates no extra. */
+  /** The store's space reserve. While a full disk has used it up, the log preallocates no extra. */
   reserve: { readonly isMissing: boolean } | undefined;
+  /** Whether a segment was created since the directory's last sync began. */
   #namesDirty = false;
+  /** The calls of `hold` that have not been released. */
   #holds = 0;
   #isClosed = false;
 
@@ -132,6 +136,7 @@ export class WriteAheadLog {
       const state = { offset, allocated: file.size(), headerSynced: false, dirty: true };
       this.#segments.push({ number, path, file, ...state });
     }
+
     const { file, offset, allocated } = this.current;
     const zeros = new Uint8Array(BUFFER_BYTES);
     for (let at = offset; at < allocated; at += zeros.length) {
@@ -166,6 +171,7 @@ export class WriteAheadLog {
     const { fileSystem, directory, format, storeId } = this.#options;
     const path = `${directory}/${fileName(format, number)}`;
     const header = encodeFileHeader({ format, number, firstSequence, storeId });
+
     // Fails if a foreign file has this name.
     let file = fileSystem.open(path, { mode: 'create' });
     this.#namesDirty = true;
@@ -179,6 +185,7 @@ export class WriteAheadLog {
         fileSystem.rename(spare.path, path);
         file = fileSystem.open(path, { mode: 'write' });
       }
+
       const state = { offset: 0, allocated, headerSynced: false, dirty: false };
       const segment: LogSegment = { number, path, file, ...state };
       this.#preallocate(segment, header.length + this.deletionBytes);
@@ -206,9 +213,10 @@ export class WriteAheadLog {
     if (batch.length > 0) encodeBatch(out, batch);
     const record = { logNumber: number, firstSequence, syncedSequence: this.#syncedSequence };
     sealRecord(out, start, offset + start, record);
-    const spared = isDeletion(batch) ? 0 : this.deletionBytes;
+
+    const keptForDeletions = isDeletion(batch) ? 0 : this.deletionBytes;
     try {
-      this.#preallocate(this.current, offset + out.length + spared);
+      this.#preallocate(this.current, offset + out.length + keptForDeletions);
     } catch (error) {
       out.length = start;
       throw error;
@@ -236,7 +244,7 @@ export class WriteAheadLog {
    * later syncs reject.
    */
   async sync(): Promise<void> {
-    await this.#inRound(() => this.#segments);
+    await this.#queueSync(() => this.#segments);
   }
 
   /**
@@ -248,6 +256,7 @@ export class WriteAheadLog {
     if (this.#round !== undefined || this.#failure !== undefined || this.#namesDirty) return false;
     if (current.file.datasyncBlocking === undefined || !current.headerSynced) return false;
     if (this.#segments.some((segment) => segment.dirty && segment !== current)) return false;
+
     try {
       current.dirty = false;
       current.file.datasyncBlocking();
@@ -263,12 +272,12 @@ export class WriteAheadLog {
    * segments need not be durable, because replay stops where they end.
    */
   async syncHeader(segment: LogSegment): Promise<void> {
-    if (!segment.headerSynced) await this.#inRound(() => [segment]);
+    if (!segment.headerSynced) await this.#queueSync(() => [segment]);
   }
 
   /** Syncs the segments before `segment`, so that metadata may reference their end. */
   async syncBefore(segment: LogSegment): Promise<void> {
-    await this.#inRound(() => this.#segments.filter(({ number }) => number < segment.number));
+    await this.#queueSync(() => this.#segments.filter(({ number }) => number < segment.number));
   }
 
   /** The segment that follows `segment`. */
@@ -331,7 +340,7 @@ export class WriteAheadLog {
     for (const { file } of [...this.#segments, ...this.#released, ...this.#spare]) file.close();
   }
 
-  async #inRound(segments: () => readonly LogSegment[]): Promise<void> {
+  async #queueSync(segments: () => readonly LogSegment[]): Promise<void> {
     while (this.#round !== undefined) await this.#round;
     if (this.#failure !== undefined) throw this.#failure;
     this.#round = this.#syncRound(segments());
@@ -386,6 +395,7 @@ export class WriteAheadLog {
     const largest = this.#options.logPreallocateBytes;
     const step = largest < GROWING_FROM_BYTES ? largest : Math.min(grown, largest);
     const ahead = this.reserve?.isMissing ? end : end + step;
+
     try {
       segment.file.preallocate(ahead);
       segment.allocated = ahead;

@@ -72,8 +72,9 @@ export class NameTable {
       this.#generation += 1;
       const bytes = encodeCopy(this.#generation, body);
       try {
-        if (file.size() < bytes.length + SLACK_BYTES)
+        if (file.size() < bytes.length + SLACK_BYTES) {
           file.preallocate(bytes.length + 2 * SLACK_BYTES);
+        }
       } catch (error) {
         ignoreResourceExhaustion(error);
       }

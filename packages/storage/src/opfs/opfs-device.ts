@@ -104,8 +104,9 @@ export class OpfsDevice implements Device, FileOwner {
         this.markCleared();
       }
       // A file that cannot be opened again keeps its handle, and only its quota stays taken.
-      if (sizes.length > 0)
+      if (sizes.length > 0) {
         await Promise.allSettled(sizes.map((each) => this.#renewIfUnchanged(each)));
+      }
       this.#checkPresent();
     });
   }

@@ -34,8 +34,9 @@ export function translate(path: string, cause: unknown): StorageError {
   if (cause instanceof StorageError) return cause;
   const name = nameOf(cause);
   // The second is the name that Firefox gives to the same condition.
-  if (name === 'QuotaExceededError' || name === 'NS_ERROR_FILE_NO_DEVICE_SPACE')
+  if (name === 'QuotaExceededError' || name === 'NS_ERROR_FILE_NO_DEVICE_SPACE') {
     return full(path, cause);
+  }
   if (name === 'SecurityError') return forbidden(path, cause);
   const message = `${name} in the file system ${path}: ${messageOf(cause)}`;
   return new StorageError('STORAGE_IO', message, { path, cause });

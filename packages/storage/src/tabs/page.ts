@@ -100,16 +100,19 @@ export async function connectTabStore<V, K extends Key, E extends Encoding>(
   const given = checkOptions(who, options as TabStoreOptions | undefined, fields);
   const { encoding = 'json', readOnly = false, timeoutMs = 30_000 } = given;
   given.signal?.throwIfAborted();
+
   if (globalThis.document === undefined || globalThis.navigator?.locks === undefined) {
     const message = `${who} needs a browser's page that is served over HTTPS or from localhost; under server-side rendering, call it in an effect or an event handler`;
     throw new StorageError('STORAGE_UNSUPPORTED', message, { path: directory });
   }
   if ((document as { prerendering?: boolean }).prerendering) await untilShown(given.signal);
+
   const kind = { version: PROTOCOL_VERSION, engine, encoding };
   const startWorker = given.worker ?? (() => workerFrom(workerSource()));
   const remedy = given.worker
     ? 'check that its file can be loaded, or reload the page'
     : 'allow blob: in the worker-src of the content security policy, or pass the option worker';
+
   const link = new PageLink(directory, kind, timeoutMs, { start: startWorker, remedy });
   const { client } = link;
   try {
@@ -202,6 +205,7 @@ class PageLink {
         this.#leave();
       },
     });
+
     this.#join();
     const { signal } = ended;
     window.addEventListener('pagehide', () => this.#leave(), { signal });
@@ -251,9 +255,10 @@ class PageLink {
       isServing: false,
     };
     this.#presence = presence;
+
     presence.channel.onmessage = ({ data }: MessageEvent<HostMessage>) => {
       // A page that has become the host may still get the last messages of its predecessor.
-      if (!presence.isServing) this.#hearHost(data);
+      if (!presence.isServing) this.#onHostMessage(data);
     };
     presence.lobby.onmessage = ({ data }: MessageEvent<LobbyMessage>) => {
       if (data.type === 'hosting') this.#sayHello();
@@ -316,7 +321,7 @@ class PageLink {
       presence.worker.addEventListener('message', (event) => {
         // A worker of the user's own may post other messages too.
         const { data } = event as MessageEvent;
-        if (this.#presence === presence && data?.type) this.#hearWorker(presence, data);
+        if (this.#presence === presence && data?.type) this.#onWorkerMessage(presence, data);
       });
       presence.worker.addEventListener('error', (event) => {
         const { message = 'it could not be loaded' } = event as Partial<ErrorEvent>;
@@ -327,7 +332,7 @@ class PageLink {
     }
   }
 
-  #hearWorker(presence: Presence, message: HostMessage | WorkerMessage): void {
+  #onWorkerMessage(presence: Presence, message: HostMessage | WorkerMessage): void {
     if (message.type === 'welcome') presence.isServing = true;
     if (message.type === 'ready') presence.worker!.postMessage(this.#start);
     else if (message.type === 'restart' || message.type === 'stopped') {
@@ -335,10 +340,10 @@ class PageLink {
       this.#join();
     } else if (message.type === 'failed') {
       this.client.fail(new StorageError(...message.error, { path: this.#start.name }));
-    } else this.#hearHost(message);
+    } else this.#onHostMessage(message);
   }
 
-  #hearHost(message: HostMessage): void {
+  #onHostMessage(message: HostMessage): void {
     if (message.type === 'welcome') this.#workerFailure = undefined;
     this.client.receive(message);
   }

@@ -61,8 +61,9 @@ export function fromWireBatch(
 
 function toWireValue(encoding: Encoding, value: unknown): WireValue {
   // A copy, because posting a view of a pool would post the whole pool.
-  if (encoding !== 'json' || value === undefined)
+  if (encoding !== 'json' || value === undefined) {
     return new Uint8Array(encodeValue(encoding, value));
+  }
   try {
     return jsonText('the value', value);
   } catch (cause) {

@@ -32,8 +32,9 @@ function check(value: unknown, depth: number): boolean {
   if (typeof value === 'string') return checkText(value);
   if (typeof value === 'function' || typeof value === 'symbol') throw unsupported(value);
   if (typeof value !== 'object' || value === null) return true;
-  if (depth === MAX_DEPTH)
+  if (depth === MAX_DEPTH) {
     throw new Unpackable(`is nested more than ${MAX_DEPTH} deep, or holds itself`);
+  }
   let isLocal = true;
   let place: string | number | undefined;
   try {
@@ -47,8 +48,9 @@ function check(value: unknown, depth: number): boolean {
       isLocal = value.constructor === Object;
       for (place in value) {
         // msgpackr renames the first, and keeps its own state under the second.
-        if (place === '__proto__' || place === '__keys__')
+        if (place === '__proto__' || place === '__keys__') {
           throw new Unpackable('is a field name that cannot be stored; use a Map');
+        }
         checkText(place);
         isLocal = check(value[place], depth + 1) && isLocal;
       }
@@ -62,8 +64,9 @@ function check(value: unknown, depth: number): boolean {
   }
   // A `Buffer` counts as bytes, as it does everywhere in a store.
   if (value instanceof Uint8Array) return value.constructor === Uint8Array;
-  if (!Array.isArray(value) && !isDate(value) && !isMap(value) && !isSet(value))
+  if (!Array.isArray(value) && !isDate(value) && !isMap(value) && !isSet(value)) {
     throw unsupported(value);
+  }
   if (!isOfBuiltInClass(value)) {
     throw new Unpackable(
       `is an instance of the subclass ${value.constructor?.name}, whose class and fields would be lost; copy it into a plain Array, Date, Map or Set`,
@@ -81,8 +84,9 @@ function isOfBuiltInClass(value: object): boolean {
 }
 
 function checkText(text: string): true {
-  if (!text.isWellFormed())
+  if (!text.isWellFormed()) {
     throw new Unpackable('must be well-formed Unicode, got a lone surrogate');
+  }
   // msgpackr's decoder would drop it from a long string.
   if (text.charCodeAt(0) === BYTE_ORDER_MARK) {
     throw new Unpackable(
@@ -104,8 +108,9 @@ function localCopy(value: unknown): unknown {
   if (Array.isArray(value)) return Array.from(value, localCopy);
   if (isPlainObject(value)) return Object.fromEntries(localCopy(Object.entries(value)) as []);
   if (isDate(value)) return new Date(value.getTime());
-  if (value instanceof Uint8Array)
+  if (value instanceof Uint8Array) {
     return new Uint8Array(value.buffer, value.byteOffset, value.length);
+  }
   const items = Array.from(value as Iterable<unknown>, localCopy);
   return isMap(value) ? new Map(items as []) : new Set(items);
 }
