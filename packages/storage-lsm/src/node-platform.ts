@@ -13,6 +13,7 @@ export function defaultCompactor(fileSystem: BasicFileSystem): Compactor | undef
 
 /** @private */
 export function defaultFlusher(fileSystem: BasicFileSystem): Flusher | undefined {
-  const [access, program] = [hostAccessOf(fileSystem), ownProgram()];
+  const access = hostAccessOf(fileSystem);
+  const program = ownProgram();
   return access && program && threadFlusher({ access, program });
 }

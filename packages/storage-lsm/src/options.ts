@@ -237,6 +237,7 @@ export function resolveOptions(
   });
   const { readOnly: _, ...given } = checkOptions('openLsmStore', renamed, FIELDS);
   const { compression, compactor, slowdownDebtBytes = 512 * MIB } = given;
+
   const settings = withDefaults(given, {
     maxKeyBytes: DEFAULT_LIMITS.maxKeyBytes,
     maxValueBytes: DEFAULT_LIMITS.maxValueBytes,
@@ -263,10 +264,12 @@ export function resolveOptions(
     mergeSliceBytes: 128 * KIB,
     compactorTimeoutMs: 30_000,
   });
+
   const { levelZeroTrigger, levelZeroSlowdown, levelZeroStop, stopDebtBytes, codecs } = settings;
   ascending({ levelZeroTrigger, levelZeroSlowdown, levelZeroStop });
   ascending({ slowdownDebtBytes, stopDebtBytes });
   codecsByNumber(compression ? [compression, ...codecs] : codecs);
+
   const fileSystem = completeFileSystem(given.fileSystem);
   const sharedCache = settings.sharedCache && given.blockCacheBytes === undefined;
   return { ...settings, sharedCache, fileSystem, compression, compactor, decisions, kernel };
@@ -302,6 +305,7 @@ export function fitToVolume(
 function ascending(numbers: Readonly<Record<string, number>>): void {
   const values = Object.values(numbers);
   if (values.every((value, index) => index === 0 || value >= values[index - 1]!)) return;
-  const [names, given] = [Object.keys(numbers).join(' <= '), values.join(', ')];
+  const names = Object.keys(numbers).join(' <= ');
+  const given = values.join(', ');
   throw new RangeError(`openLsmStore: options must satisfy ${names}, got ${given}`);
 }

@@ -177,6 +177,7 @@ async function recoverIntoNewLog(
   const { fileSystem, directory, storeId, decisions } = options;
   const { version, replay, ...read } = state;
   const tables = new TableSet(options, options.fileSystem.memoryBytes);
+
   let { freeNumber } = read;
   const added: { level: number; facts: TableFacts }[] = [];
   for (const memtable of replay.memtables) {
@@ -184,6 +185,7 @@ async function recoverIntoNewLog(
     const facts = await flushMemtable(memtable, { options, snapshots: [], newFileNumber });
     if (facts !== undefined) added.push({ level: 0, facts });
   }
+
   const nextSequence = decisions.firstSequenceAfterRecovery(replay.lastSequence);
   const log = new WriteAheadLog({ ...options, format: LOG_FORMAT }, nextSequence - 1);
   const segment = log.rotate(freeNumber++, nextSequence);
@@ -199,6 +201,8 @@ async function recoverIntoNewLog(
     manifestGrowthBytes: options.manifestGrowthBytes,
     syncedSequence: () => log.syncedSequence,
   });
+
+  // The log must be durable before the manifest names it, and the manifest before old files go.
   try {
     await log.sync();
     await versions.writeManifest();

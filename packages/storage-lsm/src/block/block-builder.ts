@@ -42,6 +42,7 @@ export class BlockBuilder {
     const { out } = this;
     const { keyBytes, keyStart, keyEnd, sequence, valueStart, valueEnd } = entry;
     const length = keyEnd - keyStart;
+
     const isRestart = this.empty || this.#sinceRestart === RESTART_INTERVAL;
     let shared = 0;
     if (!isRestart) {
@@ -49,6 +50,8 @@ export class BlockBuilder {
       const most = Math.min(length, this.#lastLength);
       while (shared < most && last[shared] === keyBytes[keyStart + shared]) shared += 1;
     }
+
+    // The header's size is known only once it is written. It counts only when `out.length` moves.
     const valueLength = valueEnd - valueStart;
     const start = out.length;
     out.reserve(MAX_HEADER_BYTES + length + valueLength);
@@ -59,11 +62,13 @@ export class BlockBuilder {
     at = setVarint(bytes, at, valueLength * 4 + (entry.isTombstone ? 1 : 0));
     const added = at - start + length - shared + valueLength + (isRestart ? 4 : 0);
     if (!this.empty && this.bytes + added > limit) return false;
+
     if (isRestart) {
       this.#restarts.push(start);
       this.#sinceRestart = 0;
     }
     this.#sinceRestart += 1;
+
     if (length > this.#lastKey.length) this.#growLastKey(length);
     const last = this.#lastKey;
     for (let i = shared; i < length; i += 1, at += 1) {
@@ -72,6 +77,7 @@ export class BlockBuilder {
       last[i] = byte;
     }
     this.#lastLength = length;
+
     this.#copier.copy(entry.valueBytes, valueStart, valueEnd, bytes, at);
     out.length = at + valueLength;
     return true;

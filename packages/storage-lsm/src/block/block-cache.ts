@@ -183,7 +183,8 @@ export class BlockCache {
     const segment: Segment = this.#ring.values().next().value!;
     const { owners, indexes, slot } = segment;
     for (let i = 0; segment.liveBlocks > 0; i += 1) {
-      const [owner, index] = [owners[i]!, indexes[i]!];
+      const owner = owners[i]!;
+      const index = indexes[i]!;
       const isLive = owner.has(index) && owner.places[index * FIELDS + SLOT] === slot;
       if (isLive) this.#evictBlock(owner, index);
     }

@@ -161,8 +161,9 @@ export function decompressed(
   } catch (cause) {
     throw corrupt(path, offset, 'a block cannot be decompressed', cause);
   }
-  if (block.length !== length)
+  if (block.length !== length) {
     throw corrupt(path, offset, 'a decompressed block has the wrong length');
+  }
   return block;
 }
 

@@ -152,8 +152,9 @@ export class BlockCursor {
 
   #restartOffset(index: number): number {
     const offset = this.#start + getU32(this.valueBytes, this.#restartsAt + index * 4);
-    if (offset >= this.#entriesEnd)
+    if (offset >= this.#entriesEnd) {
       throw this.#corruption(this.#start, 'a restart point is out of bounds');
+    }
     return offset;
   }
 
@@ -222,8 +223,9 @@ export class BlockCursor {
       if (this.#at >= this.#entriesEnd) throw this.#corruption(this.#at, 'an entry is truncated');
       const byte = block[this.#at++]!;
       value += (byte & 0x7f) * scale;
-      if (value >= 2 ** 53 || scale > 2 ** 49)
+      if (value >= 2 ** 53 || scale > 2 ** 49) {
         throw this.#corruption(this.#at, 'a number is too large');
+      }
       if (byte < 0x80) return value;
     }
   }

@@ -153,11 +153,13 @@ export function decodeElements(
   const { bytes } = input;
   let from = inputStart;
   let to = start;
+
   while (from < inputEnd) {
     const tag = bytes[from]!;
     const kind = tag & 3;
     let length = (tag >> 2) + 1;
     from += 1;
+
     if (kind === LITERAL) {
       if (length > MAX_SHORT_LITERAL) {
         const count = length - MAX_SHORT_LITERAL;
@@ -165,6 +167,7 @@ export function decodeElements(
         length = littleEndian(bytes, from, count) + 1;
         from += count;
       }
+
       if (length > inputEnd - from || length > end - to) return ~to;
       copyLiteral(input, from, length, output, to, end);
       from += length;
@@ -177,12 +180,14 @@ export function decodeElements(
         offset = bytes[from]! | ((tag >> 5) << 8);
         length = ((tag >> 2) & 7) + MIN_MATCH;
       } else offset = littleEndian(bytes, from, count);
+
       if (offset === 0 || offset > to - start || length > end - to) return ~to;
       repeat(output, to, offset, length, end);
       from += count;
     }
     to += length;
   }
+
   return to;
 }
 

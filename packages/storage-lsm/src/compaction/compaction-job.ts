@@ -91,6 +91,7 @@ export async function runCompactionJob(
   if (codec !== STORED && compression === undefined) {
     throw new RangeError(`unknown codec ${codec}; add it to the compactor's codecs`);
   }
+
   const inputs = job.inputs.map(fileOf);
   const below = job.below.map(fileOf);
   const withRanges = [...inputs, ...below].filter(({ facts }) => facts.rangeTombstones > 0);
@@ -102,6 +103,7 @@ export async function runCompactionJob(
     fragments: mergeFragments(withRanges.map((table) => tables.reader(table).tombstones())),
     nothingBelow: (extent) => !unionOverlaps(job.beneath, extent),
   });
+
   let next = job.id;
   const output = new TableOutput({
     fileSystem,
@@ -114,12 +116,15 @@ export async function runCompactionJob(
     newFileNumber: () => next++,
     onSlice,
   });
+
+  // The kernel's loop is faster, but can decode no codec other than Snappy.
   const runs = [...sortedRuns(inputs), below];
   if (job.codecIds?.length === 0) {
     const pause = (): Promise<void> => fileSystem.syncDirectory(directory);
     const loop = await tablesLoop(runs, tables, pause, { shape, snapshots, retention });
     if (loop !== undefined) return output.writeLoop(loop);
   }
+
   const sources = runs.map((run) => new RunCursor(run, tables, { scan: true }));
   for (const source of sources) source.first();
   return output.write(new MergeCursor(sources, false));

@@ -37,8 +37,9 @@ export async function checkedTables(
   { tables: claimed, entriesDropped }: Written,
   tables: TableSet,
 ): Promise<readonly TableFacts[]> {
-  if (!Array.isArray(claimed) || !claimed.every(isTableFacts))
-    throw wrong(job, 'malformed table metadata');
+  if (!Array.isArray(claimed) || !claimed.every(isTableFacts)) {
+    throw invalidResultError(job, 'malformed table metadata');
+  }
   const result: readonly TableFacts[] = claimed;
   checkTogether(job, result, entriesDropped);
   for (const facts of result) {
@@ -72,28 +73,34 @@ function checkTogether(
   const extent = extentOf(all);
   const minSequence = Math.min(...all.map((facts) => facts.minSequence));
   const maxSequence = Math.max(...all.map((facts) => facts.maxSequence));
+
   let previous: TableFacts | undefined;
   let entries = 0;
   for (const facts of result) {
     const { number } = facts;
     if (!isOfJob(number, job)) {
-      throw wrong(job, `table ${number} is outside the job's file numbers`);
+      throw invalidResultError(job, `table ${number} is outside the job's file numbers`);
     }
     if (facts.minSequence < minSequence || facts.maxSequence > maxSequence) {
-      throw wrong(job, `table ${number} has sequences outside the inputs' range`);
+      throw invalidResultError(job, `table ${number} has sequences outside the inputs' range`);
     }
-    if (!contains(extent, facts))
-      throw wrong(job, `table ${number} has keys outside the inputs' range`);
+    if (!contains(extent, facts)) {
+      throw invalidResultError(job, `table ${number} has keys outside the inputs' range`);
+    }
+
     if (previous !== undefined) {
       const isNext = compareBytes(previous.smallest, facts.smallest) < 0;
       if (number <= previous.number || !isNext || overlap(previous, facts)) {
-        throw wrong(job, `table ${number} is out of order`);
+        throw invalidResultError(job, `table ${number} is out of order`);
       }
     }
     entries += facts.entries;
     previous = facts;
   }
-  if (entries + entriesDropped !== jobEntries(job)) throw wrong(job, 'entries are missing');
+
+  if (entries + entriesDropped !== jobEntries(job)) {
+    throw invalidResultError(job, 'entries are missing');
+  }
 }
 
 /** Checks that the table's first and last keys match its metadata. */
@@ -120,7 +127,7 @@ function checkContents(
     cursor.valid === facts.entries > 0 &&
     fragments.length === facts.rangeTombstones &&
     isSame(extentOf(extents), facts);
-  if (!isRight) throw wrong(job, `table ${facts.number} does not match its metadata`);
+  if (!isRight) throw invalidResultError(job, `table ${facts.number} does not match its metadata`);
 }
 
 function isSame(a: KeyExtent, b: KeyExtent): boolean {
@@ -141,7 +148,7 @@ function isTableFacts(value: unknown): value is TableFacts {
   );
 }
 
-function wrong({ id, directory }: CompactionJob, reason: string): StorageError {
+function invalidResultError({ id, directory }: CompactionJob, reason: string): StorageError {
   return new StorageError('STORAGE_IO', `invalid result of compaction ${id}: ${reason}`, {
     path: directory,
   });

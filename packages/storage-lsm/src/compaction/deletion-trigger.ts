@@ -170,7 +170,8 @@ class BlockSampler extends BlockCursor {
     const offset = share * table.blockOffset(table.blockCount);
     let index = 0;
     while (index + 1 < table.blockCount && table.blockOffset(index + 1) <= offset) index += 1;
-    const [start, end] = [table.blockOffset(index), table.blockOffset(index + 1)];
+    const start = table.blockOffset(index);
+    const end = table.blockOffset(index + 1);
     const block = table.sharedBlock(index);
     this.enter(block, table.file.path, start);
     this.blockLast();

@@ -158,8 +158,9 @@ class TableBlocks implements BlockSource {
     }
     const { bytes, start, length, codec, offset } = this.#unread.pop()!;
     this.#offset = offset;
-    if (codec !== STORED && codec !== SNAPPY.id)
+    if (codec !== STORED && codec !== SNAPPY.id) {
       throw unknownCodec(codec, { path: this.#path, offset });
+    }
     target.set(viewOf(bytes, start, start + length + 1), at);
     return length;
   }

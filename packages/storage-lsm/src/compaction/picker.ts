@@ -48,8 +48,9 @@ export class CompactionPicker {
       return isCrowded ? compactionOf(version, 0, undefined) : manual;
     }
     const tiered = pickTiered(version, options);
-    if (tiered === undefined || this.#hasRoomFor(version, tiered, options.levelZeroStop))
+    if (tiered === undefined || this.#hasRoomFor(version, tiered, options.levelZeroStop)) {
       return tiered;
+    }
     return pickCompaction(version, options);
   }
 

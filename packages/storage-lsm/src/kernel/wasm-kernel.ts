@@ -92,7 +92,8 @@ export class WasmKernel implements Kernel {
     start: number,
     end: number,
   ): boolean {
-    const [inputBytes, length] = [inputEnd - inputStart, end - start];
+    const inputBytes = inputEnd - inputStart;
+    const length = end - start;
     if (inputBytes > MAX_INPUT_BYTES || length > MAX_OUTPUT_BYTES) {
       return JAVASCRIPT_KERNEL.decompress(input, inputStart, inputEnd, output, start, end);
     }

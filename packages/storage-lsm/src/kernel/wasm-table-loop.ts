@@ -99,7 +99,8 @@ class WasmTableLoop implements TableLoop, Host {
     if (exports.entries.value === 0) return undefined;
     this.#add = add;
     exports.finishTable();
-    const [first, last] = [exports.firstKey.value, exports.lastKey.value];
+    const first = exports.firstKey.value;
+    const last = exports.lastKey.value;
     const summary = {
       smallest: bytes.slice(first, first + exports.firstLength.value),
       largest: bytes.slice(last, last + exports.lastLength.value),

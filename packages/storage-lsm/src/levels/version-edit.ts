@@ -30,15 +30,18 @@ export function encodeEdit(out: ByteWriter, edit: VersionEdit): void {
     out.varint(tag);
     out.varint(value);
   };
+
   number(LOG_NUMBER, edit.logNumber);
   number(FLUSHED_SEQUENCE, edit.flushedSequence);
   number(NEXT_FILE_NUMBER, edit.nextFileNumber);
   number(SYNCED_SEQUENCE, edit.syncedSequence);
+
   for (const { level, number: removed } of edit.removed ?? []) {
     out.varint(REMOVED);
     out.varint(level);
     out.varint(removed);
   }
+
   for (const { level, facts } of edit.added ?? []) {
     out.varint(facts.rangeTombstones > 0 ? ADDED_WITH_RANGES : ADDED);
     out.varint(level);
@@ -50,6 +53,7 @@ export function encodeEdit(out: ByteWriter, edit: VersionEdit): void {
     out.varint(facts.maxSequence);
     out.prefixed(facts.smallest);
     out.prefixed(facts.largest);
+
     if (facts.rangeTombstones === 0) continue;
     out.varint(facts.rangeTombstones);
     out.u8(facts.openEnd ? 1 : 0);

@@ -55,10 +55,12 @@ export function* inspect({
     return file === undefined ? [] : [{ name, file }];
   });
   yield `${directory}: ${found.length} files of a store`;
+
   const version = yield* described(inspectManifest(context));
   for (const { file } of found) {
     if (file.kind === 'log') yield* described(inspectLog(context, file.number));
   }
+
   const tables = new TableSet({
     fileSystem,
     directory,
@@ -76,6 +78,7 @@ export function* inspect({
     }
   }
   tables.closeAll();
+
   for (const { name, file } of found) {
     if (file.kind !== 'table' || named.has(file.number)) continue;
     yield `${name}: not referenced by the manifest`;
@@ -119,6 +122,7 @@ function* inspectLog(context: Context, number: number): Generator<string, void> 
   yield `${logName(number)}: ${bytes.length} bytes`;
   const of = { format: LOG_FORMAT, number, path };
   const { firstSequence } = decodeFileHeader(bytes, of, SAFE_DECISIONS);
+
   const memtable = new Memtable(firstSequence, bytes.length);
   let records = 0;
   const scan = scanLog(bytes, number, firstSequence, SAFE_DECISIONS, (record) => {
@@ -126,6 +130,7 @@ function* inspectLog(context: Context, number: number): Generator<string, void> 
     const payload = { start: record.payloadStart, end: record.payloadEnd, path };
     return replayBatch(bytes, payload, record.firstSequence, memtable);
   });
+
   const end = scan.nextSequence - 1;
   yield `  ${records} batches, sequences ${firstSequence} to ${end}, up to byte ${scan.endOffset}`;
   if (context.entries) {

@@ -59,6 +59,7 @@ export function readRemains(options: Settings, tables: TableSet): Remains {
     const message = `${directory} has no tables or logs of an LSM store: check the path`;
     throw new StorageError('STORAGE_NOT_FOUND', message, { path: directory });
   }
+
   const remains: Remains = { cursors: [], fragments: [], lost: [] };
   let manifest: ManifestState | undefined;
   try {
@@ -71,6 +72,7 @@ export function readRemains(options: Settings, tables: TableSet): Remains {
   } catch (error) {
     remains.lost.push(lossOf(error, `${directory}/${CURRENT_NAME}`));
   }
+
   const known = manifest?.version.levels.flat().map(({ facts }) => facts);
   for (const facts of known ?? numbersOf('table').map((number) => ({ number }))) {
     readTable(facts, options, tables, remains);
@@ -137,6 +139,7 @@ function readLogs(
         const payload = { start: record.payloadStart, end: record.payloadEnd, path };
         return replayBatch(bytes, payload, record.firstSequence, memtable);
       });
+
       synced = Math.max(synced, scan.syncedSequence);
       if (manifest !== undefined && firstSequence !== next) continue;
       next = scan.nextSequence;
@@ -149,6 +152,7 @@ function readLogs(
       lost.push(lossOf(error, path));
     }
   }
+
   // Records after the last synced one may have been torn by a crash, which is no damage.
   if (manifest !== undefined && synced >= next) {
     const reason = 'a synced record is incomplete or fails its checksum';
@@ -191,6 +195,7 @@ class IntactCursor extends BlockCursor implements Cursor {
       }
       gte = this.#key();
     }
+
     for (this.valid = false; !this.valid && this.#nextBlock < this.#blockCount; ) {
       try {
         this.#enterBlock(this.#nextBlock++);

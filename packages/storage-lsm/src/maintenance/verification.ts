@@ -97,6 +97,7 @@ export async function verifyFiles(
     }
   };
   signal?.throwIfAborted();
+
   // Start with the mutable files. `lsm-current` and the manifest are read without yielding, so they
   // are mutually consistent.
   const [named, manifest] = readNamedManifest(source);
@@ -105,11 +106,13 @@ export async function verifyFiles(
   await inSlices(directory, edits);
   bytes += manifest.length;
   files += 1;
+
   for (const log of source.logs) {
     bytes += await inSlices(log.path, verifyLog(source, log));
     files += 1;
   }
   source.releaseLogs?.();
+
   const reused: RunMemory = { memory: undefined };
   const space = new BlockSpace(false);
   for (const { facts } of source.levels.flat()) {

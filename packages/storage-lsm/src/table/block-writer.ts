@@ -67,8 +67,9 @@ export class BlockWriter {
     if (this.#source?.bytes.buffer !== part.buffer) {
       this.#source = inWords(new Uint8Array(part.buffer));
     }
-    if (appendSnappy(this.#out, this.#views, this.#source!, part.length, this.#kernel))
+    if (appendSnappy(this.#out, this.#views, this.#source!, part.length, this.#kernel)) {
       return SNAPPY.id;
+    }
     return appendCompressed(this.#out, part, undefined);
   }
 

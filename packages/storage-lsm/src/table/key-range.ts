@@ -38,7 +38,8 @@ export function contains(outer: KeyExtent, inner: KeyExtent): boolean {
 
 /** The smallest range that covers all of `extents`, which must not be empty. */
 export function extentOf(extents: readonly KeyExtent[]): KeyExtent {
-  let [first, last] = [extents[0]!, extents[0]!];
+  let first = extents[0]!;
+  let last = extents[0]!;
   for (const extent of extents) {
     if (compareBytes(extent.smallest, first.smallest) < 0) first = extent;
     if (compareEnds(extent, last) > 0) last = extent;

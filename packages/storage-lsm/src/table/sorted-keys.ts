@@ -34,7 +34,8 @@ export class SortedKeys {
     const count = Math.max(0, starts.length - 1);
     let shared = 0;
     if (count > 0) {
-      const [first, last] = [starts[0]!, starts[count - 1]!];
+      const first = starts[0]!;
+      const last = starts[count - 1]!;
       const limit = Math.min(ends[0]! - first, ends[count - 1]! - last);
       while (shared < limit && bytes[first + shared] === bytes[last + shared]) shared += 1;
     }
@@ -102,7 +103,8 @@ export class SortedKeys {
   }
 
   #isBefore(index: number, key: Uint8Array): boolean {
-    const [start, end] = [this.#starts[index]!, this.#ends[index]!];
+    const start = this.#starts[index]!;
+    const end = this.#ends[index]!;
     return compareRanges(this.#bytes, start, end, key, 0, key.length) < 0;
   }
 }

@@ -178,6 +178,7 @@ export class TableWriter {
       this.#largest = this.#block.lastKey();
     }
     this.#block.releaseSource();
+
     const parts = this.#parts;
     const bits = this.#shape.bloomBitsPerKey;
     const filter = yield* buildFilter(this.#scratch.hashes, this.#entries, bits);
@@ -188,6 +189,7 @@ export class TableWriter {
     };
     parts.appendPlain(encodeFooter(footer, parts.offset));
     parts.flush(this.file, true);
+
     return {
       number: this.number,
       bytes: parts.offset,

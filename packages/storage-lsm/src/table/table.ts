@@ -123,6 +123,7 @@ export class Table {
     this.#codecs = codecs;
     this.#statistics = statistics;
     this.#decisions = decisions;
+
     const size = file.size();
     if (size !== facts.bytes) {
       throw corrupt(file.path, size, `the file has ${size} bytes instead of ${facts.bytes}`);
@@ -131,31 +132,17 @@ export class Table {
     const read = file.read(0, header);
     const expected = { format: TABLE_FORMAT, number: facts.number, path: file.path, storeId };
     decodeFileHeader(header.subarray(0, read), expected, decisions);
+
     const footer = readFooter(file, size, decisions);
     this.#properties = footer.properties;
     this.#filter = readPart(file, footer.filter, decisions);
-    const index = readPart(file, footer.index, decisions);
-    const starts: number[] = [];
-    const ends: number[] = [];
-    const offsets: number[] = [FILE_HEADER_BYTES];
-    const reader = new ByteReader(index, file.path, footer.index.offset);
-    let maxBlockBytes = 0;
-    while (!reader.done) {
-      const length = reader.varint();
-      starts.push(reader.at);
-      reader.take(length);
-      ends.push(reader.at);
-      const blockBytes = reader.varint();
-      maxBlockBytes = Math.max(maxBlockBytes, blockBytes);
-      offsets.push(offsets.at(-1)! + blockBytes + TRAILER_BYTES);
-    }
-    if (offsets.at(-1) !== footer.filter.offset)
-      throw reader.corrupt('the index does not match the data blocks');
-    this.blockCount = starts.length;
+    const { separators, offsets, maxBlockBytes } = readIndex(file, footer, decisions);
+
+    this.blockCount = offsets.length - 1;
     this.maxBlockBytes = maxBlockBytes;
     this.#cached = new BlockOwner(this.blockCount);
     this.#missesBeforeReadAhead = Math.ceil(this.blockCount * READ_AHEAD_FROM_SHARE);
-    this.#separators = new SortedKeys(index, Int32Array.from(starts), Int32Array.from(ends));
+    this.#separators = separators;
     this.#offsets = offsets.slice();
   }
 
@@ -220,6 +207,7 @@ export class Table {
     let end = index + 1;
     while (end < this.blockCount && this.#offsets[end + 1]! - offset <= maxBytes) end += 1;
     const needed = this.#offsets[end]! - offset;
+
     let memory = reused?.memory;
     if (memory === undefined || memory.bytes.length < needed) {
       memory = inWords(new Uint8Array(needed));
@@ -229,6 +217,7 @@ export class Table {
     this.#statistics.tableBytesRead += bytes.length;
     const read = this.file.read(offset, bytes);
     if (read < bytes.length) throw corrupt(this.file.path, offset + read, 'the file is truncated');
+
     const run: StoredBlock[] = [];
     for (let i = index; i < end; i += 1) {
       const extent = this.#extent(i);
@@ -272,8 +261,9 @@ export class Table {
     const offset = properties.get(PROPERTY_RANGES_OFFSET);
     const length = properties.get(PROPERTY_RANGES_LENGTH);
     if (offset === undefined || length === undefined) return NO_FRAGMENTS;
-    if (offset + length > this.#properties.offset)
+    if (offset + length > this.#properties.offset) {
       throw reader.corrupt('the range tombstone block is out of bounds');
+    }
     const part = readPart(this.file, { offset, length }, this.#decisions);
     return decodeFragments(part, path, offset);
   }
@@ -391,4 +381,34 @@ export class TableLookup extends BlockCursor implements Match {
     }
     return EXHAUSTED;
   }
+}
+
+/** Decodes the index, which has a separator key and a length for each data block. */
+function readIndex(
+  file: File,
+  footer: ReturnType<typeof readFooter>,
+  decisions: LogDecisions,
+): { separators: SortedKeys; offsets: number[]; maxBlockBytes: number } {
+  const index = readPart(file, footer.index, decisions);
+  const starts: number[] = [];
+  const ends: number[] = [];
+  const offsets: number[] = [FILE_HEADER_BYTES];
+  const reader = new ByteReader(index, file.path, footer.index.offset);
+  let maxBlockBytes = 0;
+
+  while (!reader.done) {
+    const length = reader.varint();
+    starts.push(reader.at);
+    reader.take(length);
+    ends.push(reader.at);
+    const blockBytes = reader.varint();
+    maxBlockBytes = Math.max(maxBlockBytes, blockBytes);
+    offsets.push(offsets.at(-1)! + blockBytes + TRAILER_BYTES);
+  }
+  if (offsets.at(-1) !== footer.filter.offset) {
+    throw reader.corrupt('the index does not match the data blocks');
+  }
+
+  const separators = new SortedKeys(index, Int32Array.from(starts), Int32Array.from(ends));
+  return { separators, offsets, maxBlockBytes };
 }

@@ -107,7 +107,7 @@ export class Background {
   #merges = 0;
   #moves = 0;
   #failedJobs = 0;
-  #lastFailure: string | undefined;
+  #lastJobFailure: string | undefined;
 
   constructor(context: BackgroundOptions) {
     this.#context = context;
@@ -140,7 +140,7 @@ export class Background {
       merges: this.#merges,
       moves: this.#moves,
       failedJobs: this.#failedJobs,
-      lastJobFailure: this.#lastFailure,
+      lastJobFailure: this.#lastJobFailure,
     };
   }
 
@@ -194,11 +194,12 @@ export class Background {
   }
 
   #hasWork(): boolean {
-    const { immutables, versions, reserve, hasStalledWrites: isWaitedFor } = this.#context;
-    if (immutables.length > 0 || versions.hasObsoleteTables || this.#reclaimer.diskFullError)
+    const { immutables, versions, reserve, hasStalledWrites } = this.#context;
+    if (immutables.length > 0 || versions.hasObsoleteTables || this.#reclaimer.diskFullError) {
       return true;
+    }
     if (this.#abandoned.mayHaveTables || reserve.isShort) return true;
-    return this.#nextCompaction() !== undefined || (reserve.isMissing && isWaitedFor());
+    return this.#nextCompaction() !== undefined || (reserve.isMissing && hasStalledWrites());
   }
 
   #nextCompaction(): Compaction | undefined {
@@ -206,7 +207,7 @@ export class Background {
   }
 
   async #run(): Promise<void> {
-    const { onFailure, onProgress, onExhausted: onShortage } = this.#context;
+    const { onFailure, onProgress, onExhausted } = this.#context;
     let exhaustion: StorageError | undefined;
     this.#task = 'flush';
     try {
@@ -229,7 +230,7 @@ export class Background {
       onProgress();
       // A `wake` since the last check found the loop running and did nothing, so check again.
       if (exhaustion === undefined) this.wake();
-      else onShortage(exhaustion);
+      else onExhausted(exhaustion);
     }
   }
 
@@ -238,13 +239,18 @@ export class Background {
     const { versions, reserve, onProgress } = this.#context;
     const exhaustion = this.#reclaimer.diskFullError;
     this.#reclaimer.diskFullError = undefined;
+
     // A large merge leaves many tables, and throttled writes must not wait for all their removals.
     await versions.removeObsoleteTables(onProgress);
     await this.#abandoned.removeTables();
+
     if (exhaustion !== undefined && !(await this.#reclaimer.reclaim())) throw exhaustion;
     if (reserve.isShort) await reserve.take();
+
+    // Flushes go first, but an urgent compaction gets a turn after each, or they would starve it.
     const hasFlushed = await this.#flushOldest();
     if (hasFlushed && (this.#stopped || !this.#picker.isUrgent(versions.current))) return true;
+
     const compaction = this.#nextCompaction();
     if (compaction !== undefined) {
       const attempt = this.#backoff.begin(versions.current, compaction);
@@ -258,6 +264,7 @@ export class Background {
       onProgress();
       return true;
     }
+
     if (hasFlushed) return true;
     if (reserve.isMissing) await reserve.take();
     return false;
@@ -277,7 +284,8 @@ export class Background {
     const { versions, immutables, memtables, log, reserve, onProgress } = this.#context;
     const oldest = immutables[0];
     if (oldest === undefined) return false;
-    const task = this.#task;
+
+    const interruptedTask = this.#task;
     this.#task = 'flush';
     const { memtable, segment } = oldest;
     const nextSegment = log.segmentAfter(segment);
@@ -290,19 +298,23 @@ export class Background {
     await synced;
     const facts = await written;
     if (this.#scratch.isLarge) this.#scratch = new TableScratch();
+
     await versions.applyNew(facts === undefined ? [] : [facts], {
       added: facts === undefined ? [] : [{ level: 0, facts }],
       logNumber: nextSegment.number,
       flushedSequence: memtable.lastSequence,
     });
+
+    // The manifest now names the table, so the memtable and its log are no longer needed.
     log.advance(memtable.lastSequence);
     immutables.shift();
     memtables.retire(memtable);
     log.release(segment);
     if (reserve.isMissing) log.removeSpareSegments();
+
     this.#flushes += 1;
     this.#picker.onFlush();
-    this.#task = task;
+    this.#task = interruptedTask;
     onProgress();
     return true;
   }
@@ -315,14 +327,16 @@ export class Background {
     const newFileNumber = (): number => versions.newFileNumber();
     const writeHere = (): Promise<TableFacts | undefined> =>
       flushMemtable(memtable, { ...context, scratch: this.#scratch, newFileNumber });
+
     // A closing store has ended its threads, and on a full disk a second attempt would be wasted.
     if (this.#stopped || reserve.isMissing || !flusher?.accepts(memtable, options)) {
       return writeHere();
     }
+
     const number = newFileNumber();
     return flusher.flush(memtable, number, context).catch((error: unknown) => {
       this.#failedJobs += 1;
-      this.#lastFailure = messageOf(error);
+      this.#lastJobFailure = messageOf(error);
       const name = tableName(number);
       if (fileSystem.list(directory).includes(name)) fileSystem.remove(`${directory}/${name}`);
       return writeHere();
@@ -339,6 +353,7 @@ export class Background {
       this.#moves += 1;
       return;
     }
+
     const added =
       (await this.#compactRemotely(compaction)) ?? (await this.#compactLocally(compaction));
     this.#merge = undefined;
@@ -357,6 +372,7 @@ export class Background {
     for (const file of [...sourcesOf(compaction), ...compaction.below]) {
       files.set(file.facts.number, file);
     }
+
     const written = await runCompactionJob(job, {
       fileSystem: options.fileSystem,
       tables,
@@ -383,9 +399,10 @@ export class Background {
     if (options.compactor === undefined) return undefined;
     const job = this.#jobOf(compaction);
     if (options.compactor.accepts?.(job, options.fileSystem) === false) return undefined;
+
     // Persist the next file number, so that the job's numbers are not reused even after a crash.
     await versions.apply({});
-    const added = await this.#resultOf(job, options.compactor);
+    const added = await this.#runRemoteJob(job, options.compactor);
     if (added !== undefined) return added;
     this.#abandoned.add(job);
     if (!this.#stopped) await this.#abandoned.removeTables();
@@ -395,7 +412,7 @@ export class Background {
   /**
    * Submits a job and validates its output tables; returns `undefined` on failure or if stopped.
    */
-  async #resultOf(
+  async #runRemoteJob(
     job: CompactionJob,
     compactor: Compactor,
   ): Promise<readonly TableFacts[] | undefined> {
@@ -410,13 +427,14 @@ export class Background {
       const remoteJob = new RemoteJob(job, on);
       return remoteJob;
     });
+
     if (this.#stopped) return undefined;
     try {
       if (outcome.type === 'done') return await decisions.checkResult(job, outcome.written, tables);
-      this.#lastFailure = outcome.reason;
+      this.#lastJobFailure = outcome.reason;
     } catch (error) {
       // If an input is corrupt, the rerun on this thread reports it.
-      this.#lastFailure = messageOf(error);
+      this.#lastJobFailure = messageOf(error);
     }
     this.#failedJobs += 1;
     return undefined;
@@ -435,6 +453,7 @@ export class Background {
     this.#merge = mergeStatus(job, 0, true);
     this.#remoteJob = remoteJob;
     if (this.#stopped) return { type: 'failed', reason: 'the store is stopping' };
+
     remoteJob.start();
     try {
       for (;;) {
