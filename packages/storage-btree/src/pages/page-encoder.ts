@@ -32,27 +32,31 @@ export function encodePage(
   let count = 0;
   let entries = 0;
   let hasOverflow = false;
+
   for (const segment of segments) {
     const { page } = segment;
     if (page === undefined) at = putSingle(bytes, at, count, segment, prefixLength, copier);
     else if (page.prefixLength === prefixLength) at = putRun(bytes, at, count, page, segment);
     else at = putCells(bytes, at, count, page, segment, prefixLength, copier);
+
     const cells = cellsIn(segment);
     if (level === 0) {
       entries += cells;
       hasOverflow ||= containsOverflow(segment);
     } else {
+      // A branch stores the number of entries before each child, which a copied cell has wrong.
       for (let i = 0; i < cells; i += 1) {
-        const both = ownCount(segment, i);
+        const countAndFlag = ownCount(segment, i);
         const end = i + 1 < cells ? slotOf(bytes, count + i + 1) : at;
-        const flag = both % 2;
+        const flag = countAndFlag % 2;
         setU48(bytes, end - CHILD_BYTES + 8, entries * 2 + flag);
-        entries += (both - flag) / 2;
+        entries += (countAndFlag - flag) / 2;
         hasOverflow ||= flag === 1;
       }
     }
     count += cells;
   }
+
   const encoded = { entries, hasOverflow };
   putHeader(bytes, level, count, at, encoded);
   return encoded;

@@ -129,8 +129,9 @@ export class Page {
       end = this.cellStart(index) + 1;
       this.readCell(index);
       if (this.valueStart < this.keyStart) return `cell ${index} has a value longer than the cell`;
-      if (this.level > 0 && this.tag !== CHILD_BYTES)
+      if (this.level > 0 && this.tag !== CHILD_BYTES) {
         return `cell ${index} is not a child reference`;
+      }
     }
     return undefined;
   }

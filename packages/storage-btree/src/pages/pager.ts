@@ -119,8 +119,9 @@ export class Pager {
   #readInto(bytes: Uint8Array, id: number, checksum: number): void {
     const { pageBytes } = this.file;
     this.#reads += 1;
-    if (this.file.read(id, bytes) < pageBytes)
+    if (this.file.read(id, bytes) < pageBytes) {
       throw this.corruption(id, 'the file ends before this page');
+    }
     const stored = getU32(bytes, 0);
     const computed = crc32(bytes, 4, pageBytes, id);
     if (!this.#decisions.checksumMatches(stored, computed)) {

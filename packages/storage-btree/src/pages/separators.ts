@@ -14,7 +14,8 @@ export class Separators {
 
   /** The branch must have at least two children. */
   constructor(branch: { readonly count: number; key(index: number): Uint8Array }) {
-    const [first, last] = [branch.key(1), branch.key(branch.count - 1)];
+    const first = branch.key(1);
+    const last = branch.key(branch.count - 1);
     let shared = 0;
     while (shared < first.length && first[shared] === last[shared]) shared += 1;
     this.#prefix = first.slice(0, shared);

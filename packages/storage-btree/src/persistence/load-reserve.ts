@@ -65,8 +65,9 @@ export class LoadReserve {
   async #take(): Promise<void> {
     this.#hasTried = true;
     await this.#own.take().catch(ignoreResourceExhaustion);
-    if (this.#own.isMissing && this.#ofStore.give())
+    if (this.#own.isMissing && this.#ofStore.give()) {
       await this.#own.take().catch(ignoreResourceExhaustion);
+    }
   }
 
   #fits(bytes: number): boolean {

@@ -78,20 +78,24 @@ export function encodeMeta(meta: Meta): Uint8Array {
   setU48(bytes, 16, version);
   setU32(bytes, 24, end);
   setU32(bytes, 28, isForest ? 1 : 0);
+
   setU32(bytes, 32, root.page);
   setU32(bytes, 36, root.checksum);
   setU48(bytes, 40, root.entries);
   bytes[46] = root.level;
   bytes[47] = root.hasOverflow ? 1 : 0;
-  setU32(bytes, 48, chunks.length);
+
   setU32(bytes, 52, log.logNumber);
   setU64(bytes, 56, log.appliedSequence);
   setU64(bytes, 64, log.syncedSequence);
   setU64(bytes, 72, storeId);
+
+  setU32(bytes, 48, chunks.length);
   for (let i = 0; i < chunks.length; i += 1) {
     setU32(bytes, CHUNKS_AT + i * 8, chunks[i]!.page);
     setU32(bytes, CHUNKS_AT + i * 8 + 4, chunks[i]!.checksum);
   }
+
   setU32(bytes, CRC_AT, crc32(bytes, 0, CRC_AT));
   return bytes;
 }
@@ -99,6 +103,7 @@ export function encodeMeta(meta: Meta): Uint8Array {
 /** Decodes one meta page, or returns `undefined` if its checksum is wrong. */
 function decodeSlot(bytes: Uint8Array, decisions: SafetyDecisions): Meta | undefined {
   if (!decisions.checksumMatches(getU32(bytes, CRC_AT), crc32(bytes, 0, CRC_AT))) return undefined;
+
   const count = Math.min(getU32(bytes, 48), MAX_SPACE_CHUNKS);
   return {
     storeId: getU64(bytes, 72),
@@ -139,6 +144,7 @@ export function readMeta(
   const slot = (first?.version ?? -1) >= (second?.version ?? -1) ? 0 : 1;
   const meta = slot === 0 ? first : second;
   const bytes = slots[slot];
+
   if (meta === undefined) {
     // A power loss can leave our own file empty or zeroed, so that counts as corrupt, not foreign.
     const isBlank = slots.every((slot) => slot.every((byte) => byte === 0));
@@ -153,6 +159,7 @@ export function readMeta(
     throw new StorageError('STORAGE_FORMAT', message, { path, offset: 8 });
   }
   checkVersion(getU32(bytes, 8), DATA_FORMAT, path);
+
   return { meta, slot, isSettled: first?.version === second?.version };
 }
 

@@ -179,8 +179,9 @@ function removeLogs(
 ): void {
   for (const number of numbersOf(LOG_FORMAT, fileSystem, directory)) {
     const path = `${directory}/${fileName(LOG_FORMAT, number)}`;
-    if (!isObsolete(number) || !isKnownToBeMadeByStore(fileSystem, path, LOG_FORMAT, storeId))
+    if (!isObsolete(number) || !isKnownToBeMadeByStore(fileSystem, path, LOG_FORMAT, storeId)) {
       continue;
+    }
     fileSystem.remove(path);
   }
 }

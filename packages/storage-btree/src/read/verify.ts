@@ -39,6 +39,7 @@ export async function verifyTree(
 ): Promise<TreeReport> {
   const walk = new Walk(source);
   const used = Array.from({ length: space.end }, (_, id) => space.isUsed(id));
+
   for (const page of checkpoints.spacePages()) {
     walk.use(page.page);
     source.pager.read(page.page, page.checksum);
@@ -46,6 +47,7 @@ export async function verifyTree(
   if (tree.page !== 0) {
     for (const pages of walk.visit(tree, undefined, undefined)) await yielder.due(pages);
   }
+
   for (let id = 1; id < used.length; id += 1) {
     if (used[id] === walk.seen.has(id)) continue;
     const what = walk.seen.has(id) ? 'in use but marked as free' : 'marked as used but unreachable';
@@ -102,6 +104,7 @@ class Walk {
     const { pager } = this.#source;
     this.use(tree.page);
     const page = new Page(pager.read(tree.page, tree.checksum));
+
     this.#check(page, page.fault() === undefined, page.fault() ?? '');
     this.#check(page, page.level === tree.level, `unexpected level ${page.level}`);
     this.#check(
@@ -115,6 +118,7 @@ class Walk {
       'the overflow flag differs from that in its parent',
     );
     this.#check(page, page.count > 0, 'the page is empty');
+
     for (let index = 0; index < page.count; index += 1) {
       const key = page.key(index);
       const isAbove = lower === undefined || compareBytes(key, lower) >= 0;
@@ -122,6 +126,7 @@ class Walk {
       const isBelow = upper === undefined || compareBytes(key, upper) < 0;
       this.#check(page, isAbove && isAfter && isBelow, `key ${index} is out of order`);
     }
+
     yield page.count;
     if (page.level === 0) this.#leaf(page);
     else yield* this.#branch(page, lower, upper);
@@ -149,6 +154,7 @@ class Walk {
     this.#entries += page.count;
     this.#check(page, page.entries === page.count, 'the entry count differs from the cell count');
     this.#leafBytes += page.contentEnd + page.count * 2;
+
     let hasOverflow = false;
     for (let index = 0; index < page.count; index += 1) {
       page.readCell(index);

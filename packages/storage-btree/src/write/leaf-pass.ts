@@ -74,16 +74,21 @@ export class LeafPass extends LevelPass {
     const isLast = upper === undefined;
     let at = 0;
     let added = 0;
+
     while (added < MAX_INSERTS_PER_PAGE) {
       if (changes.hasRangeBefore(upper)) {
         at = this.#deleteRange(page, at, upper);
         continue;
       }
       if (!changes.hasPointBefore(upper)) break;
+
+      // Keys after the end of the tree need no search, as in a sequential load.
       if (isLast && at === page.count && changes.range === undefined) {
         added += this.#append(MAX_INSERTS_PER_PAGE - added);
         break;
       }
+
+      // Keep the cells before the changed key, and replace its own.
       const found =
         at === page.count ? ~at : page.search(cursor.bytes, cursor.keyStart, cursor.keyEnd, at);
       const index = found < 0 ? ~found : found;
@@ -96,6 +101,7 @@ export class LeafPass extends LevelPass {
       added += this.#put(isLast && at === page.count);
       cursor.next();
     }
+
     this.isInterrupted = added >= MAX_INSERTS_PER_PAGE;
     this.rebalancer.addRun(page, at, page.count);
   }

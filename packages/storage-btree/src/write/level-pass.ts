@@ -109,8 +109,9 @@ export abstract class LevelPass {
     try {
       cursor.next();
       const hasWork = this.hasWorkBefore(cursor.upper());
-      if (this.#isSettled(replaced))
+      if (this.#isSettled(replaced)) {
         return hasWork && replaced + this.rebalancer.written < maxPages;
+      }
       if (!hasWork) this.#sibling = this.writer.pager.take(cursor.page, cursor.checksum);
       return true;
     } catch (error) {
