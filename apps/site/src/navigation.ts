@@ -91,6 +91,7 @@ export function sectionsOf(
     }),
     ...foldersIn('apps').map((folder) => take(`Demo: ${posix.basename(folder)}`, under(folder))),
   ];
+  const upgrading = take('Upgrading', ['UPGRADING.md', ...under('docs/upgrading').toReversed()]);
   const learn = [
     take('Start', [HOME, 'docs/install.md', 'docs/glossary.md']),
     take('Tutorial', under('docs/tutorial')),
@@ -98,6 +99,7 @@ export function sectionsOf(
     take('Choosing', matching(/^docs\/choosing-/)),
     take('Recipes', under('docs/recipes')),
     take('Guides', [...left.keys()]),
+    upgrading,
   ];
   const reference = [
     { title: 'Reference', items: [{ title: 'All entry points', url: REFERENCE_URL }] },

@@ -21,7 +21,7 @@ import {
 import type { EntryPoint } from './repository.ts';
 
 /** These name exports in order to say that they have changed. */
-const HISTORY = /(CHANGELOG|UPGRADING)\.md$/;
+const HISTORY = /(CHANGELOG|UPGRADING)\.md$|^docs\/upgrading\//;
 /** Shorter lists of members keep their author's order. */
 const MAX_UNSORTED_MEMBERS = 10;
 

@@ -1,6 +1,6 @@
 /**
  * The breaks that stand, by release. Each maps the location that the comparison reports to the text
- * by which UPGRADING.md names it.
+ * by which the upgrade guide names it.
  */
 export const ACCEPTED_BREAKS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   '0.1.0': {

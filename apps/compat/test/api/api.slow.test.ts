@@ -1,11 +1,12 @@
-import { mkdtempSync, readFileSync, realpathSync, rmSync } from 'node:fs';
+import { mkdtempSync, realpathSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { ACCEPTED_BREAKS } from './accepted-breaks.ts';
 import { compile, type Findings, releasesWithPrograms } from './program.ts';
-import { RECORDED_CHECKOUT, RECORDED_RELEASE, ROOT } from './releases.ts';
+import { RECORDED_CHECKOUT, RECORDED_RELEASE } from './releases.ts';
 import { extractReports, type Report, recordReport, reportedReleases } from './report.ts';
+import { wholeUpgradeGuide } from './upgrade-guide.ts';
 
 if (RECORDED_RELEASE !== undefined) await recordReport(RECORDED_RELEASE, RECORDED_CHECKOUT);
 
@@ -55,8 +56,8 @@ describe.each(Object.entries(ACCEPTED_BREAKS))('the accepted breaks of %s', (rel
     expect(Object.keys(accepted).filter((at) => !found.has(at))).toEqual([]);
   });
 
-  test('are all named in UPGRADING.md', () => {
-    const guide = readFileSync(join(ROOT, 'UPGRADING.md'), 'utf8');
+  test('are all named in the upgrade guide', () => {
+    const guide = wholeUpgradeGuide();
     expect([...new Set(Object.values(accepted))].filter((name) => !guide.includes(name))).toEqual(
       [],
     );

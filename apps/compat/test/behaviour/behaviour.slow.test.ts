@@ -4,11 +4,12 @@
  */
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { minorOf, PREVIOUS_RELEASE, ROOT } from '../api/releases.ts';
+import { upgradeGuideOf } from '../api/upgrade-guide.ts';
 import { bundle, extractRelease, hasRelease } from '../upgrade/bundle.ts';
 import { ACCEPTED_DIFFERENCES, type Difference } from './accepted-differences.ts';
 import type { Outcomes } from './observe.ts';
@@ -46,7 +47,7 @@ async function run(program: string, release: string | undefined): Promise<Outcom
 }
 
 test.skipIf(!hasRelease(FROM) && process.env.CI !== 'true')(
-  `${TO ?? 'this checkout'} behaves as ${FROM}, except where UPGRADING.md says otherwise`,
+  `${TO ?? 'this checkout'} behaves as ${FROM}, except where the upgrade guide says otherwise`,
   async () => {
     const [before, after] = await Promise.all([outcomesOf(FROM), outcomesOf(TO)]);
     expect(Object.keys(after).sort()).toEqual(Object.keys(before).sort());
@@ -72,10 +73,9 @@ test.skipIf(!hasRelease(FROM) && process.env.CI !== 'true')(
 );
 
 test.for(Object.entries(ACCEPTED_DIFFERENCES))(
-  'UPGRADING.md lists the accepted differences of %s',
+  'the upgrade guide lists the accepted differences of %s',
   ([release, differences]) => {
-    const sections = readFileSync(join(ROOT, 'UPGRADING.md'), 'utf8').split(/^## /m);
-    const section = sections.find((text) => text.startsWith(release)) ?? '';
+    const section = upgradeGuideOf(release);
     expect(differences.filter(({ listedAs }) => !section.includes(listedAs))).toEqual([]);
   },
 );

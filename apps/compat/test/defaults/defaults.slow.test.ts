@@ -1,11 +1,12 @@
-/** No default changes, and no limit tightens, unless UPGRADING.md says so. */
+/** No default changes, and no limit tightens, unless the upgrade guide says so. */
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { RECORDED_CHECKOUT, RECORDED_RELEASE, ROOT } from '../api/releases.ts';
+import { wholeUpgradeGuide } from '../api/upgrade-guide.ts';
 import { changesSince, extract, extractFile, type Recording } from './extract.ts';
 
-/** The changes that harm no program, each with the text by which UPGRADING.md names it. */
+/** The changes that harm no program, each with the text by which the upgrade guide names it. */
 const ACCEPTED: Readonly<Record<string, string>> = {
   '@ds/cluster RestoreStoresOptions.objects': 'skippedObjectStores',
   '@ds/crdt ReplicatorOptions.batchMs': 'batchMs: 20',
@@ -32,8 +33,8 @@ test.for(readdirSync(GOLDEN))('the defaults and limits in %s still hold', (file)
   }
 });
 
-test('UPGRADING.md names every accepted change', () => {
-  const guide = readFileSync(join(ROOT, 'UPGRADING.md'), 'utf8');
+test('the upgrade guide names every accepted change', () => {
+  const guide = wholeUpgradeGuide();
   expect(Object.values(ACCEPTED).filter((text) => !guide.includes(text))).toEqual([]);
 });
 
