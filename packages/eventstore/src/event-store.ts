@@ -1,4 +1,18 @@
-/** The public API of the event store: commands, aggregate state and read models. */
+/**
+ * The public API of the event store: commands, aggregate state and read models.
+ *
+ * ```
+ * command ──▶ decide ──▶ events ──▶ journal, expectedVersion: 7 ──▶ result
+ *               ▲                     │     └─ inline read models, in the same commit
+ *               │ state               ▼
+ *               └── evolve ◀── snapshot and newer events        consumer ──▶ other read models
+ * ```
+ *
+ * These files state their invariants: aggregate-loader.ts, read-model.ts, projector.ts for rebuilds,
+ * and missed-events.ts for the events that an inline projection has missed.
+ *
+ * Sources: G. Young, "CQRS Documents" (2010); P. Helland, "Immutability Changes Everything" (2015).
+ */
 import {
   argument,
   callable,

@@ -4,6 +4,13 @@
  * A converter only reads the original and writes into staging directories. Locking, syncing,
  * replacing the original and resuming after a crash are the framework's job. All file access goes
  * through the given `FileSystem`, so that tests can cut the power at every call.
+ *
+ * Each old format has one converter, which recognizes its files by their headers. Only this package
+ * reads those formats, so that the engines need not. List a new converter in converters.ts.
+ *
+ * The tests convert the stores in `test/golden/engines`, which release 0.1.0 itself wrote with
+ * `test/generate-engine-stores.mjs`. They also cut the power during the recovery, and kill the real
+ * command before and after its commit point.
  */
 import type { FileSystem } from '@ds/storage';
 import type { BlockCodec } from '@ds/storage-lsm';

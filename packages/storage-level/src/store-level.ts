@@ -4,6 +4,17 @@
  * abstract-level implements encodings, sublevels, hooks, events and deferred open. This file
  * implements its private API: the underscore methods, which receive encoded bytes.
  *
+ * ```text
+ *  your code, or a module of the Level ecosystem
+ *       │  put, get, batch, iterator, sublevel, ...
+ *  abstract-level     encodings, sublevel prefixes, hooks, events, deferred open
+ *       │  encoded bytes
+ *  StoreLevel         put, del, batch, clear ──► one write(batch, { durable })
+ *       │             get, has, getMany      ──► store or snapshot
+ *       │             iterators ─► RangeCursor ──► ranges over one snapshot
+ *  KeyValueStore      MemoryStore, the LSM tree, yours
+ * ```
+ *
  * Invariants: the database closes the store only if it opened it; each write is one atomic `write`
  * of the store; each iterator reads one snapshot; every error has a Level code.
  *

@@ -2,6 +2,14 @@
  * The logic common to all transports: named channels, message validation, decoding and dispatch,
  * drop counters and peer events. A transport owns one table and adds the wire.
  *
+ * ```
+ *  node a                                                      node b
+ *  channel.send(to, m)                                          handler(from, m)
+ *       │ validate, check size                                       ▲
+ *       ▼                                                            │ decode(m), or count and drop
+ *  ChannelTable ──submit──▶ memory queue │ WebSocket │ simulator ──▶ ChannelTable
+ * ```
+ *
  * Invariant: a throwing handler does not affect other handlers or messages. Its error is an
  * application bug, so it becomes an unhandled rejection unless `onHandlerError` is set.
  */

@@ -5,6 +5,8 @@
  * from each other. Delivery is best effort: any message may be lost, and protocols must detect
  * that. These transports deliver at most once and in order (rule 5), but protocols should rely on
  * neither. A proxy or retry can duplicate or reorder messages, and the simulator does so on demand.
+ * Saltzer, Reed and Clark explain why a port should promise so little: "End-to-End Arguments in
+ * System Design" (1984).
  *
  * Rules for every transport, checked by `@ds/transport/conformance`:
  * 1. `send` never throws for a network failure. It throws after `close`, and for a message that is

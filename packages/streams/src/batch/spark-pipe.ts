@@ -1,6 +1,6 @@
 /**
  * Runs one task as a filter of text lines, for Spark's `RDD.pipe`. Spark does the scheduling and
- * the shuffle; docs/internals.md describes the lines.
+ * the shuffle; docs/spark.md describes the lines.
  *
  * Invariant: input counts as complete only if it ends with the line `end`. A pipe that closes
  * early looks like a short partition, and would otherwise produce a wrong result without an error.
