@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { formatTimings, timingsPage } from '../testing/timings.mjs';
+import { formatTimings } from '../testing/timings.mjs';
 
 it('adds up the minutes of each kind of test, and lists the most expensive first', () => {
   const file = (name: string, tier: string, cpuMs: number) => ({
@@ -25,15 +25,15 @@ it('adds up the minutes of each kind of test, and lists the most expensive first
   ]);
 });
 
-it('the page totals every file of a package, and names only the slowest 30', () => {
+it('totals every file of a package, and names only the slowest 30', () => {
   const files = Array.from({ length: 40 }, (_, index) => ({
     name: `${index < 10 ? 'scripts' : 'packages/a'}/test/${index}.test.ts`,
     tier: index % 2 === 0 ? 'quick' : 'release',
     cpuMs: index * 1_000,
     durationMs: 100_000,
   }));
-  const page = timingsPage(files, '');
-  expect(page).toContain('| packages/a | 735 | 3,000 |\n| scripts | 45 | 1,000 |');
+  const printed = formatTimings(files);
+  expect(printed).toContain('735.0   3000.0  packages/a\n    45.0   1000.0  scripts');
   const slowest = files.slice(10).map(({ name }) => name);
-  expect(page.match(/\S+\.test\.ts/g)).toEqual(slowest.reverse());
+  expect(printed.match(/\S+\.test\.ts/g)).toEqual(slowest.reverse());
 });

@@ -38,7 +38,6 @@ const CONTRIBUTING = [
   'docs/compatibility.md',
   'docs/evidence.md',
   'docs/publishing.md',
-  'docs/test-times.md',
   'apps/site/README.md',
   'apps/compat/README.md',
 ];
