@@ -72,6 +72,7 @@ export function crdtLaws<State>(runner: LawRunner, subject: LawSubject<State>): 
     runs: integer(1),
     seed: integer(0),
   });
+
   const { name, type, runs = 100, seed = 1 } = subject;
   const same = (left: State, right: State): void => {
     expect(encode(type, left)).toEqual(encode(type, right));
@@ -83,34 +84,42 @@ export function crdtLaws<State>(runner: LawRunner, subject: LawSubject<State>): 
       for (let run = 0; run < runs; run += 1) check(sampleOf(subject, seed + run));
     });
   };
+
   describe(`${name} satisfies the CRDT laws`, () => {
     law('join is commutative', ({ states: [a, b] }) => same(type.join(a, b), type.join(b, a)));
+
     law('join is associative', ({ states: [a, b, c] }) =>
       same(type.join(type.join(a, b), c), type.join(a, type.join(b, c))),
     );
+
     law('join is idempotent', ({ states: [a, b] }) => {
       same(type.join(a, a), a);
       same(type.join(type.join(a, b), b), type.join(a, b));
     });
+
     law('the initial state is the identity of join', ({ states: [a] }) => {
       same(type.join(a, type.initial()), a);
       same(type.join(type.initial(), a), a);
     });
+
     law('join does not mutate its arguments', ({ states: [a, b] }) => {
       const before = [encode(type, a), encode(type, b)];
       type.join(a, b);
       expect([encode(type, a), encode(type, b)]).toEqual(before);
     });
+
     law('absorb equals join, in place', ({ states: [a, b] }) => {
       const absorbed = copy(a);
       type.absorb(absorbed, b);
       same(absorbed, type.join(a, b));
     });
+
     law('deltas add nothing beyond the state that produced them', ({ states: [a, b], deltas }) => {
       let changed = copy(b);
       for (const delta of deltas) changed = type.join(changed, delta);
       same(type.join(changed, a), type.join(b, a));
     });
+
     law('a joined group of deltas equals its deltas applied one by one', ({ states, deltas }) => {
       const [, b] = states;
       const group = deltas.reduce<State | undefined>(
@@ -123,6 +132,7 @@ export function crdtLaws<State>(runner: LawRunner, subject: LawSubject<State>): 
         deltas.reduce((sum, delta) => type.join(sum, delta), b),
       );
     });
+
     law('deltas may be reordered and duplicated', ({ states: [, b], deltas }) => {
       const backward = deltas.toReversed().reduce((sum, delta) => type.join(sum, delta), b);
       const forward = deltas.reduce((sum, delta) => type.join(sum, delta), backward);
@@ -132,6 +142,7 @@ export function crdtLaws<State>(runner: LawRunner, subject: LawSubject<State>): 
         backward,
       );
     });
+
     law('states and deltas survive encode and decode', ({ states: [a], deltas }) => {
       for (const state of [a, ...deltas]) {
         const bytes = encode(type, state);

@@ -210,8 +210,9 @@ class Client<Value, Operation> implements OtDocument<Value, Operation> {
     const json: string | undefined = JSON.stringify(
       this.#type.normalize ? this.#type.normalize(given) : given,
     );
-    if (json === undefined)
+    if (json === undefined) {
       throw new TypeError(`an operation must be JSON data, got ${show(given)}`);
+    }
     const excess = this.#checkSize(json);
     if (excess) throw excess;
     // Apply what the other replicas will decode, which is also a copy that the caller cannot change.

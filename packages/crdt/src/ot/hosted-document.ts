@@ -99,8 +99,9 @@ export class HostedDocument {
     const submissions: [Submission, Reply][] = [];
     for (const { request, reply } of batch) {
       if (request.kind === 'open') reply(this.#open(sequencer, request.type));
-      else if (request.kind === 'submit' && sequencer.remembers(request.revision))
+      else if (request.kind === 'submit' && sequencer.remembers(request.revision)) {
         submissions.push([request, reply]);
+      }
       // A client that is far behind catches up first, and transforms its operation itself.
       else reply(await this.#catchUp(sequencer, request));
     }

@@ -253,8 +253,9 @@ class Server implements OtServer {
         ? response.value.length
         : response.commits.reduce((sum, { operation }) => sum + operation.length, 0),
     );
-    if (heartbeats > 0)
+    if (heartbeats > 0) {
       session.inTransit = { after: isSnapshot ? undefined : response.after, heartbeats };
+    }
   }
 
   #report(error: unknown): void {

@@ -133,6 +133,7 @@ export class Room<P extends Presence = Presence> {
   readonly #unsaved: Map<number, number> = new Map();
   readonly #counter: EventCounter;
   readonly #unsubscribe: (() => void)[];
+  /** The replicator's listeners for messages, and for servers that admit or drop this client. */
   #deliver: (from: string, message: SyncMessage) => void = () => {};
   #emitPeer: (event: { readonly kind: 'up' | 'down'; readonly peer: string }) => void = () => {};
   /** Whether an update from the server is being applied. */
@@ -140,7 +141,7 @@ export class Room<P extends Presence = Presence> {
   readonly #warnUndecodable: (from: string, error: CrdtError) => void = undecodableWarning();
   #problem: RoomProblem | undefined;
   /** The events that the server first reported on this connection. */
-  #target: VersionVector | undefined;
+  #loadTarget: VersionVector | undefined;
   #isLoaded = false;
   readonly #status: Status<RoomStatus<P>>;
   readonly #presence: PresenceClient<P> | undefined;
@@ -153,8 +154,10 @@ export class Room<P extends Presence = Presence> {
     this.#name = name;
     this.#clock = clock;
     this.#exchangeMs = exchangeMs;
+
     this.#counter = new EventCounter({ version: this.#version });
-    this.#count();
+    this.#trackUnsaved();
+
     if (presence !== undefined) {
       this.#presence = new PresenceClient(presence, {
         self: transport.self,
@@ -165,21 +168,24 @@ export class Room<P extends Presence = Presence> {
       });
     }
     this.#status = new Status(this.#computeStatus());
+
     this.#multiplexer = RoomMultiplexer.of(transport);
     this.#multiplexer.enter(name, (from, message) => this.#receive(from, message));
     this.#replicator = this.#replicate();
+
     this.#unsubscribe = [
       transport.onPeer(({ kind, peer }) => {
-        if (kind === 'up') this.#join(peer);
-        else this.#lose(peer);
+        if (kind === 'up') this.#onConnect(peer);
+        else this.#onDisconnect(peer);
       }),
       document.onChange(() => {
         if (this.#isApplyingRemote) return;
-        this.#count();
+        this.#trackUnsaved();
         this.#publishStatus();
       }),
     ];
-    for (const peer of transport.peers()) this.#join(peer);
+
+    for (const peer of transport.peers()) this.#onConnect(peer);
   }
 
   /** The state of the connection, of the local changes and of the other users. */
@@ -246,15 +252,16 @@ export class Room<P extends Presence = Presence> {
       },
       channel: {
         send: (to, message) => this.#send(to, message),
-        onMessage: (hear) => {
-          this.#deliver = hear;
+        onMessage: (listener) => {
+          this.#deliver = listener;
           return () => {};
         },
       },
       neighbours: {
-        peers: () => [...this.#servers].filter(([, may]) => isIn(may)).map(([server]) => server),
-        onPeer: (tell) => {
-          this.#emitPeer = tell;
+        peers: () =>
+          [...this.#servers].filter(([, access]) => isAdmitted(access)).map(([server]) => server),
+        onPeer: (listener) => {
+          this.#emitPeer = listener;
           return () => {};
         },
       },
@@ -262,10 +269,10 @@ export class Room<P extends Presence = Presence> {
       exchangeMs: this.#exchangeMs,
       onReport: (_from, known) => {
         // A server of release 0.2.0 sends no heads.
-        this.#target ??= known;
-        this.#saved(known);
+        this.#loadTarget ??= known;
+        this.#onSaved(known);
       },
-      onRejected: (from, error) => this.#rejected(from, error),
+      onRejected: (from, error) => this.#onInvalidUpdate(from, error),
     });
   }
 
@@ -284,27 +291,27 @@ export class Room<P extends Presence = Presence> {
         }
         // The server is going to prune these edits, so they must no longer be undone.
         this.#document.clearUndo?.(message.settled);
-        this.#target ??= message.heads && decodeVersion(message.heads);
-        this.#enter(from, message.access);
+        this.#loadTarget ??= message.heads && decodeVersion(message.heads);
+        this.#setAccess(from, message.access);
         break;
       case 'refused':
-        this.#refused(from, message.reason, message.limit);
+        this.#onRefusal(from, message.reason, message.limit);
         break;
       case 'saved':
-        this.#saved(decodeVersion(message.known));
+        this.#onSaved(decodeVersion(message.known));
         break;
       case 'people':
-        if (isIn(this.#servers.get(from))) this.#presence?.receive(message);
+        if (isAdmitted(this.#servers.get(from))) this.#presence?.receive(message);
         break;
       case 'update':
-        if (isIn(this.#servers.get(from))) this.#receiveUpdate(from, message.bytes);
+        if (isAdmitted(this.#servers.get(from))) this.#receiveUpdate(from, message.bytes);
         break;
       case 'join':
       case 'leave':
       case 'here':
         break;
       default:
-        if (isIn(this.#servers.get(from))) this.#deliver(from, message);
+        if (isAdmitted(this.#servers.get(from))) this.#deliver(from, message);
     }
   }
 
@@ -314,15 +321,15 @@ export class Room<P extends Presence = Presence> {
       bytes = decompressUpdate(sent);
     } catch (error) {
       if (!(error instanceof CrdtError)) throw error;
-      this.#rejected(from, error);
+      this.#onInvalidUpdate(from, error);
       return;
     }
     this.#deliver(from, { kind: 'update', bytes });
   }
 
-  #join(server: string): void {
+  #onConnect(server: string): void {
     this.#servers.set(server, undefined);
-    this.#target = undefined;
+    this.#loadTarget = undefined;
     // This may be another server, or one that lost data, so treat every event as unacknowledged.
     for (const [replica, count] of this.#version()) this.#unsaved.set(replica, count);
     this.#retryMs = FIRST_RETRY_MS;
@@ -330,8 +337,8 @@ export class Room<P extends Presence = Presence> {
     this.#publishStatus();
   }
 
-  #lose(server: string): void {
-    this.#enter(server, undefined);
+  #onDisconnect(server: string): void {
+    this.#setAccess(server, undefined);
     this.#servers.delete(server);
     this.#publishStatus();
   }
@@ -348,28 +355,29 @@ export class Room<P extends Presence = Presence> {
     });
   }
 
-  #enter(server: string, access: Access | undefined): void {
-    const wasIn = isIn(this.#servers.get(server));
+  #setAccess(server: string, access: Access | undefined): void {
+    const wasAdmitted = isAdmitted(this.#servers.get(server));
     this.#servers.set(server, access);
-    if (isIn(access) !== wasIn) {
-      this.#emitPeer({ kind: wasIn ? 'down' : 'up', peer: server });
-      if (wasIn) this.#presence?.end();
+    if (isAdmitted(access) !== wasAdmitted) {
+      this.#emitPeer({ kind: wasAdmitted ? 'down' : 'up', peer: server });
+      if (wasAdmitted) this.#presence?.end();
       else this.#presence?.begin();
     }
     this.#publishStatus();
   }
 
-  #refused(server: string, reason: RefusalReason, limit?: 'rooms'): void {
+  #onRefusal(server: string, reason: RefusalReason, limit?: 'rooms'): void {
     if (reason !== 'not-joined') this.#problem = problemOf(reason, limit);
-    if (FINAL.has(reason)) this.#enter(server, 'none');
-    else if (reason === 'not-joined' || reason === 'unavailable') this.#enter(server, undefined);
-    else this.#publishStatus();
+    if (FINAL.has(reason)) this.#setAccess(server, 'none');
+    else if (reason === 'not-joined' || reason === 'unavailable') {
+      this.#setAccess(server, undefined);
+    } else this.#publishStatus();
   }
 
-  #rejected(server: string, error: CrdtError): void {
+  #onInvalidUpdate(server: string, error: CrdtError): void {
     const { code, replica } = error;
     if (code === 'CRDT_MALFORMED') this.#warnUndecodable(server, error);
-    if (code === 'CRDT_FORGOTTEN' || code === 'CRDT_FORMAT') this.#refused(server, 'forgotten');
+    if (code === 'CRDT_FORGOTTEN' || code === 'CRDT_FORMAT') this.#onRefusal(server, 'forgotten');
     if (code !== 'CRDT_REPLICA_TAKEN') return;
     if (replica === SERVER) this.#problem = problemOf('another-document');
     if (replica === this.#document.replica) this.#problem = problemOf('replica-taken');
@@ -384,32 +392,32 @@ export class Room<P extends Presence = Presence> {
 
   #sendAll(message: RoomMessage): void {
     for (const [server, access] of this.#servers) {
-      if (isIn(access)) this.#multiplexer.send(server, message);
+      if (isAdmitted(access)) this.#multiplexer.send(server, message);
     }
   }
 
   #apply(update: Uint8Array): VersionVector | void {
-    let told = NOTHING as VersionVector | void;
+    let fromServer = NOTHING as VersionVector | void;
     this.#isApplyingRemote = true;
     try {
-      told = this.#document.apply(update);
-      return told;
+      fromServer = this.#document.apply(update);
+      return fromServer;
     } finally {
       this.#isApplyingRemote = false;
-      this.#count(told ?? NOTHING);
+      this.#trackUnsaved(fromServer ?? NOTHING);
       this.#publishStatus();
     }
   }
 
-  /** Marks new events as unacknowledged, except those in `told`, which came from the server. */
-  #count(told: VersionVector = NOTHING): void {
+  /** Marks new events as unacknowledged, except those that came from the server. */
+  #trackUnsaved(fromServer: VersionVector = NOTHING): void {
     for (const [replica, count] of this.#counter.takeAdvanced()) {
-      if (count > (told.get(replica) ?? 0)) this.#unsaved.set(replica, count);
+      if (count > (fromServer.get(replica) ?? 0)) this.#unsaved.set(replica, count);
     }
   }
 
   /** Handles the server's acknowledgement that version `known` is durable. */
-  #saved(known: VersionVector): void {
+  #onSaved(known: VersionVector): void {
     for (const [replica, count] of known) {
       if (count >= (this.#unsaved.get(replica) ?? Number.POSITIVE_INFINITY)) {
         this.#unsaved.delete(replica);
@@ -426,18 +434,21 @@ export class Room<P extends Presence = Presence> {
 
   #computeStatus(): RoomStatus<P> {
     const [access] = [...this.#servers.values()].sort(byPrivilege);
-    const isConnected = isIn(access);
+    const isConnected = isAdmitted(access);
     const reason = this.#problem?.reason ?? '';
+
     // After a divergence, equal event counts on the server do not imply equal events.
     const isSaved = this.#unsaved.size === 0 && !DIVERGED.has(reason);
-    const isOver = isConnected && isSaved && !FINAL.has(reason);
-    if (isOver) this.#problem = undefined;
+    const isResolved = isConnected && isSaved && !FINAL.has(reason);
+    if (isResolved) this.#problem = undefined;
+
     const others = this.#presence?.others ?? NOBODY;
     this.#isLoaded ||=
       isConnected &&
       !DIVERGED.has(reason) &&
-      this.#target !== undefined &&
-      [...this.#target].every(([replica, count]) => this.#counter.countOf(replica) >= count);
+      this.#loadTarget !== undefined &&
+      [...this.#loadTarget].every(([replica, count]) => this.#counter.countOf(replica) >= count);
+
     return {
       isConnected,
       isLoaded: this.#isLoaded,
@@ -459,8 +470,9 @@ export class Room<P extends Presence = Presence> {
         // A read-only client sends no updates for the server to reject, so report the problem
         // locally.
         if (access === 'read' && this.#unsaved.size > 0) this.#problem ??= problemOf('read-only');
-        if (access === undefined || (access !== 'none' && this.#unsaved.size > 0))
+        if (access === undefined || (access !== 'none' && this.#unsaved.size > 0)) {
           this.#sendJoin(server);
+        }
       }
       this.#publishStatus();
     });
@@ -470,11 +482,11 @@ export class Room<P extends Presence = Presence> {
 const NOTHING: VersionVector = new Map();
 const NOBODY: readonly never[] = [];
 
-function isIn(access: Access | undefined): boolean {
+function isAdmitted(access: Access | undefined): boolean {
   return access === 'write' || access === 'read';
 }
 
 function byPrivilege(a: Access | undefined, b: Access | undefined): number {
-  const powers = ['write', 'read', 'none', undefined];
-  return powers.indexOf(a) - powers.indexOf(b);
+  const levels = ['write', 'read', 'none', undefined];
+  return levels.indexOf(a) - levels.indexOf(b);
 }

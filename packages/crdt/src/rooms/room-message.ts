@@ -127,9 +127,11 @@ export function decodeRoomMessage(plain: unknown): RoomMessage {
   >;
   const room = rest.room as string;
   if (!ROOM_NAME.accepts(room)) throw malformed('invalid room name');
+
   switch (kind) {
     case 'leave':
       return { room, kind };
+
     case 'join':
       if (!(origin instanceof Uint8Array)) throw malformed('a join without origin');
       return {
@@ -139,6 +141,7 @@ export function decodeRoomMessage(plain: unknown): RoomMessage {
         replica: count(replica),
         acceptsCompressed: rest.acceptsCompressed === true,
       };
+
     case 'joined':
       if (access !== 'write' && access !== 'read') throw malformed('invalid access');
       return {
@@ -149,6 +152,7 @@ export function decodeRoomMessage(plain: unknown): RoomMessage {
         ...(replica !== undefined && { replica: count(replica) }),
         ...(rest.heads !== undefined && { heads: version(rest.heads) }),
       };
+
     case 'refused':
       if (!REASONS.includes(reason as RefusalReason)) throw malformed('invalid reason');
       return {
@@ -157,8 +161,10 @@ export function decodeRoomMessage(plain: unknown): RoomMessage {
         reason: reason as RefusalReason,
         ...(rest.limit === 'rooms' && { limit: 'rooms' }),
       };
+
     case 'saved':
       return { room, kind, known: version(known) };
+
     default:
       return { room, ...(decodePresenceMessage(plain) ?? decodeSyncMessage(plain)) };
   }

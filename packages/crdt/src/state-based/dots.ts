@@ -115,6 +115,7 @@ export function dotFunction<Value>(
     isEmpty: ({ dots }) => dots.length === 0,
     hollow: () => ({ dots: [], values: [] }),
     each: ({ dots }, visit) => eachDot(dots, visit),
+
     absorb(mine, theirs, joining) {
       const kept: ValuedDots<Value> = { dots: [], values: [] };
       const keep = (from: ValuedDots<Value>, isKept: (id: number, nth: number) => boolean): void =>
@@ -124,10 +125,13 @@ export function dotFunction<Value>(
           kept.dots.push(replica, counter);
           kept.values.push(value);
         });
+
+      // A dot that one side has seen, but no longer holds, was removed there.
       keep(mine, (id, nth) => hasDot(theirs.dots, id, nth) || !joining.theirs.has(id, nth));
       keep(theirs, (id, nth) => !joining.mine.has(id, nth));
       return kept;
     },
+
     write(writer, { dots, values }) {
       writeDots(writer, dots, (index) => write(writer, values[index] as Value));
     },

@@ -73,6 +73,7 @@ export function twoPhaseSet<Element extends Key>(): Crdt<
     tag: 4,
     initial: () => ({ added: new Set(), removed: new Set() }),
     value: ({ added, removed }) => new Set([...added].filter((element) => !removed.has(element))),
+
     join(left, right) {
       const joined = { added: new Set(left.added), removed: new Set(left.removed) };
       type.absorb(joined, right);
@@ -82,10 +83,12 @@ export function twoPhaseSet<Element extends Key>(): Crdt<
       addAll(state.added, delta.added);
       addAll(state.removed, delta.removed);
     },
+
     mutators: {
       add: (_state, _replica, element) => ({ added: only(element), removed: new Set() }),
       remove: (_state, _replica, element) => ({ added: new Set(), removed: only(element) }),
     },
+
     write(writer, { added, removed }) {
       write(writer, added);
       write(writer, removed);

@@ -22,8 +22,9 @@ export function isLater(a: Stamp, b: Stamp): boolean {
 export function stampAfter(seen: Stamp, replica: ReplicaId, nowMs: number): Stamp {
   checkReplica(replica);
   const now = typeof nowMs === 'number' ? Math.floor(nowMs) : Number.NaN;
-  if (!(now >= 0 && now < 2 ** 52))
+  if (!(now >= 0 && now < 2 ** 52)) {
     throw new RangeError(`nowMs must be in [0, 2^52), got ${String(nowMs)}`);
+  }
   return { timeMs: Math.max(now, seen.timeMs + 1), replica };
 }
 

@@ -68,10 +68,12 @@ export function orMap<Name extends Key, Store, Value>(
   Nestable<Map<Name, Store>, ReadonlyMap<Name, Value>> {
   argument('orMap: the nested type', nested, NESTABLE);
   argument('orMap: the storeType of the nested type', nested.storeType, STORE);
+
   const inner = nested.storeType;
   const type = dotMap<Name, Store>(inner);
   const shown = (store: Store): Value =>
     nested.value({ store, context: new CausalContext(), partial: false });
+
   return causal(
     10,
     type,
@@ -83,11 +85,13 @@ export function orMap<Name extends Key, Store, Value>(
         const delta = change(before);
         return { ...delta, store: new Map([[key, delta.store]]) };
       },
+
       remove({ store }: State<Name, Store>, _replica: ReplicaId, given: Name) {
         const key = storedKey(given);
         const old = store.get(key) ?? inner.empty();
         return deltaOf(type, new Map([[key, inner.hollow(old)]]), new Map([[key, old]]));
       },
+
       clear: ({ store }: State<Name, Store>) => deltaOf(type, type.hollow(store), store),
     } satisfies OrMapMutators<Name, Store>,
   );

@@ -10,6 +10,7 @@
  * Source: M. Weidner and M. Kleppmann, "The Art of the Fugue", 2023.
  */
 
+import type { ByteReader, ByteWriter } from '../encoding/bytes.ts';
 import { type Plain, readPlain, writePlain } from '../encoding/plain.ts';
 import { malformed } from '../errors.ts';
 import { type Crdt, type ReplicaId, readReplica } from './crdt.ts';
@@ -133,50 +134,62 @@ export function orderedList<Value extends Plain>(): Crdt<
     tag: 14,
     initial: () => new Map(),
     value: (state) => inOrder(state).flatMap(({ value }) => (value === undefined ? [] : [value])),
+
     join(left, right) {
       const joined = new Map(left);
       absorb(joined, right);
       return joined;
     },
     absorb,
+
     mutators: {
       insert: (state, replica, position, value) => inserted(state, replica, position, value),
       delete: (state, _replica, position) => deleted(state, position),
     },
-    write(writer, state) {
-      const items = [...state.values()];
-      items.sort((a, b) => a.replica - b.replica || a.counter - b.counter);
-      writer.integer(items.length);
-      for (const { replica, counter, parent, side, value } of items) {
-        writer.integer(replica);
-        writer.integer(counter);
-        const there = value === undefined ? 0 : 1;
-        writer.byte(there + (side === 'left' ? 2 : 0) + (parent === '' ? 4 : 0));
-        if (parent !== '') {
-          const [above, nth] = parent.split('.').map(Number) as [number, number];
-          writer.integer(above);
-          writer.integer(nth);
-        }
-        if (value !== undefined) writePlain(writer, value);
-      }
-    },
-    read(reader) {
-      const state: State<Value> = new Map();
-      for (let rest = reader.atMost(reader.remaining, 'a length'); rest > 0; rest -= 1) {
-        const replica = readReplica(reader);
-        const counter = reader.integer();
-        const flags = reader.atMost(7, 'a flag');
-        const side = (flags & 2) === 0 ? 'right' : 'left';
-        const isRoot = (flags & 4) !== 0;
-        const parent = isRoot
-          ? ''
-          : idOf({ replica: readReplica(reader), counter: reader.integer() });
-        const value = (flags & 1) === 0 ? undefined : (readPlain(reader) as Value);
-        const item: Item<Value> = { replica, counter, parent, side, value };
-        if (state.has(idOf(item))) throw malformed('duplicate item');
-        state.set(idOf(item), item);
-      }
-      return state;
-    },
+
+    write: writeItems,
+    read: readItems,
   };
+}
+
+/** The flags of an encoded item. */
+const HAS_VALUE = 1;
+const IS_LEFT = 2;
+const IS_ROOT = 4;
+
+function writeItems<Value extends Plain>(writer: ByteWriter, state: State<Value>): void {
+  const items = [...state.values()];
+  items.sort((a, b) => a.replica - b.replica || a.counter - b.counter);
+
+  writer.integer(items.length);
+  for (const { replica, counter, parent, side, value } of items) {
+    writer.integer(replica);
+    writer.integer(counter);
+    const place = (side === 'left' ? IS_LEFT : 0) + (parent === '' ? IS_ROOT : 0);
+    writer.byte(place + (value === undefined ? 0 : HAS_VALUE));
+    if (parent !== '') {
+      const [above, nth] = parent.split('.').map(Number) as [number, number];
+      writer.integer(above);
+      writer.integer(nth);
+    }
+    if (value !== undefined) writePlain(writer, value);
+  }
+}
+
+function readItems<Value extends Plain>(reader: ByteReader): State<Value> {
+  const state: State<Value> = new Map();
+  for (let rest = reader.atMost(reader.remaining, 'a length'); rest > 0; rest -= 1) {
+    const replica = readReplica(reader);
+    const counter = reader.integer();
+    const flags = reader.atMost(7, 'a flag');
+    const side = (flags & IS_LEFT) === 0 ? 'right' : 'left';
+    const isRoot = (flags & IS_ROOT) !== 0;
+    const parent = isRoot ? '' : idOf({ replica: readReplica(reader), counter: reader.integer() });
+    const value = (flags & HAS_VALUE) === 0 ? undefined : (readPlain(reader) as Value);
+
+    const item: Item<Value> = { replica, counter, parent, side, value };
+    if (state.has(idOf(item))) throw malformed('duplicate item');
+    state.set(idOf(item), item);
+  }
+  return state;
 }

@@ -34,22 +34,26 @@ export function lwwRegister<Value extends Plain>(): Crdt<
     state.stamp = delta.stamp;
     state.current = delta.current;
   };
+
   return {
     tag: 7,
     initial: () => ({ stamp: NEVER, current: undefined }),
     value: ({ current }) => current,
+
     join(left, right) {
       const joined = { ...left };
       absorb(joined, right);
       return joined;
     },
     absorb,
+
     mutators: {
       set({ stamp }, replica, value, nowMs) {
         const current = storedValue(value);
         return { stamp: stampAfter(stamp, replica, nowMs), current };
       },
     },
+
     write(writer, { stamp, current }) {
       writeStamp(writer, stamp);
       if (current !== undefined) writePlain(writer, current);

@@ -31,8 +31,9 @@ export const resettableCounter: Crdt<State, number, ResettableMutators> & {
   readonly storeType: StoreType<ValuedDots<number>>;
 } = causal(11, type, ({ values }) => values.reduce((sum, value) => sum + value, 0), {
   add({ store, context }: State, replica: ReplicaId, by: number) {
-    if (!Number.isSafeInteger(by))
+    if (!Number.isSafeInteger(by)) {
       throw new RangeError(`the amount must be an integer, got ${String(by)}`);
+    }
     const at = store.dots.findIndex((id, index) => index % 2 === 0 && id === replica);
     const own =
       at < 0

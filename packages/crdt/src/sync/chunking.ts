@@ -71,9 +71,12 @@ export class ChunkTransfer {
   /** Buffers a chunk and requests the next. Returns the complete update after the last chunk. */
   take(from: string, part: Uint8Array): Uint8Array | undefined {
     const reader = new ByteReader(part);
-    const [sum, size, at] = [reader.integer(), reader.integer(), reader.integer()];
-    if (size > MAX_BYTES)
+    const sum = reader.integer();
+    const size = reader.integer();
+    const at = reader.integer();
+    if (size > MAX_BYTES) {
       throw new CrdtError('CRDT_LIMIT', `an update of ${size} bytes exceeds 256 MiB`);
+    }
     let incoming = this.#incoming.get(from);
     if (at === 0 && (incoming?.sum !== sum || incoming.size !== size)) {
       incoming = { sum, size, received: new ByteWriter(part.length), hasProgressed: true };
@@ -91,8 +94,9 @@ export class ChunkTransfer {
     }
     this.#incoming.delete(from);
     const whole = received.take();
-    if (whole.length > size || crc32(whole) !== sum)
+    if (whole.length > size || crc32(whole) !== sum) {
       throw malformed('chunk size or checksum mismatch');
+    }
     return whole;
   }
 

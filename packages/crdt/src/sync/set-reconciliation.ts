@@ -92,8 +92,9 @@ export function decodeSummary(bytes: Uint8Array): Summary {
   const listed = readVersion(reader, reader.atMost(reader.remaining, 'a length'));
   const length = reader.remaining / 4;
   const bits = Math.log2(length / LANES);
-  if (!Number.isInteger(bits) || bits < 0 || bits > MAX_BITS)
+  if (!Number.isInteger(bits) || bits < 0 || bits > MAX_BITS) {
     throw malformed('invalid bucket hashes');
+  }
   const sums = new Uint32Array(length);
   for (let at = 0; at < length; at += 1) sums[at] = readWord(reader);
   return { round, changes, listed, sums };
@@ -124,8 +125,9 @@ export function decodeExcerpt(bytes: Uint8Array): Excerpt {
     next = part + 1;
   }
   const entries = readVersion(reader);
-  if (excerptOf(entries, bits, parts).entries.size < entries.size)
+  if (excerptOf(entries, bits, parts).entries.size < entries.size) {
     throw malformed('entry outside its bucket');
+  }
   return { bits, parts, entries };
 }
 
@@ -141,7 +143,8 @@ export function sumsOf(
   except: VersionVector,
 ): Uint32Array {
   const sums = new Uint32Array(LANES << bits);
-  const [first, second] = [mix(2 * round + 1), mix(2 * round + 2)];
+  const first = mix(2 * round + 1);
+  const second = mix(2 * round + 2);
   for (const [replica, count] of known) {
     if (except.has(replica)) continue;
     const at = LANES * bucketOf(replica, bits);

@@ -66,8 +66,9 @@ export class BaseSnapshot {
     this.#indexes = new Map(replicas.map(({ replica }, index) => [replica, index]));
     let length = 0;
     for (const { replica, sequence, count } of characters) {
-      if (sequence + count > (this.counts.get(replica) ?? 0))
+      if (sequence + count > (this.counts.get(replica) ?? 0)) {
         throw malformed('character id out of range');
+      }
       this.#append(this.#indexes.get(replica) as number, sequence, length);
       length += count;
     }
@@ -104,9 +105,9 @@ export class BaseSnapshot {
       const middle = (low + high + 1) >> 1;
       const run = this.#byId[middle] as number;
       const author = this.#authors.at(run);
-      if (author < wanted || (author === wanted && this.#sequences.at(run) <= sequence))
+      if (author < wanted || (author === wanted && this.#sequences.at(run) <= sequence)) {
         low = middle;
-      else high = middle - 1;
+      } else high = middle - 1;
     }
     const run = this.#byId[low];
     if (run === undefined || this.#authors.at(run) !== wanted) return -1;
@@ -184,6 +185,8 @@ export function readBase(bytes: Uint8Array): BaseSnapshot {
   }
   const last = replicas[reader.integer()];
   if (last === undefined) throw malformed('invalid last event');
+
+  // A run's sequence is stored relative to the end of its author's previous run.
   const characters: CharacterRun[] = [];
   const expected = replicas.map(() => 0);
   for (let rest = reader.atMost(reader.remaining, 'the number of runs'); rest > 0; rest -= 1) {
@@ -196,6 +199,7 @@ export function readBase(bytes: Uint8Array): BaseSnapshot {
     characters.push({ replica: pruned.replica, sequence, count });
     expected[author] = sequence + count;
   }
+
   const text = readText(reader, reader.atMost(MAX_EVENTS, 'the length of the text'));
   reader.finish();
   return new BaseSnapshot({ replicas, lastReplica: last.replica, text, characters });

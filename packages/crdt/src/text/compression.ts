@@ -29,6 +29,8 @@ const NONE: Uint8Array = new Uint8Array(0);
 
 export function compress(bytes: Uint8Array, dictionary: Uint8Array = NONE): Uint8Array {
   const tokens = tokensOf(bytes, dictionary);
+
+  // Count the symbols, so that the frequent ones get the short codes.
   const symbols = new Uint32Array(SYMBOLS);
   const distances = new Uint32Array(DISTANCES);
   for (let at = 0; at < tokens.length; at += 2) {
@@ -40,10 +42,12 @@ export function compress(bytes: Uint8Array, dictionary: Uint8Array = NONE): Uint
     const slot = slotOf(value - 1);
     distances[slot] = (distances[slot] as number) + 1;
   }
+
   const symbolLengths = codeLengths(symbols);
   const distanceLengths = codeLengths(distances);
   const writer = new BitWriter();
   for (const length of [...symbolLengths, ...distanceLengths]) writer.write(length, 4);
+
   const symbolCodes = codesOf(symbolLengths);
   const distanceCodes = codesOf(distanceLengths);
   const put = (codes: Uint16Array, lengths: Uint8Array, symbol: number): void =>
@@ -54,6 +58,7 @@ export function compress(bytes: Uint8Array, dictionary: Uint8Array = NONE): Uint
     writer.write(extra & 0xfff, Math.min(bits, 12));
     if (bits > 12) writer.write(extra >> 12, bits - 12);
   };
+
   for (let at = 0; at < tokens.length; at += 2) {
     const length = tokens.at(at);
     const value = tokens.at(at + 1);
@@ -78,10 +83,13 @@ export function decompress(
   const lengths = new Uint8Array(SYMBOLS + DISTANCES).map(() => reader.bits(4));
   const symbols = decodingTable(lengths.subarray(0, SYMBOLS));
   const distances = decodingTable(lengths.subarray(SYMBOLS));
+
+  // The dictionary precedes the output, so that a match can reach into it.
   const start = dictionary.length;
   const output = new Uint8Array(start + size);
   output.set(dictionary);
   const end = start + size;
+
   for (let at = start; at < end; ) {
     const symbol = reader.symbol(symbols);
     if (symbol < LENGTHS) {
@@ -89,6 +97,7 @@ export function decompress(
       at += 1;
       continue;
     }
+
     const length = readNumber(reader, symbol - LENGTHS) + MIN_MATCH;
     const from = at - readNumber(reader, reader.symbol(distances)) - 1;
     if (from < 0 || length > end - at) throw malformed('invalid reference');
@@ -97,6 +106,7 @@ export function decompress(
     }
     at += length;
   }
+
   reader.finish();
   return output.subarray(start);
 }

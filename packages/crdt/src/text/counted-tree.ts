@@ -243,12 +243,15 @@ export class CountedTree {
     const parent = this.#parents[node] as number;
     const place = this.#slotOf(parent, node) - parent * FANOUT + 1;
     this.#insertChild(parent, place, right, false);
+
     const keep = atEnd ? FANOUT : FANOUT / 2;
     const moved = FANOUT - keep;
     const metrics = this.#metrics;
     this.#move(node * FANOUT + keep, right * FANOUT, moved);
     this.#sizes[node] = keep;
     this.#sizes[right] = moved;
+
+    // Adding the sibling may have split the parent too, so the two nodes can have different parents.
     const home = this.#slotOf(this.#parents[node] as number, node) * metrics;
     const away = this.#slotOf(this.#parents[right] as number, right) * metrics;
     const counts = this.#counts;
@@ -256,6 +259,7 @@ export class CountedTree {
       const slot = right * FANOUT + index;
       (holdsLeaves ? this.#leafParents : this.#parents)[this.#children[slot] as number] = right;
     }
+
     for (let metric = 0; metric < metrics; metric += 1) {
       let sum = 0;
       for (let index = 0; index < moved; index += 1) {

@@ -51,8 +51,9 @@ export function parentsOf({ graph, base }: History, segment: Segment): Version {
   for (const parent of parents ?? [{ replica, sequence: sequence - 1 }]) {
     const event = graph.eventOf(parent.replica, parent.sequence);
     if (event !== BEGINNING) insert(events, event);
-    else if (parent.replica === last?.replica && parent.sequence === last.sequence)
+    else if (parent.replica === last?.replica && parent.sequence === last.sequence) {
       knowsBase = true;
+    }
   }
   if (events.length === 0 && !knowsBase) {
     throw prunedError(`an edit of replica ${replica}${PRUNED_REMEDY}`);

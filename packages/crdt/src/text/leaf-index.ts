@@ -25,9 +25,9 @@ export class LeafIndex {
       const start = at & (PAGE - 1);
       const end = Math.min(PAGE, start + to - at);
       // A short text has only the leaf 0, and so needs no page.
-      if (end - start === PAGE || (this.#pages[at >>> PAGE_BITS] ?? 0) === value)
+      if (end - start === PAGE || (this.#pages[at >>> PAGE_BITS] ?? 0) === value) {
         this.#pages[at >>> PAGE_BITS] = value;
-      else {
+      } else {
         const page = this.#open(at >>> PAGE_BITS);
         for (let index = start; index < end; index += 1) page[index] = value;
       }

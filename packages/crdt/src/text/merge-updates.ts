@@ -42,11 +42,13 @@ export function mergeUpdates(updates: readonly Uint8Array[]): Uint8Array {
       given.push(segment);
     }
   }
+
   for (const segment of aligned(given)) {
     const { replica, sequence, checksum, parents = [] } = segment;
     const end = sequenceAfter(segment);
     merged.add({ replica, sequence, end, parents, content: contentOf(segment), checksum, segment });
   }
+
   const segments: Segment[] = [];
   for (const { segment } of merged.inCausalOrder()) {
     const last = segments.at(-1);
@@ -55,6 +57,7 @@ export function mergeUpdates(updates: readonly Uint8Array[]): Uint8Array {
       segments[segments.length - 1] = { ...last, count: text.length, text };
     } else segments.push(segment);
   }
+
   const writer = new ByteWriter(1024);
   if (merged.base !== undefined) writer.bytes(merged.base.framed);
   for (const [i, segment] of segments.entries()) writeSegment(writer, segment, segments[i - 1]);
@@ -76,7 +79,8 @@ function* aligned(segments: readonly Segment[]): Generator<Segment> {
   );
   for (let rest of segments) {
     const cuts = sorted.get(rest.replica)!;
-    const [start, end] = [rest.sequence, sequenceAfter(rest)];
+    const start = rest.sequence;
+    const end = sequenceAfter(rest);
     for (let next = countWhile(cuts, (cut) => cut <= start); cuts[next]! < end; next += 1) {
       const count = cuts[next]! - rest.sequence;
       yield { ...rest, count, text: rest.text.slice(0, count) };

@@ -85,10 +85,11 @@ export type ChangeListener = (change: TextChange, origin: ChangeOrigin) => void;
 export class Text {
   /** The id under which this replica writes. */
   readonly replica: number;
-  #opened: History | undefined;
+  #decodedHistory: History | undefined;
   /** The loaded data, until its history is first needed. */
   #archive: Archive | undefined;
-  #archived: Uint8Array | undefined;
+  /** The loaded bytes, which `save` returns until the text changes. */
+  #loadedBytes: Uint8Array | undefined;
   readonly #pending: ReturnType<typeof pendingSegments>;
   readonly #pruning: Pruning | undefined;
   readonly #listeners: Listeners<Parameters<ChangeListener>> = new Listeners();
@@ -99,12 +100,13 @@ export class Text {
    * The first local edit that each `Undo` may still revert. The next update announces the minimum.
    */
   readonly #undoFloors: Map<object, number> = new Map();
-  #promise: number | undefined;
+  /** That minimum, until an update has announced it. */
+  #unannouncedFloor: number | undefined;
   #hasEdited = false;
   /** The sequence of the first local edit whose id another writer also used. */
   #conflictAt: number | undefined;
   /** Caches each replica's cursor position after its last event. */
-  readonly #ends: Map<number, number> = new Map();
+  readonly #cursors: Map<number, number> = new Map();
 
   constructor(options: TextOptions) {
     const given = checkOptions('Text', options, FIELDS);
@@ -122,13 +124,13 @@ export class Text {
     const text = new Text(options);
     argument('Text.load: the saved document', bytes, bytesKind);
     text.#archive = readArchive(bytes, text.#pruning);
-    text.#archived = new Uint8Array(bytes);
+    text.#loadedBytes = new Uint8Array(bytes);
     return text;
   }
 
   /** Serializes the text and its history for {@link Text.load}. */
   save(): Uint8Array {
-    return this.#archived?.slice() ?? writeArchive(this.#history);
+    return this.#loadedBytes?.slice() ?? writeArchive(this.#history);
   }
 
   /** The length in UTF-16 code units. */
@@ -160,7 +162,7 @@ export class Text {
   delete(position: number, count = 1): Uint8Array {
     checkRange(this.length, position, count);
     if (count > 0) {
-      const backward = count === 1 && position + 1 === this.#endOf(this.replica);
+      const backward = count === 1 && position + 1 === this.#cursorOf(this.replica);
       this.#edit(backward ? BACKSPACE : DELETE, position, count, '');
     }
     return this.#emitAndTakeUpdate();
@@ -182,10 +184,11 @@ export class Text {
   keep(undo: object, first: number): void {
     argument('keep: the first edit', first, integer(0, this.edits));
     this.#undoFloors.set(undo, first);
-    const told = this.#history.promises.get(this.replica)?.first;
-    if (told !== undefined && this.#pruning === undefined) return;
+    const announced = this.#history.promises.get(this.replica)?.first;
+    // Raising the floor serves only pruning.
+    if (announced !== undefined && this.#pruning === undefined) return;
     const oldest = Math.min(...this.#undoFloors.values());
-    if (oldest > (told ?? -1)) this.#promise = oldest;
+    if (oldest > (announced ?? -1)) this.#unannouncedFloor = oldest;
   }
 
   /**
@@ -215,6 +218,7 @@ export class Text {
     if (!(update instanceof Uint8Array)) argument('apply: the update', update, bytesKind);
     const reader = new ByteReader(update);
     if (update.length === 0 || update[0] === BASE) return this.#applyRest(reader, []);
+
     const first = readSegment(reader, reader.byte(), undefined);
     if (reader.remaining > 0 || !this.#isNext(first)) return this.#applyRest(reader, [first]);
     try {
@@ -336,9 +340,9 @@ export class Text {
     argument('prune: the reports', reports, reportMap);
     const { graph } = this.#history;
     const byId = reportsById(reports, graph.counts(), this.replica);
-    this.#opened = this.#pruning.forget(this.#history, byId, this.replica);
-    this.#archived = undefined;
-    return graph.length - this.#opened.graph.length;
+    this.#decodedHistory = this.#pruning.forget(this.#history, byId, this.replica);
+    this.#loadedBytes = undefined;
+    return graph.length - this.#decodedHistory.graph.length;
   }
 
   /**
@@ -382,58 +386,68 @@ export class Text {
   }
 
   get #history(): History {
-    return this.#opened ?? this.#open();
+    return this.#decodedHistory ?? this.#open();
   }
 
   #open(): History {
     const history = this.#archive?.open() ?? new History();
-    this.#opened = history;
+    this.#decodedHistory = history;
     this.#archive = undefined;
     return history;
   }
 
   #edit(kind: OperationKind, position: number, count: number, text: string): void {
-    if (this.#promise !== undefined) {
-      const promise = this.#promise;
-      this.#promise = undefined;
-      this.#edit(REVERT, promise, 0, '');
+    if (this.#unannouncedFloor !== undefined) {
+      // A revert of no edits is the announcement of an undo floor.
+      const floor = this.#unannouncedFloor;
+      this.#unannouncedFloor = undefined;
+      this.#edit(REVERT, floor, 0, '');
     }
+
     const { replica } = this;
     const { graph } = this.#history;
     const heads = graph.heads;
-    const alone = heads.length === 1 && heads[0] === graph.lastOf(replica);
+    const followsOwnEdit = heads.length === 1 && heads[0] === graph.lastOf(replica);
     const sequence = graph.count(replica);
     if (sequence + eventsOf(kind, count) > MAX_EVENTS) throw new RangeError('too many events');
+
     const segment: Segment = {
       replica,
       sequence,
       kind,
-      offset: position - expectedAt(kind, this.#endOf(replica), sequence),
+      offset: position - expectedAt(kind, this.#cursorOf(replica), sequence),
       count,
       text,
-      parents: alone ? undefined : parentIds(this.#history, heads, replica),
+      parents: followsOwnEdit ? undefined : parentIds(this.#history, heads, replica),
     };
+
     const operation = { kind, position, count, text };
-    if (kind === REVERT) this.#history.merge(replica, operation, heads, this.#collector('local'));
-    else this.#history.append(replica, operation);
-    this.#archived = undefined;
-    this.#ends.set(replica, endOf(kind, position, count));
+    if (kind === REVERT) {
+      this.#history.merge(replica, operation, heads, this.#eventCollector('local'));
+    } else this.#history.append(replica, operation);
+
+    this.#loadedBytes = undefined;
+    this.#cursors.set(replica, endOf(kind, position, count));
     writeSegment(this.#writer, segment);
     this.#hasEdited = true;
-    if (kind !== REVERT) this.#collector('local')?.(changeOf(operation));
+    if (kind !== REVERT) this.#eventCollector('local')?.(changeOf(operation));
   }
 
   #receive(segments: readonly Segment[], detector: ReplicaIdConflictDetector): void {
     // Check for id conflicts twice: first in wire order, to exclude dependents of conflicting
     // edits, then before each merge, because a dependency may have arrived in this same update.
-    const isOurs = (segment: Segment): boolean => !this.#conflicts(segment, detector);
-    const ours = segments.length === 1 ? segments : segments.filter(isOurs);
-    for (const segment of branchByBranch(this.#history, ours)) {
-      if (isOurs(segment) && this.#mergeOrBuffer(segment, detector)) this.#wake([segment.replica]);
+    const isConsistent = (segment: Segment): boolean => !this.#conflicts(segment, detector);
+    const consistent = segments.length === 1 ? segments : segments.filter(isConsistent);
+    for (const segment of branchByBranch(this.#history, consistent)) {
+      if (isConsistent(segment) && this.#mergeOrBuffer(segment, detector)) {
+        this.#mergeUnblocked([segment.replica]);
+      }
     }
+
     const conflict = detector.primaryConflict(this.replica);
-    if (conflict?.replica === this.replica)
+    if (conflict?.replica === this.replica) {
       this.#conflictAt = Math.min(conflict.sequence, this.#conflictAt ?? conflict.sequence);
+    }
     if (conflict) throw replicaTaken(conflict);
   }
 
@@ -450,15 +464,16 @@ export class Text {
     const { history, change } = receive(this.#history, base);
     for (const [replica, count] of base.counts) agreed.set(replica, count);
     if (history === this.#history) return;
-    this.#opened = history;
-    this.#archived = undefined;
-    this.#ends.clear();
+
+    this.#decodedHistory = history;
+    this.#loadedBytes = undefined;
+    this.#cursors.clear();
     if (change !== undefined) this.#events.push([change, 'remote']);
-    this.#wake([...base.counts.keys()]);
+    this.#mergeUnblocked([...base.counts.keys()]);
   }
 
   /** Merges the buffered segments that the new events of the replicas `grown` have unblocked. */
-  #wake(grown: number[]): void {
+  #mergeUnblocked(grown: number[]): void {
     if (this.#pending.size === 0) return;
     for (let replica = grown.pop(); replica !== undefined; replica = grown.pop()) {
       for (;;) {
@@ -489,22 +504,22 @@ export class Text {
   /** Merges a segment that starts at its replica's next sequence. */
   #merge(segment: Segment): void {
     const { replica, sequence, kind, count, text } = segment;
-    this.#archived = undefined;
+    this.#loadedBytes = undefined;
     const parents = parentsOf(this.#history, segment);
-    const position = segment.offset + expectedAt(kind, this.#endOf(replica), sequence);
+    const position = segment.offset + expectedAt(kind, this.#cursorOf(replica), sequence);
     const operation = { kind, position, count, text };
-    this.#history.merge(replica, operation, parents, this.#collector('remote'));
-    this.#ends.set(replica, endOf(kind, position, count));
+    this.#history.merge(replica, operation, parents, this.#eventCollector('remote'));
+    this.#cursors.set(replica, endOf(kind, position, count));
   }
 
   /** Returns the cursor position of `replica` after its last event, in that event's version. */
-  #endOf(replica: number): number {
+  #cursorOf(replica: number): number {
     const history = this.#history;
-    const end = this.#ends.get(replica);
+    const end = this.#cursors.get(replica);
     return end ?? endBefore(history, { replica, sequence: history.graph.count(replica) });
   }
 
-  #collector(origin: ChangeOrigin): ((change: TextChange) => void) | undefined {
+  #eventCollector(origin: ChangeOrigin): ((change: TextChange) => void) | undefined {
     return this.#listeners.all.size === 0
       ? undefined
       : (change) => this.#events.push([change, origin]);

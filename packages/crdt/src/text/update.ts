@@ -98,10 +98,13 @@ export function writeSegment(writer: ByteWriter, segment: Segment, before?: Segm
     writer.byte(CHECKSUM);
     writeWord(writer, checksum);
   }
+
   const continues =
     before !== undefined &&
     before.replica === segment.replica &&
     sequenceAfter(before) === segment.sequence;
+
+  // The commonest update, one ASCII character typed at the cursor, has that character as its head.
   if (kind === INSERT && count === 1 && offset === 0 && !parents && !continues) {
     const code = text.charCodeAt(0);
     if (code < FULL) {
@@ -111,12 +114,14 @@ export function writeSegment(writer: ByteWriter, segment: Segment, before?: Segm
       return;
     }
   }
+
   let head = FULL | kind;
   if (parents !== undefined) head |= HAS_PARENTS;
   if (offset !== 0) head |= HAS_OFFSET;
   if (count !== 1) head |= HAS_COUNT;
   if (continues) head |= CONTINUES;
   writer.byte(head);
+
   if (!continues) {
     writer.integer(segment.replica);
     writer.integer(segment.sequence);
@@ -144,8 +149,11 @@ export function readSegment(
 ): Segment {
   const checksum = first === CHECKSUM ? readWord(reader) : undefined;
   const head = first === CHECKSUM ? reader.byte() : first;
-  if (head >= BASE)
+  if (head >= BASE) {
     throw new CrdtError('CRDT_FORMAT', 'unsupported segment: upgrade or pass `pruning`');
+  }
+
+  // The short form, whose head is the typed character.
   if (head < FULL) {
     const replica = reader.atMost(MAX_REPLICA, 'a replica');
     const sequence = reader.atMost(MAX_EVENTS, 'a sequence');
@@ -161,17 +169,20 @@ export function readSegment(
       checksum,
     );
   }
+
   const kind = (head & KIND) as OperationKind;
   const { replica, sequence } = (head & CONTINUES) === 0 ? readId(reader) : idAfter(before);
   const parents = (head & HAS_PARENTS) === 0 ? undefined : readParents(reader);
   const offset = (head & HAS_OFFSET) === 0 ? 0 : reader.signed();
   const count = (head & HAS_COUNT) === 0 ? 1 : reader.atMost(MAX_EVENTS, 'a length');
+
   checkCount(kind, count);
   if (sequence + eventsOf(kind, count) > MAX_EVENTS) throw malformed('too many events');
   if (kind === REVERT && (offset + count > 0 || sequence + offset < 0)) {
     throw malformed('invalid revert');
   }
   if (sequence === 0 && parents === undefined) throw malformed(NO_PREDECESSOR);
+
   const text = kind === INSERT ? readText(reader, count) : '';
   return segmentOf(replica, sequence, kind, offset, count, text, parents, checksum);
 }

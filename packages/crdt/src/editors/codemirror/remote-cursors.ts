@@ -53,7 +53,8 @@ export const remoteCursors: Extension = [
 function draw(others: readonly Cursor[]): DecorationSet {
   const ranges: Range<Decoration>[] = [];
   for (const { name, colour, anchor, head } of others) {
-    const [from, to] = [Math.min(anchor, head), Math.max(anchor, head)];
+    const from = Math.min(anchor, head);
+    const to = Math.max(anchor, head);
     const attributes = { style: `--other: ${colour}` };
     if (from < to) {
       ranges.push(Decoration.mark({ class: 'cm-otherSelection', attributes }).range(from, to));

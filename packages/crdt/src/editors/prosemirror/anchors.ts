@@ -14,12 +14,14 @@ export function anchorInLine(
   offset: number,
   side: 'left' | 'right',
 ): string | undefined {
-  if (offset === 0 && open)
+  if (offset === 0 && open) {
     return anchorIn(parts, open.strand, indexOf(parts.state, open) + 1, side);
+  }
   let rest = offset;
   for (const run of runs) {
-    if (rest <= run.length)
+    if (rest <= run.length) {
       return anchorIn(parts, run.strand, indexOf(parts.state, run) + rest, side);
+    }
     rest -= run.length;
   }
   return undefined;
@@ -30,27 +32,34 @@ export function blockAnchors(layout: Layout): DerivedTexts {
     const above = pathOf(layout.state, layout.owner);
     return above && [...above, ...layout.fields.name.split('/')];
   };
+
   return {
     anchorAt(parts, path, position, side) {
       const above = fieldPath();
-      if (!above?.every((step, nth) => step === path[nth]) || layout.update().isTree)
+      if (!above?.every((step, nth) => step === path[nth]) || layout.update().isTree) {
         return undefined;
+      }
+
       let entry: Entry | undefined = layout.root;
       for (const step of path.slice(above.length, -1)) {
-        if (step !== 'children')
+        if (step !== 'children') {
           entry = typeof step === 'number' ? entry?.children[step] : undefined;
+        }
       }
       const line = path.at(-1) === 'text' ? entry?.line : undefined;
       if (line === undefined) throw new RangeError(`${path.join('.')} is not a text field`);
+
       const length = line.runs.reduce((sum, run) => sum + run.length, 0);
       argument('anchorAt: the position', position, integer(0, length));
       return anchorInLine(parts, line, position, side);
     },
+
     placeOf(strand, index) {
       const above = fieldPath();
       if (above === undefined || layout.update().isTree || !layout.has(strand)) return undefined;
       const found = layout.locate(strand, index);
       if (found === undefined) return null;
+
       const steps: (string | number)[] = ['text'];
       for (let { entry } = found.line; entry.parent; entry = entry.parent) {
         steps.unshift('children', entry.parent.children.indexOf(entry));

@@ -189,15 +189,18 @@ function isWhole(block: GivenBlock): boolean {
 
 function assignBlock(draft: BlockDraft, block: GivenBlock): void {
   for (const [name, value] of Object.entries(argument('an item', block, aRecord))) {
-    if (!(name in draft))
+    if (!(name in draft)) {
       throw new TypeError(`no field ${name}; a block has ${Object.keys(draft)}`);
+    }
     if (value !== undefined) Object.assign(draft, { [name]: value });
   }
 }
 
 function blockDraft(context: DraftContext, record: Item): BlockDraft {
   const stored = context.writer.draftOf(record);
-  const [text, children] = [new BlockText(context, record), new Blocks(context, record)];
+  const text = new BlockText(context, record);
+  const children = new Blocks(context, record);
+
   return Object.seal({
     get type() {
       return stored.type;
@@ -205,18 +208,21 @@ function blockDraft(context: DraftContext, record: Item): BlockDraft {
     set type(type) {
       if (type !== stored.type) stored.type = type;
     },
+
     get attrs() {
       return stored.attrs;
     },
     set attrs(attrs) {
       Object.assign(stored, { attrs });
     },
+
     get text(): RichTextDraft<string> {
       return strict(text);
     },
     set text(value: unknown) {
       BlockText.assign(text, value);
     },
+
     get children(): BlocksDraft {
       return strict(children);
     },

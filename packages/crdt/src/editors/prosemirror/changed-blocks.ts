@@ -26,26 +26,34 @@ export function changedBlocks(
   doc: Node,
   retained: readonly Retained[],
 ): ChangedBlocks {
-  let [shown, node, position] = [root, doc, 0];
+  let shown = root;
+  let node = doc;
+  let position = 0;
   let margins = marginsOf(root.node, doc, retained);
-  let [oldParent, parent]: (FlatBlock | undefined)[] = [];
+  let oldParent: FlatBlock | undefined;
+  let parent: FlatBlock | undefined;
   let previous: Line | undefined;
+
+  // Descend for as long as the whole change lies within one container.
   for (;;) {
     const { start, end, headSize, tailSize } = unchangedEnds(shown.node, node, margins);
     const middle = <T>(all: readonly T[]): T[] => all.slice(start, all.length - end);
-    const [had, has] = [middle(shown.children), middle(node.children)];
+    const oldChildren = middle(shown.children);
+    const newChildren = middle(node.children);
     position += headSize;
     previous = lastLineOf(shown.children, start) ?? previous;
+
     margins = { head: margins.head - headSize - 1, tail: margins.tail - tailSize - 1 };
     const isInside = retained.length > 0 && margins.head >= 0 && margins.tail >= 0;
-    if (!isInside || !isOneContainer(had, has)) {
+    if (!isInside || !isOneContainer(oldChildren, newChildren)) {
       return {
-        old: flatten(middle(shown.node.children), had, position, oldParent),
-        now: flatten(has, undefined, position, parent),
+        old: flatten(middle(shown.node.children), oldChildren, position, oldParent),
+        now: flatten(newChildren, undefined, position, parent),
         previous,
       };
     }
-    [shown, node] = [had[0] as Shown, has[0] as Node];
+
+    [shown, node] = [oldChildren[0] as Shown, newChildren[0] as Node];
     oldParent = { node: shown.node, position, parent: oldParent, shown, tokens: [] };
     parent = { node, position, parent, shown: undefined, tokens: [], twin: oldParent };
     oldParent.twin = parent;
@@ -54,14 +62,18 @@ export function changedBlocks(
 }
 
 /** Whether both are the same stored container, of which only the children changed. */
-function isOneContainer(had: readonly Shown[], has: readonly Node[]): boolean {
-  const [[old], [now]] = [had, has];
-  if (had.length !== 1 || has.length !== 1 || !old?.entry?.record || !now) return false;
+function isOneContainer(oldChildren: readonly Shown[], newChildren: readonly Node[]): boolean {
+  const [old] = oldChildren;
+  const [now] = newChildren;
+  if (oldChildren.length !== 1 || newChildren.length !== 1 || !old?.entry?.record || !now) {
+    return false;
+  }
   return !old.entry.line && !now.isTextblock && now.childCount > 0 && old.node.sameMarkup(now);
 }
 
 function marginsOf(before: Node, after: Node, retained: readonly Retained[]): Margins {
-  const [first, last] = [retained[0], retained.at(-1)];
+  const first = retained[0];
+  const last = retained.at(-1);
   if (!first || !last) return { head: Number.POSITIVE_INFINITY, tail: Number.POSITIVE_INFINITY };
   const reaches = (start: number, doc: Node): boolean => start + last.length === doc.content.size;
   return {
@@ -73,7 +85,10 @@ function marginsOf(before: Node, after: Node, retained: readonly Retained[]): Ma
 /** Counts and measures the children before and after the change. */
 function unchangedEnds(before: Node, after: Node, { head, tail }: Margins) {
   const most = Math.min(before.childCount, after.childCount);
-  let [start, end, headSize, tailSize] = [0, 0, 0, 0];
+  let start = 0;
+  let end = 0;
+  let headSize = 0;
+  let tailSize = 0;
   for (; start < most; start += 1) {
     const node = before.child(start);
     if (headSize + node.nodeSize > head || !node.eq(after.child(start))) break;

@@ -27,43 +27,55 @@ function stepContent(change: Transaction, old: Node, now: Node, start: number): 
     stepInline(change, old, now, start);
     return;
   }
-  const [before, after] = [old.children, now.children];
+
+  const before = old.children;
+  const after = now.children;
   // Skip the identical ends first: after a keystroke, only one child remains.
   const most = Math.min(before.length, after.length);
   let head = 0;
   let tail = 0;
   let offset = start;
-  for (; head < most && before[head] === after[head]; head += 1)
+  for (; head < most && before[head] === after[head]; head += 1) {
     offset += (before[head] as Node).nodeSize;
-  while (tail < most - head && before[before.length - 1 - tail] === after[after.length - 1 - tail])
+  }
+  while (
+    tail < most - head &&
+    before[before.length - 1 - tail] === after[after.length - 1 - tail]
+  ) {
     tail += 1;
-  const [had, has] = [
-    before.slice(head, before.length - tail),
-    after.slice(head, after.length - tail),
-  ];
-  for (const gap of gapsBetween(had, has, (a, b) => a.eq(b)).reverse()) {
-    const [from, to] = [had.slice(gap.from, gap.to), has.slice(gap.start, gap.end)];
+  }
+
+  const oldMiddle = before.slice(head, before.length - tail);
+  const newMiddle = after.slice(head, after.length - tail);
+  for (const gap of gapsBetween(oldMiddle, newMiddle, (a, b) => a.eq(b)).reverse()) {
+    const removed = oldMiddle.slice(gap.from, gap.to);
+    const added = newMiddle.slice(gap.start, gap.end);
     let position = offset;
-    for (let index = 0; index < gap.from; index += 1) position += (had[index] as Node).nodeSize;
+    for (let index = 0; index < gap.from; index += 1) {
+      position += (oldMiddle[index] as Node).nodeSize;
+    }
     if (
-      from.length !== to.length ||
-      !from.every((node, nth) => isEditable(node, to[nth] as Node))
+      removed.length !== added.length ||
+      !removed.every((node, nth) => isEditable(node, added[nth] as Node))
     ) {
-      replaceMiddle(change, Fragment.from(from), now.copy(Fragment.from(to)), position);
+      replaceMiddle(change, Fragment.from(removed), now.copy(Fragment.from(added)), position);
       continue;
     }
-    position += Fragment.from(from).size;
-    for (let nth = from.length - 1; nth >= 0; nth -= 1) {
-      const [a, b] = [from[nth] as Node, to[nth] as Node];
-      position -= a.nodeSize;
-      stepContent(change, a, b, position + 1);
-      if (a.sameMarkup(b)) continue;
-      if (a.type === b.type && Mark.sameSet(a.marks, b.marks)) {
-        for (const [name, value] of Object.entries(b.attrs)) {
-          if (a.attrs[name] !== value) change.setNodeAttribute(position, name, value);
+
+    position += Fragment.from(removed).size;
+    for (let nth = removed.length - 1; nth >= 0; nth -= 1) {
+      const oldNode = removed[nth] as Node;
+      const newNode = added[nth] as Node;
+      position -= oldNode.nodeSize;
+      stepContent(change, oldNode, newNode, position + 1);
+      if (oldNode.sameMarkup(newNode)) continue;
+      if (oldNode.type === newNode.type && Mark.sameSet(oldNode.marks, newNode.marks)) {
+        for (const [name, value] of Object.entries(newNode.attrs)) {
+          if (oldNode.attrs[name] !== value) change.setNodeAttribute(position, name, value);
         }
-      } else if (canReplace(change, position, b))
-        change.setNodeMarkup(position, b.type, b.attrs, b.marks);
+      } else if (canReplace(change, position, newNode)) {
+        change.setNodeMarkup(position, newNode.type, newNode.attrs, newNode.marks);
+      }
     }
   }
 }
@@ -93,6 +105,7 @@ function stepInline(change: Transaction, old: Node, now: Node, start: number): v
     replaceMiddle(change, old.content, now, start);
     return;
   }
+
   const first = old.content.findDiffStart(now.content);
   const last = old.content.findDiffEnd(now.content);
   if (first === null || last === null) return;
@@ -101,16 +114,22 @@ function stepInline(change: Transaction, old: Node, now: Node, start: number): v
     replaceMiddle(change, old.content, now, start);
     return;
   }
-  const [had, has] = [old, now].map((node) => node.textBetween(0, node.content.size, '', '\uFFFC'));
+
+  const [oldText, newText] = [old, now].map((node) =>
+    node.textBetween(0, node.content.size, '', '\uFFFC'),
+  );
   const isSame = (a: string, b: string): boolean => a === b;
-  for (const gap of gapsBetween(had as string, has as string, isSame).reverse()) {
+  for (const gap of gapsBetween(oldText as string, newText as string, isSame).reverse()) {
     const slice = new Slice(now.content.cut(gap.start, gap.end), 0, 0);
     change.replace(start + gap.from, start + gap.to, slice);
   }
+
+  // The characters are equal now. What remains are marks and inline nodes.
   const edited = change.doc.resolve(start).parent;
   if (edited.content.eq(now.content) || edited.content.size !== now.content.size) return;
   now.forEach((node, offset) => {
-    const [from, to] = [start + offset, start + offset + node.nodeSize];
+    const from = start + offset;
+    const to = start + offset + node.nodeSize;
     if (edited.content.cut(offset, offset + node.nodeSize).eq(Fragment.from(node))) return;
     if (!node.isText) change.replaceWith(from, to, node);
     else {
@@ -130,16 +149,23 @@ interface Gap {
 
 /** Returns the differences around a longest common subsequence, or one gap if that is too costly. */
 function gapsBetween<T>(a: ArrayLike<T>, b: ArrayLike<T>, isSame: (a: T, b: T) => boolean): Gap[] {
-  let [from, to, end] = [0, a.length, b.length];
+  let from = 0;
+  let to = a.length;
+  let end = b.length;
   while (from < to && from < end && isSame(a[from] as T, b[from] as T)) from += 1;
   while (from < to && from < end && isSame(a[to - 1] as T, b[end - 1] as T)) {
     to -= 1;
     end -= 1;
   }
-  const [rows, columns] = [to - from, end - from];
+
+  const rows = to - from;
+  const columns = end - from;
   if (rows + columns === 0) return [];
-  if (rows * columns <= 1 || rows * columns > MAX_ALIGNED_CELLS)
+  if (rows * columns <= 1 || rows * columns > MAX_ALIGNED_CELLS) {
     return [{ from, to, start: from, end }];
+  }
+
+  // Each cell has the length of the longest common subsequence from its row and column on.
   const lengths = new Uint16Array((rows + 1) * (columns + 1));
   const at = (row: number, column: number): number =>
     lengths[row * (columns + 1) + column] as number;
@@ -152,11 +178,17 @@ function gapsBetween<T>(a: ArrayLike<T>, b: ArrayLike<T>, isSame: (a: T, b: T) =
         : Math.max(at(row + 1, column), at(row, column + 1));
     }
   }
+
+  // Follow the table, and collect what lies between the matches.
   const gaps: Gap[] = [];
   let gap: Gap | undefined;
-  for (let [row, column] = [0, 0]; row < rows || column < columns; ) {
+  let row = 0;
+  let column = 0;
+  while (row < rows || column < columns) {
     if (row < rows && column < columns && matches(row, column)) {
-      [row, column, gap] = [row + 1, column + 1, undefined];
+      row += 1;
+      column += 1;
+      gap = undefined;
       continue;
     }
     if (!gap) gaps.push((gap = { from: from + row, to: 0, start: from + column, end: 0 }));

@@ -167,6 +167,7 @@ export function writeMarks(writer: SequenceWriter, line: Line, block: Node): voi
     edits.push(made);
     latest.set(mark.name, made);
   };
+
   const compare = (span: Span, node: Node, parent: NodeType, from: number, to: number): void => {
     const shown = marksFor(parent, span.marks);
     const added = node.marks.filter((mark) => !mark.isInSet(shown)).map(stored);
@@ -178,21 +179,27 @@ export function writeMarks(writer: SequenceWriter, line: Line, block: Node): voi
       edit(from, to, { ...stored(mark), name, value: null });
     }
     for (const mark of added) edit(from, to, mark);
+
     const old = node.isText ? undefined : inlineTypeOf(schema, span);
     if (node.isText || (old && node.hasMarkup(old.type, old.attrs, node.marks))) return;
     const value = [node.type.name, givenAttributes(node)];
     edit(from, to, { name: NODE_MARK, value, expansion: 'none' });
   };
-  let [nth, start] = [0, 0];
+
+  // Walk the nodes and the spans together, and compare them wherever they overlap.
+  let nth = 0;
+  let start = 0;
   block.descendants((node, position, parent) => {
     const end = position + (node.isText ? node.nodeSize : 1);
     for (let span = line.spans[nth]; span && start < end; span = line.spans[nth]) {
       const stop = start + span.text.length;
-      const [from, to] = [Math.max(start, position), Math.min(stop, end)];
+      const from = Math.max(start, position);
+      const to = Math.min(stop, end);
       if (from < to) compare(span, node, (parent ?? block).type, from, to);
       if (stop > end) break;
       [nth, start] = [nth + 1, stop];
     }
   });
+
   for (const { from, to, mark } of edits) writer.mark(line, from, to, mark);
 }

@@ -121,7 +121,8 @@ export class LayoutPatcher {
   /** Rereads a contiguous line, which may have been split. */
   reread(line: Line): boolean {
     const state = this.#state;
-    const [open, close] = [line.open as Address, line.close as Address];
+    const open = line.open as Address;
+    const close = line.close as Address;
     const { start, end } = this.#rangeOf(line);
     const isThere = ({ strand, element }: Address, index: number): boolean =>
       addressAt(state, strand, index).element === element;
@@ -256,7 +257,8 @@ export class LayoutPatcher {
     const text = textIn(state, strand);
     if (text === undefined) return undefined;
     // The delimiters of a tree leaf are implicit, at -1 and at the length.
-    const [from, to] = [Math.max(start, 0), Math.min(end, text.length)];
+    const from = Math.max(start, 0);
+    const to = Math.min(end, text.length);
     const stored = state.textOf(text, state.elements.rangesAt(text.head, from, to - from));
     const words = (start < from ? OPEN : '') + stored + (end > to ? CLOSE : '');
     if (!BLOCKS.test(words)) return undefined;
@@ -278,7 +280,8 @@ export class LayoutPatcher {
     if (layout.isTree) return undefined;
     const text = textIn(this.#state, (neighbour.open as Address).strand) as Container;
     const stored = this.#contiguous.get(text) ?? [];
-    const [shownAt, storedAt] = [layout.lines.indexOf(neighbour), stored.indexOf(neighbour)];
+    const shownAt = layout.lines.indexOf(neighbour);
+    const storedAt = stored.indexOf(neighbour);
     if (storedAt < 0) return undefined;
     const lines: Line[] = [];
     for (const block of blocks) {
@@ -298,7 +301,8 @@ export class LayoutPatcher {
   #place(open: Address, previous: Line | undefined, next: Line | undefined): Entry | undefined {
     const layout = this.#layout;
     const record = layout.recordOf(open);
-    const [left, right] = [this.#pathTo(previous), this.#pathTo(next)];
+    const left = this.#pathTo(previous);
+    const right = this.#pathTo(next);
     if (record === undefined || left === undefined || right === undefined) return undefined;
     const records = [...layout.ancestorsOf(record), record];
     const shared = (path: readonly Entry[]): number =>
@@ -365,7 +369,8 @@ function blockAt(
   const marks: Mark[] = [];
   for (const each of placed) if (each.start <= end && each.end >= start) marks.push(each.mark);
   const runs = length > 2 ? [{ ...addressAt(state, strand, start + 1), length: length - 2 }] : [];
-  const [open, close] = [addressAt(state, strand, start), addressAt(state, strand, end - 1)];
+  const open = addressAt(state, strand, start);
+  const close = addressAt(state, strand, end - 1);
   return { open, close, runs, spans, marks };
 }
 

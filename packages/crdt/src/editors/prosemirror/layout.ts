@@ -165,12 +165,15 @@ export class Layout {
     this.#readStrand(this.start.strand, false, pieces);
     this.isTree = pieces.length === 0;
     this.#treeParents = new Map();
+
     const childrenOf = (item: Item, key: string): readonly Item[] => {
       const list = state.container(item, key);
       return list ? state.itemsOf(list) : [];
     };
     const pending = childrenOf(owner, `l${fields.name}`).toReversed();
     for (const item of pending) this.#treeParents.set(item, undefined);
+
+    // Depth first. A leaf that was split, joined or given another parent departs from the tree.
     for (let item = pending.pop(); item; item = pending.pop()) {
       const children = childrenOf(item, 'lchildren');
       const count = pieces.length;
@@ -182,11 +185,13 @@ export class Layout {
         const isPlain = own.slice(1, -1).every(({ text }) => text.search(STRUCTURE) < 0);
         if (!isWhole || !isPlain || registerOf(state, item, deletedKey(LAST))) this.isTree = false;
       }
+
       const { length } = pieces;
       this.#readStrand({ item, key: AFTER_KEY }, false, pieces);
       if (pieces.length > length || registerOf(state, item, PARENT_KEY) !== undefined) {
         this.isTree = false;
       }
+
       for (const child of children.toReversed()) {
         this.#treeParents.set(child, item);
         pending.push(child);
@@ -258,6 +263,7 @@ export class Layout {
     let strays: Address[] = [];
     let line: Line | undefined;
     let last: Piece | undefined;
+
     const add = (record: Item | undefined): Entry => {
       const parent = path.at(-1) as Entry;
       const entry = entryOf(record, (record?.value as BlockData) ?? NO_DATA, parent);
@@ -266,6 +272,7 @@ export class Layout {
       if (record && !this.entries.has(record)) this.entries.set(record, entry);
       return entry;
     };
+
     const begin = ({ slot }: Piece, open?: Address, record?: Item): Line => {
       const above = record && this.ancestorsOf(record, parents);
       if (above) {
@@ -281,6 +288,7 @@ export class Layout {
         path.length = depth + 1;
         for (const each of above.slice(depth)) add(each);
       } else if (path.length > 1) path.pop();
+
       const entry = add(record);
       const after = open ?? this.start;
       const isContiguous = false;
@@ -300,12 +308,14 @@ export class Layout {
       this.lines.push(entry.line);
       return entry.line;
     };
+
     let isAdjacent = false;
     for (const piece of pieces) {
       const { text, strand, index } = piece;
       const follows = last?.strand === strand && last.index + last.text.length === index;
       isAdjacent &&= follows && piece.slot === line?.slot;
       last = piece;
+
       if (text === OPEN) {
         const open = addressOf(piece);
         const record = this.recordOf(open);
@@ -329,6 +339,8 @@ export class Layout {
         isAdjacent = false;
       }
     }
+
+    // A line without a closing delimiter ends with its last character.
     for (const each of this.lines) {
       const run = each.close ? undefined : each.runs.at(-1);
       if (run) each.after = addressAt(state, run.strand, indexOf(state, run) + run.length - 1);

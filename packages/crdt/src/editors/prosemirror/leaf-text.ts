@@ -13,6 +13,7 @@ export function withoutDelimiters(type: AnyType): AnyType {
       const field = type.bind(name, depth);
       return {
         read: (state, item, before) => field.read(state, item, before),
+
         draft(transaction, item): RichTextDraft<string> {
           const draft = field.draft(transaction, item) as RichTextDraft<string>;
           return strict<RichTextDraft<string>>({
@@ -26,6 +27,7 @@ export function withoutDelimiters(type: AnyType): AnyType {
             mark: (...given) => draft.mark(...given),
           });
         },
+
         assign(transaction, item, value) {
           const given = Array.isArray(value)
             ? value.map((span) => ({ ...span, text: replaced(span?.text) }))

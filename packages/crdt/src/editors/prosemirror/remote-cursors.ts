@@ -17,7 +17,8 @@ const NAME = [
  */
 export function drawn(doc: Node, cursors: readonly Cursor[]): DecorationSet {
   const decorations = cursors.flatMap(({ id, name, colour, anchor, head }) => {
-    const [from, to] = [Math.min(anchor, head), Math.max(anchor, head)];
+    const from = Math.min(anchor, head);
+    const to = Math.max(anchor, head);
     const cursor = Decoration.widget(head, ({ dom }) => flag(dom.ownerDocument, name, colour), {
       key: `${id} ${name} ${colour}`,
       side: 1,

@@ -175,7 +175,8 @@ export class SequenceWriter {
     const ranges: Range[] = [];
     let offset = 0;
     for (const run of runs) {
-      const [start, end] = [Math.max(from - offset, 0), Math.min(to - offset, run.length)];
+      const start = Math.max(from - offset, 0);
+      const end = Math.min(to - offset, run.length);
       offset += run.length;
       if (start >= end) continue;
       const index = indexOf(this.#state, run);

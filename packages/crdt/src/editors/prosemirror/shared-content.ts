@@ -169,7 +169,9 @@ function groupOf(change: Transaction, state: PluginState): Omit<PluginState, 'ot
     doc.childCount !== before.childCount ||
     doc.content.size === before.content.size ||
     change.getMeta('uiEvent') !== undefined;
-  let [start, end, at] = [-1, -1, -1];
+  let start = -1;
+  let end = -1;
+  let at = -1;
   change.mapping.maps[0]?.forEach((from, to, _, newTo) => {
     [start, end, at] = [from, to, newTo];
   });

@@ -69,6 +69,7 @@ export class Renderer {
       known.shown.revision = revision;
       return known.shown;
     }
+
     const isTable = this.#padsTables && type.spec.tableRole === 'table';
     const patched =
       !line && !isTable && known?.shown.node.type === type && this.#patch(known.shown, entry);
@@ -76,6 +77,7 @@ export class Renderer {
       this.#cache.set(entry, { shown: patched, parent, data, revision });
       return patched;
     }
+
     const fitted = type.isTextblock || type.isLeaf ? [] : this.#fit(type, entry.children);
     const children = isTable ? padRows(fitted) : fitted;
     const content = type.isTextblock ? inlineContent(type, line?.spans ?? []) : nodesOf(children);
@@ -109,6 +111,7 @@ export class Renderer {
     return { node: node.copy(content), entry, children, revision: entry.revision };
   }
 
+  /** Renders children so that they satisfy the content expression of `parent`. */
   #fit(parent: NodeType, entries: readonly Entry[]): Shown[] {
     const children: Shown[] = [];
     let match = parent.contentMatch;
@@ -116,6 +119,7 @@ export class Renderer {
       match = match.matchType(shown.node.type) as ContentMatch;
       children.push(shown);
     };
+
     const tryAdd = (entry: Entry, type: NodeType): boolean => {
       if (match.matchType(type) === null) {
         const missing = match.fillBefore(Fragment.from(type.create(attributesFor(type, {}))));
@@ -125,6 +129,7 @@ export class Renderer {
       add(this.#draw(entry, type, parent));
       return true;
     };
+
     const tryWrap = (entry: Entry, type: NodeType): boolean => {
       const [outer] = match.findWrapping(type) ?? [];
       if (outer === undefined) return false;
@@ -132,22 +137,24 @@ export class Renderer {
       add({ node: outer.create(null, nodesOf(inner)), entry: undefined, children: inner });
       return true;
     };
+
+    // Prefer a text block type that needs neither placeholders nor a wrapper.
+    const tryRetype = (entry: Entry): boolean =>
+      this.#textTypes.some((each) => match.matchType(each) && tryAdd(entry, each)) ||
+      this.#textTypes.some((each) => tryAdd(entry, each)) ||
+      this.#textTypes.some((each) => tryWrap(entry, each));
+
     const place = (entry: Entry): void => {
       const type = this.#typeOf(entry);
       if (type && (tryAdd(entry, type) || tryWrap(entry, type))) return;
       if (entry.line === undefined) entry.children.forEach(place);
-      else if (!type || type.isTextblock) {
-        const types = this.#textTypes;
-        if (!types.some((each) => match.matchType(each) && tryAdd(entry, each))) {
-          void (
-            types.some((each) => tryAdd(entry, each)) || types.some((each) => tryWrap(entry, each))
-          );
-        }
-      }
+      else if (!type || type.isTextblock) tryRetype(entry);
     };
+
     entries.forEach(place);
-    for (const node of match.fillBefore(Fragment.empty, true)?.content ?? [])
+    for (const node of match.fillBefore(Fragment.empty, true)?.content ?? []) {
       add(placeholder(node));
+    }
     return children;
   }
 

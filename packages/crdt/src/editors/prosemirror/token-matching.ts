@@ -45,7 +45,8 @@ export function retainedBy(changes: readonly Transaction[]): Retained[] {
   let ranges: Retained[] = [{ from: 0, to: 0, length }];
   for (const map of changes.flatMap(({ mapping }) => mapping.maps)) {
     const kept: Retained[] = [];
-    let [from, to] = [0, 0];
+    let from = 0;
+    let to = 0;
     map.forEach((oldStart, oldEnd, _, newEnd) => {
       kept.push({ from, to, length: oldStart - from });
       [from, to] = [oldEnd, newEnd];
@@ -94,20 +95,24 @@ export function match(
   now: readonly FlatBlock[],
   retained: readonly Retained[],
 ): void {
-  const [had, has] = [old.flatMap(({ tokens }) => tokens), now.flatMap(({ tokens }) => tokens)];
+  const oldTokens = old.flatMap(({ tokens }) => tokens);
+  const newTokens = now.flatMap(({ tokens }) => tokens);
+
   let next = 0;
-  for (const token of had) {
+  for (const token of oldTokens) {
     const position = mapped(retained, token.position);
     if (position === undefined) continue;
-    while ((has[next]?.position ?? position) < position) next += 1;
-    const other = has[next];
+    while ((newTokens[next]?.position ?? position) < position) next += 1;
+    const other = newTokens[next];
     if (other?.position !== position || !isAlike(token, other)) continue;
     pair(token, other);
     next += 1;
   }
-  matchWholeLeaves(old, now, had, has);
+
+  matchWholeLeaves(old, now, oldTokens, newTokens);
   const stays = ({ block }: Token): boolean => !block.isMoved;
-  eachGap(had.filter(stays), has.filter(stays), matchEnds);
+  eachGap(oldTokens.filter(stays), newTokens.filter(stays), matchEnds);
+
   for (const block of now) followText(block);
   for (const block of now) {
     const twin = block.tokens[0]?.twin?.block;
@@ -126,13 +131,17 @@ function followText(block: FlatBlock): void {
     tokens.find(({ twin }, nth) => twin && nth > 0 && nth < tokens.length - 1);
   const text = block.isMoved ? undefined : firstRetained(block)?.twin;
   if (text === undefined || firstRetained(text.block) !== text) return;
-  const [open, oldOpen] = [block.tokens[0] as Token, text.block.tokens[0] as Token];
+  const open = block.tokens[0] as Token;
+  const oldOpen = text.block.tokens[0] as Token;
   const displaced = open.twin ?? oldOpen.twin;
   if (displaced === undefined || displaced === oldOpen || !isAlike(open, oldOpen)) return;
   delete displaced.twin;
   pair(open, oldOpen);
+
   // The containers that were split or joined with the leaf, such as a list item, follow it too.
-  let [now, old, other] = [block.parent, text.block.parent, displaced.block.parent];
+  let now = block.parent;
+  let old = text.block.parent;
+  let other = displaced.block.parent;
   while (now && old && other !== now && other !== old && now.node.type === old.node.type) {
     if (!now.twin && !old.twin) pair(now, old);
     [now, old, other] = [now.parent, old.parent, other?.parent];
@@ -153,21 +162,31 @@ function pair<T extends { twin?: T }>(a: T, b: T): void {
 
 function isAlike(a: Token, b: Token): boolean {
   if (a.character !== b.character) return false;
-  const [x, y] = [a.block.node, b.block.node];
-  return a.character !== OPEN || x.type === y.type || (x.isTextblock && y.isTextblock);
+  const first = a.block.node;
+  const second = b.block.node;
+  return (
+    a.character !== OPEN || first.type === second.type || (first.isTextblock && second.isTextblock)
+  );
 }
 
 /** Calls `visit` with the unmatched tokens between each two matches. */
 function eachGap(
-  had: readonly Token[],
-  has: readonly Token[],
+  oldTokens: readonly Token[],
+  newTokens: readonly Token[],
   visit: (old: readonly Token[], now: readonly Token[]) => void,
 ): void {
-  for (let [a, b] = [0, 0]; a <= had.length && b <= has.length; [a, b] = [a + 1, b + 1]) {
-    const [from, to] = [a, b];
-    while (a < had.length && !had[a]?.twin) a += 1;
-    while (b < has.length && !has[b]?.twin) b += 1;
-    if (a > from && b > to) visit(had.slice(from, a), has.slice(to, b));
+  let oldIndex = 0;
+  let newIndex = 0;
+  while (oldIndex <= oldTokens.length && newIndex <= newTokens.length) {
+    const oldStart = oldIndex;
+    const newStart = newIndex;
+    while (oldIndex < oldTokens.length && !oldTokens[oldIndex]?.twin) oldIndex += 1;
+    while (newIndex < newTokens.length && !newTokens[newIndex]?.twin) newIndex += 1;
+    if (oldIndex > oldStart && newIndex > newStart) {
+      visit(oldTokens.slice(oldStart, oldIndex), newTokens.slice(newStart, newIndex));
+    }
+    oldIndex += 1;
+    newIndex += 1;
   }
 }
 
@@ -175,8 +194,8 @@ function eachGap(
 function matchWholeLeaves(
   old: readonly FlatBlock[],
   now: readonly FlatBlock[],
-  had: readonly Token[],
-  has: readonly Token[],
+  oldTokens: readonly Token[],
+  newTokens: readonly Token[],
 ): void {
   const isFree = ({ tokens }: FlatBlock): boolean =>
     tokens.length > 0 && tokens.every(({ twin }) => !twin);
@@ -188,15 +207,17 @@ function matchWholeLeaves(
     else byText.set(keyOf(block), [block]);
   }
   if (byText.size === 0) return;
+
   // Number the gaps between the tokens that the steps retained.
   const gaps = new Map<FlatBlock, number>();
-  for (const tokens of [had, has]) {
+  for (const tokens of [oldTokens, newTokens]) {
     let gap = 0;
     for (const { twin, block } of tokens) {
       if (twin) gap += 1;
       else gaps.set(block, gap);
     }
   }
+
   let last = -1;
   for (const block of now.filter(isFree)) {
     const same = byText.get(keyOf(block)) ?? [];
@@ -208,6 +229,7 @@ function matchWholeLeaves(
     // An empty block is moved only if it is the very same node.
     const isMove = line?.open && line.close && (identical >= 0 || block.tokens.length > 2);
     if (!stays && !isMove) continue;
+
     same.splice(same.indexOf(twin), 1);
     if (stays) last = twin.position;
     else [block.isMoved, twin.isMoved] = [true, true];
@@ -219,12 +241,14 @@ function matchEnds(old: readonly Token[], now: readonly Token[]): void {
   const most = Math.min(old.length, now.length);
   const isTrail = (token: Token | undefined): boolean =>
     /[\uDC00-\uDFFF]/.test(token?.character ?? '');
-  let [start, end] = [0, 0];
+  let start = 0;
+  let end = 0;
   while (start < most && isAlike(old[start] as Token, now[start] as Token)) start += 1;
   // Keep surrogate pairs whole.
   if (start > 0 && isTrail(old[start])) start -= 1;
-  while (end < most - start && isAlike(old.at(-1 - end) as Token, now.at(-1 - end) as Token))
+  while (end < most - start && isAlike(old.at(-1 - end) as Token, now.at(-1 - end) as Token)) {
     end += 1;
+  }
   if (end > 0 && isTrail(old.at(-end))) end -= 1;
   for (let nth = 0; nth < start; nth += 1) pair(old[nth] as Token, now[nth] as Token);
   for (let nth = 1; nth <= end; nth += 1) pair(old.at(-nth) as Token, now.at(-nth) as Token);
@@ -247,7 +271,8 @@ function matchContainers(
   }
   // A moved or replaced container is recognized by its children.
   for (const block of now.toReversed()) {
-    const [parent, other] = [block.parent, block.twin?.parent];
+    const parent = block.parent;
+    const other = block.twin?.parent;
     if (parent && other && !parent.twin && !other.twin && parent.node.type === other.node.type) {
       pair(parent, other);
     }

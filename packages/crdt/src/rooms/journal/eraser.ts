@@ -93,14 +93,16 @@ export class Eraser {
 
   /** Returns the version of the first note to keep, or 0 if none can go. */
   async #workThroughNotes(): Promise<number> {
-    let [fromVersion, notes] = [0, 0];
+    let fromVersion = 0;
+    let notes = 0;
     for await (const page of this.#journal.read({ stream: ERASURES })) {
       for (const { data, version, position } of page) {
         if (notes++ > 0) fromVersion = version;
         if (position <= this.#done) continue;
         // A checkpoint that holds this room's records also holds the later deletions.
-        if (this.#isClosed || !(await this.#retry(decodeErasure(data), position)))
+        if (this.#isClosed || !(await this.#retry(decodeErasure(data), position))) {
           return fromVersion;
+        }
         this.#done = position;
       }
     }

@@ -167,8 +167,9 @@ export class Feed {
         if (record.position <= this.#position) return records.reverse();
         const { data } = record;
         bytes += data instanceof Uint8Array ? data.length : JSON.stringify(data ?? null).length;
-        if (records.push(record) === MAX_BACKLOG_RECORDS || bytes > MAX_BACKLOG_BYTES)
+        if (records.push(record) === MAX_BACKLOG_RECORDS || bytes > MAX_BACKLOG_BYTES) {
           return undefined;
+        }
       }
     }
     return records.reverse();

@@ -187,8 +187,9 @@ export class JournalLog extends RoomLog {
     const previous = this.#snapshot;
     await this.cursor.write(draft);
     const { fromVersion = 1 } = this.#snapshot ?? {};
-    if (this.#snapshot !== previous && fromVersion > 1)
+    if (this.#snapshot !== previous && fromVersion > 1) {
       this.#ports.trim(this.cursor.stream, fromVersion);
+    }
   }
 
   #draftUpdate(): Draft {
@@ -208,7 +209,9 @@ export class JournalLog extends RoomLog {
 
   #draftSnapshot(): Draft {
     const { events, mark, isMarkWritten } = this;
-    const [previous, pruned, version] = [this.#snapshot, this.#pruned, this.document.version()];
+    const previous = this.#snapshot;
+    const pruned = this.#pruned;
+    const version = this.document.version();
     const body = encodeSnapshot({
       identity: crc32(this.#identity()),
       pruned,

@@ -55,7 +55,8 @@ export function decodePiece(data: unknown): Piece {
   if (!(data instanceof Uint8Array)) throw malformed('a record of a room must have bytes');
   const reader = new ByteReader(data);
   checkFormat(reader.byte());
-  const [id, index] = [reader.integer(), reader.integer()];
+  const id = reader.integer();
+  const index = reader.integer();
   const bytes = reader.bytes(reader.integer());
   return { id, index, bytes, rest: reader.bytes(reader.remaining) };
 }
@@ -91,7 +92,8 @@ export function encodeSnapshot({ identity, pruned, mark, update }: Snapshot): Ui
 
 export function decodeSnapshot(body: Uint8Array): Snapshot {
   const reader = new ByteReader(body);
-  const [identity, pruned] = [reader.integer(), reader.integer()];
+  const identity = reader.integer();
+  const pruned = reader.integer();
   const markBytes = reader.bytes(reader.integer());
   const mark = markBytes.length === 0 ? undefined : decodeWatermark(markBytes);
   return { identity, pruned, mark, update: reader.bytes(reader.remaining) };

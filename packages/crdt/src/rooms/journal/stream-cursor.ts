@@ -208,7 +208,9 @@ export class StreamCursor {
   async #readAll(): Promise<{ entries: Entry[]; first: number; last: number; position: number }> {
     for (let attempt = 1; ; attempt += 1) {
       let entries: Entry[] = [];
-      let [first, last, position] = [0, 0, 0];
+      let first = 0;
+      let last = 0;
+      let position = 0;
       let corruption: CrdtError | undefined;
       this.#assembler = new EntryAssembler();
       try {
@@ -219,8 +221,10 @@ export class StreamCursor {
             ({ version: last, position } = record);
             try {
               const entry = this.#assemble(record);
-              if (entry !== undefined && isCheckpoint(entry))
-                [entries, corruption] = [[], undefined];
+              if (entry !== undefined && isCheckpoint(entry)) {
+                entries = [];
+                corruption = undefined;
+              }
               if (entry !== undefined) entries.push(entry);
             } catch (error) {
               // A later snapshot or deletion makes this record obsolete.
