@@ -124,6 +124,7 @@ export async function readBuild(
   const { routes = {}, dynamicRoutes = {}, notFoundRoutes = [] } = manifest;
   // Next.js sets the variable from its settings, except under `useSkewCookie`.
   const deploymentId: unknown = process.env.NEXT_DEPLOYMENT_ID || config.deploymentId;
+
   const locales: readonly string[] = config.i18n?.locales ?? [];
   const shells = Object.keys(dynamicRoutes)
     .filter((route) => typeof dynamicRoutes[route]!.fallback === 'string')
@@ -138,6 +139,7 @@ export async function readBuild(
       return dynamicRoutes[srcRoute]?.fallback === false && !dataRoute?.endsWith('.json');
     }),
   );
+
   const startedAtMs = Number(await files.text(START_FILE));
   // A build that ran without the handler has no start time.
   const fingerprint = startedAtMs || (manifest.preview && checksumOf(manifest.preview));
@@ -188,14 +190,17 @@ async function readPage(files: Files, key: string, kind: string | undefined): Pr
   const { headers, status, postponed, segmentPaths, routeCache } = await files.json(`${base}.meta`);
   // Two routes can match one path, and the files belong to one of them.
   if (routeCache !== undefined && routeCache.key !== key) return undefined;
+
   if (kind === 'APP_ROUTE') {
     const body = await files.bytes(`${base}.body`);
     return body && { kind, body, headers, status };
   }
+
   const html = await files.text(`${base}.html`);
   if (html === undefined) return undefined;
   const page = { kind, html, headers, status };
   if (kind === 'PAGES') return { ...page, pageData: await files.json(`${base}.json`) };
+
   // A partly prerendered page has no complete payload. Next.js 16.0 has one for prefetching.
   const rscData =
     (await files.bytes(`${base}.prefetch.rsc`)) ??

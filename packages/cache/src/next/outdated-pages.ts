@@ -10,21 +10,20 @@
  */
 import { systemClock } from '@ds/clock';
 import { DURABLE } from '../redis/entry.ts';
-import type { TieredCache } from '../redis/tiered-cache.ts';
+import { type HandlerCache, readTimeMs } from './handler-cache.ts';
 
 /** Every value of a `TieredCache` needs a TTL. */
 const LASTING_MS = 10 * 365 * 86_400_000;
 const RESTORE_DELAY_MS = 1_000;
 
 export class OutdatedPages {
-  readonly #cache: TieredCache<unknown>;
+  readonly #cache: HandlerCache;
   /** For each tag, the time up to which builds have outdated pages with it. */
   readonly #known = new Map<string, number>();
   #isRestoreScheduled = false;
 
-  constructor(cache: TieredCache<unknown>) {
+  constructor(cache: HandlerCache) {
     this.#cache = cache;
-    // A cache from an older copy of this package lacks the method.
     cache.onReset?.(() => this.#scheduleRestore());
   }
 
@@ -42,9 +41,7 @@ export class OutdatedPages {
   async record(tag: string, atMs: number): Promise<number> {
     // Servers of 0.9.0 read and write only the second key.
     const keys = [`${DURABLE}next1:built-tag:${tag}`, `next1:built-tag:${tag}`];
-    const times = (await Promise.all(
-      keys.map((key) => this.#cache.fetch(key, () => 0)),
-    )) as number[];
+    const times = await Promise.all(keys.map((key) => readTimeMs(this.#cache, key)));
     const latestMs = this.remember(tag, Math.max(atMs, ...times));
 
     try {
