@@ -17,7 +17,8 @@ export function batched<K, V>(load: BatchLoader<K, V>): Loader<K, V | undefined>
   /** The batch that is still accepting keys. */
   let open: Batch<K, V> | undefined;
   const begin = (): Batch<K, V> => {
-    const [keys, controller]: [K[], AbortController] = [[], new AbortController()];
+    const keys: K[] = [];
+    const controller = new AbortController();
     const run = async (): Promise<ReadonlyMap<K, V>> => {
       // Yield one microtask, so that all keys of this batch have been requested.
       await undefined;
@@ -31,6 +32,7 @@ export function batched<K, V>(load: BatchLoader<K, V>): Loader<K, V | undefined>
     };
     return { keys, controller, waiting: 0, values: run() };
   };
+
   return async (key, { signal }) => {
     open ??= begin();
     const batch = open;
@@ -61,7 +63,8 @@ function assertSameKeyType<K, V>(key: K, values: ReadonlyMap<K, V>): void {
   if (!isId || values.get(key) !== undefined) return;
   const other = typeof key === 'string' ? Number(key) : String(key);
   if (values.get(other as K) === undefined) return;
-  const [asked, got] = [typeof key, typeof other];
+  const asked = typeof key;
+  const got = typeof other;
   throw new TypeError(
     `Cache.fetchMany: load was called with the ${asked} ${key}, but returned the ${got} ${key}`,
   );

@@ -79,7 +79,7 @@ export interface CacheStatus {
 const NEVER = Number.POSITIVE_INFINITY;
 /** Stands for omitted options, which need no check. */
 const NO_OPTIONS: CacheFetchOptions = {};
-const SWEPT = 1_000;
+const SLOTS_PER_SWEEP = 1_000;
 const SWEEP_EVERY_MS = 1;
 /**
  * From this TTL on, a write reuses the cached clock reading. That is faster, but may shorten the
@@ -118,10 +118,11 @@ export class Cache<K, V> {
   #hits = 0;
   #misses = 0;
   #staleHits = 0;
-  #started = 0;
-  #failed = 0;
+  #startedLoads = 0;
+  #failedLoads = 0;
   readonly #durations = new LatencyHistogram();
-  #hand = 0;
+  /** The last slot that a sweep has checked. */
+  #sweptSlot = 0;
   #sweptAtMs = -NEVER;
 
   constructor(options: CacheOptions<K, V>) {
@@ -134,6 +135,7 @@ export class Cache<K, V> {
     if ((maxWeight === NEVER) !== (given.weigh === undefined)) {
       throw new TypeError('Cache: maxWeight and weigh must be passed together');
     }
+
     const { clock = systemClock, policy = 'adaptive', loadTimeoutMs = 30_000 } = given;
     this.#options = given;
     this.#entries = new Entries({ maxEntries, maxWeight, policy, random, onRemove });
@@ -141,6 +143,7 @@ export class Cache<K, V> {
     this.#loads = new InFlightLoads(timers, loadTimeoutMs, given.finishAbandonedLoads);
     this.#time = new CachedClock(clock);
     this.#random = random;
+
     this.#ttlMs = given.ttlMs ?? NEVER;
     const { weigh, sliding = false, ttlJitter = 0 } = given;
     this.#slides = sliding;
@@ -174,6 +177,7 @@ export class Cache<K, V> {
 
   /** Removes the entry that a read missed, if it is too old even for a stale read. */
   #afterTimedMiss(slot: number): void {
+    // The caller may now compute the value, and that time must not count against a short TTL.
     if (this.#ttlMs < LONG_TTL_MS) this.#time.invalidate();
     if (slot < 0) return;
     this.#removeIfExpired(slot, this.#time.now());
@@ -440,8 +444,9 @@ export class Cache<K, V> {
       entries.touch(slot);
       if (this.#slides) this.#slide(slot);
       const value = entries.valueAt(slot);
-      if (this.#refreshesEarly && this.#isDueEarly(slot, remainingMs))
+      if (this.#refreshesEarly && this.#isDueEarly(slot, remainingMs)) {
         this.#refresh(key, load, options);
+      }
       return value;
     }
 
@@ -480,8 +485,8 @@ export class Cache<K, V> {
       hits: this.#hits,
       misses: this.#misses,
       staleHits: this.#staleHits,
-      loads: this.#started,
-      failedLoads: this.#failed,
+      loads: this.#startedLoads,
+      failedLoads: this.#failedLoads,
       loading: this.#loads.size,
       meanLoadMs: this.#durations.meanMs,
       p50LoadMs: this.#durations.percentileMs(0.5),
@@ -511,12 +516,14 @@ export class Cache<K, V> {
     if (ttlMs !== NEVER) this.#entries.enableExpiry();
     if (ttlMs < LONG_TTL_MS) this.#time.invalidate();
     const now = this.#entries.timed ? this.#sweepOnce() : 0;
+
     const { weigh } = this.#options;
     const slot =
       weigh === undefined
         ? this.#entries.put(key, value)
         : this.#entries.putWeighed(key, value, weigh);
     if (slot < 0) return false;
+
     if (this.#entries.timed) {
       const { ttlJitter = 0 } = this.#options;
       const lifetimeMs = ttlJitter === 0 ? ttlMs : ttlMs * (1 - ttlJitter * this.#random());
@@ -530,7 +537,7 @@ export class Cache<K, V> {
   }
 
   /**
-   * Removes expired entries incrementally: checks the next {@link SWEPT} slots, once per
+   * Removes expired entries incrementally: checks the next {@link SLOTS_PER_SWEEP} slots, once per
    * millisecond in which there is a write. Returns the current time.
    */
   #sweepOnce(): number {
@@ -542,9 +549,11 @@ export class Cache<K, V> {
   #sweep(now: number): void {
     this.#sweptAtMs = now;
     const { places } = this.#entries.index;
-    for (let left = Math.min(SWEPT, places); left > 0; left -= 1) {
-      this.#hand = this.#hand + 1 < places ? this.#hand + 1 : 0;
-      if (now >= this.#entries.expiresAt(this.#hand)) this.#removeIfExpired(this.#hand, now);
+    for (let left = Math.min(SLOTS_PER_SWEEP, places); left > 0; left -= 1) {
+      this.#sweptSlot = this.#sweptSlot + 1 < places ? this.#sweptSlot + 1 : 0;
+      if (now >= this.#entries.expiresAt(this.#sweptSlot)) {
+        this.#removeIfExpired(this.#sweptSlot, now);
+      }
     }
   }
 
@@ -561,7 +570,7 @@ export class Cache<K, V> {
 
   #loadOrFallBack(key: K, load: Loader<K, V>, options: CacheFetchOptions): Promise<V> {
     this.#loads.dropAbandoned(key);
-    const running = this.#join(key, options) ?? this.#start(key, load, options);
+    const running = this.#joinLoad(key, options) ?? this.#startLoad(key, load, options);
     let result = this.#loads.wait(running, options.signal);
 
     // A tag was deleted during this load. Whether the result carries it is known only on completion.
@@ -584,7 +593,7 @@ export class Cache<K, V> {
   }
 
   /** Joins the load in flight for `key`, if any, and merges the caller's TTL and tags into it. */
-  #join(key: K, options: EntryOptions): Load<K, V> | undefined {
+  #joinLoad(key: K, options: EntryOptions): Load<K, V> | undefined {
     const running = this.#loads.get(key);
     running?.addCallerOptions(this.#ttlMs, options);
     return running;
@@ -592,12 +601,17 @@ export class Cache<K, V> {
 
   /** Reloads in the background. A failure is counted and published, and the old value stays. */
   #refresh(key: K, load: Loader<K, V>, { signal: _, ...options }: CacheFetchOptions): void {
-    if (this.#join(key, options) === undefined) this.#start(key, load, options, true);
+    if (this.#joinLoad(key, options) === undefined) this.#startLoad(key, load, options, true);
   }
 
-  #start(key: K, load: Loader<K, V>, options: CacheFetchOptions, inBackground = false): Load<K, V> {
+  #startLoad(
+    key: K,
+    load: Loader<K, V>,
+    options: CacheFetchOptions,
+    inBackground = false,
+  ): Load<K, V> {
     argument('Cache.fetch: the key', key, KEY);
-    this.#started += 1;
+    this.#startedLoads += 1;
     const operation = loads.hasSubscribers
       ? startOperation(loads, { key, background: inBackground })
       : undefined;
@@ -619,6 +633,7 @@ export class Cache<K, V> {
         (error: unknown) => (hadNoLoader(error) ? operation.end() : operation.fail(error)),
       );
     }
+
     const { waitUntil = this.#options.waitUntil } = options;
     waitUntil?.(running.promise.catch(() => {}));
     running.outlivesRequest = waitUntil !== undefined;
@@ -627,7 +642,7 @@ export class Cache<K, V> {
 
   readonly #onLoadFailed = (error: unknown, key: K): void => {
     if (hadNoLoader(error)) return;
-    this.#failed += 1;
+    this.#failedLoads += 1;
     if (loadFailed.hasSubscribers) loadFailed.publish({ key, error });
   };
 

@@ -75,7 +75,8 @@ export class KeyvStore {
 
   /** Resolves to the key's unexpired value, or undefined. */
   async get<Value>(key: string): Promise<Value | undefined> {
-    const [cache, cacheKey] = [this.#cache, this.#cacheKey(key)];
+    const cache = this.#cache;
+    const cacheKey = this.#cacheKey(key);
     return (isShared(cache) ? await cache.getShared(cacheKey) : cache.get(cacheKey)) as
       | Value
       | undefined;
@@ -89,12 +90,14 @@ export class KeyvStore {
 
   /** Stores the value for `ttlMs`, or for the cache's default TTL. A negative TTL deletes it. */
   async set(key: string, value: unknown, ttlMs?: number): Promise<boolean> {
-    const [cache, cacheKey] = [this.#cache, this.#cacheKey(key)];
+    const cache = this.#cache;
+    const cacheKey = this.#cacheKey(key);
     if (typeof ttlMs === 'string') ttlMs = this.#parseTtl(ttlMs);
     if (typeof ttlMs === 'number' && ttlMs < 0) {
       await cache.delete(cacheKey);
       return true;
     }
+
     const isEndless = typeof ttlMs === 'number' && ttlMs > MAX_TTL_MS;
     const options = ttlMs ? { ttlMs: isEndless ? MAX_TTL_MS : ttlMs } : undefined;
     if (!isShared(cache)) return cache.set(cacheKey, value, options);
@@ -120,7 +123,8 @@ export class KeyvStore {
 
   /** Deletes the key, and resolves to whether it was present. */
   async delete(key: string): Promise<boolean> {
-    const [cache, cacheKey] = [this.#cache, this.#cacheKey(key)];
+    const cache = this.#cache;
+    const cacheKey = this.#cacheKey(key);
     if (!isShared(cache)) return cache.delete(cacheKey);
     if (this.#isUnderKeyv6 && key === namespaceOf(key) + ALL_KEYS) {
       await cache.deleteTag(tagOf(namespaceOf(key)));

@@ -38,6 +38,7 @@ export function countHits(
   argument('countHits: the capacity', capacity, integer(1));
   argument('countHits: the requests', requests, requestsKind);
   if (policy === 'belady') return beladyHits(capacity, requests);
+
   const chooser = createPolicy<unknown>(policy, {
     capacity: () => capacity,
     hashOf: hashKey,
@@ -46,6 +47,7 @@ export function countHits(
   const slots = new Map<unknown, number>();
   const keys: unknown[] = [];
   let hits = 0;
+
   for (let i = 0; i < requests.length; i += 1) {
     const key = requests[i];
     const slot = slots.get(key);
@@ -54,6 +56,7 @@ export function countHits(
       chooser.hit(slot);
       continue;
     }
+
     let free = slots.size;
     if (free === capacity) {
       free = chooser.victim(key);

@@ -56,6 +56,7 @@ export function picture(rates: readonly Curve[]): string {
     EDGE.left + (index * (WIDTH - EDGE.left - EDGE.right)) / Math.max(1, count - 1);
   const y = (rate: number): number =>
     HEIGHT - EDGE.bottom - rate * (HEIGHT - EDGE.top - EDGE.bottom);
+
   const grid = [0, 0.25, 0.5, 0.75, 1].map(
     (rate) =>
       `<path d="M${EDGE.left} ${y(rate)}H${WIDTH - EDGE.right}" stroke="#ddd"/>` +
@@ -65,6 +66,7 @@ export function picture(rates: readonly Curve[]): string {
     ({ capacity }, index) =>
       `<text x="${x(index)}" y="${HEIGHT - 18}" text-anchor="middle">${capacity}</text>`,
   );
+
   const labels = spread(rates.map(({ points }) => y(points.at(-1)!.rate)));
   const lines = rates.map(({ policy, points }, index) => {
     const path = points
@@ -77,6 +79,7 @@ export function picture(rates: readonly Curve[]): string {
       `${policy}</text>`
     );
   });
+
   const size = `viewBox="0 0 ${WIDTH} ${HEIGHT}" width="${WIDTH}" height="${HEIGHT}"`;
   const style = 'font-family="sans-serif" font-size="12" fill="#444"';
   return `<svg xmlns="http://www.w3.org/2000/svg" ${size} ${style}>

@@ -212,8 +212,9 @@ class WriteBehindQueue<K, V> {
    * @param options the options of the cache entry
    */
   async set(key: K, value: V, options?: EntryOptions): Promise<void> {
-    if (value === undefined)
+    if (value === undefined) {
       throw new TypeError('WriteBehind.set: the value is undefined; use delete() to remove a key');
+    }
     if (options !== undefined) checkOptions('WriteBehind.set', options, ENTRY_FIELDS);
     return this.#accept(key, value, options && copyOptions(options));
   }
@@ -246,6 +247,7 @@ class WriteBehindQueue<K, V> {
     given?.throwIfAborted();
     await this.#entering;
     if (this.#queue.isWrittenUpTo(this.#lastId)) return;
+
     await new Promise<void>((resolve, reject) => {
       const settle = (error?: unknown): void => {
         offAbort(given, leave);
@@ -310,11 +312,13 @@ class WriteBehindQueue<K, V> {
       argument('WriteBehind: with a store, a key', key, plainKey);
       if (value !== undefined) argument('WriteBehind: with a store, a value', value, plainData);
     }
+
     this.#lastId += 1;
     const change = { id: this.#lastId, key, value, written: deepCopy(value) };
     const recorded = this.#log?.append(change);
     // Avoids an unhandled rejection. The promise is awaited below, after earlier changes.
     recorded?.catch(() => {});
+
     const before = this.#entering;
     this.#enteringCount += 1;
     this.#latestEntering.set(key, change);
@@ -344,7 +348,7 @@ class WriteBehindQueue<K, V> {
   }
 
   /** Writes batches until the queue is empty, or until a pause, whose end resumes the work. */
-  async #work(isAfterPause = false): Promise<void> {
+  async #work({ isAfterPause = false } = {}): Promise<void> {
     const { delayMs = 100, maxBatch = 500 } = this.#options;
     this.#isWorking = true;
     for (let isDue = isAfterPause; this.#queue.size > 0; isDue = false) {
@@ -373,6 +377,7 @@ class WriteBehindQueue<K, V> {
       this.#batchSize = Math.ceil(changes.length / 2);
       void this.#report(error, changes);
     }
+
     await this.#log?.clean().catch((error: unknown) => void this.#report(error, []));
     for (const flush of this.#flushes) {
       // Later flushes cover at least the same changes.
@@ -402,7 +407,7 @@ class WriteBehindQueue<K, V> {
     this.#wake = () => {
       this.#pauseTimer?.cancel();
       this.#wake = undefined;
-      void Promise.resolve().then(() => this.#work(true));
+      void Promise.resolve().then(() => this.#work({ isAfterPause: true }));
     };
   }
 

@@ -33,7 +33,7 @@ import { carriesAll, Retagging } from '../tags.ts';
 import { Directory } from './directory.ts';
 import { DirectoryDriver, type Exchange } from './directory-driver.ts';
 import { Leases, type OwnerLease } from './leases.ts';
-import { type Held, LocalStore, valueForCaller } from './local-store.ts';
+import { type LocalCopy, LocalStore, valueForCaller } from './local-store.ts';
 import {
   type ClusterRequest,
   type ClusterResponse,
@@ -93,8 +93,7 @@ const FETCH_FIELDS: Fields<FetchOptions> = {
 const DELETE_FIELDS: Fields<DeleteOptions> = { timeoutMs: positive, signal: signalKind };
 const UPDATE_FIELDS: Fields<UpdateOptions> = { ...FETCH_FIELDS, ...DELETE_FIELDS };
 
-/** Renewals per lease period. */
-const RENEWALS = 4;
+const RENEWALS_PER_LEASE = 4;
 /** Maximum number of recently invalidated keys for which this node accepts an update offer. */
 const MAX_RECALLED = 1_000;
 
@@ -111,7 +110,7 @@ const MAX_RECALLED = 1_000;
  * ```
  */
 export class ClusterCache<V> implements AsyncDisposable {
-  readonly #cache: Cache<string, Held>;
+  readonly #cache: Cache<string, LocalCopy>;
   readonly #memory: LocalStore;
   readonly #fetcher: RemoteFetcher<V>;
   readonly #directory: Directory;
@@ -119,7 +118,7 @@ export class ClusterCache<V> implements AsyncDisposable {
   readonly #exchange: Exchange;
   readonly #leases = new Leases();
   /** Lease that covers this node's own keys. It expires if the node stops observing the view. */
-  readonly #own = new Lease();
+  readonly #ownLease = new Lease();
   readonly #ownership: OwnershipTracker;
   readonly #view: () => ClusterView | undefined;
   readonly #unknownOwners: UnknownOwners;
@@ -135,7 +134,7 @@ export class ClusterCache<V> implements AsyncDisposable {
    * Id of the latest invalidation, by which the owner recognizes a retry. It starts at a random
    * value, so that incarnations do not share ids.
    */
-  #deletions: number;
+  #lastInvalidationId: number;
   readonly #retagging = new Retagging<void>();
   #hits = 0;
   #misses = 0;
@@ -164,25 +163,31 @@ export class ClusterCache<V> implements AsyncDisposable {
           'or an owner could not confirm its ownership in time',
       );
     }
+
     const { rules } = this;
     const self = transport.self;
-    const draw = (): number => Math.floor(random() * 2 ** 48);
-    const life = draw();
+    const randomId = (): number => Math.floor(random() * 2 ** 48);
+    const life = randomId();
     this.#view = viewGetter(view);
     this.#clock = clock;
     this.#self = self;
     this.#leaseMs = leaseMs;
     this.#viewLagMs = viewLagMs;
-    this.#deletions = draw();
+    this.#lastInvalidationId = randomId();
+
     this.#ownership = new OwnershipTracker({
       self,
       viewLagMs,
       maxGapMs: Math.max(0, leaseMs - viewLagMs),
     });
     this.#cache = new Cache(localOptions(given));
-    const [cache, ownership, own, leases] = [this.#cache, this.#ownership, this.#own, this.#leases];
+    const cache = this.#cache;
+    const ownership = this.#ownership;
+    const own = this.#ownLease;
     this.#memory = new LocalStore({ cache, clock, ownership, rules, own });
     const memory = this.#memory;
+
+    // As an owner, this node tracks and recalls the copies of its keys.
     const forget = (scope: Scope): void => this.#forget(scope);
     this.#directory = new Directory({
       self,
@@ -198,7 +203,7 @@ export class ClusterCache<V> implements AsyncDisposable {
         set: (key, stored) => memory.set(key, stored),
         forget,
       },
-      firstId: draw(),
+      firstId: randomId(),
     });
     this.#exchange = new Requests({
       transport,
@@ -214,12 +219,14 @@ export class ClusterCache<V> implements AsyncDisposable {
       clock,
       forget,
       offered: (key) => this.#takeOffer(key),
-      repeatMs: leaseMs / RENEWALS,
+      repeatMs: leaseMs / RENEWALS_PER_LEASE,
     });
+
+    // As a sharer, it fetches values from their owners.
     this.#fetcher = new RemoteFetcher({
       cache,
       memory,
-      leases,
+      leases: this.#leases,
       rules,
       clock,
       self,
@@ -232,6 +239,7 @@ export class ClusterCache<V> implements AsyncDisposable {
       ownerOf: (key) => this.#observeView()?.ownerOf(key).node,
       request: (to, body, how) => this.#request(to, body, how),
     });
+
     const { onProblem = (problem) => console.warn(`@ds/cache: ${problem}`) } = given;
     const report = (problem: string) => invokeSafely('@ds/cache: onProblem', onProblem, problem);
     this.#disagreements = new ViewDisagreements({
@@ -246,6 +254,7 @@ export class ClusterCache<V> implements AsyncDisposable {
       consequence: 'its keys are not cached and cannot be deleted',
       onProblem: report,
     });
+
     this.#exchange.serve((from, request, context) => {
       this.#compareViews(from, request, this.#observeView());
       return this.#owner.answer(from, request, context);
@@ -280,6 +289,7 @@ export class ClusterCache<V> implements AsyncDisposable {
     const { signal, ...entry } = checkOptions('ClusterCache.fetch', options, FETCH_FIELDS);
     this.#checkOpen();
     signal?.throwIfAborted();
+
     let held = this.#memory.read(key);
     if (held !== undefined) {
       this.#hits += 1;
@@ -292,6 +302,7 @@ export class ClusterCache<V> implements AsyncDisposable {
         throw error;
       }
     }
+
     const { tags = [] } = entry;
     // Version 0 marks an uncached value, which needs no tags.
     if (held.version === 0 || carriesAll(held.tags, tags)) {
@@ -322,6 +333,7 @@ export class ClusterCache<V> implements AsyncDisposable {
     const { timeoutMs, ...entry } = given;
     await this.delete(key, { timeoutMs, signal: entry.signal });
     const value = await this.fetch(key, load, entry);
+
     for (const node of nodesOf(this.#observeView() ?? NO_VIEW)) {
       if (node === this.#self) continue;
       // A lost offer is harmless: that node fetches the value on its next miss.
@@ -372,7 +384,7 @@ export class ClusterCache<V> implements AsyncDisposable {
     this.#closed = true;
     this.#timer?.cancel();
     this.#unknownOwners.close();
-    this.#own.end();
+    this.#ownLease.end();
     this.#cache.clear();
     for (const [owner, lease] of this.#leases) {
       lease.end();
@@ -403,7 +415,7 @@ export class ClusterCache<V> implements AsyncDisposable {
       this.#fetcher.viewChanged(nodesOf(latest!));
     }
     const { view } = this.#ownership;
-    if (view !== undefined) this.#own.extend(now, this.#leaseMs);
+    if (view !== undefined) this.#ownLease.extend(now, this.#leaseMs);
     return view;
   }
 
@@ -416,7 +428,7 @@ export class ClusterCache<V> implements AsyncDisposable {
   }
 
   #heartbeat(): void {
-    this.#timer = this.#clock.setTimer(this.#leaseMs / RENEWALS, () => {
+    this.#timer = this.#clock.setTimer(this.#leaseMs / RENEWALS_PER_LEASE, () => {
       // Stop once the transport is closed: leases expire, and a timer would keep the process alive.
       if (this.#exchange.isClosed()) return;
       this.#observeView();
@@ -478,6 +490,7 @@ export class ClusterCache<V> implements AsyncDisposable {
     });
   }
 
+  /** Asks the owners of `scope` until all of them have confirmed under one view. */
   async #invalidate(scope: Scope, options: DeleteOptions = {}): Promise<void> {
     const defaultMs = 4 * this.#leaseMs + 2 * this.#viewLagMs;
     const { signal, timeoutMs = defaultMs } = checkOptions(
@@ -487,18 +500,21 @@ export class ClusterCache<V> implements AsyncDisposable {
     );
     this.#checkOpen();
     signal?.throwIfAborted();
+
     this.#forget(scope);
-    this.#deletions += 1;
-    const id = this.#deletions;
+    this.#lastInvalidationId += 1;
+    const id = this.#lastInvalidationId;
     const endMs = this.#clock.monotonic() + timeoutMs;
     const confirmed = new Set<NodeId>();
     let epoch = -1;
     let cause: unknown;
+
     // No attempt starts after the deadline, so a pause beyond it would only delay the rejection.
     const pause = async (): Promise<void> => {
-      const pauseMs = Math.min(this.#leaseMs / RENEWALS, endMs - this.#clock.monotonic());
+      const pauseMs = Math.min(this.#leaseMs / RENEWALS_PER_LEASE, endMs - this.#clock.monotonic());
       if (pauseMs > 0) await sleep(this.#clock, Math.ceil(pauseMs), signal);
     };
+
     const ask = async (owner: NodeId): Promise<void> => {
       const how = { timeoutMs: this.#leaseMs, ...(signal && { signal }) };
       try {
@@ -512,6 +528,7 @@ export class ClusterCache<V> implements AsyncDisposable {
       }
       await pause();
     };
+
     for (;;) {
       this.#checkOpen();
       const view = this.#observeView();
@@ -519,12 +536,17 @@ export class ClusterCache<V> implements AsyncDisposable {
       // must wait out its leases.
       if (view !== undefined && view.epoch !== epoch) confirmed.clear();
       epoch = view?.epoch ?? epoch;
-      const left = view && ownersOf(scope, view).filter((owner) => !confirmed.has(owner));
-      if (left?.length === 0) return;
-      if (this.#exchange.isClosed()) throw notInvalidated(scope, 'the transport is closed', cause);
-      if (this.#clock.monotonic() >= endMs) throw notInvalidated(scope, silence(left), cause);
-      if (left === undefined) await pause();
-      else await Promise.all(left.map(ask));
+
+      const unconfirmed = view && ownersOf(scope, view).filter((owner) => !confirmed.has(owner));
+      if (unconfirmed?.length === 0) return;
+      if (this.#exchange.isClosed()) {
+        throw notInvalidatedError(scope, 'the transport is closed', cause);
+      }
+      if (this.#clock.monotonic() >= endMs) {
+        throw notInvalidatedError(scope, describeUnconfirmed(unconfirmed), cause);
+      }
+      if (unconfirmed === undefined) await pause();
+      else await Promise.all(unconfirmed.map(ask));
     }
   }
 }
@@ -541,7 +563,7 @@ function localOptions<V>(options: ClusterCacheOptions<V>) {
   return {
     ...(maxEntries !== undefined && { maxEntries }),
     ...(maxWeight !== undefined && { maxWeight }),
-    ...(weigh && { weigh: (held: Held, key: string) => weigh(held.value as V, key) }),
+    ...(weigh && { weigh: (held: LocalCopy, key: string) => weigh(held.value as V, key) }),
     ...(ttlJitter !== undefined && { ttlJitter }),
     ...(loadTimeoutMs !== undefined && { loadTimeoutMs }),
     ...(policy && { policy }),
@@ -550,11 +572,13 @@ function localOptions<V>(options: ClusterCacheOptions<V>) {
   };
 }
 
-function silence(left: readonly NodeId[] | undefined): string {
-  return left === undefined ? 'the membership is unknown' : `no response from ${left.join(', ')}`;
+function describeUnconfirmed(unconfirmed: readonly NodeId[] | undefined): string {
+  return unconfirmed === undefined
+    ? 'the membership is unknown'
+    : `no response from ${unconfirmed.join(', ')}`;
 }
 
-function notInvalidated({ by, text }: Scope, why: string, cause: unknown): CacheError {
+function notInvalidatedError({ by, text }: Scope, why: string, cause: unknown): CacheError {
   const message = `the ${by} '${text}' may still be served: ${why}`;
   return new CacheError('CACHE_NOT_INVALIDATED', message, { cause });
 }

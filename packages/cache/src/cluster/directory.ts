@@ -157,17 +157,20 @@ export class Directory {
       this.#answer(asker, REFUSED);
       return;
     }
+
     const session = from === self ? undefined : this.#sessionOf(from, life, nowMs);
     if (session !== undefined && !this.#admit(key, session, nowMs)) {
       this.#answer(asker, REFUSED);
       return;
     }
+
     const stored = home.get(key);
     if (stored !== undefined) {
       const isKnown = stored.version === version;
       this.#answer(asker, isKnown ? unchanged(session, stored) : found(session, stored));
       return;
     }
+
     const waiting: Waiting = { asker, from, session, sinceMs: nowMs, id };
     const load = this.#loads.get(key);
     // A newer request from the loader means that it abandoned the load or never received the grant.
@@ -389,6 +392,7 @@ export class Directory {
       moment: this.#sharers.moment,
       waitsFor: new Set(rules.toWaitFor(holders)),
     };
+
     this.#recalls.set(name, recall);
     for (const session of holders) {
       this.#effects.push({ type: 'recall', recall: name, session, scope });
@@ -406,6 +410,7 @@ export class Directory {
       waitsFor.delete(session);
       if (scope.by === 'key') this.#sharers.remove(scope.text, session, moment);
     }
+
     const start = this.#startOf(scope);
     const isOwned = this.#options.rules.isStillOwned(recall.epoch, start);
     const isComplete = waitsFor.size === 0 && nowMs >= recall.confirmsFromMs;
@@ -414,6 +419,7 @@ export class Directory {
       for (const { asker } of recall.askers) this.#answer(asker, isOwned ? DONE : REFUSED);
       return;
     }
+
     const isDue = ({ sinceMs }: { sinceMs: number }): boolean => {
       return nowMs - sinceMs >= this.#longPollMs;
     };

@@ -197,7 +197,8 @@ function decode(plain: unknown): Message {
   argument('count', count, COUNT);
   if (deleted === undefined) return plain as Message;
   const { key, tag, all } = (deleted ?? {}) as { key?: unknown; tag?: unknown; all?: unknown };
-  if (typeof (key ?? tag) !== 'string' && all !== true)
+  if (typeof (key ?? tag) !== 'string' && all !== true) {
     throw new TypeError('deleted must name a key, a tag or all');
+  }
   return plain as Message;
 }

@@ -17,7 +17,7 @@ import type { OwnershipTracker } from './ownership-tracker.ts';
 import type { ClusterRules } from './safety-rules.ts';
 
 /** An entry of the local cache. */
-export interface Held {
+export interface LocalCopy {
   /** Deeply frozen, so that callers can share it. */
   readonly value: unknown;
   readonly hasBytes: boolean;
@@ -45,7 +45,7 @@ const MAX_SWEEPS = 16;
 const SWEEP_ENTRIES = 2_000;
 
 export interface LocalStoreOptions {
-  readonly cache: Cache<string, Held>;
+  readonly cache: Cache<string, LocalCopy>;
   readonly clock: Clock;
   readonly ownership: OwnershipTracker;
   readonly rules: ClusterRules;
@@ -63,19 +63,19 @@ export class LocalStore implements OwnedValues {
   }
 
   /** Returns the entry if it may be served now. */
-  read(key: string): Held | undefined {
+  read(key: string): LocalCopy | undefined {
     const { cache, clock } = this.#options;
     const held = cache.get(key);
     return held?.lease.holds(clock) && this.#isValid(key, held) ? held : undefined;
   }
 
   /** Returns the entry even if it may not be served, since its version may still be current. */
-  peek(key: string): Held | undefined {
+  peek(key: string): LocalCopy | undefined {
     return this.#options.cache.peek(key);
   }
 
   /** Builds an entry for the local cache. */
-  hold(shared: Shared, version: number, lease: Lease): Held {
+  hold(shared: Shared, version: number, lease: Lease): LocalCopy {
     this.#order += 1;
     const { tags, value } = shared;
     const isOwn = lease === this.#options.own;
@@ -106,7 +106,7 @@ export class LocalStore implements OwnedValues {
     else this.#sweep(text);
   }
 
-  #isValid(key: string, held: Held): boolean {
+  #isValid(key: string, held: LocalCopy): boolean {
     for (const { prefix, order } of this.#sweeps) {
       if (held.order <= order && key.startsWith(prefix)) return false;
     }
@@ -152,6 +152,6 @@ export function entryOptions(
 }
 
 /** Returns the value for one caller. Bytes cannot be frozen, so a value with bytes is copied. */
-export function valueForCaller({ value, hasBytes }: Held): unknown {
+export function valueForCaller({ value, hasBytes }: LocalCopy): unknown {
   return hasBytes ? copyPlain(value) : value;
 }

@@ -16,12 +16,12 @@ import { instant, Lease } from '../lease.ts';
 import { copyOptions, noLoader } from '../loader.ts';
 import { InFlightLoads } from '../single-flight.ts';
 import type { Leases } from './leases.ts';
-import { entryOptions, type Held, type LocalStore } from './local-store.ts';
+import { entryOptions, type LocalCopy, type LocalStore } from './local-store.ts';
 import type { ClusterRequest, ClusterResponse, KeepMs, Shared } from './messages.ts';
 import type { ClusterRules } from './safety-rules.ts';
 
 export interface RemoteFetcherOptions {
-  readonly cache: Cache<string, Held>;
+  readonly cache: Cache<string, LocalCopy>;
   readonly memory: LocalStore;
   readonly leases: Leases;
   readonly rules: ClusterRules;
@@ -97,7 +97,7 @@ export class RemoteFetcher<V> {
     load: Loader<string, V>,
     entry: EntryOptions,
     signal: AbortSignal | undefined,
-  ): Promise<Held> {
+  ): Promise<LocalCopy> {
     const { cache, memory, clock, rules } = this.#options;
     // Any cached entry is invalid, or the caller would have hit. Its version is still useful.
     const known = memory.peek(key);
@@ -110,7 +110,7 @@ export class RemoteFetcher<V> {
     });
   }
 
-  async #run(key: string, work: Work<V>): Promise<Held> {
+  async #run(key: string, work: Work<V>): Promise<LocalCopy> {
     const fetch: Fetch = { cover: undefined };
     this.#fetches.set(key, fetch);
     try {
@@ -120,7 +120,7 @@ export class RemoteFetcher<V> {
     }
   }
 
-  async #ask(key: string, work: Work<V>, fetch: Fetch): Promise<Held> {
+  async #ask(key: string, work: Work<V>, fetch: Fetch): Promise<LocalCopy> {
     const { leaseMs, clock, self, own, leases, ownerOf } = this.#options;
     const { signal } = work.context;
     for (;;) {
@@ -188,7 +188,7 @@ export class RemoteFetcher<V> {
     lease: Lease,
     key: string,
     work: Work<V>,
-  ): Promise<Held> {
+  ): Promise<LocalCopy> {
     const { leaseMs, self, request, memory } = this.#options;
     const tell = (body: ClusterRequest): Promise<ClusterResponse> => {
       return request(owner, body, { timeoutMs: leaseMs });
@@ -217,7 +217,7 @@ export class RemoteFetcher<V> {
    * Loads while the owner is unavailable. The result is not cached, and loads of a key run one at a
    * time.
    */
-  async #loadWithoutOwner(key: string, work: Work<V>, fetch: Fetch): Promise<Held> {
+  async #loadWithoutOwner(key: string, work: Work<V>, fetch: Fetch): Promise<LocalCopy> {
     const { signal, keep } = work.context;
     fetch.cover = undefined;
     for (let other = this.#alone.get(key); other; other = this.#alone.get(key)) {
@@ -267,7 +267,7 @@ export class RemoteFetcher<V> {
   }
 
   /** Builds the entry that the local cache stores, unless the fetch was invalidated meanwhile. */
-  #keep({ context }: Work<V>, shared: Shared, version: number, lease: Lease): Held {
+  #keep({ context }: Work<V>, shared: Shared, version: number, lease: Lease): LocalCopy {
     context.keep(entryOptions(shared.keepMs, shared.tags));
     return this.#options.memory.hold(shared, version, lease);
   }
@@ -278,8 +278,8 @@ interface Work<V> {
   readonly load: Loader<string, V>;
   readonly entry: EntryOptions;
   /** The copy that this node held before. */
-  readonly known: Held | undefined;
-  readonly context: LoadContext<Held>;
+  readonly known: LocalCopy | undefined;
+  readonly context: LoadContext<LocalCopy>;
 }
 
 function aged(keepMs: KeepMs, byMs: number): KeepMs {

@@ -247,6 +247,7 @@ export class Adaptive<K> extends Policy<K> {
       lru.add();
       return 1 | (lru.epoch << LAST_SHIFT);
     }
+
     const lruHits = lru.use(lastUse(mark));
     if ((mark & REJECTED) !== 0) {
       const age = (this.#tick - (mark >>> TICK_SHIFT)) & TIMES;
@@ -294,6 +295,7 @@ export class Adaptive<K> extends Policy<K> {
           this.#lists.toFront(PROTECTED, last);
         }
       }
+
       const oldest = this.#lists.last(PROBATION);
       if (oldest < 0) return this.#lists.last(PROTECTED);
       if ((this.#states[oldest]! & USED) === 0 || chances >= MAX_CHANCES) return oldest;
@@ -350,7 +352,8 @@ export class Adaptive<K> extends Policy<K> {
   /** Ages the frequencies of entries and of marks together, so that they stay comparable. */
   #halveUses(): void {
     this.#requests = 0;
-    const [states, marks] = [this.#states, this.#marks];
+    const states = this.#states;
+    const marks = this.#marks;
     for (let i = 0; i < states.length; i += 1) states[i] = halved(states[i]!);
     for (let i = 1; i < marks.length; i += 2) marks[i] = halved(marks[i]!);
   }

@@ -42,8 +42,9 @@ export class S3Fifo<K> extends Policy<K> {
 
   victim(): number {
     const small = this.#smallCapacity();
-    if (this.#queues.sizes[SMALL]! < small && this.#queues.sizes[MAIN]! > 0)
+    if (this.#queues.sizes[SMALL]! < small && this.#queues.sizes[MAIN]! > 0) {
       return this.#fromMain();
+    }
     while (this.#queues.sizes[SMALL]! > 0) {
       const slot = this.#queues.last(SMALL);
       if (this.#uses[slot]! <= 1) return slot;

@@ -84,6 +84,8 @@ function ioRedisDriver(client: IoRedis): Driver {
   const isCluster = client.isCluster === true;
   const primaries = async (scope: Scope): Promise<IoRedis[]> => {
     if (!isCluster) return [client];
+
+    // A temporary client discovers the primaries, because the user's need not be connected.
     const cluster = client.duplicate([], {
       lazyConnect: true,
       clusterRetryStrategy: () => null,
@@ -97,11 +99,13 @@ function ioRedisDriver(client: IoRedis): Driver {
       problem = error.lastNodeError ?? error;
     });
     scope.defer(() => cluster.disconnect());
+
     await cluster.connect().catch((error) => Promise.reject(problem ?? error));
     const nodes = cluster.nodes('master');
     cluster.disconnect();
     return nodes;
   };
+
   return {
     isCluster,
     keyPrefix: String(client.options?.keyPrefix ?? ''),

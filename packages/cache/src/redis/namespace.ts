@@ -64,14 +64,17 @@ export class Namespace {
       const generation = await redis.get(this.#generationKey);
       this.#run = (await redis.get(this.#runKey)) ?? '';
       const [run, marker = ''] = this.#run.split(' ');
-      if (runId !== undefined ? run === runId : (await script('EXISTS', marker)).every(isOne))
-        break;
+      const isCurrent =
+        runId !== undefined ? run === runId : (await script('EXISTS', marker)).every(isOne);
+      if (isCurrent) break;
+
       const loading = script('LOAD', `return '${runId ?? this.#options.randomId()}'`);
       const connections = redis.pairs.map(({ commands }) => commands);
       const [digest = ''] = (await (runId ? unlessRefused(loading, connections) : loading)) ?? [];
       // A run id recurs when a former primary is promoted again.
-      if (runId !== undefined && run !== '')
+      if (runId !== undefined && run !== '') {
         await redis.eval(REPLACE, this.#generationKey, this.#options.randomId(), generation ?? '');
+      }
       const next = `${runId ?? String(digest).slice(0, 12)} ${digest}`;
       await redis.eval(REPLACE, this.#runKey, next, this.#run);
     }
@@ -123,7 +126,9 @@ export class Namespace {
       const doubts = this.#doubts;
       const [, run, generation] = await Promise.all(names.map((name) => redis.get(name)));
       if (run && generation) {
-        [this.#run, this.#generation, this.#doubtsAtRead] = [run, generation, doubts];
+        this.#run = run;
+        this.#generation = generation;
+        this.#doubtsAtRead = doubts;
         const next = `${this.#options.prefix}:${run.split(' ')[0]}.${generation}`;
         const previous = this.current;
         this.current = next;

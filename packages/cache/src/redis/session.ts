@@ -130,6 +130,7 @@ export class Session {
       if (entry?.startsWith(CLAIM)) return { type: 'busy' };
       const found = entry === null ? undefined : await this.#found(key, entry, 0, lease);
       if (found !== undefined) return { type: 'value', ...found };
+
       const claim = `${CLAIM}${this.#uniqueId()}`;
       const claimMs = Math.ceil(this.#options.claimMs);
       this.#wrote(name, claim);
@@ -210,6 +211,8 @@ export class Session {
           if (await this.#swap(name, old, entry, keepMs)) return;
         }
       }
+
+      // Earlier calls that are still stamping their tags must not overwrite this one.
       for (const earlier of sets) {
         if (earlier === write) break;
         sets.delete(earlier);
@@ -217,6 +220,7 @@ export class Session {
       this.#wrote(name, entry);
       await this.redis.send(name, ['set', name, entry, 'PX', `${keepMs}`]);
     };
+
     this.#sets.set(key, (this.#sets.get(key) ?? new Set()).add(write));
     try {
       await this.#inCurrentNamespace(write);
@@ -234,7 +238,8 @@ export class Session {
 
   async stamp(tags: readonly string[], ttlMs: number): Promise<Stamp> {
     const lease = this.#readLease();
-    const [leastMs, extendedMs] = [Math.ceil(ttlMs), Math.ceil(2 * ttlMs) + TAG_SLACK_MS];
+    const leastMs = Math.ceil(ttlMs);
+    const extendedMs = Math.ceil(2 * ttlMs) + TAG_SLACK_MS;
     const stampOne = async (tag: string): Promise<[string, string]> => {
       const name = this.#namespace.current + tagSuffix(tag);
       const version = await this.redis.eval(STAMP, name, this.#uniqueId(), leastMs, extendedMs);
@@ -305,12 +310,14 @@ export class Session {
       this.redis.lose(error);
       throw error;
     }
+
     const { versions, text, expiresAtMs } = entry;
     let lease: Lease | undefined = base;
     if (versions.length > 0) {
       await Promise.all(versions.map(([tag]) => this.#readTag(tag)));
       lease = this.#tags.narrow(lease, versions);
     }
+
     const remainingMs = expiresAtMs - this.redis.ownerOf(this.#nameOf(key)).now();
     if (lease === undefined || !(remainingMs > -staleMs)) return undefined;
     return { text, remainingMs, lease, tags: versions.map(([tag]) => tag) } satisfies Found;
@@ -336,10 +343,12 @@ export class Session {
     const isAboutNamespace = this.#namespace.notice(name);
     if (current === '') return;
     if (isAboutNamespace) this.#check(this.#namespace.refresh());
+
     if (name === undefined) return;
     const { key, tag } = parseSuffix(this.#suffixOf(name) ?? '');
     if (tag !== undefined) this.#check(this.#readTag(tag));
     if (key === undefined) return;
+
     const write = this.#writes.get(name);
     const report = (): void => {
       if (write?.isSuperseded !== false) this.#options.onChange(key);

@@ -52,8 +52,9 @@ export class ChangeLog<K, V> {
 
   constructor(store: ChangeStore, name: string) {
     const text = new TextEncoder().encode(name);
-    if (text.length > MOST_NAME_BYTES)
+    if (text.length > MOST_NAME_BYTES) {
       throw new RangeError(`the queue's name is too long: ${name}`);
+    }
     const names = open.get(store) ?? new Set();
     if (names.has(name)) {
       throw new TypeError(`the queue '${name}' is open already; close it, or choose another name`);
