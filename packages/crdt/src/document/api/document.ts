@@ -86,11 +86,11 @@ export class Document<S extends DocumentSchema> {
     partsOf = (document) => ({
       state: document.#state,
       commits: document.#commits,
-      begin: (copy) => document.#begin(copy),
+      begin: (copy) => document.#replaceState(copy),
       change: (act, mergeUndo) => document.#change(act, mergeUndo),
       revert: (which, filter) => document.#revert(which, filter),
       canRevert: (which, filter) =>
-        document.#steps[which === 'undo' ? 'canUndo' : 'canRedo'](filter),
+        document.#undoStack[which === 'undo' ? 'canUndo' : 'canRedo'](filter),
     });
   }
 
@@ -102,7 +102,7 @@ export class Document<S extends DocumentSchema> {
   #inbox!: Inbox;
   #writer: OperationWriter | undefined;
   readonly #field: Field;
-  #steps!: UndoStack;
+  #undoStack!: UndoStack;
   /** The first local event that this replica has announced it may still revert. */
   #undoFloor = 0;
   #listeners: Listeners<Parameters<DocumentListener>> | undefined;
@@ -121,7 +121,7 @@ export class Document<S extends DocumentSchema> {
     this.#options = { ...given, pruning: given.pruning ?? given.forgetting };
     this.#field = bind(given.schema);
     const commits = new Commits();
-    this.#begin({ commits, state: new State(commits) });
+    this.#replaceState({ commits, state: new State(commits) });
   }
 
   /**
@@ -187,12 +187,12 @@ export class Document<S extends DocumentSchema> {
 
   /** Whether there is a local change to undo. */
   get canUndo(): boolean {
-    return this.#steps.canUndo(ANY_STEP);
+    return this.#undoStack.canUndo(ANY_STEP);
   }
 
   /** Whether there is an undone change to redo. */
   get canRedo(): boolean {
-    return this.#steps.canRedo(ANY_STEP);
+    return this.#undoStack.canRedo(ANY_STEP);
   }
 
   /**
@@ -214,7 +214,7 @@ export class Document<S extends DocumentSchema> {
    * @param edits drop only the steps that start before this value of {@link edits}
    */
   clearUndo(edits: number = this.edits): void {
-    this.#steps.clear(argument('clearUndo: the edits', edits, integer(0)));
+    this.#undoStack.clear(argument('clearUndo: the edits', edits, integer(0)));
   }
 
   /**
@@ -227,7 +227,7 @@ export class Document<S extends DocumentSchema> {
   apply(update: Uint8Array): VersionVector {
     argument('apply: the update', update, bytesKind);
     if (isArchive(update)) throw malformed('a saved document: use Document.load');
-    return this.#act('apply', 'remote', () => this.#receive(update));
+    return this.#mutateAndNotify('apply', 'remote', () => this.#receive(update));
   }
 
   /**
@@ -243,10 +243,12 @@ export class Document<S extends DocumentSchema> {
     });
     if (replicaIdOf(replica) === this.replica) throw new RangeError('replica must be a new id');
     this.#checkIdle('withNewReplicaId');
+
     const replacement = new Document({ ...this.#options, replica });
     const until = new Map(this.version());
     until.set(this.replica, this.#inbox.conflictAt ?? this.edits);
     replacement.apply(updateFor(this.#commits, new Map(), { until }));
+
     const from = { replica: this.replica, sequence: replacement.version().get(this.replica) ?? 0 };
     replayUnderNewId(this.#commits, replacement.#commits, from, (act) =>
       replacement.#transact(act),
@@ -314,7 +316,7 @@ export class Document<S extends DocumentSchema> {
     const { pruning } = this.#options;
     if (!pruning) throw new TypeError('the `pruning` option is required');
     this.#checkIdle('forget');
-    const sequence = this.#steps.first ?? this.edits;
+    const sequence = this.#undoStack.first ?? this.edits;
     // `pruning` resolves names itself, which keeps that code out of bundles that do not prune. Its
     // released type mentions only ids.
     const byId = reports as ReadonlyMap<number, VersionVector>;
@@ -361,13 +363,13 @@ export class Document<S extends DocumentSchema> {
     return this.withNewReplicaId(options);
   }
 
-  #begin({ commits, state }: ReplicaState): void {
+  #replaceState({ commits, state }: ReplicaState): void {
     const { replica } = this;
     const { maxUndoSteps = 1000, maxPendingBytes = 16 * 2 ** 20 } = this.#options;
     this.#commits = commits;
     this.#state = state;
     this.#inbox = new Inbox(commits, state, replica, maxPendingBytes);
-    this.#steps = new UndoStack(maxUndoSteps);
+    this.#undoStack = new UndoStack(maxUndoSteps);
     this.#writer = undefined;
     this.#unsent = [];
   }
@@ -379,7 +381,7 @@ export class Document<S extends DocumentSchema> {
       throw new CrdtError('CRDT_FORMAT', 'the `pruning` option is required');
     }
     const { copy, counts, rest } = pruning.receive(update, this.version());
-    if (copy) this.#begin(copy);
+    if (copy) this.#replaceState(copy);
     return new Map([...counts, ...this.#inbox.receive(rest)]);
   }
 
@@ -391,15 +393,17 @@ export class Document<S extends DocumentSchema> {
         this.#transact((transaction) => {
           act(transaction);
           count = this.edits - first;
-          const kept = this.#steps.first ?? first;
+          const kept = this.#undoStack.first ?? first;
           // Announce the first event that this replica may still undo, so that others do not prune
           // it. An announcement interrupts a run of typing, so wait for an eighth of the history.
+          // It is a write to the empty key, which no field has.
           if (this.#options.pruning && count > 0 && 8 * (kept - this.#undoFloor) > first - kept) {
             transaction.write(this.#state.root, '', (this.#undoFloor = kept));
           }
         });
-        if (mergeUndo !== null) this.#steps.add({ first, count }, mergeUndo);
+        if (mergeUndo !== null) this.#undoStack.add({ first, count }, mergeUndo);
       } catch (error) {
+        // The operations so far are committed, so a second commit rolls them back.
         count = this.edits - first;
         if (count > 0) this.#transact((transaction) => transaction.revert(first, count));
         throw error;
@@ -411,7 +415,7 @@ export class Document<S extends DocumentSchema> {
     const revertible = (step: Step): Step =>
       revertibleOf(step, this.#state, this.#commits, this.replica);
     const next = (): Step | undefined =>
-      which === 'undo' ? this.#steps.undo(filter, revertible) : this.#steps.redo(filter);
+      which === 'undo' ? this.#undoStack.undo(filter, revertible) : this.#undoStack.redo(filter);
     return this.#edit(which, () =>
       this.#transact((transaction) => {
         for (const { first, count } of next() ?? []) transaction.revert(first, count);
@@ -422,18 +426,18 @@ export class Document<S extends DocumentSchema> {
   /** Runs a local edit and returns the update to send. */
   #edit(who: string, edit: () => void): Uint8Array {
     const before = this.#unsent.length;
-    let told: number[] = [];
+    let sending: number[] = [];
     try {
-      this.#act(who, 'local', () => {
+      this.#mutateAndNotify(who, 'local', () => {
         edit();
-        if (this.#unsent.length > before) told = this.#unsent.splice(0);
+        if (this.#unsent.length > before) sending = this.#unsent.splice(0);
       });
     } catch (error) {
       // A listener threw, so the caller never gets this update. Include it in the next one.
-      this.#unsent.unshift(...told);
+      this.#unsent.unshift(...sending);
       throw error;
     }
-    return updateAt(this.#commits, told);
+    return updateAt(this.#commits, sending);
   }
 
   /** Runs `act` and records its operations, if any, as one commit, even if it throws. */
@@ -452,7 +456,7 @@ export class Document<S extends DocumentSchema> {
   }
 
   /** Runs a mutation and notifies the listeners, even if `act` throws. */
-  #act<Result>(who: string, origin: 'local' | 'remote', act: () => Result): Result {
+  #mutateAndNotify<Result>(who: string, origin: 'local' | 'remote', act: () => Result): Result {
     this.#checkIdle(who);
     this.#currentEvent?.settle();
     const { graph } = this.#commits;
@@ -465,6 +469,7 @@ export class Document<S extends DocumentSchema> {
     } finally {
       this.#isChanging = false;
       this.#state.touched = undefined;
+
       const now = this.#commits.graph;
       // A base snapshot replaced the state, so report the root as changed.
       if (now !== graph) touched = [{ item: this.#state.root, key: '' }];

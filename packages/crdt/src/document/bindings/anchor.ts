@@ -166,8 +166,9 @@ export function fieldAt(state: State, path: Path): TextField {
       names = [];
     }
   }
-  if (names.length === 0)
+  if (names.length === 0) {
     throw new RangeError(`${path.join('.') || 'the document'} is not a text field`);
+  }
   return { item, key: `t${names.join('/')}` };
 }
 

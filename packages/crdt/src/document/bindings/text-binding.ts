@@ -3,7 +3,8 @@
  * positional edits.
  *
  * Characters have stable ids and never change order, so the edits follow from comparing the visible
- * ids before and after a change. Cost: O(r log r) per document change, for r runs of characters.
+ * ids before and after a change. Cost per document change: one step per run of characters, plus
+ * sorting the runs that differ.
  */
 
 import { countWhile } from '@ds/internal';
@@ -77,15 +78,17 @@ export class TextBinding {
     let { state } = partsOf(this.#document);
     let text = this.#text;
     return this.#document.onChange(() => {
-      const [old, was, before] = [state, text, this.#runs];
+      const oldState = state;
+      const oldText = text;
+      const oldRuns = this.#runs;
       ({ state } = partsOf(this.#document));
       text = this.#text;
       this.#runs = this.#visibleRuns();
       // A base snapshot renumbers all events, so fall back to comparing the strings.
       const edits =
-        state === old
-          ? editsBetween(before, this.#runs, (range) => state.textOf(text as Container, [range]))
-          : editFrom(was === undefined ? '' : old.textOf(was), this.toString());
+        state === oldState
+          ? editsBetween(oldRuns, this.#runs, (range) => state.textOf(text as Container, [range]))
+          : editFrom(oldText === undefined ? '' : oldState.textOf(oldText), this.toString());
       if (edits.length > 0) listener(edits);
     });
   }
@@ -132,23 +135,13 @@ export function editsBetween(
   after: readonly EventRange[],
   textOf: (range: EventRange) => string,
 ): readonly TextEdit[] {
-  // Skip the equal runs at both ends, which after a keystroke are nearly all.
-  const isSame = (a?: EventRange, b?: EventRange): boolean =>
-    a?.start === b?.start && a?.end === b?.end;
-  const most = Math.min(before.length, after.length);
-  let [head, tail, skipped] = [0, 0, 0];
-  for (; head < most && isSame(before[head], after[head]); head += 1) {
-    const { start, end } = before[head] as EventRange;
-    skipped += end - start;
-  }
-  while (head + tail < most && isSame(before.at(-1 - tail), after.at(-1 - tail))) tail += 1;
-  const [was, is] = [
-    before.slice(head, before.length - tail),
-    after.slice(head, after.length - tail),
-  ];
-  const [had, has] = [inOrder(was), inOrder(is)];
+  const { oldRuns, newRuns, skipped } = withoutEqualEnds(before, after);
+  const oldSorted = inOrder(oldRuns);
+  const newSorted = inOrder(newRuns);
+  const old = new Walk(oldRuns);
+  const now = new Walk(newRuns);
+
   const edits: { from: number; to: number; insert: string }[] = [];
-  const [old, now] = [new Walk(was), new Walk(is)];
   const change = (deleted: number, inserted: number): void => {
     const from = skipped + old.position;
     const insert = textOf({ start: now.event, end: now.event + inserted });
@@ -159,13 +152,14 @@ export function editsBetween(
       last.insert += insert;
     }
   };
+
   while (old.event >= 0 || now.event >= 0) {
-    const gone = old.event < 0 ? 0 : lengthOutside(has, old.event, old.rest);
-    const come = now.event < 0 ? 0 : lengthOutside(had, now.event, now.rest);
-    if (gone > 0 || come > 0) {
-      change(gone, come);
-      old.advance(gone);
-      now.advance(come);
+    const deleted = old.event < 0 ? 0 : lengthOutside(newSorted, old.event, old.rest);
+    const inserted = now.event < 0 ? 0 : lengthOutside(oldSorted, now.event, now.rest);
+    if (deleted > 0 || inserted > 0) {
+      change(deleted, inserted);
+      old.advance(deleted);
+      now.advance(inserted);
     } else {
       // Both cursors are at the same character.
       const same = Math.min(old.rest, now.rest);
@@ -174,6 +168,27 @@ export function editsBetween(
     }
   }
   return edits;
+}
+
+/** Drops the equal runs at both ends, which after a keystroke are nearly all. `skipped` counts the leading characters. */
+function withoutEqualEnds(
+  before: readonly EventRange[],
+  after: readonly EventRange[],
+): { oldRuns: EventRange[]; newRuns: EventRange[]; skipped: number } {
+  const isSame = (a?: EventRange, b?: EventRange): boolean =>
+    a?.start === b?.start && a?.end === b?.end;
+  const most = Math.min(before.length, after.length);
+  let head = 0;
+  let skipped = 0;
+  for (; head < most && isSame(before[head], after[head]); head += 1) {
+    const { start, end } = before[head] as EventRange;
+    skipped += end - start;
+  }
+
+  let tail = 0;
+  while (head + tail < most && isSame(before.at(-1 - tail), after.at(-1 - tail))) tail += 1;
+  const oldRuns = before.slice(head, before.length - tail);
+  return { oldRuns, newRuns: after.slice(head, after.length - tail), skipped };
 }
 
 /** A cursor over runs of characters. */

@@ -33,8 +33,9 @@ export function replayUnderNewId(
   };
   const replay = (transaction: Replayer, operation: Operation): void => {
     // The new id can revert only the events that were replayed under it.
-    if (operation.kind === REVERT && !operation.ranges.every(({ start }) => made.has(start)))
+    if (operation.kind === REVERT && !operation.ranges.every(({ start }) => made.has(start))) {
       return;
+    }
     const first = transaction.replay(operation, translate);
     for (let nth = 0; first !== undefined && nth < eventsOf(operation); nth += 1) {
       made.set(operation.event + nth, first + nth);

@@ -66,17 +66,17 @@ export class Transaction {
   }
 
   write(item: Item, key: string, value: Plain): void {
-    this.#do(WRITE, item.name, key, value);
+    this.#perform(WRITE, item.name, key, value);
   }
 
   add(item: Item, key: string, amount: number): void {
-    this.#do(ADD, item.name, key, amount);
+    this.#perform(ADD, item.name, key, amount);
   }
 
   /** Writes to a multi-value register, superseding `replaced`. Concurrent writes remain. */
   keep(item: Item, key: string, value: Plain, replaced: readonly Write[]): void {
     const ranges = replaced.map(({ event }) => ({ start: event, end: event + 1 }));
-    this.#do(KEEP, item.name, key, value, { ranges });
+    this.#perform(KEEP, item.name, key, value, { ranges });
   }
 
   /**
@@ -105,37 +105,38 @@ export class Transaction {
       );
     }
     if (found?.exists) return found.item as Item;
-    return this.state.itemOf(this.#do(ENTER, item.name, key, name, { target })) as Item;
+    return this.state.itemOf(this.#perform(ENTER, item.name, key, name, { target })) as Item;
   }
 
   leave(item: Item, key: string, name: Key): void {
-    this.#do(LEAVE, item.name, key, name);
+    this.#perform(LEAVE, item.name, key, name);
   }
 
   /** Inserts a new list item. */
   insert(item: Item, key: string, index: number): Item {
-    const seat = this.#insertionPoint(item, key, index);
-    return this.state.itemOf(this.#do(INSERT, item.name, key, null, seat)) as Item;
+    const position = this.#insertionPoint(item, key, index);
+    return this.state.itemOf(this.#perform(INSERT, item.name, key, null, position)) as Item;
   }
 
   /** Moves an item of this or another list in front of the item at `index`. */
   move(moved: Item, item: Item, key: string, index: number): void {
-    const seat = this.#insertionPoint(item, key, index);
-    this.#do(MOVE, item.name, key, null, { ...seat, target: moved.id });
+    const position = this.#insertionPoint(item, key, index);
+    this.#perform(MOVE, item.name, key, null, { ...position, target: moved.id });
   }
 
   remove({ id }: Item): void {
-    this.#do(REMOVE, NONE, '', null, { target: id });
+    this.#perform(REMOVE, NONE, '', null, { target: id });
   }
 
   type(item: Item, key: string, index: number, text: string): void {
-    if (text !== '') this.#do(TYPE, item.name, key, text, this.#insertionPoint(item, key, index));
+    if (text === '') return;
+    this.#perform(TYPE, item.name, key, text, this.#insertionPoint(item, key, index));
   }
 
   erase(item: Item, key: string, index: number, count: number): void {
     const text = this.state.container(item, key);
     if (text === undefined || count === 0) return;
-    this.#do(ERASE, NONE, '', null, {
+    this.#perform(ERASE, NONE, '', null, {
       ranges: this.state.elements.rangesAt(text.head, index, count),
     });
   }
@@ -144,13 +145,13 @@ export class Transaction {
   mark(item: Item, key: string, mark: Pick<Mark, 'name' | 'value' | 'from' | 'to'>): void {
     const { name, value, from, to } = mark;
     const details = { parent: from.element, isBefore: from.isBefore, target: to.element };
-    this.#do(MARK, item.name, key, [name.toWellFormed(), value, to.isBefore], details);
+    this.#perform(MARK, item.name, key, [name.toWellFormed(), value, to.isBefore], details);
   }
 
   /** Reverts some of this author's earlier events, or restores them if they are reverted. */
   revert(sequence: number, count: number): void {
     const ranges = this.#commits.graph.rangesOf(this.#replica, sequence, count);
-    this.#do(REVERT, NONE, '', null, { ranges });
+    this.#perform(REVERT, NONE, '', null, { ranges });
   }
 
   /** Replays an operation of another document, mapping its event references with `translate`. */
@@ -173,7 +174,7 @@ export class Transaction {
       }
     }
     if (item === undefined || parent === undefined || target === undefined) return undefined;
-    return this.#do(kind, item, key, value, { parent, isBefore, target, ranges });
+    return this.#perform(kind, item, key, value, { parent, isBefore, target, ranges });
   }
 
   #insertionPoint(item: Item, key: string, index: number): Details {
@@ -183,7 +184,7 @@ export class Transaction {
     return parent < BEFORE ? { parent, isBefore } : NO_DETAILS;
   }
 
-  #do(kind: number, item: number, key: string, value: Plain, details = NO_DETAILS): number {
+  #perform(kind: number, item: number, key: string, value: Plain, details = NO_DETAILS): number {
     this.check();
     const { parent = NONE, isBefore = false, target = NONE, ranges = NO_RANGES } = details;
     const { graph } = this.#commits;

@@ -21,6 +21,7 @@ import { type Operation, OperationReader, REVERT } from '../history/operation.ts
 import type { State } from '../state/state.ts';
 import { applyRun } from './commit-run.ts';
 
+/** A commit as an update carries it. */
 export interface Sent {
   readonly bytes: Uint8Array;
   /** Checksum of the commit's dependencies, included if the receiver already has some of them. */
@@ -50,32 +51,39 @@ export function updateFor(
     if (exceeds(base.counts, known)) writer.bytes(base.bytes);
     if (writer.length >= maxBytes) return writer.take();
   }
+
   let index = Math.max(commits.first, commits.indexOf(after - omitted));
   while (index < commits.length && writer.length < maxBytes) {
-    // Each commit in the rest of this run of the graph depends on the previous one alone.
+    // Take one run of the graph, in which each commit depends on the previous one alone. Of its
+    // commits, [from, to) are to be sent.
     const start = commits.startOf(index);
     const { replica, sequence } = commits.idOf(index);
     const length = graph.contiguous(start);
     const first = index;
-    const indexAt = (count: number): number => {
+    const commitAtSequence = (count: number): number => {
       if (count <= sequence) return first;
       const event = start + Math.min(count - sequence, length);
       return event < graph.length ? commits.indexOf(event) : commits.length;
     };
-    index = indexAt(sequence + length);
-    const from = indexAt(known.get(replica) ?? 0);
-    let to = until ? indexAt(until.get(replica) ?? 0) : index;
+    index = commitAtSequence(sequence + length);
+    const from = commitAtSequence(known.get(replica) ?? 0);
+    let to = until ? commitAtSequence(until.get(replica) ?? 0) : index;
     if (from >= to) continue;
-    const [id, body] = [commits.idOf(from), commits.bodyOf(from)];
+
+    // Only the first commit needs an id or a checksum.
+    const id = commits.idOf(from);
+    const body = commits.bodyOf(from);
     const events = known.size > 0 ? dependenciesOf(readHead(body, id)) : [];
-    const isThere = events.some((each) => each.sequence < (known.get(each.replica) ?? 0));
+    const receiverHasSome = events.some((each) => each.sequence < (known.get(each.replica) ?? 0));
     const continues = next?.replica === replica && next.sequence === id.sequence;
     writeCommit(
       writer,
       body,
       continues ? undefined : id,
-      isThere ? dependencyChecksum(commits, events) : undefined,
+      receiverHasSome ? dependencyChecksum(commits, events) : undefined,
     );
+
+    // The log has the others in the form in which they are sent.
     if (from + 1 < to && writer.length < maxBytes) {
       to = Math.min(to, commits.indexAfter(from + 1, maxBytes - writer.length));
       writer.bytes(commits.framesOf(from + 1, to));
@@ -92,6 +100,7 @@ export function updateAt(commits: Commits, indexes: readonly number[]): Uint8Arr
   return writer.take();
 }
 
+/** A frame starts with four times its length, plus the flags. Without `id`, it continues the previous one. */
 function writeCommit(writer: ByteWriter, body: Uint8Array, id?: EventId, checksum?: number): void {
   const code = id ? 4 * (varintBytes(id.replica) + varintBytes(id.sequence)) : CONTINUES;
   writer.integer(4 * body.length + code + (checksum === undefined ? 0 : HAS_CHECKSUM));
@@ -135,6 +144,7 @@ function dependencyChecksum(commits: Commits, events: readonly EventId[]): numbe
   return crc32(sums.take());
 }
 
+/** Applies remote updates, and buffers the commits whose dependencies have not arrived. */
 export class Inbox {
   /**
    * Whether this replica has edited. If so, unknown events under its id are from another writer.
@@ -183,15 +193,15 @@ export class Inbox {
       const sent = { bytes: head % 4 < CONTINUES ? bytes : named(bytes, this.#next), checksum };
       const author = this.#apply(sent);
       if (author === undefined) continue;
-      if (this.#pending.size > 0) this.#wake(author);
-      else this.#continue(author, update, reader);
+      if (this.#pending.size > 0) this.#applyUnblocked(author);
+      else this.#applyFollowingRun(author, update, reader);
     }
     this.#reportConflicts();
     return this.#agreed;
   }
 
   /** Applies the commits that merely continue the one that was just applied. */
-  #continue(replica: number, update: Uint8Array, reader: ByteReader): void {
+  #applyFollowingRun(replica: number, update: Uint8Array, reader: ByteReader): void {
     while (reader.remaining > 0) {
       const at = update.length - reader.remaining;
       if ((update[at] as number) % 4 !== CONTINUES) return;
@@ -212,7 +222,7 @@ export class Inbox {
     if (foremost) throw replicaTaken(foremost);
   }
 
-  #wake(grown: number): void {
+  #applyUnblocked(grown: number): void {
     const next = this.#next;
     // Applying a buffered commit may unblock further ones.
     const all = [grown];
@@ -238,6 +248,7 @@ export class Inbox {
     // Decode first, so that a malformed commit is rejected before it has any effect.
     const { operations, count, missing } = commits.read(head, start);
     this.#next = { replica, sequence: sequence + count };
+
     const conflict = this.#findConflict(head, sent);
     if (conflict !== undefined) {
       this.#conflicts ??= new Map();
@@ -246,20 +257,24 @@ export class Inbox {
     }
     this.#agreed.set(replica, sequence + count);
     if (sequence < graph.count(replica)) return undefined;
+
     const awaited =
       dependenciesOf(head).find((each) => each.sequence >= graph.count(each.replica)) ?? missing;
     if (awaited !== undefined) {
-      if (awaited.sequence < graph.count(awaited.replica))
+      if (awaited.sequence < graph.count(awaited.replica)) {
         throw prunedError(`an edit${PRUNED_REMEDY}`);
+      }
       this.#pending.add({ ...sent, bytes: bytes.slice() }, awaited);
       return undefined;
     }
+
     const parents = commits.parentsOf(head);
     const { kept } = commits;
     const isLate =
       (parents[0] ?? BEGINNING) < kept - 1 ||
       operations.some(({ kind, ranges }) => kind === REVERT && ranges.some((r) => r.start < kept));
     if (isLate) throw prunedError(`an edit${PRUNED_REMEDY}`);
+
     commits.append(replica, count, parents);
     // Avoids a loop, for the V8 deoptimization described at `readAll`.
     operations.forEach((operation) => void this.#state.apply(operation));
@@ -276,12 +291,16 @@ export class Inbox {
     const { graph } = commits;
     const before = this.#conflicts?.get(replica) ?? this.#inheritedConflict(others);
     if (before !== undefined) return before;
+
+    // A commit that is already known must have the same bytes.
     const known = graph.count(replica);
     if (sequence < known) {
       const index = commits.indexOf(graph.eventOf(replica, sequence));
       const isAnother = index >= 0 && !isSame(commits.bytesOf(index), bytes);
       return isAnother ? this.#conflictAt(replica, sequence) : undefined;
     }
+
+    // A new one must build on the same commits as exist here.
     const events = dependenciesOf(head);
     if (checksum !== undefined && (dependencyChecksum(commits, events) ?? checksum) !== checksum) {
       const conflicting = events.find((each) => each.replica === this.#replica) ?? events[0];

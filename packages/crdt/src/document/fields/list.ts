@@ -135,6 +135,7 @@ export class ListField implements Field {
     const shown = this.read(state, item, undefined) as readonly unknown[];
     const list = state.container(item, this.key) as Container;
     const there = list ? state.itemsOf(list) : [];
+
     // Match an object to the item that it was read from, and a primitive to an equal item.
     const nameOf = (each: unknown): unknown => state.shownAs(each as object) ?? each;
     const named = new Map<unknown, Item[]>();
@@ -146,6 +147,8 @@ export class ListField implements Field {
     });
     const wanted = values.map((each) => named.get(nameOf(each))?.shift());
     const kept = new Set(wanted);
+
+    // Match the remaining objects to the items that they are edited copies of.
     const copies = [...values.keys()].filter(
       (index) => !wanted[index] && typeof values[index] === 'object',
     );
@@ -155,6 +158,7 @@ export class ListField implements Field {
       kept.add((wanted[copy] = each));
       this.items().assign(transaction, each, values[copy]);
     }
+
     there.forEach((each, index) => {
       if (kept.has(each)) return;
       // Treat a new object at the same index as an edit, as produced by `todos.map(...)`.
@@ -163,6 +167,8 @@ export class ListField implements Field {
         this.items().assign(transaction, (wanted[index] = each), values[index]);
       } else transaction.remove(each);
     });
+
+    // Insert the new items, and move the others into place.
     const draft = new Draft(transaction, item, this);
     wanted.forEach((each, index) => {
       if (each === undefined) {

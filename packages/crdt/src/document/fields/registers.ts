@@ -124,9 +124,11 @@ export function multiValue<T>(initial: T): Type<readonly T[], MultiValueDraft<T>
         valueLists.add(values);
         return reuseIfEqual(before, values);
       };
+
       const write = (transaction: Transaction, item: Item, values: readonly unknown[]): void => {
         values.forEach((value, nth) => {
           const given = plainCopy(argument(name || 'an item', value, accepted));
+          // Only the first supersedes the current values, so that the given ones all remain.
           transaction.keep(
             item,
             key,
@@ -135,6 +137,7 @@ export function multiValue<T>(initial: T): Type<readonly T[], MultiValueDraft<T>
           );
         });
       };
+
       return {
         read,
         assign(transaction, item, value) {

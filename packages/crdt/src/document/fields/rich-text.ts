@@ -160,8 +160,9 @@ class RichTextField extends TextField {
       const { name, value } = mark;
       const start = Math.max(mark.start, from) - from;
       const end = Math.min(mark.end, to) - from;
-      if (start < end && expansionOf(this.expansion, name))
+      if (start < end && expansionOf(this.expansion, name)) {
         ranges.push({ name, value, start, end });
+      }
     }
     return ranges;
   }
@@ -178,6 +179,7 @@ class RichTextField extends TextField {
     for (const name of new Set(before.flatMap(({ marks }) => Object.keys(marks)))) {
       draft.mark(0, draft.length, name, null);
     }
+
     let position = 0;
     for (const { text, marks } of spans) {
       for (const [name, mark] of Object.entries(marks)) {
@@ -237,8 +239,9 @@ class Draft extends PlainTextDraft implements RichTextDraft<string> {
       if (markStart <= end && end < markEnd) following.set(name, value);
     }
     for (const [name, value] of inside) {
-      if (value !== null && !isEqual(value, following.get(name)))
+      if (value !== null && !isEqual(value, following.get(name))) {
         this.mark(position, text.length, name, null);
+      }
     }
   }
 
@@ -252,6 +255,7 @@ class Draft extends PlainTextDraft implements RichTextDraft<string> {
     const value = values.length > 0 ? values[0] : true;
     const given = plainCopy(argument('mark: the value', value as Plain, plain));
     if (count === 0) return;
+
     const { state } = this.#transaction;
     const { elements } = state;
     const { head } = state.container(this.#item, key) as Container;

@@ -84,8 +84,9 @@ export function bind(schema: Schema, name = '', depth = 0): Field {
   argument(name === '' ? 'a schema' : `the schema of ${name}`, schema, schemaKind);
   if (depth > MAX_DEPTH) throw new TypeError('the schema is cyclic or too deep');
   if (typeof schema !== 'object') return lww(schema).bind(name, depth);
-  if (typeof schema.bind === 'function')
+  if (typeof schema.bind === 'function') {
     return (schema as Type<never, never, never>).bind(name, depth);
+  }
   return new Fields(name, schema as Readonly<Record<string, Schema>>, depth);
 }
 

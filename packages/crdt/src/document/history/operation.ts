@@ -1,6 +1,9 @@
 /**
  * The operations of a document and their encoding (docs/format.md).
  *
+ * The kinds are numbered in groups, which the code tests as ranges: writes to a register (up to KEEP),
+ * entries (up to LEAVE), operations that take a position (up to TYPE), and removals (up to ERASE).
+ *
  * Invariant: an operation's validity depends only on its bytes, and its effect only on the events
  * that it references. All replicas therefore accept the same operations, with the same effect.
  */
@@ -118,21 +121,25 @@ export class OperationWriter {
     const { kind, event, item, key, parent, isBefore, target, value, ranges } = operation;
     const { bytes } = this;
     this.#event = event;
-    const isPlaced = kind >= INSERT && kind <= TYPE;
-    const isAddressed = kind < INSERT || kind === MARK || (isPlaced && parent === NONE);
+    const takesPosition = kind >= INSERT && kind <= TYPE;
+    const namesField = kind < INSERT || kind === MARK || (takesPosition && parent === NONE);
+
     let head = kind;
     if (isBefore) head |= BEFORE_PARENT;
-    if (isPlaced && isAddressed) head |= BESIDE_HEAD;
-    if (isAddressed && item === this.#item) head |= SAME_ITEM;
+    if (takesPosition && namesField) head |= BESIDE_HEAD;
+    if (namesField && item === this.#item) head |= SAME_ITEM;
     bytes.byte(head);
-    if (isAddressed) {
-      if (item !== this.#item) this.#name(item);
+
+    // Where it applies: a field of an item, or beside a parent element.
+    if (namesField) {
+      if (item !== this.#item) this.#reference(item);
       this.#item = item;
       bytes.integer(this.#numberOf(key));
-    } else if (isPlaced) this.#name(parent);
-    if (kind === MARK) this.#name(parent);
-    if (hasTarget(kind)) this.#name(target);
+    } else if (takesPosition) this.#reference(parent);
+    if (kind === MARK) this.#reference(parent);
+    if (hasTarget(kind)) this.#reference(target);
     if (kind === INSERT || kind === ENTER) this.#item = event;
+
     if (kind <= KEEP || kind === MARK) writeValue(bytes, value);
     else if (kind <= LEAVE) writeKey(bytes, value as string);
     else if (kind === TYPE) {
@@ -151,7 +158,8 @@ export class OperationWriter {
     return number;
   }
 
-  #name(event: number): void {
+  /** An event of the same author is written as its distance back, and any other as its id. */
+  #reference(event: number): void {
     const graph = this.#graph;
     if (event === NONE) {
       this.bytes.integer(0);
@@ -179,7 +187,7 @@ export class OperationWriter {
     }
     this.bytes.integer(runs.length);
     for (const { start, end } of runs) {
-      this.#name(start);
+      this.#reference(start);
       this.bytes.integer(end - start);
     }
   }
@@ -231,21 +239,25 @@ export class OperationReader {
     const event = this.#event;
     const head = reader.byte();
     const kind = head & KIND;
-    const isPlaced = kind >= INSERT && kind <= TYPE;
-    const isAddressed = kind < INSERT || kind === MARK || (isPlaced && (head & BESIDE_HEAD) !== 0);
+    const takesPosition = kind >= INSERT && kind <= TYPE;
+    const namesField =
+      kind < INSERT || kind === MARK || (takesPosition && (head & BESIDE_HEAD) !== 0);
     const isBefore = (head & BEFORE_PARENT) !== 0;
-    checkFlags(head, isPlaced, isAddressed);
+    checkFlags(head, takesPosition, namesField);
+
+    // Where it applies: a field of an item, or beside a parent element.
     let item = NONE;
     let key = '';
     let parent = NONE;
-    if (isAddressed) {
-      item = (head & SAME_ITEM) === 0 ? this.#name(true) : this.#item;
+    if (namesField) {
+      item = (head & SAME_ITEM) === 0 ? this.#reference(true) : this.#item;
       this.#item = item;
       key = this.#key(kind);
-    } else if (isPlaced) parent = this.#name(false);
-    if (kind === MARK) parent = this.#name(true);
-    const target = hasTarget(kind) ? this.#name(true) : NONE;
+    } else if (takesPosition) parent = this.#reference(false);
+    if (kind === MARK) parent = this.#reference(true);
+    const target = hasTarget(kind) ? this.#reference(true) : NONE;
     if (kind === INSERT || kind === ENTER) this.#item = event;
+
     const value = this.#value(kind);
     const ranges = hasRanges(kind) ? this.#ranges(kind === REVERT) : NO_RANGES;
     const operation = { kind, event, item, key, parent, isBefore, target, value, ranges };
@@ -275,7 +287,7 @@ export class OperationReader {
   }
 
   /** Reads an event reference. An optional reference may be {@link NONE}. */
-  #name(isOptional: boolean): number {
+  #reference(isOptional: boolean): number {
     const code = this.#reader.integer();
     if (code === 0) {
       if (!isOptional) throw malformed('invalid operation');
@@ -319,6 +331,7 @@ export class OperationReader {
       ? sequence + this.#event - start - code / 2
       : reader.atMost(MAX_EVENTS, 'a sequence');
     const count = reader.atMost(MAX_EVENTS, 'a length');
+
     const isWrong =
       author > MAX_REPLICA || first < 0 || count === 0 || (author === replica) !== isOwnName;
     const isTooLate = isOwnName && count > code / 2;
@@ -326,6 +339,7 @@ export class OperationReader {
     if (isWrong || isTooLate || (isOwn && (!isOwnName || first + count > sequence))) {
       throw malformed('invalid operation');
     }
+
     // Events of the current commit are not in the graph yet.
     const fresh = isOwnName ? Math.max(0, first + count - Math.max(first, sequence)) : 0;
     if (fresh < count) {
@@ -363,13 +377,13 @@ function readMark(reader: ByteReader): Plain {
   return mark;
 }
 
-function checkFlags(head: number, isPlaced: boolean, isAddressed: boolean): void {
+function checkFlags(head: number, takesPosition: boolean, namesField: boolean): void {
   const kind = head & KIND;
   const isRight =
     head <= KNOWN_FLAGS &&
     kind <= MARK &&
-    (isPlaced || (head & BESIDE_HEAD) === 0) &&
-    (kind === MARK || (isPlaced && !isAddressed) || (head & BEFORE_PARENT) === 0) &&
-    (isAddressed || (head & SAME_ITEM) === 0);
+    (takesPosition || (head & BESIDE_HEAD) === 0) &&
+    (kind === MARK || (takesPosition && !namesField) || (head & BEFORE_PARENT) === 0) &&
+    (namesField || (head & SAME_ITEM) === 0);
   if (!isRight) throw malformed('invalid operation');
 }

@@ -63,8 +63,9 @@ export class SnapshotEventGraph extends EventGraph {
       const runs = this.#runsOf.get(replica);
       const before = names[runs?.at(-1) ?? -1];
       // Events are stored in the total order, in which each author's sequence numbers ascend.
-      if (before && before.sequence + before.count > sequence)
+      if (before && before.sequence + before.count > sequence) {
         throw malformed('event ids out of order');
+      }
       if (runs) runs.push(index);
       else this.#runsOf.set(replica, [index]);
       start += count;
@@ -159,10 +160,13 @@ export function encodeSnapshot(content: SnapshotContent): Uint8Array {
   const { origin, counts, fieldsOf, lastReplica, height, unnamed, names, order, commits } = content;
   writer.integer(origin.length);
   writer.bytes(origin);
+
+  // Each field key is written once, and the replicas' tables refer to it by number.
   const fields = [...new Set([...counts.keys()].flatMap((replica) => [...fieldsOf(replica)]))];
   const numbers = new Map(fields.map((field, index) => [field, index]));
   writer.integer(fields.length);
   for (const field of fields) writeString(writer, field);
+
   const replicas = [...counts.keys()];
   writer.integer(replicas.length);
   for (const replica of replicas) {
@@ -172,9 +176,12 @@ export function encodeSnapshot(content: SnapshotContent): Uint8Array {
     writer.integer(own.length);
     for (const field of own) writer.integer(numbers.get(field) as number);
   }
+
   writer.integer(replicas.indexOf(lastReplica));
   writer.integer(height);
   writer.integer(unnamed);
+
+  // Ids and elements mostly follow on from the previous run, so both are written as differences.
   const indexes = new Map(replicas.map((replica, index) => [replica, index]));
   const expected = new Map<number, number>();
   writer.integer(names.length);
@@ -184,6 +191,7 @@ export function encodeSnapshot(content: SnapshotContent): Uint8Array {
     writer.integer(count);
     expected.set(replica, sequence + count);
   }
+
   let next = 0;
   writer.integer(order.length);
   for (const pieces of order) {
@@ -194,6 +202,7 @@ export function encodeSnapshot(content: SnapshotContent): Uint8Array {
       next = start + count;
     }
   }
+
   for (const bytes of commits) {
     writer.integer(bytes.length);
     writer.bytes(bytes);

@@ -80,22 +80,28 @@ export function* prune(commits: Commits, given: Reports, own: EventId): Cooperat
   argument('prune: the reports', given, reportMap);
   const { length, base, graph } = commits;
   const reports = reportsById(given, graph.counts(), own.replica);
+
   const kept = yield* undoConstraints(commits, reports, own);
   const cut = stableCut({ graph, ...kept }, reports, own.replica);
   const index = commits.indexOf(cut);
   if (cut === BEGINNING || index < 0 || commits.endOf(index) !== cut + 1) return 0;
+
   const counts = countsAt(commits, cut);
   const total = totalOf(counts);
   const more = total - (base?.total ?? 0);
   if (more <= 0) return 0;
+
   const content = yield* snapshotAt(yield* copyAt(commits, index));
+  // Commits may have arrived while the snapshot was being built.
   if (dependsOnPruned(commits, length, cut)) return 0;
+
   const { lastReplica, names, unnamed } = content;
   const bytes = encodeSnapshot(content);
   const writer = new ByteWriter(bytes.length + 8);
   writer.byte(BASE);
   writer.integer(bytes.length);
   writer.bytes(bytes);
+
   commits.base = { bytes: writer.take(), counts, total };
   commits.first = index + 1;
   const left = new SnapshotEventGraph(counts, lastReplica, names, unnamed);

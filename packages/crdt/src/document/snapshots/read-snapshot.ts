@@ -153,8 +153,9 @@ function readNames(reader: ByteReader, authors: readonly Author[]): CharacterRun
     const { replica, count: most } = authors[reader.integer()] ?? { replica: 0, count: 0 };
     const sequence = (expected.get(replica) ?? 0) + reader.signed();
     const count = reader.atMost(MAX_EVENTS, 'the length of a run');
-    if (sequence < 0 || count === 0 || sequence + count > most)
+    if (sequence < 0 || count === 0 || sequence + count > most) {
       throw malformed('event id out of range');
+    }
     names.push({ replica, sequence, count });
     expected.set(replica, sequence + count);
   }
@@ -212,11 +213,13 @@ function* readOperations(
   const graph = new EventGraph();
   if (unnamed > 0) graph.append(FINISHER, unnamed, []);
   graph.append(MAKER, named, []);
+
   const operations: Operation[] = [];
   const isRight = ({ kind, event }: Operation): boolean =>
     event < unnamed
       ? kind === LEAVE || (kind >= REMOVE && kind !== REVERT)
       : kind <= TYPE || kind === ERASE;
+
   function* read(replica: number, start: number, count: number): Cooperative<void> {
     const bytes = reader.bytes(reader.atMost(reader.remaining, 'the length of a commit'));
     const head = readHead(bytes);
@@ -233,6 +236,7 @@ function* readOperations(
       throw malformed('invalid snapshot commit');
     }
   }
+
   yield* read(MAKER, unnamed, named);
   if (unnamed > 0) yield* read(FINISHER, 0, unnamed);
   return operations;

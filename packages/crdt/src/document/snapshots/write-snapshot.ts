@@ -58,8 +58,17 @@ function operation(
   key = '',
   value: MutableOperation['value'] = null,
 ): MutableOperation {
-  const [parent, target, isBefore] = [NONE, NONE, false];
-  return { kind, event: 0, item, key, parent, isBefore, target, value, ranges: NO_RANGES };
+  return {
+    kind,
+    event: 0,
+    item,
+    key,
+    parent: NONE,
+    isBefore: false,
+    target: NONE,
+    value,
+    ranges: NO_RANGES,
+  };
 }
 
 /** Builds the snapshot of a document whose state is at a causally stable event. */
@@ -126,6 +135,8 @@ class SnapshotBuilder {
     const first = commits.indexOf(graph.eventOf(0, 0));
     const blanks = rangesOf(this.#blanks);
     if (blanks.length > 0) this.#done.unshift({ ...operation(ERASE), ranges: blanks });
+
+    // The operations are encoded as two commits, in a graph of their own.
     const unnamed = this.#done.length;
     const scratch = new EventGraph();
     if (unnamed > 0) scratch.append(FINISHER, unnamed, []);
@@ -147,8 +158,10 @@ class SnapshotBuilder {
       });
       written.write(start, writer);
     }
+
     if (unnamed > 0) yield* write(FINISHER, 0, this.#done);
     yield* write(MAKER, unnamed, this.#made);
+
     const last = graph.length - 1;
     const order: (readonly ElementRun[])[] = [];
     for (const list of this.#order) order.push(yield* this.#orderOf(list, unnamed));
@@ -219,8 +232,9 @@ class SnapshotBuilder {
     let kept = this.#writes.get(writes);
     if (kept === undefined) this.#writes.set(writes, (kept = keptWrites(state, item, key)));
     const write = kept.get(event);
-    if (write)
+    if (write) {
       this.#make(event, operation(write.kind, this.#numberOf(item.name), key, write.value));
+    }
   }
 
   #takeEntry({ event, item: maker, key, value }: Operation): void {

@@ -195,29 +195,29 @@ export class Elements {
   #insertionPoint(event: number, left: number, right: number): SpanCursor {
     const tree = this.#tree;
     tree.seekId(left);
-    let seat = tree.cursor(tree.offset + 1);
+    let position = tree.cursor(tree.offset + 1);
     let isHere = true;
-    if (seat.offset < tree.lengthHere) {
+    if (position.offset < tree.lengthHere) {
       // Split the span, because the scan below inspects only the first element of each span.
       tree.offset += 1;
       tree.isolate(tree.lengthHere);
-      seat = tree.cursor(0);
+      position = tree.cursor(0);
     } else isHere = tree.nextSpan();
     let isAhead = false;
     while (isHere) {
       const id = tree.idHere();
-      if (id >= BEFORE || id === right) return seat;
+      if (id >= BEFORE || id === right) return position;
       const here = tree.cursor();
       const { leftHere, rightHere, lengthHere } = tree;
       if (leftHere === left) {
         if (rightHere !== right) isAhead = tree.isBefore(rightHere, right);
-        else if (this.#graph.compareIds(event, id) < 0) return seat;
+        else if (this.#graph.compareIds(event, id) < 0) return position;
         else isAhead = false;
-      } else if (tree.isBefore(leftHere, left)) return seat;
+      } else if (tree.isBefore(leftHere, left)) return position;
       tree.seek(here);
-      if (!isAhead) seat = tree.cursor(lengthHere);
+      if (!isAhead) position = tree.cursor(lengthHere);
       isHere = tree.nextSpan();
     }
-    return seat;
+    return position;
   }
 }

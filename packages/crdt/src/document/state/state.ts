@@ -50,7 +50,7 @@ import { MoveResolver } from './move-resolution.ts';
 type Event = Pick<Revertible, 'event'>;
 
 /** The objects that later operations can reference: placements, character runs and entries. */
-type Named = Placement | Characters | Entry;
+type Referent = Placement | Characters | Entry;
 
 /** A changed field. */
 export interface Touched {
@@ -84,7 +84,7 @@ export class State {
   /** The map entries that were created after a removal, by map, key and removal. */
   #recreated: Map<string, Item> | undefined;
   /** The referenceable objects, sorted by event number, and their event numbers. */
-  readonly #named: Named[] = [];
+  readonly #referents: Referent[] = [];
   readonly #events: Int32Vector = new Int32Vector();
 
   constructor(commits: Commits) {
@@ -137,7 +137,7 @@ export class State {
     const append = (element: number, count: number): void => {
       // Consecutively inserted items may share one run.
       for (let event = element; event < element + count; event += 1) {
-        items.push((this.#at(event) as Placement).item);
+        items.push((this.#referentOf(event) as Placement).item);
       }
     };
     if (ranges) for (const { start, end } of ranges) append(start, end - start);
@@ -146,7 +146,7 @@ export class State {
   }
 
   itemAt(list: Container, index: number): Item {
-    return (this.#at(this.elements.at(list.head, index)) as Placement).item;
+    return (this.#referentOf(this.elements.at(list.head, index)) as Placement).item;
   }
 
   /** Returns the visible characters of a text, or only those in `ranges`. */
@@ -154,7 +154,7 @@ export class State {
     let result = '';
     const append = (element: number, count: number): void => {
       for (let event = element; event < element + count; ) {
-        const run = this.#at(event) as Characters;
+        const run = this.#referentOf(event) as Characters;
         const from = event - run.event;
         const part = run.text.slice(from, from + element + count - event);
         result += part;
@@ -166,16 +166,22 @@ export class State {
     return result;
   }
 
-  /** @param _parts the number of operations that were merged into this one (commit-run.ts) */
+  /**
+   * Applies an operation whose events are in the graph.
+   * @param _parts how many were merged into it (commit-run.ts), for a server that meters operations
+   */
   apply(operation: Operation, _parts?: number): void {
     const { kind, event, ranges } = operation;
     if (this.recent?.push(operation) === 2 * RECENT) this.recent.splice(0, RECENT);
+
+    // operation.ts numbers the kinds in these groups.
     if (kind <= KEEP) this.#write(operation);
-    else if (kind <= LEAVE) this.#enter(operation);
-    else if (kind <= TYPE) this.#put(operation);
+    else if (kind <= LEAVE) this.#changeEntry(operation);
+    else if (kind <= TYPE) this.#insert(operation);
     else if (kind < REVERT) this.#setActive(operation, event, event + 1, true);
     else if (kind === MARK) this.#mark(operation);
     else if (ranges.length === 0 || !this.#reverted.isUniform(ranges)) {
+      // A revert of both active and reverted events has no meaning, and changes nothing.
       this.#reverted.flip(event, []);
     } else {
       const isActive = this.#reverted.flip(event, ranges) < 0;
@@ -184,30 +190,32 @@ export class State {
   }
 
   /** Returns the item that an event created or placed, if any. */
-  itemOf(maker: number): Item | undefined {
-    if (maker === NONE) return this.root;
-    const made = this.#at(maker);
+  itemOf(itemEvent: number): Item | undefined {
+    if (itemEvent === NONE) return this.root;
+    const made = this.#referentOf(itemEvent);
     return made instanceof Characters ? undefined : made?.item;
   }
 
-  #write({ kind, event, item: maker, key, value, ranges }: Operation): void {
-    const item = key === '' ? undefined : this.itemOf(maker);
+  #write({ kind, event, item: itemEvent, key, value, ranges }: Operation): void {
+    const item = key === '' ? undefined : this.itemOf(itemEvent);
     if (item === undefined) return;
     const replaced = kind === KEEP ? ranges.map(({ start }) => start) : undefined;
     const write = { event, isActive: true, value, isAddition: kind === ADD, replaced };
     const writes = mapIn(this.#writes, key);
-    writes.set(item.id, this.#with(writes.get(item.id), write));
+    writes.set(item.id, this.#inTotalOrder(writes.get(item.id), write));
     if (replaced) this.concurrent.add(item, key, write);
-    this.#change(item, key);
+    this.#invalidateField(item, key);
   }
 
-  #enter({ kind, event, item: maker, key, value, target: after }: Operation): void {
-    const map = this.#open(maker, key);
+  #changeEntry({ kind, event, item: itemEvent, key, value, target: after }: Operation): void {
+    const map = this.#containerOrNew(itemEvent, key);
     if (map === undefined) return;
     const entries = map.entries.get(value as Key);
-    const isThere = kind === ENTER;
+    const isInsertion = kind === ENTER;
+
+    // A map's entry has an item, which all insertions after the same removal of its key share.
     let item: Item | undefined;
-    if (isThere && key.startsWith('m')) {
+    if (isInsertion && key.startsWith('m')) {
       const name = after === NONE ? '' : JSON.stringify([map.item.id, key, value, after]);
       item = name
         ? this.#recreated?.get(name)
@@ -215,52 +223,58 @@ export class State {
       item ??= new Item(event, map, value as Key);
       if (name) (this.#recreated ??= new Map()).set(name, item);
     }
-    const entry: Entry = { event, isActive: true, exists: isThere, after, item };
+
+    const entry: Entry = { event, isActive: true, exists: isInsertion, after, item };
     if (item && this.#isBefore(entry, { event: item.name })) item.name = event;
     map.changeEntries(value as Key, () =>
-      map.entries.set(value as Key, this.#with(entries, entry)),
+      map.entries.set(value as Key, this.#inTotalOrder(entries, entry)),
     );
-    this.#name(event, entry);
-    this.#changeAll(map);
+    this.#register(event, entry);
+    this.#invalidateContainer(map);
   }
 
   /**
    * Inserts or moves an item, or inserts characters, at a parent element or the head of a field.
    */
-  #put({ kind, event, item: maker, key, parent, isBefore, target, value }: Operation): void {
-    const list = parent === NONE ? this.#open(maker, key) : this.containerAt(parent, kind);
+  #insert({ kind, event, item: itemEvent, key, parent, isBefore, target, value }: Operation): void {
+    const list =
+      parent === NONE ? this.#containerOrNew(itemEvent, key) : this.containerAt(parent, kind);
     const item = kind === MOVE ? this.itemOf(target) : undefined;
     if (list === undefined || (kind === MOVE && item?.places === undefined)) return;
+
     const count = kind === TYPE ? (value as string).length : 1;
     this.elements.insert(event, count, parent === NONE ? list.head : parent, isBefore);
     list.length += count;
     this.elements.touch(list, event, count);
     if (kind === TYPE) {
-      this.#nameCharacters(event, list, value as string);
-      this.#changeAll(list);
+      this.#registerCharacters(event, list, value as string);
+      this.#invalidateContainer(list);
       return;
     }
+
     const made = item ?? new Item(event, list);
     const place: Placement = { event, isActive: true, item: made, list, skipped: false };
     list.item.isParent = true;
-    made.places = this.#with(made.places, place);
-    this.#name(event, place);
+    made.places = this.#inTotalOrder(made.places, place);
+    this.#register(event, place);
     if (item === undefined) {
       made.winner = place;
       made.place = place;
-      this.#changeAll(list);
+      this.#invalidateContainer(list);
       return;
     }
+
     // New elements start visible. Hide this one until it is known to be the winning placement.
     this.elements.hide(list, event, 1, 1);
-    this.#settle(place);
+    this.#resolveMoves(place);
   }
 
-  #mark({ event, item: maker, key, parent, isBefore, target, value }: Operation): void {
-    const text = this.#open(maker, key);
+  #mark({ event, item: itemEvent, key, parent, isBefore, target, value }: Operation): void {
+    const text = this.#containerOrNew(itemEvent, key);
     const ends = [parent, target].filter((element) => element !== NONE);
     if (text === undefined) return;
     if (ends.some((element) => this.containerAt(element, TYPE) !== text)) return;
+
     const [name, given, isEndBefore] = value as [string, Plain, boolean];
     const from = { element: parent, isBefore };
     const to = { element: target, isBefore: isEndBefore };
@@ -274,9 +288,9 @@ export class State {
       start: UNKNOWN_INDEX,
       end: UNKNOWN_INDEX,
     };
-    text.marks = this.#with(text.marks, mark);
+    text.marks = this.#inTotalOrder(text.marks, mark);
     this.#touchMarked(text, mark);
-    this.#changeAll(text);
+    this.#invalidateContainer(text);
   }
 
   /** Makes the next read of a text include the characters under a mark. */
@@ -291,9 +305,11 @@ export class State {
 
   /** Returns the list or text that contains `element`, if its type fits the operation `kind`. */
   containerAt(element: number, kind: number): Container | undefined {
-    const named = this.#at(element);
-    if (named instanceof Characters) return kind === TYPE ? named.container : undefined;
-    return kind !== TYPE && named !== undefined && 'list' in named ? named.list : undefined;
+    const referent = this.#referentOf(element);
+    if (referent instanceof Characters) return kind === TYPE ? referent.container : undefined;
+    return kind !== TYPE && referent !== undefined && 'list' in referent
+      ? referent.list
+      : undefined;
   }
 
   /** Reverts or restores the operations in a range of events. */
@@ -314,52 +330,55 @@ export class State {
     const { kind, event, target, ranges } = operation;
     const removes = isActive ? 1 : -1;
     if (kind <= LEAVE || kind === MARK) this.#setActiveInField(operation, isActive);
-    else if (kind === TYPE) this.#hide({ start: from, end: to }, -removes);
-    else if (kind === ERASE) for (const range of ranges) this.#hide(range, removes);
+    else if (kind === TYPE) this.#hideCharacters({ start: from, end: to }, -removes);
+    else if (kind === ERASE) for (const range of ranges) this.#hideCharacters(range, removes);
     else {
       const item = this.itemOf(kind === INSERT ? event : target);
       // Map entries have no placements, and are removed only by `LEAVE`.
       if (item?.places === undefined) return;
       if (kind === MOVE) {
-        const place = set(item.places, event, isActive);
-        if (place) this.#settle(place as Placement);
+        const place = setActiveAt(item.places, event, isActive);
+        if (place) this.#resolveMoves(place as Placement);
       } else {
         item.removals += kind === INSERT ? -removes : removes;
-        this.#show(item);
+        this.#updateVisibility(item);
       }
     }
   }
 
   /** Reverts or restores a write, an entry or a mark. */
-  #setActiveInField({ kind, event, item: maker, key, value }: Operation, isActive: boolean): void {
-    const item = this.itemOf(maker);
+  #setActiveInField(
+    { kind, event, item: itemEvent, key, value }: Operation,
+    isActive: boolean,
+  ): void {
+    const item = this.itemOf(itemEvent);
     if (item === undefined) return;
     const container = this.container(item, key);
     if (container === undefined) {
-      set(this.writes(item, key), event, isActive);
+      setActiveAt(this.writes(item, key), event, isActive);
       if (kind === KEEP) this.concurrent.update(event);
-      this.#change(item, key);
+      this.#invalidateField(item, key);
       return;
     }
 
     if (kind === MARK) {
-      const mark = set(container.marks, event, isActive);
+      const mark = setActiveAt(container.marks, event, isActive);
       if (mark) this.#touchMarked(container, mark as Mark);
       else container.invalidate();
     } else {
       const entries = container.entries.get(value as Key);
-      container.changeEntries(value as Key, () => set(entries, event, isActive));
+      container.changeEntries(value as Key, () => setActiveAt(entries, event, isActive));
     }
-    this.#changeAll(container);
+    this.#invalidateContainer(container);
   }
 
   /** Re-resolves moves after `place` changed, and updates the visibility of the affected items. */
-  #settle(place: Placement): void {
-    for (const each of this.places.settle(place)) this.#show(each);
+  #resolveMoves(place: Placement): void {
+    for (const each of this.places.settle(place)) this.#updateVisibility(each);
   }
 
   /** Makes an item visible at its winning placement only, or nowhere if it is removed. */
-  #show(item: Item): void {
+  #updateVisibility(item: Item): void {
     const place = item.removals === 0 ? item.winner : undefined;
     const before = item.place;
     // Also for a removed item. With its former list, crossed moves could make it its own ancestor.
@@ -370,32 +389,32 @@ export class State {
       if (each === undefined) continue;
       const { list, event } = each;
       this.elements.hide(list, event, 1, each === place ? -1 : 1);
-      this.#changeAll(list);
+      this.#invalidateContainer(list);
     }
   }
 
   /** Adds `by` to the deletion count of the characters in a range of events. */
-  #hide({ start, end }: EventRange, by: number): void {
+  #hideCharacters({ start, end }: EventRange, by: number): void {
     for (let event = start; event < end; ) {
       const index = this.#events.lastAtMost(event);
-      const named = this.#named[index];
+      const referent = this.#referents[index];
       const next = index + 1 < this.#events.length ? this.#events.at(index + 1) : end;
-      if (named instanceof Characters && event < named.event + named.text.length) {
-        const count = Math.min(end, named.event + named.text.length) - event;
-        this.elements.hide(named.container, event, count, by);
-        this.#changeAll(named.container);
+      if (referent instanceof Characters && event < referent.event + referent.text.length) {
+        const count = Math.min(end, referent.event + referent.text.length) - event;
+        this.elements.hide(referent.container, event, count, by);
+        this.#invalidateContainer(referent.container);
         event += count;
       } else event = next;
     }
   }
 
   /** Invalidates the cached values of a list, text, map or set. */
-  #changeAll(container: Container): void {
+  #invalidateContainer(container: Container): void {
     container.isFresh = false;
-    this.#change(container.item, container.key);
+    this.#invalidateField(container.item, container.key);
   }
 
-  #change(item: Item, key: string): void {
+  #invalidateField(item: Item, key: string): void {
     this.touched?.push({ item, key });
     // Invalidate the cached values of the ancestors, stopping at one that is already invalid.
     for (let each: Item | undefined = item; each?.isFresh; each = each.container?.item) {
@@ -405,8 +424,8 @@ export class State {
     }
   }
 
-  #open(maker: number, key: string): Container | undefined {
-    const item = key === '' ? undefined : this.itemOf(maker);
+  #containerOrNew(itemEvent: number, key: string): Container | undefined {
+    const item = key === '' ? undefined : this.itemOf(itemEvent);
     if (item === undefined) return undefined;
     const containers = mapIn(this.#containers, key);
     let container = containers.get(item.id);
@@ -418,7 +437,7 @@ export class State {
   }
 
   /** Inserts an operation at its position in the total order, which is usually the end. */
-  #with<Of extends Revertible>(few: OneOrMany<Of> | undefined, added: Of): OneOrMany<Of> {
+  #inTotalOrder<Of extends Revertible>(few: OneOrMany<Of> | undefined, added: Of): OneOrMany<Of> {
     if (few === undefined) return added;
     const done = Array.isArray(few) ? few : [few];
     let at = done.length;
@@ -443,34 +462,35 @@ export class State {
     return (commits.heightOf(a) - commits.heightOf(b) || commits.graph.compareIds(a, b)) < 0;
   }
 
-  #name(event: number, named: Named): void {
+  #register(event: number, referent: Referent): void {
     this.#events.push(event);
-    this.#named.push(named);
+    this.#referents.push(referent);
   }
 
-  #nameCharacters(event: number, container: Container, text: string): void {
-    const last = this.#named.at(-1);
+  #registerCharacters(event: number, container: Container, text: string): void {
+    const last = this.#referents.at(-1);
     const continues =
       last instanceof Characters &&
       last.text.length < MAX_JOINED_LENGTH &&
       last.container === container &&
       last.event + last.text.length === event;
     if (continues) last.text += text;
-    else this.#name(event, new Characters(event, container, text));
+    else this.#register(event, new Characters(event, container, text));
   }
 
   /** Returns the object that `event` created, or the character run that contains it. */
-  #at(event: number): Named | undefined {
+  #referentOf(event: number): Referent | undefined {
     const last = this.#events.length - 1;
     // Fast path: most references are to the newest object.
     const isLast = last >= 0 && event >= this.#events.at(last);
-    const named = this.#named[isLast ? last : this.#events.lastAtMost(event)];
-    const length = named instanceof Characters ? named.text.length : 1;
-    return named !== undefined && event < named.event + length ? named : undefined;
+    const referent = this.#referents[isLast ? last : this.#events.lastAtMost(event)];
+    const length = referent instanceof Characters ? referent.text.length : 1;
+    return referent !== undefined && event < referent.event + length ? referent : undefined;
   }
 }
 
-function set(
+/** Reverts or restores the operation of `event` among those of one field, and returns it. */
+function setActiveAt(
   done: OneOrMany<Revertible> | undefined,
   event: number,
   isActive: boolean,
