@@ -7,7 +7,11 @@ import { pathToFileURL } from 'node:url';
 import { simulation } from '@ds/sim/vitest';
 import { beforeAll, describe } from 'vitest';
 // @boundaries-ignore the package's own property test runs the same histories
-import { history, partsOf } from '../../../../packages/crdt/test/document/everything-read.ts';
+import {
+  history,
+  partsOf,
+  type Turn,
+} from '../../../../packages/crdt/test/document/everything-read.ts';
 import { bundle, extractRelease, hasRelease } from './bundle.ts';
 import * as current from './released-document.ts';
 
@@ -19,7 +23,8 @@ function fixCrossedMoves(checkout: string): void {
   writeFileSync(file, readFileSync(file, 'utf8').replace(line, line + fix));
 }
 
-const shown = ({ document, paths, results }) => JSON.stringify([document.value, paths, results]);
+const shown = ({ document, paths, results }: Turn) =>
+  JSON.stringify([document.value, paths, results]);
 
 describe.skipIf(!hasRelease('0.9.0') && process.env.CI !== 'true')('a document', () => {
   let released: typeof current;
@@ -47,8 +52,8 @@ describe.skipIf(!hasRelease('0.9.0') && process.env.CI !== 'true')('a document',
 
         const oldParts = partsOf(old.document.value);
         for (const [index, { path, value }] of partsOf(step.document.value).entries()) {
-          if (Object(value) !== value) continue;
-          const oldValue = oldParts[index].value;
+          if (typeof value !== 'object' || value === null) continue;
+          const oldValue = oldParts[index]!.value as object;
           // A span of a rich text also keeps its identity when its index changes, unlike in 0.9.0.
           const isKeptSpan = path[0] === 'essay' && path.length > 1 && seen.has(value);
           ok(isKeptSpan || seen.has(value) === seen.has(oldValue), `the identity of ${path}`);

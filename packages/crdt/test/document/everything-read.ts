@@ -8,10 +8,42 @@ import type * as current from '../../src/document.ts';
 type Library = typeof current;
 type Below = (count: number) => number;
 
+type Text = ReturnType<typeof current.text>;
+type Todos = ReturnType<
+  typeof current.list<{ title: string; note: Text; votes: ReturnType<typeof current.map<number>> }>
+>;
+type Line = {
+  count: ReturnType<typeof current.counter>;
+  sizes: ReturnType<typeof current.list<number>>;
+};
+type Schema = {
+  settings: { title: string; owner: ReturnType<typeof current.multiValue<string>> };
+  tags: ReturnType<typeof current.set<string | number | boolean | null>>;
+  note: Text;
+  essay: ReturnType<typeof current.richText<string>>;
+  todos: Todos;
+  done: Todos;
+  outline: ReturnType<typeof current.tree<{ title: string }>>;
+  cart: ReturnType<typeof current.map<Line>>;
+};
+type Doc = current.Document<Schema>;
+type Draft = current.DraftOf<Schema>;
+type Level = { draft: Draft['outline']; nodes: Doc['value']['outline'] };
+export type Turn = { document: Doc; paths: unknown[]; results: unknown[] };
+
 const KEYS = ['a', 'b', '10', '2', 'constructor', 'é', ''];
 const WORDS = ['a', 'bc', 'é', '😀', 'hello world'];
 
-export function schemaOf({ counter, list, map, multiValue, richText, set, text, tree }: Library) {
+export function schemaOf({
+  counter,
+  list,
+  map,
+  multiValue,
+  richText,
+  set,
+  text,
+  tree,
+}: Library): Schema {
   const todo = { title: '', note: text(), votes: map(0) };
   return {
     settings: { title: '', owner: multiValue('') },
@@ -26,22 +58,22 @@ export function schemaOf({ counter, list, map, multiValue, richText, set, text, 
 }
 
 /** Every list of a tree, as its draft and its nodes. */
-function levelsOf(draft, nodes) {
+function levelsOf(draft: Level['draft'], nodes: Level['nodes']): Level[] {
   const below = nodes.flatMap((node) => levelsOf(draft.at(node).children, node.children));
   return [{ draft, nodes }, ...below];
 }
 
 /** Makes one edit, mostly of the kind `focus`. It throws for an index that is out of range. */
-function edit(draft, document, below: Below, focus: number): void {
+function edit(draft: Draft, document: Doc, below: Below, focus: number): void {
   const { essay, note, todos, done, cart, tags, settings } = draft;
-  const pick = (choices) => choices[below(choices.length)];
+  const pick = <T>(choices: readonly T[]) => choices[below(choices.length)] as T;
   const key = () => (below(2) ? pick(KEYS) : `key ${below(60)}`);
-  const range = ({ length }) => {
+  const range = ({ length }: { length: number }): [number, number] => {
     const start = below(length);
     return [start, Math.min(1 + below(8), length - start)];
   };
   const level = () => pick(levelsOf(draft.outline, document.value.outline));
-  const kinds = [
+  const kinds: (() => unknown)[][] = [
     [
       () => essay.insert(below(essay.length + 1), pick(WORDS)),
       () => essay.delete(...range(essay)),
@@ -78,11 +110,11 @@ function edit(draft, document, below: Below, focus: number): void {
       () => Object.assign(settings, { title: pick(WORDS) }),
     ],
   ];
-  pick(below(4) ? kinds[focus % kinds.length] : pick(kinds))();
+  pick(below(4) ? kinds[focus % kinds.length]! : pick(kinds))();
 }
 
 /** One commit per key, so that the others receive a run. */
-function type(document, below: Below): void {
+function type(document: Doc, below: Below): void {
   const name = below(2) ? 'note' : 'essay';
   let cursor = below(20);
   let isDeleting = false;
@@ -90,14 +122,14 @@ function type(document, below: Below): void {
     if (below(6) === 0) isDeleting = below(3) === 0;
     document.change(({ [name]: text }) => {
       cursor = Math.min(cursor, text.length);
-      if (!isDeleting) text.insert(cursor++, 'abcé'[below(4)]);
+      if (!isDeleting) text.insert(cursor++, 'abcé'[below(4)]!);
       else if (cursor > 0) text.delete(--cursor);
     });
   }
 }
 
 /** Yields a replica after some of its steps, with the results, errors and paths since its last turn. */
-export function* history(library: Library, seed: number) {
+export function* history(library: Library, seed: number): Generator<Turn, undefined> {
   const random = seededRandom(seed, 'everything read');
   const below: Below = (count) => Math.floor(random() * count);
   const schema = schemaOf(library);
@@ -108,7 +140,7 @@ export function* history(library: Library, seed: number) {
     return { document, paths, results: [] as unknown[] };
   });
 
-  const act = (document) => {
+  const act = (document: Doc) => {
     const choice = below(20);
     if (choice < 10) return document.change((draft) => edit(draft, document, below, seed));
     if (choice < 11) return type(document, below);
@@ -131,11 +163,11 @@ export function* history(library: Library, seed: number) {
 }
 
 /** The parts of a value with their paths, innermost first. */
-export function partsOf(value, path: (string | number)[] = []) {
-  const keys = Array.isArray(value)
-    ? [...value.keys()]
-    : Object(value) === value
-      ? Object.keys(value)
-      : [];
-  return [...keys.flatMap((key) => partsOf(value[key], [...path, key])), { path, value }];
+export function partsOf(
+  value: unknown,
+  path: current.Path = [],
+): { path: current.Path; value: unknown }[] {
+  const fields = typeof value === 'object' ? Object.entries(value ?? {}) : [];
+  const entries = Array.isArray(value) ? [...value.entries()] : fields;
+  return [...entries.flatMap(([key, part]) => partsOf(part, [...path, key])), { path, value }];
 }

@@ -24,12 +24,12 @@ simulation(
       for (const [index, { path }] of parts.entries()) {
         strictEqual(
           read[index],
-          path.reduce((part, key) => part[key], value),
+          path.reduce((part, key) => Object(part)[key], value),
           `${path}`,
         );
       }
 
-      const keysIn = (each) => each.value.todos.map((todo) => each.keyOf(todo));
+      const keysIn = (each: typeof copy) => each.value.todos.map((todo) => each.keyOf(todo));
       deepStrictEqual(keysIn(document), keysIn(copy));
       document.change(({ cart, tags }) => {
         const keys = Object.keys(value.cart).sort();

@@ -1,8 +1,8 @@
 /** A read costs what has changed, and an open costs runs. The costs are counted, and not timed. */
-import { afterEach, expect, it, vi } from 'vitest';
+import { afterEach, expect, expectTypeOf, it, vi } from 'vitest';
 import { State } from '../../src/document/state/state.ts';
 import { pruning } from '../../src/document.ts';
-import { type Doc, open } from './schema.ts';
+import { type Doc, type Draft, open } from './schema.ts';
 
 afterEach(() => vi.restoreAllMocks());
 
@@ -20,7 +20,7 @@ function large(): Doc {
   return document;
 }
 
-it.each([
+it.each<[string, (draft: Draft) => void]>([
   ['an edit of an item', ({ todos }) => todos.set(100, { done: true })],
   ['a keystroke', ({ note }) => note.insert(1_000, 'x')],
   ['a keystroke in a rich text', ({ essay }) => essay.insert(1_002, 'x')],
@@ -57,6 +57,9 @@ it('valueAt finds nothing that the value does not have', () => {
   for (const path of [...absent, ...[-1, 200, 0.5, '', 'map'].map((index) => ['todos', index])]) {
     expect(document.valueAt(path), `${path}`).toBeUndefined();
   }
+  expectTypeOf(document.valueAt(['settings', 'size'])).toEqualTypeOf<number>();
+  expectTypeOf(document.valueAt(['todos', 0, 'done'])).toEqualTypeOf<boolean | undefined>();
+  expectTypeOf(document.valueAt(['cart', 'a', 'quantity'])).toEqualTypeOf<number | undefined>();
   expect(() => document.valueAt('title' as never)).toThrow('the path must be an array');
 });
 
