@@ -1,0 +1,187 @@
+/**
+ * The four applications, and how every library is put through them.
+ *
+ * Each edit is one transaction of a replica that keeps an undo history. A second replica applies its
+ * update. Both then read what a view would redraw: the whole content as an immutable value, or for
+ * `one shape` only the shape that has moved. An open ends with a read and one edit.
+ */
+import { parseArgs } from 'node:util';
+import { isSelected } from '../contender.ts';
+import { cpuMs } from '../timing.ts';
+
+export type Name = 'todos' | 'text' | 'rich text' | 'shapes' | 'one shape';
+export type Figures = Record<string, number>;
+export type Fields = Readonly<Record<string, string | number | boolean>>;
+
+/** One edit: an index or position, and the number from which its new content is derived. */
+export interface Edit {
+  readonly at: number;
+  readonly value: number;
+}
+
+/** One application in one library. */
+export interface Application<Document> {
+  fill(document: Document, size: number): void;
+  edit(document: Document, edit: Edit): Uint8Array;
+  /** Reads the content after an edit, and returns the value that the edit has written. */
+  read(document: Document, edit: Edit): number | undefined;
+}
+
+export interface Library<Document> {
+  create(replica: number): Document;
+  /** Left out by a library whose documents always keep an undo history. */
+  keepUndo?(document: Document, name: Name): void;
+  apply(document: Document, update: Uint8Array): void;
+  save(document: Document): Uint8Array;
+  load(bytes: Uint8Array): Document;
+  readonly applications: Readonly<Record<Name, Application<Document>>>;
+}
+
+export const SENTENCE = 'Some ordinary words in a sentence. ';
+
+export function todo(index: number): Fields {
+  return { title: `Task number ${index}`, done: false, priority: index % 4 };
+}
+
+export function shape(index: number): Fields {
+  return { x: index, y: index, width: 80, height: 40, color: 'blue', label: `Shape ${index}` };
+}
+
+export function times<T>(count: number, make: (index: number) => T): T[] {
+  return Array.from({ length: count }, (_, index) => make(index));
+}
+
+/** The code of the character at a position of a rich text. */
+export function codeAt<Run>(
+  runs: readonly Run[],
+  textOf: (run: Run) => string,
+  at: number,
+): number | undefined {
+  let rest = at;
+  for (const run of runs) {
+    const text = textOf(run);
+    if (rest < text.length) return text.charCodeAt(rest);
+    rest -= text.length;
+  }
+  return undefined;
+}
+
+/** The peers have no immutable value. This is the least that a view must do to keep one. */
+export class ImmutableViews {
+  readonly #views = new WeakMap<object, object>();
+
+  /** Returns a frozen copy of a document's last view, with one entry replaced. */
+  replace(
+    document: object,
+    whole: () => object,
+    key: string | number,
+    entry: Fields,
+  ): Readonly<Record<string, Fields>> {
+    const old = this.#views.get(document) ?? whole();
+    const copy = (Array.isArray(old) ? [...old] : { ...old }) as Record<string, Fields>;
+    copy[key] = entry;
+    this.#views.set(document, Object.freeze(copy));
+    return copy;
+  }
+}
+
+interface Workload {
+  readonly size: number;
+  /** The length of the history. Only its last `timed` edits are read and timed. */
+  readonly edits: number;
+  readonly timed: number;
+  next(size: number, serial: number): Edit;
+}
+
+/** The user moves to another place after 32 edits. */
+const placeOf = (serial: number, places: number): number => ((serial >> 5) * 7_919) % places;
+const scrambled = (serial: number): number => (serial * 2_654_435_761) % 1_000_003;
+
+const choose: Workload['next'] = (size, serial) => ({
+  at: scrambled(serial) % size,
+  value: 4 + (serial % 997),
+});
+const drag: Workload['next'] = (size, serial) => ({
+  at: placeOf(serial, size),
+  value: -1 - (scrambled(serial) % 2_000),
+});
+const type: Workload['next'] = (size, serial) => ({
+  at: placeOf(serial, size * SENTENCE.length) + (serial & 31),
+  value: SENTENCE.charCodeAt(serial % SENTENCE.length),
+});
+
+const WORKLOADS: Readonly<Record<Name, Workload>> = {
+  todos: { size: 1_000, edits: 10_000, timed: 5_000, next: choose },
+  text: { size: 600, edits: 20_000, timed: 5_000, next: type },
+  'rich text': { size: 300, edits: 3_000, timed: 1_000, next: type },
+  shapes: { size: 1_000, edits: 5_000, timed: 500, next: drag },
+  'one shape': { size: 1_000, edits: 5_000, timed: 5_000, next: drag },
+};
+
+export function medianMs(runs: number, work: () => void): number {
+  return times(runs, () => cpuMs(work)).sort((a, b) => a - b)[runs >> 1] as number;
+}
+
+/** Measures the selected applications, each after a warm-up on another document. */
+export function measureApplications<Document>(library: Library<Document>): Figures {
+  const { size = 1, history = 1 } = parseArgs({ strict: false }).values;
+  const figures: Figures = {};
+  for (const [name, usual] of Object.entries(WORKLOADS) as [Name, Workload][]) {
+    if (!isSelected(`${name}, local edit`, `${name}, remote edit`, `${name}, open`)) continue;
+    measure(library, name, { ...usual, edits: usual.edits / 2, timed: usual.timed / 2 });
+    const scaled = {
+      ...usual,
+      size: usual.size * Number(size),
+      edits: usual.edits * Number(history),
+      // A peer's read costs the whole content, so fewer are timed in a larger document.
+      timed: Math.ceil(usual.timed / Math.sqrt(Number(size) * Number(history))),
+    };
+    Object.assign(figures, measure(library, name, scaled));
+  }
+  return figures;
+}
+
+function measure<Document>(library: Library<Document>, name: Name, workload: Workload): Figures {
+  const { fill, edit, read } = library.applications[name];
+  const { size, edits, timed, next } = workload;
+  const history = times(edits, (serial) => next(size, serial));
+  const script = history.splice(-timed);
+  const first = script[0] as Edit;
+
+  const local = library.create(3_000_000_001);
+  fill(local, size);
+  library.keepUndo?.(local, name);
+  for (const each of history) edit(local, each);
+  const remote = library.load(library.save(local));
+  read(local, first);
+  read(remote, first);
+
+  const check = (document: Document, made: Edit): void => {
+    if (read(document, made) !== made.value) throw new Error(`${name}: a read lacks its edit`);
+  };
+  const updates: Uint8Array[] = [];
+  const localMs = cpuMs(() => {
+    for (const each of script) {
+      updates.push(edit(local, each));
+      check(local, each);
+    }
+  });
+  const remoteMs = cpuMs(() => {
+    for (const [index, each] of script.entries()) {
+      library.apply(remote, updates[index] as Uint8Array);
+      check(remote, each);
+    }
+  });
+
+  const saved = library.save(remote);
+  const openMs = medianMs(7, () => {
+    const opened = library.load(saved);
+    read(opened, first);
+    edit(opened, first);
+  });
+  return {
+    [`${name}, local edit`]: (1_000 * localMs) / timed,
+    [`${name}, remote edit`]: (1_000 * remoteMs) / timed,
+    [`${name}, open`]: openMs,
+  };
+}

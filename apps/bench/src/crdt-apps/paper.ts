@@ -1,0 +1,77 @@
+/** The recorded writing of a paper, 259,778 edits by one author, in the application `text`. */
+import { execFileSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import type { RoundReport } from '../bench.ts';
+import { isSelected } from '../contender.ts';
+import { memoryHeld, type Patch, read } from '../crdt/sessions.ts';
+import { cpuMs } from '../timing.ts';
+import {
+  type Figures,
+  type Library,
+  measureApplications,
+  medianMs,
+  times,
+} from './applications.ts';
+import { bench } from './index.ts';
+
+export interface PaperLibrary<Document> extends Library<Document> {
+  /** Makes one edit, and encodes its update. */
+  patch(document: Document, patch: Patch): void;
+  text(document: Document): string;
+  /** The bytes of the updates that a server sends to an empty client. */
+  joinBytes(document: Document): number | Promise<number>;
+  /** The library's state is in WebAssembly memory, which is not measured. */
+  readonly inWasm?: boolean;
+}
+
+/** With this argument, a contender only opens its standard input, with code that is still cold. */
+const FIRST_OPEN = '--first-open';
+
+/** Prints a contender's report: the applications, and then the paper. */
+export async function report<Document>(
+  about: Omit<RoundReport, 'figures'>,
+  library: PaperLibrary<Document>,
+): Promise<void> {
+  if (process.argv.includes(FIRST_OPEN)) {
+    const saved = new Uint8Array(readFileSync(0));
+    console.log(`${cpuMs(() => open(library, saved))}`);
+    return;
+  }
+  const figures = measureApplications(library);
+  const hasPaper = bench.measures.some(({ name }) => name.startsWith('paper') && isSelected(name));
+  if (hasPaper) Object.assign(figures, await measurePaper(library));
+  console.log(JSON.stringify({ ...about, figures } satisfies RoundReport));
+}
+
+function open<Document>(library: PaperLibrary<Document>, saved: Uint8Array): Document {
+  const document = library.load(saved);
+  library.text(document);
+  library.patch(document, [0, 0, 'x']);
+  return document;
+}
+
+async function measurePaper<Document>(library: PaperLibrary<Document>): Promise<Figures> {
+  const { txns, endContent } = read('automerge-paper');
+  const author = library.create(3_000_000_001);
+  const editsMs = cpuMs(() => {
+    for (const { patches } of txns) for (const patch of patches) library.patch(author, patch);
+  });
+
+  const saved = library.save(author);
+  const command = [process.argv[1] as string, FIRST_OPEN];
+  const figures: Figures = {
+    'paper, an update per edit': editsMs,
+    'paper, first open': Number(execFileSync(process.execPath, command, { input: saved })),
+    'paper, warm open': medianMs(5, () => open(library, saved)),
+  };
+
+  const before = memoryHeld();
+  const copies = times(3, () => open(library, saved));
+  if (!library.inWasm) figures['paper, memory when opened'] = (memoryHeld() - before) / 3e6;
+  // The trace is used here, so that its collection does not count against the copies.
+  const isRight = copies.every((copy) => library.text(copy) === `x${endContent}`);
+  if (!isRight) throw new Error(`the text is wrong after ${txns.length} transactions`);
+
+  figures['paper, join'] = (await library.joinBytes(author)) / 1_000;
+  return figures;
+}
