@@ -24,6 +24,8 @@ const DIGITS: Record<WallUnit, number> = { ms: 3, us: 6, ns: 9 };
 const DECIMAL_DIGITS = 10;
 /** The end of the year 9999. Later years have more digits, and would sort first. */
 const MAX_SORTABLE_WALL_MS = 253_402_300_799_999;
+/** Captures the time, its day of the month, the counter and the node. */
+const SORTABLE = /^(\d{4}-\d\d-(\d\d)T\d\d:[0-5]\d:[0-5]\d\.\d{3}Z)-([\dA-F]{4})-(.+)$/s;
 
 /** Formats a timestamp as fractional seconds and counter: `1.234,5`, `0,0`. */
 export function formatTimestamp(timestamp: HybridTimestamp, unit: WallUnit = 'ms'): string {
@@ -92,11 +94,10 @@ export function formatSortableTimestamp(timestamp: HybridTimestamp, node: string
  */
 export function parseSortableTimestamp(text: string): NodeTimestamp {
   assertArgument(typeof text === 'string', 'text must be a string');
-  const [, time = '', counter = '', node = ''] =
-    /^(\d{4}-.{18}Z)-([\dA-F]{4})-(.+)$/s.exec(text) ?? throwMalformed(text);
+  const [, time = '', day, counter = '', node = ''] = SORTABLE.exec(text) ?? throwMalformed(text);
   const wallMs = Date.parse(time);
   // `Date.parse` also accepts days that do not exist, such as February 30.
-  if (!(wallMs >= 0) || new Date(wallMs).toISOString() !== time) throwMalformed(text);
+  if (!(wallMs >= 0) || new Date(wallMs).getUTCDate() !== Number(day)) throwMalformed(text);
   return { wallMs, logical: Number.parseInt(counter, 16), node };
 }
 

@@ -36,9 +36,15 @@ it('a clock accepts a parsed timestamp', () => {
   expect(formatSortableTimestamp(receiver.now(), 'aachen') > sent).toBe(true);
 });
 
-it.each(['2024-02-30T00:00:00.000Z-0000-a', '2024-06-10T06:13:20.123Z-0007-', '1,5'])(
-  '%s is malformed',
-  (text) => expect(() => parseSortableTimestamp(text)).toThrow('invalid hybrid timestamp'),
+it.each([
+  '2024-02-30T00:00:00.000Z-0000-a',
+  '2024-02-10T24:00:00.000Z-0000-a',
+  '2024-02-10T10:59:60.000Z-0000-a',
+  '2024-13-01T00:00:00.000Z-0000-a',
+  '2024-06-10T06:13:20.123Z-0007-',
+  '1,5',
+])('%s is malformed', (text) =>
+  expect(() => parseSortableTimestamp(text)).toThrow('invalid hybrid timestamp'),
 );
 
 it('a timestamp whose text would not sort is rejected', () => {
