@@ -75,20 +75,20 @@ describeWithRedis('outages of Redis', () => {
       expect(await redis.keys('*:open')).toEqual([]);
     });
 
-    it.each(['local', 'custom'])(
-      'a full server leaves refunds to the %s fallback',
-      async (kind) => {
-        const whenUnavailable = kind === 'local' ? kind : new RateLimiter(POLICY);
-        const { limiter } = await open({ ...POLICY, whenUnavailable });
-        await redis.config('SET', 'maxmemory', '1');
-        onTestFinished(async () => void (await redis.config('SET', 'maxmemory', '0')));
-        for (let requests = 0; requests < 5; requests += 1) {
-          await limiter.decide('ada');
-          await limiter.refund('ada');
-        }
-        expect(limiter.status()).toMatchObject({ allowedAlone: 5, refused: 0 });
-      },
-    );
+    it.each([
+      ['refund', 'local'],
+      ['reset', 'custom'],
+    ] as const)('on a full server, a %s reaches the %s fallback', async (update, kind) => {
+      const whenUnavailable = kind === 'local' ? kind : new RateLimiter(POLICY);
+      const { limiter } = await open({ ...POLICY, whenUnavailable });
+      await redis.config('SET', 'maxmemory', '1');
+      onTestFinished(async () => void (await redis.config('SET', 'maxmemory', '0')));
+      for (let requests = 0; requests < 5; requests += 1) {
+        await limiter.decide('ada');
+        await limiter[update]('ada');
+      }
+      expect(limiter.status()).toMatchObject({ allowedAlone: 5, refused: 0 });
+    });
   });
 
   it("the probes of Nest's storage count no hits", async () => {

@@ -2,7 +2,7 @@
 import { ManualClock } from '@ds/clock/memory';
 import { expect, it } from 'vitest';
 import { FallbackLimiter, type WhenUnavailable } from '../../src/fallback.ts';
-import { RateLimiter } from '../../src/index.ts';
+import { RateLimitError, RateLimiter } from '../../src/index.ts';
 
 const POLICY = { limit: 1, per: 'day', blockMs: 1e9, clock: new ManualClock() } as const;
 
@@ -37,3 +37,16 @@ it.each(['peek', 'decide', 'reserve'] as const)(
     });
   },
 );
+
+it('a custom fallback gets no update that its owner may forward as well', async () => {
+  const custom = new RateLimiter({ ...POLICY, limit: 5 });
+  custom.decide('bob', 2);
+  const outage = new RateLimitError('RATELIMIT_UNAVAILABLE', 'down');
+  for (const operation of ['refund', 'penalize'] as const) {
+    const updating = withBlock(custom).update({ operation, key: 'bob', amount: 1 }, () =>
+      Promise.reject(outage),
+    );
+    await expect(updating).rejects.toBe(outage);
+    expect(custom.peek('bob').remaining).toBe(3);
+  }
+});
