@@ -1,6 +1,6 @@
 /** The hybrid clock of Actual: one for the whole process, with a node's name in each timestamp. */
 import { peer, peerVersion, runContender } from '../contender.ts';
-import { rateOf } from './load.ts';
+import { nextText, rateOf } from './load.ts';
 
 interface Timestamp {
   counter(): number;
@@ -9,6 +9,7 @@ interface Timestamp {
 interface Library {
   readonly Timestamp: {
     new (millis: number, counter: number, node: string): Timestamp;
+    parse(text: string): Timestamp | null;
     send(): Timestamp | null;
     recv(message: Timestamp): Timestamp | null;
   };
@@ -28,6 +29,10 @@ await runContender(
     configuration: 'Timestamp.send and Timestamp.recv, one clock for the process',
   },
   {
+    'README: issue a timestamp as text': rateOf(() => Timestamp.send()!.toString().length),
+    'README: receive a timestamp as text': rateOf(() =>
+      Timestamp.recv(Timestamp.parse(nextText())!)!.counter(),
+    ),
     'a. hybrid timestamp, real clock': rateOf(() => Timestamp.send()?.counter() ?? 0),
     'b. hybrid receipt, real clock': rateOf(() => Timestamp.recv(remote)?.counter() ?? 0),
   },

@@ -15,6 +15,8 @@ export const bench: Bench = {
   ours: 'ours',
   peers: ['floor', 'actual-crdt', 'thi-ng-vclock', 'vectorclock', 'uuidv7'],
   measures: [
+    rate('README: issue a timestamp as text'),
+    rate('README: receive a timestamp as text'),
     rate('a. hybrid timestamp, real clock', 'ours >= 20'),
     rate('b. hybrid receipt, real clock'),
     rate('c. compare vectors of 16', 'ours >= 10'),

@@ -11,6 +11,17 @@ export function entries(ahead: number): [id: string, counter: number][] {
   return NODES.map((id, i) => [id, 1_000 + i + (i === 11 ? ahead : 0)]);
 }
 
+/** Timestamps of another node from the last minutes, in the text form of both hybrid clocks. */
+const TEXTS = Array.from(
+  { length: 1_000 },
+  (_, i) => `${new Date(Date.now() - 137 * i).toISOString()}-0000-fedcba9876543210`,
+);
+let textsRead = 0;
+
+export function nextText(): string {
+  return TEXTS[textsRead++ % TEXTS.length]!;
+}
+
 // Results accumulate here, so that the JIT compiler cannot eliminate the work.
 let sink = 0;
 

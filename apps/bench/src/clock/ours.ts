@@ -2,12 +2,14 @@
 import {
   decodeVersionVector,
   encodeVersionVector,
+  formatSortableTimestamp,
   HybridLogicalClock,
+  parseSortableTimestamp,
   SortableIds,
   VersionVector,
 } from '@ds/clock';
 import { ownVersion, runContender } from '../contender.ts';
-import { entries, rateOf, rateOfPairs } from './load.ts';
+import { entries, nextText, rateOf, rateOfPairs } from './load.ts';
 
 const clock = new HybridLogicalClock();
 const sender = new HybridLogicalClock();
@@ -24,6 +26,14 @@ await runContender(
     configuration: 'the system clock behind the port; decoded vectors where each is compared once',
   },
   {
+    'README: issue a timestamp as text': rateOf(
+      () => formatSortableTimestamp(clock.now(), 'berlin').length,
+    ),
+    'README: receive a timestamp as text': rateOf(() => {
+      const received = parseSortableTimestamp(nextText());
+      clock.update(received);
+      return received.logical;
+    }),
     'a. hybrid timestamp, real clock': rateOf(() => clock.now().logical),
     'b. hybrid receipt, real clock': rateOf(() => clock.receive(remote).logical),
     'c. compare vectors of 16': rateOf(() => a.compare(b).length),

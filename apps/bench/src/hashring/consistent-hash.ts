@@ -1,10 +1,11 @@
 /** A ring with random points: fast, but different in each process. */
 import { peer, peerVersion } from '../contender.ts';
-import { build, change, imbalance, lookUp, type Placement, run } from './load.ts';
+import { build, change, imbalance, lookUp, type Placement, readmeCalls, run } from './load.ts';
 
 interface Ring {
   add(node: string): Ring;
   get(key: string): string;
+  get(key: string, count: number): string[];
   remove(node: string): Ring;
 }
 
@@ -17,6 +18,8 @@ const ring: Placement<Ring> = {
     return view;
   },
   find: (view, key) => view.get(key),
+  findTwo: (view, key) => view.get(key, 2),
+  add: (view, node) => view.add(node),
   remove: (view, node) => view.remove(node),
 };
 
@@ -27,6 +30,7 @@ await run(
     configuration: 'defaults: 40 random points per node',
   },
   {
+    ...readmeCalls(ring),
     'a. look-up, HashRing': lookUp(ring),
     'd. a ring of 1,000 nodes is made': build(ring),
     'e. one of 1,000 nodes leaves a ring': change(ring),

@@ -16,6 +16,10 @@ export const bench: Bench = {
   peers: ['hashring', 'node-hashring', 'consistent-hash'],
   settings: { nodes: '100' },
   measures: [
+    cost('README: the owner among 3 nodes', 'CPU ns'),
+    cost('README: two replicas among 3 nodes', 'CPU ns'),
+    cost('README: a ring of 3 nodes is made', 'CPU ms'),
+    cost('README: a fourth node joins', 'CPU ms'),
     cost('a. look-up, HashRing', 'CPU ns', 'ratio >= 10', 'hashring'),
     cost('b. look-up, Maglev', 'CPU ns', 'ratio >= 20', 'hashring'),
     cost('c. look-up, HashRing beside the quickest peer', 'CPU ns', 'ratio >= 1', 'node-hashring'),

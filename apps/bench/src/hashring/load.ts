@@ -28,13 +28,20 @@ export interface Placement<View> {
   make(nodes: readonly string[]): View;
   /** The name of the node that has a key. */
   find(view: View, key: string): string;
+  /** The owner of a key, and its successor. */
+  findTwo?(view: View, key: string): readonly string[];
+  /** The view, or one like it, with this node. */
+  add?(view: View, node: string, all: readonly string[]): View;
   /** The view, or one like it, without this node. */
   remove?(view: View, node: string, others: readonly string[]): View;
 }
 
 /** Nanoseconds of CPU time a look-up. */
-export function lookUp<View>({ make, find }: Placement<View>): Measurements[string] {
-  const view = make(names(NODES));
+export function lookUp<View>(
+  { make, find }: Placement<View>,
+  nodes: readonly string[] = names(NODES),
+): Measurements[string] {
+  const view = make(nodes);
   return async (durationMs) => {
     let letters = 0;
     const ms = await meanCpuMs(durationMs, () => {
@@ -42,6 +49,38 @@ export function lookUp<View>({ make, find }: Placement<View>): Measurements[stri
     });
     if (letters === 0) throw new Error('no key has an owner');
     return (ms * 1e6) / KEYS.length;
+  };
+}
+
+/** The calls of the README's first example, on its nodes. */
+export function readmeCalls<View>(placement: Placement<View>): Measurements {
+  const { make, find, findTwo, add } = placement;
+  const three = ['cache-1', 'cache-2', 'cache-3'];
+  const four = [...three, 'cache-4'];
+
+  async function join(durationMs: number): Promise<number> {
+    let spentMs = 0;
+    let joins = 0;
+    while (spentMs < durationMs) {
+      const views = Array.from({ length: 50 }, () => make([...three]));
+      spentMs += cpuMs(() => {
+        for (const view of views) find(add!(view, 'cache-4', four), 'key');
+      });
+      joins += views.length;
+    }
+    return spentMs / joins;
+  }
+
+  return {
+    'README: the owner among 3 nodes': lookUp(placement, three),
+    ...(findTwo && {
+      'README: two replicas among 3 nodes': lookUp(
+        { make, find: (view, key) => findTwo(view, key)[1]! },
+        three,
+      ),
+    }),
+    'README: a ring of 3 nodes is made': (durationMs) => meanCpuMs(durationMs, () => make(three)),
+    'README: a fourth node joins': join,
   };
 }
 

@@ -1,12 +1,14 @@
 /** The placements of this repository. */
-import { HashRing, Maglev, nextView, type View } from '@ds/hashring';
+import { HashRing, Maglev, nextView, preferenceList, type View } from '@ds/hashring';
 import { ownVersion } from '../contender.ts';
-import { build, change, imbalance, lookUp, type Placement, run } from './load.ts';
+import { build, change, imbalance, lookUp, type Placement, readmeCalls, run } from './load.ts';
 
 function placement(make: Placement<View>['make']): Placement<View> {
   return {
     make,
     find: (view, key) => view.ownerOf(key).node,
+    findTwo: (view, key) => preferenceList(view, key, 2),
+    add: (view, _, nodes) => nextView(view, { epoch: view.epoch + 1, nodes }),
     remove: (view, _, nodes) => nextView(view, { epoch: view.epoch + 1, nodes }),
   };
 }
@@ -21,6 +23,7 @@ await run(
     configuration: 'defaults: 160 points per node, and a Maglev table of 65,536 entries',
   },
   {
+    ...readmeCalls(ring),
     'a. look-up, HashRing': lookUp(ring),
     'b. look-up, Maglev': lookUp(maglev),
     'c. look-up, HashRing beside the quickest peer': lookUp(ring),

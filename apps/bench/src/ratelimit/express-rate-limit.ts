@@ -1,13 +1,17 @@
-/** The memory store of express-rate-limit, without the middleware around it. */
+/** The middleware of express-rate-limit, and its memory store alone. */
 import { peer, peerVersion } from '../contender.ts';
-import { awaited, bytes, LONG_WINDOW_MS, run, WINDOW_MS } from './load.ts';
+import { addedToRequest } from './express.ts';
+import { awaited, bytes, LONG_WINDOW_MS, readmeDecisions, run, WINDOW_MS } from './load.ts';
 
 interface Store {
   init(options: { windowMs: number }): void;
   increment(key: string): Promise<object>;
 }
 
-const { MemoryStore } = await peer<{ MemoryStore: new () => Store }>('express-rate-limit');
+const { MemoryStore, rateLimit } = await peer<{
+  MemoryStore: new () => Store;
+  rateLimit(options: object): unknown;
+}>('express-rate-limit');
 const make = (windowMs: number): Store => {
   const store = new MemoryStore();
   store.init({ windowMs });
@@ -16,14 +20,24 @@ const make = (windowMs: number): Store => {
 const store = make(WINDOW_MS);
 // Its API is always asynchronous, so this is the cost of a decision to its users.
 const increment = awaited((key) => store.increment(key));
+const inExpress = (standardHeaders: string) =>
+  addedToRequest(() =>
+    rateLimit({ limit: 100, windowMs: WINDOW_MS, standardHeaders, legacyHeaders: false }),
+  );
 
 await run(
   {
     name: 'express-rate-limit',
     version: peerVersion('express-rate-limit'),
-    configuration: 'its MemoryStore alone, always awaited',
+    configuration: 'its middleware in Express, and otherwise its MemoryStore alone, always awaited',
   },
   {
+    'README: a decision, of 100 a minute': readmeDecisions(() => {
+      const fresh = make(WINDOW_MS);
+      return (key) => fresh.increment(key);
+    }),
+    'Express: added to a request, draft-8 headers': inExpress('draft-8'),
+    'Express: added to a request, draft-7 headers': inExpress('draft-7'),
     'a. a decision': increment,
     'b. a decision, awaited': increment,
     'c. memory a key, of a million': bytes(() => {

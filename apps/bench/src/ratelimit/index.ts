@@ -1,6 +1,5 @@
 /**
- * Limits beside `rate-limiter-flexible`, which most take, and the memory store of
- * `express-rate-limit`.
+ * Limits beside `rate-limiter-flexible`, which most take, and `express-rate-limit`.
  */
 import type { Bench } from '../bench.ts';
 
@@ -11,6 +10,14 @@ export const bench: Bench = {
   ours: 'ours',
   peers: ['rate-limiter-flexible', 'express-rate-limit'],
   measures: [
+    { name: 'README: a decision, of 100 a minute', unit: 'CPU ns', better: 'lower' },
+    {
+      name: 'Express: added to a request, draft-8 headers',
+      unit: 'CPU µs',
+      better: 'lower',
+      target: 'ratio >= 1',
+    },
+    { name: 'Express: added to a request, draft-7 headers', unit: 'CPU µs', better: 'lower' },
     { name: 'a. a decision', unit: 'CPU ns', target: 'ratio >= 5', ...flexible },
     { name: 'b. a decision, awaited', unit: 'CPU ns', target: 'ratio >= 3', ...flexible },
     { name: 'c. memory a key, of a million', unit: 'bytes', better: 'lower', target: 'ours <= 64' },

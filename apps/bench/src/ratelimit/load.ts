@@ -41,6 +41,27 @@ export function awaited(decide: (key: string) => unknown): Measurements[string] 
   };
 }
 
+/**
+ * CPU nanoseconds per decision under the README's limit of 100 a minute. Each key makes 50 requests
+ * of a new limiter, so all are allowed. Only a promise is awaited.
+ */
+export function readmeDecisions(make: () => (key: string) => unknown): Measurements[string] {
+  const REQUESTS = 50;
+  return async (durationMs) => {
+    let allowed = 0;
+    const ms = await meanCpuMs(durationMs, async () => {
+      const decide = make();
+      for (let request = 0; request < REQUESTS; request += 1) {
+        for (const key of KEYS) {
+          const answer = decide(key);
+          if (answer instanceof Promise ? await answer : answer) allowed += 1;
+        }
+      }
+    });
+    return perKey(ms, allowed) / REQUESTS;
+  };
+}
+
 function perKey(ms: number, answers: number): number {
   if (answers === 0 || answers % KEYS.length !== 0) throw new Error('a request was denied');
   return (ms * 1e6) / KEYS.length;

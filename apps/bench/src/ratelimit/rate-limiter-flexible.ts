@@ -1,6 +1,6 @@
 /** The most used limiter on npm: a fixed window from the first request, always asynchronous. */
 import { peer, peerVersion } from '../contender.ts';
-import { awaited, bytes, LIMIT, LONG_WINDOW_MS, run, WINDOW_MS } from './load.ts';
+import { awaited, bytes, LIMIT, LONG_WINDOW_MS, readmeDecisions, run, WINDOW_MS } from './load.ts';
 import { overRedis } from './redis.ts';
 
 interface Limiter {
@@ -33,6 +33,10 @@ await run(
     configuration: 'RateLimiterMemory, always awaited, and RateLimiterRedis',
   },
   {
+    'README: a decision, of 100 a minute': readmeDecisions(() => {
+      const fresh = new RateLimiterMemory({ points: 100, duration: 60 });
+      return (key) => fresh.consume(key);
+    }),
     'a. a decision': consume,
     'b. a decision, awaited': consume,
     'c. memory a key, of a million': bytes(() => {
