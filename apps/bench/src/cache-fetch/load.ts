@@ -4,7 +4,7 @@ import { meanCpuMs } from '../timing.ts';
 
 export const MAX_ENTRIES = 10_000;
 export const TTL_MS = 60_000;
-export const PACE: Pace = { warmUpMs: 300, durationMs: 300 };
+export const PACE: Pace = { warmUpMs: 900, durationMs: 500 };
 const HOT_KEYS = 5_000;
 /** Calls between readings of the CPU time. */
 const BATCH = 5_000;
