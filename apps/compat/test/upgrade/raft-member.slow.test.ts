@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { ROOT } from '../api/releases.ts';
+import { PREVIOUS_RELEASE, ROOT } from '../api/releases.ts';
 import { freeAddresses } from './addresses.ts';
 import { bundle, extractRelease, hasRelease } from './bundle.ts';
 import type { Line } from './raft-process.ts';
@@ -19,7 +19,7 @@ interface Message {
   readonly refusal: string;
 }
 
-const RELEASE = '0.9.0';
+const RELEASE = PREVIOUS_RELEASE;
 /** It has neither checksums nor `execute`. */
 const FIRST_RELEASE = '0.7.0';
 const MEMBERS = ['a', 'b', 'c'];
