@@ -29,8 +29,10 @@ export function hashJson(hash: number, value: unknown): number {
       }
       return next;
     }
+
     case 'number':
       return (value | 0) === value ? mix(hash ^ 2, value) : hashJson(hash ^ 3, String(value));
+
     case 'object': {
       if (value === null) return mix(hash, -1);
       let next = hash ^ 4;
@@ -43,6 +45,7 @@ export function hashJson(hash: number, value: unknown): number {
       }
       return mix(next, -2);
     }
+
     default:
       return mix(hash, value ? -3 : -4);
   }
