@@ -14,6 +14,7 @@ import type { SagasOptions } from '../src/index.ts';
 import { ActiveRun } from '../src/run/active-run.ts';
 import { FunctionReplay } from '../src/run/function-replay.ts';
 import { InboxDecisions } from '../src/run/inbox-decisions.ts';
+import { InboxView } from '../src/run/inbox-view.ts';
 import { HeldRequests } from '../src/store/held-requests.ts';
 import { HistoryStore } from '../src/store/history-store.ts';
 import { Inbox } from '../src/store/inbox.ts';
@@ -189,6 +190,17 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
       replaced(HeldRequests.prototype, 'of', (of) => {
         return function (this: HeldRequests<Transaction>, id) {
           return of.call(this, id).toReversed();
+        };
+      }),
+    isOfRequests: true,
+  },
+  'a wait times out before the committed requests have been applied': {
+    patch: () =>
+      replaced(InboxView.prototype, 'read', (read) => {
+        return function (this: InboxView<Transaction>) {
+          const reading = read.call(this);
+          this.readAtMs = undefined;
+          return reading;
         };
       }),
     isOfRequests: true,
