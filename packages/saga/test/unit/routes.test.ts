@@ -2,6 +2,7 @@
 import { openJournal } from '@ds/journal';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { type Definition, saga } from '../../src/index.ts';
+import { Inbox } from '../../src/store/inbox.ts';
 import { testRoute } from '../routes.ts';
 import { distant } from '../simulation/distant-journal.ts';
 import { Outboxes } from '../simulation/outboxes.ts';
@@ -71,6 +72,25 @@ describe('a timeout', () => {
     expect(await until(worker.describe('paid'))).toMatchObject({ output: 7 });
     expect(await until(worker.describe('unpaid'))).toMatchObject({ ending: 'completed' });
     expect(warn.mock.calls).toEqual([[expect.stringContaining('unavailable store')]]);
+  });
+
+  it('among many that a store has held up is loaded in its turn, as after an outage', async () => {
+    const { join, until, skip, outboxes } = await cluster(true);
+    const worker = await join([order], { maxRunning: 4 });
+    outboxes.stall('a', 10_000);
+    await until(Promise.all(Array.from({ length: 40 }, (_, at) => worker.start(order, `${at}`))));
+
+    const { refresh } = Inbox.prototype;
+    let reading = 0;
+    let mostReading = 0;
+    const spy = vi.spyOn(Inbox.prototype, 'refresh').mockImplementation(function (this: unknown) {
+      mostReading = Math.max(mostReading, ++reading);
+      return refresh.call(this).finally(() => reading--);
+    });
+    onTestFinished(() => spy.mockRestore());
+    await skip(14_000);
+    expect(await until(worker.list({ state: 'ended' }))).toHaveLength(40);
+    expect(mostReading).toBeLessThanOrEqual(8);
   });
 
   it('that waits for a store does not delay a shutdown', async () => {
