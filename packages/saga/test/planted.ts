@@ -126,7 +126,7 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
     isOfFunctions: true,
   },
   'a saga that continues as new reads a signal again': {
-    rules: { goesOver: () => true },
+    rules: { carriesOver: () => true },
     isOfRounds: true,
   },
   'a signal is consumed without moving the cursor': {

@@ -46,7 +46,7 @@ export async function signalStatusOf<Tx>(
   const counts = new Map(Array.from(inbox.cursor.queues, ([name, { count }]) => [name, count]));
   const add = ({ name }: { readonly name: string }): unknown =>
     counts.set(name, (counts.get(name) ?? 0) + 1);
-  for (const signal of [...core.unread(), ...core.unchecked]) add(signal);
+  for (const signal of core.signals.pending()) add(signal);
   try {
     for (let version = inbox.cursor.seen + 1; version <= inbox.head; version += 1) {
       const message = await inbox.at(version);
@@ -60,7 +60,7 @@ export async function signalStatusOf<Tx>(
     ...(await inbox.refusals(SHOWN_REFUSALS)).flatMap(({ heads, reason }) =>
       heads.map(([name, , count]) => ({ name, count, reason })),
     ),
-    ...core.refused.map(({ signal, reason }) => ({ name: signal.name, count: 1, reason })),
+    ...core.signals.refused.map(({ signal, reason }) => ({ name: signal.name, count: 1, reason })),
   ].slice(-SHOWN_REFUSALS);
   return {
     ...(counts.size > 0 && {
@@ -136,13 +136,14 @@ async function currentVerdict<Tx>(
   const key = userKey(request);
   // The history is read first, so that the cursor is at least as new as an order to refuse.
   const core = await histories.replayIfAny(id);
-  if (core?.unchecked.some((each) => each.key === key)) return 'pending';
+  if (core?.signals.unchecked.some((each) => each.key === key)) return 'pending';
   if (core?.keys?.find(key) !== undefined) return {};
   const inbox = await histories.inbox(id);
   const isIt = ({ data }: JournalRecord): boolean =>
     Object(data).key === request || Object(data).requestId === request;
   const message = inbox.head > 0 ? await inbox.newest(isIt) : undefined;
-  if (message === undefined) return core?.refused.findLast(({ signal }) => signal.key === key);
+  if (message === undefined)
+    return core?.signals.refused.findLast(({ signal }) => signal.key === key);
   if (message.version > inbox.cursor.seen) return 'pending';
   const refusal = await inbox.refusalOf(message);
   if (refusal || !(await inbox.isUnread(message))) return { reason: refusal?.reason };

@@ -59,7 +59,7 @@ export function advance(
     }
     if (event === undefined) return events;
     const isNewRound = event.type === 'started';
-    const unread = isNewRound ? core.unread() : [];
+    const unread = isNewRound ? core.signals.unread() : [];
     for (const each of [event, ...unread]) {
       core.apply(each);
       events.push(each);
@@ -73,9 +73,9 @@ export function advance(
 
 /** Checks the signals that were sent by processes without the definition. */
 export function checkSignals(core: RunCore): SagaEvent[] {
-  if (core.ending !== undefined || core.unchecked.length === 0) return [];
+  if (core.ending !== undefined || core.signals.unchecked.length === 0) return [];
   const events: SagaEvent[] = [];
-  for (const sent of core.unchecked) {
+  for (const sent of core.signals.unchecked) {
     const { name, payload } = sent;
     try {
       const checked = checkedPayload(signalNamed(name, core)[1], payload);
@@ -102,7 +102,7 @@ function unreadableNames(core: RunCore, inbox: UnreadSignals | undefined): strin
   const { successor } = core;
   const lacks = (name: string): boolean => signalOf(successor, name) === undefined;
   // A function reads only its inbox, and not the signals that a history carries over.
-  const inHistory = core
+  const inHistory = core.signals
     .unread()
     .flatMap(({ name }) => (successor.body || lacks(name) ? name : []));
   return [...new Set([...inHistory, ...[...(inbox?.names() ?? [])].filter(lacks)])];
@@ -203,7 +203,7 @@ function begun({ step, node, scope }: Begin, core: RunCore, nowMs: number): Saga
     const { name: saga, version } = successor;
     const next = recordable('its next input', ask(node.input));
     const again = { atMs: nowMs, by: owner!, round: round + 1, firstInput, run };
-    const keys = core.keys && core.carriedKeys(core.unread());
+    const keys = core.keys && core.carriedKeys(core.signals.unread());
     const more = {
       ...(keyRound !== round && { keyRound: keyRound + 1 }),
       ...(parent && { parent }),

@@ -14,13 +14,13 @@ export const sagaRules = {
   },
 
   /** A failed step is compensated too, unless no attempt can have had an effect. */
-  needsUndoing: (isRefused: boolean, isUnclear: boolean): boolean => isUnclear || !isRefused,
+  needsUndoing: (isRefused: boolean, isInDoubt: boolean): boolean => isInDoubt || !isRefused,
 
   /** A running step must finish before it is compensated. */
   awaitsRunningSteps: (): boolean => true,
 
   /** `continueAsNew` carries unconsumed signals over to the next round. */
-  goesOver: (isTaken: boolean): boolean => !isTaken,
+  carriesOver: (isConsumed: boolean): boolean => !isConsumed,
 };
 
 export type SagaRules = typeof sagaRules;

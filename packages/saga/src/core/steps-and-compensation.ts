@@ -81,13 +81,13 @@ export type StepState =
   | { readonly status: 'waiting'; readonly atMs: number }
   | { readonly status: 'entered' }
   /** `caught`: the step failed, and its result came from `catch`. */
-  | { readonly status: 'ended'; readonly branch?: string; readonly caught?: 'refused' | 'unclear' }
-  /** `isUnclear`: an attempt may have taken effect. */
-  | ({ readonly status: 'failed'; readonly isUnclear: boolean } & Attempts)
+  | { readonly status: 'ended'; readonly branch?: string; readonly caught?: 'refused' | 'inDoubt' }
+  /** `isInDoubt`: an attempt may have taken effect. */
+  | ({ readonly status: 'failed'; readonly isInDoubt: boolean } & Attempts)
   /** Compensation began while the step may have been running. `parked`: it ignores the abort. */
   | {
       readonly status: 'running';
-      readonly isUnclear: boolean;
+      readonly isInDoubt: boolean;
       readonly parked?: RecordedError | undefined;
     }
   /** The step had no effect, or has been compensated. */
@@ -101,8 +101,8 @@ export interface Progress {
   readonly undoing: ReadonlyMap<string, Attempts>;
   /** The scopes of sub-sagas, by the step that includes them. */
   readonly scopes: ReadonlyMap<string, Scope>;
-  /** Received signal payloads by step. */
-  readonly signals: ReadonlyMap<string, unknown>;
+  /** The steps whose signals have arrived. */
+  readonly signals: { has(step: string): boolean };
 }
 
 /** Adds the available forward actions to `actions`. Returns true if all steps have completed. */

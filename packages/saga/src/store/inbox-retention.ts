@@ -36,7 +36,7 @@ export async function needsHistory<Tx>(
 export function unreadAsMessages(core: RunCore): StreamWrite[] {
   const { id, run, definition } = core;
   if (!isEndless(definition.steps)) return [];
-  return [...core.unread(), ...core.unchecked].map(({ type, name, payload }, at) => {
+  return core.signals.pending().map(({ type, name, payload }, at) => {
     const draft = { saga: definition.name, run, name, payload };
     const message = type === 'signalled' ? { ...draft, isChecked: true as const } : draft;
     const records = [messageRecord(`~unread ${run} ${at}`, message)];

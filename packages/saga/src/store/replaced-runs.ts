@@ -41,8 +41,8 @@ export function replacedRun(
   undecided: Undecided = NOTHING_SEEN,
 ): ReplacedRun {
   const { run, ending, endedAtMs, cause, output: results } = ended;
-  const unread = new Set([...ended.unread(), ...ended.unchecked].map(({ key }) => key));
-  const inherited = [...next.unread(), ...next.unchecked].flatMap(({ key }) => key ?? []);
+  const unread = new Set(ended.signals.pending().map(({ key }) => key));
+  const inherited = next.signals.pending().flatMap(({ key }) => key ?? []);
   const passedOn = inherited.filter((key) => unread.has(key));
   const outcome = { run, ending: ending!, endedAtMs, next: next.run, passedOn, undecided };
   if (ending !== 'completed') return { ...outcome, ...(cause && { cause }) };

@@ -2,7 +2,7 @@
  * Isolates a saga that crashes its worker from those that merely ran at the same time.
  *
  * Sagas whose steps were interrupted repeatedly are suspects. They run in ever smaller groups, and
- * finally one at a time; see `RunCore.suspectLimit`. Other sagas are not restricted.
+ * finally one at a time; see `CrashSuspicion.suspectLimit`. Other sagas are not restricted.
  */
 export class Quarantine<Run> {
   /** Suspects, each with the size of the largest group that it may run in. */

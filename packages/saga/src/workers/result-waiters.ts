@@ -222,7 +222,9 @@ export class ResultWaiters<Tx> {
 function mayHavePassedOn(core: RunCore, { signalKey, follows }: Waiter): boolean {
   if (core.ending === undefined) return false;
   if (signalKey === undefined) return follows !== undefined;
-  return core.unread().some(({ key, restart }) => key === signalKey && restart !== undefined);
+  return core.signals
+    .unread()
+    .some(({ key, restart }) => key === signalKey && restart !== undefined);
 }
 
 function settleOrPassOn(waiter: Waiter, replaced: ReplacedRun): void {

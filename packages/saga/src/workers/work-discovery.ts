@@ -1,0 +1,74 @@
+/**
+ * Finds the work that no notification and no scan of a worker's own sagas brings. At each heartbeat
+ * it looks for:
+ *
+ * - messages whose notification was lost (store/wake-ups.ts),
+ * - sagas that wait for a slot of a busy worker (work-stealing.ts),
+ * - parked sagas that a deploy may have made runnable (parked-sagas.ts).
+ */
+import { type Examined, WakeUps } from '../store/wake-ups.ts';
+import type { ParkedSagas, ParkingWorker } from './parked-sagas.ts';
+import { lookAtInbox } from './unread-messages.ts';
+import type { WorkStealing } from './work-stealing.ts';
+
+/** What this needs of the executor. */
+export type DiscoveringWorker<Tx> = ParkingWorker<Tx> & { readonly parked: ParkedSagas<Tx> };
+
+/** Differs from every view of the workers, so that the next discovery looks at everything. */
+const NEW_CODE = '';
+
+export class WorkDiscovery<Tx> {
+  readonly wakeUps: WakeUps<Tx>;
+  readonly #worker: DiscoveringWorker<Tx>;
+  readonly #stealing: WorkStealing<Tx>;
+  /** The workers that this one knew of at its last heartbeat; undefined until it has opened. */
+  #lastView: string | undefined;
+
+  constructor(worker: DiscoveringWorker<Tx>, stealing: WorkStealing<Tx>) {
+    const { histories, definitions, ownership } = worker;
+    this.#worker = worker;
+    this.#stealing = stealing;
+    this.wakeUps = new WakeUps({
+      journal: histories.journal,
+      onError: histories.recordError,
+      names: () => definitions.namesWithInbox,
+      isOtherLiveWorker: (name) =>
+        ownership.peers.some((peer) => peer.name === name) && !ownership.isOutdated?.(name),
+      examine: (id, notified) => this.#examineInbox(id, notified),
+    });
+  }
+
+  /** Call it when the worker has opened, or has replaced its definitions. */
+  onNewCode(): void {
+    this.#lastView = NEW_CODE;
+    this.#discoverWork();
+  }
+
+  /** Call it after each heartbeat, and when the set of workers has changed. */
+  onHeartbeat(): void {
+    if (this.#lastView !== undefined) this.#discoverWork();
+  }
+
+  #discoverWork(): void {
+    const { isClosing, isShared, definitions, ownership, parked } = this.#worker;
+    if (isClosing || definitions.titles.length === 0) return;
+
+    const { name, scanned = [], peers } = ownership;
+    const view = JSON.stringify([name, scanned, peers.map((peer) => peer.name)]);
+    const hasChanged = view !== this.#lastView;
+    const hasNewCode = this.#lastView === NEW_CODE;
+    this.#lastView = view;
+
+    void this.wakeUps.sweep(hasChanged ? 'all' : 'new');
+    if (!isShared) return;
+    this.#stealing.probe();
+    // In a deploy, a worker with the old code may have parked a saga after this one started.
+    if (hasChanged) parked.resume(hasNewCode);
+  }
+
+  async #examineInbox(id: string, notified: string | undefined): Promise<Examined> {
+    const worker = this.#worker;
+    if ((await worker.histories.inbox(id)).isEmpty) return 'empty';
+    return worker.isClosing ? 'pending' : lookAtInbox(worker, id, notified);
+  }
+}
