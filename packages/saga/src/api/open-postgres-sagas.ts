@@ -88,6 +88,7 @@ export async function openPostgresSagas<Client extends PostgresClient = Postgres
   const { clock, leaseMs = DEFAULT_TIMEOUT_MS } = rest;
   const timeoutMs =
     givenMs ?? Math.min(Math.max(leaseMs, MIN_DEFAULT_TIMEOUT_MS), DEFAULT_TIMEOUT_MS);
+
   const journal =
     given ?? (await openPostgresJournal<Client>({ pool, schema, clock, timeoutMs, onHistoryLost }));
   try {

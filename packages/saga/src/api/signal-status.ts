@@ -43,6 +43,7 @@ export async function signalStatusOf<Tx>(
 ): Promise<SignalStatus> {
   if (!hasInbox(core.definition)) return {};
   const inbox = await histories.inbox(core.id);
+
   const counts = new Map(Array.from(inbox.cursor.queues, ([name, { count }]) => [name, count]));
   const add = ({ name }: { readonly name: string }): unknown =>
     counts.set(name, (counts.get(name) ?? 0) + 1);
@@ -53,9 +54,11 @@ export async function signalStatusOf<Tx>(
       if (!message.reply) add(message);
     }
   } catch (error) {
+    // The owner has trimmed the inbox during the read, so the cursor is outdated.
     if (isConflict(error)) return signalStatusOf(histories, core);
     throw error;
   }
+
   const refused = [
     ...(await inbox.refusals(SHOWN_REFUSALS)).flatMap(({ heads, reason }) =>
       heads.map(([name, , count]) => ({ name, count, reason })),
@@ -142,8 +145,9 @@ async function currentVerdict<Tx>(
   const isIt = ({ data }: JournalRecord): boolean =>
     Object(data).key === request || Object(data).requestId === request;
   const message = inbox.head > 0 ? await inbox.newest(isIt) : undefined;
-  if (message === undefined)
+  if (message === undefined) {
     return core?.signals.refused.findLast(({ signal }) => signal.key === key);
+  }
   if (message.version > inbox.cursor.seen) return 'pending';
   const refusal = await inbox.refusalOf(message);
   if (refusal || !(await inbox.isUnread(message))) return { reason: refusal?.reason };

@@ -66,8 +66,9 @@ export async function timelineOf(
 /** The steps of a function that an event makes due. A pivot waits until the fan-out has ended. */
 function begunBy(event: SagaEvent): readonly string[] {
   if (event.type === 'failed' && event.verdict === 'retry') return [event.step];
-  if (event.type === 'ended' && event.step.endsWith(START))
+  if (event.type === 'ended' && event.step.endsWith(START)) {
     return [event.step.slice(0, -START.length)];
+  }
   if (event.type !== 'turn') return [];
   const asked = (event.asked ?? []).filter(({ kind }) => kind !== 'pivot');
   return asked.map(({ step, kind }) => (kind === 'child' ? step + START : step));

@@ -58,6 +58,7 @@ export function advance(
       if (event !== undefined) break;
     }
     if (event === undefined) return events;
+
     const isNewRound = event.type === 'started';
     const unread = isNewRound ? core.signals.unread() : [];
     for (const each of [event, ...unread]) {
@@ -184,6 +185,7 @@ function begun({ step, node, scope }: Begin, core: RunCore, nowMs: number): Saga
       callback(contextOf(core, scope) as never),
       'await in a step before it',
     );
+
   if (node.kind === 'choice') {
     const branch = ask(node.choose);
     if (typeof branch === 'string' && Object.hasOwn(node.branches, branch)) {
@@ -191,6 +193,7 @@ function begun({ step, node, scope }: Begin, core: RunCore, nowMs: number): Saga
     }
     throw new TypeError(`there is no branch ${String(branch)}`);
   }
+
   if (node.kind === 'saga') {
     const { concurrency } = node;
     const input = recordable('its input', ask(node.input));
@@ -198,21 +201,33 @@ function begun({ step, node, scope }: Begin, core: RunCore, nowMs: number): Saga
     if (Array.isArray(input)) return { type: 'entered', step, input, concurrency };
     throw new TypeError(`the items must be an array, got ${show(input)}`);
   }
+
   if (node.kind === 'again') {
-    const { successor, owner, firstInput, round, keyRound, run, parent } = core;
-    const { name: saga, version } = successor;
-    const next = recordable('its next input', ask(node.input));
-    const again = { atMs: nowMs, by: owner!, round: round + 1, firstInput, run };
-    const keys = core.keys && core.carriedKeys(core.signals.unread());
-    const more = {
-      ...(keyRound !== round && { keyRound: keyRound + 1 }),
-      ...(parent && { parent }),
-      ...(core.function && next === null && { isNull: true as const }),
-    };
-    return { type: 'started', saga, version, input: next ?? null, ...again, ...keys, ...more };
+    return nextRound(core, recordable('its next input', ask(node.input)), nowMs);
   }
+
   const durationMs = argument('the duration in ms', durationOf(node, ask), duration);
   return { type: 'waiting', step, untilMs: Math.ceil(nowMs + durationMs) };
+}
+
+/** The event by which a saga continues as new, under its newest version. */
+function nextRound(core: RunCore, input: unknown, nowMs: number): SagaEvent {
+  const { successor, owner, firstInput, round, keyRound, run, parent } = core;
+  return {
+    type: 'started',
+    saga: successor.name,
+    version: successor.version,
+    input: input ?? null,
+    atMs: nowMs,
+    by: owner!,
+    round: round + 1,
+    firstInput,
+    run,
+    ...(core.keys && core.carriedKeys(core.signals.unread())),
+    ...(keyRound !== round && { keyRound: keyRound + 1 }),
+    ...(parent && { parent }),
+    ...(core.function && input === null && { isNull: true }),
+  };
 }
 
 function durationOf(node: Node, ask: (callback: (context: never) => unknown) => unknown): number {

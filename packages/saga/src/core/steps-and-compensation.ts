@@ -229,12 +229,14 @@ export function backwardNode(
     }
     return isDone;
   }
+
   const step = scope.prefix + node.name;
   const state = progress.steps.get(step);
   if (node.kind === 'saga') {
     const inner = progress.scopes.get(step);
     return inner === undefined || backward((node as SubSagaNode).steps, inner, progress, actions);
   }
+
   if (state === undefined || state.status === 'undone') return true;
   if (node.kind === 'choice') {
     return (
@@ -242,11 +244,14 @@ export function backwardNode(
     );
   }
   if (node.kind === 'sleep' || node.kind === 'signal' || node.kind === 'again') return true;
+
+  // A compensation that overtook its running step would leave that step's effect in place.
   if (state.status === 'running') {
     if (state.parked) actions.push({ do: 'ask', step, node, error: state.parked });
     else actions.push({ do: 'settle', step, node });
     return false;
   }
+
   if (node.compensate === undefined) return true;
   if (state.status === 'ended' && state.caught === 'refused') return true;
   const { attempts = 0, atMs = 0, parked } = progress.undoing.get(step) ?? {};

@@ -53,11 +53,13 @@ function lineOf(node: Node): string {
 export function fromSignature(name: string, version: number, lines: readonly string[]): Definition {
   let at = 0;
   const isAt = (indent: string): boolean => lines[at]?.startsWith(indent) === true;
+
   const sequence = (indent: string): Sequence => {
     const nodes: Node[] = [];
     while (isAt(indent)) nodes.push(node(lines[at++]!.slice(indent.length), `${indent}  `));
     return nodes;
   };
+
   const branches = (indent: string): Readonly<Record<string, Sequence>> => {
     const found: [string, Sequence][] = [];
     while (isAt(indent)) {
@@ -65,6 +67,7 @@ export function fromSignature(name: string, version: number, lines: readonly str
     }
     return Object.fromEntries(found);
   };
+
   const node = (line: string, indent: string): Node => {
     const [kind, name = ''] = line.split(/[ ,]/);
     switch (kind) {
@@ -88,6 +91,7 @@ export function fromSignature(name: string, version: number, lines: readonly str
         return leafOf(kind!, name, line);
     }
   };
+
   return { name, version, steps: sequence(''), isOutline: true };
 }
 

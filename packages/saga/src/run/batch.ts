@@ -78,11 +78,15 @@ export class Batch<Tx> {
   }
 
   addRequest(pending: PendingEvent<Tx>): void {
-    const [inbox, { events }] = [this.#run.view.inbox, this];
-    const [eventsBefore, postedBefore] = [events.length, inbox?.posted.length];
+    const { events } = this;
+    const { inbox } = this.#run.view;
+    const eventsBefore = events.length;
+    const postedBefore = inbox?.posted.length;
+
     const succession = this.core.ending && pending.succeed?.(this.core, inbox);
     if (succession) this.#succeed(succession);
     for (const event of succession ? [] : pending.produce(this.core, inbox)) this.add(event);
+
     const hasPosted = inbox?.posted.length !== postedBefore;
     const hasEvents = hasPosted || events.length > eventsBefore;
     pending.onApplied?.(this.core, hasEvents);
@@ -100,6 +104,7 @@ export class Batch<Tx> {
     if (!mayDecide) return undefined;
     // A stored request would be applied again at every start, if the function's first turn crashed.
     if (core.function && this.others.length > 0 && events.some(isStart)) return undefined;
+
     this.add(crashLoopEvent(core) ?? requestedCancellation(core));
     if (!hasMessages && !wantsTurn(core, events, context)) {
       const made = advance(
@@ -128,8 +133,9 @@ export class Batch<Tx> {
     });
     if (writes.length > 0) this.others = [...this.others, ...writes];
     // Without an event, no expected version proves that these decisions rest on the current history.
-    if (isShared && this.events.length === 0 && this.#run.view.inbox?.hasWrites)
+    if (isShared && this.events.length === 0 && this.#run.view.inbox?.hasWrites) {
       await this.#run.checkVersion();
+    }
   }
 
   /** Adds what must be atomic with the events so far. */
@@ -169,6 +175,7 @@ export class Batch<Tx> {
       ? !this.#deps.reserve(core.id)
       : hasNewOwner && this.#deps.ownership.admits?.(core.owner!);
     if (!willWait) return;
+
     // A step that was due before may be running, or may have run without a record.
     const earlier = new Set(
       hasNewOwner ? [] : this.#dueBefore.filter(isStepCall).map(({ step }) => step),

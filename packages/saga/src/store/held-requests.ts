@@ -70,8 +70,9 @@ export class HeldRequests<Tx> {
     for (let after = this.#version || undefined; ; after = undefined) {
       const records: JournalRecord[] = [];
       try {
-        for await (const page of this.#journal.read({ stream: STREAM, after }))
+        for await (const page of this.#journal.read({ stream: STREAM, after })) {
           records.push(...page);
+        }
       } catch (error) {
         // Another worker has trimmed records that this one had not read.
         if (isRemoved(error)) continue;

@@ -168,8 +168,10 @@ export class Inbox<Tx> {
     const isSequential = this.#cached.has(version - 1);
     this.#pageSize = isSequential ? Math.min(2 * this.#pageSize, MAX_PAGE) : FIRST_PAGE;
     if (this.#cached.size > 4 * MAX_PAGE || this.#cachedLength > MAX_CACHED_LENGTH) {
-      [this.#cached, this.#cachedLength] = [new Map(), 0];
+      this.#cached = new Map();
+      this.#cachedLength = 0;
     }
+
     try {
       const limit = Math.min(this.#pageSize, this.head - version + 1);
       for await (const page of this.#journal.read({ stream, after: version - 1, limit })) {
@@ -180,6 +182,8 @@ export class Inbox<Tx> {
       if (!isRemoved(error)) throw error;
     }
     if (this.#cached.has(version)) return;
+
+    // The message is gone. Only an owner with a newer cursor may have trimmed it.
     if ((await this.#journal.head(cursors)) !== this.#cursorVersion) {
       throw new JournalError('JOURNAL_CONFLICT', 'another worker has read this inbox', { stream });
     }
@@ -282,7 +286,7 @@ export class Inbox<Tx> {
     return id;
   }
 
-  /** By rule 5 of the journal, this append succeeds only if it is a repetition, and changes nothing. */
+  /** No stream has the expected version, so this append succeeds only if it is a repetition, and changes nothing. */
   async #versionOf(id: string, type: string): Promise<number | undefined> {
     const stream = this.#streams.messages;
     const write = {
@@ -341,13 +345,19 @@ export class Inbox<Tx> {
   /** Call it when an append with `writes()` is durable. */
   committed(writes: readonly StreamWrite[], { added, versions }: Appended): void {
     const last = versions[writes.findIndex(({ stream }) => stream === this.#streams.messages)];
+    // If the journal has dropped a repetition, the versions of the other messages are unknown.
     if (added === writes.reduce((sum, { records }) => sum + records.length, 0)) {
-      for (const [i, posted] of this.posted.entries())
+      for (const [i, posted] of this.posted.entries()) {
         posted.version = last! + 1 + i - this.posted.length;
+      }
     }
     if (this.#isChanged) this.#cursorVersion! += 1;
     this.#refusals?.push(...this.#newRefusals.map((each) => ({ ...each, atMs: 0 })));
-    [this.posted, this.postedLength, this.#newRefusals, this.#isChanged] = [[], 0, [], false];
+
+    this.posted = [];
+    this.postedLength = 0;
+    this.#newRefusals = [];
+    this.#isChanged = false;
   }
 
   get #progress(): number {
@@ -361,17 +371,20 @@ export class Inbox<Tx> {
     const { messages: stream, cursors, refusals } = this.#streams;
     const { firstNeeded, lastRefused } = this.cursor;
     await this.#journal.retain(cursors, { maxRecords: 1 });
+
     if (firstNeeded <= 1) return;
     const [last] = await this.#read({ stream, reverse: true, limit: 1 });
     const sinceMs = Math.max(0, (last?.recordedAt ?? 0) - RESEND_WINDOW_MS);
     const [recent] = await this.#read({ stream, sinceMs, limit: 1 });
     const fromVersion = Math.min(firstNeeded, recent?.version ?? 1);
     const removed = await this.#journal.retain(stream, { fromVersion });
+
     if (removed === 0 || lastRefused === 0) return;
     for await (const page of this.#journal.read({ stream: refusals })) {
       const needed = page.find((each) => checked<RefusedMessages>(each).through >= fromVersion);
-      if (needed)
+      if (needed) {
         return void (await this.#journal.retain(refusals, { fromVersion: needed.version }));
+      }
     }
     await this.#journal.retain(refusals, { maxRecords: 1 });
   }
@@ -396,8 +409,9 @@ export class Inbox<Tx> {
   async #readNewest(options: ReadOptions): Promise<JournalRecord[]> {
     const records: JournalRecord[] = [];
     try {
-      for await (const page of this.#journal.read({ ...options, reverse: true }))
+      for await (const page of this.#journal.read({ ...options, reverse: true })) {
         records.push(...page);
+      }
     } catch (error) {
       if (!isRemoved(error)) throw error;
     }

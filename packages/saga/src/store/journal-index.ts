@@ -70,8 +70,9 @@ export class JournalIndex<Tx> implements RunIndex<Tx> {
   async remove({ id, atMs }: Entry): Promise<void> {
     await this.#refresh();
     // Another worker may have reused the id.
-    if (this.#entries.get('ended')!.get(id)?.atMs === atMs)
+    if (this.#entries.get('ended')!.get(id)?.atMs === atMs) {
       await this.#journal.deleteStream(entryStreamOf(id));
+    }
   }
 
   async list({ state, untilMs, after, limit, owners }: ListOptions): Promise<readonly Entry[]> {

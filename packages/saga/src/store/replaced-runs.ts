@@ -78,8 +78,9 @@ export class ReplacedRuns<Tx> {
     if (missing.size === 0) return outcomes;
     await newestMatch(this.#journal, { stream: streamOf(id) }, (outcome: ReplacedRun) => {
       // Only `UNKNOWN_RUN` can occur twice.
-      if (!outcomes.has(outcome.run))
+      if (!outcomes.has(outcome.run)) {
         outcomes.set(outcome.run, freshFrozenCopy('a record', outcome) as ReplacedRun);
+      }
       missing.delete(outcome.run);
       return missing.size === 0;
     });

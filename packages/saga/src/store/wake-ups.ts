@@ -125,7 +125,10 @@ export class WakeUps<Tx> {
     const wasEmptyAfter = this.#emptyAfter.get(stream) ?? new Map<string, number>();
     // A sweep of all forgets the ids whose wake-ups have been removed.
     const emptyAfter = isAll ? new Map<string, number>() : wasEmptyAfter;
-    let [first, last, position] = [0, known?.after ?? 0, 0];
+
+    let first = 0;
+    let last = known?.after ?? 0;
+    let position = 0;
     for await (const page of journal.read({
       stream,
       after: isAll ? undefined : last || undefined,

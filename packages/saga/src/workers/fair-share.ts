@@ -105,8 +105,9 @@ export class FairShare {
     let best: Share | undefined;
     for (const share of this.#shares.values()) {
       if (share.waiting.size === 0) continue;
-      if (!best || (share.running - best.running || share.servedAt - best.servedAt) < 0)
+      if (!best || (share.running - best.running || share.servedAt - best.servedAt) < 0) {
         best = share;
+      }
     }
     return best;
   }

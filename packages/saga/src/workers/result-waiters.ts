@@ -52,6 +52,7 @@ export class ResultWaiters<Tx> {
   wait(id: string, reference: RunReference | undefined, signal?: AbortSignal): Promise<unknown> {
     return new Promise((resolve, reject) => {
       signal?.throwIfAborted();
+
       const leave = (): void => waiter.reject(signal!.reason);
       const settling =
         (settle: (value: unknown) => void) =>
@@ -70,6 +71,7 @@ export class ResultWaiters<Tx> {
         resolve: settling(resolve),
         reject: settling(reject),
       };
+
       onAbort(signal, leave);
       this.#add(id, [waiter]);
       this.#observe(id);
@@ -202,8 +204,9 @@ export class ResultWaiters<Tx> {
     const outcomes = await this.#histories.replaced.since(id, earlier);
     for (const waiter of waiters) {
       // A waiter may follow its signal through several runs.
-      while (!waiter.isSettled && waiter.run !== core.run && outcomes.has(waiter.run!))
+      while (!waiter.isSettled && waiter.run !== core.run && outcomes.has(waiter.run!)) {
         settleOrPassOn(waiter, outcomes.get(waiter.run!)!);
+      }
       if (waiter.isSettled) continue;
       if (waiter.run === core.run) {
         if (core.ending === undefined) continue;
@@ -231,9 +234,11 @@ function settleOrPassOn(waiter: Waiter, replaced: ReplacedRun): void {
   const { signalKey, follows } = waiter;
   const { passedOn, undecided } = replaced;
   const isInInbox = follows && undecided && isUndecided(undecided, follows);
-  if (isInInbox || (signalKey !== undefined && passedOn.includes(signalKey)))
+  if (isInInbox || (signalKey !== undefined && passedOn.includes(signalKey))) {
     waiter.run = replaced.next;
-  else settle(waiter, replaced);
+  } else {
+    settle(waiter, replaced);
+  }
 }
 
 function settle({ id, resolve, reject }: Waiter, outcome: Outcome): void {

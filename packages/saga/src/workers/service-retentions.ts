@@ -67,8 +67,9 @@ export class ServiceRetentions {
       worker.retentionMs ?? (isCurrent && worker.admits ? UNLIMITED_MS : undefined);
     if (retentionMs === undefined) return;
     const longest = this.#longest.get(saga);
-    if (longest === undefined || (isCurrent && retentionMs > longest.retentionMs))
+    if (longest === undefined || (isCurrent && retentionMs > longest.retentionMs)) {
       this.#longest.set(saga, { worker: worker.name, retentionMs });
+    }
   }
 
   /**
@@ -77,8 +78,9 @@ export class ServiceRetentions {
    */
   requiredFor(former: RecordedWorker, heir: RecordedWorker): readonly (number | undefined)[] {
     const service = serviceOf(heir);
-    if (!former.isRestored && serviceOf(former) === service)
+    if (!former.isRestored && serviceOf(former) === service) {
       return [this.#liveMs.get(service) ?? 0];
+    }
     const names = former.isRestored ? [...this.#longest.keys()] : former.sagaNames;
     const isForeign = former.isRestored || names.some((saga) => !heir.sagaNames.includes(saga));
     const longest = names.map((saga) => this.#longest.get(saga)?.retentionMs ?? 0);

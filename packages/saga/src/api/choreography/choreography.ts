@@ -167,8 +167,9 @@ class Builder implements ChoreographyDefinition {
 
   whole(events: Events): Definition {
     const { name, version, timeoutMs, services } = this;
-    if (services.length === 0)
+    if (services.length === 0) {
       throw new TypeError(`choreography '${name}' must have at least one service`);
+    }
     // Branch names are part of the stored signature, which forces all workers to declare the same.
     const heard = services.map(({ name, on, emits }) => {
       const listen = (branch: Listener) => branch.signal(emits, { timeoutMs });

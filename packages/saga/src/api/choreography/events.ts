@@ -113,7 +113,8 @@ export class Events<Tx = unknown> {
   }
 
   async course(id: string): Promise<ChoreographyState> {
-    const [events, undoneBy] = [new Set<string>(), new Set<string>()];
+    const events = new Set<string>();
+    const undoneBy = new Set<string>();
     let version = 0;
     let outcome: string | undefined;
     for await (const page of this.#journal().read({ stream: streamOf(id) })) {

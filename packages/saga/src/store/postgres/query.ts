@@ -64,8 +64,9 @@ export async function askPrimary<Row extends object>(
      LEFT JOIN (SELECT 1 AS is_row, * FROM (${select}) AS selected) AS found ON true ${order}`,
     values,
     ([first]) => {
-      if (Number(first!.is_standby) === 1)
+      if (Number(first!.is_standby) === 1) {
         throw new Error('the pool is connected to a PostgreSQL standby; point it at the primary');
+      }
     },
   );
   return rows.filter((row) => row.is_row !== null);
