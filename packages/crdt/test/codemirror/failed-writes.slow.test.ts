@@ -1,6 +1,6 @@
 // @vitest-environment jsdom
 /** An editor never goes on showing what its document lacks. */
-import type { Extension } from '@codemirror/state';
+import { EditorState, type Extension } from '@codemirror/state';
 import { EditorView } from '@codemirror/view';
 import { expect, it, onTestFinished } from 'vitest';
 import { sharedText } from '../../src/codemirror.ts';
@@ -52,4 +52,23 @@ it("stores an edit before the one that another extension's listener adds to it",
   type('f');
   type('(');
   expect([both(), errors]).toEqual([['f()', 'f()'], []]);
+});
+
+it("shows a change of the document that the editor's own filter would drop", async () => {
+  const limit = EditorState.transactionFilter.of((each) => (each.newDoc.length > 3 ? [] : each));
+  const { document, view, both } = await open(limit);
+  document.change(({ note }) => note.insert(0, 'abcd'));
+  view.dispatch({ changes: { from: 1, to: 2 } });
+  expect(both()).toEqual(['acd', 'acd']);
+});
+
+it('shows the edit with which a listener of the document answers a keystroke', async () => {
+  const { document, type, both } = await open();
+  const stop = document.onChange(() => {
+    stop();
+    document.change(({ note }) => note.insert(0, '# '));
+  });
+  type('a');
+  type('b');
+  expect(both()).toEqual(['# ab', '# ab']);
 });

@@ -56,11 +56,16 @@ export class TextBinding {
     return this.#owner.path !== undefined;
   }
 
-  /** Applies non-overlapping edits, given in ascending order, as one change; see `DocumentParts`. */
-  edit(edits: readonly TextEdit[], mergeUndo: boolean | null): void {
+  /**
+   * Applies non-overlapping edits, given in ascending order, as one change; see `DocumentParts`.
+   * Returns false if the document's listeners have made further changes.
+   */
+  edit(edits: readonly TextEdit[], mergeUndo: boolean | null): boolean {
     const { item } = this.#owner;
-    if (item === undefined) return;
-    partsOf(this.#document).change((transaction) => {
+    if (item === undefined) return true;
+    const { commits, change } = partsOf(this.#document);
+    const commitsBefore = commits.length;
+    change((transaction) => {
       let moved = 0;
       for (const { from, to, insert } of edits) {
         transaction.erase(item, this.#key, from + moved, to - from);
@@ -68,6 +73,7 @@ export class TextBinding {
         moved += insert.length - (to - from);
       }
     }, mergeUndo);
+    return commits.length <= commitsBefore + 1;
   }
 
   /**

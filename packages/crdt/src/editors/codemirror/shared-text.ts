@@ -76,9 +76,7 @@ export function sharedText<S extends DocumentSchema>(
     // Block edits while the item is removed: other replicas may have pruned it. Undoing the removal
     // unblocks them.
     EditorState.transactionFilter.of((transaction) =>
-      !transaction.docChanged || transaction.annotation(fromDocument) || text.isVisible
-        ? transaction
-        : [],
+      !transaction.docChanged || text.isVisible ? transaction : [],
     ),
     // Normalize Windows line endings, whose carriage return would remain as an invisible character.
     EditorView.clipboardInputFilter.of((pasted) => pasted.replace(/\r\n?/g, LINE_SEPARATOR)),
@@ -113,6 +111,8 @@ class Binding {
   /** Whether the editor mirrors the text. False before the first render and after `destroy`. */
   #isBound = false;
   #isWriting = false;
+  /** Whether a listener of the document has changed it while this editor was writing. */
+  #isOvertaken = false;
   /** Whether to move the cursor to the next change and scroll it into view. */
   #follows = false;
   #others: SharedTextRoom['status']['others'] = [];
@@ -156,6 +156,7 @@ class Binding {
       this.#restore();
       throw error;
     }
+    if (this.#isOvertaken) this.#restore();
     if (selectionSet || docChanged || focusChanged) this.#publishCursor();
   }
 
@@ -186,7 +187,8 @@ class Binding {
 
     this.#isWriting = true;
     try {
-      this.#text.edit(edits, isUndoable ? isSoon && kind !== '' && kind === last.kind : null);
+      const mergeUndo = isUndoable ? isSoon && kind !== '' && kind === last.kind : null;
+      if (!this.#text.edit(edits, mergeUndo)) this.#isOvertaken = true;
     } finally {
       this.#isWriting = false;
     }
@@ -200,6 +202,7 @@ class Binding {
   }
 
   #restore(): void {
+    this.#isOvertaken = false;
     if (this.#ends.length === 0) return;
     // A change of the document may be in progress. Its edits so far must not be shown twice.
     this.#stopWatching();
@@ -229,6 +232,8 @@ class Binding {
     const grown = changes.reduce((sum, { from, to, insert }) => sum + insert.length - to + from, 0);
     this.#view.dispatch({
       changes,
+      // A filter that dropped a part, such as a length limit, would shift all later edits.
+      filter: false,
       effects: setRemoteCursors.of(cursorsOf(this.#others, (each) => this.#text.positionOf(each))),
       annotations: [fromDocument.of(true), Transaction.addToHistory.of(false)],
       ...(this.#follows &&
