@@ -62,7 +62,7 @@ function toWellFormed(value: Plain): Plain {
     : value;
 }
 
-function isKey(value: unknown): boolean {
+export function isKey(value: unknown): boolean {
   return (
     typeof value === 'string' ||
     typeof value === 'boolean' ||

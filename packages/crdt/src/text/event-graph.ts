@@ -180,8 +180,6 @@ export class EventGraph {
 
   /** Returns the index of the run that contains `event`. */
   runOf(event: number): number {
-    const last = this.#starts.length - 1;
-    if (event >= this.#starts.at(last)) return last;
     return this.#starts.lastAtMost(event);
   }
 

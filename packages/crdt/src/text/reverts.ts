@@ -4,6 +4,7 @@
  * Source of undo by toggling operations instead of inverting them: W. Yu, L. André, C.-L. Ignat, "A
  * CRDT Supporting Selective Undo for Collaborative Text Editing", 2015.
  */
+import { countWhile } from '@ds/internal';
 import type { EventRange } from './event-graph.ts';
 import { Int32Vector } from './int32-vector.ts';
 
@@ -69,14 +70,7 @@ export class RevertStates {
   }
 
   #runOf(event: number): number {
-    let low = 0;
-    let high = this.#starts.length - 1;
-    while (low < high) {
-      const middle = (low + high + 1) >>> 1;
-      if ((this.#starts[middle] as number) <= event) low = middle;
-      else high = middle - 1;
-    }
-    return low;
+    return Math.max(0, countWhile(this.#starts, (start) => start <= event) - 1);
   }
 }
 

@@ -76,3 +76,26 @@ it.each([{}, { pruning, maxUndoSteps: 800 }])(
     expect(opened.at(new Map([[1, 3]])).note).toBe('aéa');
   },
 );
+
+it('assigning a field as valueAt has read it keeps a concurrent edit', () => {
+  const ann = open(2);
+  const ben = open(1);
+  ben.apply(ann.change(({ todos }) => todos.push({ title: 'old' })));
+  const title = ann.valueAt(['todos', 0, 'title'])!;
+  ann.change(({ todos }) => todos.set(0, { done: true, title }));
+  ann.apply(ben.change(({ todos }) => todos.set(0, { title: 'new' })));
+  expect(ann.value.todos).toMatchObject([{ done: true, title: 'new' }]);
+});
+
+it("an edit that can no longer be undone does not keep others' history from being pruned", () => {
+  const ann = open(1, undefined, { pruning, maxUndoSteps: 100 });
+  const ben = open(2, undefined, { pruning });
+  const vote = (from: Doc, to: Doc, count: number): void => {
+    for (let left = count; left > 0; left -= 1) to.apply(from.change(({ votes }) => votes.add(1)));
+  };
+  vote(ann, ben, 1);
+  vote(ben, ann, 500);
+  vote(ann, ben, 103);
+  ben.clearUndo();
+  expect(ben.prune(new Map([[1, ann.version()]]))).toBeGreaterThanOrEqual(500);
+});

@@ -393,12 +393,8 @@ export class Document<S extends DocumentSchema> {
         this.#transact((transaction) => {
           act(transaction);
           count = this.edits - first;
-          const kept = this.#undoStack.first ?? first;
-          // Announce the first event that this replica may still undo, so that others do not prune
-          // it. An announcement interrupts a run of typing, so wait for an eighth of the history.
-          // It is a write to the empty key, which no field has.
-          if (this.#options.pruning && count > 0 && 8 * (kept - this.#undoFloor) > first - kept) {
-            transaction.write(this.#state.root, '', (this.#undoFloor = kept));
+          if (this.#options.pruning && count > 0) {
+            this.#announceUndoFloor(transaction, this.#undoStack.first ?? first);
           }
         });
         if (mergeUndo !== null) this.#undoStack.add({ first, count }, mergeUndo);
@@ -409,6 +405,21 @@ export class Document<S extends DocumentSchema> {
         throw error;
       }
     });
+  }
+
+  /**
+   * Tells the others the first event that this replica may still undo, so that they can prune up to it.
+   * An announcement interrupts a run of typing, so it waits until it frees an eighth as many events,
+   * of any author, as must stay.
+   */
+  #announceUndoFloor(transaction: Transaction, floor: number): void {
+    const { graph } = this.#commits;
+    const event = graph.eventOf(this.replica, floor);
+    const freed = event - graph.eventOf(this.replica, this.#undoFloor);
+    // It is a write to the empty key, which no field has.
+    if (8 * freed > graph.length - event) {
+      transaction.write(this.#state.root, '', (this.#undoFloor = floor));
+    }
   }
 
   #revert(which: 'undo' | 'redo', filter: StepFilter): Uint8Array {

@@ -18,6 +18,7 @@ import {
   LEAVE,
   MARK,
   MOVE,
+  NO_RANGES,
   NONE,
   type Operation,
   type OperationWriter,
@@ -33,7 +34,6 @@ import type { State } from '../state/state.ts';
 type Details = Partial<Pick<Operation, 'parent' | 'isBefore' | 'target' | 'ranges'>>;
 
 const NO_DETAILS: Details = {};
-const NO_RANGES: readonly EventRange[] = [];
 
 export class Transaction {
   readonly state: State;

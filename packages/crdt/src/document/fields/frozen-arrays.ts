@@ -21,6 +21,8 @@ export function withMiddle<T>(
   // V8 spreads a frozen array fifty times faster than it slices one.
   const copy = [...old];
   if (!keepsLength) return Object.freeze(copy.slice(0, from).concat(middle, copy.slice(to)));
-  middle.forEach((each, index) => void (copy[from + index] = each));
+  middle.forEach((each, index) => {
+    copy[from + index] = each;
+  });
   return Object.freeze(copy);
 }

@@ -2,6 +2,7 @@
 import { argument, type Validator, validator } from '@ds/internal';
 import { compareKeys, type Key } from '../../encoding/keys.ts';
 import { isWellFormed } from '../../encoding/plain.ts';
+import { isKey } from '../../state-based/validators.ts';
 import type { Transaction } from '../changes/transaction.ts';
 import type { Container, Item, Member } from '../state/contents.ts';
 import type { State } from '../state/state.ts';
@@ -202,10 +203,7 @@ export function set<T extends Key = string>(): Type<readonly T[], SetDraft<T>, r
 
 const element: Validator<Key> = /* @__PURE__ */ validator(
   'a well-formed string, a finite number, true, false or null',
-  (value) =>
-    typeof value === 'string'
-      ? isWellFormed(value)
-      : value === null || typeof value === 'boolean' || Number.isFinite(value),
+  (value) => (typeof value === 'string' ? isWellFormed(value) : isKey(value)),
 );
 const elements = /* @__PURE__ */ validator<readonly Key[]>(
   `an array, each element ${element.words}`,

@@ -111,7 +111,7 @@ class RichTextField extends TextField {
 
   override textOf(state: State, item: Item): string {
     const text = state.container(item, this.key);
-    return text ? state.textOf(text) : '';
+    return text ? (text.text ??= state.textOf(text)) : '';
   }
 
   /** Reads the spans that touch the changed part, and keeps the others. */
@@ -156,7 +156,6 @@ class RichTextField extends TextField {
       if (!mark.isActive) continue;
       mark.start = updated(mark.start, mark.from, 0);
       mark.end = updated(mark.end, mark.to, length);
-      if (mark.end <= from || mark.start >= to) continue;
       const { name, value } = mark;
       const start = Math.max(mark.start, from) - from;
       const end = Math.min(mark.end, to) - from;
@@ -168,12 +167,12 @@ class RichTextField extends TextField {
   }
 
   override assign(transaction: Transaction, item: Item, value: unknown): void {
+    const draft = new Draft(transaction, item, this);
     if (typeof value === 'string') {
-      new Draft(transaction, item, this).set(value);
+      draft.set(value);
       return;
     }
     const spans = argument(this.key.slice(1) || 'an item', value, spansKind);
-    const draft = new Draft(transaction, item, this);
     const before = this.read(transaction.state, item, undefined) as readonly Span[];
     draft.set(spans.map(({ text }) => text).join(''));
     for (const name of new Set(before.flatMap(({ marks }) => Object.keys(marks)))) {

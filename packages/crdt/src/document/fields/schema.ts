@@ -117,9 +117,10 @@ class Fields implements Field {
     const value: Record<string, unknown> = {};
     let isSame = old !== undefined;
     for (const [name, field] of this.#fields) {
-      const part = field.read(state, item, old?.[name]);
+      const oldPart = old?.[name];
+      const part = field.read(state, item, oldPart);
       value[name] = part;
-      if (part !== old?.[name]) isSame = false;
+      if (part !== oldPart) isSame = false;
     }
     return isSame ? old : Object.freeze(value);
   }
@@ -136,7 +137,7 @@ class Fields implements Field {
       // Skip unchanged fields, so that `{ ...todo, done: true }` preserves concurrent edits of the
       // title.
       const before = Array.isArray(part) ? part : undefined;
-      const isShown = item.value && field.read(transaction.state, item, before) === part;
+      const isShown = item.type && field.read(transaction.state, item, before) === part;
       if (!isShown) field.assign(transaction, item, part);
     }
   }

@@ -6,6 +6,7 @@
  *
  * Cost: O(m log m) for m marks, however they overlap, plus the size of the result.
  */
+import { countWhile } from '@ds/internal';
 import type { Plain } from '../../encoding/plain.ts';
 import type { Mark } from '../state/contents.ts';
 
@@ -36,8 +37,9 @@ export function spansOf(
 
   const spans: Span[] = [];
   winnersBetween(borders, marks).forEach((values, index) => {
-    const text = content.slice(borders[index], borders[index + 1]);
-    const joined = spans.length > 0 && hasMarks(spans.at(-1) as Span, values) && spans.pop();
+    // In V8 a slice keeps all of `content` alive. Slicing a concatenation makes a copy.
+    const text = ` ${content.slice(borders[index], borders[index + 1])}`.slice(1);
+    const joined = index > 0 && hasMarks(spans.at(-1) as Span, values) && spans.pop();
     const span = joined
       ? { text: joined.text + text, marks: joined.marks }
       : { text, marks: Object.freeze(inSchemaOrder(values, declared)) };
@@ -48,8 +50,7 @@ export function spansOf(
 
 /** Returns the marks of each interval between two borders. */
 function winnersBetween(borders: readonly number[], marks: MarkedRange[]): MarkValues[] {
-  const intervalAt = new Map<number, number>();
-  borders.forEach((border, index) => void intervalAt.set(border, index));
+  const intervalAt = (index: number): number => countWhile(borders, (border) => border < index);
   const winners = borders.slice(1).map((): MarkValues => ({}));
 
   // The newest mark comes first. A union-find per name skips the intervals that are decided.
@@ -57,8 +58,8 @@ function winnersBetween(borders: readonly number[], marks: MarkedRange[]): MarkV
   for (const { name, value, start, end } of marks.reverse()) {
     let skips = skipsByName.get(name);
     if (skips === undefined) skipsByName.set(name, (skips = new Map()));
-    const last = intervalAt.get(end) as number;
-    let at = firstUndecided(skips, intervalAt.get(start) as number);
+    const last = intervalAt(end);
+    let at = firstUndecided(skips, intervalAt(start));
     for (; at < last; at = firstUndecided(skips, at + 1)) {
       if (value !== null) (winners[at] as MarkValues)[name] = value;
       skips.set(at, at + 1);

@@ -356,7 +356,7 @@ export class OperationReader {
   }
 }
 
-const NO_RANGES: readonly EventRange[] = [];
+export const NO_RANGES: readonly EventRange[] = [];
 
 function hasTarget(kind: number): boolean {
   return kind === ENTER || kind === MOVE || kind === REMOVE || kind === MARK;

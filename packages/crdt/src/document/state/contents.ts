@@ -83,7 +83,7 @@ export class Item {
   isParent = false;
   /** The number of active operations that remove the item. */
   removals = 0;
-  /** The field type with which the item was last read. */
+  /** The field type with which the item was last read, in whole or in part. */
   type: object | undefined;
   /** The cached value, and whether it is still valid. */
   value: unknown;
@@ -130,6 +130,8 @@ export class Container {
   changedKeys: Set<Key> | undefined;
   value: unknown;
   isFresh = false;
+  /** The characters of a rich text, if they have been read since its last change. */
+  text: string | undefined;
   /** The `length` when `value` was read. */
   cachedLength = 0;
   prefix = 0;

@@ -8,6 +8,7 @@
  * Invariant: the state is a function of the set of events, regardless of arrival order. A
  * meaningless operation, such as moving a character, is a no-op on every replica.
  */
+import { countWhile } from '@ds/internal';
 import type { Key } from '../../encoding/keys.ts';
 import type { Plain } from '../../encoding/plain.ts';
 import type { EventRange } from '../../text/event-graph.ts';
@@ -140,8 +141,7 @@ export class State {
         items.push((this.#referentOf(event) as Placement).item);
       }
     };
-    if (ranges) for (const { start, end } of ranges) append(start, end - start);
-    else this.elements.each(list.head, append);
+    this.#eachRun(list, ranges, append);
     return items;
   }
 
@@ -161,9 +161,17 @@ export class State {
         event += part.length;
       }
     };
-    if (ranges) for (const { start, end } of ranges) append(start, end - start);
-    else this.elements.each(text.head, append);
+    this.#eachRun(text, ranges, append);
     return result;
+  }
+
+  #eachRun(
+    { head }: Container,
+    ranges: readonly EventRange[] | undefined,
+    visit: (element: number, count: number) => void,
+  ): void {
+    if (ranges) for (const { start, end } of ranges) visit(start, end - start);
+    else this.elements.each(head, visit);
   }
 
   /**
@@ -202,7 +210,9 @@ export class State {
     const replaced = kind === KEEP ? ranges.map(({ start }) => start) : undefined;
     const write = { event, isActive: true, value, isAddition: kind === ADD, replaced };
     const writes = mapIn(this.#writes, key);
-    writes.set(item.id, this.#inTotalOrder(writes.get(item.id), write));
+    const earlier = writes.get(item.id);
+    const ordered = this.#inTotalOrder(earlier, write);
+    if (ordered !== earlier) writes.set(item.id, ordered);
     if (replaced) this.concurrent.add(item, key, write);
     this.#invalidateField(item, key);
   }
@@ -411,6 +421,7 @@ export class State {
   /** Invalidates the cached values of a list, text, map or set. */
   #invalidateContainer(container: Container): void {
     container.isFresh = false;
+    container.text = undefined;
     this.#invalidateField(container.item, container.key);
   }
 
@@ -440,20 +451,11 @@ export class State {
   #inTotalOrder<Of extends Revertible>(few: OneOrMany<Of> | undefined, added: Of): OneOrMany<Of> {
     if (few === undefined) return added;
     const done = Array.isArray(few) ? few : [few];
-    let at = done.length;
-    if (this.#isBefore(added, done[at - 1] as Of)) {
-      let low = 0;
-      while (low < at) {
-        const middle = (low + at) >>> 1;
-        if (this.#isBefore(added, done[middle] as Of)) at = middle;
-        else low = middle + 1;
-      }
-    }
-    if (at === done.length) done.push(added);
-    else {
+    if (this.#isBefore(added, done[done.length - 1] as Of)) {
+      const at = countWhile(done, (each) => !this.#isBefore(added, each));
       done.splice(at, 0, added);
       invalidateFolds(done, at);
-    }
+    } else done.push(added);
     return done;
   }
 
@@ -480,10 +482,7 @@ export class State {
 
   /** Returns the object that `event` created, or the character run that contains it. */
   #referentOf(event: number): Referent | undefined {
-    const last = this.#events.length - 1;
-    // Fast path: most references are to the newest object.
-    const isLast = last >= 0 && event >= this.#events.at(last);
-    const referent = this.#referents[isLast ? last : this.#events.lastAtMost(event)];
+    const referent = this.#referents[this.#events.lastAtMost(event)];
     const length = referent instanceof Characters ? referent.text.length : 1;
     return referent !== undefined && event < referent.event + length ? referent : undefined;
   }
