@@ -66,9 +66,11 @@ export function codeAt<Run>(
   return undefined;
 }
 
+type View = Record<string, Fields>;
+
 /** The peers have no immutable value. This is the least that a view must do to keep one. */
 export class ImmutableViews {
-  readonly #views = new WeakMap<object, object>();
+  readonly #views = new WeakMap<object, View>();
 
   /** Returns a frozen copy of a document's last view, with one entry replaced. */
   replace(
@@ -77,12 +79,16 @@ export class ImmutableViews {
     key: string | number,
     entry: Fields,
   ): Readonly<Record<string, Fields>> {
-    const old = this.#views.get(document) ?? whole();
-    const copy = (Array.isArray(old) ? [...old] : { ...old }) as Record<string, Fields>;
-    copy[key] = entry;
-    this.#views.set(document, Object.freeze(copy));
-    return copy;
+    let view = this.#views.get(document);
+    if (view === undefined) this.#views.set(document, (view = quickToCopy(whole())));
+    view[key] = entry;
+    return Object.freeze((Array.isArray(view) ? [...view] : { ...view }) as View);
   }
+}
+
+/** V8 copies an object at least ten times faster if it was built at once and is not frozen. */
+function quickToCopy(content: object): View {
+  return (Array.isArray(content) ? content : Object.fromEntries(Object.entries(content))) as View;
 }
 
 interface Workload {

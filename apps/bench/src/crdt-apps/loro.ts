@@ -162,3 +162,5 @@ await report<Doc>(
     },
   },
 );
+// Otherwise the finalizers of all the handles would run first, which takes seconds.
+process.exit(0);
