@@ -3,9 +3,9 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { type Definition, type Sagas, saga } from '../src/index.ts';
 
 /** One deployment, and one way to reach it. */
-export interface Route {
+export interface Route<Tx> {
   /** Starts a process. It is closed when the test ends. */
-  join(sagas: Definition[]): Promise<Sagas>;
+  join(sagas: Definition[]): Promise<Sagas<Tx>>;
   /** Makes a call with the options of this route, and commits it. */
   send<T>(call: (options: { transaction?: object }) => Promise<T>): Promise<T>;
   /** Awaits a promise while time passes. */
@@ -35,8 +35,8 @@ const ORDERS = {
 };
 
 /** @param sender `'worker'` for direct calls of a process that has the definitions */
-export function testRoute(
-  open: () => Promise<Route>,
+export function testRoute<Tx>(
+  open: () => Promise<Route<Tx>>,
   sender: 'worker' | 'client' = 'client',
 ): void {
   async function deploy(definition: Definition) {
@@ -51,7 +51,10 @@ export function testRoute(
     /** A refusal reaches the caller as an error or as a receipt. */
     const outcomeOf = (id: string, name: string, payload: unknown, key: string) =>
       signal(id, name, payload, key).then(
-        async () => (await until(caller.receipt(id, key)))?.error?.message ?? 'applied',
+        async () => {
+          const receipt = await until(caller.receipt(id, key));
+          return receipt?.status === 'refused' ? receipt.error.message : receipt?.status;
+        },
         (error) => error.message,
       );
     return { ...route, worker, caller, signal, outcomeOf, warn };

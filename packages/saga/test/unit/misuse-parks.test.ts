@@ -1,8 +1,10 @@
 /** Mistakes that the package itself detects, and how an operator finishes the sagas that they park. */
 import { describe, expect, it } from 'vitest';
-import { type Definition, NonRetryableError, saga } from '../../src/index.ts';
+import { type Definition, NonRetryableError, type SagaContext, saga } from '../../src/index.ts';
 import { Fixture } from './fixture.ts';
 import { sharedJournal } from './shared-journal.ts';
+
+type Body = (ctx: SagaContext) => Promise<unknown>;
 
 const date = () => new Date(0);
 const down = { run: () => Promise.reject(new Error('503')), retry: { attempts: 1 } };
@@ -16,7 +18,7 @@ async function started(definition: Definition) {
 }
 
 describe.each(
-  Object.entries({
+  Object.entries<Body>({
     "a step's result": (ctx) => ctx.step('load', { run: date }),
     "a catch's result": (ctx) => ctx.step('load', { ...down, catch: date }),
     "a transaction's result": (ctx) => ctx.transaction('load', { run: date }),
@@ -29,18 +31,19 @@ describe.each(
       ctx.child(
         'parcel',
         saga('parcel', async () => {}),
+        undefined,
       ),
   }),
 )('a mistake in %s', (_, mistake) => {
   it('parks only with parkOnBug, and only if the function does not catch it', async () => {
-    const catching = async (ctx) => {
+    const catching: Body = async (ctx) => {
       try {
         await mistake(ctx);
       } catch (cause) {
         throw new RangeError('rejected', { cause });
       }
     };
-    const outcomeOf = async (parkOnBug, body) =>
+    const outcomeOf = async (parkOnBug: boolean, body: Body) =>
       (await started(saga('order', { parkOnBug }, body))).first;
     expect(await outcomeOf(true, mistake)).toBe('SAGA_PARKED');
     expect(await outcomeOf(true, catching)).toBe('SAGA_COMPENSATED');
@@ -57,7 +60,8 @@ it("a step's own error is no misuse, whatever its name", async () => {
 describe('steps whose results have parked their saga', () => {
   const release = (result: () => unknown, keys: string[] = []) =>
     saga('order', { parkOnBug: true }, (ctx) => {
-      const run = ({ idempotencyKey }) => keys.push(idempotencyKey) && result();
+      const run = ({ idempotencyKey }: { idempotencyKey: string }) =>
+        keys.push(idempotencyKey) && result();
       const compensate = () => void keys.push('refund');
       return Promise.all([1, 2].map(() => ctx.step('charge', { run, compensate })));
     });

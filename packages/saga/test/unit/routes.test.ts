@@ -22,13 +22,13 @@ async function cluster(isInTransaction: boolean) {
       const journal = { ...distant(embedded, environment), ...outboxes.methods, untilRelayed };
       return place.openBeside({ journal, sagas, ...options });
     },
-    send: (call) =>
+    send: <T>(call: (options: { transaction?: object }) => Promise<T>) =>
       place.until(
         isInTransaction
           ? outboxes.transaction('a', (transaction) => call({ transaction }))
           : call({}),
       ),
-    until: (promise) => place.until(promise),
+    until: <T>(promise: Promise<T>) => place.until(promise),
     skip: (ms: number) => clock.run(ms),
   };
 }
