@@ -1,7 +1,7 @@
 /** DBOS on a private PostgreSQL, both with their defaults. */
 import { peer, peerVersion } from '../contender.ts';
 import { inFolder } from '../folder.ts';
-import { measure } from './load.ts';
+import { measure, readmeRows } from './load.ts';
 import { startPostgres } from './postgres.ts';
 
 interface Dbos {
@@ -12,6 +12,8 @@ interface Dbos {
     workflow: () => Promise<T>,
     options: { readonly workflowID: string },
   ): () => Promise<{ getResult(): Promise<T> }>;
+  recv(topic: string, timeoutSeconds: number): Promise<unknown>;
+  send(workflowID: string, message: unknown, topic: string): Promise<void>;
   launch(): Promise<void>;
   shutdown(): Promise<void>;
 }
@@ -29,6 +31,19 @@ await inFolder(async (folder) => {
       },
       { name: 'order' },
     );
+    const readmeOrder = DBOS.registerWorkflow(
+      async () => {
+        await DBOS.runStep(step, { name: 'reserve' });
+        for (let tries = 0; tries < 3; tries++) {
+          const card = await DBOS.recv('card', 86_400);
+          if (card === null) break;
+          const isPaid = await DBOS.runStep(async () => card === 'good', { name: 'charge' });
+          if (isPaid) return DBOS.runStep(async () => 'sent', { name: 'ship' });
+        }
+        throw new Error('not paid');
+      },
+      { name: 'readme-order' },
+    );
     await DBOS.launch();
     const about = {
       name: 'DBOS',
@@ -39,7 +54,12 @@ await inFolder(async (folder) => {
       const handle = await DBOS.startWorkflow(order, { workflowID })();
       return handle.getResult();
     };
-    await measure(about, run, run);
+    const runReadme = async (workflowID: string): Promise<unknown> => {
+      const handle = await DBOS.startWorkflow(readmeOrder, { workflowID })();
+      for (const card of ['expired', 'good']) await DBOS.send(workflowID, card, 'card');
+      return handle.getResult();
+    };
+    await measure(about, run, run, readmeRows(runReadme, runReadme));
     await DBOS.shutdown();
   } finally {
     await postgres.stop();

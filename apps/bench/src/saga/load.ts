@@ -5,6 +5,11 @@ import { perSecond } from '../timing.ts';
 
 const IN_FLIGHT = 64;
 
+export const README_ROWS = [
+  "h. the README's order, in memory",
+  "i. the README's order, both on PostgreSQL",
+] as const;
+
 export const POSTGRES_ROWS = [
   'd. 64 in flight, both on PostgreSQL',
   'g. functions, both on PostgreSQL',
@@ -13,9 +18,23 @@ export const POSTGRES_ROWS = [
 /** Runs one saga under this id, from its start to its end. */
 export type RunSaga = (id: string) => Promise<unknown>;
 
+/** The rows for the order of the README, which waits for two signals. */
+export function readmeRows(inMemory: RunSaga, onPostgres: RunSaga | undefined): Measurements {
+  let count = 0;
+  const rate = (run: RunSaga) => (durationMs: number) =>
+    perSecond(IN_FLIGHT, durationMs, async () => {
+      const result = await run(`readme-${++count}`);
+      if (result !== 'sent') throw new Error(`the order has ended with ${result}`);
+    });
+  return {
+    [README_ROWS[0]]: rate(inMemory),
+    ...(onPostgres && { [README_ROWS[1]]: rate(onPostgres) }),
+  };
+}
+
 /**
  * @param onPostgres the same, with the sagas stored in PostgreSQL
- * @param more measurements that only this contender has
+ * @param more measurements that not every contender has
  * @param functions the runs of the rows for functions, if they differ
  */
 export async function measure(

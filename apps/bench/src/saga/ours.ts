@@ -1,5 +1,5 @@
 /** `@ds/saga` of this checkout: a builder's sagas, and in rows f and g the same as a function. */
-import { openSagas, type Saga, saga } from '@ds/saga';
+import { openMemorySagas, openSagas, type Saga, saga } from '@ds/saga';
 import { openPostgresSagas } from '@ds/saga/postgres';
 import { MemoryStore } from '@ds/storage/memory';
 import { nodeFileSystem } from '@ds/storage/node';
@@ -27,7 +27,7 @@ async function scaling(): Promise<number> {
 }
 
 await measureSagas(
-  { saga, openSagas, openPostgresSagas, openLsmStore, nodeFileSystem },
+  { saga, openMemorySagas, openSagas, openPostgresSagas, openLsmStore, nodeFileSystem },
   { name: '@ds/saga', version: ownVersion('@ds/saga'), configuration: 'on storage-lsm, defaults' },
   orderFunction(saga),
   { 'e. CPU time of 10,000 steps, of 1,000': scaling },
