@@ -1,4 +1,4 @@
-/** Ordinary objects in the B+tree, in LMDB and in Node's SQLite, which needs Node 22.13. */
+/** Ordinary objects in the B+tree, LMDB, LevelDB, SQLite and RocksDB, which needs Node 22.18. */
 import type { Bench } from '../bench.ts';
 import { ENCODING, measures, SETTINGS } from './workload.ts';
 
@@ -9,8 +9,8 @@ const against = isTuned ? 'lmdb-shared' : 'lmdb';
 export const bench: Bench = {
   package: 'storage-btree-typed',
   ours: 'ours',
-  peers: ['lmdb', 'lmdb-shared', 'sqlite'],
-  slowPeers: isTuned ? ['lmdb', 'sqlite'] : ['lmdb-shared'],
+  peers: ['lmdb', 'lmdb-shared', 'sqlite', 'classic-level', 'rocksdb'],
+  slowPeers: isTuned ? ['lmdb', 'sqlite', 'classic-level', 'rocksdb'] : ['lmdb-shared'],
   settings: SETTINGS,
   measures: measures(
     { target: isTuned ? 'ratio >= 1.1' : 'ratio >= 1', against },

@@ -2,12 +2,18 @@
 import { openBtree } from '@ds/storage-btree';
 import { ownVersion } from '../contender.ts';
 import { databaseOf } from './typed-store.ts';
-import { type Customer, ENCODING, runTyped } from './workload.ts';
+import { type Customer, ENCODING, keyOf, runTyped } from './workload.ts';
 
 await runTyped({
   name: '@ds/storage-btree',
   version: ownVersion('@ds/storage-btree'),
   configuration: `encoding '${ENCODING}'`,
-  open: async (path) =>
-    databaseOf(await openBtree<Customer, string, typeof ENCODING>(path, { encoding: ENCODING })),
+  async open(path) {
+    const db = await openBtree<Customer>(path, { encoding: ENCODING });
+    return {
+      ...databaseOf(db),
+      putDurable: (user, value) =>
+        db.transact((tx) => tx.put(keyOf(user), value), { durable: true }),
+    };
+  },
 });

@@ -1,10 +1,21 @@
 /** LMDB through the lmdb package, whose default encoding is MessagePack. */
 import { peer, peerVersion } from '../contender.ts';
-import { type Customer, type Database, runTyped, sumOfAges } from './workload.ts';
+import {
+  type Customer,
+  END_OF_USERS,
+  keyOf,
+  runTyped,
+  sumOfAges,
+  type UserKey,
+} from './workload.ts';
 
-interface Lmdb extends Pick<Database, 'put' | 'get' | 'close'> {
+interface Lmdb {
+  put(key: UserKey, value: Customer): Promise<unknown>;
+  close(): unknown;
+  readonly flushed: PromiseLike<unknown>;
+  get(key: UserKey): Customer | undefined;
   batch(write: () => void): Promise<unknown>;
-  getRange(range: { start: string; limit: number }): Iterable<{ value: Customer }>;
+  getRange(range: { start: UserKey; end?: UserKey; limit?: number }): Iterable<{ value: Customer }>;
 }
 
 export async function runLmdb(name: string, configuration: string, options: object): Promise<void> {
@@ -17,13 +28,18 @@ export async function runLmdb(name: string, configuration: string, options: obje
     open(path) {
       const db = lmdb.open({ path, ...options });
       return {
-        put: (key, value) => db.put(key, value),
+        put: (user, value) => db.put(keyOf(user), value),
+        async putDurable(user, value) {
+          await db.put(keyOf(user), value);
+          await db.flushed;
+        },
         batch: (rows) =>
           db.batch(() => {
-            for (const [key, value] of rows) db.put(key, value);
+            for (const [user, value] of rows) db.put(keyOf(user), value);
           }),
-        get: (key) => db.get(key),
-        page: (start, limit) => sumOfAges(db.getRange({ start, limit })),
+        get: (user) => db.get(keyOf(user)),
+        page: (start, limit) => sumOfAges(db.getRange({ start: keyOf(start), limit })),
+        scan: () => sumOfAges(db.getRange({ start: keyOf(0), end: keyOf(END_OF_USERS) })),
         close: () => db.close(),
       };
     },

@@ -1,11 +1,12 @@
 /** Node's own SQLite, with a table of JSON text. */
 import { peer } from '../contender.ts';
-import { type Customer, runTyped } from './workload.ts';
+import { type Customer, END_OF_USERS, runTyped, textKey } from './workload.ts';
 
 interface Statement {
   run(...values: string[]): unknown;
   get(key: string): { v: string } | undefined;
   all(start: string, limit: number): { v: string }[];
+  iterate(start: string, end: string): Iterable<{ v: string }>;
 }
 
 interface Sqlite {
@@ -27,21 +28,36 @@ await runTyped({
     db.exec('create table kv (k text primary key, v text) without rowid');
     const insert = db.prepare('insert or replace into kv values (?, ?)');
     const select = db.prepare('select v from kv where k = ?');
-    const scan = db.prepare('select k, v from kv where k >= ? order by k limit ?');
-    const put = (key: string, value: Customer): unknown => insert.run(key, JSON.stringify(value));
+    const page = db.prepare('select k, v from kv where k >= ? order by k limit ?');
+    const scan = db.prepare('select k, v from kv where k >= ? and k < ? order by k');
+    let syncsCommits = false;
+    const put = (user: number, value: Customer): unknown =>
+      insert.run(textKey(user), JSON.stringify(value));
     return {
       put,
+      putDurable(user, value) {
+        // The durable puts come last, so the setting can stay.
+        if (!syncsCommits) db.exec('pragma synchronous = full');
+        syncsCommits = true;
+        put(user, value);
+      },
       batch(rows) {
         db.exec('begin');
-        for (const [key, value] of rows) put(key, value);
+        for (const [user, value] of rows) put(user, value);
         db.exec('commit');
       },
-      get(key) {
-        const row = select.get(key);
+      get(user) {
+        const row = select.get(textKey(user));
         return row && JSON.parse(row.v);
       },
       page: (start, limit) =>
-        scan.all(start, limit).reduce((sum, { v }) => sum + JSON.parse(v).age, 0),
+        page.all(textKey(start), limit).reduce((sum, { v }) => sum + JSON.parse(v).age, 0),
+      scan() {
+        let sum = 0;
+        for (const { v } of scan.iterate(textKey(0), textKey(END_OF_USERS)))
+          sum += JSON.parse(v).age;
+        return sum;
+      },
       close: () => db.close(),
     };
   },

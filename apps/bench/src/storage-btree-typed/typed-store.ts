@@ -1,13 +1,16 @@
 /** The workload's calls on a typed store of any of our engines. */
 import type { TypedStore } from '@ds/storage';
-import { type Customer, type Database, sumOfAges } from './workload.ts';
+import { type Customer, type Database, keyOf, sumOfAges, USER_PREFIX } from './workload.ts';
 
 export function databaseOf(db: TypedStore<Customer>): Database {
   return {
-    put: (key, value) => db.put(key, value),
-    batch: (rows) => db.write(rows.map(([key, value]) => ({ type: 'put', key, value }))),
-    get: (key) => db.get(key),
-    page: (gte, limit) => sumOfAges(db.range({ gte, limit })),
+    put: (user, value) => db.put(keyOf(user), value),
+    putDurable: (user, value) => db.put(keyOf(user), value, { durable: true }),
+    batch: (rows) =>
+      db.write(rows.map(([user, value]) => ({ type: 'put', key: keyOf(user), value }))),
+    get: (user) => db.get(keyOf(user)),
+    page: (start, limit) => sumOfAges(db.range({ gte: keyOf(start), limit })),
+    scan: () => sumOfAges(db.range({ prefix: USER_PREFIX })),
     close: () => db.close(),
   };
 }

@@ -8,6 +8,5 @@ await runTyped({
   name: '@ds/storage-lsm',
   version: ownVersion('@ds/storage-lsm'),
   configuration: `encoding '${ENCODING}'`,
-  open: async (path) =>
-    databaseOf(await openLsm<Customer, string, typeof ENCODING>(path, { encoding: ENCODING })),
+  open: async (path) => databaseOf(await openLsm<Customer>(path, { encoding: ENCODING })),
 });
