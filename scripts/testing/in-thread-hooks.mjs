@@ -4,6 +4,9 @@
 // message from it. For a test of @ds/cluster, the messages cost more than compiling its 1,300
 // modules. Node 20 has no public alternative, so this wraps two methods of its loader. That release
 // line no longer changes.
+//
+// The quick tier shares its processes, and gains at most a tenth of its CPU time. The release tier
+// starts a process for each of about 300 files, and gains about 0.7 s in each.
 import { createRequire } from 'node:module';
 import { readCompiled, resolve } from './typescript-hooks.mjs';
 
