@@ -5,7 +5,7 @@
 // `npm run test:release`. Without it, as in `npx vitest packages/raft`, every test runs.
 // A file's name or folder selects its tier and its process: see "Tests" in CONTRIBUTING.md.
 import { join, relative } from 'node:path';
-import { defineConfig, type TestProjectConfiguration } from 'vitest/config';
+import { defineConfig, type TestProjectInlineConfiguration } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
 type Tier = 'quick' | 'release';
@@ -109,7 +109,7 @@ class ByMember extends BaseSequencer {
 }
 
 /** Divides a tier's files by the kind of process that they need. */
-function projectsOf(tier: Tier | undefined): TestProjectConfiguration[] {
+function projectsOf(tier: Tier | undefined): TestProjectInlineConfiguration[] {
   const exclude = [
     '**/{node_modules,dist,.ds}/**',
     ...(tier === 'quick' ? RELEASE_ONLY : []),
@@ -186,7 +186,8 @@ export default defineConfig(({ mode }) => {
         DS_REQUIRE_EVIDENCE: '1',
       },
       sequence: { setupFiles: 'list', sequencer: ByMember },
-      projects: projectsOf(tier),
+      // vitest loads this file again for each project, in the mode `test` unless that names another.
+      projects: projectsOf(tier).map((project) => ({ ...project, mode })),
     },
   };
 });
