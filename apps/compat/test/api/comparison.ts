@@ -34,6 +34,7 @@ const STRUCTURED = TypeFlags.Object | TypeFlags.Intersection | TypeFlags.Instant
 const OPAQUE: ReadonlySet<string> = new Set([
   '@ds/crdt Forgetting',
   '@ds/crdt/document Forgetting',
+  '@ds/crdt/document Pruning.receive().copy.state',
   '@ds/crdt/document Type.bind',
   '@ds/sim SimNode.held',
   '@ds/sim SimNode.life',
