@@ -19,10 +19,10 @@ import {
 import { typeCheck } from '../../checks/type-check.mjs';
 import { publicPackages, ROOT, readJson } from '../../setup/workspace.mjs';
 import { IS_EXTENDED } from '../../testing/extended.ts';
-import { attempt, node, run, TIMEOUT_MS, temporaryDirectory, write } from './project.ts';
+import { testContributorCommands } from './contributor-commands.ts';
+import { attempt, node, PNPM, run, TIMEOUT_MS, temporaryDirectory, write } from './project.ts';
 import { importAll, linkDependencies, linkOptionalPeers, userOptions } from './user-types.ts';
 
-const PNPM = ['npx', '--yes', readJson(join(ROOT, 'package.json')).packageManager] as const;
 const INSTALL = { npm: ['npm', 'install'], pnpm: [...PNPM, 'add'] } as const;
 const ENTRIES = [...entryPoints().keys()].map((path) => `@ds/kit/${path}`);
 /** vitest refuses to be loaded by `require`, or outside a test run. */
@@ -47,6 +47,12 @@ beforeAll(async () => {
   await run(clone, 'git', ...author, 'commit', '--no-gpg-sign', '--quiet', '--message=snapshot');
   const packed = await run(clone, 'npm', 'pack', '--silent');
   sources.tarball = join(clone, packed.trim().split('\n').at(-1)!);
+
+  // Reuses the builds of this checkout.
+  const cache = '.turbo/cache';
+  if (existsSync(join(ROOT, cache))) {
+    cpSync(join(ROOT, cache), join(clone, cache), { recursive: true });
+  }
 }, TIMEOUT_MS);
 
 const INSTALLS = [
@@ -148,25 +154,13 @@ describe.each(installs)('@ds/kit, installed by %s from the %s source', (manager,
   }
 });
 
-describe('a checkout', { timeout: TIMEOUT_MS }, () => {
-  it('does not build the kit when its dependencies are installed', async () => {
-    const marker = write(clone, 'dist/marker', 'a build removes this file');
-    await run(clone, 'npm', 'run', 'prepare');
-    await run(clone, ...PNPM, 'install', '--frozen-lockfile');
-    expect(existsSync(marker)).toBe(true);
-  });
-});
+describe('a checkout', { timeout: TIMEOUT_MS }, () => testContributorCommands(clone));
 
 describe('npm run pack', { timeout: TIMEOUT_MS }, () => {
   const out = join(scratch, "the user's tarballs");
   let printed: string[];
 
   beforeAll(async () => {
-    // Reuses the builds of this checkout.
-    const cache = '.turbo/cache';
-    if (existsSync(join(ROOT, cache))) {
-      cpSync(join(ROOT, cache), join(clone, cache), { recursive: true });
-    }
     printed = (await run(clone, 'npm', 'run', 'pack', '--', 'raft', '--out', out)).split('\n');
   }, TIMEOUT_MS);
 

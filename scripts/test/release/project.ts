@@ -4,9 +4,12 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, expect, type TestContext } from 'vitest';
 import { capture, withLateOptimization } from '../../setup/child.mjs';
+import { ROOT, readJson } from '../../setup/workspace.mjs';
 
 /** Bounds a hung command. Generous, because the machine may be busy. */
 export const TIMEOUT_MS = 600_000;
+
+export const PNPM = ['npx', '--yes', readJson(join(ROOT, 'package.json')).packageManager] as const;
 
 const USER_ENVIRONMENT = {
   NODE_OPTIONS: '',
