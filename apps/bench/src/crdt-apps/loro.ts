@@ -1,16 +1,16 @@
-/** Loro (WebAssembly), with a commit for each edit. It saves a snapshot. */
+/** Loro (WebAssembly), with a commit for each edit. It saves a snapshot. It skips the paper, which takes it minutes. */
 import { peer, peerVersion } from '../contender.ts';
 import {
   type Application,
   codeAt,
   type Fields,
   ImmutableViews,
+  measureApplications,
   SENTENCE,
   shape,
   times,
   todo,
 } from './applications.ts';
-import { report } from './paper.ts';
 
 interface LoroMap {
   get(key: string): LoroMap;
@@ -27,7 +27,6 @@ interface LoroList {
 
 interface LoroText {
   insert(at: number, text: string): void;
-  delete(at: number, count: number): void;
   mark(range: { start: number; end: number }, name: string, value: unknown): void;
   toDelta(): { insert: string }[];
 }
@@ -97,70 +96,67 @@ const oneShape: Application<Doc> = {
   read: ({ shapes }, { at }) => shapes.get(`s${at}`).toJSON().x as number,
 };
 
-await report<Doc>(
-  { name: 'loro', version: peerVersion('loro-crdt'), configuration: 'snapshot; memory in wasm' },
-  {
-    inWasm: true,
-    create(replica) {
-      const inner = new loro.LoroDoc();
-      inner.setPeerId(`${replica}`);
-      return withHandles(
-        inner,
-        inner.subscribeLocalUpdates((update) => (lastUpdate = update)),
-      );
-    },
-    keepUndo: ({ inner, observers }) =>
-      observers.push(new loro.UndoManager(inner, { mergeInterval: 0, maxUndoSteps: 1_000 })),
-    apply: ({ inner }, update) => inner.import(update),
-    save,
-    load(bytes) {
-      const inner = new loro.LoroDoc();
-      inner.import(bytes);
-      return withHandles(inner);
-    },
-    text: (document) => document.text.toString(),
-    patch: (document, [at, deleted, inserted]) =>
-      change(document, () => {
-        if (deleted > 0) document.text.delete(at, deleted);
-        if (inserted !== '') document.text.insert(at, inserted);
-      }),
-    joinBytes: (document) => save(document).length,
-    applications: {
-      todos: {
-        fill: (document, size) =>
-          change(document, () =>
-            times(size, (at) => assign(document.todos.pushContainer(new loro.LoroMap()), todo(at))),
-          ),
-        edit: (document, { at, value }) =>
-          change(document, () => document.todos.get(at).set('priority', value)),
-        read({ todos }, { at }) {
-          const view = views.replace(todos, () => todos.toJSON(), at, todos.get(at).toJSON());
-          return view[at]?.priority as number;
-        },
-      },
-      text,
-      'rich text': {
-        fill: (document, size) =>
-          change(document, () => {
-            text.fill(document, size);
-            for (const start of times(size, (at) => at * SENTENCE.length + 5)) {
-              document.text.mark({ start, end: start + 8 }, 'bold', true);
-            }
-          }),
-        edit: text.edit,
-        read: (document, { at }) => codeAt(document.text.toDelta(), (run) => run.insert, at),
-      },
-      shapes: {
-        ...oneShape,
-        read({ shapes }, { at }) {
-          const key = `s${at}`;
-          const view = views.replace(shapes, () => shapes.toJSON(), key, shapes.get(key).toJSON());
-          return view[key]?.x as number;
-        },
-      },
-      'one shape': oneShape,
-    },
+const figures = measureApplications<Doc>({
+  create(replica) {
+    const inner = new loro.LoroDoc();
+    inner.setPeerId(`${replica}`);
+    return withHandles(
+      inner,
+      inner.subscribeLocalUpdates((update) => (lastUpdate = update)),
+    );
   },
+  keepUndo: ({ inner, observers }) =>
+    observers.push(new loro.UndoManager(inner, { mergeInterval: 0, maxUndoSteps: 1_000 })),
+  apply: ({ inner }, update) => inner.import(update),
+  save,
+  load(bytes) {
+    const inner = new loro.LoroDoc();
+    inner.import(bytes);
+    return withHandles(inner);
+  },
+  applications: {
+    todos: {
+      fill: (document, size) =>
+        change(document, () =>
+          times(size, (at) => assign(document.todos.pushContainer(new loro.LoroMap()), todo(at))),
+        ),
+      edit: (document, { at, value }) =>
+        change(document, () => document.todos.get(at).set('priority', value)),
+      read({ todos }, { at }) {
+        const view = views.replace(todos, () => todos.toJSON(), at, todos.get(at).toJSON());
+        return view[at]?.priority as number;
+      },
+    },
+    text,
+    'rich text': {
+      fill: (document, size) =>
+        change(document, () => {
+          text.fill(document, size);
+          for (const start of times(size, (at) => at * SENTENCE.length + 5)) {
+            document.text.mark({ start, end: start + 8 }, 'bold', true);
+          }
+        }),
+      edit: text.edit,
+      read: (document, { at }) => codeAt(document.text.toDelta(), (run) => run.insert, at),
+    },
+    shapes: {
+      ...oneShape,
+      read({ shapes }, { at }) {
+        const key = `s${at}`;
+        const view = views.replace(shapes, () => shapes.toJSON(), key, shapes.get(key).toJSON());
+        return view[key]?.x as number;
+      },
+    },
+    'one shape': oneShape,
+  },
+});
+console.log(
+  JSON.stringify({
+    name: 'loro',
+    version: peerVersion('loro-crdt'),
+    configuration: 'snapshot',
+    figures,
+  }),
 );
 // Otherwise the finalizers of all the handles would run first, which takes seconds.
 process.exit(0);

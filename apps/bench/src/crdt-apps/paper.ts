@@ -20,8 +20,6 @@ export interface PaperLibrary<Document> extends Library<Document> {
   text(document: Document): string;
   /** The bytes of the updates that a server sends to an empty client. */
   joinBytes(document: Document): number | Promise<number>;
-  /** The library's state is in WebAssembly memory, which is not measured. */
-  readonly inWasm?: boolean;
 }
 
 /** With this argument, a contender only opens its standard input, with code that is still cold. */
@@ -67,7 +65,7 @@ async function measurePaper<Document>(library: PaperLibrary<Document>): Promise<
 
   const before = memoryHeld();
   const copies = times(3, () => open(library, saved));
-  if (!library.inWasm) figures['paper, memory when opened'] = (memoryHeld() - before) / 3e6;
+  figures['paper, memory when opened'] = (memoryHeld() - before) / 3e6;
   // The trace is used here, so that its collection does not count against the copies.
   const isRight = copies.every((copy) => library.text(copy) === `x${endContent}`);
   if (!isRight) throw new Error(`the text is wrong after ${txns.length} transactions`);
