@@ -44,12 +44,8 @@ export interface Step {
     | `hit:${number}:${number}`;
 }
 
-/** Reverts a step that the server has allowed after its caller stopped waiting. */
-export type Undo = () => Promise<unknown>;
-
 interface Call {
   readonly step: Step;
-  readonly undo: Undo | undefined;
   resolve(reply: Reply): void;
   reject(error: unknown): void;
 }
@@ -81,23 +77,23 @@ export class ScriptRunner {
     this.#name = sha1(script);
   }
 
-  run(step: Step, undo?: Undo): Promise<Reply> {
-    return this.#guard.isUnavailable ? this.#runAfterProbe(step, undo) : this.#enqueue(step, undo);
+  run(step: Step): Promise<Reply> {
+    return this.#guard.isUnavailable ? this.#runAfterProbe(step) : this.#enqueue(step);
   }
 
   /**
    * Clients queue commands while they are disconnected, and send them all when the server returns.
    * A probe therefore only reads.
    */
-  async #runAfterProbe(step: Step, undo: Undo | undefined): Promise<Reply> {
+  async #runAfterProbe(step: Step): Promise<Reply> {
     this.#guard.throwUnlessProbeIsDue();
-    await this.#enqueue({ key: step.key, change: 0, how: 'look' }, undefined);
-    return this.#enqueue(step, undo);
+    await this.#enqueue({ key: step.key, change: 0, how: 'look' });
+    return this.#enqueue(step);
   }
 
-  #enqueue(step: Step, undo: Undo | undefined): Promise<Reply> {
+  #enqueue(step: Step): Promise<Reply> {
     return new Promise((resolve, reject) => {
-      const call = { step, undo, resolve, reject };
+      const call = { step, resolve, reject };
       if (this.#isCluster) return void this.#send([call]);
       // Send in a microtask, after the other calls of the current synchronous run.
       if (this.#calls.length === 0) void Promise.resolve().then(() => this.#sendAll());
@@ -118,10 +114,7 @@ export class ScriptRunner {
       const keys = calls.map(({ step }) => step.key);
       const amounts = argumentsOf(calls);
       if (this.#health.shouldInspect()) amounts.push('inspect');
-      const replies = await this.#guard.wait(
-        () => this.#evaluate(keys, amounts),
-        (late) => undoAllowed(calls, late),
-      );
+      const replies = await this.#guard.wait(() => this.#evaluate(keys, amounts));
 
       if (!Array.isArray(replies) || replies.length < calls.length) {
         throw new TypeError(
@@ -177,15 +170,6 @@ export class ScriptRunner {
 
 function isAllowed(reply: Reply): boolean {
   return typeof reply === 'number' ? reply >= 0 : reply.length > 2 && reply[0] === 1;
-}
-
-function undoAllowed(calls: readonly Call[], replies: unknown): void {
-  if (!Array.isArray(replies)) return;
-  for (const [index, { undo }] of calls.entries()) {
-    const reply = readReply(replies[index]);
-    // `ServerHealth` reports a failure, after which the request stays counted.
-    if (undo && !(reply instanceof Error) && isAllowed(reply)) void Promise.allSettled([undo()]);
-  }
 }
 
 /**

@@ -31,8 +31,8 @@ export class TimeoutGuard {
     outage.retryAtMs = nowMs + this.#retryMs;
   }
 
-  /** Runs the call, and rejects if it exceeds the timeout. An answer after that goes to `onLate`. */
-  wait<T>(ask: () => Promise<T>, onLate: (answer: T) => void): Promise<T> {
+  /** Runs the call, and rejects if it exceeds the timeout. */
+  wait<T>(ask: () => Promise<T>): Promise<T> {
     return new Promise((resolve, reject) => {
       let isInTime = true;
       const timer = setOutageTimer(this.#clock, this.#timeoutMs, () => {
@@ -46,8 +46,7 @@ export class TimeoutGuard {
         (answer) => {
           timer.cancel();
           this.#outage = undefined;
-          if (isInTime) resolve(answer);
-          else onLate(answer);
+          resolve(answer);
         },
         (error) => {
           timer.cancel();

@@ -5,7 +5,6 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished }
 import { RateLimiter } from '../../src/index.ts';
 import { NestThrottlerStorage } from '../../src/nestjs.ts';
 import { type RedisClient, RedisLimiter, type RedisLimiterOptions } from '../../src/redis.ts';
-import { reserve } from '../../src/reservations.ts';
 import { testBlocksInOutages, testOutages } from '../conformance/outage-suite.ts';
 import { describeWithRedis, type RedisServer, startRedis } from './server.ts';
 
@@ -65,14 +64,13 @@ describeWithRedis('outages of Redis', () => {
     testOutages(open);
     testBlocksInOutages(open);
 
-    it('a decision that arrives after its timeout is undone, unless it was a denial', async () => {
-      const { limiter, run, stall, resume } = await open({ ...POLICY, blockMs: 1e9 });
+    it('requests that were served during a short stall count against the limit', async () => {
+      const { limiter, run, stall, resume } = await open(POLICY);
       await limiter.decide('ada');
       stall();
-      await run(Promise.all([1, 2, 3].map(() => reserve(limiter, 'ada', 1))));
+      await run(Promise.all([1, 2].map(() => limiter.decide('ada'))));
       await resume();
-      expect((await limiter.peek('ada')).remaining).toBe(2);
-      expect(await redis.keys('*:open')).toEqual([]);
+      expect((await limiter.peek('ada')).remaining).toBe(0);
     });
 
     it.each([
