@@ -32,6 +32,8 @@ export function syncOutput(): void {
   try {
     if (isRedirectedToFile()) fsyncSync(STDOUT);
   } catch (cause) {
+    // Some file systems cannot sync at all, which says nothing about the writes.
+    if (['EINVAL', 'ENOTSUP'].includes((cause as NodeJS.ErrnoException).code ?? '')) return;
     throw new OutputError('OUTPUT_FAILED', cause as Error);
   }
 }
