@@ -25,6 +25,8 @@ export function fieldScope(
   const known = new WeakMap<Step, boolean>();
   const isInField = (place: Pick<Container, 'item' | 'key'> | undefined): boolean => {
     while (place && place.item !== owner.item) place = place.item.container;
+    // A key is a type letter and the field's name. `//` then starts the name of an internal part of
+    // that field, as in `body// blocks` of rich text.
     return place !== undefined && place.key.slice(1).replace(/\/\/.*/, '') === name;
   };
   const changesOnlyField = (step: Step): boolean => {
