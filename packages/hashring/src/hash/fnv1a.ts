@@ -10,6 +10,8 @@ import { multiply, toBigInt } from './uint64.ts';
 export function fnv1a(key: Key, seed = 0): number {
   const bytes = bytesOf(key, seed);
   let hash = 0x811c9dc5 ^ seed;
+  // `bytes` may be a longer scratch buffer. `bytesOf` has set the imported `byteLength` to the
+  // key's length. 0x01000193 is the 32-bit FNV prime.
   for (let i = 0; i < byteLength; i += 1) hash = Math.imul(hash ^ bytes[i]!, 0x01000193);
   return hash >>> 0;
 }
@@ -26,6 +28,7 @@ export function fnv1a64Halves(key: Key, seed = 0): Uint32Array {
   state[1] = 0xcbf29ce4;
   for (let i = 0; i < byteLength; i += 1) {
     state[0]! ^= bytes[i]!;
+    // The 64-bit FNV prime, 0x100_000001b3, as its low and high words.
     multiply(state, 0, 0x1b3, 0x100);
   }
   return state;
