@@ -103,6 +103,7 @@ export class Slots {
   }
 
   #grow(): void {
+    // One more than `maxKeys`, for `NO_SLOT`.
     this.#size = Math.min(Math.max(FIRST_SIZE, 2 * this.#size), this.#maxKeys + 1);
     this.#usage.resize(this.#size);
   }

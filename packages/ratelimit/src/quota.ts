@@ -215,6 +215,7 @@ export class Quota implements Limiter, AsyncDisposable {
     return { ...(value ? decodeCount(value) : { startMs: 0, taken: 0 }), unsaved: 0 };
   }
 
+  /** Adds `cost` and schedules a save. A cost of 0 only marks the count as changed. */
   #take(key: string, count: Count, cost: number): void {
     count.taken += cost;
     count.unsaved += cost;
@@ -297,6 +298,7 @@ const encoder = new TextEncoder();
 /** The key prefix of a quota's entries. The name must not contain a NUL byte. */
 function prefixOf(name: string): Uint8Array {
   const bytes = encoder.encode(`quota\0${name}`);
+  // The name starts at byte 6.
   if (bytes.indexOf(0, 6) !== -1) throw new RangeError('Quota: the name must not contain "\\0"');
   return Uint8Array.of(...bytes, 0);
 }
@@ -315,6 +317,7 @@ function keyOf(prefix: Uint8Array, key: string, maxKeyBytes: number): Uint8Array
   return bytes;
 }
 
+/** 17 bytes: the format version, and then both numbers as big-endian doubles. */
 function encodeCount({ startMs, taken }: { startMs: number; taken: number }): Uint8Array {
   const value = new Uint8Array(17);
   const view = new DataView(value.buffer);

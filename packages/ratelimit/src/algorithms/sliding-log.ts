@@ -39,6 +39,7 @@ export class SlidingLog implements Algorithm {
     const allowed = before + cost <= limit;
     if (allowed && isTaking) this.charge(slot, now, cost);
     const sum = allowed && isTaking ? before + cost : before;
+    // The time of the newest entry. Without one, a time that makes `resetAfterMs` 0.
     const last = sum > 0 ? this.#logs[slot]!.entries.at(-2)! : now - window;
     return {
       allowed,
@@ -49,6 +50,7 @@ export class SlidingLog implements Algorithm {
   }
 
   charge(slot: number, now: number, cost: number): void {
+    // Drops the expired entries.
     this.used(slot, now);
     if (cost < 0) this.#giveBack(slot, -cost);
     if (cost <= 0) return;

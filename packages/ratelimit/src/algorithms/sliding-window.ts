@@ -97,6 +97,7 @@ export function windowDecision(
 ): Decision {
   const { limit, window, ticksPerMs } = policy;
   const { count, before, left } = counts;
+  // A window's count weighs on the estimate until the end of the following window.
   const reset = count > 0 ? left + window : before > 0 ? left : 0;
   return {
     allowed,
@@ -113,6 +114,9 @@ export function windowWaitMs(policy: Policy, counts: WindowCounts, cost: number)
   if (cost > limit) return Number.POSITIVE_INFINITY;
   const room = limit - cost - count;
   if (room >= 0 && before === 0) return 0;
+  // The previous count's weight falls linearly. If the cost fits beside the current count, wait
+  // until that weight is down to `room`. Otherwise wait for the current count to fade in the next
+  // window.
   const ticks =
     room >= 0
       ? left - Math.floor((room * window) / before)

@@ -100,6 +100,7 @@ export class TokenBucket implements Algorithm {
   }
 
   #debt(slot: number, now: number): number {
+    // `limit` tokens per period are `limit` units of debt per tick.
     return Math.max(0, this.#debts[slot]! - (now - this.#times[slot]!) * this.#size.limit);
   }
 

@@ -117,6 +117,8 @@ export class LeaseServer {
     // The level matters only if the request could use more than it needs.
     const remaining = Math.max(waiting, want) > need ? buckets.peek(key).remaining : 0;
     const ahead = Math.min(want, Math.floor(remaining / SHARE));
+    // The largest of: the minimum that is useful, what the holder's queued calls can get, and a
+    // prefetch. Only `need` can exceed the level, and so cause a denial.
     const tokens = Math.max(need, Math.min(waiting, remaining), ahead);
     const decision = buckets.decide(key, tokens);
     // A request for 0 tokens always gets a lease, which carries later refunds back to the owner.
@@ -124,6 +126,8 @@ export class LeaseServer {
 
     // If the bucket is empty now, say when it refills, so that the client can deny other calls locally.
     const left = decision.remaining > 0 ? decision : buckets.peek(key);
+    // An extended lease is returned late, and must still be remembered then. `#forget` drops
+    // overdue leases early beyond `MAX_REMEMBERED`, so extensions stop well before that.
     const mayExtend = this.#expired - this.#forgotten < MAX_REMEMBERED / 2;
     this.#granted += 1;
     const response = answerTo(wish, firstLease + this.#granted, tokens, left, mayExtend);
@@ -204,6 +208,8 @@ export class LeaseServer {
    */
   #capLevel(key: string, openMs: number): void {
     const { buckets, burst, refillPerMs } = this.#options;
+    // Levels are compared as times until the bucket is full: `lacksMs` for a bucket at the cap, and
+    // `knownMs`, a lower bound, for the actual one. A longer time means fewer tokens.
     const lacksMs = (burst - leaseRules.sureLevel(openMs * refillPerMs)) / refillPerMs;
     const knownMs = buckets.peek(key).resetAfterMs - 1;
     if (lacksMs <= 0 || knownMs >= lacksMs) return;
@@ -234,6 +240,7 @@ function answerTo(
   };
 }
 
+/** The response of a node that does not own the key, or may not grant leases for it yet. */
 function closed({ key, serial }: LeaseRequest, retryAfterMs: number): LeaseResponse {
   const nothing = { lease: 0, tokens: 0, remaining: 0, resetAfterMs: retryAfterMs };
   return { key, serial, retryAfterMs, isOpen: false, ...nothing };

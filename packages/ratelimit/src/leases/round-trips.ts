@@ -7,6 +7,7 @@
  */
 /** Bounds how long an owner that was slow can make callers wait. */
 const MAX_ROUND_TRIP_MS = 1_000;
+/** The share of the difference by which a longer sample raises the estimate. */
 const RISE = 1 / 4;
 /** Owners that have left the view are forgotten when there are this many. */
 const MAX_OWNERS = 4_096;

@@ -39,6 +39,11 @@ export function tokenBucket(policy: Policy, maxKeys: number, blockTicks: number)
     suffix,
     script: bucketScript(policy, suffix, blockTicks),
     unit: window,
+    // The debt is what the bucket lacks to be full, in units of which `window` make one token.
+    // `bucketScript` replies in one of three forms:
+    // - `[debt, ticks until the block ends]` if the key is blocked;
+    // - the debt including this cost if allowed, even for a peek, which has stored nothing;
+    // - `-1 - debt` if denied, which is negative even for a debt of 0.
     decode(reply, { key, cost, isTaking, askedAtMs }) {
       if (typeof reply !== 'number') {
         const [debt, blocked] = reply as [number, number];
@@ -46,6 +51,7 @@ export function tokenBucket(policy: Policy, maxKeys: number, blockTicks: number)
       }
       if (reply >= 0) return allowance(size, isTaking ? reply : reply - cost * window);
       const debt = -1 - reply;
+      // The time until the bucket has one whole token. Until then, denials need no round trip.
       const emptyForMs = (debt + window - full) / refillPerMs;
       if (emptyForMs > 0) denials.add(key, askedAtMs, emptyForMs);
       return denial(size, debt, cost);
@@ -67,6 +73,8 @@ export function slidingWindow(policy: Policy, blockTicks: number): RedisAlgorith
     script: windowScript(policy, blockTicks),
     unit: 1,
     decode(reply, { cost }) {
+      // `windowScript` replies with 1 if allowed, the counts of this window and the previous one,
+      // the ticks left in this window, and the ticks until the key's block ends.
       const [allowed, count, before, left, blocked] = reply as number[];
       const counts = { count: count!, before: before!, left: left! };
       const decision = windowDecision(policy, counts, cost, allowed === 1);
