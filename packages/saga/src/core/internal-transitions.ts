@@ -224,6 +224,7 @@ function nextRound(core: RunCore, input: unknown, nowMs: number): SagaEvent {
     firstInput,
     run,
     ...(core.keys && core.carriedKeys(core.signals.unread())),
+    // If it is omitted, it equals `round`.
     ...(keyRound !== round && { keyRound: keyRound + 1 }),
     ...(parent && { parent }),
     ...(core.function && input === null && { isNull: true }),

@@ -58,6 +58,8 @@ async function hop(count: number): Promise<void> {
 async function findNextTick(): Promise<void> {
   const found = builtinModule<{ readonly nextTick?: Schedule }>('node:process')?.nextTick;
   const hopping = hop(MICROTASK_HOPS);
+  // A real `nextTick` runs after all microtasks, and so loses this race. A polyfill that only
+  // queues a microtask wins it, with `undefined`.
   const isLast = found && (await Promise.race([hopping.then(() => true), afterTick(found)]));
   nextTick ??= isLast ? found : null;
   await (nextTick ? afterTick(nextTick) : hopping);
@@ -82,10 +84,12 @@ export function tolerated(error: Error): Error {
   const later = builtinModule<{ readonly setImmediate?: Schedule }>('node:timers')?.setImmediate;
   // With a listener of the application, that one decides.
   const isNeeded = toleratedErrors.size > 0 || host?.listenerCount?.('unhandledRejection') === 0;
+  // The errors of one turn share a listener. Each is added to the set, and only the first goes on.
   if (!host || !later || !isNeeded || toleratedErrors.add(error).size > 1) return error;
   const listener = (reason: unknown): void => {
     const isAlone = host.listenerCount('unhandledRejection') === 1;
     const isOurs = toleratedErrors.has(reason) || toleratedErrors.has(Object(reason).cause);
+    // Any listener disables Node's default of exiting, so restore that for other rejections.
     if (isAlone && !isOurs) throw reason;
   };
   host.on('unhandledRejection', listener);

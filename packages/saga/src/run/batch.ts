@@ -95,17 +95,26 @@ export class Batch<Tx> {
     if (hasPosted) this.posters.push(pending);
   }
 
-  /** Returns a promise only if it has to wait. Any worker that could run the next run decides after an end. */
+  /**
+   * Adds the events that follow without a call of a step, such as the end of a wait or a turn of
+   * the saga's function. Returns a promise only if it has to wait for the inbox or for that
+   * function.
+   */
   addTransitions(): Promise<void> | undefined {
     const { core, events } = this;
     const { context, clock } = this.#deps;
     const hasMessages = this.#run.view.inbox?.isEmpty === false;
+    // Only the owner advances a running saga. After the end, the remaining messages may start the
+    // next run, which any worker with that run's code may decide.
     const mayDecide = core.ending ? hasMessages && !core.successor.isOutline : this.#run.isOwn;
     if (!mayDecide) return undefined;
-    // A stored request would be applied again at every start, if the function's first turn crashed.
+    // `others` holds the receipts of transactions' requests. Such a start becomes durable before
+    // the function's first turn: if that ended the process, every restart would apply the request
+    // again.
     if (core.function && this.others.length > 0 && events.some(isStart)) return undefined;
 
     this.add(crashLoopEvent(core) ?? requestedCancellation(core));
+    // The synchronous fast path.
     if (!hasMessages && !wantsTurn(core, events, context)) {
       const made = advance(
         core,
@@ -115,6 +124,8 @@ export class Batch<Tx> {
         this.#run.view.readAtMs,
       );
       events.push(...made);
+      // These transitions may have made a turn due. It joins this append, unless that is limited to
+      // one transition, or a new round has started and must be written first.
       const mayGoOn = made.length > 0 && !this.#stepwise && made.at(-1)!.type !== 'started';
       if (!mayGoOn || !wantsTurn(core, events, context)) return undefined;
     }

@@ -286,7 +286,11 @@ export class Inbox<Tx> {
     return id;
   }
 
-  /** No stream has the expected version, so this append succeeds only if it is a repetition, and changes nothing. */
+  /**
+   * Looks up a record id through the journal's deduplication. No stream reaches the expected
+   * version, so the append stores nothing: it returns the earlier record's version, or else
+   * conflicts.
+   */
   async #versionOf(id: string, type: string): Promise<number | undefined> {
     const stream = this.#streams.messages;
     const write = {
@@ -360,6 +364,7 @@ export class Inbox<Tx> {
     this.#isChanged = false;
   }
 
+  /** Rises by one for every `TRIM_INTERVAL` messages seen or cursors written. */
   get #progress(): number {
     return Math.floor((this.cursor.seen + (this.#cursorVersion ?? 0)) / TRIM_INTERVAL);
   }

@@ -122,6 +122,7 @@ export class JournalIndex<Tx> implements RunIndex<Tx> {
       }
     } catch (error) {
       if (!(error instanceof JournalError && error.code === 'JOURNAL_REMOVED')) throw error;
+      // Records that this view had not read are gone, so it is rebuilt from the start.
       this.#position = undefined;
       for (const entries of this.#entries.values()) entries.clear();
       await this.#read();

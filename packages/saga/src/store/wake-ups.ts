@@ -97,6 +97,7 @@ export class WakeUps<Tx> {
   }
 
   async #sweepWhileAsked(): Promise<void> {
+    // Lets `sweep` store this promise before the end of this method clears it.
     await undefined;
     while (this.#next !== undefined && !this.#isClosed) {
       if (this.#next === 'all') this.#progress.clear();
@@ -164,6 +165,7 @@ export class WakeUps<Tx> {
   async #examineAll(due: Map<string, string | undefined>): Promise<Map<string, Examined>> {
     const { examine, onError } = this.#options;
     const outcomes = new Map<string, Examined>();
+    // The concurrent loops share this iterator, so each id is examined once.
     const entries = due.entries();
     const work = async (): Promise<void> => {
       for (const [id, to] of entries) {
@@ -188,6 +190,7 @@ export class WakeUps<Tx> {
     const { journal } = this.#options;
     for (let at = 0; at < kept.length; at += MAX_RECORDS_PER_APPEND) {
       const part = kept.slice(at, at + MAX_RECORDS_PER_APPEND);
+      // The saga's name only selects the stream, which is already known.
       const records = part.flatMap(([id, to]) => wakeUpWrite('', id, to).records);
       await journal.append([{ stream, records }]);
     }

@@ -159,6 +159,7 @@ export class ResultWaiters<Tx> {
     const { id } = waiter;
     this.#remove(waiter);
     this.#searching.add(waiter);
+    // Joins the search that is about to begin, if there is one.
     if (this.#nextSearch.get(id)?.push(waiter)) return;
     const waiters = [waiter];
     this.#nextSearch.set(id, waiters);
@@ -251,6 +252,7 @@ function settle({ id, resolve, reject }: Waiter, outcome: Outcome): void {
 function parked(core: RunCore): SagaError {
   const { id } = core;
   const asked = core.next().find((action) => action.do === 'ask');
+  // The name is empty if no single step has parked the saga.
   const step = asked?.step || undefined;
   const where = step === undefined ? '' : `, at step '${step}'`;
   const message = `saga '${id}' waits for an operator${where}: ${asked?.error.message}`;

@@ -50,7 +50,10 @@ export class ServiceRetentions {
       this.#liveMs.set(service, Math.max(this.#liveMs.get(service) ?? 0, worker.retentionMs ?? 0));
     }
     const nowMs = live.reduce((latest, { heardAtMs }) => Math.max(latest, heardAtMs), 0);
+    // The sort is stable, so after the reversal a tie goes to the worker that is listed later.
     const latestFirst = [...stopped].reverse().sort((a, b) => b.heardAtMs - a.heardAtMs);
+    // The services for which a live or later worker has recorded a retention, which supersedes
+    // those of their earlier workers.
     const services = new Set<string>();
     for (const [at, worker] of [...live, ...latestFirst].entries()) {
       const service = serviceOf(worker);
@@ -60,13 +63,20 @@ export class ServiceRetentions {
     }
   }
 
+  /**
+   * Must be called for live workers first, and then for stopped ones from the latest to the
+   * earliest.
+   * @param isCurrent whether the worker is alive, or stands for a service that may restart
+   */
   #add(saga: string, worker: RecordedWorker, isCurrent: boolean): void {
     const shortestMs = this.#shortestMs.get(saga) ?? Number.POSITIVE_INFINITY;
     this.#shortestMs.set(saga, Math.min(shortestMs, worker.retentionMs ?? 0));
+    // A current worker of a release before 0.8.0 may have any retention, so assume the longest.
     const retentionMs =
       worker.retentionMs ?? (isCurrent && worker.admits ? UNLIMITED_MS : undefined);
     if (retentionMs === undefined) return;
     const longest = this.#longest.get(saga);
+    // A replaced worker counts only for a name that has no retention yet.
     if (longest === undefined || (isCurrent && retentionMs > longest.retentionMs)) {
       this.#longest.set(saga, { worker: worker.name, retentionMs });
     }
@@ -84,6 +94,8 @@ export class ServiceRetentions {
     const names = former.isRestored ? [...this.#longest.keys()] : former.sagaNames;
     const isForeign = former.isRestored || names.some((saga) => !heir.sagaNames.includes(saga));
     const longest = names.map((saga) => this.#longest.get(saga)?.retentionMs ?? 0);
+    // An undefined entry makes the heir respect the default retention. A placeholder has no
+    // retention of its own, so it gets no entry if the heir has all of its saga names.
     return former.admits || isForeign ? [former.retentionMs, ...longest] : longest;
   }
 

@@ -82,6 +82,8 @@ export class WorkStealing<Tx> {
     try {
       do {
         if (this.#candidates.length === 0) {
+          // If a whole list has yielded nothing, another read would most likely return the same
+          // sagas.
           this.#candidates = hasTaken ? await this.#list() : [];
           if (this.#candidates.length === 0) this.#misses = MAX_MISSES;
           hasTaken = false;
