@@ -35,21 +35,25 @@ export class BranchPass extends LevelPass {
 
   protected override takePage(upper: Uint8Array | undefined): boolean {
     const page = this.takeOld();
-    const { rebalancer: assembly } = this;
+    const { rebalancer } = this;
     let at = this.#skipReplaced(0, page.count);
     for (; this.#left === 0 && this.hasWork(); this.#index += 1) {
       const { lower, replaced, children } = this.#replacements[this.#index]!;
       if (upper !== undefined && compareBytes(lower, upper) >= 0) break;
       const index = page.childFor(lower, 0, lower.length);
-      assembly.addRun(page, at, index);
-      for (const child of children) assembly.addChild(child);
+      rebalancer.addRun(page, at, index);
+      for (const child of children) rebalancer.addChild(child);
       this.#left = replaced;
       at = this.#skipReplaced(index, page.count);
     }
-    assembly.addRun(page, at, page.count);
+    rebalancer.addRun(page, at, page.count);
     return this.#left > 0;
   }
 
+  /**
+   * Skips the replaced children that this page has from `from` on, and returns the index after
+   * them.
+   */
   #skipReplaced(from: number, count: number): number {
     const taken = Math.min(this.#left, count - from);
     this.#left -= taken;

@@ -42,6 +42,7 @@ export async function bulkLoad(
 ): Promise<number> {
   let slice = new Slice(undefined);
   let count = 0;
+  /** Adds an entry, and returns whether the slice is full. */
   const take = ({ key, value }: Entry): boolean => {
     checkKey(key, limits);
     checkValue(value, limits);
@@ -98,6 +99,7 @@ class Slice {
   readonly #out = new ByteWriter(SLICE_BYTES + SLICE_BYTES / 8);
   /** The key offset and value offset of each entry, flattened. */
   readonly #starts: number[] = [];
+  /** The last key of the previous slice, which the first key of this one must exceed. */
   readonly #before: Uint8Array | undefined;
 
   constructor(before: Uint8Array | undefined) {

@@ -33,6 +33,7 @@ export class Changes {
   /** Sorted, and neither overlapping nor adjacent. */
   readonly #ranges: readonly DeletedRange[];
   #index = 0;
+  /** Where the unprocessed part of the range at `#index` begins. */
   #from: Uint8Array = FIRST;
 
   constructor(cursor: ChangeCursor, ranges: readonly DeletedRange[] = []) {

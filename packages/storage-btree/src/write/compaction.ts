@@ -30,6 +30,7 @@ export async function compactFile(context: CompactionContext): Promise<void> {
     await checkpoint();
     await checkpoint();
     check();
+    // A file without free pages would end here.
     const limit = space.usedPages;
     const stillAbove = space.usedAbove(limit);
     if (stillAbove === 0 || stillAbove >= above) return;

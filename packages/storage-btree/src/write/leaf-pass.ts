@@ -35,6 +35,7 @@ export class LeafPass extends LevelPass {
   }
 
   protected override takePage(upper: Uint8Array | undefined): boolean {
+    // Page 0 is the root of an empty tree.
     if (this.cursor.page === 0) this.#appendOnly();
     else if (this.#canDropUnread(upper)) {
       this.writer.space.free(this.cursor.page);
@@ -91,6 +92,7 @@ export class LeafPass extends LevelPass {
       // Keep the cells before the changed key, and replace its own.
       const found =
         at === page.count ? ~at : page.search(cursor.bytes, cursor.keyStart, cursor.keyEnd, at);
+      // For an absent key, a search returns the bitwise complement of its insertion index.
       const index = found < 0 ? ~found : found;
       this.rebalancer.addRun(page, at, index);
       at = index;

@@ -17,6 +17,7 @@ import { type NewChild, PageRebalancer } from './rebalance.ts';
 export interface Replacement {
   /** The lower key bound of the first old page. */
   readonly lower: Uint8Array;
+  /** The number of old pages. */
   readonly replaced: number;
   readonly children: readonly NewChild[];
 }
@@ -75,6 +76,7 @@ export abstract class LevelPass {
     const { page: id, checksum } = this.cursor;
     const { page, wasCached } = this.#sibling ?? this.writer.pager.take(id, checksum);
     this.#sibling = undefined;
+    // The pages that replace a cached one are cached too.
     if (wasCached) this.rebalancer.keep = true;
     this.writer.space.free(id);
     this.#taken.push(page);
@@ -85,20 +87,21 @@ export abstract class LevelPass {
    * Replaces the current page, and following siblings while they have changes or improve the fill.
    */
   #replaceSome(maxPages: number): Replacement {
-    const { cursor, rebalancer: assembly } = this;
+    const { cursor, rebalancer } = this;
     const lower = cursor.lower();
-    assembly.begin(lower);
+    rebalancer.begin(lower);
     let replaced = 0;
     for (;;) {
       const upper = cursor.upper();
       const needsNext = this.takePage(upper);
       replaced += 1;
+      // Only the last page of a level has no upper bound.
       const isAtEnd = upper === undefined;
       if (needsNext && !isAtEnd) cursor.next();
       else if (isAtEnd || !this.#includesNext(replaced, maxPages)) {
-        return { lower, replaced, children: assembly.finish(isAtEnd) };
+        return { lower, replaced, children: rebalancer.finish(isAtEnd) };
       }
-      assembly.spill(false);
+      rebalancer.spill(false);
     }
   }
 
@@ -109,9 +112,12 @@ export abstract class LevelPass {
     try {
       cursor.next();
       const hasWork = this.hasWorkBefore(cursor.upper());
-      if (this.#isSettled(replaced)) {
+      if (this.#isWellFilled(replaced)) {
+        // The fill needs no sibling, so include it only if it must be rewritten anyway.
         return hasWork && replaced + this.rebalancer.written < maxPages;
       }
+      // A sibling that only improves the fill is read now, while it can still be left out if
+      // damaged.
       if (!hasWork) this.#sibling = this.writer.pager.take(cursor.page, cursor.checksum);
       return true;
     } catch (error) {
@@ -121,9 +127,13 @@ export abstract class LevelPass {
     }
   }
 
-  #isSettled(replaced: number): boolean {
+  /**
+   * Whether the buffered cells fill their new pages well enough without those of another sibling.
+   */
+  #isWellFilled(replaced: number): boolean {
     const { pages } = this.rebalancer;
     if (pages === 0) return true;
+    // `pages` is fractional: cells for 2.4 pages are spread over 3, and fill each to 0.8.
     const fill = pages / Math.ceil(pages);
     if (pages <= 1 && fill >= MIN_FILL) return true;
     return fill >= TARGET_FILL - FILL_DECAY_PER_PAGE * replaced;

@@ -41,6 +41,7 @@ class NewestCursor implements ChangeCursor {
   #take(): void {
     const entries = this.#entries;
     const { keyStart, keyEnd, sequence } = entries;
+    // The sequence of the newest range deletion that covers the key, or 0.
     const deleted =
       this.#probe?.newest(entries.keyBytes, keyStart, keyEnd, Number.MAX_SAFE_INTEGER) ?? 0;
     if (deleted < sequence) {
@@ -57,6 +58,7 @@ class NewestCursor implements ChangeCursor {
   #isSameKey(start: number, end: number): boolean {
     const { keyBytes, keyStart, keyEnd } = this.#entries;
     if (keyEnd - keyStart !== end - start) return false;
+    // Backwards, because adjacent keys tend to share a prefix.
     for (let i = end - start - 1; i >= 0; i -= 1) {
       if (keyBytes[keyStart + i] !== keyBytes[start + i]) return false;
     }

@@ -45,7 +45,11 @@ export class PageRebalancer {
   readonly #capacity: number;
   #segments: Segment[] = [];
   #count = 0;
+  /**
+   * The size of the buffered cells with whole keys: before prefix compression, and without slots.
+   */
   #wholeBytes = 0;
+  /** The key of the first buffered cell, in the first `#firstLength` bytes. */
   #firstKey = new Uint8Array(64);
   #firstLength = 0;
   #lower: Uint8Array = new Uint8Array(0);
@@ -164,11 +168,13 @@ export class PageRebalancer {
     this.#firstLength = copyKey(segment, segment.from, this.#firstKey);
   }
 
+  /** The keys are sorted, so all share the prefix that the first and the last one share. */
   #sharedPrefix(): number {
     const last = this.#segments[this.#segments.length - 1]!;
     return sharedWith(this.#firstKey, this.#firstLength, last, last.to - 1);
   }
 
+  /** The size of the buffered cells and their slots, with `prefix` bytes removed from each key. */
   #bytesWith(prefix: number): number {
     return this.#wholeBytes + this.#count * (SLOT_BYTES - prefix);
   }
@@ -207,6 +213,9 @@ export class PageRebalancer {
     return shared;
   }
 
+  /**
+   * Removes the cells for one page from the buffer. `prefix` is the length that their keys share.
+   */
   #takeFirst(target: number): { taken: Segment[]; prefix: number } {
     const all = this.#sharedPrefix();
     if (this.#bytesWith(all) <= Math.min(target, this.#capacity - all)) {
@@ -242,6 +251,10 @@ export class PageRebalancer {
     return { used, count, whole };
   }
 
+  /**
+   * `#takeFirst` for a buffer that exceeds `target`. The totals are of what it has taken so far:
+   * `used` segments, with `count` cells of `whole` bytes before prefix compression.
+   */
   #takePart(target: number, minPrefix: number): { taken: Segment[]; prefix: number } {
     let { used, count, whole } = this.#surelyFitting(target, minPrefix);
     const taken = this.#segments.slice(0, used);
@@ -269,12 +282,14 @@ export class PageRebalancer {
       const segment = this.#segments[used]!;
       const { page, from, to } = segment;
       if (count > 0 && full()) break;
+      // A segment without a page is a single cell. It cannot be split, so it may exceed the target.
       if (fits(segment, from, to, page === undefined ? this.#capacity : target)) {
         taken.push(segment);
         used += 1;
         continue;
       }
       if (page === undefined) break;
+      // Splits a run of an old page: takes its cells one by one, and leaves the rest in the buffer.
       let end = from;
       while (end < to && (count === 0 || !full()) && fits(segment, end, end + 1, this.#capacity)) {
         end += 1;
@@ -298,10 +313,15 @@ function roomFor(buffer: Uint8Array, { page, keyStart, keyEnd }: Segment): Uint8
   return needed <= current.length ? current : new Uint8Array(needed);
 }
 
+/**
+ * A branch cell. Its value is the child's page id (u32), its checksum (u32), and the entry count of
+ * its subtree (u48), shifted to leave the lowest bit for whether that has overflow values.
+ */
 function childSegment(key: Uint8Array, tree: TreeReference): Segment {
   const value = new Uint8Array(CHILD_BYTES);
   setU32(value, 0, tree.page);
   setU32(value, 4, tree.checksum);
+  // In the encoded page, this count becomes the total of the earlier children (pages/page.ts).
   setU48(value, 8, tree.entries * 2 + (tree.hasOverflow ? 1 : 0));
   return single(key, 0, key.length, CHILD_BYTES, value, 0, CHILD_BYTES);
 }

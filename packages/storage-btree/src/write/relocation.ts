@@ -34,6 +34,7 @@ class Relocation {
   readonly #limit: number;
   readonly #source: PageSource;
   readonly #writer: PageWriter;
+  /** How many more pages may be moved. */
   #left: number;
 
   constructor(limit: number, maxPages: number, source: PageSource, writer: PageWriter) {
@@ -62,6 +63,7 @@ class Relocation {
     space.free(tree.page);
     const { id, bytes } = this.#writer.begin();
     bytes.set(changed ?? page.bytes);
+    // A page stores its own id at offset 4, where the copy has put the old one.
     setU32(bytes, 4, id);
     this.#left -= 1;
     return { ...tree, page: id, checksum: this.#writer.finish(id, bytes, tree.level > 0) };
@@ -75,6 +77,7 @@ class Relocation {
       const moved = this.move(child);
       if (moved === child) continue;
       bytes ??= page.bytes.slice();
+      // The reference to the child ends its cell, and begins with the page id and the checksum.
       const at = page.cellStart(index + 1) - CHILD_BYTES;
       setU32(bytes, at, moved.page);
       setU32(bytes, at + 4, moved.checksum);
