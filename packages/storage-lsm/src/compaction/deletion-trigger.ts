@@ -152,6 +152,7 @@ export class DeletionTrigger {
     for (const file of version.levels.flat()) {
       const { bytes, entries } = file.facts;
       if (offset < bytes) {
+        // A table without entries holds only range tombstones, and counts as deleted data.
         const key = entries === 0 ? undefined : cursor.keyAt(tables.reader(file), offset / bytes);
         return key === undefined || !hasAt(layers, key, this.#options.lastSequence());
       }

@@ -48,6 +48,8 @@ export type CompactionLimits = Pick<
 /** Returns the next compaction, or `undefined` if every level is within its target size. */
 export function pickCompaction(version: Version, limits: CompactionLimits): Compaction | undefined {
   let best = -1;
+  // A score is a level's size relative to its target, and is due from 1 on. Level 0 counts tables,
+  // because a read may have to search each. Of equal scores, the upper level wins.
   let bestScore = 1;
   for (let level = 0; level < LEVELS - 1; level += 1) {
     const score =

@@ -89,7 +89,9 @@ function loopOf(
   });
 }
 
-/** Encodes entries as blocks with whole keys and a single restart point. */
+/**
+ * Encodes entries as blocks (block/block-builder.ts) with whole keys and a single restart point.
+ */
 class MemtableBlocks implements BlockSource {
   readonly #cursor: Cursor;
   readonly #copier = new RangeCopier();
@@ -104,6 +106,8 @@ class MemtableBlocks implements BlockSource {
     let at = start;
     for (; cursor.valid && at - start < BATCH_BYTES; cursor.next()) {
       const { keyStart, keyEnd, valueEnd } = cursor;
+      // Four varints: the bytes shared with the previous key (none), the key's length, the
+      // sequence, and the value's length with the kind (0 put, 1 delete) in its two low bits.
       target[at] = 0;
       at = setVarint(target, at + 1, keyEnd - keyStart);
       at = setVarint(target, at, cursor.sequence);
@@ -112,9 +116,12 @@ class MemtableBlocks implements BlockSource {
       this.#copier.copy(cursor.keyBytes, keyStart, valueEnd, target, at);
       at += valueEnd - keyStart;
     }
+    // The trailer: the offset of the restart point, the end of the entries, the restart point
+    // count.
     setU32(target, at, 0);
     setU32(target, at + 4, at - start);
     setU32(target, at + 8, 1);
+    // The codec's id follows the block, and does not count towards its length.
     target[at + 12] = STORED;
     return at + 12 - start;
   }
@@ -161,6 +168,7 @@ class TableBlocks implements BlockSource {
     if (codec !== STORED && codec !== SNAPPY.id) {
       throw unknownCodec(codec, { path: this.#path, offset });
     }
+    // The extra byte is the codec's id, which follows the block in the file too.
     target.set(viewOf(bytes, start, start + length + 1), at);
     return length;
   }

@@ -120,6 +120,7 @@ export class ManualCompactions {
   /** Records a finished compaction, manual or automatic. */
   done(version: Version, { level, outputLevel, inputs }: Compaction): void {
     const request = this.#requests[0];
+    // Only a compaction of the request's current level, or a rewrite within a level, is progress.
     if (request === undefined || (request.level !== level && outputLevel !== level)) return;
     // A compaction that was picked earlier lacks the memtable that the request has flushed.
     if (!request.hasStarted) return;

@@ -44,6 +44,7 @@ export interface RetentionOptions {
 export class Retention {
   readonly #options: RetentionOptions;
   readonly #last = new LastKey();
+  /** The stripe of the previous entry. */
   #stripe = -1;
   /** Index of the first fragment that can cover the remaining entries. */
   #fragment = 0;
@@ -102,6 +103,7 @@ export class Retention {
     }
     if (fragment === undefined || !startsBy(fragment, keyBytes, keyStart, keyEnd)) return false;
     const { sequences } = fragment;
+    // Sequences are newest first, so this finds the oldest tombstone that is newer than the entry.
     for (let i = sequences.length - 1; i >= 0; i -= 1) {
       if (sequences[i]! > sequence) return this.#stripeOf(sequences[i]!) === stripe;
     }

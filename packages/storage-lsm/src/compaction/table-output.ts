@@ -156,6 +156,7 @@ export class TableOutput {
       if (this.#isFull() && writer !== undefined && !writer.endsWithKeyOf(top)) {
         return top.keyBytes.slice(top.keyStart, top.keyEnd);
       }
+      // A fixed charge per entry bounds the work of a slice of tiny entries too.
       left -= top.keyEnd - top.keyStart + top.valueEnd - top.valueStart + 16;
       if (retention.keeps(top)) (writer ?? this.#openTable()).add(top);
       else this.#entriesDropped += 1;

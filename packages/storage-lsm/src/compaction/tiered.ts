@@ -50,6 +50,7 @@ function moveIntoEmptyLevel({ levels }: Version): Compaction | undefined {
   const outputLevel = levels.findLastIndex((tables) => tables.length === 0);
   const level = levels.findLastIndex((tables, each) => each < outputLevel && tables.length > 0);
   if (level < 0) return undefined;
+  // Level 0 lists its tables newest first, and only the oldest may move below the others.
   const inputs = level === 0 ? levels[0]!.slice(-1) : levels[level]!;
   return { level, inputs, between: [], outputLevel, below: [] };
 }

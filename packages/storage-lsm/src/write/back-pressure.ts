@@ -126,6 +126,7 @@ export class BackPressure {
     }
     // Half a memtable is kept back, so that writes still trickle once the rest is used.
     const keptBytes = options.memtableBytes / 2;
+    // Both are rates: bytes of writes for each entry that the merge reads.
     const planned = (this.#roomBytes() - keptBytes) / (entries - before);
     const trickle = keptBytes / 2 / entries;
     return Math.max(planned, trickle) * (merge.entriesRead - before);

@@ -462,6 +462,7 @@ export class Background {
         if (outcome === undefined) await this.#waitForWork();
       }
     } finally {
+      // The job is still unsettled only if a flush has thrown.
       remoteJob.cancel('a flush failed');
       this.#remoteJob = undefined;
     }
@@ -483,6 +484,7 @@ export class Background {
       snapshots: snapshots.sequences(),
       options,
     });
+    // Reserves a file number for each table that the job may write. Its id is the first of them.
     versions.skipFileNumbers(job.maxTables - 1);
     return job;
   }

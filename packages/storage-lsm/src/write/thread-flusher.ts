@@ -67,6 +67,7 @@ export function threadFlusher({
           if (event.type === 'done') resolve(event.tables[0]);
           else if (event.type === 'failed') reject(new Error(event.reason));
           else {
+            // A progress report. The timeout limits the thread's silence, and not the whole flush.
             timeout = startTimeout();
             for (let slice = 0; slice < SLICES_PER_REPORT; slice += 1) onSlice?.();
           }
