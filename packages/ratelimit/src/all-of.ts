@@ -78,6 +78,7 @@ export function decideAll(checks: readonly Check[]): Decision {
   try {
     for (const check of checks) {
       const { limiter, key, cost } = check;
+      // After a denial, the remaining limits are only peeked at, to find the longest wait.
       const isRefused = taken.length < decisions.length;
       const decision = isRefused ? limiter.peek(key, cost) : limiter.decide(key, cost);
       // A promise has none of a decision's fields, so it must not be combined as one.

@@ -143,6 +143,7 @@ export function readPolicy(options: RateLimiterOptions, who = 'RateLimiter'): Po
       `${who}: 'sliding-log' records each request, so its limit must be at most ${MAX_LOG}`,
     );
   }
+  // Algorithms count in cost times ticks. Below 2^52, the sum of two such amounts is still exact.
   const most = Math.max(limit, burst) * periodMs;
   const ticksPerMs = most * 1_000 < 2 ** 52 ? 1_000 : 1;
   const window = Math.round(periodMs * ticksPerMs);

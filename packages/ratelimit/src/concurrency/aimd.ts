@@ -55,6 +55,7 @@ export class Aimd {
       this.#limit = Math.max(this.#min, this.#limit * DECREASE);
       this.#decreasedAtMs = nowMs;
     } else if (2 * inFlight >= this.#limit) {
+      // A success with less than half of the limit in use would be no evidence for a higher one.
       this.#limit = Math.min(this.#max, this.#limit + 1 / this.#limit);
     }
   }

@@ -51,6 +51,7 @@ export function clientAddress(request: IncomingRequest, trustedProxies = 0): str
  */
 export function addressKey(address: string): string {
   argument('addressKey: the address', address, text);
+  // Strips the brackets, port and zone of an IPv6 address, as in `[fe80::1%eth0]:443`.
   const plain = address.replace(/^\[|\](:\d+)?$|%.*$/g, '').toLowerCase();
   const withPort = /^(\d+\.\d+\.\d+\.\d+):\d+$/.exec(plain);
   if (withPort) return withPort[1]!;
@@ -72,6 +73,7 @@ const EMBEDS_IPV4 = /^(0:0:0:0:0:ffff|0:0:0:0:ffff:0|64:ff9b:0:0:0:0)(:[\da-f]{1
 
 /** Expands an IPv6 address to its groups, in hexadecimal without leading zeros. */
 function groupsOf(address: string): string[] {
+  // A dotted IPv4 ending, as in `::ffff:192.0.2.1`, becomes two groups.
   const hex = address.replace(
     /:(\d+)\.(\d+)\.(\d+)\.(\d+)$/,
     (_, a, b, c, d) =>

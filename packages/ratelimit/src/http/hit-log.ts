@@ -107,7 +107,12 @@ function denial(retryAfterMs: number, resetAfterMs = retryAfterMs): Decision {
   return { allowed: false, remaining: 0, retryAfterMs, resetAfterMs };
 }
 
-/** The reply is a decision: `{ 1 if allowed, remaining, retryAfterMs, resetAfterMs }`. A probe gets 0. */
+/**
+ * The state consists of big-endian doubles: either the end of a block (8 bytes), or the total
+ * followed by each group's expiry and count (8 bytes, and 16 per group). Lua's offsets start at 1.
+ * The reply is a decision: `{ 1 if allowed, remaining, retryAfterMs, resetAfterMs }`. A probe gets
+ * 0.
+ */
 const DECIDE = `
 local function decide(key, state, limit, how)
   if how == 'look' then return 0 end

@@ -46,6 +46,7 @@ export function responseFor(
   nextQuotaMs: number,
 ): LimitResponse {
   const { allowed, remaining, retryAfterMs } = decision;
+  // The draft's parameters: quota, window in seconds; remaining quota, seconds until there is more.
   const headers: Record<string, string> = {
     'RateLimit-Policy': `"${name}";q=${policy.limit};w=${seconds(policy.windowMs)}`,
     RateLimit: `"${name}";r=${remaining};t=${seconds(allowed ? nextQuotaMs : retryAfterMs)}`,

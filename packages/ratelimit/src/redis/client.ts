@@ -168,6 +168,10 @@ export class ScriptRunner {
   }
 }
 
+/**
+ * A number is a bucket's reply, and a pair a blocked bucket's. Longer lists start with 1 if
+ * allowed.
+ */
 function isAllowed(reply: Reply): boolean {
   return typeof reply === 'number' ? reply >= 0 : reply.length > 2 && reply[0] === 1;
 }

@@ -33,6 +33,7 @@ export class DenyCache {
 
   /** @param askedAtMs when the denied request was sent */
   add(key: string, askedAtMs: number, emptyForMs: number): void {
+    // Each of the two generations gets half of `maxKeys`.
     if (askedAtMs >= this.#rotateAtMs || 2 * this.#current.size >= this.#maxKeys) {
       this.#previous = this.#current;
       this.#current = new Map();
