@@ -21,6 +21,7 @@ let last = { round: 0, atMs: 0, run: '0@0' };
 /** The run that a `started` event begins or continues. */
 export function runOf(started: Started): RunId {
   const { atMs, firstInput, run, keyRound: round = started.round ?? 1 } = started;
+  // Only the `started` event of `continueAsNew` has `firstInput`.
   if (firstInput !== undefined) return run ?? UNKNOWN_RUN;
   // `replay` takes histories from its caller, whose fields may be of any type.
   if (typeof round !== 'number' || typeof atMs !== 'number') return UNKNOWN_RUN;
@@ -38,5 +39,6 @@ export function runOf(started: Started): RunId {
  * @param last the number of the last round of the run that it replaces
  */
 export function freshKeyRound(atMs: number, last = 0): number {
+  // The modulus keeps the product a safe integer, whatever the clock says.
   return Math.max(last + 1, ((Math.abs(atMs) % 2 ** 43) + 1) * 1_000);
 }

@@ -61,6 +61,7 @@ export interface RunIndex<Tx> {
 const PREFIX = [0xff, 0x73];
 /** The key space of transaction results, which sorts after those of the states. */
 const RESULT = 100;
+/** The offsets of the time and the id in an entry's key; see `StoreIndex`. */
 const TIME_AT = 3;
 const ID_AT = 10;
 const TWO_TO_32 = 0x1_0000_0000;
@@ -121,6 +122,7 @@ export class StoreIndex implements RunIndex<Transaction> {
 
 const EMPTY = new Uint8Array();
 
+/** A key, or a prefix of keys, in the key space of transaction results. */
 function key(text: string): Uint8Array {
   const bytes = keyEndingWith(text, TIME_AT);
   bytes.set([...PREFIX, RESULT]);

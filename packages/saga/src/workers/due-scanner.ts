@@ -73,6 +73,7 @@ export class DueSagaScanner<Tx> {
     // Must come first, so that the next scan covers every saga that is due by now.
     this.missed();
     this.#options.onWake();
+    // Not a saga, but a position in the index: just before the first sleep that ends in the future.
     const soon: Entry = { state: 'asleep', atMs: Math.floor(clock.now()) + 1, id: '' };
     try {
       const [next] = await runPolling(() =>
