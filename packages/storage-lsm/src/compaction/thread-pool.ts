@@ -161,6 +161,8 @@ export class ThreadPool {
       reason = messageOf(error);
     });
     worker.on('exit', () => {
+      // `#end` removes a thread before it terminates it. A crash before any answer is a failed
+      // start.
       const isUnexpected = this.#threads.delete(thread);
       if (isUnexpected && !hasAnswered) this.#jobsToDecline = JOBS_BEFORE_RETRY;
       thread.idle?.timer.cancel();
