@@ -5,6 +5,9 @@
  * keeps a page beyond one call must pin it. A pinned page can be evicted, but only unpinned pages
  * have their buffers recycled.
  *
+ * A branch may be *linked* to its children by direct pointers (`Page.link`), so a page that leaves
+ * the cache must be unlinked.
+ *
  * Invariants: at most `capacity` pages; only cached pages are linked to each other.
  * Cost: amortised O(1). Source: Corbato, "A Paging Experiment with the Multics System" (1968).
  */
@@ -76,6 +79,7 @@ export class PageCache {
     this.#hand = 0;
   }
 
+  /** Returns an empty slot, or that of a victim, which `set` then replaces and unlinks. */
   #findSlot(): number {
     const vacant = this.#vacant.pop();
     if (vacant !== undefined) return vacant;
@@ -84,6 +88,8 @@ export class PageCache {
       const slot = this.#hand;
       const page = this.#slots[slot]!;
       this.#hand = slot + 1 === this.#capacity ? 0 : slot + 1;
+      // A search of an indexed leaf sets a second reference bit, in the arena. This reads and
+      // clears it.
       const wasSearched = page.isIndexed && this.#arena.takeReference(page.frame);
       if (page.referenced || wasSearched) {
         page.referenced = false;

@@ -29,8 +29,11 @@ export function matchCopies(
   const matches = new Map<number, number>();
   if (copies.length === 0 || originals.length === 0) return matches;
   const free = new Set(originals);
+  // One step: pairs unmatched copies with free originals that are equal in the fields `names`, or
+  // as a whole if that is undefined. `mustBeUnique` skips empty values, and those of several items.
   const match = (names: readonly string[] | undefined, mustBeUnique: boolean): void => {
     const keys = shown.map((value) => keyOf(value, names));
+    // The indexes of `shown` by key, descending, so that `at(-1)` is the earliest item.
     const groups = new Map<string, number[]>();
     for (let index = keys.length - 1; index >= 0; index -= 1) {
       const key = keys[index] as string;
@@ -42,6 +45,7 @@ export function matchCopies(
         const key = keyOf(given[copy], names);
         const group = groups.get(key) ?? [];
         if (mustBeUnique && (group.length > 1 || EMPTY.includes(key))) continue;
+        // Drops the items that are not free. With `mustBeUnique` they stay, to count as duplicates.
         while (!mustBeUnique && group.length > 0 && !free.has(group.at(-1) as number)) group.pop();
         const original = isInPlace ? copy : (group.at(-1) ?? -1);
         const isMatch = keys[original] === key && isWhole(given[copy], shown[original]);
@@ -49,6 +53,7 @@ export function matchCopies(
       }
     }
   };
+  // The first item supplies the field names and types for the whole list. Steps 1 to 4 follow.
   const first = shown[0] as Fields;
   const names = isRecord(first) ? Object.keys(first) : [];
   const numbers = names.filter((name) => typeof first[name] === 'number');

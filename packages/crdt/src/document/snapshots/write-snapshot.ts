@@ -4,6 +4,11 @@
  *
  * Every retained value, item and character keeps its event id. The element order of lists and texts
  * is stored separately, so it does not depend on the order of creation.
+ *
+ * A retained event has a *name*, which is its original id, and a *number*, which is its position
+ * among the retained events. The operations that recreate tombstones by removal, or apply marks,
+ * are *unnamed*. They come first in the snapshot's event graph, so `content` shifts every number by
+ * their count.
  */
 import { EventGraph } from '../../text/event-graph.ts';
 import type { EventId } from '../../text/update.ts';
@@ -90,7 +95,9 @@ class SnapshotBuilder {
   readonly #writes: Map<object, ReadonlyMap<number, KeptWrite>> = new Map();
   readonly #entries: Map<object, KeptEntry> = new Map();
   readonly #marks: Map<Container, ReadonlyMap<number, KeptMark>> = new Map();
+  /** The operations of the `MAKER` commit, which creates all retained content. */
   readonly #made: MutableOperation[] = [];
+  /** The unnamed operations of the `FINISHER` commit: removals and marks. */
   readonly #done: MutableOperation[] = [];
   readonly #names: (EventId & { count: number })[] = [];
   #next = 0;
@@ -123,6 +130,8 @@ class SnapshotBuilder {
     yield* runYielding(ordered, (each) => {
       if (each.kind === MARK) this.#takeMark(each);
     });
+    // The snapshot must end with the last pruned event, which all later events follow. If it does
+    // not yet, an `ERASE` of nothing carries that event's id.
     const last = commits.graph.length - 1;
     if (this.#numbers[last] !== this.#next - 1 || this.#next === 0) {
       this.#make(last, operation(ERASE));
@@ -188,6 +197,8 @@ class SnapshotBuilder {
       const isThere =
         state.elements.endOf(list.head, start) > state.elements.indexOf(list.head, start);
       this.#retained.fill(isThere ? VISIBLE : TOMBSTONE, start, start + count);
+      // A key starts with its field's type: 't' is a text, which has no items that could have
+      // moved.
       if (!isThere || list.key.startsWith('t')) return;
       for (let event = start; event < start + count; event += 1) {
         const item = state.itemOf(event) as Item;
@@ -216,6 +227,7 @@ class SnapshotBuilder {
     return ordered;
   }
 
+  /** Recreates an operation if it is retained. See operation.ts for the ranges of kinds. */
   #take(operation: Operation): void {
     const { kind } = operation;
     if (kind <= KEEP) this.#takeWrite(operation);
@@ -245,6 +257,7 @@ class SnapshotBuilder {
     if (item === undefined || entries === undefined) return;
     let kept = this.#entries.get(entries);
     if (kept === undefined) this.#entries.set(entries, (kept = keptEntry(key, entries)));
+    // A map ('m') may also retain an absent entry, because a re-insertion would revive it.
     const isHere = event === kept.made && (kept.isThere || key.startsWith('m'));
     if (!isHere && event !== kept.removal) return;
     const make = (kind: number): MutableOperation =>
@@ -255,6 +268,11 @@ class SnapshotBuilder {
     } else this.#make(event, make(LEAVE));
   }
 
+  /**
+   * Recreates a list position, which an `INSERT` or a `MOVE` made. A visible position keeps its
+   * kind, and a tombstone becomes an `INSERT`. A moved item needs its creating event even if its
+   * first position is not retained, so it is then created in `ORPHAN_LIST`.
+   */
   #takePlace({ kind, event }: Operation): void {
     const { state } = this.#copy;
     const list = state.containerAt(event, kind);

@@ -1,4 +1,11 @@
-/** The draft of a `content()` field whose structure an editor has changed. */
+/**
+ * The draft of a `content()` field whose structure an editor has changed.
+ *
+ * The field is stored as one sequence of characters (sequence.ts), and read as a tree of *entries*,
+ * one per block (block-tree.ts). A block's *record* is the item that holds its identity, type,
+ * attributes and parent. A *line* is the text of a leaf block with its two delimiters, and its
+ * *strays* are the delimiters before it that have no effect.
+ */
 import { anyArray, argument, integer, oneOf, text as textKind } from '@ds/internal';
 import type { Which } from '../../document/fields/list.ts';
 import type { MarkExpansion, RichTextDraft } from '../../document/fields/rich-text.ts';
@@ -37,6 +44,8 @@ export class Blocks implements BlocksDraft {
     const { state } = list.#context.writer.layout;
     const own = new Set(list.#entry.children.map(({ record }) => record));
     const old = list.length;
+    // Each child can be kept once. Afterwards, `own` has the children that no given block was read
+    // from.
     const isKept = blocks.map((block) => {
       const record = state.shownAs(block);
       return record !== undefined && own.delete(record);
@@ -112,6 +121,7 @@ export class Blocks implements BlocksDraft {
         : this.#known('move', which);
     const entry = writer.layout.update().entries.get(record);
     if (entry === undefined) throw new RangeError(`move: ${GONE}`);
+    // -1 if the block comes from another parent, in which case this list grows by one.
     const from = this.#entry.children.indexOf(entry);
     argument('move: the index', index, integer(0, this.length - (from < 0 ? 0 : 1)));
     if (from === index) return;
@@ -119,6 +129,8 @@ export class Blocks implements BlocksDraft {
       if (each === entry) throw new RangeError('move: an item cannot be in itself');
     }
     const lines = linesOf(entry);
+    // `index` is the final position. A block that moves to a higher index still occupies its old
+    // one.
     let after = this.#before(from >= 0 && from < index ? index + 1 : index);
     for (const addresses of lines.map((line) => this.#addressesOf(line))) {
       after = writer.move(addresses, after);
@@ -144,6 +156,7 @@ export class Blocks implements BlocksDraft {
   #before(index: number): Address {
     const { layout } = this.#context.writer;
     const entry = this.#entry;
+    // The first child of a block that is still a leaf goes after that block's own line.
     const previous = entry.children[index - 1] ?? (entry.line && entry);
     if (previous) return (linesOf(previous).at(-1) as Line).after;
     const [first] = linesOf(entry);
