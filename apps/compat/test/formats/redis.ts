@@ -108,7 +108,7 @@ function writeNextBuild(directory: string): void {
   );
 }
 
-const nextSite = defineFormat({
+const nextPages = defineFormat({
   name: 'redis-next-pages',
   async open(directory, server: RedisHost) {
     const dump = await openDump(directory, server);
@@ -138,20 +138,6 @@ const nextSite = defineFormat({
     return { ...before, built: null };
   },
 });
-
-/**
- * The key of a page that 0.9.0 rendered lacks the build's time, so the page may be another build's.
- * It must be a miss, which Next.js renders again, and never the older version from the build.
- */
-const nextPages: Format<RedisHost> = {
-  ...nextSite,
-  check(directory, records, server) {
-    const keys = openFiles(directory).getJson<Key[]>(DUMP);
-    const lacksBuildTime = keys.some(({ name }) => name.endsWith('next1:page:first:/rendered'));
-    const expected = lacksBuildTime ? { ...(records as object), rendered: null } : records;
-    return nextSite.check(directory, expected, server);
-  },
-};
 
 const limiter = defineFormat({
   name: 'redis-limiter',

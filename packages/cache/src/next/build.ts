@@ -54,6 +54,12 @@ interface PrerenderManifest {
 /** In `pages`, which `output: 'standalone'` copies whole. */
 const START_FILE = 'pages/ds-cache-build-time.txt';
 
+/**
+ * Tells this build from others with its name. A build of 0.9.0 has only the file above, and keeps the
+ * keys under which its pages are cached.
+ */
+const FINGERPRINT_FILE = 'pages/ds-cache-build-fingerprint.txt';
+
 /** Next.js writes it once, at the start of each build. */
 const FIRST_FILE = '../diagnostics/framework.json';
 
@@ -98,7 +104,8 @@ export async function dateBuild(
     if (recordedMs > 0 && !isLeftOver) return recordedMs;
 
     await fs.mkdir?.(`${serverDistDir}/pages`);
-    await fs.writeFile?.(`${serverDistDir}/${START_FILE}`, `${nowMs}`);
+    const write = (name: string) => fs.writeFile?.(`${serverDistDir}/${name}`, `${nowMs}`);
+    await Promise.all([write(START_FILE), write(FINGERPRINT_FILE)]);
     // Workers that start together all write, and the last one counts.
     return Number(await files.text(START_FILE)) || nowMs;
   } catch (error) {
@@ -142,7 +149,9 @@ export async function readBuild(
 
   const startedAtMs = Number(await files.text(START_FILE));
   // A build that ran without the handler has no start time.
-  const fingerprint = startedAtMs || (manifest.preview && checksumOf(manifest.preview));
+  const fingerprint = startedAtMs
+    ? await files.text(FINGERPRINT_FILE)
+    : manifest.preview && checksumOf(manifest.preview);
   let tags: Promise<ReadonlySet<string>> | undefined;
   return {
     id:

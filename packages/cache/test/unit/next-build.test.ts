@@ -114,7 +114,7 @@ it('a build reads only its own data, and servers only what the application cache
 });
 
 it.each([
-  ['with', (nth: number): Files => ({ [START]: `${nth}` })],
+  ['with', (nth: number): Files => ({ '/pages/ds-cache-build-fingerprint.txt': `${nth}` })],
   [
     'without',
     (nth: number): Files => ({
