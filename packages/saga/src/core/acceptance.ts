@@ -25,7 +25,7 @@ export interface Accepted extends StoredReference {
   readonly hasEvents: boolean;
 }
 
-/** See `ReceiptWrites` in active-run.ts. */
+/** See `ReceiptWrites` in run-contract.ts. */
 export interface Receipt {
   readonly stream: string;
   writes(accepted: Accepted): readonly StreamWrite[];
