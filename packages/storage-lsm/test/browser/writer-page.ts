@@ -28,11 +28,14 @@ else {
     return started;
   };
   void connectLsm(store, { worker, timeoutMs: 200_000 }).then(async (db) => {
+    /** Back withdraws a pending write that was not applied, so the writer repeats it. */
+    const put = (count: number, durable: boolean): Promise<void> =>
+      db.put([writer, count], 0, { durable }).catch((error: unknown) => {
+        if (Object(error).code !== 'STORAGE_ABORTED') throw error;
+        return put(count, durable);
+      });
     for (let count = 0; localStorage.getItem('stop') !== store; count += 2) {
-      const written = [
-        db.put([writer, count], 0),
-        db.put([writer, count + 1], 0, { durable: true }),
-      ];
+      const written = [put(count, false), put(count + 1, true)];
       const order = localStorage.getItem(writer);
       localStorage.removeItem(writer);
       if (order === 'close') close();
