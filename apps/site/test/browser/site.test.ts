@@ -30,7 +30,7 @@ it('the generator type-checks, now that its dependencies are installed', () => {
 });
 
 it.each([
-  ['ratelimit/http/rateLimitFetch', '(request: Request, ...rest: Rest) =>'],
+  ['ratelimit/http/rateLimitFetch', '(request: HostRequest, ...rest: Rest) =>'],
   ['ratelimit/http/RequestLimit', '| ((request: Request) => Limit | PromiseLike<Limit>)'],
   ['index/index/followStore', 'map?: (entry: Entry<V, K>) => Value | undefined'],
   ['gateway/index/openGateway', 'Throws: TypeError | RangeError naming the invalid field'],
