@@ -60,9 +60,9 @@ export class ClockReader extends ByteReader {
   string(maxBytes: number): string {
     const start = this.#at;
     const bytes = this.blob(maxBytes);
+    if (bytes.length === 0) this.fail('an empty string', start);
     try {
-      const text = UTF_8.decode(bytes);
-      return text === '' ? this.fail('an empty string', start) : text;
+      return UTF_8.decode(bytes);
     } catch {
       return this.fail('a string that is not UTF-8', start);
     }
