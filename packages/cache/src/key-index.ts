@@ -181,11 +181,8 @@ export class KeyIndex<K> {
 
   #hashOf(key: K): number {
     if (typeof key !== 'string') return hashKey(key);
-    return key.length <= MAX_SHORT_LENGTH ? hashShortText(key) : this.#hashSample(key);
-  }
-
-  #hashSample(key: string): number {
     const { length } = key;
+    if (length <= MAX_SHORT_LENGTH) return hashShortText(key);
     if (length <= this.#last) return hashKey(key);
 
     const one =
