@@ -72,3 +72,14 @@ it('shows the edit with which a listener of the document answers a keystroke', a
   type('b');
   expect(both()).toEqual(['# ab', '# ab']);
 });
+
+it('moves the rest of a batch past the edit of a listener', async () => {
+  const { document, view, both } = await open();
+  const stop = document.onChange(() => {
+    stop();
+    document.change(({ note }) => note.insert(0, '# '));
+  });
+  const first = view.state.update({ changes: { from: 0, insert: 'ab' } });
+  view.dispatch([first, first.state.update({ changes: { from: 1, to: 2, insert: 'c' } })]);
+  expect(both()).toEqual(['# ac', '# ac']);
+});

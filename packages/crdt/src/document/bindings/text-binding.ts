@@ -128,7 +128,8 @@ export class TextBinding {
   }
 }
 
-function editFrom(before: string, after: string): readonly TextEdit[] {
+/** One edit that covers all differences between two strings, or none if they are equal. */
+export function editFrom(before: string, after: string): readonly TextEdit[] {
   const change = changeBetween(before, after);
   if (change === undefined) return [];
   const { position, deleted, inserted } = change;

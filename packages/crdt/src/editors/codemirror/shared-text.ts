@@ -7,16 +7,22 @@
  * that cannot be written is taken back, and CodeMirror reports the cause to its `exceptionSink`.
  */
 
-import { Annotation, EditorState, type Extension, Prec, Transaction } from '@codemirror/state';
+import {
+  Annotation,
+  type ChangeSet,
+  EditorState,
+  type Extension,
+  Prec,
+  Transaction,
+} from '@codemirror/state';
 import { EditorView, keymap, ViewPlugin, type ViewUpdate } from '@codemirror/view';
 import { argument, checkOptions, type Fields, object, oneOf } from '@ds/internal';
 import type { Document } from '../../document/api/document.ts';
 import type { DocumentSchema } from '../../document/api/options.ts';
 import { aPath } from '../../document/bindings/anchor.ts';
 import type { UndoScope } from '../../document/bindings/field-scope.ts';
-import { TextBinding, type TextEdit } from '../../document/bindings/text-binding.ts';
+import { editFrom, TextBinding, type TextEdit } from '../../document/bindings/text-binding.ts';
 import type { Path } from '../../document/state/document-change.ts';
-import { changeBetween } from '../../text/diff.ts';
 import { type CursorRoom, cursorOf, cursorsOf } from '../remote-cursors.ts';
 import { remoteCursors, setRemoteCursors } from './remote-cursors.ts';
 
@@ -174,7 +180,8 @@ class Binding {
     if (!transaction.docChanged || transaction.annotation(fromDocument)) return;
 
     const edits: TextEdit[] = [];
-    transaction.changes.iterChanges((from, to, _newFrom, _newTo, inserted) => {
+    const changes = this.#isOvertaken ? this.#rebased(transaction) : transaction.changes;
+    changes.iterChanges((from, to, _newFrom, _newTo, inserted) => {
       const insert = inserted.sliceString(0, inserted.length, LINE_SEPARATOR);
       edits.push({ from, to, insert });
     });
@@ -195,6 +202,12 @@ class Binding {
     this.#last = { atMs, kind: isUndoable ? kind : '', edits: this.#document.edits };
   }
 
+  /** Moves a transaction past what a listener has written since an earlier one of its batch. */
+  #rebased({ changes, startState }: Transaction): ChangeSet {
+    const unseen = this.#editsFrom(startState);
+    return changes.map(startState.changes(unseen));
+  }
+
   #watchText(): () => void {
     return this.#text.onChange((edits) => {
       if (this.#isBound && !this.#isWriting) this.#show(edits);
@@ -213,17 +226,13 @@ class Binding {
   /** Makes the editor equal to the text, whatever it shows now. */
   #showWholeText(): void {
     if (this.#ends.length === 0) return;
-    const shown = this.#view.state.sliceDoc();
-    const change = changeBetween(shown, this.#text.toString());
     this.#isBound = true;
-    const edits = change && [
-      {
-        from: change.position,
-        to: change.position + change.deleted,
-        insert: change.inserted,
-      },
-    ];
-    this.#show(edits ?? []);
+    this.#show(this.#editsFrom(this.#view.state));
+  }
+
+  /** The edits that turn the content of `state` into the text. */
+  #editsFrom(state: EditorState): readonly TextEdit[] {
+    return editFrom(state.sliceDoc(), this.#text.toString());
   }
 
   #show(changes: readonly TextEdit[]): void {
