@@ -19,17 +19,15 @@ it('commits the histories, inboxes and wake-ups of several sagas at once', async
   const { journal, appends, commits } = await open();
   await journal.append([write('b'), write('inbox-b')]);
   appends.mockClear();
-  const change = vi.fn();
   const results = await Promise.all([
-    commits.append([write('a', 0), write('inbox-a', undefined, 'x'), write('wake')], change),
-    commits.append([write('b', 1), write('inbox-b', undefined, 'x'), write('wake')], change),
+    commits.append([write('a', 0), write('inbox-a', undefined, 'x'), write('wake')]),
+    commits.append([write('b', 1), write('inbox-b', undefined, 'x'), write('wake')]),
   ]);
   expect(results).toMatchObject([
     { versions: [1, 1, 2], added: 3 },
     { versions: [2, 2, 2], added: 3 },
   ]);
   expect(appends).toHaveBeenCalledTimes(1);
-  expect(change).toHaveBeenCalledTimes(2);
 });
 
 it('checks each expected version of a stream that two sagas write', async () => {
