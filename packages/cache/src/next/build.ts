@@ -23,6 +23,8 @@ export interface BuildFiles {
 export interface Build {
   /** Differs between builds, even if they have the same `BUILD_ID` and `deploymentId`. */
   readonly id: string;
+  /** False for a build of 0.9.0, whose page keys the servers of that release read too. */
+  readonly hasFingerprint: boolean;
   /** When the prerendering began. If that is unknown, 1, which precedes every revalidation. */
   readonly startedAtMs: number;
   /** The time from which Next.js counts a page's `revalidate` period. */
@@ -156,6 +158,7 @@ export async function readBuild(
   return {
     id:
       id.trim() + (deploymentId ? `/${deploymentId}` : '') + (fingerprint ? `@${fingerprint}` : ''),
+    hasFingerprint: Boolean(fingerprint),
     startedAtMs: startedAtMs || 1,
     // Reproducible images date their files at 0, which Next.js would take for "now".
     lastModified: startedAtMs || (await files.modifiedAtMs('../BUILD_ID')) || 1,

@@ -9,6 +9,7 @@ type Files = Record<string, string | undefined>;
 const COPIED_AT_MS = 8e12;
 const META = JSON.stringify({ headers: { 'x-next-cache-tags': 'posts' } });
 const START = '/pages/ds-cache-build-time.txt';
+const FINGERPRINT = '/pages/ds-cache-build-fingerprint.txt';
 const FILES: Files = {
   [START]: '1000',
   '/../BUILD_ID': 'one',
@@ -92,6 +93,29 @@ it('only the first handler of `next build` dates the build', async () => {
   expect(await startAfter('1000')).toBe('1000');
 });
 
+it('`next build` gives its build a fingerprint', async () => {
+  onTestFinished(() => void vi.unstubAllEnvs());
+  vi.stubEnv('NEXT_PHASE', 'phase-production-build');
+  const files: Files = { [START]: undefined };
+  await startServer(new SharedMap(), files).get('hash', { kind: 'FETCH' });
+  expect(files[FINGERPRINT]).toMatch(/^\d{13}$/);
+});
+
+it.each([
+  ['a marker, with a fingerprint', '7', 0],
+  [
+    'a copy that 0.9.0 can read, without one',
+    undefined,
+    expect.objectContaining({ isBuilt: true }),
+  ],
+])('a built page is stored as %s', async (_, fingerprint, stored) => {
+  const cache = new SharedMap();
+  const fetch = vi.spyOn(cache, 'fetch');
+  const page = await startServer(cache, { [FINGERPRINT]: fingerprint }).get('/index');
+  expect(page).toMatchObject({ value: { html: 'home' } });
+  expect(fetch).toHaveNthResolvedWith(1, stored);
+});
+
 it('a build reads only its own data, and servers only what the application caches', async () => {
   onTestFinished(() => void vi.unstubAllEnvs());
   const cache = new SharedMap();
@@ -114,7 +138,7 @@ it('a build reads only its own data, and servers only what the application cache
 });
 
 it.each([
-  ['with', (nth: number): Files => ({ '/pages/ds-cache-build-fingerprint.txt': `${nth}` })],
+  ['with', (nth: number): Files => ({ [FINGERPRINT]: `${nth}` })],
   [
     'without',
     (nth: number): Files => ({
