@@ -1,3 +1,6 @@
+import { expect, it } from 'vitest';
+// @boundaries-ignore one fault point, where the package exports only whole sweeps
+import { FaultTrial } from '../../../sim/src/engines/fault-point.ts';
 // @boundaries-ignore one suite for all engines of the repository
 import { describeFaults } from '../../../sim/test/engine-suites/faults.ts';
 import { seedsFrom } from '../seeds.ts';
@@ -12,4 +15,14 @@ describeFaults({
     ...['open', 'write', 'datasync', 'read'].map((name) => `${name} manifest`),
     ...['rename manifest-new', 'preallocate reserve', 'lock lock', 'syncDirectory'],
   ],
+});
+
+it.each([
+  [27394141, 182, 'disk full, then power cut'],
+  [27394206, 357, 'short write'],
+  [27395857, 352, 'I/O error'],
+] as const)('no put or merge follows a failed write (seed %i)', async (seed, callIndex, fault) => {
+  const trial = new FaultTrial(hashEngine(), seed);
+  expect((await trial.calls())[callIndex]).toMatchObject({ operation: 'write' });
+  await expect(trial.inject({ callIndex, fault })).resolves.toBeUndefined();
 });
