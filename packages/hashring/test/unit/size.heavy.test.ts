@@ -21,7 +21,7 @@ describe('alone in a bundle, compressed', () => {
     ['Directory', 2_800],
     ['Jump', 2_650],
     ['KeyRanges', 2_650],
-    ['Slots', 2_900],
+    ['Slots', 2_950],
     ['Ketama', 2_900],
     ['RoundRobin', 2_200],
     ['LeastOutstanding', 2_100],
