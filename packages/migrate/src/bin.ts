@@ -60,10 +60,16 @@ function progressPrinter(): (progress: MigrateProgress) => void {
 
 async function printReport({ units, skipped }: MigrateReport, directory: string): Promise<void> {
   for (const { path, reason } of skipped) console.error(`not searched (${reason}): ${path}`);
+  // Failures come first, because a reader that closes the standard output ends the command.
+  for (const { kind, paths, error } of units) {
+    if (!error) continue;
+    console.error(`failed: ${kind} ${paths.join(', ')}\n  ${error.code}: ${error.message}`);
+  }
+
   for (const { kind, paths, status, error } of units) {
-    const what = `${kind} ${paths.join(', ')}`;
-    if (error) console.error(`failed: ${what}\n  ${error.code}: ${error.message}`);
-    else await writeOut(`${status === 'pending' ? 'would convert' : 'converted'} ${what}\n`);
+    if (error) continue;
+    const verb = status === 'pending' ? 'would convert' : 'converted';
+    await writeOut(`${verb} ${kind} ${paths.join(', ')}\n`);
   }
   if (units.length === 0) await writeOut(`nothing to convert in ${directory}\n`);
 }
