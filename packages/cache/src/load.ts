@@ -46,6 +46,8 @@ export class Load<K, V> implements LoadNode {
   readonly timers: Timer[] = [];
   timerSetAtMs: number = Number.NEGATIVE_INFINITY;
   waiting = 0;
+  /** The number of waiters that have cancelled, and leave a few microtasks later. */
+  leaving = 0;
 
   constructor(key: K, startedAtMs: number) {
     this.key = key;

@@ -40,3 +40,23 @@ describe('with finishAbandonedLoads, a load without callers', () => {
     expect(await cache.fetch('a', () => 2)).toBe(2);
   });
 });
+
+it.each([
+  [0, undefined],
+  [1, 1],
+])(
+  "a loader's answer to an abort, with %i other callers, is stored as %s",
+  async (others, kept) => {
+    const { cache } = create({});
+    const caller = new AbortController();
+    const { signal } = caller;
+    const load = () =>
+      new Promise<number>((done) => signal.addEventListener('abort', () => done(1)));
+    const cancelled = cache.fetch('a', load, { signal });
+    const waiting = Array.from({ length: others }, () => cache.fetch('a', load));
+    caller.abort('gone');
+    await expect(cancelled).rejects.toBe('gone');
+    await Promise.all(waiting);
+    expect(cache.get('a')).toBe(kept);
+  },
+);
