@@ -32,8 +32,6 @@ export class DataLog {
   #nextFile: number;
   /** The newest file that the manifest may name. */
   #lastDurableFile: number;
-  /** The error of a failed write, which all later appends repeat. */
-  #failure: unknown;
   lastSequence: number;
 
   constructor(options: ResolvedOptions, recovered: Recovered) {
@@ -93,20 +91,10 @@ export class DataLog {
    * @throws {StorageError} after resource exhaustion, nothing has changed
    */
   append(batch: BoundedBatch): void {
-    // A failed record stays in the log's buffer, so the next one would get a wrong offset and
-    // sequence. Puts and the merge learn of each other's failure only some microtasks later.
-    if (this.#failure !== undefined) throw this.#failure;
-
     if (this.#log.current.offset >= this.#options.fileBytes) this.#rotateIfPossible();
     const { number, offset } = this.#log.current;
     this.#log.append(batch, this.lastSequence + 1);
-    try {
-      this.#log.flush();
-    } catch (error) {
-      this.#failure = error;
-      throw error;
-    }
-
+    this.#log.flush();
     visitBatch(batch, number, offset + RECORD_HEADER_BYTES, [this.#hints, this.#keys]);
     this.lastSequence += batch.length;
   }

@@ -12,7 +12,7 @@
  * Source: Sheehy and Smith, "Bitcask" (2010); Rosenblum and Ousterhout, "The Design and
  * Implementation of a Log-Structured File System" (1992), on cleaning.
  */
-import { type BoundedOperation, ByteReader } from '@ds/storage/engine';
+import { type BoundedBatch, type BoundedOperation, ByteReader } from '@ds/storage/engine';
 import type { DataLog } from './data-log.ts';
 import { dataPath } from './file-names.ts';
 import { scanCompleteFile } from './file-scan.ts';
@@ -26,13 +26,15 @@ export interface MergeContext {
   readonly keys: KeyDirectory;
   readonly log: DataLog;
   readonly values: ValueReader;
+  /** Writes to the log, as a put does. */
+  append(batch: BoundedBatch): void;
   /** Yields after a slice that covered `bytes` of the file; resolves with `false` to cancel. */
   onSlice(bytes: number): Promise<boolean>;
 }
 
 /** Resolves with `false` if cancelled. The copies made until then are harmless. */
 export async function mergeFile(file: DataFile, context: MergeContext): Promise<boolean> {
-  const { options, keys, log, values, onSlice } = context;
+  const { options, keys, log, values, append, onSlice } = context;
   const { number } = file;
   const hints =
     readHintFile(number, options)?.hints ??
@@ -62,7 +64,7 @@ export async function mergeFile(file: DataFile, context: MergeContext): Promise<
     visitedBytes = 0;
     while (!reader.done && visitedBytes < options.mergeSliceBytes)
       visitHint(reader, number, visitor);
-    if (copies.length > 0) log.append(copies.splice(0));
+    if (copies.length > 0) append(copies.splice(0));
   }
   return false;
 }

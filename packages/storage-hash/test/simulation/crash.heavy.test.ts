@@ -20,7 +20,7 @@ describeFaults({
 it.each([
   [27394141, 182, 'disk full, then power cut'],
   [27394206, 357, 'short write'],
-  [27395857, 352, 'I/O error'],
+  [27395734, 294, 'I/O error, then power cut'],
 ] as const)('no put or merge follows a failed write (seed %i)', async (seed, callIndex, fault) => {
   const trial = new FaultTrial(hashEngine(), seed);
   expect((await trial.calls())[callIndex]).toMatchObject({ operation: 'write' });
