@@ -8,6 +8,7 @@ import { hasRedis, RedisServer } from './redis-server.ts';
 
 const FILES: Record<string, string> = {
   '/pages/ds-cache-build-time.txt': '1000',
+  '/pages/ds-cache-build-fingerprint.txt': '1000',
   '/../BUILD_ID': 'one',
   '/../prerender-manifest.json': JSON.stringify({ routes: { '/post': {} } }),
   '/app/post.html': 'prerendered',
