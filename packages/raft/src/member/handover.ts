@@ -59,6 +59,10 @@ export class Handover {
 
   /** Hands the state over, and holds commands until `resign` has settled. */
   async around({ remainingVoters, signal, resign }: Resignation): Promise<void> {
+    // A voter that has just started has not said which code it runs, and would be overlooked.
+    const unknown = this.#withoutReport(remainingVoters ?? []);
+    if (unknown.length > 0) await orAborted(this.#askForReports(unknown), signal);
+
     // Outside a deploy, a transfer of leadership must begin immediately.
     const isDeploying = this.#followers.some((id) => this.#parts.guard.mustAgreeWith(id));
     if (!this.#isNeeded || (remainingVoters === undefined && !isDeploying)) return resign();
@@ -81,6 +85,19 @@ export class Handover {
   get #followers(): NodeId[] {
     const { node, peers } = this.#parts;
     return node.status().members.filter((id) => id !== node.self && peers.reportOf(id));
+  }
+
+  #withoutReport(voters: readonly NodeId[]): NodeId[] {
+    const { guard, machine, peers } = this.#parts;
+    const { lastCommand, hasOnlyEffects } = machine.lineage;
+    if (!guard.isAnswering || lastCommand === 0 || hasOnlyEffects) return [];
+    return voters.filter((id) => !peers.reportOf(id));
+  }
+
+  async #askForReports(voters: readonly NodeId[]): Promise<void> {
+    const { node, clock, guard } = this.#parts;
+    const asking = Promise.all(voters.map((id) => guard.check(id)));
+    await within(clock, 2 * node.options.heartbeatIntervalMs, asking);
   }
 
   #addHolds(count: number): void {

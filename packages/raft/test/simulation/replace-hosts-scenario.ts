@@ -151,6 +151,9 @@ export async function runReplacement(
   const leave = async (id: string) => {
     const member = open.get(id)!;
     if (exit === 'killed') {
+      // The manual's limit: a leader learns of a new host's code only after half a second.
+      await world.runFor(500);
+      await moreOrders();
       open.delete(id);
       world.crash(id, { disk: 'process' });
     } else if (exit === 'demoted') {
