@@ -131,6 +131,7 @@ export class AggregateLoader {
     stream: string,
     start: VersionedState<State>,
     isWanted: (record: JournalRecord) => boolean = () => true,
+    isRepeated = false,
   ): Promise<VersionedState<State> | undefined> {
     // Re-reads the last event of `start` to validate it.
     const options = { stream, after: Math.max(0, start.version - 1) };
@@ -139,6 +140,8 @@ export class AggregateLoader {
     } catch (error) {
       if ((error as JournalError).code !== 'JOURNAL_REMOVED') throw error;
       if (start.version > 0) return undefined;
+      // A deletion may have overtaken this replay. Retention fails a second one too.
+      if (!isRepeated) return this.#readOn(aggregate, stream, start, isWanted, true);
       const message = `the first events of '${stream}' were removed, and no snapshot covers them`;
       throw new EventStoreError('EVENTSTORE_EVENTS_REMOVED', message, { cause: error, stream });
     }

@@ -23,3 +23,7 @@ function metEnough(runs: readonly BankRun[]): void {
 it('the same seed gives the same run', async () => {
   for (const seed of [3, 8]) expect(await runBank(seed)).toEqual(await runBank(seed));
 });
+
+it('a load starts again if its aggregate is deleted meanwhile', async () => {
+  expect((await runBank(207389494)).deletions).toBeGreaterThan(0);
+});
