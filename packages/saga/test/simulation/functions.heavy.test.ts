@@ -16,6 +16,13 @@ it('they keep them after a crash at each write and effect of one run', async () 
   }
 }, 300_000);
 
+it.each([528516356, 528517275])(
+  "a step's refusal whose reply is lost does not park its compensation (seed %i)",
+  async (seed) => {
+    expect((await runFunctions(seed)).compensated).toBeGreaterThan(0);
+  },
+);
+
 function evidence(runs: readonly FunctionsRun[]): void {
   const fields = [
     'crashes',
