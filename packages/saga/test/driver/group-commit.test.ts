@@ -15,7 +15,7 @@ async function open() {
   return { journal, appends: vi.spyOn(journal, 'append'), commits: new GroupCommit(journal) };
 }
 
-it('commits the histories, inboxes and wake-ups of several sagas at once', async () => {
+it('commits the histories, inboxes and wake-ups of several sagas in one append', async () => {
   const { journal, appends, commits } = await open();
   await journal.append([write('b'), write('inbox-b')]);
   appends.mockClear();
