@@ -1,29 +1,87 @@
 /**
  * Keeps a run going after an append has exceeded the journal's size limit.
  *
- * From then on, each append has one request, result or transition. One that is too large alone fails, and
- * the others are unaffected. Transitions alternate with the others, so that requests cannot starve them.
+ * The journal does not say which entry was to blame. So from then on appends are *split*: each has one
+ * request, result or transition. One that is too large alone fails, and the others are unaffected.
+ * Transitions alternate with the others, so that requests cannot starve them.
  *
  *     whole ──▶ request-first ◀──▶ transition-first
+ *
+ * Nothing of this is stored. A saga that is loaded again starts with whole appends.
  */
+import type { SagaEvent } from '../core/history.ts';
 import type { Stepwise } from '../core/internal-transitions.ts';
+import { asMisuse } from '../core/misuse.ts';
+
+/** An append that the journal has rejected as too large. */
+interface Oversized {
+  readonly events: readonly SagaEvent[];
+  /** Its only entry, unless that was a transition. A caller's request has `reject`, a result has not. */
+  readonly alone: { readonly reject?: unknown } | undefined;
+}
+
+/** What the run must do about such an append. */
+type Remedy =
+  /** Decide again. The next append is smaller, or records a failure in place of the large value. */
+  | { readonly do: 'retry' }
+  /** A caller's request is too large by itself. */
+  | { readonly do: 'reject-request' }
+  /** So is the result of this step. */
+  | { readonly do: 'fail-step'; readonly step: string }
+  /** Not even the record of a failure fits, so another try would loop. */
+  | { readonly do: 'stop' };
 
 export class AppendSize {
-  mode: 'whole' | 'request-first' | 'transition-first' = 'whole';
+  #mode: 'whole' | 'request-first' | 'transition-first' = 'whole';
   /** The step whose `catch` returned a result that did not fit in an append of its own. */
-  oversizedCatch: { readonly step: string; readonly error: RangeError } | undefined;
+  #oversizedCatch: { readonly step: string; readonly error: RangeError } | undefined;
   /** The version after which the next transition did not fit in an append of its own. */
-  oversizedTransition: { readonly version: number; readonly error: RangeError } | undefined;
+  #oversizedTransition: { readonly version: number; readonly error: RangeError } | undefined;
+
+  get isSplit(): boolean {
+    return this.#mode !== 'whole';
+  }
+
+  /** Whether a due transition goes before the pending requests. */
+  get isTransitionFirst(): boolean {
+    return this.#mode === 'transition-first';
+  }
 
   /** How to make the transitions after `version`; undefined for all in one append. */
   stepwiseAfter(version: number): Stepwise | undefined {
-    if (this.mode === 'whole') return undefined;
-    const known = this.oversizedTransition;
+    if (!this.isSplit) return undefined;
+    const known = this.#oversizedTransition;
     return { failure: known?.version === version ? known.error : undefined };
   }
 
+  /** Throws in place of a step's `catch` whose result has proved too large. */
+  checkCatch(step: string): void {
+    if (this.#oversizedCatch?.step === step) throw this.#oversizedCatch.error;
+  }
+
+  /** An append is durable. */
   appended(hadRequest: boolean): void {
-    if (this.mode !== 'whole') this.mode = hadRequest ? 'transition-first' : 'request-first';
-    if (hadRequest) this.oversizedCatch = undefined;
+    if (this.isSplit) this.#mode = hadRequest ? 'transition-first' : 'request-first';
+    if (hadRequest) this.#oversizedCatch = undefined;
+  }
+
+  /** The append after `version` was too large. Each call narrows down the cause, or ends the search. */
+  exceeded(error: RangeError, version: number, { events: [first], alone }: Oversized): Remedy {
+    if (!this.isSplit) {
+      this.#mode = 'request-first';
+      return { do: 'retry' };
+    }
+
+    if (alone === undefined) {
+      if (this.#oversizedTransition?.version === version) return { do: 'stop' };
+      this.#oversizedTransition = { version, error };
+      return { do: 'retry' };
+    }
+
+    if (alone.reject) return { do: 'reject-request' };
+    if (first?.type === 'ended') return { do: 'fail-step', step: first.step };
+    if (first?.type !== 'caught') return { do: 'stop' };
+    this.#oversizedCatch = { step: first.step, error: asMisuse(error) };
+    return { do: 'retry' };
   }
 }
