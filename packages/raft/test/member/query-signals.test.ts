@@ -14,19 +14,25 @@ it('a query that is answered in time needs no signal of its own', async () => {
   expect(await new QuerySignals().run(async () => answer, options)).toBe(answer);
 });
 
-it('a slow query starts again once, and then ends with its own signal', async () => {
+it('slow queries run once, and are aborted when all that share a signal have ended', async () => {
   const signals = new QuerySignals();
-  const request = new AbortController();
+  const requests = [new AbortController(), new AbortController()];
   const query = vi.fn(({ signal }: ReadOptions) => orAborted(new Promise<never>(() => {}), signal));
-  const answer = signals.run(query, { signal: request.signal, maxStalenessMs: 5 });
+  const rejected = vi.fn();
+  for (const { signal } of requests)
+    signals.run(query, { signal, maxStalenessMs: 5 }).catch(rejected);
+  // The signal of an answered request is never aborted, and must not hold up the others.
+  await signals.run(async () => Uint8Array.of(1), { signal: new AbortController().signal });
 
-  for (const runs of [1, 2, 2, 2]) {
-    signals.tick();
+  for (const request of requests) {
+    for (let tick = 0; tick < 4; tick += 1) signals.tick();
     await settled();
-    expect(query).toHaveBeenCalledTimes(runs);
+    expect(rejected).not.toHaveBeenCalled();
+    request.abort(new Error('abandoned'));
   }
-  expect(query.mock.lastCall![0].maxStalenessMs).toBe(5);
+  signals.tick();
+  await settled();
 
-  request.abort(new Error('abandoned'));
-  await expect(answer).rejects.toThrow('abandoned');
+  expect(rejected.mock.calls.join()).toBe('Error: abandoned,Error: abandoned');
+  expect(query.mock.calls.map(([options]) => options.maxStalenessMs)).toEqual([5, 5]);
 });
