@@ -6,6 +6,8 @@
 export const SQLSTATE = {
   insufficientPrivilege: '42501',
   lockNotAvailable: '55P03',
+  /** Also by `statement_timeout`. */
+  queryCanceled: '57014',
   /** From a standby, or under `default_transaction_read_only`. */
   readOnlyTransaction: '25006',
   serializationFailure: '40001',

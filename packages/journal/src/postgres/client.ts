@@ -203,16 +203,6 @@ async function begin(database: Database, connection: Connection): Promise<boolea
 }
 
 /**
- * Errors after which the connection is closed instead of reused: the session is read-only, or a
- * prepared statement is gone. The latter happens when the application runs DISCARD ALL or
- * DEALLOCATE, which `pg` does not notice.
- */
-const UNUSABLE_SESSION: readonly string[] = [
-  SQLSTATE.readOnlyTransaction,
-  SQLSTATE.undefinedPreparedStatement,
-];
-
-/**
  * Whether `commitStatement` may be used. It needs a direct connection, whose server process id is
  * known, so that the timeout can ask the server whether a slow statement is still running.
  */
@@ -240,7 +230,8 @@ export async function commitStatement<Row extends object>(
     const { rows } = await connection.watch(confirmed(client, () => run(client)));
     return rows as readonly Row[];
   } catch (error) {
-    isBroken = !isRolledBack(error) || UNUSABLE_SESSION.includes(sqlstateOf(error));
+    // A read-only session may be that of a former primary.
+    isBroken = !isRolledBack(error) || sqlstateOf(error) === SQLSTATE.readOnlyTransaction;
     if (isRolledBack(error)) return [];
     throw failed(error, true);
   } finally {

@@ -37,15 +37,12 @@ export function semaphoreOf(pool: PostgresPool, clock: Clock): PoolSemaphore {
 export class PoolSemaphore {
   readonly #clock: Clock;
   #free: number;
-  /** Listeners keep their permits indefinitely, so they may not take the last one. */
-  #freeForListeners: number;
   #waiting: Waiter[] = [];
   /** Set while there are waiters. */
   #deadlockTimer: Timer | undefined;
 
   constructor(count: number, clock: Clock) {
     this.#free = count;
-    this.#freeForListeners = count - 1;
     this.#clock = clock;
   }
 
@@ -66,17 +63,6 @@ export class PoolSemaphore {
     if (this.#free === 0) return undefined;
     this.#free -= 1;
     return () => this.#release();
-  }
-
-  /** Like `tryAcquire`, but also returns undefined if transactions would have no permit. */
-  tryAcquireForListener(): (() => void) | undefined {
-    if (this.#free === 0 || this.#freeForListeners === 0) return undefined;
-    this.#free -= 1;
-    this.#freeForListeners -= 1;
-    return () => {
-      this.#freeForListeners += 1;
-      this.#release();
-    };
   }
 
   #release(): void {
