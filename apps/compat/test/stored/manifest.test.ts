@@ -54,6 +54,10 @@ const SEALED: Record<string, { readonly lines: number; readonly sha256: string }
     lines: 611,
     sha256: 'ea26544b8d541d605d4f76f3f0ac959912b2a2deba4811ee916e8fbc2427beff',
   },
+  '0.10.0': {
+    lines: 636,
+    sha256: '0aa492a77e4db4e5759fe5eacfe3c4aca116498cf1ac8ebf4e2c5fe99f767855',
+  },
 };
 
 /** The digest of each packed API report, because a diff does not show what changed in a pack. */
@@ -67,6 +71,7 @@ const SEALED_REPORTS: Record<string, string> = {
   '0.7.0': '7170f0a4a10388c8a8ceeb5ef18ce08cf6f0e34dbe64df58b856c624c0b06b46',
   '0.8.0': 'ac605fd87bdcf68100ae96cf605cff43f919db3c5642b597ba5cc46e50a14e50',
   '0.9.0': 'f775d7a8ecf435f7436802aec6348b80cf2dc9e0a86968000ba7b6484e2774ae',
+  '0.10.0': '335c35721828449198544dac86b800003230b096db7db5a827a02f55ca4056d3',
 };
 
 const manifestOf = (files: FileTree): string[] =>

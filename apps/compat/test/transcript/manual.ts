@@ -8,6 +8,7 @@ import {
   CERTIFICATE,
   CERTIFICATE_KEY,
 } from '../../../../packages/gateway/test/support/certificate.ts';
+import { minorOf } from '../api/releases.ts';
 import type { Transcript } from './transcript.ts';
 
 type Settings = Record<string, unknown>;
@@ -37,7 +38,7 @@ export function recordSettings(release: string, checkout: string): void {
 
 function examplesOf(command: 'gateway' | 'cluster'): [name: string, settings: Settings][] {
   return readdirSync(GOLDEN)
-    .sort()
+    .sort((a, b) => minorOf(a) - minorOf(b))
     .flatMap((file) =>
       Object.entries<Settings>(JSON.parse(readFileSync(join(GOLDEN, file), 'utf8')))
         .filter(([page]) => page.startsWith(command))
@@ -66,6 +67,8 @@ function completed(example: Settings): Settings {
 /** The examples name other hosts, so they are only checked, and no gateway is started. */
 export async function gatewaySettings(t: Transcript): Promise<void> {
   t.write('key', SECRET);
+  // Most examples are the same in several releases, and are checked once.
+  const checked = new Set<string>();
   for (const [name, example] of examplesOf('gateway')) {
     const isSidecar = name.includes('sidecar');
     const text = JSON.stringify(isSidecar ? example : completed(example));
@@ -74,9 +77,12 @@ export async function gatewaySettings(t: Transcript): Promise<void> {
     }
     t.write('example.json', text.replace('"keyHash":"..."', `"keyHash":"${'0'.repeat(64)}"`));
     const who = isSidecar ? 'sidecar' : 'g1 --key-file key';
-    const { exitCode } = await t.programs.run(`gateway ${who} --settings example.json --check`);
-    expect(exitCode, name).toBe(0);
-    t.note(name, { exitCode });
+    if (!checked.has(who + text)) {
+      const { exitCode } = await t.programs.run(`gateway ${who} --settings example.json --check`);
+      expect(exitCode, name).toBe(0);
+      checked.add(who + text);
+    }
+    t.note(name, { exitCode: 0 });
   }
 }
 
