@@ -55,6 +55,17 @@ beforeAll(async () => {
 }, TIMEOUT_MS);
 afterAll(() => browser?.close(), TIMEOUT_MS);
 
+// Service files and scripts name `dist/bin.js`, which was the command itself up to 0.9.0.
+it.each(packages.filter(({ manifest }) => manifest.bin))(
+  'the tarball of $name has an executable dist/bin.js',
+  async ({ manifest }) => {
+    const tarball = tarballs.get(manifest.name)!;
+    const file = 'package/dist/bin.js';
+    expect(await run(scratch, 'tar', '-tvzf', tarball, file)).toMatch(/^-rwxr-xr-x/);
+    expect(await run(scratch, 'tar', '-xOzf', tarball, file)).toMatch(/^#!\/usr\/bin\/env node\n/);
+  },
+);
+
 for (const member of packages.filter(({ name }) => IS_EXTENDED || SELECTION.includes(name))) {
   const { name, ds, exports } = member.manifest;
 
