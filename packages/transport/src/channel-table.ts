@@ -257,7 +257,7 @@ export class ChannelTable {
     const name = secondName(entry.name);
     const canMove = isAuxiliary(moved.decode) && !isAuxiliary(kept.decode);
     if (!canMove || name === undefined || this.#channels.has(name)) {
-      const message = `channel '${entry.name}' is open already`;
+      const message = `channel '${entry.name}' is open already on this transport; close the component that uses it, choose another name if the component takes one, or use a second transport`;
       throw new TransportError('TRANSPORT_CHANNEL_IN_USE', message);
     }
     moved.name = name;

@@ -44,7 +44,7 @@ const MAX_SETTLES = 4_000;
 const FLOOD_BYTES = 256 * 1024 * 1024;
 
 /**
- * Registers tests for every rule of `Transport`.
+ * Registers tests for every rule of `Transport`. The message of a failure starts with its rule.
  *
  * @example
  * ```ts
@@ -58,9 +58,9 @@ export function transportConformance(options: TransportConformance): void {
     it(title, async () => {
       const fixture = new Fixture(options, await options.create());
       try {
-        await test(fixture);
-      } finally {
-        await fixture.network.close();
+        await test(fixture).finally(() => fixture.network.close());
+      } catch (cause) {
+        throw new Error(`${title}: ${(cause as Error | undefined)?.message ?? cause}`, { cause });
       }
     });
   describe('a transport', () => {
@@ -68,8 +68,9 @@ export function transportConformance(options: TransportConformance): void {
     deliveryRules(rule, options);
     channelRules(rule, options);
     connectionRules(rule, options);
-    argumentRules(rule, options);
+    argumentRules(rule);
     addressRules(rule, options);
+    routingRules(rule, options);
   });
 }
 
@@ -81,9 +82,12 @@ function sendRules(rule: Rule, { expect }: TransportConformance): void {
     const received = fixture.collect(b.channel('plain', asIs));
     const channel = a.channel('plain', asIs);
     for (const { message } of plainMessages) expect(channel.send('b', message)).toBe('queued');
-    await fixture.until(() => received.length === plainMessages.length);
+    await fixture.until('every message to arrive', () => received.length === plainMessages.length);
     for (const [i, { arrives }] of plainMessages.entries()) {
-      expect(sameMessage(received[i]?.message, arrives)).toBe(true);
+      fixture.check(
+        sameMessage(received[i]?.message, arrives),
+        `sample ${i}, of the type ${typeof arrives}, arrived changed`,
+      );
     }
   });
 
@@ -98,7 +102,7 @@ function sendRules(rule: Rule, { expect }: TransportConformance): void {
         expect(codeOf(() => channel.send('a', message))).toBe('TRANSPORT_INVALID_MESSAGE');
       }
       channel.send('b', 'last');
-      await fixture.until(() => received.length > 0);
+      await fixture.until('the valid message to arrive', () => received.length > 0);
       expect(received).toEqual([{ from: 'a', message: 'last' }]);
     },
   );
@@ -112,8 +116,11 @@ function sendRules(rule: Rule, { expect }: TransportConformance): void {
     const tooLarge = new Uint8Array(largest.length + 1);
     expect(codeOf(() => channel.send('b', tooLarge))).toBe('TRANSPORT_MESSAGE_TOO_LARGE');
     expect(channel.send('b', largest)).toBe('queued');
-    await fixture.until(() => received.length > 0);
-    expect(sameMessage(received[0]?.message, largest)).toBe(true);
+    await fixture.until('the largest message to arrive', () => received.length > 0);
+    fixture.check(
+      sameMessage(received[0]?.message, largest),
+      'the largest message arrived changed',
+    );
   });
 
   rule('rule 2: an unknown peer is unreachable', async (fixture) => {
@@ -139,10 +146,16 @@ function sendRules(rule: Rule, { expect }: TransportConformance): void {
         if (result === 'queued') accepted.push(i);
       }
       expect(result).toBe('saturated');
-      await fixture.until(() => drained.length > 0 && received.length === accepted.length);
+      await fixture.until(
+        'onDrain and every accepted message',
+        () => drained.length > 0 && received.length === accepted.length,
+      );
       expect(drained[0]).toBe('b');
       expect(channel.send('b', [-1, body])).toBe('queued');
-      await fixture.until(() => received.length === accepted.length + 1);
+      await fixture.until(
+        'a message that was sent after onDrain',
+        () => received.length === accepted.length + 1,
+      );
       expect(received.map(({ message }) => message)).toEqual([...accepted, -1]);
     },
   );
@@ -163,10 +176,16 @@ function sendRules(rule: Rule, { expect }: TransportConformance): void {
     expect(result).toBe('saturated');
     channel.onDrain((peer) => drained.push(peer));
     await fixture.network.cut('a', 'b');
-    await fixture.until(() => [...a.peers()].length === 0 && [...b.peers()].length === 0);
+    await fixture.until(
+      'both nodes to lose their peer after the cut',
+      () => [...a.peers()].length === 0 && [...b.peers()].length === 0,
+    );
     await fixture.network.heal('a', 'b');
-    await fixture.until(() => up && drained.length > 0);
-    expect(drained.every((peer) => peer === 'b')).toBe(true);
+    await fixture.until("an 'up' event and onDrain after the heal", () => up && drained.length > 0);
+    fixture.check(
+      drained.every((peer) => peer === 'b'),
+      "onDrain named a peer other than 'b'",
+    );
     expect(channel.send('b', body)).toBe('queued');
   });
 
@@ -182,9 +201,10 @@ function sendRules(rule: Rule, { expect }: TransportConformance): void {
       channel.send(to, sent);
       sent.list.push(3);
       sent.bytes[0] = 9;
-      await fixture.until(() => received.length > 0);
-      expect(sameMessage(received[0]?.message, { list: [1, 2], bytes: Uint8Array.of(1, 2) })).toBe(
-        true,
+      await fixture.until('the message to arrive', () => received.length > 0);
+      fixture.check(
+        sameMessage(received[0]?.message, { list: [1, 2], bytes: Uint8Array.of(1, 2) }),
+        `a change after send reached '${to}'`,
       );
     }
   });
@@ -211,8 +231,8 @@ function deliveryRules(rule: Rule, { expect }: TransportConformance): void {
       sending = true;
       channel.send(to, 0);
       sending = false;
-      await fixture.until(() => received === (to === 'a' ? 3 : 1));
-      expect(reentered).toBe(false);
+      await fixture.until('each message to arrive once', () => received === (to === 'a' ? 3 : 1));
+      fixture.check(!reentered, `a handler of '${to}' ran inside send`);
     }
   });
 
@@ -226,9 +246,12 @@ function deliveryRules(rule: Rule, { expect }: TransportConformance): void {
       expect(channel.send('b', i)).toBe('queued');
       sent.push(i);
     }
-    await fixture.until(() => received.length >= sent.length);
+    await fixture.until('all 2,000 messages to arrive', () => received.length >= sent.length);
     expect(received.map(({ message }) => message)).toEqual(sent);
-    expect(received.every(({ from }) => from === 'a')).toBe(true);
+    fixture.check(
+      received.every(({ from }) => from === 'a'),
+      "a handler got a sender other than 'a'",
+    );
   });
 
   rule(
@@ -243,8 +266,11 @@ function deliveryRules(rule: Rule, { expect }: TransportConformance): void {
       const channel = a.channel('throws', asIs);
       channel.send('b', 1);
       channel.send('b', 2);
-      await fixture.until(() => received.length === 2);
-      await fixture.until(() => fixture.network.handlerErrors.length === 2);
+      await fixture.until('the second handler to get both messages', () => received.length === 2);
+      await fixture.until(
+        'both errors in handlerErrors',
+        () => fixture.network.handlerErrors.length === 2,
+      );
     },
   );
 }
@@ -259,7 +285,7 @@ function channelRules(rule: Rule, { expect }: TransportConformance): void {
     const received = fixture.collect(receiving);
     const channel = a.channel('numbers', asIs);
     for (const message of [1, 'x', null, 2]) channel.send('b', message);
-    await fixture.until(() => received.length === 2);
+    await fixture.until('exactly the two valid messages', () => received.length === 2);
     expect(received.map(({ message }) => message)).toEqual([2, 4]);
     expect(b.status().dropped.rejected).toBe(2);
     expect(b.status().delivered).toBe(2);
@@ -279,19 +305,19 @@ function channelRules(rule: Rule, { expect }: TransportConformance): void {
       const toOne = a.channel('one', asIs);
       const toTwo = a.channel('two', asIs);
       toTwo.send('b', 'two');
-      await fixture.until(() => two.length === 1);
+      await fixture.until("one message on channel 'two'", () => two.length === 1);
       closing.close();
       closing.close();
       toTwo.send('b', 'lost');
       toOne.send('b', 'one');
-      await fixture.until(() => one.length === 1);
+      await fixture.until("one message on channel 'one'", () => one.length === 1);
       expect(two.length).toBe(1);
       expect(b.status().dropped.noChannel).toBe(1);
       expect(codeOf(() => closing.send('a', 1))).toBe('TRANSPORT_CLOSED');
-      expect(closing.isClosed()).toBe(true);
+      fixture.check(closing.isClosed(), 'isClosed() is false after close()');
       const reopened = fixture.collect(b.channel('two', asIs));
       toTwo.send('b', 'again');
-      await fixture.until(() => reopened.length === 1);
+      await fixture.until('one message on the reopened channel', () => reopened.length === 1);
     },
   );
 
@@ -303,32 +329,39 @@ function channelRules(rule: Rule, { expect }: TransportConformance): void {
     const received = fixture.collect(receiving);
     const channel = a.channel('unsubscribe', asIs);
     channel.send('b', 1);
-    await fixture.until(() => received.length === 1);
+    await fixture.until('the first message to arrive once', () => received.length === 1);
     unsubscribe();
     unsubscribe();
     channel.send('b', 2);
-    await fixture.until(() => received.length === 2);
+    await fixture.until(
+      'the remaining handler to get the second message',
+      () => received.length === 2,
+    );
     expect(stopped).toEqual([1]);
   });
 }
 
-function argumentRules(rule: Rule, { expect }: TransportConformance): void {
+function argumentRules(rule: Rule): void {
   rule('rule 11: an invalid argument throws synchronously', async (fixture) => {
     const { a } = await fixture.pair();
     const given = (value: unknown): never => value as never;
     for (const nothing of [undefined, null, 'x', {}, []]) {
-      expect(throwsArgumentError(() => a.channel('no decode', given(nothing)))).toBe(true);
-      expect(throwsArgumentError(() => a.onPeer(given(nothing)))).toBe(true);
+      fixture.checkRejects('channel() with an invalid decode', () =>
+        a.channel('no decode', given(nothing)),
+      );
+      fixture.checkRejects('onPeer() with an invalid listener', () => a.onPeer(given(nothing)));
     }
     for (const name of [undefined, 7, '', 'x'.repeat(65), '\ud800']) {
-      expect(throwsArgumentError(() => a.channel(given(name), asIs))).toBe(true);
+      fixture.checkRejects('channel() with an invalid name', () => a.channel(given(name), asIs));
     }
     // The failed calls must not have reserved the channel name.
     const channel = a.channel('no decode', asIs);
-    expect(throwsArgumentError(() => channel.onMessage(given(undefined)))).toBe(true);
-    expect(throwsArgumentError(() => channel.onDrain(given({})))).toBe(true);
+    fixture.checkRejects('onMessage() without a handler', () =>
+      channel.onMessage(given(undefined)),
+    );
+    fixture.checkRejects('onDrain() with an invalid listener', () => channel.onDrain(given({})));
     for (const to of [undefined, null, 7, ['b']]) {
-      expect(throwsArgumentError(() => channel.send(given(to), 1))).toBe(true);
+      fixture.checkRejects('send() to an invalid node id', () => channel.send(given(to), 1));
     }
   });
 }
@@ -342,27 +375,34 @@ function connectionRules(rule: Rule, { expect }: TransportConformance): void {
     expect([...b.peers()]).toEqual(['a']);
     const channel = a.channel('cut', asIs);
     await fixture.network.cut('a', 'b');
-    await fixture.until(() => events.length === 1 && [...b.peers()].length === 0);
+    await fixture.until(
+      "one event at 'a', and no peer at 'b', after the cut",
+      () => events.length === 1 && [...b.peers()].length === 0,
+    );
     expect(events[0]?.kind).toBe('down');
     expect([...a.peers()]).toEqual([]);
     expect(channel.send('b', 1)).toBe('unreachable');
     await fixture.network.heal('a', 'b');
-    await fixture.until(() => events.length === 2 && [...b.peers()].length === 1);
+    await fixture.until(
+      "a second event at 'a', and a peer at 'b', after the heal",
+      () => events.length === 2 && [...b.peers()].length === 1,
+    );
     expect(events[1]?.kind).toBe('up');
     expect(events[1]?.peer).toBe('b');
-    expect(events[1]!.incarnation > events[0]!.incarnation).toBe(true);
+    fixture.check(
+      events[1]!.incarnation > events[0]!.incarnation,
+      'the incarnation did not increase',
+    );
     const received = fixture.collect(b.channel('cut', asIs));
     expect(channel.send('b', 2)).toBe('queued');
-    await fixture.until(() => received.length === 1);
+    await fixture.until('one message on the new connection', () => received.length === 1);
     expect(received[0]?.message).toBe(2);
   });
 
   rule(
     'rule 9: close notifies the peers, is idempotent, and ends delivery and sending',
     async (fixture) => {
-      const { a, b } = await fixture.pair();
-      const c = await fixture.network.join('c');
-      await fixture.until(() => [...a.peers()].length === 2 && [...c.peers()].length === 2);
+      const { a, b, c } = await fixture.trio();
       const received = fixture.collect(b.channel('close', asIs));
       const fromA = a.channel('close', asIs);
       const fromB = b.channel('to a', asIs);
@@ -372,8 +412,9 @@ function connectionRules(rule: Rule, { expect }: TransportConformance): void {
       fromB.send('a', 'too late');
       await Promise.all([a.close(), a.close()]);
       await a.close();
-      expect([fromA.isClosed(), fromB.isClosed()]).toEqual([true, false]);
-      await fixture.until(() => down.length === 1);
+      fixture.check(fromA.isClosed(), 'isClosed() is false on a closed transport');
+      fixture.check(!fromB.isClosed(), 'isClosed() is true on a transport whose peer has closed');
+      await fixture.until("one 'down' event at 'b'", () => down.length === 1);
       expect(down).toEqual(['a']);
       expect(codeOf(() => fromA.send('b', 1))).toBe('TRANSPORT_CLOSED');
       expect(codeOf(() => fromA.send('unknown-peer', 1))).toBe('TRANSPORT_CLOSED');
@@ -381,7 +422,9 @@ function connectionRules(rule: Rule, { expect }: TransportConformance): void {
       expect(fromB.send('a', 1)).toBe('unreachable');
       const seen = late.length;
       c.channel('close', asIs).send('b', 'still here');
-      await fixture.until(() => received.some(({ message }) => message === 'still here'));
+      await fixture.until('a message between the remaining nodes', () =>
+        received.some(({ message }) => message === 'still here'),
+      );
       expect(late.length).toBe(seen);
       expect([...a.peers()]).toEqual([]);
     },
@@ -401,30 +444,83 @@ function addressRules(rule: Rule, { expect }: TransportConformance): void {
       from.onPeer(({ kind }) => events.push(kind));
       const received = fixture.collect(to.channel('address', asIs));
       const channel = from.channel('address', asIs);
-      expect(throwsArgumentError(() => from.setPeer?.('', address))).toBe(true);
-      expect(throwsArgumentError(() => from.setPeer?.(to.self, 7 as never))).toBe(true);
-      expect(throwsArgumentError(() => from.removePeer?.(''))).toBe(true);
+      fixture.checkRejects('setPeer() with an empty id', () => from.setPeer?.('', address));
+      fixture.checkRejects('setPeer() with an invalid address', () =>
+        from.setPeer?.(to.self, 7 as never),
+      );
+      fixture.checkRejects('removePeer() with an empty id', () => from.removePeer?.(''));
 
       from.setPeer?.(to.self, address);
       from.setPeer?.(from.self, address);
       from.removePeer?.(from.self);
       from.removePeer?.('unknown-peer');
       expect(channel.send(to.self, 1)).toBe('queued');
-      await fixture.until(() => received.length === 1);
+      await fixture.until(
+        'one message after the calls that change nothing',
+        () => received.length === 1,
+      );
       expect(events).toEqual([]);
 
       from.removePeer?.(to.self);
-      await fixture.until(() => events.length === 1 && [...to.peers()].length === 0);
+      await fixture.until(
+        'removePeer to close the connection',
+        () => events.length === 1 && [...to.peers()].length === 0,
+      );
       expect(channel.send(to.self, 2)).toBe('unreachable');
 
       from.setPeer?.(to.self, address);
-      await fixture.until(() => events.length === 2);
+      await fixture.until('setPeer to restore the connection', () => events.length === 2);
       expect(events).toEqual(['down', 'up']);
       expect(channel.send(to.self, 3)).toBe('queued');
-      await fixture.until(() => received.length === 2);
+      await fixture.until('one message on the restored connection', () => received.length === 2);
       expect(received.map(({ message }) => message)).toEqual([1, 3]);
     },
   );
+}
+
+function routingRules(rule: Rule, { expect }: TransportConformance): void {
+  rule('rule 13: among three nodes, a message reaches only its destination', async (fixture) => {
+    for (const [id, received] of await exchangeAmongThree(fixture)) {
+      const routes = received.map(({ message }) => message as Route);
+      for (const [from, to] of routes) {
+        fixture.check(to === id, `'${id}' received the message '${from} to ${to}'`);
+      }
+      expect(routes.map(([from]) => from).sort()).toEqual(['a', 'a', 'b', 'b', 'c', 'c']);
+    }
+  });
+
+  rule("rule 13: among three nodes, a handler gets the sender's id", async (fixture) => {
+    for (const [id, received] of await exchangeAmongThree(fixture)) {
+      for (const { from, message } of received) {
+        const [sender] = message as Route;
+        fixture.check(from === sender, `'${id}' got a message of '${sender}' as one of '${from}'`);
+      }
+    }
+  });
+}
+
+type Route = [from: NodeId, to: NodeId];
+
+/**
+ * Each node sends to an unknown peer and to every node, twice. A stray copy from the first round is
+ * ahead of the second round on its connection, so it has arrived when that round has.
+ * @returns the messages by the node that received them
+ */
+async function exchangeAmongThree(fixture: Fixture): Promise<Map<NodeId, Received[]>> {
+  const nodes = Object.entries(await fixture.trio());
+  const channels = new Map(nodes.map(([id, node]) => [id, node.channel('routing', asIs)]));
+  const received = new Map([...channels].map(([id, channel]) => [id, fixture.collect(channel)]));
+
+  for (const round of [1, 2]) {
+    for (const [from, channel] of channels) {
+      for (const to of ['unknown-peer', ...channels.keys()]) channel.send(to, [from, to]);
+    }
+    await fixture.until(
+      'a message from each node to each node',
+      () => [...received.values()].flat().length >= round * nodes.length ** 2,
+    );
+  }
+  return received;
 }
 
 interface Received {
@@ -445,8 +541,19 @@ class Fixture {
   async pair(): Promise<{ a: Transport; b: Transport }> {
     const a = await this.network.join('a');
     const b = await this.network.join('b');
-    await this.until(() => [...a.peers()].includes('b') && [...b.peers()].includes('a'));
+    await this.until(
+      "'a' and 'b' to list each other in peers()",
+      () => [...a.peers()].includes('b') && [...b.peers()].includes('a'),
+    );
     return { a, b };
+  }
+
+  async trio(): Promise<{ a: Transport; b: Transport; c: Transport }> {
+    const nodes = { ...(await this.pair()), c: await this.network.join('c') };
+    await this.until('each of three nodes to have two peers', () =>
+      Object.values(nodes).every((node) => [...node.peers()].length === 2),
+    );
+    return nodes;
   }
 
   collect(channel: Channel<unknown>): Received[] {
@@ -455,9 +562,20 @@ class Fixture {
     return received;
   }
 
-  async until(holds: () => boolean): Promise<void> {
+  async until(awaited: string, holds: () => boolean): Promise<void> {
     for (let i = 0; i < MAX_SETTLES && !holds(); i += 1) await this.network.settle();
-    this.#expect(holds()).toBe(true);
+    this.check(holds(), `gave up waiting for ${awaited}`);
+  }
+
+  /** A runner would report only "expected false to be true", so this throws `failure` first. */
+  check(holds: boolean, failure: string): void {
+    if (!holds) throw new Error(failure);
+    // A runner may require an assertion in each test.
+    this.#expect(holds).toBe(true);
+  }
+
+  checkRejects(call: string, action: () => unknown): void {
+    this.check(throwsArgumentError(action), `${call} threw no TypeError or RangeError`);
   }
 }
 

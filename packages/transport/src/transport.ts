@@ -29,6 +29,7 @@
  * 12. After `setPeer`, the transport connects to that peer; repeating the call changes nothing.
  *     `removePeer` closes the connection, and `setPeer` restores it. Both ignore `self`, and
  *     `removePeer` ignores an unknown peer. A transport without addresses omits both.
+ * 13. A message reaches only the node that it was sent to, whose handlers get the sender's id.
  */
 import { copyWireData, measureWireData, WireDataError } from '@ds/internal';
 import { TransportError } from './errors.ts';
@@ -92,7 +93,7 @@ export interface Rejection {
   readonly error: unknown;
 }
 
-/** A named message stream, used by one protocol. */
+/** A named message stream, used by one protocol. All channels share one send queue for each peer. */
 export interface Channel<M> {
   /** The name under which both sides opened the channel. */
   readonly name: string;

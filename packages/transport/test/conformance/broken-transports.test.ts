@@ -140,6 +140,21 @@ const broken: Record<string, Breaks> = {
       });
     },
   })),
+  'rule 13: broadcasts': routing((to, peers) => (peers.includes(to) ? peers : [to])),
+  'rule 13: sends to its first peer': routing((to, peers) => [peers.includes(to) ? peers[0]! : to]),
+  'rule 13: sends to its last peer': routing((to, peers) => [
+    peers.includes(to) ? peers.at(-1)! : to,
+  ]),
+  'rule 13: echoes to the sender': routing((to, _, self) => [...new Set([to, self])]),
+  'rule 13: broadcasts for an unknown peer': routing((to, peers) =>
+    to === 'unknown-peer' ? [to, ...peers] : [to],
+  ),
+  'rule 13: names its first peer as the sender': naming((from, peers) =>
+    peers.includes(from) ? peers[0]! : from,
+  ),
+  'rule 13: names a peer as the sender of its own message': naming((from, peers) =>
+    peers.includes(from) ? from : peers[0]!,
+  ),
 };
 
 const asIs = (plain: unknown): unknown => plain;
@@ -149,22 +164,35 @@ describe('the conformance suite catches a transport that', () => {
   for (const [name, breaks] of Object.entries(broken)) {
     it(name, async () => {
       const rule = name.slice(0, name.indexOf(':') + 1);
-      expect(await failures(breaks, rule)).not.toEqual([]);
+      const messages = await failures(breaks, rule);
+      expect(messages).not.toEqual([]);
+      for (const message of messages) {
+        expect(message).toMatch(new RegExp(`^${rule} `));
+        expect(message).not.toMatch(/true.*false|false.*true/);
+      }
     });
   }
+
+  it('broadcasts, and says which message went astray', async () => {
+    expect(await failures(broken['rule 13: broadcasts']!, 'rule 13')).toEqual([
+      "rule 13: among three nodes, a message reaches only its destination: 'a' received the message 'b to c'",
+    ]);
+  });
 
   it('and passes one that follows all rules', async () => {
     expect(await failures((transport) => transport)).toEqual([]);
   });
 });
 
-/** Returns the failing tests among those whose title starts with `rule`. */
+/** Returns the messages of the failing tests among those whose title starts with `rule`. */
 async function failures(breaks: Breaks, rule = ''): Promise<string[]> {
   const results = await runSuite(
     (runner) => transportConformance({ ...runner, create: () => memoryNetworkUnderTest(breaks) }),
     (title) => title.startsWith(rule),
   );
-  return results.filter(({ error }) => error !== undefined).map(({ title }) => title);
+  return results
+    .filter(({ error }) => error !== undefined)
+    .map(({ error }) => (error as Error).message);
 }
 
 /** Replaces some of a transport's parts; private state stays with the original. */
@@ -189,6 +217,24 @@ function channels(replace: (channel: Channel<unknown>) => Partial<Channel<unknow
         return { ...channel, ...replace(channel) } as never;
       },
     });
+}
+
+function routing(destinations: (to: NodeId, peers: NodeId[], self: NodeId) => NodeId[]): Breaks {
+  return (transport) =>
+    channels((channel) => ({
+      send(to, message) {
+        const all = destinations(to, [...transport.peers()], transport.self);
+        return all.map((each) => channel.send(each, message))[0]!;
+      },
+    }))(transport);
+}
+
+function naming(sender: (from: NodeId, peers: NodeId[]) => NodeId): Breaks {
+  return (transport) =>
+    channels((channel) => ({
+      onMessage: (handle) =>
+        channel.onMessage((from, message) => handle(sender(from, [...transport.peers()]), message)),
+    }))(transport);
 }
 
 function decoding(change: (plain: unknown) => unknown): Breaks {
