@@ -9,12 +9,13 @@
  * 3. Once its log has the snapshot's last entry, it replaces its state, and applies the entries after it.
  */
 import { type Clock, sleep } from '@ds/clock';
+import { concat } from '@ds/internal';
 import type { NodeId } from '@ds/transport';
 import type { RaftLog, SnapshotStage } from '../log/raft-log.ts';
 import type { RaftNodeHandle } from '../node/open-node.ts';
 import type { MemberMachine } from '../state-machine/member-machine.ts';
 import type { MachineSnapshot } from '../state-machine/state-machine.ts';
-import type { PeerResponse } from './peer-protocol.ts';
+import type { PeerResponse, SnapshotRequest } from './peer-protocol.ts';
 import type { Peers } from './peers.ts';
 
 export interface TransferParts {
@@ -42,32 +43,47 @@ const POLL_MS = 20;
 const ATTEMPTS_PER_PART = 4;
 const UNABLE: PeerResponse = { kind: 'unable' };
 
-/** The snapshots that other members are fetching. */
+/** The snapshots that other members and backups are fetching. */
 export class SnapshotSource {
   readonly #parts: TransferParts;
-  readonly #outgoing = new Map<NodeId, Outgoing>();
+  readonly #outgoing = new Map<string, Outgoing>();
 
   constructor(parts: TransferParts) {
     this.#parts = parts;
   }
 
-  part(peer: NodeId, minIndex: number, offset: number): PeerResponse {
+  part(
+    peer: NodeId,
+    minIndex: number,
+    offset: number,
+    backup?: SnapshotRequest['backup'],
+  ): PeerResponse {
     const { machine, clock, node } = this.#parts;
-    if (offset === 0) {
-      this.#release(peer);
+    const key = `${backup?.id ?? 'repair'} ${peer}`;
+    // A repair starts again at offset 0. A backup takes a new id for that, so this request is a duplicate.
+    if (offset === 0 && !(backup && this.#outgoing.has(key))) {
+      this.#release(key);
       if (machine.appliedIndex < minIndex) return UNABLE;
       const snapshot = machine.snapshot();
       const chunks = snapshot.chunks()[Symbol.iterator]();
-      this.#outgoing.set(peer, { snapshot, chunks, rest: new Uint8Array(0), offset, usedAtMs: 0 });
+      this.#outgoing.set(key, { snapshot, chunks, rest: new Uint8Array(0), offset, usedAtMs: 0 });
     }
-    const outgoing = this.#outgoing.get(peer);
+
+    const outgoing = this.#outgoing.get(key);
     if (outgoing === undefined) return UNABLE;
     if (outgoing.offset === offset) {
-      if (outgoing.rest.length === 0) outgoing.rest = outgoing.chunks.next().value ?? outgoing.rest;
-      outgoing.sent = outgoing.rest.subarray(0, Math.min(MAX_PART_BYTES, node.maxCommandBytes));
+      const maxBytes = Math.min(
+        MAX_PART_BYTES,
+        node.maxCommandBytes,
+        backup?.maxBytes ?? MAX_PART_BYTES,
+      );
+      // A repair has a shorter timeout, so its parts do not grow beyond one chunk.
+      readAhead(outgoing, backup ? maxBytes : 1);
+      outgoing.sent = outgoing.rest.subarray(0, maxBytes);
       outgoing.rest = outgoing.rest.subarray(outgoing.sent.length);
       outgoing.offset += outgoing.sent.length;
     }
+
     const { sent: data, snapshot } = outgoing;
     if (data === undefined || offset + data.length !== outgoing.offset) return UNABLE;
     outgoing.usedAtMs = clock.monotonic();
@@ -76,16 +92,28 @@ export class SnapshotSource {
 
   /** Releases the snapshots that are no longer being fetched, or all. */
   release(isAll = false): void {
-    for (const [peer, { usedAtMs }] of this.#outgoing) {
-      if (isAll || this.#parts.clock.monotonic() > usedAtMs + IDLE_MS) this.#release(peer);
+    for (const [key, { usedAtMs }] of this.#outgoing) {
+      if (isAll || this.#parts.clock.monotonic() > usedAtMs + IDLE_MS) this.#release(key);
     }
   }
 
-  #release(peer: NodeId): void {
-    this.#outgoing.get(peer)?.chunks.return?.();
-    this.#outgoing.get(peer)?.snapshot.release();
-    this.#outgoing.delete(peer);
+  #release(key: string): void {
+    this.#outgoing.get(key)?.chunks.return?.();
+    this.#outgoing.get(key)?.snapshot.release();
+    this.#outgoing.delete(key);
   }
+}
+
+/** Reads chunks until `rest` has `minBytes`, or all that is left. */
+function readAhead(outgoing: Outgoing, minBytes: number): void {
+  const chunks = [outgoing.rest];
+  for (let bytes = outgoing.rest.length; bytes < minBytes; ) {
+    const next = outgoing.chunks.next();
+    if (next.done) break;
+    chunks.push(next.value);
+    bytes += next.value.length;
+  }
+  if (chunks.length > 1) outgoing.rest = concat(...chunks);
 }
 
 /**

@@ -139,7 +139,9 @@ export function checkMembers({
   self,
   members,
   transport,
-}: Pick<RaftNodeOptions, 'self' | 'members' | 'transport'>): void {
+}: Pick<RaftNodeOptions, 'self' | 'members'> & {
+  readonly transport: { readonly self: string };
+}): void {
   if (new Set(members).size !== members.length) {
     throw new TypeError(`members must not name a node twice, got ${members.join(', ')}`);
   }

@@ -1,0 +1,41 @@
+/** A member's part in a backup; backup/take-backup.ts explains the protocol. */
+import type { Clock } from '@ds/clock';
+import type { Transport } from '@ds/transport';
+import type { RaftNode } from '../node/node.ts';
+import { ObjectMachine } from '../state-machine/object-machine.ts';
+import type { BackupReady } from './peer-protocol.ts';
+import type { Peers } from './peers.ts';
+import type { TransferParts } from './state-transfer.ts';
+
+/** What a backup needs to reach the members. */
+export interface BackupPorts {
+  readonly peers: Peers;
+  readonly transport: Transport;
+  readonly clock: Clock;
+  readonly random: (() => number) | undefined;
+  /** The group's name. */
+  readonly name: string;
+}
+
+export interface MemberBackupPorts extends BackupPorts {
+  /** Aborted when the member closes. */
+  readonly closed: AbortSignal;
+}
+
+/** Registered, because the member may come from another copy of this package. */
+const PORTS = /* @__PURE__ */ Symbol.for('@ds/raft backup ports');
+
+/** A transport opens a channel only once, so a backup in a member's process must use the member's. */
+export function shareBackupPorts(node: RaftNode, ports: MemberBackupPorts): void {
+  Object.defineProperty(node, PORTS, { value: ports });
+}
+
+export function backupPortsOf(member: unknown): MemberBackupPorts | undefined {
+  return Object(member).node?.[PORTS];
+}
+
+/** Call it after a linearizable read. */
+export function backupReady({ node, machine }: TransferParts): BackupReady {
+  const state = machine instanceof ObjectMachine ? 'object' : 'store';
+  return { kind: 'ready', state, clusterId: node.options.clusterId, index: machine.appliedIndex };
+}

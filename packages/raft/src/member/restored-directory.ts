@@ -1,0 +1,41 @@
+/** The checks with which a member refuses a directory that was not restored properly (backup/restore.ts). */
+import type { FileSystem } from '@ds/storage';
+import { memberInfo } from '../configuration/configuration.ts';
+import { RaftError } from '../errors.ts';
+import type { RaftNodeOptions } from '../node/node.ts';
+
+/** An empty file that a restore creates first and removes last. */
+export const RESTORE_MARKER = 'restore-in-progress';
+
+/** The names in a directory that may not exist. */
+export function namesIn(fileSystem: FileSystem, directory: string): string[] {
+  try {
+    return fileSystem.list(directory);
+  } catch (error) {
+    if (Object(error).code === 'STORAGE_NOT_FOUND') return [];
+    throw error;
+  }
+}
+
+/** @throws {RaftError} `RAFT_CORRUPT` if a restore has begun in `directory`, and has not finished */
+export function checkRestoreFinished(fileSystem: FileSystem, directory: string): void {
+  if (!namesIn(fileSystem, directory).includes(RESTORE_MARKER)) return;
+  const text = `${directory} holds a restore that has not finished; if it was interrupted, empty the directory and restore again`;
+  throw new RaftError('RAFT_CORRUPT', text, { path: directory });
+}
+
+/**
+ * Hosts that were each restored with only themselves as `members` would each take writes.
+ * @throws {RaftError} `RAFT_WRONG_IDENTITY` at the first start, if the restore named no majority of `members`
+ */
+export function checkRestoredMembers({ log, self, members }: RaftNodeOptions): void {
+  const configuration = log.stagedSnapshot()?.configuration;
+  if (configuration === undefined) return;
+  // The founder of any other group has recorded its transport's limit.
+  const { disk, maxMessageBytes } = memberInfo(configuration, self);
+  const isRestored = disk === configuration.group && maxMessageBytes === 0;
+  if (!isRestored || configuration.voters.length * 2 > members.length) return;
+
+  const text = `the backup was restored for the members ${configuration.voters.join(', ')}, but is opened with ${members.join(', ')}; restore it on one host only, with all members, and start the others with empty directories`;
+  throw new RaftError('RAFT_WRONG_IDENTITY', text);
+}
