@@ -112,6 +112,19 @@ export function testRoute<Tx>(
       expect(results).toEqual(ids.map((id) => (id === 'unpaid' ? {} : { paid: 7 })));
     });
 
+    it('a key counts only once its signal has passed the check', async () => {
+      const { join, until, worker, caller, signal } = await deploy(orderWith());
+      const run = await until(caller.startByName('order', 'o'));
+      await until(worker.close());
+      // This worker applies the requests of transactions, and cannot check them.
+      await join([saga('other').signal('go')]);
+      for (const payload of ['much', 'more', 7, 8]) await signal('o', 'paid', payload, 'key');
+
+      await join([orderWith()]);
+      expect(await until(run.result())).toEqual({ paid: 7 });
+      expect(await until(caller.receipt('o', 'key'))).toEqual({ status: 'applied' });
+    });
+
     it("only the owner's code judges a signal", async () => {
       const before =
         kind === 'builder'

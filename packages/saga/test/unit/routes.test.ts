@@ -1,5 +1,6 @@
 /** The routes of a request, on a model of a cluster. PostgreSQL and `@ds/cluster` run the same suite. */
 import { openJournal } from '@ds/journal';
+import { World } from '@ds/sim';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { type Definition, saga } from '../../src/index.ts';
 import { Inbox } from '../../src/store/inbox.ts';
@@ -152,4 +153,97 @@ it('a committed signal that was valid on arrival is delivered, however late it i
   hasExpired = true;
   await skip(20_000);
   for (const run of runs) expect(await until(run.result())).toBe(`verified ${run.id}`);
+});
+
+it('a check that a committed signal passes while its saga is parked is final', async () => {
+  warnings();
+  const { join, send, until, skip } = await cluster(true);
+  let isFixed = false;
+  const verify = (token: unknown): string => {
+    if (token !== (isFixed ? 'new' : 'old')) throw new Error('the token is not valid now');
+    return `verified ${token}`;
+  };
+  const order = saga('order', { signals: { paid: verify } }, async (ctx) => {
+    if (!isFixed) throw new ReferenceError('total is not defined');
+    return [await ctx.receive('paid'), await ctx.receive('paid')];
+  });
+  const worker = await join([order]);
+  const run = await until(worker.start(order, 'o'));
+  for (const [token, idempotencyKey] of [
+    ['forged', 'a'],
+    ['old', 'a'],
+    ['new', 'b'],
+  ]) {
+    await send((options) => worker.signal('o', 'paid', token, { ...options, idempotencyKey }));
+  }
+  await skip(2_000);
+  isFixed = true;
+  await until(worker.retry('o'));
+  expect(await until(run.result())).toEqual(['verified old', 'verified new']);
+});
+
+describe.each([false, true])('signals that share keys (in transactions: %s)', (isInTransaction) => {
+  const even = (payload: unknown): unknown => {
+    if (Number(payload) % 2 === 1) throw new Error('odd');
+    return payload;
+  };
+  const list = saga('list', { signals: { item: even, go: null } }, async (ctx) => {
+    await ctx.receive('go');
+    const items: unknown[] = [];
+    while (items.at(-1) !== 100) items.push(await ctx.receive('item'));
+    return items.slice(0, -1);
+  });
+
+  async function withoutOwner(definition: Definition) {
+    warnings();
+    const route = await cluster(isInTransaction);
+    const first = await route.join([definition]);
+    await route.until(first.startByName(definition.name, 's'));
+    await route.until(first.close());
+    return { ...route, sender: await route.join([saga('other').signal('go')]) };
+  }
+
+  it.each([1, 2, 3, 4])(
+    'deliver the first valid one of each key, in order: seed %i',
+    async (seed) => {
+      const { join, send, until, skip, sender } = await withoutOwner(list);
+      const random = new World({ seed }).fork('signals');
+      const expected = new Map<string, number>();
+      for (let sent = 0; sent < 20; sent += 1) {
+        if (sent === 4 * seed) await skip(2_000).then(() => join([list]));
+        const idempotencyKey = `key ${Math.floor(random() * 5)}`;
+        const item = Math.floor(random() * 6);
+        if (item % 2 === 0 && !expected.has(idempotencyKey)) expected.set(idempotencyKey, item);
+        await send((options) => sender.signal('s', 'item', item, { ...options, idempotencyKey }));
+      }
+      for (const name of ['item', 'go'])
+        await send((options) => sender.signal('s', name, 100, options));
+
+      expect(await until(sender.result('s'))).toEqual([...expected.values()]);
+      for (const key of expected.keys()) {
+        expect(await until(sender.receipt('s', key))).toEqual({ status: 'applied' });
+      }
+      const { refusedSignals = [] } = await until(sender.describe('s'));
+      expect(refusedSignals.filter(({ reason }) => reason !== 'odd')).toEqual([]);
+    },
+  );
+
+  it('give each handle the run that reads its key, also if they are sent together', async () => {
+    const single = saga('single', { signals: { item: even } }, (ctx) => ctx.receive('item'));
+    const { join, send, until, skip, sender } = await withoutOwner(single);
+    const sendAll = (idempotencyKey: string, payloads: number[]) =>
+      send((options) => {
+        const item = { ...options, name: 'item', idempotencyKey, reuseId: true };
+        return Promise.all(
+          payloads.map((payload) => sender.signalWithStart('single', 's', { ...item, payload })),
+        );
+      });
+    await sendAll('a', [2]);
+    const [, corrected] = await sendAll('b', [3, 4]);
+    const [, repeated] = await sendAll('c', [6, 8]);
+    const results = Promise.all([corrected!.result(), repeated!.result()]);
+    await skip(2_000);
+    await join([single]);
+    expect(await until(results)).toEqual([4, 6]);
+  });
 });
