@@ -4,6 +4,7 @@ import { RunCore } from '../../src/core/run-core.ts';
 import { StepResults } from '../../src/core/step-results.ts';
 import { type Definition, type Saga, saga } from '../../src/index.ts';
 import { Fixture } from './fixture.ts';
+import { sharedJournal } from './shared-journal.ts';
 
 const step = { run: () => 1, compensate: () => {} };
 
@@ -89,4 +90,23 @@ it('a snapshot of many results behaves like a frozen copy', () => {
   expect(() => Object.assign(snapshot, { s0: 5 })).toThrow(TypeError);
   expect(Object.isFrozen(snapshot)).toBe(true);
   expect(JSON.stringify(snapshot)).toBe(JSON.stringify(copy));
+});
+
+it('a result is that of the whole history, wherever the pages of the journal end', async () => {
+  let isDown = true;
+  const run = () => (isDown ? Promise.reject(new Error('down')) : 'published');
+  const batch = saga('batch', (ctx) => ctx.pivot('publish', { retry: { attempts: 1 }, run }));
+  const { journal, join, until, pass } = await sharedJournal();
+  const worker = await join([batch]);
+  await until(worker.start(batch, 'b'));
+  await expect(until(worker.result('b'))).rejects.toMatchObject({ code: 'SAGA_PARKED' });
+  isDown = false;
+  await until(worker.retry('b'));
+  await pass(1);
+
+  const read = journal.read.bind(journal);
+  journal.read = async function* (options) {
+    for await (const page of read(options)) for (const record of page) yield [record];
+  };
+  expect(await until(worker.result('b'))).toBe('published');
 });

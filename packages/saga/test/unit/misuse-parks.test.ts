@@ -1,6 +1,12 @@
 /** Mistakes that the package itself detects, and how an operator finishes the sagas that they park. */
 import { describe, expect, it } from 'vitest';
-import { type Definition, NonRetryableError, type SagaContext, saga } from '../../src/index.ts';
+import {
+  type Definition,
+  NonRetryableError,
+  replay,
+  type SagaContext,
+  saga,
+} from '../../src/index.ts';
 import { Fixture } from './fixture.ts';
 import { sharedJournal } from './shared-journal.ts';
 
@@ -177,4 +183,61 @@ it("a bug in a builder's check waits for a parallel step, and lets no timeout pa
   await pass(3);
   expect(await until(client.result('s'))).toEqual({ paid: 7 });
   expect(calls).toHaveLength(1);
+});
+
+describe('an operation without effect that an operator has performed', () => {
+  const parcel = saga('parcel', async () => {});
+
+  async function skipped(kind: string) {
+    const undone: unknown[] = [];
+    const compensate = ({ result }: { result: unknown }) => void undone.push(result);
+    const order = saga('order', { parkOnBug: true }, async (ctx) => {
+      await ctx.step('first', { run: () => 'first', compensate });
+      if (kind === 'child') await ctx.child('stock', parcel, undefined, { compensate });
+      else await ctx.transaction('stock', { run: date, compensate });
+      await ctx.step('last', { run: () => 'last', compensate });
+      throw new Error('not paid');
+    });
+    const { place, sagas, outcome } = await started(order);
+    await place.until(sagas.skip('s', 'stock', 'by hand'));
+    expect(await outcome()).toBe('SAGA_COMPENSATED');
+    return { order, sagas, undone };
+  }
+
+  it.each(['transaction', 'child'])('is compensated in its turn: a %s', async (kind) => {
+    expect((await skipped(kind)).undone).toEqual(['last', 'by hand', 'first']);
+  });
+
+  it('replays without a compensation if an older operator or worker has left that out', async () => {
+    const { order, sagas } = await skipped('transaction');
+    const ofOldWorker = [];
+    for await (const event of sagas.history('s')) {
+      if (event.type !== 'compensated' || event.step !== 'stock') ofOldWorker.push(event);
+    }
+    const ofOldOperator = ofOldWorker.map((event) => {
+      const { hasEffect: _, ...rest } = Object(event);
+      return rest;
+    });
+    expect(replay(order, ofOldOperator)).toMatchObject({ ending: 'compensated' });
+    expect(replay(order, ofOldWorker)).toEqual(replay(order, ofOldOperator));
+  });
+});
+
+it('a bad result in a helper that is awaited later can only be compensated', async () => {
+  let result: () => unknown = date;
+  const order = saga('order', { parkOnBug: true }, async (ctx) => {
+    const loading = (async () => await ctx.step('load', { run: () => result() }))();
+    loading.catch(() => {});
+    await ctx.sleep(1_000);
+    await loading;
+  });
+  const { place, sagas, outcome } = await started(order);
+  result = () => 'fixed';
+  await place.until(sagas.retry('s'));
+  expect(await outcome()).toBe('SAGA_PARKED');
+  await expect(place.until(sagas.skip('s', 'load'))).rejects.toMatchObject({
+    code: 'SAGA_NOT_POSSIBLE',
+  });
+  await place.until(sagas.compensate('s'));
+  expect(await outcome()).toBe('SAGA_COMPENSATED');
 });
