@@ -1,13 +1,22 @@
 /**
  * The identity of a *run*: one saga from its start to its end.
  *
- * A saga's id is only a name, which `reuseId` or retention can pass on to another run. A run is
- * identified by the round in which it was started. Rounds begin again at 1 once a history has
- * expired, so the identity also has the time of that start. `continueAsNew` stays within the run.
+ * A saga's id is only a name, which `reuseId` or retention can pass on to another run. Handles and
+ * signals must not confuse two such runs, and services must not see the same idempotency key from both.
+ * So a `started` event determines two values:
+ *
+ * - The *key round* is the number in a round's idempotency keys. A run that needs unused keys takes it
+ *   from the clock (`freshKeyRound`). A builder's plain start has 1, so that its keys recur.
+ * - The *run id* is the key round and the time of the run's first `started`. The time sets apart two
+ *   runs with the key round 1. `continueAsNew` stays within the run, and so copies the run id.
+ *
+ * Older formats: releases before 0.8.0 compute the keys from the stored field `round`, so that field
+ * holds the key round (store/history-records.ts), and a run has the same keys in every worker. Releases
+ * before 0.7.0 do not copy the run id, which is then `UNKNOWN_RUN`.
  */
 import type { SagaEvent } from './history.ts';
 
-/** `ROUND@TIME`, or {@link UNKNOWN_RUN}. */
+/** `KEY_ROUND@TIME`, or {@link UNKNOWN_RUN}. */
 export type RunId = string;
 
 /** A run that a worker before 0.7.0 has continued as new, which does not record the identity. */
@@ -33,9 +42,6 @@ export function runOf(started: Started): RunId {
  * The number for the idempotency keys of a run's first round, if no earlier run under its id may
  * have had the same keys. The history of those runs may have expired, so it comes from the time, with
  * room for 1,000 rounds in each millisecond.
- *
- * It is stored in place of the round's number, from which releases before 0.8.0 compute the keys. So
- * a run has the same keys in every worker.
  * @param last the number of the last round of the run that it replaces
  */
 export function freshKeyRound(atMs: number, last = 0): number {
