@@ -77,6 +77,26 @@ export function testRoute<Tx>(
     expect(results.map(String)).toEqual(['a,b', 'a,b', 'a,b', 'c,d', 'c,d']);
   });
 
+  it('a caller gets the progress of its own run, which goes on', async () => {
+    const order = saga('order', async (ctx, item: string) => {
+      ctx.progress('begun');
+      ctx.progress(await ctx.step('checkout', { run: () => `pay for ${item}` }));
+      return ctx.receive('paid');
+    });
+    const { send, until, caller, signal } = await deploy(order);
+    for (const item of ['tea', 'pen']) {
+      const run = await send((options) =>
+        caller.startByName('order', 'o', item, { ...options, reuseId: true }),
+      );
+      const waits = [run, 'o'].map((each) =>
+        caller.waitForProgress(each, (value) => value !== 'begun'),
+      );
+      expect(await until(Promise.all(waits))).toEqual([`pay for ${item}`, `pay for ${item}`]);
+      await signal('o', 'paid', 7);
+      expect(await until(run.result())).toBe(7);
+    }
+  });
+
   describe.each(Object.entries(ORDERS))('for a %s,', (kind, orderWith) => {
     it('a repeated request does nothing, and an invalid one is visibly refused', async () => {
       const { send, until, caller, outcomeOf } = await deploy(orderWith());
