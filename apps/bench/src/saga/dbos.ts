@@ -4,7 +4,7 @@ import { inFolder } from '../folder.ts';
 import { measure, readmeRows } from './load.ts';
 import { startPostgres } from './postgres.ts';
 
-interface Dbos {
+export interface Dbos {
   setConfig(config: object): void;
   registerWorkflow<T>(run: () => Promise<T>, options: { readonly name: string }): () => Promise<T>;
   runStep<T>(run: () => Promise<T>, options: { readonly name: string }): Promise<T>;
