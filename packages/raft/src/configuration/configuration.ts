@@ -49,7 +49,10 @@ export interface FormerGroup {
 /** Maximum cluster size, including members that are joining or leaving. */
 export const MAX_MEMBERS = 64;
 
-/** The membership of a cluster, as stored in its log. */
+/**
+ * The membership of a cluster, as stored in its log.
+ * @advanced For inspecting the membership in detail.
+ */
 export interface Configuration extends VoterSets {
   /** The voters; in a joint configuration, the incoming voters. */
   readonly voters: readonly NodeId[];

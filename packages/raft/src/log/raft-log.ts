@@ -115,6 +115,7 @@ export interface StagedSnapshot extends LogBase {
 /**
  * Stable storage for a member's entries, term and vote. Use {@link openRaftLog}, or implement the
  * contract at the top of [its source file](./raft-log.ts).
+ * @advanced A part of the member that `openRaftMember` assembles.
  */
 export interface RaftLog {
   /** The current metadata, including writes since the log was opened. */

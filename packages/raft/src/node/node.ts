@@ -164,7 +164,10 @@ export interface RaftNodeOptions {
   readonly mayJoin?: (node: NodeId) => boolean;
 }
 
-/** A transport that may accept peer addresses (`setPeer`) and report them (`status().links`). */
+/**
+ * A transport that may accept peer addresses (`setPeer`) and report them (`status().links`).
+ * @advanced Any `Transport` will do.
+ */
 export interface RaftTransport extends Transport {
   /** Receives the addresses stored in the configuration. */
   setPeer?(id: NodeId, address: string): void;
@@ -233,6 +236,7 @@ export interface CloseOptions {
 
 /**
  * One member of a Raft cluster. Calls that wait take a signal, and have no timeout of their own.
+ * @advanced A part of the member that `openRaftMember` assembles.
  */
 export interface RaftNode extends AsyncDisposable {
   /** This member's id. */
@@ -297,7 +301,10 @@ export interface RaftNode extends AsyncDisposable {
   close(options?: CloseOptions): Promise<void>;
 }
 
-/** A node that runs in this process. It is a type of its own, so that mocks of `RaftNode` compile. */
+/**
+ * A node that runs in this process. It is a type of its own, so that mocks of `RaftNode` compile.
+ * @advanced A part of the member that `openRaftMember` assembles.
+ */
 export interface LocalRaftNode extends RaftNode {
   /**
    * Makes this member's state durable and compacts its log now, instead of at the next threshold. A

@@ -52,6 +52,7 @@ export interface MachineSnapshot {
  *     rejection for resource exhaustion (`isResourceExhausted` of `@ds/storage`), `apply` is
  *     retried with the same entries, which must not take effect twice.
  *  4. The changes of one `apply` and its applied index survive a crash atomically.
+ * @advanced A part of the member that `openRaftMember` assembles.
  */
 export interface StateMachine {
   /** The last applied entry, initially as recovered from storage; 0 if there is none. */

@@ -54,6 +54,7 @@ const FIELDS: Fields<ForceNewClusterOptions> = {
  * first.
  *
  * @throws {RaftError} `RAFT_UNSAFE_CHANGE` if `self` is not a voter in this log.
+ * @advanced For recovery after a majority is lost for good.
  */
 export async function forceNewCluster(
   options: ForceNewClusterOptions,
