@@ -8,6 +8,7 @@
  * So while the disk's voters are no majority of the configured ones, the member
  * 1. holds back its calls after the start, until enough peers have joined or `GRACE_MS` have passed;
  * 2. stops, keeping its data, as soon as a configured peer belongs to another installation.
+ *    A peer that an operator has removed does not count, because its host may have been reused.
  *
  * After `forceNewCluster`, Raft itself stops the returning members of the former cluster.
  */
@@ -20,6 +21,8 @@ export interface DiskGuardOptions {
   readonly node: RaftNode;
   /** The configured voters. */
   readonly voters: readonly string[];
+  /** False for a removed member, and while that is not known yet. */
+  readonly mayJoin: (member: string) => boolean;
   readonly clock: Clock;
   readonly onProblem: (problem: string) => void;
 }
@@ -33,10 +36,17 @@ export interface GuardedNode {
 /** Longer than running peers take to connect and send a heartbeat. */
 const GRACE_MS = 3_000;
 const CHECK_INTERVAL_MS = 100;
-const REMEDY = 'restart the misplaced member on its own disk, or on an empty directory';
+const REMEDY =
+  'restart the misplaced member on its own disk, or on an empty directory. Restore a backup on one host only, and start the others with empty directories';
 
 /** Returns `node` itself unless its disk disagrees with the configured voters. */
-export function guardDisk({ node, voters, clock, onProblem }: DiskGuardOptions): GuardedNode {
+export function guardDisk({
+  node,
+  voters,
+  mayJoin,
+  clock,
+  onProblem,
+}: DiskGuardOptions): GuardedNode {
   const isInDoubt = ({ configuration: stored }: RaftStatus): boolean =>
     stored.former === undefined &&
     stored.voters.length > 0 &&
@@ -58,7 +68,7 @@ export function guardDisk({ node, voters, clock, onProblem }: DiskGuardOptions):
   function check(): void {
     const status = node.status();
     const isOver = status.state !== 'open' || !isInDoubt(status);
-    failure = isOver ? undefined : conflictOf(status, voters);
+    failure = isOver ? undefined : conflictOf(status, voters.filter(mayJoin));
     if (failure !== undefined) {
       onProblem(failure);
       // It must not recruit empty members either.
