@@ -1,12 +1,13 @@
 /**
  * Soak test: `npm run soak -- raft`. Each seed runs a full cluster simulation, a schedule, a
  * share of the log's disk faults, the groups' shared log, nodes with many groups, batched proposals,
- * typed members and their deploys, and a cluster behind the `Kv` port.
+ * typed members with their deploys and backups, and a cluster behind the `Kv` port.
  */
 import { type SoakOptions, type SoakResult, soak } from '@ds/sim';
 import { sweepLog } from './log/log-sweep.ts';
 import { runSharedLog } from './log/shared-log-scenario.ts';
 import { runSchedule } from './schedules/run-schedule.ts';
+import { runBackups } from './simulation/backup-scenario.ts';
 import { runBatches } from './simulation/batch-scenario.ts';
 import { DEPLOYS, runDeployEvent } from './simulation/deploy-events-scenario.ts';
 import { ACCIDENTS, runDeploy } from './simulation/deploy-scenario.ts';
@@ -42,6 +43,7 @@ export function run(options: SoakOptions): Promise<SoakResult> {
       'orders while hosts are replaced': (
         await runReplacement(seed, REPLACEMENTS[seed % REPLACEMENTS.length]!)
       ).orders,
+      backups: (await runBackups(seed)).backups,
       'Kv calls': (await runKv(seed)).length,
     };
     return {
