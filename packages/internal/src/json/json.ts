@@ -56,6 +56,14 @@ class Violation {
   }
 }
 
+/** Whether JSON data stays within the limit of nesting, as after it was wrapped in a record. */
+export function isShallowEnough(value: unknown, depth: number = 0): boolean {
+  if (typeof value !== 'object' || value === null) return true;
+  return (
+    depth < MAX_DEPTH && Object.values(value).every((each) => isShallowEnough(each, depth + 1))
+  );
+}
+
 function tooDeep(): Violation {
   return new Violation(`is nested more than ${MAX_DEPTH} deep, or holds itself`);
 }

@@ -44,6 +44,8 @@ async function worker(takeover: object[] = []) {
     isShared: true,
     workerName: () => 'w',
     takeover: () => takeover,
+    isLate: () => false,
+    isInTransaction: () => false,
   } as never);
   const send = (request: object, ...given: RunCore[]) => {
     cores = given;

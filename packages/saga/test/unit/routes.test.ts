@@ -61,10 +61,75 @@ describe('a timeout', () => {
     expect(await until(run.result())).toBe(7);
   });
 
+  it('does not wait for a store that has never carried a request', async () => {
+    const { join, send, until, skip, outboxes } = await cluster(true);
+    const worker = await join([order]);
+    outboxes.stall('b', 86_400_000);
+    await send((options) => worker.start(order, 'o', undefined, options));
+    await skip(2_000);
+    expect(await until(worker.describe('o'))).toMatchObject({ ending: 'completed' });
+  });
+
+  it('and a start do not wait for a flood of requests to another saga', async () => {
+    const { join, send, until, skip } = await cluster(true);
+    const quick = saga('quick', (ctx) => ctx.receive('paid', { timeoutMs: 1 }));
+    const sink = saga('sink', (ctx) => ctx.receive('end'));
+    const worker = await join([quick, sink]);
+    await until(worker.start(sink, 's'));
+    await send(async (options) => {
+      for (let n = 0; n < 300; n += 1) await worker.signal('s', 'tick', n, options);
+      await worker.signal('s', 'end', null, options);
+    });
+    await skip(50);
+    const run = await send((options) => worker.start(quick, 'q', undefined, options));
+    await until(run.result());
+    expect(await until(worker.describe('s'))).toMatchObject({ state: 'waiting' });
+    await skip(30_000);
+    expect(await until(worker.result('s'))).toBeNull();
+  });
+
+  const built = saga('order').signal('paid', { timeoutMs: 1_000 });
+  const routes = ['worker', 'client', 'transaction'];
+  it.each(
+    routes.flatMap((route) => [
+      [route, order as Definition] as const,
+      [route, built as Definition] as const,
+    ]),
+  )(
+    'that waits for a store is not prevented by a late signal of a %s (%#)',
+    async (route, definition) => {
+      warnings();
+      const { join, send, until, skip, outboxes } = await cluster(true);
+      const worker = await join([definition]);
+      const sender = route === 'client' ? await join([]) : worker;
+      for (const id of ['unpaid', 'paid']) await until(worker.startByName('order', id));
+      outboxes.stall('a', 20_000);
+      await send((options) => worker.signal('paid', 'paid', 'cash', options));
+      await skip(5_000);
+      for (const id of ['unpaid', 'paid']) {
+        const pay = (transaction?: object) => sender.signal(id, 'paid', 'cash', { transaction });
+        await until(route === 'transaction' ? outboxes.transaction('b', pay) : pay());
+      }
+      await skip(20_000);
+      for (const id of ['unpaid', 'paid']) {
+        const { state, output, results } = (await until(worker.describe(id)))!;
+        expect([state, output ?? results?.paid]).toEqual([
+          'ended',
+          id === 'paid' ? 'cash' : undefined,
+        ]);
+      }
+    },
+  );
+
   it('goes ahead with a warning after a minute, but not past the signals of other stores', async () => {
     const warn = warnings();
     const { join, send, until, skip, outboxes } = await cluster(true);
     const worker = await join([order]);
+    await until(
+      outboxes.transaction('b', (transaction) =>
+        worker.start(order, 'b', undefined, { transaction }),
+      ),
+    );
     for (const id of ['paid', 'unpaid']) await until(worker.start(order, id));
     outboxes.stall('a', 50_000);
     outboxes.stall('b', 86_400_000);
@@ -76,8 +141,9 @@ describe('a timeout', () => {
   });
 
   it('among many that a store has held up is loaded in its turn, as after an outage', async () => {
-    const { join, until, skip, outboxes } = await cluster(true);
+    const { join, send, until, skip, outboxes } = await cluster(true);
     const worker = await join([order], { maxRunning: 4 });
+    await send((options) => worker.start(order, '0', undefined, options));
     outboxes.stall('a', 10_000);
     await until(Promise.all(Array.from({ length: 40 }, (_, at) => worker.start(order, `${at}`))));
 
@@ -95,9 +161,9 @@ describe('a timeout', () => {
   });
 
   it('that waits for a store does not delay a shutdown', async () => {
-    const { join, until, skip, outboxes } = await cluster(true);
+    const { join, send, skip, outboxes } = await cluster(true);
     const worker = await join([order]);
-    await until(worker.start(order, 'o'));
+    await send((options) => worker.start(order, 'o', undefined, options));
     outboxes.stall('a', 30_000);
     await skip(2_000);
     const closed = vi.fn();
@@ -119,6 +185,25 @@ describe('a timeout', () => {
     expect(untilRelayed).toHaveBeenCalledTimes(1);
   });
 });
+
+it.each(['absent', 'ended', 'running'])(
+  'a signal that is too deep to be kept for a saga that is %s is refused, and stops nothing',
+  async (id) => {
+    warnings();
+    const { join, send, until } = await cluster(true);
+    const order = saga('order', { signals: { paid: null } }, (ctx) => ctx.receive('paid'));
+    const other = await join([saga('other').signal('go')]);
+    const owner = await join([order]);
+    for (const each of ['ended', 'running']) await until(owner.start(order, each));
+    await until(owner.signal('ended', 'paid'));
+
+    const deep = JSON.parse(`${'['.repeat(98)}1${']'.repeat(98)}`);
+    await send((options) => other.signal(id, 'x', deep, { ...options, idempotencyKey: 'k' }));
+    expect(await until(other.receipt(id, 'k'))).toMatchObject({ status: 'refused' });
+    await send((options) => other.signal('running', 'paid', 7, options));
+    expect(await until(owner.result('running'))).toBe(7);
+  },
+);
 
 it("the owner's refusal of a transaction's signal is logged, and rejects its handle", async () => {
   const warn = warnings();

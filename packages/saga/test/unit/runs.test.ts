@@ -218,11 +218,12 @@ describe('a cart that collects signals', () => {
   it('keeps the receipts of a burst of transactions until their callers have read them', async () => {
     const { place, cart, open, outboxes } = await sharedShop();
     const sagas = await open([cart]);
-    await outboxes.transaction('a', async (transaction) => {
+    const burst = outboxes.transaction('a', async (transaction) => {
       const first = { input: [], name: 'item', payload: 'pen', idempotencyKey: 'first' };
       await sagas.signalWithStart(cart, 'c', { ...first, transaction });
       for (let sent = 0; sent < 520; sent += 1) await sagas.start(cart, 'c', [], { transaction });
     });
+    await place.until(burst);
     await place.clock.run(1_000);
     const receipt = await place.until(sagas.receipt('c', 'first'));
     expect(receipt).toEqual({ status: 'applied' });
