@@ -6,6 +6,7 @@
 import { type SoakOptions, type SoakResult, soak } from '@ds/sim';
 import { sweepLog } from './log/log-sweep.ts';
 import { runSharedLog } from './log/shared-log-scenario.ts';
+import { runFounders } from './ring/founders-scenario.ts';
 import { runSchedule } from './schedules/run-schedule.ts';
 import { runBackups } from './simulation/backup-scenario.ts';
 import { runBatches } from './simulation/batch-scenario.ts';
@@ -44,6 +45,7 @@ export function run(options: SoakOptions): Promise<SoakResult> {
         await runReplacement(seed, REPLACEMENTS[seed % REPLACEMENTS.length]!)
       ).orders,
       backups: (await runBackups(seed)).backups,
+      'commands while founders retire': (await runFounders(seed)).acknowledged,
       'Kv calls': (await runKv(seed)).length,
     };
     return {

@@ -1,0 +1,30 @@
+/** How a member with the option `ring` hands itself to that ring (ring/following-group.ts). */
+import type { Clock } from '@ds/clock';
+import { type Validator, validator } from '@ds/internal';
+import type { NodeId } from '@ds/transport';
+import type { RaftNodeHandle } from '../node/open-node.ts';
+import type { Ring } from '../ring/open-ring.ts';
+import type { Report } from './peer-protocol.ts';
+
+export interface FollowerParts {
+  /** The group's name. */
+  readonly name: string;
+  readonly node: RaftNodeHandle;
+  readonly clock: Clock;
+  /** See `CommittedMembers.read`. */
+  committedMembers(): Promise<readonly NodeId[] | undefined>;
+  reportOf(peer: NodeId): Report | undefined;
+}
+
+export interface Follower {
+  close(): void;
+}
+
+/** By the result of `openRing`, whose public type thus gains no member that a mock would lack. */
+export const followRing: WeakMap<Ring, (parts: FollowerParts) => Follower> =
+  /* @__PURE__ */ new WeakMap();
+
+export const ringKind: Validator<Ring> = /* @__PURE__ */ validator(
+  'the result of openRing, from the same copy of @ds/raft',
+  (value) => followRing.has(value as Ring),
+);

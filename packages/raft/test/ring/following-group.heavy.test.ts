@@ -1,0 +1,120 @@
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { openRaftMember } from '../../src/index.ts';
+import { followingWorld, type Program } from './following-world.ts';
+
+async function running(ids: string, program: Partial<Program> = {}) {
+  const problems: string[] = [];
+  const onProblem = (problem: string) => void problems.push(problem);
+  const place = followingWorld(1, { founders: [...'abc'], onProblem, ...program });
+  onTestFinished(() => place.world.close());
+  for (const id of ids) place.start(id);
+  await place.world.runFor(6_000);
+  const voters = (id = 'a') => place.on(id).group.status().configuration.voters.toSorted().join('');
+  return { ...place, problems, voters };
+}
+
+describe('a group that follows a ring', () => {
+  it('has five voters, replaces one that is down, and serves calls on its learners', async () => {
+    const { world, on, settle, voters, problems } = await running('abcdefg');
+    const { learners } = on('a').group.status().configuration;
+    expect([voters().length, learners.length]).toEqual([5, 2]);
+    expect(await settle(on(learners[0]!).group.propose('x'))).toBe(1);
+
+    world.crash('b');
+    await world.runFor(8_000);
+    expect(voters()).toMatch(/^[^b]{5}$/);
+    expect(problems).toEqual([]);
+  });
+
+  it.each([...'abc'])('lets %s remove itself, down to the last node', async (first) => {
+    const { world, on, settle, voters } = await running('abc');
+    const [second, last] = [...'abc'].filter((id) => id !== first) as [string, string];
+    for (const id of [first, second]) {
+      await settle(on(id).group.propose(id));
+      await settle(
+        on(id)
+          .ring.remove(id)
+          .then(() => world.crash(id)),
+      );
+    }
+    expect(await settle(on(last).group.propose(last))).toBe(3);
+    expect(voters(last)).toBe(last);
+  });
+
+  it('names a node that lacks it, and keeps a retiring voter until that node has a copy', async () => {
+    const { world, start, on, settle, voters, problems } = await running('abc');
+    start('d', { groups: [] });
+    await world.runFor(3_000);
+    const removal = on('a').ring.remove('c');
+    await world.runFor(12_000);
+    expect(voters()).toBe('abc');
+    expect(problems.join()).toContain("gets no answer from 'd'");
+    expect(problems.join()).not.toContain('can be stopped');
+
+    world.crash('d');
+    start('d');
+    await settle(removal);
+    await world.runFor(2_000);
+    expect([voters(), on('a').group.status().problem]).toEqual(['abd', undefined]);
+  });
+
+  it('names a node without the option', async () => {
+    const { world, start, problems } = await running('ab');
+    start('c', { options: { ring: undefined } });
+    await world.runFor(15_000);
+    expect(problems.join()).toContain("'c' leads it, because that node lacks the option ring");
+  });
+
+  it('keeps a member that the ring has never listed, until remove names it', async () => {
+    const options = { members: [...'abc'] };
+    const { world, on, settle, voters, problems } = await running('ab', {
+      founders: [...'ab'],
+      options,
+    });
+    world.addNode('c', ({ transport, fileSystem, clock, random }) =>
+      openRaftMember({
+        ...options,
+        transport,
+        fileSystem,
+        clock,
+        random,
+        name: 'executed',
+        directory: 'data',
+        initial: { ids: [] },
+        execute() {},
+        onProblem() {},
+      }),
+    );
+    await world.runFor(15_000);
+    expect(voters()).toBe('abc');
+    expect(problems.join()).toContain("has the member 'c', which the ring lacks");
+
+    if (on('a').group.status().leader === 'c') world.crash('c');
+    await settle(on('a').ring.remove('c'));
+    expect(voters()).toBe('ab');
+  });
+});
+
+it.each(['leader', 'follower', 'learner'])(
+  'a removed %s passes proposals and queries on, and rejects readIndex',
+  async (role) => {
+    const ids = role === 'learner' ? 'abcdef' : 'abc';
+    const { world, on, settle, problems } = await running(ids);
+    const { leader, configuration } = on('a').group.status();
+    const follower = configuration.voters.find((id) => id !== leader);
+    const id = { leader, follower, learner: configuration.learners[0] }[role]!;
+    const { ring, group } = on(id);
+    await settle(ring.remove(id));
+
+    await settle(group.propose('x'));
+    expect(await settle(group.query())).toEqual({ ids: ['x'] });
+    await expect(settle(group.readIndex())).rejects.toMatchObject({ code: 'RAFT_WRONG_IDENTITY' });
+    expect(await settle(group.query(undefined, { maxStalenessMs: 10 }))).toEqual({ ids: ['x'] });
+    await world.runFor(12_000);
+    expect(problems.filter((problem) => !problem.endsWith('it can be stopped'))).toEqual([]);
+    expect(problems.join()).not.toContain('offline');
+
+    await settle(group.close());
+    await expect(settle(group.query())).rejects.toMatchObject({ code: 'RAFT_CLOSED' });
+  },
+);

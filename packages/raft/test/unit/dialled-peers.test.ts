@@ -1,0 +1,56 @@
+import { expect, it } from 'vitest';
+import { initialConfiguration } from '../../src/configuration/configuration.ts';
+import { AddressBook } from '../../src/driver/discovery/address-book.ts';
+
+function network(links: Record<string, { url: string }> = {}) {
+  const connected = new Set<string>();
+  const transport = {
+    status: () => ({ links }),
+    peers: () => connected,
+    setPeer: (id: string, url: string) => (links[id] = { url }),
+    removePeer: (id: string) => delete links[id],
+  };
+  /** Returns a function that sets a group's members, and returns the peers that are then dialled. */
+  const group = () => {
+    const remembered = initialConfiguration([]);
+    const book = new AddressBook({
+      self: 'a',
+      transport: transport as never,
+      remembered,
+      refused: expect.unreachable,
+    });
+    return (ids: string) => {
+      const places = Object.fromEntries(
+        [...ids].map((id) => [id, { address: `ws://${id}`, disk: 1, maxMessageBytes: 0 }]),
+      );
+      book.follow(initialConfiguration([...ids], 1, places));
+      book.checkConnections();
+      return Object.keys(links).sort().join('');
+    };
+  };
+  return { transport, connected, group };
+}
+
+it('a removed member is dialled until no group has it, and again when it returns', () => {
+  const { group } = network();
+  const [one, other] = [group(), group()];
+  const dialled = [one('abc'), other('abc'), one('ab'), other('ab'), one('abc')];
+  expect(dialled).toEqual(['bc', 'bc', 'bc', 'b', 'bc']);
+});
+
+it('a removed member keeps its connection', () => {
+  const { group, connected } = network();
+  const members = group();
+  connected.add('c');
+  expect([members('abc'), members('ab')]).toEqual(['bc', 'bc']);
+  connected.clear();
+  expect(members('ab')).toBe('b');
+});
+
+it('a peer whose address the user has set is dialled after its removal', () => {
+  const { group, transport } = network({ b: { url: 'ws://b' } });
+  const members = group();
+  members('abcd');
+  transport.setPeer('c', 'ws://elsewhere');
+  expect(members('a')).toBe('bc');
+});
