@@ -82,9 +82,9 @@ export interface CacheOptions<K, V> {
    * The source of time.
    * @default systemClock
    */
-  readonly clock?: Clock;
+  readonly clock?: Clock | undefined;
   /** Returns a number in [0, 1). @default Math.random */
-  readonly random?: () => number;
+  readonly random?: (() => number) | undefined;
 }
 
 /** The argument of `Cache.resize`. A bound that is left out stays as it is. */

@@ -8,7 +8,12 @@ export {
 } from './channel-table.ts';
 export { isTracingRequests } from './diagnostics.ts';
 export { TransportError, type TransportErrorCode, type TransportErrorOptions } from './errors.ts';
-export { Requests, type RequestsOptions, type RequestsStatus } from './requests.ts';
+export {
+  Requests,
+  type RequestsInit,
+  type RequestsOptions,
+  type RequestsStatus,
+} from './requests.ts';
 export type { RequestOptions } from './rpc-client.ts';
 export type { RequestContext, RequestHandler } from './rpc-server.ts';
 export type {

@@ -62,7 +62,7 @@ export interface ClusterCacheOptions<V> extends LocalOptions<V> {
    * Called once for each owner that has never been connected, as when the view's names differ from
    * the transport's, and for each peer that keeps using another view. @default console.warn
    */
-  readonly onProblem?: (problem: string) => void;
+  readonly onProblem?: ((problem: string) => void) | undefined;
 }
 
 const { maxEntries, maxWeight, weigh, ttlMs, ttlJitter } = CACHE_FIELDS;

@@ -35,7 +35,7 @@ import {
 /** Options of {@link HybridLogicalClock}. */
 export interface HybridLogicalClockOptions {
   /** The source of physical time. @default systemClock */
-  readonly clock?: Pick<Clock, 'now' | 'monotonic'>;
+  readonly clock?: Pick<Clock, 'now' | 'monotonic'> | undefined;
   /**
    * Maximum clock skew between nodes. Remote timestamps further ahead are rejected. A backward step
    * of over a tenth of it, or a forward step of half of it, counts as a jump. 0 disables these

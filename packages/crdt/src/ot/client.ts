@@ -56,6 +56,8 @@ export interface OtDocumentOptions<Value = string, Operation = TextOperation> {
   readonly clock?: Clock | undefined;
   /** Returns a number in [0, 1), for a session id that no other client has. @default Math.random */
   readonly random?: (() => number) | undefined;
+  /** Gets the message of each problem of the open document. @default undefined */
+  readonly onProblem?: ((problem: string) => void) | undefined;
 }
 
 /** A change to a document's `value`. */
@@ -116,6 +118,7 @@ const FIELDS: Fields<OtDocumentOptions> = {
   signal,
   clock: MONOTONIC_CLOCK,
   random: callable,
+  onProblem: callable,
 };
 
 /**
@@ -138,6 +141,8 @@ export async function openOtDocument<Value = string, Operation = TextOperation>(
   const client = new Client(checked);
   try {
     await client.open();
+    const { onProblem } = checked;
+    if (onProblem) client.onProblem(({ message }) => onProblem(message));
     return client;
   } catch (error) {
     await client.close();

@@ -3,13 +3,18 @@
  * and passes requests to that document's queue (hosted-document.ts). A document stays in memory
  * while it has a session or a request.
  */
+
+import type { Clock } from '@ds/clock';
 import {
   callable,
   checkOptions,
   type Fields,
   integer,
   invokeSafely,
+  MONOTONIC_CLOCK,
+  messageOf,
   object,
+  problemReporter,
   required,
   syncFunction,
   TRANSPORT_WITH_PEERS,
@@ -53,6 +58,15 @@ export interface OtServerOptions {
   readonly maxSessionsPerPeer?: number | undefined;
   /** Receives errors of the journal and of `access`. Clients retry. @default console.warn */
   readonly onError?: ((error: unknown) => void) | undefined;
+  /**
+   * Is told of those errors, unless `onError` is given.
+   * @default console.warn
+   */
+  readonly onProblem?: ((problem: string) => void) | undefined;
+  /** Bounds the wait of `close` for reads. @default systemClock */
+  readonly clock?: Clock | undefined;
+  /** Unused. It is accepted so that all components can share one object of ports. @default undefined */
+  readonly random?: (() => number) | undefined;
 }
 
 /** The state of a server. Counts start at 0 with each server. */
@@ -82,6 +96,9 @@ const FIELDS: Fields<OtServerOptions> = {
   access: syncFunction,
   maxSessionsPerPeer: integer(1),
   onError: callable,
+  onProblem: callable,
+  clock: MONOTONIC_CLOCK,
+  random: callable,
 };
 
 /**
@@ -259,8 +276,10 @@ class Server implements OtServer {
   }
 
   #report(error: unknown): void {
-    const { onError } = this.#options;
-    if (onError === undefined) console.warn('@ds/crdt: the OT server failed a request:', error);
-    else invokeSafely('@ds/crdt: onError of serveOt', onError, error);
+    const { onError, onProblem } = this.#options;
+    const what = 'the OT server failed a request:';
+    if (onError) invokeSafely('@ds/crdt: onError of serveOt', onError, error);
+    else if (onProblem) problemReporter('@ds/crdt', onProblem)(`${what} ${messageOf(error)}`);
+    else console.warn(`@ds/crdt: ${what}`, error);
   }
 }

@@ -24,7 +24,7 @@ export class StoreBackend implements RoomBackend {
     this.rooms = new RoomTable(context.settings, { expired: (room) => void room.close() });
     this.#host = {
       ...context.settings,
-      warn: undecodableWarning(),
+      warn: undecodableWarning(settings.onProblem),
       send: (to, message) => context.clients().send(to, message),
       changed: (name) => void this.#reportChange(name),
       failed: (room, error) => this.#failed(room, error),

@@ -1,5 +1,6 @@
 /** The messages of the sync protocol. */
 
+import { problemReporter } from '@ds/internal';
 import type { CrdtError } from '../errors.ts';
 import { malformed } from '../errors.ts';
 
@@ -39,16 +40,19 @@ export function decodeSyncMessage(plain: unknown): SyncMessage {
 }
 
 /**
- * Returns a handler for rejected messages that warns on the console about the first one that could
- * not be decoded. Without it, a peer with another encoding would silently never converge.
+ * Returns a handler for rejected messages that reports the first one that could not be
+ * decoded. Without it, a peer with another encoding would silently never converge.
  */
-export function undecodableWarning(): (from: string, error: CrdtError) => void {
+export function undecodableWarning(
+  onProblem?: (problem: string) => void,
+): (from: string, error: CrdtError) => void {
+  const report = problemReporter('@ds/crdt', onProblem);
   let hasWarned = false;
   return (from, { code, message }) => {
     if (hasWarned || (code !== 'CRDT_MALFORMED' && code !== 'CRDT_FORMAT')) return;
     hasWarned = true;
-    console.warn(
-      `@ds/crdt: cannot decode a message from ${JSON.stringify(from)} (${message}): ` +
+    report(
+      `cannot decode a message from ${JSON.stringify(from)} (${message}): ` +
         'check that both run compatible versions',
     );
   };

@@ -23,9 +23,9 @@ export interface MemoryGroupOptions {
   /** As for `openRaftMember`. */
   readonly applyVersion?: string | undefined;
   /** Shared by the members and the network. @default systemClock */
-  readonly clock?: Clock;
+  readonly clock?: Clock | undefined;
   /** Returns a number in [0, 1). @default Math.random */
-  readonly random?: () => number;
+  readonly random?: (() => number) | undefined;
 }
 
 /** The members of a group in one process. */

@@ -43,9 +43,9 @@ export interface RaftNodeOptions {
   /** Connects the members. It stays open when the node closes. */
   readonly transport: RaftTransport;
   /** Drives timers and timeouts. @default systemClock */
-  readonly clock?: Clock;
+  readonly clock?: Clock | undefined;
   /** Returns a number in [0, 1). @default Math.random */
-  readonly random?: () => number;
+  readonly random?: (() => number) | undefined;
   /** Stable storage for the Raft log. Closed with the node. */
   readonly log: RaftLog;
   /** The replicated state machine. Closed with the node. */
@@ -154,7 +154,7 @@ export interface RaftNodeOptions {
    * wiped disk or a node failure. If it throws, the alert goes to the console.
    * @default console.warn
    */
-  readonly onProblem?: (problem: string) => void;
+  readonly onProblem?: ((problem: string) => void) | undefined;
   /**
    * Asked on the leader before it adds an empty node of `members` automatically. Return false for
    * one that was removed on purpose; `changeMembers` can still add it.

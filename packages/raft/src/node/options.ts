@@ -1,6 +1,6 @@
 /** Validates a node's options and fills in the defaults. */
 
-import { recoveringClock } from '@ds/clock';
+import { type Clock, recoveringClock } from '@ds/clock';
 import {
   arrayOf,
   callable,
@@ -28,6 +28,9 @@ import type { RaftNodeOptions } from './node.ts';
 type CurrentOptions = Omit<RaftNodeOptions, 'foundAlone' | 'channelName'>;
 
 export interface ResolvedOptions extends Required<CurrentOptions> {
+  readonly clock: Clock;
+  readonly random: () => number;
+  readonly onProblem: (problem: string) => void;
   /** The `name` option. */
   readonly channelName: string;
   /** The message size limit of this node's transport. */

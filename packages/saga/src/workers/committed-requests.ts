@@ -21,6 +21,7 @@ export interface CommittedRequestsOptions<Tx> {
   readonly journal: Journal<Tx>;
   readonly clock: Clock;
   onError(error: unknown): void;
+  report(problem: string): void;
 }
 
 /**
@@ -71,8 +72,8 @@ export class CommittedRequests<Tx> {
 
       onError(failure.reason);
       if (attempt === MAX_RELAY_ATTEMPTS) {
-        console.warn(
-          `@ds/saga: waits for signals are timing out although an unavailable store may have committed their signals: ${recorded(failure.reason).message}`,
+        this.#options.report(
+          `waits for signals are timing out although an unavailable store may have committed their signals: ${recorded(failure.reason).message}`,
         );
         return atMs;
       }
