@@ -32,6 +32,8 @@ export class JournalError extends CodedError<JournalErrorCode> {
    * `JOURNAL_REMOVED` for one cursor, and with `JOURNAL_CORRUPT` for a journal that must be reopened.
    */
   declare readonly isHistoryLost?: boolean | undefined;
+  /** After an aborted `close`: the number of writes that may or may not have been stored. */
+  declare readonly unconfirmed?: number;
 
   constructor(code: JournalErrorCode, message: string, options: JournalErrorOptions = {}) {
     super(code, message, options);
@@ -61,8 +63,8 @@ export function checkpointConflict(
   return new JournalError('JOURNAL_CONFLICT', message);
 }
 
-export function closed(): JournalError {
-  return new JournalError('JOURNAL_CLOSED', 'the journal is closed');
+export function closed(message = 'the journal is closed', options?: ErrorOptions): JournalError {
+  return new JournalError('JOURNAL_CLOSED', message, options);
 }
 
 /** The error for a stream reader whose next records were removed. */

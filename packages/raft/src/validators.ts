@@ -61,4 +61,7 @@ export const TAG: Fields<SessionTag> = {
 /** Options of every call that waits. */
 export const WAIT: Fields<{ readonly signal?: AbortSignal | undefined }> = { signal };
 
-export const CLOSE: Fields<{ readonly transfer?: boolean | undefined }> = { transfer: flag };
+export const CLOSE: Fields<{
+  readonly transfer?: boolean | undefined;
+  readonly signal?: AbortSignal | undefined;
+}> = { transfer: flag, signal };

@@ -55,12 +55,20 @@ export class HostedDocument {
   working: Promise<void> | undefined;
   readonly #host: Host;
   readonly #queue: Queued[] = [];
+  /** The requests that are being handled. */
+  #batch: readonly Queued[] = [];
   #sequencer: AnySequencer | undefined;
   #snapshotRevision = 0;
   #lengthSinceSnapshot = 0;
 
   constructor(host: Host) {
     this.#host = host;
+  }
+
+  /** The number of submitted operations that wait for the journal. Clients repeat theirs. */
+  get unconfirmed(): number {
+    const requests = [...this.#batch, ...this.#queue].map(({ request }) => request);
+    return new Set(requests.flatMap((each) => (each.kind === 'submit' ? [each.id] : []))).size;
   }
 
   enqueue(request: Queued['request'], reply: Reply): void {
@@ -74,6 +82,7 @@ export class HostedDocument {
     await Promise.resolve();
     while (this.#queue.length > 0) {
       const batch = this.#queue.splice(0);
+      this.#batch = batch;
       try {
         await this.#handle(batch);
       } catch (error) {
@@ -82,6 +91,7 @@ export class HostedDocument {
         for (const { reply } of batch) reply(UNAVAILABLE);
       }
     }
+    this.#batch = [];
     this.working = undefined;
     this.#host.onIdle();
   }

@@ -4,7 +4,7 @@
  * while it has a session or a request.
  */
 
-import type { Clock } from '@ds/clock';
+import { type Clock, systemClock } from '@ds/clock';
 import {
   callable,
   checkOptions,
@@ -16,10 +16,12 @@ import {
   object,
   problemReporter,
   required,
+  Shutdown,
+  type ShutdownOptions,
   syncFunction,
   TRANSPORT_WITH_PEERS,
 } from '@ds/internal';
-import { CrdtError } from '../errors.ts';
+import { CrdtError, closedError } from '../errors.ts';
 import { DocumentLog, type OtJournal } from './document-log.ts';
 import { HostedDocument, UNAVAILABLE } from './hosted-document.ts';
 import {
@@ -85,6 +87,8 @@ export interface OtServerStatus {
 export interface OtServer extends AsyncDisposable {
   /** Returns the current counts. */
   status(): OtServerStatus;
+  /** Like `close()`, until `signal` aborts. It then rejects if writes are `unconfirmed`. */
+  close(options: ShutdownOptions | undefined): Promise<void>;
   /** Finishes the queued requests and stops. The transport and the journal stay open. */
   close(): Promise<void>;
 }
@@ -138,12 +142,19 @@ class Server implements OtServer {
   readonly #documents = new Map<string, OpenDocument>();
   /** By peer, and then by session id. */
   readonly #sessions = new Map<string, Map<string, Session>>();
+  readonly #shutdown: Shutdown;
   #commits = 0;
   #rejected = 0;
   #isClosed = false;
 
   constructor(options: OtServerOptions) {
     this.#options = options;
+    this.#shutdown = new Shutdown({
+      clock: options.clock ?? systemClock,
+      error: closedError,
+      untracked: () =>
+        [...this.#documents.values()].reduce((sum, { hosted }) => sum + hosted.unconfirmed, 0),
+    });
     this.#channel = options.transport.channel(CHANNEL, decodeMessage);
     this.#channel.onMessage((peer, message) => {
       if (isRequest(message) && !this.#isClosed) this.#receive(peer, message);
@@ -161,10 +172,15 @@ class Server implements OtServer {
     return { documents, sessions, commits: this.#commits, rejected: this.#rejected };
   }
 
-  async close(): Promise<void> {
+  close(options?: ShutdownOptions): Promise<void> {
+    return this.#shutdown.close(options, () => this.#close());
+  }
+
+  async #close(): Promise<void> {
     this.#isClosed = true;
     this.#stopWatchingPeers();
-    await Promise.all([...this.#documents.values()].map(({ hosted }) => hosted.working));
+    const working = [...this.#documents.values()].map(({ hosted }) => hosted.working);
+    await this.#shutdown.wait(Promise.all(working));
     this.#channel.close();
     this.#documents.clear();
     this.#sessions.clear();
@@ -260,6 +276,7 @@ class Server implements OtServer {
 
   /** A response that is lost, also to backpressure, is made up for by the client's heartbeat. */
   #send(session: Session, response: Response): void {
+    if (this.#shutdown.givenUp.aborted) return;
     if (response.kind === 'rejected') this.#rejected += 1;
     if (this.#channel.isClosed()) return;
     const result = this.#channel.send(session.peer, addressed(session, response));

@@ -3,6 +3,8 @@
  * (store-backend.ts). A journal is shared with other servers, so a room must catch up with it, and
  * may have to be loaded again at any time (journal/journal-backend.ts).
  */
+
+import type { Shutdown } from '@ds/internal';
 import type { DocumentSchema } from '../document/api/options.ts';
 import type { DraftOf } from '../document/fields/schema.ts';
 import type { HostedRoom } from './hosted-room.ts';
@@ -47,6 +49,7 @@ export interface RoomBackend {
 /** What a backend needs from its server. */
 export interface BackendContext {
   readonly settings: RoomsSettings;
+  readonly shutdown: Shutdown;
   /** Aborts with `CRDT_CLOSED` when the server starts to close. */
   readonly closing: AbortSignal;
   /** A function, because the clients' side is created after the backend. */

@@ -24,7 +24,7 @@ export class StoreBackend implements RoomBackend {
     this.rooms = new RoomTable(context.settings, { expired: (room) => void room.close() });
     this.#host = {
       ...context.settings,
-      warn: undecodableWarning(settings.onProblem),
+      warn: undecodableWarning(context.settings.onProblem),
       send: (to, message) => context.clients().send(to, message),
       changed: (name) => void this.#reportChange(name),
       failed: (room, error) => this.#failed(room, error),
@@ -69,7 +69,8 @@ export class StoreBackend implements RoomBackend {
 
   async close(): Promise<void> {
     this.rooms.cancelTimers();
-    await Promise.all(this.rooms.loaded().map((room) => room.close()));
+    const saved = Promise.all(this.rooms.loaded().map((room) => room.close()));
+    await this.#context.shutdown.waitUnlessAborted(saved);
     for (const room of this.rooms.loaded()) this.rooms.remove(room);
   }
 

@@ -67,6 +67,10 @@ export class GroupCommit {
   #failure: JournalError | undefined;
   #end: JournalEnd;
   #group: OpenGroup;
+  /** The number of steps in the group that is being written. */
+  #committing = 0;
+  /** The number of unfinished steps that only read. */
+  #reading = 0;
 
   /**
    * @param onFailure called on a permanent failure, after which nothing is committed
@@ -109,6 +113,17 @@ export class GroupCommit {
     });
   }
 
+  /** Runs a step that changes nothing, and resolves when what it has seen is durable. */
+  read<T>(run: (group: Group) => T): Promise<T> {
+    this.#reading += 1;
+    return this.commit(run).finally(() => (this.#reading -= 1));
+  }
+
+  /** The number of changes that are queued or being written. */
+  get unconfirmed(): number {
+    return Math.max(0, this.#queue.size + this.#committing - this.#reading);
+  }
+
   /** Resolves when no commit is in flight. Never rejects. */
   idle(): Promise<void> {
     return this.#queue.idle();
@@ -132,6 +147,7 @@ export class GroupCommit {
       decide(step, group);
       return true;
     });
+    this.#committing = steps.length;
     try {
       const changed = group.appender.finish();
       const operations = group.take();
@@ -145,6 +161,7 @@ export class GroupCommit {
     } catch (cause) {
       this.#fail(cause, steps);
     }
+    this.#committing = 0;
   }
 
   /**

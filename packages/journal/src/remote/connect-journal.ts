@@ -10,6 +10,8 @@ import {
   orAborted,
   positive,
   required,
+  Shutdown,
+  type ShutdownOptions,
   TRANSPORT,
 } from '@ds/internal';
 import { type NodeId, Requests, type Transport, TransportError } from '@ds/transport';
@@ -88,6 +90,7 @@ class RemoteJournal implements Journal<never> {
   readonly #to: NodeId;
   readonly #timeoutMs: number;
   readonly #requests: Requests<Request, Response>;
+  readonly #shutdown: Shutdown;
   readonly #readers = new Set<Pages>();
   readonly #inFlight = new Set<Promise<unknown>>();
   #lastReader = 0;
@@ -102,6 +105,7 @@ class RemoteJournal implements Journal<never> {
     random = Math.random,
   }: ConnectJournalOptions) {
     this.#to = to;
+    this.#shutdown = new Shutdown({ clock, error: closed });
     this.#timeoutMs = timeoutMs;
     this.#requests = new Requests({
       transport,
@@ -116,12 +120,8 @@ class RemoteJournal implements Journal<never> {
   async append(writes: readonly StreamWrite[], options?: AppendOptions<never>): Promise<Appended> {
     const signal = withoutFunction(options);
     checkWrites(writes);
-    const answer = this.#call(['append', encodeWrites(writes)]);
-    const [position, versions, added] = (await orAborted(answer, signal)) as [
-      number,
-      readonly number[],
-      number,
-    ];
+    const answer = this.#write(['append', encodeWrites(writes)], signal);
+    const [position, versions, added] = (await answer) as [number, readonly number[], number];
     return { position, versions, added };
   }
 
@@ -138,12 +138,12 @@ class RemoteJournal implements Journal<never> {
 
   async deleteStream(stream: string): Promise<void> {
     argument('deleteStream: the stream', stream, streamName);
-    await this.#call(['deleteStream', stream]);
+    await this.#write(['deleteStream', stream]);
   }
 
   async retain(stream: string, retention: Retention): Promise<number> {
     argument('retain: the stream', stream, streamName);
-    return (await this.#call(['retain', stream, checkRetention(retention)])) as number;
+    return (await this.#write(['retain', stream, checkRetention(retention)])) as number;
   }
 
   async checkpoint(consumer: string): Promise<number> {
@@ -159,17 +159,17 @@ class RemoteJournal implements Journal<never> {
     argument('moveCheckpoint: the consumer', consumer, shortWord);
     const checked = checkCheckpointUpdate(update);
     const signal = withoutFunction(options);
-    await orAborted(this.#call(['moveCheckpoint', consumer, checked]), signal);
+    await this.#write(['moveCheckpoint', consumer, checked], signal);
   }
 
   /** Closes this client. The served journal stays open. */
-  async close(): Promise<void> {
-    if (!this.#closed) {
+  close(options?: ShutdownOptions): Promise<void> {
+    return this.#shutdown.close(options, async () => {
       this.#closed = true;
       for (const reader of this.#readers) reader.end(closed());
-    }
-    await Promise.allSettled(this.#inFlight);
-    this.#requests.close();
+      await this.#shutdown.wait(Promise.allSettled(this.#inFlight));
+      this.#requests.close();
+    });
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -198,6 +198,10 @@ class RemoteJournal implements Journal<never> {
     this.#readers.add(pages);
     if (this.#closed) pages.end(closed());
     return pages;
+  }
+
+  #write(request: Request, signal?: AbortSignal): Promise<unknown> {
+    return this.#shutdown.track(orAborted(this.#call(request), signal));
   }
 
   async #call(request: Request): Promise<unknown> {

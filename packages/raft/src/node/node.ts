@@ -232,6 +232,12 @@ export interface ReadOptions extends WaitOptions {
 export interface CloseOptions {
   /** Transfer leadership first, waiting at most one election timeout. @default true */
   readonly transfer?: boolean | undefined;
+  /**
+   * Ends the wait for the next leader. `close` still closes the files, and resolves: it never waits
+   * for pending proposals, which reject.
+   * @default undefined
+   */
+  readonly signal?: AbortSignal | undefined;
 }
 
 /**

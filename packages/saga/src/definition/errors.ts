@@ -29,6 +29,8 @@ export class SagaError extends CodedError<SagaErrorCode> {
   readonly id: string | undefined;
   /** The name of the affected step, if any. */
   readonly step: string | undefined;
+  /** After an aborted `close`: the number of writes that may or may not have been stored. */
+  declare readonly unconfirmed?: number;
 
   constructor(code: SagaErrorCode, message: string, options: SagaErrorOptions = {}) {
     super(code, message, options);

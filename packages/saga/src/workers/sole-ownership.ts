@@ -1,4 +1,6 @@
 /** Ownership in an embedded store, which only one worker has open at a time. */
+
+import type { Shutdown } from '@ds/internal';
 import { NOTHING_INTERRUPTED } from '../core/history.ts';
 import type { Ownership } from '../run/ownership.ts';
 import type { HistoryStore } from '../store/history-store.ts';
@@ -45,8 +47,9 @@ export class SoleOwnership<Tx> implements Ownership {
     return owner === this.#formerIdle ? NOTHING_INTERRUPTED : this.#formerEndMs;
   }
 
-  async close(isCutOff: boolean): Promise<void> {
+  async close(isCutOff: boolean, shutdown: Shutdown): Promise<void> {
+    if (isCutOff || this.name === '' || shutdown.aborted.aborted) return;
     // If this fails, the next worker counts the steps that were due as interrupted.
-    if (!isCutOff && this.name !== '') await this.#histories.leaveIdle(this.name).catch(() => {});
+    await shutdown.waitUnlessAborted(this.#histories.leaveIdle(this.name).catch(() => {}));
   }
 }

@@ -92,7 +92,11 @@ export class JournalLog extends RoomLog {
   }
 
   get isChanged(): boolean {
-    return this.events > this.#durableEvents || !this.isMarkWritten;
+    return !this.areEditsDurable || !this.isMarkWritten;
+  }
+
+  override get areEditsDurable(): boolean {
+    return this.events <= this.#durableEvents;
   }
 
   /**

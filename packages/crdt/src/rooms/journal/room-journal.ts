@@ -22,6 +22,10 @@ export interface RoomJournal {
       }[];
       readonly expectedVersion?: number;
     }[],
+    options?: {
+      /** Aborts the wait. */
+      readonly signal?: AbortSignal | undefined;
+    },
   ): Promise<{ readonly versions: readonly number[] }>;
   /** Yields non-empty pages of the records of a stream or a category. */
   read(options: {
