@@ -48,7 +48,10 @@ export interface DurableWatermark extends LogPosition {
   readonly disk: number;
 }
 
-/** The position before a log's first entry, with the configuration active there. */
+/**
+ * The position before a log's first entry, with the configuration active there.
+ * @advanced For a log of your own.
+ */
 export interface LogBase extends LogPosition {
   /** The membership as of this position. */
   readonly configuration: Configuration;
@@ -91,7 +94,10 @@ export interface LogWrite {
   readonly compact?: LogBase | undefined;
 }
 
-/** Sink for an incoming snapshot. */
+/**
+ * Sink for an incoming snapshot.
+ * @advanced For a log of your own.
+ */
 export interface SnapshotStage {
   /** How many bytes were written so far. */
   readonly bytes: number;
@@ -106,7 +112,10 @@ export interface SnapshotStage {
   abort(): void;
 }
 
-/** A complete, durable snapshot that awaits its restore. */
+/**
+ * A complete, durable snapshot that awaits its restore.
+ * @advanced For a log of your own.
+ */
 export interface StagedSnapshot extends LogBase {
   /** Yields the verified chunks. @throws {RaftError} `RAFT_CORRUPT` */
   chunks(): Iterable<Uint8Array>;

@@ -28,7 +28,10 @@ export type ApplyResult =
       readonly cause?: unknown;
     };
 
-/** The state as of `index`. Holds resources until released. */
+/**
+ * The state as of `index`. Holds resources until released.
+ * @advanced For a state machine of your own.
+ */
 export interface MachineSnapshot {
   /** The last entry that the snapshot includes. */
   readonly index: number;
