@@ -77,6 +77,7 @@ it('a node without a leader refuses a watch, and accepts it once it has rejoined
   await expect(view.until('more', () => false)).rejects.toThrow('the node ended the watch');
 });
 
+// simulation/leases.heavy.test.ts checks when a lease expires.
 it('keys expire with their lease, unless they were overwritten without it', {
   timeout: 120_000,
 }, async () => {
@@ -88,7 +89,6 @@ it('keys expire with their lease, unless they were overwritten without it', {
   };
   const put = (key: string, lease: string) =>
     ask(url, 'PUT', `/kv/${key}`, { body: 'x', headers: { 'DS-Lease': lease } });
-  const startedMs = performance.now();
   const [kept, left] = [await grant(LEASE_TTL_MS), await grant(LEASE_TTL_MS)];
   for (const key of ['mine', 'taken']) expect((await put(key, left)).status).toBe(201);
   expect((await put('kept', kept)).status).toBe(201);
@@ -107,8 +107,6 @@ it('keys expire with their lease, unless they were overwritten without it', {
     expect((await ask(url, 'PUT', `/leases/${kept}`)).status).toBe(200);
     await wait(100);
   }
-  // A lower bound, which a slow machine cannot violate.
-  expect(performance.now() - startedMs).toBeGreaterThan(LEASE_TTL_MS / 2);
   expect(await client.get('batched')).toBeUndefined();
   expect((await client.get('taken'))?.value.toString()).toBe('by another');
   expect((await client.get('kept'))?.value.toString()).toBe('x');

@@ -18,8 +18,6 @@ const NAMES = readdirSync(new URL('../../src/topologies', import.meta.url))
   .map((file) => basename(file, '.ts'))
   .filter((name) => name !== 'index');
 const executablePath = requireChromium();
-/** The default of `openCluster`. */
-const LEASE_MS = 5_000;
 const WITHIN = { timeout: 180_000, interval: 100 };
 
 // The runs mostly wait on timers, so they all overlap.
@@ -162,12 +160,11 @@ it.skipIf(executablePath === undefined).concurrent(
   },
 );
 
-// The bound is in real time, so this runs after the demos, and a busy machine gets further attempts.
-it("after kill -9 of a single leader, writes resume within the lock's lease plus 3 s", {
-  retry: 3,
-}, async ({ signal }) => {
+// The tests of @ds/cluster bound the pause, in simulated time.
+it('after kill -9 of a single leader, writes resume and the last one is kept', async ({
+  signal,
+}) => {
   const failover = await measureFailover(join(built.directory, 'failover.js'), signal);
   console.log(`failover with default settings: ${JSON.stringify(failover)}`);
   expect(failover.earlierWrite).toBe('before');
-  expect(failover.pauseMs).toBeLessThan(LEASE_MS + 3_000);
 });

@@ -7,7 +7,7 @@ import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { type NtpEstimate, ntpSource } from '../../src/ntp.ts';
+import { ntpSource } from '../../src/ntp.ts';
 import { responseTo } from './packets.ts';
 
 const UNPACKED = new URL('../../../../.ds/programs-chrony/usr/sbin/chronyd', import.meta.url);
@@ -53,18 +53,14 @@ function wallMinusMonotonicMs(): number {
 }
 
 describe.skipIf(CHRONYD === undefined && process.env.CI !== 'true')('against chrony', () => {
-  it('the estimate is within 1 ms of the time that both share', async () => {
+  it('the estimated interval contains the time that both share', async () => {
     const servers = [await startChrony('local stratum 8')];
     const source = ntpSource({ servers, samples: 32, spacingMs: 0 });
-    // On a busy machine every sample of a burst may be delayed. The width of the interval shows
-    // that without reference to the right answer.
-    const { earliestMs, latestMs, heardAtMs } = await vi.waitFor(async (): Promise<NtpEstimate> => {
-      const estimate = await source.measure();
-      expect(estimate.latestMs - estimate.earliestMs).toBeLessThan(1);
-      return estimate;
-    }, PATIENT);
+    const { earliestMs, latestMs, heardAtMs } = await vi.waitFor(() => source.measure(), PATIENT);
     const trueMs = heardAtMs + wallMinusMonotonicMs();
-    expect(Math.abs((earliestMs + latestMs) / 2 - trueMs)).toBeLessThan(1);
+    // A busy machine only widens the interval. The margin is for the error of `trueMs` itself.
+    expect(earliestMs).toBeLessThan(trueMs + 0.5);
+    expect(latestMs).toBeGreaterThan(trueMs - 0.5);
   });
 
   it('a server without a time source is rejected', async () => {

@@ -17,7 +17,8 @@ const KEYS = Number(GIVEN ?? 1_000);
 /** Few keys get large values, so that they still fill several tables. */
 const VALUE_BYTES = Math.max(100, Math.ceil(20e6 / KEYS));
 const PER_CALL = Math.min(1_000, Math.ceil(500_000 / VALUE_BYTES));
-const LIMIT_MS = 60_000;
+/** Only catches a hang: stores/time-bounds.heavy.test.ts checks the delay. */
+const GIVE_UP_MS = 180_000;
 /** Logs are preallocated and removed in segments of this size. */
 const SEGMENT_BYTES = 2 ** 20;
 
@@ -46,8 +47,8 @@ async function inBatches(write: (keys: string[]) => Promise<unknown>): Promise<v
 
 // An expiry is applied as a deletion, so the short run covers both.
 it.for(GIVEN ? ['deleted', 'expired'] : ['expired'])(
-  'within a minute, %s keys free nine tenths of their tables, and the logs return to their idle size',
-  { timeout: 4 * LIMIT_MS + KEYS },
+  '%s keys free nine tenths of their tables, and the logs return to their idle size',
+  { timeout: 2 * GIVE_UP_MS + KEYS },
   async (how, { expect, onTestFinished }) => {
     const directory = mkdtempSync(join(tmpdir(), 'ds-space-'));
     onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
@@ -74,8 +75,7 @@ it.for(GIVEN ? ['deleted', 'expired'] : ['expired'])(
       left.raftLog <= idle.raftLog + SEGMENT_BYTES &&
       left.engineLog <= idle.engineLog + SEGMENT_BYTES;
     const turns = await measureTurns(async () => {
-      // It waits beyond the limit, so that a failure tells by how much.
-      while (!isFreed() && performance.now() - startMs < 3 * LIMIT_MS) {
+      while (!isFreed() && performance.now() - startMs < GIVE_UP_MS) {
         await sleep(200);
         left = usage(directory);
       }
@@ -89,7 +89,6 @@ it.for(GIVEN ? ['deleted', 'expired'] : ['expired'])(
       console.table({ idle, full, left });
     }
     expect(isFreed(), JSON.stringify({ idle, full, left })).toBe(true);
-    expect(tookMs).toBeLessThan(LIMIT_MS);
     expect((await store.range()).entries).toEqual([]);
   },
 );

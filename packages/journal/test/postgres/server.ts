@@ -129,7 +129,7 @@ export async function startPostgres(): Promise<PostgresServer> {
     async startReplica(from) {
       const sockets = join(folder, `replica-${replicas.length}`);
       const copy = join(sockets, 'data');
-      const how = ['-h', folder, '-U', 'postgres', '-D', copy, '-R', '-c', 'fast'];
+      const how = ['-h', folder, '-U', 'postgres', '-D', copy, '-R', '-c', 'fast', '--no-sync'];
       if (from === 'files') {
         execFileSync('mkdir', [sockets], options);
         execFileSync('cp', ['-Rp', data, copy], options);

@@ -4,9 +4,18 @@ import { ManualClock } from '@ds/clock/memory';
 import type { ReadOptions } from '@ds/journal';
 import { openPostgresJournal } from '@ds/journal/postgres';
 import pg from 'pg';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { describeWithPostgres, type PostgresServer, startPostgres } from './server.ts';
 import { newPool, openSubject, type Subject } from './subject.ts';
+
+/** How long a reader waits before it asks a lagging replica again. */
+const LAG_LOOK_MS = 50;
+const PATIENT = { timeout: 120_000, interval: 5 };
+
+async function untilTrue(pool: pg.Pool, condition: string): Promise<void> {
+  const holds = async () => (await pool.query(`SELECT ${condition} AS holds`)).rows[0].holds;
+  await vi.waitUntil(holds, PATIENT);
+}
 
 describeWithPostgres('in PostgreSQL', () => {
   let server: PostgresServer;
@@ -142,8 +151,11 @@ describeWithPostgres('in PostgreSQL', () => {
     await append();
     const { folder } = await server.startReplica();
     const pool = newPool(folder);
-    const replica = await openPostgresJournal({ pool, schema });
+    const replicaClock = new ManualClock();
+    const timers = vi.spyOn(replicaClock, 'setTimer');
+    const replica = await openPostgresJournal({ pool, schema, clock: replicaClock });
     await pool.query('SELECT pg_wal_replay_pause()');
+    await untilTrue(pool, "pg_get_wal_replay_pause_state() = 'paused'");
     for (let i = 0; i < 3; i += 1) await append();
     const found: (readonly number[])[] = [];
     const read = async (options: ReadOptions): Promise<void> => {
@@ -156,9 +168,13 @@ describeWithPostgres('in PostgreSQL', () => {
       read(options),
       read({ ...options, follow: true }),
     ]);
-    await setTimeout(200);
+    // Each reader has found the replica behind, and waits for its next look.
+    const waits = () => timers.mock.calls.filter(([delayMs]) => delayMs === LAG_LOOK_MS).length;
+    await Promise.race([...reading, vi.waitUntil(() => waits() >= reading.length, PATIENT)]);
     expect(found).toEqual([]);
     await pool.query('SELECT pg_wal_replay_resume()');
+    await untilTrue(pool, `(SELECT count(*) FROM ${schema}.records) = 4`);
+    replicaClock.advance(LAG_LOOK_MS);
     await Promise.all(reading);
     expect(found).toEqual([[4], [4], [4], [4]]);
     // The replica cannot know whether the records are delayed or removed.
