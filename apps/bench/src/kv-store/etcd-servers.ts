@@ -11,22 +11,32 @@ export function etcdVersion(): string | undefined {
   return /\d+\.\d+\.\d+/.exec(String(spawnSync('etcd', ['--version']).stdout))?.[0];
 }
 
-/** Resolves before the members are ready. `clients` are their client ports. */
-export async function startEtcd(): Promise<{ servers: Servers; clients: number[] }> {
+/**
+ * Resolves before the members are ready. `clients` are their client ports.
+ * @param prepare creates a member's directory, given the flags that identify the member
+ */
+export async function startEtcd(
+  prepare?: (flags: string[]) => Promise<unknown>,
+): Promise<{ servers: Servers; clients: number[] }> {
   const servers = new Servers('etcd');
   const ports = await freePorts(6);
   const [clients, peers] = [ports.slice(0, 3), ports.slice(3)];
   const cluster = IDS.map((id, i) => `${id}=http://127.0.0.1:${peers[i]}`).join(',');
+  const identities = IDS.map((id, i) => [
+    ...['--name', id, '--data-dir', join(servers.folder, id), '--initial-cluster', cluster],
+    ...['--initial-advertise-peer-urls', `http://127.0.0.1:${peers[i]}`],
+  ]);
+  if (prepare) await Promise.all(identities.map((flags) => prepare(flags)));
+
   servers.start(
-    IDS.map((id, i) => {
+    identities.map((identity, i) => {
       const client = `http://127.0.0.1:${clients[i]}`;
       const peer = `http://127.0.0.1:${peers[i]}`;
       return [
         'etcd',
-        ...['--name', id, '--data-dir', join(servers.folder, id), '--log-level', 'error'],
+        ...identity,
         ...['--listen-client-urls', client, '--advertise-client-urls', client],
-        ...['--listen-peer-urls', peer, '--initial-advertise-peer-urls', peer],
-        ...['--initial-cluster', cluster, '--initial-cluster-state', 'new'],
+        ...['--listen-peer-urls', peer, '--initial-cluster-state', 'new', '--log-level', 'error'],
       ];
     }),
   );

@@ -70,6 +70,14 @@ export class Servers {
     return ticks * TICK_US;
   }
 
+  /** The resident memory of each process. */
+  residentBytes(): number[] {
+    return this.#children.map(({ pid }) => {
+      const status = readFileSync(`/proc/${pid}/status`, 'utf8');
+      return 1_024 * Number(/VmRSS:\s*(\d+)/.exec(status)![1]);
+    });
+  }
+
   async stop(): Promise<void> {
     const ended = this.#children.map((child) =>
       child.exitCode !== null || child.signalCode !== null

@@ -9,7 +9,9 @@ export type State = (typeof STATES)[number];
 
 export const WORKLOADS = [
   { name: 'puts, 64 callers', call: 'put', callers: 64, warmUpMs: 4_000 },
-  { name: 'puts, 1 caller', call: 'put', callers: 1, warmUpMs: 0 },
+  // One caller takes other paths than a batch does, which the JIT has yet to compile.
+  { name: 'puts, 1 caller, cold', call: 'put', callers: 1, warmUpMs: 0 },
+  { name: 'puts, 1 caller, warm', call: 'put', callers: 1, warmUpMs: 10_000 },
   { name: 'reads, 64 callers', call: 'get', callers: 64, warmUpMs: 1_000 },
 ] as const;
 

@@ -1,0 +1,18 @@
+/** One member process. Its arguments are its id and its directory. */
+import { openRaftMember, type RaftMember, type RaftStatus } from '@ds/raft';
+import { openLsm } from '@ds/storage-lsm';
+import connect from './connect.ts';
+import type { Row } from './workload.ts';
+
+type Answer = Pick<RaftStatus, 'self' | 'term'>;
+export type Member = RaftMember<Row[], void, void, Answer>;
+
+const member: Member = await openRaftMember<string, Row[], void, void, Answer>({
+  ...(await connect(process.argv[2])),
+  directory: process.argv[3]!,
+  openStore: ({ directory, fileSystem }) => openLsm(directory, { fileSystem }),
+  execute(transaction, rows) {
+    for (const [key, value] of rows) transaction.put(key, value);
+  },
+  query: () => ({ self: member.self, term: member.status().term }),
+});
