@@ -40,6 +40,8 @@ function privateEntry(checkout: string, id: string): string {
 /** Bundles `input` into `file`, resolving every `@ds/*` import inside `checkout`. */
 export async function bundle(input: string, checkout: string, file: string): Promise<void> {
   const entries = new Map(publicPackages(checkout).flatMap(({ entries }) => [...entries]));
+  // The entries ignore the export condition `node`.
+  entries.set('@ds/storage/platform', join(checkout, 'packages/storage/src/node-platform.ts'));
   const resolveId = {
     // Without a filter, rolldown would call into JavaScript for each of thousands of imports.
     filter: { id: /^@ds\// },

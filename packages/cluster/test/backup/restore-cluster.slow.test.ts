@@ -5,8 +5,9 @@ import { writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { reservePorts } from '@ds/internal/reserve-ports';
 import { saga } from '@ds/saga';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { backupStores } from '../../src/admin.ts';
 import { openCluster, restoreCluster } from '../../src/index.ts';
 import { openQueue, openSagas, openTopic } from '../../src/services.ts';
@@ -63,4 +64,23 @@ it('restoreCluster takes the full backup, and creates nothing without its key', 
   await restoreCluster({ ...options, encryptionKey });
   await using cluster = await open(options.directory);
   expect((await (await openQueue(cluster, 'mails')).counts()).waiting).toBe(1);
+});
+
+it('hosts that were each restored do not both keep serving', { timeout: 120_000 }, async () => {
+  const ports = await reservePorts(2);
+  const members = { a: `ws://127.0.0.1:${ports[0]}`, b: `ws://127.0.0.1:${ports[1]}` };
+  const settings = (self: string) => ({ name: 'shop', self, directory: join(root, self) });
+  const start = (self: string) =>
+    openCluster({ ...settings(self), members, key: encryptionKey, onProblem() {} });
+  for (const self of 'ab') {
+    await restoreCluster({ ...settings(self), file, encryptionKey });
+    // Alone, it serves and records its address, after which it has no news to announce.
+    await using alone = await start(self);
+    await alone.put('host', self);
+  }
+
+  await using a = await start('a');
+  await using b = await start('b');
+  const problems = () => [a, b].map((each) => each.status().problem).join();
+  await vi.waitFor(() => expect(problems()).toMatch(/another installation.*one host only/), 60_000);
 });

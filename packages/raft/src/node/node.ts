@@ -139,6 +139,7 @@ export interface RaftNodeOptions {
   /**
    * Maximum size of one snapshot chunk on the wire. It must fit in a transport message; the default
    * shrinks to fit.
+   * A chunk must cross each link within `electionTimeoutMs`.
    *
    * @default 64 KiB
    */
