@@ -245,10 +245,12 @@ function* readOperations(
 /** Marks a map entry as reverted by its creator. */
 function revertEntry(state: State, { item: maker, key, value }: Operation): void {
   const item = state.itemOf(maker);
-  const entries = item && state.container(item, key)?.entries.get(value as string);
-  const made = all(entries).findLast((each) => each.item !== undefined);
-  if (made === undefined) throw malformed('invalid operation');
-  made.isActive = false;
+  const map = item && state.container(item, key);
+  const made = all(map?.entries.get(value as string)).findLast((each) => each.item !== undefined);
+  if (map === undefined || made === undefined) throw malformed('invalid operation');
+  map.changeEntries(value as string, () => {
+    made.isActive = false;
+  });
 }
 
 /** Applies the snapshot's operations, after {@link arrange} has positioned every element. */

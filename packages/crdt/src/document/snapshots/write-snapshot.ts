@@ -47,8 +47,8 @@ import type { LoadedSnapshot } from './read-snapshot.ts';
 const VISIBLE = 1;
 /** The element is invisible, but is retained because later edits may reference it. */
 const TOMBSTONE = 2;
-/** The list for items whose original list is gone. No schema can address this key. */
-const ORPHAN_LIST = 'l';
+/** The list for items whose original list is gone. No field's name starts with a slash. */
+const ORPHAN_LIST = 'l/';
 /** Stands in for a deleted character that is retained as a tombstone. */
 const BLANK = ' ';
 
