@@ -75,10 +75,10 @@ export function eventsOf({ kind, value }: Pick<Operation, 'kind' | 'value'>): nu
 const LETTERS = ['r', 'r', 'r', 'ms', 'ms', 'l', 'l', 't', '', '', '', 't'];
 
 const KIND = 0x0f;
-const BEFORE_PARENT = 0x10;
+export const BEFORE_PARENT = 0x10;
 const BESIDE_HEAD = 0x20;
 /** Flag: the item is the one that the previous operation addressed or created. */
-const SAME_ITEM = 0x40;
+export const SAME_ITEM = 0x40;
 const KNOWN_FLAGS = 0x7f;
 
 /** The context for resolving event references within one commit. */
