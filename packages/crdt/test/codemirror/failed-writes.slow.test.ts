@@ -1,6 +1,6 @@
 // @vitest-environment jsdom
 /** An editor never goes on showing what its document lacks. */
-import { EditorState, type Extension } from '@codemirror/state';
+import { EditorState, type Extension, StateEffect } from '@codemirror/state';
 import { EditorView } from '@codemirror/view';
 import { expect, it, onTestFinished } from 'vitest';
 import { sharedText } from '../../src/codemirror.ts';
@@ -82,4 +82,44 @@ it('moves the rest of a batch past the edit of a listener', async () => {
   const first = view.state.update({ changes: { from: 0, insert: 'ab' } });
   view.dispatch([first, first.state.update({ changes: { from: 1, to: 2, insert: 'c' } })]);
   expect(both()).toEqual(['# ac', '# ac']);
+});
+
+it('keeps the caret, and a batch, between two places that a listener edits', async () => {
+  const { document, view, both } = await open();
+  view.dispatch({ changes: { from: 0, insert: '[]' }, selection: { anchor: 1 } });
+  let isAnswering = false;
+  document.onChange(() => {
+    if (isAnswering) return;
+    isAnswering = true;
+    document.change(({ note }) => {
+      note.insert(note.length, '>');
+      note.insert(0, '<');
+    });
+    isAnswering = false;
+  });
+
+  view.dispatch(view.state.replaceSelection('a'));
+  const first = view.state.update(view.state.replaceSelection('b'));
+  view.dispatch([first, first.state.update(first.state.replaceSelection('c'))]);
+  expect(both()).toEqual(['<<<[abc]>>>', '<<<[abc]>>>']);
+});
+
+it.each([
+  ['first file', 'second'],
+  ['first file', 'stale'],
+  ['', 'second'],
+])('writes nothing when a wrapper switches from "%s" and loads "%s"', async (first, insert) => {
+  const { document, view, type } = await open();
+  type(first);
+  const other = new Document({ replica: 1, schema: { note: text() } });
+  other.change(({ note }) => note.set('second'));
+
+  view.dispatch({ effects: StateEffect.reconfigure.of(sharedText(other, ['note'])) });
+  view.dispatch({ changes: { from: 0, to: first.length, insert } });
+  await Promise.resolve();
+  expect([document.value.note, other.value.note, view.state.sliceDoc()]).toEqual([
+    first,
+    'second',
+    'second',
+  ]);
 });

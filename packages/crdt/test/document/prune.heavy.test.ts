@@ -199,7 +199,8 @@ describe('a pruned document', () => {
     const key = old.keyOf(first as object);
     const editor = new TextBinding(old as never, ['todos', 0, 'note']);
     const edits: TextEdit[][] = [];
-    editor.onChange((some) => void edits.push([...some]));
+    editor.takeEdits();
+    old.onChange(() => void edits.push([...editor.takeEdits()]));
     const paths: unknown[] = [];
     old.onChange((change) => void paths.push(...change.paths));
     old.apply(alice.updateSince(old.version()));

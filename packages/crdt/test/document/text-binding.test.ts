@@ -28,8 +28,9 @@ it('an editor that applies the reported edits mirrors the text through edits and
     ];
     const shown = bound.map((each) => `${each}`);
     bound.forEach((each, nth) => {
-      each.onChange((edits) => {
-        shown[nth] = applied(shown[nth] as string, edits);
+      each.takeEdits();
+      documents[nth]!.onChange(() => {
+        shown[nth] = applied(shown[nth] as string, each.takeEdits());
       });
     });
     for (let step = 0; step < 40; step += 1) {
@@ -39,8 +40,11 @@ it('an editor that applies the reported edits mirrors the text through edits and
       const from = below(length + 1);
       const to = from + below(Math.min(4, length - from + 1));
       const choice = random();
-      if (choice < 0.5) editor.edit([{ from, to, insert: 'xyz'.slice(below(4)) }], false);
-      else if (choice < 0.6) document.undo();
+      if (choice < 0.5 && editor.isVisible) {
+        const edits = [{ from, to, insert: 'xyz'.slice(below(4)) }];
+        shown[nth] = applied(shown[nth] as string, edits);
+        editor.edit(edits, false);
+      } else if (choice < 0.6) document.undo();
       else if (choice < 0.65) document.redo();
       else if (choice < 0.7) document.change(({ notes }) => notes.length > 1 && notes.move(0, 1));
       else document.apply((nth === 0 ? two : one).updateSince(document.version()));
@@ -57,7 +61,8 @@ it('reports only the changed ranges', () => {
   document.change(({ notes }) => notes.push({ note: 'one two three' }));
   const bound = new TextBinding(document, ['notes', 0, 'note']);
   const told: unknown[] = [];
-  bound.onChange((edits) => told.push(edits));
+  bound.takeEdits();
+  document.onChange(() => told.push(bound.takeEdits()));
   document.change(({ notes }) => {
     notes.at(0).note.delete(0, 3);
     notes.at(0).note.insert(0, 'eins');

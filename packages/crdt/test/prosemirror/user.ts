@@ -42,8 +42,7 @@ export const p = (...parts: readonly (string | Node)[]): Node =>
   );
 
 /** An editor without a DOM. */
-export class User {
-  readonly document: Document<{ body: ReturnType<typeof content> }>;
+export class HeadlessEditor {
   state: EditorState;
   /** If set, collects new states instead of applying them, as a UI framework may. */
   held: EditorState[] | undefined;
@@ -51,18 +50,9 @@ export class User {
   isFocused = false;
   #bound: ReturnType<NonNullable<Plugin['spec']['view']>> | undefined;
 
-  constructor(
-    replica: number,
-    nodes: Schema = schema,
-    plugins: readonly Plugin[] = [],
-    saved?: Uint8Array,
-  ) {
-    const options = { replica, schema: { body: content(nodes) }, pruning };
-    this.document = saved ? Document.load(saved, options) : new Document(options);
-    this.state = EditorState.create({
-      schema: nodes,
-      plugins: [sharedContent(this.document, ['body']), ...plugins],
-    });
+  /** @param plugins the result of `sharedContent`, and then any others */
+  constructor(nodes: Schema, plugins: readonly Plugin[]) {
+    this.state = EditorState.create({ schema: nodes, plugins });
     this.recreatePluginView();
   }
 
@@ -100,6 +90,23 @@ export class User {
 
   undo(): void {
     undo(this.state, this.dispatch, this.view);
+  }
+}
+
+/** An editor with a document of its own. */
+export class User extends HeadlessEditor {
+  readonly document: Document<{ body: ReturnType<typeof content> }>;
+
+  constructor(
+    replica: number,
+    nodes: Schema = schema,
+    plugins: readonly Plugin[] = [],
+    saved?: Uint8Array,
+  ) {
+    const options = { replica, schema: { body: content(nodes) }, pruning };
+    const document = saved ? Document.load(saved, options) : new Document(options);
+    super(nodes, [sharedContent(document, ['body']), ...plugins]);
+    this.document = document;
   }
 }
 

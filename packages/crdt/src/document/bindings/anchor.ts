@@ -17,9 +17,9 @@ import type { EventGraph } from '../../text/event-graph.ts';
 import { type Document, type DocumentParts, partsOf } from '../api/document.ts';
 import type { DocumentSchema } from '../api/options.ts';
 import { NONE, TYPE } from '../history/operation.ts';
-import { type Container, type Item, latest } from '../state/contents.ts';
-import { type Path, pathOf } from '../state/document-change.ts';
+import { namesOf, type Path, pathOf } from '../state/document-change.ts';
 import type { State } from '../state/state.ts';
+import { resolveTextPath, type TextAddress } from './field-path.ts';
 
 /** The current path of a text and a position in it. */
 export interface PlaceInText {
@@ -39,7 +39,7 @@ export interface DerivedTexts {
     side: 'left' | 'right',
   ): string | undefined;
   /** Returns undefined if the stored text is not in this field, and null if its place is gone. */
-  placeOf(field: TextField, position: number): PlaceInText | null | undefined;
+  placeOf(field: TextAddress, position: number): PlaceInText | null | undefined;
 }
 
 /** The fields of each state that derive their texts. A field registers when it is first read. */
@@ -74,21 +74,15 @@ export function anchorAt<S extends DocumentSchema>(
     const anchor = derived.anchorAt(parts, path, position, side);
     if (anchor !== undefined) return anchor;
   }
-  const field = fieldAt(parts.state, path);
+  const field = resolveTextPath(parts, path);
   const length = parts.state.container(field.item, field.key)?.length ?? 0;
   argument('anchorAt: the position', position, integer(0, length));
   return anchorIn(parts, field, position, side);
 }
 
-/** Identifies a text by its owning item, independently of that item's position. */
-export interface TextField {
-  readonly item: Item;
-  readonly key: string;
-}
-
 export function anchorIn(
   { state, commits: { graph } }: DocumentParts,
-  { item, key }: TextField,
+  { item, key }: TextAddress,
   position: number,
   side: 'left' | 'right',
 ): string {
@@ -115,16 +109,16 @@ export function positionOf<S extends DocumentSchema>(
   }
   const above = found && pathOf(parts.state, found.item);
   if (found === undefined || above === undefined) return undefined;
-  return { path: [...above, ...found.key.slice(1).split('/')], position: found.position };
+  return { path: [...above, ...namesOf(found.key)], position: found.position };
 }
 
 /** Resolves an anchor to its text field and position. */
 export function placeOf(
   { state, commits: { graph } }: DocumentParts,
   anchor: string,
-): (TextField & { readonly position: number }) | undefined {
+): (TextAddress & { readonly position: number }) | undefined {
   const [, side, character = '', owner = '', name = ''] =
-    anchor.match(/^([<>])(\d+\.\d+)? (\d+\.\d+)? (.+)$/s) ?? [];
+    anchor.match(/^([<>])(\d+\.\d+)? (\d+\.\d+)? (.*)$/s) ?? [];
   const maker = owner === '' ? NONE : eventOf(graph, owner);
   const item = maker === undefined ? undefined : state.itemOf(maker);
   if (side === undefined || item === undefined) return undefined;
@@ -140,41 +134,6 @@ export function placeOf(
     ? elements.endOf(text.head, element)
     : elements.indexOf(text.head, element);
   return { item, key, position };
-}
-
-/** Returns the item stored under `key` in a map, if any. */
-function entryAt(map: Container | undefined, key: string): Item | undefined {
-  const newest = latest(map?.entries.get(key));
-  return newest?.exists ? newest.item : undefined;
-}
-
-/** Resolves a path to its owning item and text field. */
-export function fieldAt(state: State, path: Path): TextField {
-  let item = state.root;
-  let names: string[] = [];
-  for (const [nth, step] of path.entries()) {
-    const name = names.join('/');
-    const next =
-      typeof step === 'number'
-        ? itemAt(state, state.container(item, `l${name}`), step)
-        : entryAt(state.container(item, `m${name}`), step);
-    if (next === undefined) {
-      if (typeof step === 'number') throw new RangeError(`there is no ${path.slice(0, nth + 1)}`);
-      names.push(step);
-    } else {
-      item = next;
-      names = [];
-    }
-  }
-  if (names.length === 0) {
-    throw new RangeError(`${path.join('.') || 'the document'} is not a text field`);
-  }
-  return { item, key: `t${names.join('/')}` };
-}
-
-function itemAt(state: State, list: Container | undefined, index: number): Item | undefined {
-  const isThere = list !== undefined && Number.isInteger(index) && index >= 0;
-  return isThere && index < list.length ? state.itemAt(list, index) : undefined;
 }
 
 function nameOf(graph: EventGraph, event: number): string {

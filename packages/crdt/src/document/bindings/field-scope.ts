@@ -11,37 +11,43 @@ import type { Step, StepFilter } from '../changes/undo-stack.ts';
 import { ERASE, INSERT, MOVE, type Operation, REMOVE, TYPE, WRITE } from '../history/operation.ts';
 import type { Container, Item } from '../state/contents.ts';
 import type { State } from '../state/state.ts';
-import type { ItemBinding } from './item-binding.ts';
+import type { FieldBinding } from './field-binding.ts';
+import type { TextAddress } from './field-path.ts';
 
 /** `'field'`: an editor undoes only changes of its own field. `'document'`: any local change. */
 export type UndoScope = 'field' | 'document';
 
-/** @param name the field of `owner`, without its type letter */
-export function fieldScope(
-  document: Document<DocumentSchema>,
-  owner: ItemBinding,
-  name: string,
-): StepFilter {
-  const known = new WeakMap<Step, boolean>();
-  const isInField = (place: Pick<Container, 'item' | 'key'> | undefined): boolean => {
-    while (place && place.item !== owner.item) place = place.item.container;
-    // A key is a type letter and the field's name. `//` then starts the name of an internal part of
-    // that field, as in `body// blocks` of rich text.
-    return place !== undefined && place.key.slice(1).replace(/\/\/.*/, '') === name;
-  };
-  const changesOnlyField = (step: Step): boolean => {
+export function fieldScope(document: Document<DocumentSchema>, field: FieldBinding): StepFilter {
+  /** The answer for each step, which holds as long as the field belongs to `item`. */
+  const known = new WeakMap<Step, { item: Item; isInScope: boolean }>();
+  const changesOnly = (address: TextAddress, step: Step): boolean => {
     const { state } = partsOf(document);
     for (const operation of operationsOf(step, state, document.replica)) {
-      if (!placesOf(operation, state).every(isInField)) return false;
+      if (!placesOf(operation, state).every((place) => isInField(address, place))) return false;
     }
     return true;
   };
+
   return (step) => {
+    const address = field.visibleAddress;
     // An editor of a removed item accepts no edits, so its undo must reach the removal.
-    if (owner.path === undefined) return true;
-    if (!known.has(step)) known.set(step, changesOnlyField(step));
-    return known.get(step) as boolean;
+    if (address === undefined) return field.isRemoved;
+    let answer = known.get(step);
+    if (answer?.item !== address.item) {
+      known.set(step, (answer = { item: address.item, isInScope: changesOnly(address, step) }));
+    }
+    return answer.isInScope;
   };
+}
+
+function isInField(
+  { item, key }: TextAddress,
+  place: Pick<Container, 'item' | 'key'> | undefined,
+): boolean {
+  while (place && place.item !== item) place = place.item.container;
+  // A key is a type letter and the field's name. `//` then starts the name of an internal part of
+  // that field, as in `body// blocks` of rich text.
+  return place !== undefined && place.key.slice(1).replace(/\/\/.*/, '') === key.slice(1);
 }
 
 function* operationsOf(step: Step, { commits }: State, replica: number): Generator<Operation> {

@@ -4,7 +4,6 @@ import { type Document, type DocumentParts, partsOf } from '../api/document.ts';
 import type { DocumentSchema } from '../api/options.ts';
 import { NONE } from '../history/operation.ts';
 import type { Item } from '../state/contents.ts';
-import { type Path, pathOf } from '../state/document-change.ts';
 
 export class ItemBinding {
   readonly #document: Document<DocumentSchema>;
@@ -35,11 +34,5 @@ export class ItemBinding {
     this.#parts = now;
     this.#item = maker === NONE && !isRoot ? undefined : now.state.itemOf(maker);
     return this.#item;
-  }
-
-  /** The item's current path, or undefined if it is not visible. */
-  get path(): Path | undefined {
-    const { item } = this;
-    return item && pathOf(this.#parts.state, item);
   }
 }
