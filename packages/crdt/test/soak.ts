@@ -1,8 +1,13 @@
-/** The long simulation: `npm run soak -- crdt`. Each seed is one run of every type. */
+/**
+ * The long simulation: `npm run soak -- crdt`. Each seed is one run of every type, one generated schema
+ * and one generated editor session. `--scenario schemas` or `editors` runs only one of the last two.
+ */
 import { type SoakOptions, type SoakResult, soak } from '@ds/sim';
 import { subjects } from './classic/subjects.ts';
 import { documentKind } from './document/document-kind.ts';
 import { differenceIn } from './document/histories.ts';
+import { runSchema } from './generated/any-schema.ts';
+import { runEditors } from './generated/editor-session.ts';
 import { runOt } from './ot/scenario.ts';
 import { runJournalRooms } from './simulation/journal-rooms.ts';
 import { runRooms } from './simulation/rooms.ts';
@@ -12,7 +17,11 @@ import { undoAlone, undoAmongOthers } from './text/undo-histories.ts';
 /** The number of undo histories per seed, with one user and with several. */
 const HISTORIES = 10;
 
-export function run(options: SoakOptions): Promise<SoakResult> {
+export const scenarios: readonly string[] = ['schemas', 'editors'];
+
+export function run(options: SoakOptions, only?: string): Promise<SoakResult> {
+  if (only !== undefined) return soak(options, only === 'schemas' ? runSchema : runEditors);
+
   const kinds = [
     textKind(),
     textKind({ prunes: true }),
@@ -32,6 +41,8 @@ export function run(options: SoakOptions): Promise<SoakResult> {
     Object.assign(covered, { savedInRooms: promised, crashes: roomCrashes });
     covered.editsInSharedRooms = (await runJournalRooms(seed)).edits;
     covered.otCommits = (await runOt(seed)).commits;
+    covered.editsOfSchemas = (await runSchema(seed)).edits;
+    covered.dragsInEditors = (await runEditors(seed)).drag ?? 0;
     for (const kind of kinds) {
       const { changes, crashes, partitions, events, forgotten } = await runConvergence(kind, seed);
       for (const [name, count] of Object.entries({

@@ -1,0 +1,30 @@
+/** A seeded share of the generated programs. `npm run soak -- crdt --scenario NAME` runs more. */
+import { simulation } from '@ds/sim/vitest';
+import { expect } from 'vitest';
+import { runSchema } from './any-schema.ts';
+import { runEditors } from './editor-session.ts';
+
+function reaches(...names: readonly string[]) {
+  return (runs: readonly Record<string, number>[]): void =>
+    expect(names.filter((name) => !runs.some((run) => run[name]))).toEqual([]);
+}
+
+simulation(
+  'every schema works with every call',
+  {
+    seeds: 400,
+    minSeeds: 40,
+    evidence: reaches('moves', 'anchors', 'editors', 'earlyEditors', 'prunes', 'roomPrunes'),
+  },
+  (seed) => runSchema(seed),
+);
+
+simulation(
+  "an editor stores each command's result, however its content began",
+  {
+    seeds: 400,
+    minSeeds: 40,
+    evidence: reaches('prunedStart', 'secondUser', 'join', 'drag', 'paste', 'list'),
+  },
+  (seed) => runEditors(seed),
+);
