@@ -1,4 +1,4 @@
-/** Room servers and clients of 0.9.0, which know no compressed updates, beside the current ones. */
+/** Room servers and clients of earlier releases beside the current ones. 0.9.0 knows no compression. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -13,18 +13,20 @@ import * as current from './released-rooms.ts';
 
 type Release = typeof current;
 
-const RELEASE = '0.9.0';
+const RELEASES = ['0.9.0', '0.10.0'];
 /** Typed key by key, its history is large enough to be compressed. */
 const PAGE = 'Some ordinary words. '.repeat(150);
 
-describe.skipIf(!hasRelease(RELEASE) && process.env.CI !== 'true')(`rooms of ${RELEASE}`, () => {
+const isSkipped = !RELEASES.every(hasRelease) && process.env.CI !== 'true';
+
+describe.skipIf(isSkipped).each(RELEASES)('rooms of %s', (version) => {
   let released: Release;
 
   beforeAll(async () => {
     const directory = mkdtempSync(join(tmpdir(), 'ds-released-rooms-'));
-    const checkout = join(directory, RELEASE);
+    const checkout = join(directory, version);
     const file = join(directory, 'rooms.mjs');
-    extractRelease(RELEASE, checkout);
+    extractRelease(version, checkout);
     await bundle(fileURLToPath(new URL('released-rooms.ts', import.meta.url)), checkout, file);
     released = await import(pathToFileURL(file).href);
     return () => rmSync(directory, { recursive: true, force: true });
