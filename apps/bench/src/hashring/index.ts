@@ -16,8 +16,8 @@ export const bench: Bench = {
   peers: ['hashring', 'node-hashring', 'consistent-hash'],
   settings: { nodes: '100' },
   measures: [
-    cost('README: the owner among 3 nodes', 'CPU ns'),
-    cost('README: two replicas among 3 nodes', 'CPU ns'),
+    cost('README: the owner among 3 nodes', 'CPU ns', 'ratio >= 1.4', 'consistent-hash'),
+    cost('README: two replicas among 3 nodes', 'CPU ns', 'ratio >= 1.4', 'consistent-hash'),
     cost('README: a ring of 3 nodes is made', 'CPU ms'),
     cost('README: a fourth node joins', 'CPU ms'),
     cost('a. look-up, HashRing', 'CPU ns', 'ratio >= 10', 'hashring'),

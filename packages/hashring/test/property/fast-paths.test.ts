@@ -1,0 +1,35 @@
+/** The shortcuts of a ring's lookups give the results of the general code. */
+import fc from 'fast-check';
+import { expect, it } from 'vitest';
+import { HashRing, murmur3, preferenceList } from '../../src/index.ts';
+
+const keys = fc.string({ unit: fc.constantFrom(...'abcdefgh:0\x7f\x80é😀', '\ud800') });
+
+it('a string has the position of its UTF-8 bytes', () => {
+  fc.assert(
+    fc.property(keys, fc.nat(2 ** 32 - 1), (key, seed) => {
+      const ring = new HashRing({ epoch: 1, nodes: ['a'], points: 1, seed });
+      expect(ring.positionOf(key)).toBe(murmur3(new TextEncoder().encode(key), seed));
+    }),
+    { seed: 1, numRuns: 500 },
+  );
+});
+
+it('a short preference list is the start of the longest one', () => {
+  const weights = fc.array(fc.nat(2), { maxLength: 11 });
+  fc.assert(
+    fc.property(keys, weights, fc.integer({ min: 1, max: 9 }), (key, others, count) => {
+      const nodes = [1, ...others].map((weight, id) => ({ id: `${id}`, weight }));
+      const ring = new HashRing({ epoch: 1, nodes, points: 3 });
+      expect(preferenceList(ring, key, count)).toEqual(
+        preferenceList(ring, key, 12).slice(0, count),
+      );
+    }),
+    { seed: 1, numRuns: 300 },
+  );
+});
+
+it('the walk ends although a node has no point', () => {
+  const ring = new HashRing({ epoch: 1, nodes: ['a', { id: 'b', weight: 1e-60 }] });
+  expect(preferenceList(ring, 'key', 2)).toEqual(['a']);
+});
