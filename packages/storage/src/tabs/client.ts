@@ -74,6 +74,10 @@ export class StoreClient {
   #session: string | undefined;
   #hostChecksConditions = false;
   #storeId: string | undefined;
+  /** The latest count that a host has reported (rule 6). */
+  #writtenByOthers: number | undefined;
+  /** From the page's return until the next welcome: the last call that was made before. */
+  #lastBeforeReturn = 0;
   #silentMs = 0;
   #ticker: SharedTimer | undefined;
   #end: { readonly error: unknown } | undefined;
@@ -114,6 +118,7 @@ export class StoreClient {
       if (message.storeId === this.#storeId) this.fail(cleared(this.#options.name));
     } else if (message.type === 'replies' && message.session === this.#session) {
       this.#silentMs = 0;
+      this.#writtenByOthers = message.writtenByOthers ?? this.#writtenByOthers;
       // First, so that a writer's idle watchers have been notified of its write when that resolves.
       for (const [watch, event] of message.notices) this.#watchers.get(watch)?.add(event);
       for (const [watch] of message.notices) this.#watchers.get(watch)?.deliver();
@@ -127,12 +132,9 @@ export class StoreClient {
     this.#session = undefined;
   }
 
-  /** Withdraws every pending write (rule 6). The client must be disconnected. */
-  withdrawWrites(): void {
-    const { name: path } = this.#options;
-    const message = `a write to ${path} was not applied, because the page was left or frozen first; read the current value, and write again if needed`;
-    const error = new StorageError('STORAGE_ABORTED', message, { path });
-    for (const pending of this.#pending.values()) withdraw(pending, error);
+  /** Lets the next welcome decide on the pending writes (rule 6). The client must be disconnected. */
+  onPageReturn(): void {
+    this.#lastBeforeReturn = this.#lastNumber;
   }
 
   /** Rejects all pending and later calls with `error`. Idempotent. */
@@ -176,7 +178,7 @@ export class StoreClient {
     this.#pending.delete(number);
   }
 
-  #join({ session, storeId, kind, checksConditions }: Welcome): void {
+  #join({ session, storeId, kind, checksConditions, writtenByOthers }: Welcome): void {
     if (session === this.#session) return;
     // The host of a damaged store may not know its id.
     this.#storeId ||= storeId;
@@ -188,9 +190,20 @@ export class StoreClient {
       this.#hostChecksConditions = checksConditions === true;
       this.#lastUpdate = 0;
       this.#silentMs = 0;
+      this.#withdrawIfOvertaken(writtenByOthers);
       this.#resend();
       for (const watch of [...this.#watchers.keys()]) this.#watchers.get(watch)?.reset();
     }
+  }
+
+  #withdrawIfOvertaken(writtenByOthers: number | undefined): void {
+    const isUntouched = writtenByOthers !== undefined && writtenByOthers === this.#writtenByOthers;
+    for (const [number, pending] of this.#pending) {
+      if (isUntouched || number > this.#lastBeforeReturn) break;
+      withdraw(pending, overtaken(this.#options.name));
+    }
+    this.#writtenByOthers = writtenByOthers;
+    this.#lastBeforeReturn = 0;
   }
 
   #resend(): void {
@@ -293,6 +306,11 @@ function withdraw(pending: Pending, error: StorageError): void {
   if (request.type !== 'write' || (request.batch.length === 0 && !request.condition)) return;
   pending.call = [number, { type: 'write', batch: WITHDRAWN, durable: request.durable }];
   pending.withdrawal ??= error;
+}
+
+function overtaken(path: string): StorageError {
+  const message = `a write to ${path} was not applied, because the page was left or frozen first, and the store may have changed since; read the current value, and write again if needed`;
+  return new StorageError('STORAGE_ABORTED', message, { path });
 }
 
 function hostTooOld(path: string): StorageError {

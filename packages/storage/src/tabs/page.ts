@@ -229,10 +229,10 @@ class PageLink {
     timer.cancel();
   }
 
-  /** Withdraws writes only now, because listeners of the application still write after `pagehide`. */
+  /** Tells the client only now, because listeners of the application still write after `pagehide`. */
   #return(): void {
     if (this.#presence !== undefined) return;
-    this.client.withdrawWrites();
+    this.client.onPageReturn();
     this.#join();
   }
 

@@ -30,6 +30,8 @@ export interface Receipt {
   last: number;
   /** The writes that failed, and whose errors the client may not have received. */
   refused: (readonly [number: number, error: WireError])[];
+  /** How many of the store's operations were this client's. A host before 0.11.0 drops the count. */
+  operations?: number | undefined;
 }
 
 const encode = (value: unknown): Uint8Array => new TextEncoder().encode(JSON.stringify(value));
@@ -43,8 +45,8 @@ export function receiptKey(client: string): Uint8Array {
 export function readReceipt(store: KeyValueStore, key: Uint8Array): Receipt {
   const stored = store.get(key);
   if (stored === undefined) return { last: 0, refused: [] };
-  const { last, refused } = decode<Receipt>(stored);
-  return { last, refused };
+  const { last, refused, operations } = decode<Receipt>(stored);
+  return { last, refused, operations };
 }
 
 export function putReceipt(key: Uint8Array, receipt: Receipt, atMs: number): Operation {

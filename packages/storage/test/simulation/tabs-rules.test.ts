@@ -224,7 +224,7 @@ describe('a host', () => {
       [3, undefined],
       [4, undefined],
     ]);
-    expect(readReceipt(store, receiptKey('tab'))).toEqual({ last: 4, refused: [[2, full]] });
+    expect(readReceipt(store, receiptKey('tab'))).toMatchObject({ last: 4, refused: [[2, full]] });
   });
 
   it('that is stopped acknowledges no write in progress, and starts no other', async () => {

@@ -2,7 +2,7 @@
 import fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
 import { StorageError, typedStore } from '../../src/index.ts';
-import { settle, World } from './tabs-world.ts';
+import { sequencedStore, settle, World } from './tabs-world.ts';
 
 const increment = (count = 0): number => count + 1;
 
@@ -25,7 +25,7 @@ describe('under handovers and Back', () => {
   const check = (plant?: (world: World) => void) =>
     fc.assert(
       fc.asyncProperty(fc.array(step, { minLength: 120, maxLength: 150 }), async (steps) => {
-        const { world, tabs, db } = await started();
+        const { world, tabs, db } = await started(sequencedStore());
         plant?.(world);
         const counts: number[] = [];
         const calls: Promise<unknown>[] = [];
@@ -60,7 +60,37 @@ describe('under handovers and Back', () => {
   });
 });
 
-it('a page that returns learns the outcomes of its last saves, and applies none of them', async () => {
+describe.each(['the same host', 'a new host'])('a page that returns to %s', (host) => {
+  it.for([
+    ['nobody', undefined, 2],
+    ['a reader', undefined, 2],
+    ['another tab', 'STORAGE_ABORTED', 9],
+    ['a direct writer', 'STORAGE_ABORTED', 9],
+  ] as const)(
+    'after %s resends its writes only if they overwrite nothing',
+    async ([visitor, code, value]) => {
+      const { world, db, other } = await started(sequencedStore());
+      await world.finish(other.put('a', 0));
+      await world.finish(db.get('a'));
+      const unanswered = db.put('a', 1);
+      await world.deliver(0);
+      world.clients[0]!.disconnect();
+      const unsent = db.put('a', 2).catch((error) => error.code);
+
+      await settle();
+      if (visitor === 'a reader') await world.finish(other.get('a'));
+      if (visitor === 'another tab') await world.finish(other.put('a', 9));
+      if (visitor === 'a direct writer') await typedStore(world.store).put('a', 9);
+      if (host === 'a new host') await world.handOver();
+      world.leaveAndReturn(0);
+
+      const calls = Promise.all([unanswered, unsent, db.put('later', 1), db.get('a')]);
+      expect(await world.finish(calls)).toEqual([undefined, code, undefined, value]);
+    },
+  );
+});
+
+it('if the host counts no writes, a page that returns only learns the outcomes of its last saves', async () => {
   const { world, db } = await started();
   const calls: Promise<unknown>[] = [db.put('sent', 1)];
   await world.deliver(0);

@@ -13,6 +13,19 @@ const KIND: StoreKind = { version: PROTOCOL_VERSION, engine: 'memory', encoding:
 /** Lets all promises settle. */
 export const settle = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
+/** A store that numbers its operations, as the engines do. */
+export function sequencedStore(): KeyValueStore {
+  const store = new MemoryStore();
+  const [write, status] = [store.write.bind(store), store.status.bind(store)];
+  let lastSequence = 0;
+  store.write = async (batch, options) => {
+    await write(batch, options);
+    lastSequence += batch.length;
+  };
+  store.status = () => ({ ...status(), lastSequence });
+  return store;
+}
+
 export class World {
   readonly clock: ManualClock = new ManualClock();
   /** One queue for each direction of each tab. */
@@ -51,7 +64,7 @@ export class World {
   leaveAndReturn(tab: number): void {
     this.clients[tab]!.disconnect();
     this.queues[2 * tab + 1]!.length = 0;
-    this.clients[tab]!.withdrawWrites();
+    this.clients[tab]!.onPageReturn();
     this.#hellos[tab]!();
   }
 

@@ -105,23 +105,26 @@ it.each([
   ['visibilitychange', 'pagehide', 'pageshow'],
   ['pagehide', 'freeze', 'resume'],
   ['freeze', 'visibilitychange', 'resume'],
-])('neither a save from %s nor any other pending write is applied late', async (...types) => {
-  const page = await openPage();
-  const writes: Promise<unknown>[] = [];
-  const write = (key: string) => writes.push(codeOf(db.put(key, 1)));
-  page.targetOf(types[0]).addEventListener(types[0], () => write('save'));
-  const db = await page.connect();
-  write('earlier');
-  page.fire(types[0], types[1]);
-  write('while away');
-  page.fire(types[2]);
-  expect(await outcomeOf(Promise.all(writes))).toEqual([
-    'STORAGE_ABORTED',
-    'STORAGE_ABORTED',
-    'STORAGE_ABORTED',
-  ]);
-  expect(await db.keys()).toEqual([]);
-});
+])(
+  'if the host counts no writes, neither a save from %s nor another is applied late',
+  async (...types) => {
+    const page = await openPage();
+    const writes: Promise<unknown>[] = [];
+    const write = (key: string) => writes.push(codeOf(db.put(key, 1)));
+    page.targetOf(types[0]).addEventListener(types[0], () => write('save'));
+    const db = await page.connect();
+    write('earlier');
+    page.fire(types[0], types[1]);
+    write('while away');
+    page.fire(types[2]);
+    expect(await outcomeOf(Promise.all(writes))).toEqual([
+      'STORAGE_ABORTED',
+      'STORAGE_ABORTED',
+      'STORAGE_ABORTED',
+    ]);
+    expect(await db.keys()).toEqual([]);
+  },
+);
 
 it.each(['resume', 'visibilitychange', 'pageshow'])(
   'a write from the %s of a returning page is applied',
