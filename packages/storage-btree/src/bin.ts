@@ -7,7 +7,7 @@ import { inspect } from './inspect.ts';
 import { salvageBtreeStore } from './salvage/salvage.ts';
 
 const USAGE = `usage: storage-btree inspect FILE [--entries]
-       storage-btree salvage FILE TARGET
+       storage-btree salvage FILE TARGET [--search-all-pages]
 
 FILE is the store's directory, or the ${DATA_NAME} in it.
 
@@ -16,13 +16,21 @@ Exits with 1 if a file is damaged, or if there is no store.
 --entries  list every entry instead of only counts
 
 salvage copies what is readable of a damaged store into the empty directory TARGET,
-and lists the lost key ranges. Exits with 3 if there are any, and with 1 if it fails.`;
+and lists the lost key ranges. Exits with 3 if there are any, and with 1 if it fails.
+--search-all-pages  also copy pages that may be outdated, which can revive old values
+                    and deleted keys in the listed ranges`;
+
+const SEARCH_ALL = '--search-all-pages';
 
 const directoryOf = (path: string): string => (basename(path) === DATA_NAME ? dirname(path) : path);
 
 if (process.argv[2] === 'salvage') {
-  runSalvage(USAGE, (paths) =>
-    salvageBtreeStore({ ...paths, directory: directoryOf(paths.directory) }),
+  const searchAllPages = process.argv.includes(SEARCH_ALL);
+  runSalvage(
+    USAGE,
+    (paths) =>
+      salvageBtreeStore({ ...paths, directory: directoryOf(paths.directory), searchAllPages }),
+    [SEARCH_ALL],
   );
 } else {
   runInspect(USAGE, (target) => inspect({ ...target, directory: directoryOf(target.directory) }));

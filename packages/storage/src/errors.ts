@@ -74,6 +74,16 @@ export function isDamage(error: unknown): error is StorageError {
 }
 
 /**
+ * Whether `error` only ends the optional work of a close, which then succeeds. Missing resources, damage
+ * and an unknown codec change no file, and are reported to the reads and writes that meet them.
+ * @private
+ */
+export function postponesHousekeeping(error: unknown): boolean {
+  const isUnknownFormat = error instanceof StorageError && error.code === 'STORAGE_FORMAT';
+  return isUnknownFormat || isDamage(error) || isResourceExhausted(error);
+}
+
+/**
  * A `catch` handler for deferrable work: ignores resource exhaustion and rethrows any other error.
  */
 export function ignoreResourceExhaustion(error: unknown): void {

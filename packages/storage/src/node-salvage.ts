@@ -8,13 +8,15 @@ import type { Key } from './typed/keys.ts';
 /**
  * Runs `salvage` on the paths in the process arguments, and prints its report. The exit code is 0 for
  * a complete copy, 1 for a failure, 2 for invalid arguments, and 3 for a copy with lost ranges.
+ * @param flags the engine's own flags, which `salvage` looks up in the process arguments
  * @private
  */
 export function runSalvage(
   usage: string,
   salvage: (paths: { directory: string; target: string }) => Promise<SalvageReport>,
+  flags: readonly string[] = [],
 ): void {
-  const paths = process.argv.slice(3);
+  const paths = process.argv.slice(3).filter((each) => !flags.includes(each));
   const [directory, target] = paths;
   if (!directory || !target || paths.length > 2 || paths.some((path) => path.startsWith('-'))) {
     console.error(usage);
@@ -28,15 +30,19 @@ export function runSalvage(
   }, reportFailure);
 }
 
-function* describe({ entries, lost }: SalvageReport, target: string): Generator<string, void> {
-  const losses =
-    lost.length === 0 ? 'nothing was lost' : 'keys in these ranges may be missing or outdated:';
+function* describe(
+  { entries, lost, warnings = [] }: SalvageReport,
+  target: string,
+): Generator<string, void> {
+  const noLoss = warnings.length === 0 ? 'nothing was lost' : 'no loss was detected';
+  const losses = lost.length === 0 ? noLoss : 'keys in these ranges may be missing or outdated:';
   yield `copied ${entries} entries to ${target}; ${losses}`;
   for (const { gte, lte, typed, reason } of lost) {
     const from = gte === undefined ? 'the first key' : showBound(gte, typed.gte);
     const to = lte === undefined ? 'the last key' : showBound(lte, typed.lte);
     yield `  from ${from} to ${to}: ${reason}`;
   }
+  for (const warning of warnings) yield `warning: ${warning}`;
 }
 
 /** Never shortened, because neighbouring keys often differ only at their ends. */

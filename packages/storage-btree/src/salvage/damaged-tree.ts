@@ -11,7 +11,7 @@
  * user.
  */
 import { compareBytes, type Entry } from '@ds/storage';
-import { type LostRange, lossOf } from '@ds/storage/engine';
+import { ifReadable, type LostRange, lossOf } from '@ds/storage/engine';
 import { ofLevel } from '../pages/node-cursor.ts';
 import { readOverflow } from '../pages/overflow.ts';
 import { OVERFLOW, type Page } from '../pages/page.ts';
@@ -27,9 +27,18 @@ interface Span {
   readonly upper: Uint8Array | undefined;
 }
 
+interface Cell {
+  readonly key: Uint8Array;
+  readonly leaf: Page;
+  readonly index: number;
+}
+
 export class DamagedTree {
   /** Complete once `entries` is exhausted. */
   readonly lost: LostRange[] = [];
+  /** Whether `searchAllPages` would have read further leaves. */
+  hasSkippedLeaves = false;
+  readonly #searchAllPages: boolean;
   readonly #pager: Pager;
   readonly #meta: Meta;
   /** The losses since `#lastKey`, which the next key will bound. */
@@ -39,7 +48,8 @@ export class DamagedTree {
   #leaves: readonly FoundLeaf[] | undefined;
 
   /** `pager` must have no cache, so that it never reuses the memory of a loaded page. */
-  constructor(pager: Pager, meta: Meta) {
+  constructor(pager: Pager, meta: Meta, { searchAllPages }: { searchAllPages: boolean }) {
+    this.#searchAllPages = searchAllPages;
     this.#pager = pager;
     this.#meta = meta;
   }
@@ -76,16 +86,43 @@ export class DamagedTree {
    */
   *#bypass(tree: TreeReference, span: Span, loss: LostRange): Generator<Entry, void> {
     const gte = this.#lastKey;
+    const intact = tree.level === 0 ? [] : this.#leavesWithin(span);
+    const leaves = intact.filter(({ isDoubtful }) => this.#searchAllPages || !isDoubtful);
+    this.hasSkippedLeaves ||= leaves.length < intact.length;
+
     let found = 0;
-    for (const leaf of tree.level === 0 ? [] : this.#leavesWithin(span)) {
-      // An outdated leaf may overlap its neighbour.
-      if (this.#lastKey !== undefined && compareBytes(leaf.firstKey, this.#lastKey) <= 0) continue;
-      found += leaf.tree.entries;
-      yield* this.#visit(leaf.tree, span);
+    for (const { key, leaf, index } of this.#cellsOf(leaves)) {
+      // Pages carry no version, so of several values for a key, the first readable one is kept.
+      if (this.#lastKey !== undefined && compareBytes(key, this.#lastKey) <= 0) continue;
+      const value = this.#valueOf(leaf, index, key);
+      if (value === undefined) continue;
+      this.#endLossesAt(key);
+      this.#lastKey = key;
+      found += 1;
+      yield { key, value };
     }
 
-    const reason = `${loss.reason}; ${found} of its ${tree.entries} entries were found`;
-    this.#unbounded.push({ ...loss, gte, reason });
+    const outcome = leaves.some(({ isDoubtful }) => isDoubtful)
+      ? `it had ${tree.entries} entries, and ${found} were found in pages that may be outdated`
+      : `${found} of its ${tree.entries} entries were found`;
+    this.#unbounded.push({ ...loss, gte, reason: `${loss.reason}; ${outcome}` });
+  }
+
+  /** Merges leaves in key order. An outdated leaf may overlap many others, and must not hide them. */
+  *#cellsOf(leaves: readonly FoundLeaf[]): Generator<Cell, void> {
+    const pending: Cell[] = [];
+    for (const { tree, firstKey } of leaves) {
+      const overlap = pending.findIndex(({ key }) => compareBytes(key, firstKey) >= 0);
+      yield* pending.splice(0, overlap < 0 ? pending.length : overlap);
+
+      const leaf = ifReadable(() => this.#pager.load(tree.page, tree.checksum));
+      if (leaf === undefined) continue;
+      for (let index = 0; index < leaf.count; index += 1) {
+        pending.push({ key: leaf.key(index), leaf, index });
+      }
+      pending.sort((a, b) => compareBytes(a.key, b.key));
+    }
+    yield* pending;
   }
 
   #leavesWithin({ lower, upper }: Span): FoundLeaf[] {

@@ -34,4 +34,7 @@ it('the salvage command names the lost keys, and has an exit code for each outco
   bytes.write('!', bytes.indexOf('user 2;'));
   writeFileSync(path, bytes);
   expect(salvage(path, 'saved')).toMatch(/^3 copied 2 entries.*\n {2}from \[ 'user', 2 \] to /);
+
+  // The option only widens the search below a damaged branch.
+  expect(salvage('--search-all-pages', path, 'searched')).toMatch(/^3 copied 2 entries/);
 });

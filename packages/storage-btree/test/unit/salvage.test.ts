@@ -1,7 +1,10 @@
 import { StorageError } from '@ds/storage';
 import { MemoryFileSystem } from '@ds/storage/memory';
 import { expect, it, vi } from 'vitest';
-import { openBtree, openBtreeForest, salvageBtreeStore } from '../../src/index.ts';
+// @boundaries-ignore one suite for all engines of the repository
+import { testSalvage } from '../../../sim/test/engine-suites/salvage.ts';
+import { openBtree, openBtreeForest, openBtreeStore, salvageBtreeStore } from '../../src/index.ts';
+import { SPACE_PAGE } from '../../src/pages/page.ts';
 import { META_BYTES } from '../../src/pages/tree-file.ts';
 import { text } from '../text.ts';
 import { TINY } from '../tiny.ts';
@@ -32,6 +35,8 @@ async function missingFrom(fileSystem: MemoryFileSystem): Promise<number[]> {
   await db.store.verify();
   return missing;
 }
+
+testSalvage(openBtreeStore, salvageBtreeStore);
 
 it('an intact store is copied whole', async () => {
   const fileSystem = diskWith((await crashed()).files);
@@ -114,19 +119,19 @@ it('a tree that lost its name gets one, and no new tree inherits its entries', a
   expect((await copy.tree('new')).countRange()).toBe(0);
 });
 
-it('a full disk or an abort leaves nothing in the target', async () => {
+it('a full disk or an abort leaves only a marker in the target', async () => {
   const { files } = await crashed();
   const usedBytes = [...files.values()].reduce((sum, { length }) => sum + length, 0);
   const small = diskWith(files, new MemoryFileSystem({ maxBytes: usedBytes + 12_000 }));
   await expect(salvage(small)).rejects.toMatchObject({ code: 'STORAGE_FULL' });
-  expect(small.list('t')).toEqual([]);
+  expect(small.list('t')).toEqual(['salvage-incomplete']);
 
   const fileSystem = diskWith(files);
   const abort = new AbortController();
   const salvaging = salvage(fileSystem, { signal: abort.signal });
   abort.abort('enough');
   await expect(salvaging).rejects.toBe('enough');
-  expect(fileSystem.list('t')).toEqual([]);
+  expect(fileSystem.list('t')).toEqual(['salvage-incomplete']);
 });
 
 it('a store is never replaced, even if its first bytes are damaged', async () => {
@@ -147,4 +152,32 @@ it("a writer's commit is not reported as damage", async () => {
   // Creating the target is the first step after the meta page has been read.
   vi.spyOn(fileSystem, 'syncDirectory').mockImplementationOnce(() => db.store.checkpoint());
   await expect(salvage(fileSystem)).rejects.toMatchObject({ code: 'STORAGE_CHANGED' });
+});
+
+it('without branches and space map, a search of all pages finds every key among old leaves', async () => {
+  const original = new MemoryFileSystem();
+  const db = await openBtree('d', { ...TINY, fileSystem: original });
+  // The snapshot keeps the early leaves, each of which spans most of the keys.
+  const snapshot = db.snapshot();
+  for (const key of KEYS.map((each) => (each * 37) % 100)) {
+    await db.put(key, markOf(key));
+    if (key % 3 === 0) await db.store.checkpoint();
+  }
+  await db.store.checkpoint();
+  const files = filesOf(original);
+  snapshot.release();
+  await db.close();
+  const tree = files.get('tree.data')!;
+  for (let at = META_BYTES; at < tree.length; at += 512) {
+    const [kind, level] = tree.subarray(at + 8);
+    if (kind === SPACE_PAGE || level! > 0) tree.fill(0, at, at + 512);
+  }
+
+  const warnings = [expect.stringContaining('searchAllPages')];
+  expect(await salvage(diskWith(files))).toMatchObject({ entries: 0, warnings });
+  const fileSystem = diskWith(files);
+  const report = await salvage(fileSystem, { searchAllPages: true });
+  expect(report.warnings).toBeUndefined();
+  expect(report.lost).toMatchObject([{ gte: undefined, lte: undefined }]);
+  expect(await missingFrom(fileSystem)).toEqual([]);
 });

@@ -5,7 +5,7 @@
  * |---------------------------------------|-------------------------------------------------------|
  * | a data block                          | the keys between its intact neighbours                |
  * | another part of a table, or the file  | the table's key range                                 |
- * | a synced record of the log            | it and all later writes, whose keys are unknown       |
+ * | a record of the log                   | it and all later writes, whose keys are unknown       |
  * | the manifest                          | which files are live, so any deleted key may be back  |
  */
 import { StorageError } from '@ds/storage';
@@ -13,6 +13,7 @@ import {
   type Cursor,
   corrupt,
   decodeFileHeader,
+  examineLogTail,
   type LostRange,
   lossOf,
   Memtable,
@@ -45,6 +46,7 @@ export interface Remains {
   readonly fragments: (readonly TombstoneFragment[])[];
   /** Complete once the cursors are exhausted. */
   readonly lost: LostRange[];
+  readonly warnings: string[];
 }
 
 type ManifestState = ReturnType<typeof foldEdits>;
@@ -60,7 +62,7 @@ export function readRemains(options: Settings, tables: TableSet): Remains {
     throw new StorageError('STORAGE_NOT_FOUND', message, { path: directory });
   }
 
-  const remains: Remains = { cursors: [], fragments: [], lost: [] };
+  const remains: Remains = { cursors: [], fragments: [], lost: [], warnings: [] };
   let manifest: ManifestState | undefined;
   try {
     const { number, storeId } = readCurrent(fileSystem, directory, decisions);
@@ -121,12 +123,12 @@ function readLogs(
   numbers: readonly number[],
   manifest: ManifestState | undefined,
   { fileSystem, directory, decisions, memtableBytes }: Settings,
-  { cursors, fragments, lost }: Remains,
+  { cursors, fragments, lost, warnings }: Remains,
 ): void {
   const { logNumber = 0, flushedSequence = 0, syncedSequence = 0 } = manifest ?? {};
   let next = flushedSequence + 1;
   let synced = syncedSequence;
-  let end = { path: `${directory}/${logName(logNumber)}`, offset: 0 };
+  let end = { number: logNumber, offset: 0 };
   for (const number of new Set([...(manifest ? [logNumber] : []), ...numbers])) {
     if (number < logNumber) continue;
     const path = `${directory}/${logName(number)}`;
@@ -143,7 +145,7 @@ function readLogs(
       synced = Math.max(synced, scan.syncedSequence);
       if (manifest !== undefined && firstSequence !== next) continue;
       next = scan.nextSequence;
-      end = { path, offset: scan.endOffset };
+      end = { number, offset: scan.endOffset };
       const cursor = memtable.cursor();
       cursor.first();
       cursors.push(cursor);
@@ -153,10 +155,15 @@ function readLogs(
     }
   }
 
-  // Records after the last synced one may have been torn by a crash, which is no damage.
-  if (manifest !== undefined && synced >= next) {
+  // Without a manifest, all keys are reported already.
+  if (manifest === undefined) return;
+  if (synced >= next) {
+    const path = `${directory}/${logName(end.number)}`;
     const reason = 'a synced record is incomplete or fails its checksum';
-    lost.push(lossOf(corrupt(end.path, end.offset, reason), end.path));
+    lost.push(lossOf(corrupt(path, end.offset, reason), path));
+  } else {
+    const log = { fileSystem, directory, decisions, format: LOG_FORMAT };
+    examineLogTail(numbers, { ...end, nextSequence: next }, log, { lost, warnings });
   }
 }
 

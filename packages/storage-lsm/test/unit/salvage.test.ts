@@ -6,6 +6,8 @@ import { compareBytes } from '@ds/storage';
 import { readWholeFile } from '@ds/storage/engine';
 import type { MemoryFileSystem } from '@ds/storage/memory';
 import { describe, expect, it, onTestFinished } from 'vitest';
+// @boundaries-ignore one suite for all engines of the repository
+import { testSalvage } from '../../../sim/test/engine-suites/salvage.ts';
 import { parseFileName } from '../../src/files/file-names.ts';
 import {
   type LostRange,
@@ -43,6 +45,8 @@ const covers = ({ gte, lte }: LostRange, key: Uint8Array): boolean =>
   (!gte || compareBytes(gte, key) <= 0) && (!lte || compareBytes(key, lte) <= 0);
 
 describe('a salvage', () => {
+  testSalvage(openLsmStore, salvageLsmStore);
+
   it('changes no key outside the ranges that it reports, whichever file is damaged', async () => {
     const { fileSystem, kept } = await closedStore();
     const random = seededRandom(1);

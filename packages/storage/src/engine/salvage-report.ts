@@ -24,6 +24,22 @@ export interface SalvageReport {
     /** For a typed store: the bounds as its keys. A bound that is no such key is left open. */
     readonly typed: TypedKeyRange;
   })[];
+  /** What the operator should know besides, such as a log that ends inside a record. Absent if nothing. */
+  readonly warnings?: readonly string[];
+}
+
+/**
+ * What a salvage has found so far.
+ * @private
+ */
+export interface SalvageFindings {
+  readonly lost: LostRange[];
+  readonly warnings: string[];
+}
+
+/** @private */
+export function salvageReport(entries: number, { lost, warnings }: SalvageFindings): SalvageReport {
+  return { entries, lost: lost.map(withTypedBounds), ...(warnings.length > 0 && { warnings }) };
 }
 
 /**
