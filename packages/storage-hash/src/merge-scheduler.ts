@@ -9,6 +9,9 @@
  * are within `maxDeadRatio`. Only a write starts another pass, so the loop ends even if record
  * headers alone exceed that ratio.
  *
+ * Closing cancels the merge, and a cancelled merge frees nothing. So if a merge was already due at
+ * the open, and the process has finished none, the close merges one file.
+ *
  * On a full disk the loop frees the reserve and continues. If that is not enough, it stops until
  * the next write. Any other error fails the store.
  */
@@ -36,6 +39,7 @@ interface Request {
 
 export class Background {
   readonly #context: BackgroundOptions;
+  readonly #wasDueAtOpen: boolean;
   #running: Promise<void> | undefined;
   #isStopped = false;
   #requests: Request[] = [];
@@ -49,6 +53,7 @@ export class Background {
 
   constructor(context: BackgroundOptions) {
     this.#context = context;
+    this.#wasDueAtOpen = this.#isMergeDue();
   }
 
   get isMerging(): boolean {
@@ -97,6 +102,20 @@ export class Background {
 
   async idle(): Promise<void> {
     await this.#running;
+  }
+
+  /** Merges the oldest file on close, if that is overdue. The loop must have stopped. */
+  async catchUp(): Promise<void> {
+    const { log, options, reserve } = this.#context;
+    const isOverdue = this.#wasDueAtOpen && this.mergedFiles === 0 && this.#isMergeDue();
+    if (!isOverdue || reserve.isMissing) return;
+
+    if (log.sealed.length === 0) log.rotate();
+    if (log.hasFullFiles) await log.seal();
+    const file = options.decisions.nextToMerge(log.sealed);
+    if (file === undefined) return;
+    await mergeFile(file, { ...this.#context, onSlice: () => this.#yield().then(() => true) });
+    this.mergedFiles += 1;
   }
 
   #isMergeDue(): boolean {

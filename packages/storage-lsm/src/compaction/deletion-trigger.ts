@@ -14,13 +14,17 @@
  */
 import type { Timer } from '@ds/clock';
 import { type Batch, type FileSystem, StorageError } from '@ds/storage';
+import { Memtable } from '@ds/storage/engine';
 import { BlockCursor } from '../block/block-cursor.ts';
 import { hasAt, type Layers } from '../read/read-view.ts';
 import type { Table } from '../table/table.ts';
+import type { TableFile } from '../table/table-file.ts';
 
 /** Short, because a pending timer keeps the process alive. */
 const DELAY_MS = 2_000;
 const SAMPLES = 48;
+/** A close takes these first, and no others if none of them is deleted. */
+const PILOT_SAMPLES = 6;
 /** Its multiples spread evenly over [0, 1), and follow no period that the data may have. */
 const GOLDEN_FRACTION = 0.618033988749895;
 /** Each sample may have to open tables, which takes milliseconds, so sampling yields in between. */
@@ -50,6 +54,8 @@ export class DeletionTrigger {
   readonly #options: DeletionTriggerOptions;
   /** Whether keys were deleted since the last sample. */
   #isDue = false;
+  /** Whether the tombstones that the store had at its open have yet to be dealt with. */
+  #isOverdue: boolean;
   #timer: Timer | undefined;
   #isCompacting = false;
   #isStopped = false;
@@ -63,6 +69,7 @@ export class DeletionTrigger {
     const facts = version.levels.flat().map((table) => table.facts);
     const hasTombstones = facts.some((each) => each.tombstones + each.rangeTombstones > 0);
     if (hasTombstones || !memtable.isEmpty) this.#markDue();
+    this.#isOverdue = this.#isDue && options.clock !== undefined;
   }
 
   onWrite(batch: Batch): void {
@@ -89,6 +96,20 @@ export class DeletionTrigger {
     this.#timer?.cancel();
   }
 
+  /**
+   * Makes up for the check of a store that closes too soon after its open. If enough is deleted, it
+   * returns the tables in which it found deleted entries.
+   */
+  async findOverdue(): Promise<TableFile[]> {
+    if (!this.#isOverdue || this.#options.hasSnapshots()) return [];
+    // A deletion frees nothing before it is in a table.
+    const memtable = new Memtable(this.#options.lastSequence() + 1, 0);
+    const flushed = (): Layers => ({ ...this.#options.layers(), memtable, immutables: [] });
+    if ((await this.#sample(PILOT_SAMPLES, flushed)).length === 0) return [];
+    const found = await this.#sample(SAMPLES, flushed);
+    return found.length / SAMPLES < MIN_DELETED_SHARE ? [] : [...new Set(found)];
+  }
+
   #isLargeEnough(): boolean {
     const tableBytes = this.#options.tableBytes();
     if (tableBytes >= MIN_TABLE_BYTES) return true;
@@ -109,19 +130,12 @@ export class DeletionTrigger {
     this.#isDue = false;
     this.#isCompacting = true;
     try {
-      const clock = this.#options.clock!;
-      const cursor = new BlockSampler();
-      let sliceEndMs = clock.monotonic() + SLICE_MS;
-      let deleted = 0;
-      for (let sample = 0; sample < SAMPLES; sample += 1) {
-        const jitter = ((sample + 1) * GOLDEN_FRACTION) % 1;
-        if (this.#isDeletedAt(cursor, (sample + jitter) / SAMPLES)) deleted += 1;
-        if (clock.monotonic() < sliceEndMs) continue;
-        await new Promise<void>((resolve) => clock.setTimer(0, resolve));
-        if (this.#isStopped) return;
-        sliceEndMs = clock.monotonic() + SLICE_MS;
+      const found = await this.#sample(SAMPLES, this.#options.layers, () => this.#isStopped);
+      if (this.#isStopped) return;
+      if (found.length / SAMPLES < MIN_DELETED_SHARE) {
+        this.#isOverdue = false;
+        return;
       }
-      if (deleted / SAMPLES < MIN_DELETED_SHARE) return;
       // A snapshot was taken between two slices. Its release schedules another attempt.
       if (this.#options.hasSnapshots()) {
         this.#isDue = true;
@@ -130,6 +144,7 @@ export class DeletionTrigger {
       // Before the compaction, so that its new segment is not a recycled one of the full size.
       this.#options.removeSpareSegments();
       await this.#options.compactAll();
+      this.#isOverdue = false;
       if (this.#isStopped) return;
       this.#options.removeSpareSegments();
       this.#options.shrinkReserve();
@@ -143,22 +158,43 @@ export class DeletionTrigger {
     }
   }
 
+  /** Returns the table of each sampled key that is deleted. */
+  async #sample(
+    count: number,
+    layers: () => Layers,
+    isCancelled?: () => boolean,
+  ): Promise<TableFile[]> {
+    const clock = this.#options.clock!;
+    const cursor = new BlockSampler();
+    const found: TableFile[] = [];
+    let sliceEndMs = clock.monotonic() + SLICE_MS;
+    for (let sample = 0; sample < count && !isCancelled?.(); sample += 1) {
+      const jitter = ((sample + 1) * GOLDEN_FRACTION) % 1;
+      const table = this.#deletedAt(cursor, layers(), (sample + jitter) / count);
+      if (table !== undefined) found.push(table);
+      if (clock.monotonic() < sliceEndMs) continue;
+      await new Promise<void>((resolve) => clock.setTimer(0, resolve));
+      sliceEndMs = clock.monotonic() + SLICE_MS;
+    }
+    return found;
+  }
+
   /** Samples the key at `share` of the bytes of all tables, which may change between samples. */
-  #isDeletedAt(cursor: BlockSampler, share: number): boolean {
-    const layers = this.#options.layers();
+  #deletedAt(cursor: BlockSampler, layers: Layers, share: number): TableFile | undefined {
     const { version, tables } = layers;
-    if (!this.#isLargeEnough()) return false;
+    if (!this.#isLargeEnough()) return undefined;
     let offset = share * version.bytes;
     for (const file of version.levels.flat()) {
       const { bytes, entries } = file.facts;
       if (offset < bytes) {
         // A table without entries holds only range tombstones, and counts as deleted data.
         const key = entries === 0 ? undefined : cursor.keyAt(tables.reader(file), offset / bytes);
-        return key === undefined || !hasAt(layers, key, this.#options.lastSequence());
+        const isLive = key !== undefined && hasAt(layers, key, this.#options.lastSequence());
+        return isLive ? undefined : file;
       }
       offset -= bytes;
     }
-    return false;
+    return undefined;
   }
 }
 

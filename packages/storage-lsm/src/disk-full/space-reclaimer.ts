@@ -71,7 +71,7 @@ export class SpaceReclaimer {
     for (let level = LEVELS - 1; level >= 0; level -= 1) {
       const tables = versions.current.levels[level]!;
       for (const table of level === 0 ? tables.toReversed() : tables) {
-        await unlessFull(() => this.#trim(level, table));
+        await unlessFull(() => this.trim(level, table));
         if (this.#loop.isStopped()) return false;
         await versions.removeObsoleteTables();
       }
@@ -98,7 +98,7 @@ export class SpaceReclaimer {
   }
 
   /** Rewrites one table without its deleted entries; returns `false` if stopped. */
-  async #trim(level: number, table: TableFile): Promise<boolean> {
+  async trim(level: number, table: TableFile): Promise<boolean> {
     const { options, tables, versions, snapshots, onProgress } = this.#context;
     const above = tablesAbove(versions.current, level, table);
     if (above.length === 0) return true;
