@@ -1,5 +1,5 @@
 /** LevelDB through classic-level, with JSON values and its synchronous get. */
-import { peer, peerVersion } from '../contender.ts';
+import { peer, peerFile, peerVersion } from '../contender.ts';
 import { type Customer, END_OF_USERS, runTyped, textKey } from './workload.ts';
 
 type Entries = [string, Customer][];
@@ -27,6 +27,11 @@ await runTyped({
   name: 'classic-level',
   version: peerVersion('classic-level'),
   configuration: "valueEncoding 'json', getSync",
+  startup: {
+    cwd: peerFile('..'),
+    open: "new (await import('classic-level')).ClassicLevel(path, { valueEncoding: 'json' })",
+    key: textKey(0),
+  },
   async open(path) {
     const db = new ClassicLevel(path, { valueEncoding: 'json' });
     await db.open();

@@ -8,6 +8,11 @@ await runTyped({
   name: '@ds/storage-btree',
   version: ownVersion('@ds/storage-btree'),
   configuration: `encoding '${ENCODING}'`,
+  startup: {
+    cwd: import.meta.dirname,
+    open: `(await import('@ds/storage-btree')).openBtree(path, { encoding: '${ENCODING}' })`,
+    key: keyOf(0),
+  },
   async open(path) {
     const db = await openBtree<Customer>(path, { encoding: ENCODING });
     return {

@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import type { Measure, RoundReport } from '../bench.ts';
 import { isSelected } from '../contender.ts';
+import { measureStartup, STARTUP_MEMORY, STARTUP_TIME, type StartupProgram } from './startup.ts';
 
 const BATCH = 1_000;
 const WRITERS = 64;
@@ -20,14 +21,18 @@ export const SETTINGS = { records: '200000', encoding: 'json', keys: 'tuple' } a
 
 type Aim = Pick<Measure, 'target' | 'against'>;
 
-export function measures(get: Aim, page: Aim): Measure[] {
+export function measures(get: Aim, page: Aim, durable: Aim = {}): Measure[] {
   const rate = (name: string): Measure => ({ name, unit: 'thousand/s', better: 'higher' });
   return [
     { ...rate('get'), ...get },
-    ...['awaited put', 'durable put', 'prefix scan'].map(rate),
+    rate('awaited put'),
+    { ...rate('durable put'), ...durable },
+    rate('prefix scan'),
     { ...rate('page of 20'), ...page },
     ...['batches of 1,000', '64 writers'].map(rate),
     { name: 'peak memory', unit: 'MB', better: 'lower' },
+    { name: STARTUP_TIME, unit: 'ms', better: 'lower' },
+    { name: STARTUP_MEMORY, unit: 'MB', better: 'lower' },
   ];
 }
 
@@ -57,6 +62,7 @@ export interface Contender extends Omit<RoundReport, 'figures'> {
   open(path: string): Database | Promise<Database>;
   /** Fewer, for a library that syncs each one. @default 20_000 */
   readonly awaitedPuts?: number;
+  readonly startup?: StartupProgram;
 }
 
 const { values } = parseArgs({
@@ -72,12 +78,20 @@ export const ENCODING = values.encoding as 'json' | 'msgpack';
 const HAS_STRING_KEYS = values.keys === 'string';
 export const USER_PREFIX: string | [string] = HAS_STRING_KEYS ? 'user:' : ['user'];
 
-export async function runTyped({ open, awaitedPuts = 20_000, ...about }: Contender): Promise<void> {
+export async function runTyped({
+  open,
+  startup,
+  awaitedPuts = 20_000,
+  ...about
+}: Contender): Promise<void> {
   const directory = mkdtempSync(join(process.env.BENCH_TMP ?? tmpdir(), 'typed-bench-'));
   try {
     const db = await open(join(directory, 'db'));
     const figures = await measure(db, Number(values.records), awaitedPuts);
     await db.close();
+    if (startup !== undefined && isSelected(STARTUP_TIME, STARTUP_MEMORY)) {
+      Object.assign(figures, measureStartup(startup, join(directory, 'db')));
+    }
     console.log(JSON.stringify({ ...about, figures } satisfies RoundReport));
   } finally {
     rmSync(directory, { recursive: true, force: true });
