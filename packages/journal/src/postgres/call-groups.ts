@@ -12,6 +12,11 @@ import { systemClock } from '@ds/clock';
 import { CommitQueue } from '@ds/internal';
 
 const MAX_WAIT_MS = 100;
+/**
+ * The microtasks that a group waits for. The callers that one reply has answered take different numbers
+ * of them to make their next calls, and would otherwise be split over two statements.
+ */
+export const GATHERING_TICKS = 32;
 
 /** Returns one result for each request, in order. If it rejects, so does every call of the group. */
 type RunGroup<Request, Result> = (
@@ -27,7 +32,10 @@ interface Call<Request, Result> {
 export class CallGroups<Request, Result> {
   readonly #maxSize: number;
   readonly #runGroup: RunGroup<Request, Result>;
-  readonly #queue = new CommitQueue<Call<Request, Result>>(() => this.#sendWaiting());
+  readonly #queue = new CommitQueue<Call<Request, Result>>(
+    () => this.#sendWaiting(),
+    GATHERING_TICKS,
+  );
 
   constructor(maxSize: number, runGroup: RunGroup<Request, Result>) {
     this.#maxSize = maxSize;
