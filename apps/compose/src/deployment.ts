@@ -10,6 +10,8 @@ export interface Deployment {
   start(id: string): Promise<void>;
   /** Ends a node without a shutdown. */
   kill(id: string): Promise<void>;
+  /** Closes a node, and resolves when it has ended by itself. */
+  stop(id: string): Promise<void>;
   shop(id: string): Shop;
   sleep(ms: number): Promise<void>;
   /** Resolves like `work`, and rejects if a node fails first. The simulator's time passes only here. */

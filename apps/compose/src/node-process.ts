@@ -17,7 +17,11 @@ function openTransport({ self, key: hex, network }: Settings): Promise<Transport
   return openWebSocketTransport({ self, key, listen, ...network });
 }
 
+const CLOSE_TIMEOUT_MS = 5_000;
+
 let shop: Shop;
+let close: () => Promise<void>;
+let isClosed = false;
 
 async function open(settings: Settings): Promise<void> {
   const { self, directory } = settings;
@@ -27,14 +31,20 @@ async function open(settings: Settings): Promise<void> {
     clock: systemClock,
   };
   const onProblem = (problem: string): void => console.warn(`${self}: ${problem}`);
-  shop = new Shop(await openNode({ self, directory, ...ports, random: Math.random, onProblem }));
+  const node = await openNode({ self, directory, ...ports, random: Math.random, onProblem });
+  shop = new Shop(node);
+  close = async () => {
+    await node.close({ signal: AbortSignal.timeout(CLOSE_TIMEOUT_MS) });
+    await ports.transport.close();
+    isClosed = true;
+  };
 }
 
 async function answer({ id, method, args }: Call): Promise<Reply> {
   try {
-    const result =
-      method === 'open' ? open(args[0] as Settings) : Reflect.apply(shop[method], shop, args);
-    return { id, result: await result };
+    if (method === 'open') return { id, result: await open(args[0] as Settings) };
+    if (method === 'close') return { id, result: await close() };
+    return { id, result: await Reflect.apply(shop[method], shop, args) };
   } catch (error) {
     return { id, error: { message: String(error), code: codeOf(error) } };
   }
@@ -45,5 +55,5 @@ process.on('message', async (message: object) => {
   if (!('@ds/transport' in message)) process.send!(await answer(message as Call));
 });
 process.send!({ isListening: true });
-// A node never outlives the demo.
-process.on('disconnect', () => process.exit());
+// A node never outlives the demo. One that has closed has nothing left to run, and exits by itself.
+process.on('disconnect', () => isClosed || process.exit());

@@ -26,7 +26,7 @@ export interface Settings {
 
 export interface Call {
   readonly id: number;
-  readonly method: keyof Shop | 'open';
+  readonly method: keyof Shop | 'open' | 'close';
   readonly args: readonly unknown[];
 }
 
@@ -45,6 +45,7 @@ export class Processes implements Deployment {
   readonly #directory = mkdtempSync(join(tmpdir(), 'ds-compose-'));
   readonly #key = randomBytes(32).toString('hex');
   readonly #children = new Map<string, ChildProcess>();
+  readonly #stopping = new Set<ChildProcess>();
   readonly #waiting = new Map<number, (reply: Reply) => void>();
   readonly #failed = new AbortController();
   readonly #ended: AbortSignal;
@@ -69,6 +70,7 @@ export class Processes implements Deployment {
     child.on('exit', (code, signal) => {
       if (this.#children.get(self) !== child) return;
       this.#children.delete(self);
+      if (this.#stopping.delete(child)) return;
       this.#failed.abort(new DemoError(`Node ${self} exited with ${code ?? signal}.`));
     });
     // A cluster worker drops the messages that arrive before its program listens.
@@ -83,6 +85,16 @@ export class Processes implements Deployment {
     const child = this.#children.get(id);
     this.#children.delete(id);
     if (child?.kill('SIGKILL')) await once(child, 'exit');
+  }
+
+  async stop(id: string): Promise<void> {
+    const child = this.#children.get(id)!;
+    await this.#call(id, 'close', []);
+    this.#stopping.add(child);
+    const exited = once(child, 'exit');
+    child.disconnect();
+    const [code, signal] = await exited;
+    if (code !== 0) throw new DemoError(`Node ${id} exited with ${code ?? signal}.`);
   }
 
   shop(id: string): Shop {

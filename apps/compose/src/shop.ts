@@ -26,16 +26,16 @@ export class Shop {
   }
 
   async ownerOf(key: string): Promise<string | undefined> {
-    return this.#node.membership.view()?.ownerOf(key).node;
+    return this.#node.ring.view()?.ownerOf(key).node;
   }
 
   async ring(): Promise<{ epoch: number; nodes: string[] } | undefined> {
-    const ring = this.#node.membership.view();
+    const ring = this.#node.ring.view();
     return ring && { epoch: ring.epoch, nodes: ring.nodes.map(({ id }) => id).sort() };
   }
 
   retire(id: string): Promise<void> {
-    return this.#node.membership.retire(id);
+    return this.#node.ring.remove(id);
   }
 
   increment(counter: string): Promise<number> {

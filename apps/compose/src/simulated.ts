@@ -1,7 +1,7 @@
 /** Runs the nodes in the simulator, with its network, disks and clocks. */
 import { World } from '@ds/sim';
 import type { Deployment } from './deployment.ts';
-import { openNode } from './node.ts';
+import { openNode, type ShopNode } from './node.ts';
 import { Shop } from './shop.ts';
 
 export class Simulated implements Deployment {
@@ -17,11 +17,7 @@ export class Simulated implements Deployment {
     const world = this.#world;
     const onProblem = this.#onProblem;
     if (world.nodes.some((node) => node.id === id)) world.restart(id);
-    else
-      world.addNode(
-        id,
-        async (host) => new Shop(await openNode({ ...host, directory: 'data', onProblem })),
-      );
+    else world.addNode(id, (host) => openNode({ ...host, directory: 'data', onProblem }));
     while (world.node(id).state !== 'running') await this.sleep(50);
   }
 
@@ -29,8 +25,13 @@ export class Simulated implements Deployment {
     this.#world.crash(id);
   }
 
+  async stop(id: string): Promise<void> {
+    await this.#world.node<ShopNode>(id).handle.close();
+    this.#world.crash(id);
+  }
+
   shop(id: string): Shop {
-    return this.#world.node<Shop>(id).handle;
+    return new Shop(this.#world.node<ShopNode>(id).handle);
   }
 
   sleep(ms: number): Promise<void> {

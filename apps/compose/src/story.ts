@@ -170,7 +170,7 @@ export async function tellStory(nodes: Deployment, narrator: Narrator): Promise<
     await nodes.start(NEWCOMER);
     narrator.say(`\n${NEWCOMER} has joined under load.`);
     await first.retire(retiring);
-    await nodes.kill(retiring);
+    await nodes.stop(retiring);
     narrator.say(`${retiring} has retired.`);
     load.isOn = false;
   })();
@@ -187,4 +187,7 @@ export async function tellStory(nodes: Deployment, narrator: Narrator): Promise<
     load.wrong === 0 && writes === load.writes,
     `the ring is ${remaining.join(', ')}; ${NEWCOMER} reads ${writes} of ${load.writes} writes, and ${load.wrong} reads were stale`,
   );
+
+  await Promise.all(remaining.map((id) => nodes.stop(id)));
+  narrator.say(`\n${remaining.join(', ')} have stopped.`);
 }

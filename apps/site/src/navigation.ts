@@ -93,7 +93,8 @@ export function sectionsOf(
   const upgrading = take('Upgrading', ['UPGRADING.md', ...under('docs/upgrading').toReversed()]);
   const learn = [
     take('Start', [HOME, 'docs/install.md', 'docs/glossary.md']),
-    take('Tutorial', under('docs/tutorial')),
+    take('Tutorial', ['docs/compose.md']),
+    take('Cluster tutorial', under('docs/tutorial')),
     take('Concepts', under('docs/concepts')),
     take('Choosing', matching(/^docs\/choosing-/)),
     take('Recipes', under('docs/recipes')),

@@ -1,5 +1,5 @@
 /**
- * Follows the tutorial and each recipe as a reader would, in a project that has only the packages
+ * Follows the tutorials and each recipe as a reader would, in a project that has only the packages
  * of the page's `npm run pack` command.
  *
  * A block with `title=NAME` is saved as that file. An `sh` block is run, and must succeed. A `text`
@@ -34,6 +34,13 @@ it('the tutorial works from its first step to its last', { timeout: TIMEOUT_MS }
   );
 });
 
+it('the composed nodes fail over, join, retire and exit by themselves', {
+  timeout: TIMEOUT_MS,
+}, async (test) => {
+  if (spawnSync('curl', ['--version']).error) unavailable(test, 'curl is not installed');
+  await follow('compose', ['compose.md']);
+});
+
 it.each(pagesIn('recipes').filter((page) => page !== 'README.md'))(
   'the recipe %s prints what it says',
   { timeout: TIMEOUT_MS },
@@ -45,7 +52,7 @@ async function follow(name: string, pages: readonly string[]): Promise<void> {
   const logs = join(scratch, name, 'logs');
   const packed = installedNames(read(pages[0]!)).filter((each: string) => each.startsWith('@ds/'));
   install(project, packed);
-  if (name === 'tutorial') installTools(project);
+  if (name === 'tutorial' || name === 'compose') installTools(project);
 
   // One shell runs everything, because a step uses the variables and processes of earlier ones.
   const withFreePorts = await portMapping();

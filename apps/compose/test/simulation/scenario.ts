@@ -7,7 +7,6 @@ import { isDeepStrictEqual } from 'node:util';
 import { compareTimestamps, sleep } from '@ds/clock';
 import { HashRing } from '@ds/hashring';
 import { chaos, drawOne, type NodeEnvironment, skewClocks, World } from '@ds/sim';
-import type { OpenMembership } from '../../src/membership.ts';
 import { openNode, type ShopNode } from '../../src/node.ts';
 import { LIMIT, NODES, RESERVED } from '../../src/rules.ts';
 import { codeOf, Shop, unlessUnavailable } from '../../src/shop.ts';
@@ -34,14 +33,8 @@ export type Counts = Record<
 
 const CHAOS_MS = 2_000;
 const USER = 'ada';
+/** Fixed owners keep the limiter's bound exact. ring-scenario.ts changes them under faults. */
 const RING = new HashRing({ epoch: 1, nodes: NODES });
-
-/** A fixed ring keeps the limiter's bound exact. ring-scenario.ts changes one under faults. */
-const fixedMembership: OpenMembership = async () => ({
-  view: () => RING,
-  leases: { leaseMs: 1_000, viewLagMs: 0 },
-  retire: () => Promise.reject(new Error('the ring is fixed')),
-});
 
 export async function runShop(seed: number, mutant?: Mutant): Promise<Counts> {
   const world = new World({ seed });
@@ -49,10 +42,7 @@ export async function runShop(seed: number, mutant?: Mutant): Promise<Counts> {
   try {
     for (const id of NODES) {
       world.addNode(id, async (host) => {
-        const node = await openNode(
-          { ...host, directory: 'data', onProblem: () => {} },
-          fixedMembership,
-        );
+        const node = await openNode({ ...host, directory: 'data', onProblem: () => {} }, RING);
         const shop = new Shop({ ...node, ...mutant?.(node, host) });
         audit.startCallers(shop, host, RING.ownerOf(USER).node);
         return shop;
