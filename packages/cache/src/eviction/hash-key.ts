@@ -1,9 +1,8 @@
 /**
  * A 32-bit hash for keys of any type.
  *
- * Collisions affect only performance, so long strings are hashed only in part.
+ * It covers the whole key, because the eviction policy takes keys with one hash for one key.
  */
-const ENDS = 32;
 const FNV_PRIME = 0x01000193;
 const FNV_START = 0x811c9dc5;
 
@@ -20,7 +19,7 @@ export function hashKey(key: unknown): number {
       scratch.setFloat64(0, key);
       return mixed(scratch.getInt32(0) ^ Math.imul(scratch.getInt32(4), FNV_PRIME));
     case 'bigint':
-      return mixed(Number(BigInt.asIntN(32, key ^ (key >> 32n))));
+      return mixed(hashText(key.toString(16)));
     case 'object':
     case 'function':
       return key === null ? 1 : mixed(identityOf(key));
@@ -32,22 +31,18 @@ export function hashKey(key: unknown): number {
 }
 
 /**
- * FNV-1a over the length and both ends of a string. Even and odd characters use separate
+ * FNV-1a over the length and the characters of a string. Even and odd characters use separate
  * accumulators, which the CPU updates in parallel.
  */
 function hashText(text: string): number {
   const { length } = text;
   let even = FNV_START ^ length;
   let odd = FNV_START;
-  const first = Math.min(length, 2 * ENDS);
-  for (let i = 0; i < first - 1; i += 2) {
+  for (let i = 0; i < length - 1; i += 2) {
     even = Math.imul(even ^ text.charCodeAt(i), FNV_PRIME);
     odd = Math.imul(odd ^ text.charCodeAt(i + 1), FNV_PRIME);
   }
-  if ((first & 1) === 1) odd = Math.imul(odd ^ text.charCodeAt(first - 1), FNV_PRIME);
-  for (let i = Math.max(first, length - ENDS); i < length; i += 1) {
-    even = Math.imul(even ^ text.charCodeAt(i), FNV_PRIME);
-  }
+  if ((length & 1) === 1) odd = Math.imul(odd ^ text.charCodeAt(length - 1), FNV_PRIME);
   return even ^ Math.imul(odd, 0x9e3779b1);
 }
 

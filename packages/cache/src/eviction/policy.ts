@@ -39,7 +39,7 @@ export interface PolicyContext {
    * it.
    */
   capacity(): number;
-  /** The 32-bit hash of the key that was just looked up. */
+  /** A 32-bit hash of the whole key that was just looked up. */
   hashOf(key: unknown): number;
   /** Returns a number in [0, 1). */
   readonly random: () => number;
