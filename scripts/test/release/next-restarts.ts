@@ -1,5 +1,5 @@
 /**
- * Takes a site of Next.js through revalidations, restarts and a rebuild. A twin with the built-in
+ * Takes a site of Next.js through revalidations, restarts and rebuilds. A twin with the built-in
  * cache goes through the same events, and is the oracle for every page.
  */
 import { once } from 'node:events';
@@ -32,6 +32,9 @@ const PAGES = {
   // These two are never revalidated.
   about: pageFetching('about'),
   terms: pageFetching('terms', { cache: 'force-cache' }),
+  // It is rendered for each request, from the cached data of the page above.
+  checkout: `${pageFetching('terms', { cache: 'force-cache' })}
+export const revalidate = 0;`,
 };
 const REVALIDATE = `
 import { revalidatePath, revalidateTag } from 'next/cache';
@@ -88,9 +91,9 @@ class Site {
   }
 
   /** The text of each page, or its status if that is an error. */
-  async pages(): Promise<Record<string, unknown>> {
+  async pages(names: Iterable<string>): Promise<Record<string, unknown>> {
     const shown: Record<string, unknown> = {};
-    for (const name of Object.keys(PAGES)) {
+    for (const name of names) {
       const response = await fetch(`${this.#origin}/${name}`);
       const html = await response.text();
       shown[name] = response.ok ? /<p>(.*?)<\/p>/.exec(html)?.[1] : response.status;
@@ -118,7 +121,7 @@ export async function compareWithBuiltInCache(
   const settings = `
 const distDir = process.env.DIST_DIR;
 const handler = { cacheHandler: require.resolve('./cache-handler.mjs'), cacheMaxMemorySize: 0 };
-module.exports = { ...require('./base.cjs'), distDir, generateBuildId: () => 'constant', ...(distDir === 'ours' && handler) };`;
+module.exports = { ...require('./base.cjs'), distDir, generateBuildId: () => 'constant', ...(distDir !== 'oracle' && handler) };`;
   write(cwd, 'next.config.js', settings);
 
   const content = { price: '10', post: 'published', about: 'first', terms: 'first' };
@@ -126,14 +129,17 @@ module.exports = { ...require('./base.cjs'), distDir, generateBuildId: () => 'co
   const ours = new Site(cwd, 'ours', { ...variables, CONTENT });
   const oracle = new Site(cwd, 'oracle', { ...variables, CONTENT });
 
+  const compared = new Set(Object.keys(PAGES));
+
   async function both(step: Exclude<keyof Site, 'pages'>): Promise<void> {
     await oracle[step]();
     await ours[step]();
   }
-  async function expectPages(event: string, expected: object): Promise<void> {
-    const shown = await oracle.pages();
+  async function expectPages(event: string, texts: { terms: string }): Promise<void> {
+    const expected = { ...texts, ...(compared.has('checkout') && { checkout: texts.terms }) };
+    const shown = await oracle.pages(compared);
     expect(shown, `the built-in cache after ${event}`).toEqual(expected);
-    expect(await ours.pages(), `the handler after ${event}`).toEqual(shown);
+    expect(await ours.pages(compared), `the handler after ${event}`).toEqual(shown);
   }
   async function restartRedis(): Promise<void> {
     await redis.client().save();
@@ -150,6 +156,11 @@ module.exports = { ...require('./base.cjs'), distDir, generateBuildId: () => 'co
   // Next.js revalidates after it has responded.
   await vi.waitFor(() => expectPages('a revalidation', content), PATIENT);
 
+  const live = { ...content };
+  content.terms = 'draft';
+  await new Site(cwd, 'undeployed', { ...variables, CONTENT }).buildCleanly();
+  await expectPages('a build that is not deployed', live);
+
   // Redis has not restarted yet, so it still serves the data and the pages of the first build.
   Object.assign(content, { price: '12', post: 'edited', about: 'second', terms: 'second' });
   await both('stop');
@@ -162,6 +173,8 @@ module.exports = { ...require('./base.cjs'), distDir, generateBuildId: () => 'co
   await both('revalidate');
   await vi.waitFor(() => expectPages('a deletion', revalidated), PATIENT);
 
+  // Data does not survive a restart of Redis, so a page that shows it is no longer compared.
+  compared.delete('checkout');
   await both('stop');
   await restartRedis();
   await both('start');

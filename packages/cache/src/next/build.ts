@@ -27,7 +27,7 @@ export interface Build {
   readonly hasFingerprint: boolean;
   /** When the prerendering began. If that is unknown, 1, which precedes every revalidation. */
   readonly startedAtMs: number;
-  /** The time from which Next.js counts a page's `revalidate` period. */
+  /** `startedAtMs` if it is known, or else a file's time. A page's `revalidate` counts from it. */
   readonly lastModified: number;
   /** Whether each server keeps the results of `'use cache'` in its own memory. */
   readonly hasLocalUseCache: boolean;

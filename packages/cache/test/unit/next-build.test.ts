@@ -116,7 +116,7 @@ it.each([
   expect(fetch).toHaveNthResolvedWith(1, stored);
 });
 
-it('a build reads only its own data, and servers only what the application caches', async () => {
+it('a build and the running servers share no data', async () => {
   onTestFinished(() => void vi.unstubAllEnvs());
   const cache = new SharedMap();
   const server = startServer(cache);
@@ -130,11 +130,39 @@ it('a build reads only its own data, and servers only what the application cache
   await startServer(cache).set('cached', { kind: 'FETCH' });
   await startServer(cache).set('plain', { kind: 'FETCH' }, { isImplicitBuildTimeCache: true });
 
-  expect(await visibleTo(server)).toEqual(['served', 'cached']);
+  expect(await visibleTo(server)).toEqual(['served']);
   expect(await visibleTo(startServer(cache))).toEqual(['cached', 'plain']);
   expect(await visibleTo(startServer(cache, { [START]: undefined }))).toEqual([]);
   const inUncleanDirectory = startServer(cache, {}, { [START]: 1_000 });
   expect(await visibleTo(inUncleanDirectory)).toEqual([]);
+});
+
+it.each([
+  [
+    'its recorded start',
+    (atMs: number): [Files, Record<string, number>] => [{ [START]: `${atMs}` }, {}],
+  ],
+  [
+    'a file',
+    (atMs: number): [Files, Record<string, number>] => [
+      { [START]: undefined },
+      { '/../BUILD_ID': atMs },
+    ],
+  ],
+])('a server ignores data older than its build, dated by %s', async (_, builtAt) => {
+  vi.useFakeTimers({ toFake: ['Date'], now: 2_000 });
+  onTestFinished(() => void vi.useRealTimers());
+  const cache = new SharedMap();
+  const data = { kind: 'FETCH' };
+  await startServer(cache).set('menu', data);
+
+  vi.setSystemTime(4_000);
+  expect(await startServer(cache, ...builtAt(1_500)).get('menu', data)).not.toBeNull();
+  expect(await startServer(cache, ...builtAt(3_000)).get('menu', data)).toBeNull();
+
+  const builtOnFastClock = startServer(cache, ...builtAt(9_000));
+  await builtOnFastClock.set('menu', data);
+  expect(await builtOnFastClock.get('menu', data)).not.toBeNull();
 });
 
 it.each([
