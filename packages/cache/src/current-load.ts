@@ -30,10 +30,13 @@ export function currentLoad(): LoadNode | undefined {
 }
 
 /** Calls `work` on behalf of `load`. Call {@link noteLoadSettled} once for each such call. */
-export function runAsLoad<L extends LoadNode, R>(load: L, work: (load: L) => R): R {
+export function runAsLoad<L extends { readonly node: LoadNode }, R>(
+  load: L,
+  work: (load: L) => R,
+): R {
   unsettledLoads += 1;
   hitsUntilDisabling = 0;
-  return storage.run(load, work, load);
+  return storage.run(load.node, work, load);
 }
 
 export function noteLoadSettled(): void {

@@ -218,6 +218,9 @@ export class SharedLoads<V> {
   ): Promise<LoaderResult> {
     let keepMs = ttlMs;
     const tags: string[] = [];
+
+    // The last caller may have cancelled while the store was answering.
+    context.signal.throwIfAborted();
     const value = await load(key, {
       ...context,
       keep: (more) => {
@@ -226,6 +229,8 @@ export class SharedLoads<V> {
         for (const tag of checkedTags(this.#tier, given)) tags.push(tag);
       },
     });
+    // An aborted loader may return partial data.
+    context.signal.throwIfAborted();
 
     if (value === undefined || value === null) return { value, text: undefined, ttlMs: 0, tags };
     const written = this.#codec.serialize(value);
@@ -256,7 +261,6 @@ export class SharedLoads<V> {
       if (stamp === undefined || runs === MAX_LOADER_RUNS) {
         return { loaded: { ...loaded, ttlMs: 0 }, tags, stamp };
       }
-      context.signal.throwIfAborted();
     }
   }
 

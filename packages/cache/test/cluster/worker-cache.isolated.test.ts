@@ -2,6 +2,7 @@
 import { EventEmitter } from 'node:events';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { connectCache, serveCache } from '../../src/processes.ts';
+import { testLoaders } from '../conformance/loader-suite.ts';
 
 const { env, nextTick, getBuiltinModule: builtin } = process;
 
@@ -49,3 +50,21 @@ it('a closed cache serves no value, and a closed or invalid service frees its na
   await service.close();
   await serve({ maxEntries: 9 });
 });
+
+/** The cost of fake timers grows with the square of their number. */
+const SEEDS = 30;
+
+testLoaders(async (options) => {
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance', 'Date'] });
+  onTestFinished(() => void vi.useRealTimers());
+  const { serve, connect } = startCluster();
+  await serve({ maxEntries: options.maxEntries });
+  return {
+    caches: [await connect(options), await connect(options), await connect(options)],
+    after: (ms, act) => setTimeout(act, ms),
+    async pass(ms) {
+      // The transport sends with `setImmediate`, so the event loop must turn as the time passes.
+      for (let passedMs = 0; passedMs < ms; passedMs += 20) await vi.advanceTimersByTimeAsync(20);
+    },
+  };
+}, SEEDS);

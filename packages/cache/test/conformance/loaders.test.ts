@@ -1,0 +1,91 @@
+import { sleep } from '@ds/clock';
+import { ManualClock } from '@ds/clock/memory';
+import { MemoryNetwork } from '@ds/transport/memory';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { ClusterCache } from '../../src/cluster.ts';
+import { Cache, type Loader } from '../../src/index.ts';
+import { type LoaderRig, testLoaders } from './loader-suite.ts';
+
+function timeOf(clock: ManualClock): Omit<LoaderRig, 'caches'> {
+  return { after: (ms, act) => clock.setTimer(ms, act), pass: (ms) => clock.run(ms) };
+}
+
+/** Three nodes, of which the second owns every key. */
+async function startCluster(optionsOf: (node: string) => object = () => ({})) {
+  const clock = new ManualClock();
+  const network = new MemoryNetwork({ clock, latencyMs: 2 });
+  const view = { epoch: 1, nodes: ['a', 'owner', 'c'], ownerOf: () => ({ node: 'owner' }) };
+  const open = (node: string): ClusterCache<string> => {
+    const ports = { transport: network.join(node), view, clock };
+    const cache = new ClusterCache<string>({ maxEntries: 9, ...ports, ...optionsOf(node) });
+    onTestFinished(() => cache.close());
+    return cache;
+  };
+  const [a, owner, c] = [open('a'), open('owner'), open('c')];
+  await clock.run(5_000);
+
+  /** Fetches a key, and resolves after `ms` to the outcome by then. */
+  async function fetchFor(ms: number, cache: ClusterCache<string>, load: Loader<string, string>) {
+    const caller = new AbortController();
+    const outcome = cache.fetch('key', load, { signal: caller.signal }).catch(() => 'no value');
+    await clock.run(ms);
+    caller.abort();
+    return outcome;
+  }
+  const taking = (ms: number, value: string) => () => sleep(clock, ms).then(() => value);
+  return { clock, a, owner, c, fetchFor, taking };
+}
+
+describe('Cache', () => {
+  testLoaders(async (options) => {
+    const clock = new ManualClock();
+    return { caches: [new Cache<string, string>({ ...options, clock })], ...timeOf(clock) };
+  });
+});
+
+describe('ClusterCache', () => {
+  testLoaders(async (options) => {
+    const { clock, a, owner, c } = await startCluster(() => options);
+    return { caches: [a, owner, c], ...timeOf(clock) };
+  });
+
+  it.each([
+    ['ignores', 1],
+    ['reads', 2],
+  ])(
+    'a loader that outlasts its callers and %s its signal fills the cache in run %i',
+    async (use, runs) => {
+      const { clock, a, owner, fetchFor, taking } = await startCluster();
+      for (let run = 0; run < runs; run += 1) {
+        expect(owner.get('key')).toBeUndefined();
+        await fetchFor(250, a, (_, context) => {
+          if (use === 'reads') context.signal.throwIfAborted();
+          return taking(1_000, 'whole')();
+        });
+        await clock.run(2_000);
+      }
+      expect(owner.get('key')).toBe('whole');
+    },
+  );
+
+  it.each([
+    ['fills the cache if it ends first', false, 'first'],
+    ['is revoked by a deletion', true, undefined],
+  ])('an overdue load that gave way %s', async (_, isDeleted, cached) => {
+    const { clock, a, owner, c, fetchFor, taking } = await startCluster();
+    await fetchFor(31_000, a, taking(40_000, 'first'));
+    await fetchFor(100, c, taking(40_000, 'second'));
+    expect(c.status().loads).toBe(1);
+
+    if (isDeleted) await Promise.all([owner.delete('key'), clock.run(100)]);
+    await fetchFor(10_000, c, taking(40_000, 'third'));
+    expect(owner.get('key')).toBe(cached);
+  });
+
+  it("a load is overdue by its own node's timeout, and not by the owner's", async () => {
+    const patient = (node: string) => (node === 'a' ? { loadTimeoutMs: 60_000 } : {});
+    const { a, c, fetchFor, taking } = await startCluster(patient);
+    await fetchFor(35_000, a, taking(40_000, 'first'));
+    expect(await fetchFor(10_000, c, () => 'second')).toBe('first');
+  });
+});
