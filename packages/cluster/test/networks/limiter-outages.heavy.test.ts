@@ -1,5 +1,7 @@
 import { onTestFinished } from 'vitest';
 // @boundaries-ignore one suite holds for the limiters of both packages
+import { testLogins } from '../../../ratelimit/test/conformance/login-suite.ts';
+// @boundaries-ignore one suite holds for the limiters of both packages
 import {
   type OutageRig,
   testBlocksInOutages,
@@ -22,5 +24,6 @@ async function open(policy: SharedLimiterOptions): Promise<OutageRig> {
   };
 }
 
+testLogins(open);
 testOutages(open);
 testBlocksInOutages(open);

@@ -21,6 +21,11 @@ export class ServerHealth {
     this.#clock = clock;
   }
 
+  /** Whether the server's latest problem is that it only serves reads. */
+  get isRejectingWrites(): boolean {
+    return this.problem !== undefined && this.#isRejectingWrites;
+  }
+
   /** Whether the next call should also read the eviction policy. */
   shouldInspect(): boolean {
     const nowMs = this.#clock.monotonic();

@@ -2,9 +2,10 @@
 import { ManualClock } from '@ds/clock/memory';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { rateLimitFetch } from '../../src/http.ts';
-import type { AsyncLimiter } from '../../src/index.ts';
+import type { AsyncLimiter, Decision } from '../../src/index.ts';
 
 interface Subject extends AsyncLimiter {
+  peek?(key: string): Promise<Decision>;
   refund(key: string, cost?: number): Promise<void>;
   penalize(key: string, cost?: number): Promise<void>;
   block?(key: string, durationMs: number): Promise<void>;
@@ -22,13 +23,13 @@ export interface OutageRig {
   pass(ms: number): unknown;
 }
 
-type Open = (policy: typeof POLICY & { readonly blockMs?: number }) => Promise<OutageRig>;
+export type Open = (policy: typeof POLICY & { readonly blockMs?: number }) => Promise<OutageRig>;
 
 const POLICY = { limit: 3, per: 'day' } as const;
 const BLOCKING = { ...POLICY, blockMs: 1e9 };
 const KEYS = ['', '__proto__', 'a', 'a\0', '{a}', 'é', '😀', '\ud800', 'k'.repeat(1_024)];
 /** Long enough for every limiter to probe again. */
-const PROBE_MS = 6_000;
+export const PROBE_MS = 6_000;
 
 async function admittedOf(attempts: number, rig: OutageRig, key: string): Promise<number> {
   const decisions = Array.from({ length: attempts }, () => rig.limiter.decide(key));
@@ -91,6 +92,34 @@ export function testBlocksInOutages(open: Open): void {
       expect(await admittedOf(1, rig, 'ada')).toBe(1);
       await expectUnavailable(rig, rig.limiter.reset!('ada'));
     }
+  });
+
+  it('the refunds of an outage cancel no earlier wrong passwords', async () => {
+    const rig = await open(POLICY);
+    await admittedOf(2, rig, 'ada');
+    rig.stall();
+    for (let logins = 0; logins < 4; logins += 1) {
+      await admittedOf(1, rig, 'ada');
+      await expectUnavailable(rig, rig.limiter.refund('ada'));
+    }
+
+    await rig.resume();
+    await rig.pass(PROBE_MS);
+    expect((await rig.run(rig.limiter.peek!('ada'))).remaining).toBe(1);
+  });
+
+  it('a request that was in progress when the outage began is refunded, also in a burst', async () => {
+    const rig = await open(POLICY);
+    await admittedOf(1, rig, 'ada');
+    rig.stall();
+    await admittedOf(1, rig, 'reveals the outage');
+    const burst = Array.from({ length: 2_100 }, () => rig.limiter.decide('another user'));
+    await expectUnavailable(rig, rig.limiter.refund('ada'));
+    await rig.run(Promise.all(burst));
+
+    await rig.resume();
+    await rig.pass(PROBE_MS);
+    expect((await rig.run(rig.limiter.peek!('ada'))).remaining).toBe(3);
   });
 
   it('a block from before or during an outage holds until a reset', async () => {

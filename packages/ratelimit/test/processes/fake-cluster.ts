@@ -42,7 +42,7 @@ export class FakeCluster extends EventEmitter {
   readonly #toPrimary: Channel[] = [];
 
   stallPrimary(): void {
-    for (const channel of this.#toPrimary) channel.unread = [];
+    for (const channel of this.#toPrimary) channel.unread ??= [];
   }
 
   resumePrimary(): void {

@@ -5,6 +5,7 @@ import { nextQuotaMs } from '../../src/next-quota.ts';
 import { type Answer, type Batch, openExchange, SERVICE } from '../../src/processes/messages.ts';
 import { connectLimiter, serveLimiters, type WorkerLimiterOptions } from '../../src/processes.ts';
 import { reserve } from '../../src/reservations.ts';
+import { testLogins } from '../conformance/login-suite.ts';
 import { type OutageRig, testBlocksInOutages, testOutages } from '../conformance/outage-suite.ts';
 import { FakeCluster, promptly } from './fake-cluster.ts';
 
@@ -175,6 +176,7 @@ describe('with a primary that stalls', () => {
     };
   }
 
+  testLogins(open);
   testOutages(open);
   testBlocksInOutages(open);
 });
