@@ -68,7 +68,7 @@ export const STALLS: Record<string, Fault<OutageRig>> = {
 
 export function testLogins<Rig extends OutageRig>(
   open: (policy: Parameters<Open>[0]) => Promise<Rig>,
-  faults: Record<string, Fault<NoInfer<Rig>>> = STALLS,
+  faults: Record<string, Fault<Rig>> = STALLS,
   { hasBlocks = true }: { hasBlocks?: boolean } = {},
 ): void {
   const names = hasBlocks ? Object.keys(RECIPES) : ['decide and refund', 'middleware'];
