@@ -84,3 +84,28 @@ it('hosts that were each restored do not both keep serving', { timeout: 120_000 
   const problems = () => [a, b].map((each) => each.status().problem).join();
   await vi.waitFor(() => expect(problems()).toMatch(/another installation.*one host only/), 60_000);
 });
+
+it('a cluster that has shrunk to one member keeps serving, also if the removed host is reused', async () => {
+  const ports = await reservePorts(2);
+  const members = { a: `ws://127.0.0.1:${ports[0]}`, b: `ws://127.0.0.1:${ports[1]}` };
+  const common = { name: 'shop', members, key: encryptionKey, onProblem() {} };
+  const start = (self: string) =>
+    openCluster({ ...common, self, directory: join(root, `shrunk-${self}`) });
+  {
+    await using a = await start('a');
+    await using b = await start('b');
+    await b.put('colour', 'red');
+    await a.remove('b');
+  }
+
+  await using other = await openCluster({
+    ...common,
+    self: 'b',
+    members: { b: members.b },
+    directory: join(root, 'reused'),
+  });
+  await other.put('colour', 'blue');
+  await using a = await start('a');
+  await vi.waitFor(() => expect(a.status().problem).toContain('another cluster'), 60_000);
+  expect([await a.get('colour'), await other.get('colour')]).toEqual(['red', 'blue']);
+}, 120_000);
