@@ -1,4 +1,6 @@
-/** Saga workers of this checkout share PostgreSQL with those of the last three releases. */
+/** Saga workers of this checkout share PostgreSQL with those of the last four releases. */
+import { type ChildProcess, fork } from 'node:child_process';
+import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -9,24 +11,29 @@ import { beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 // @boundaries-ignore the journal's tests know how to start a server
 import {
   describeWithPostgres,
+  hasPooler,
+  type PostgresServer,
   startPostgres,
 } from '../../../../packages/journal/test/postgres/server.ts';
+import { ROOT } from '../api/releases.ts';
 import { bundle, extractRelease, hasRelease } from './bundle.ts';
 import * as current from './postgres-sagas.ts';
 
 type Release = typeof current;
 type Worker = Sagas<pg.PoolClient>;
 
-const VERSIONS = ['0.7.0', '0.8.0', '0.9.0'] as const;
+const VERSIONS = ['0.7.0', '0.8.0', '0.9.0', '0.10.0'] as const;
 const PATIENT = { timeout: 60_000 };
 
 describeWithPostgres('saga workers on PostgreSQL', () => {
   describe.skipIf(!hasRelease('0.7.0') && process.env.CI !== 'true')('of several releases', () => {
     const releases = {} as Record<(typeof VERSIONS)[number], Release>;
     let pool: pg.Pool;
+    let server: PostgresServer;
+    let work: string;
 
     beforeAll(async () => {
-      const work = mkdtempSync(join(tmpdir(), 'ds-saga-postgres-'));
+      work = mkdtempSync(join(tmpdir(), 'ds-saga-postgres-'));
       const load = async (release: string): Promise<Release> => {
         const [checkout, file] = [join(work, release), join(work, `${release}.mjs`)];
         extractRelease(release, checkout);
@@ -34,7 +41,10 @@ describeWithPostgres('saga workers on PostgreSQL', () => {
         return import(pathToFileURL(file).href);
       };
       for (const version of VERSIONS) releases[version] = await load(version);
-      const server = await startPostgres();
+      const program = join(import.meta.dirname, 'saga-postgres-worker.ts');
+      await bundle(program, join(work, '0.10.0'), join(work, 'old-worker.mjs'));
+      await bundle(program, ROOT, join(work, 'new-worker.mjs'));
+      server = await startPostgres();
       pool = new pg.Pool({ host: server.folder, user: 'postgres', max: 30 });
       return async () => {
         await pool.end();
@@ -138,6 +148,65 @@ describeWithPostgres('saga workers on PostgreSQL', () => {
         ]);
         expect(calls.sort()).toEqual(expected.sort());
         expect(ticks).toEqual([...new Set(ticks)]);
+      },
+    );
+
+    it.each(hasPooler ? ['direct', 'pgbouncer'] : ['direct'])(
+      'book each order once, through an upgrade from 0.10.0, kills and a rollback: %s',
+      async (schema) => {
+        const [host, port] =
+          schema === 'direct' ? [server.folder, 5432] : [await server.startPooler(), 6432];
+        await pool.query(`CREATE TABLE ${schema}_ledger (id text)`);
+        const deploy = async (age: string): Promise<ChildProcess> => {
+          const file = join(work, `${age}-worker.mjs`);
+          const child = fork(file, [host, `${port}`, schema], { execArgv: [] });
+          onTestFinished(() => void child.kill('SIGKILL'));
+          await once(child, 'message');
+          return child;
+        };
+        const workers = [await deploy('old')];
+
+        const webPool = new pg.Pool({ host, port, user: 'postgres' });
+        onTestFinished(() => webPool.end());
+        const clients: Worker[] = [];
+        for (const { openPostgresSagas } of [releases['0.10.0'], current]) {
+          const options = { pool: webPool, schema, sagas: [], timeoutMs: 30_000 };
+          const client = await openPostgresSagas<pg.PoolClient>(options);
+          onTestFinished(() => client.close());
+          clients.push(client);
+        }
+
+        const ids: string[] = [];
+        const place = async (id: string, at: number): Promise<void> => {
+          const [own, other] = [clients[at % 2]!, clients[1 - (at % 2)]!];
+          ids.push(id, `visit-${id}`);
+          // Both releases race for the start, and for the key of the first signal.
+          await Promise.all(clients.map((client) => client.startByName('order', id)));
+          const key = { idempotencyKey: 'first' };
+          await Promise.all(clients.map((client) => client.signal(id, 'note', 1, key)));
+          await own.startByName('visit', `visit-${id}`);
+          const send = (options?: object) => own.signal(id, 'note', 2, options);
+          await (at % 3 === 0 ? committed(send) : send());
+          expect(await other.result(id)).toEqual([1, 2]);
+        };
+
+        // Each phase adds a worker, and kills the older one while orders are in flight.
+        for (const age of ['new', 'old']) {
+          workers.push(await deploy(age));
+          const orders = Array.from({ length: 16 }, (_, at) => place(`${age}-${at}`, at));
+          await Promise.race(orders);
+          workers.shift()!.kill('SIGKILL');
+          await Promise.all([...orders, place(`${age}-late`, 1)]);
+        }
+
+        const column = async (text: string) => (await pool.query(text)).rows.flatMap(Object.values);
+        const booked = () => column(`SELECT id FROM ${schema}_ledger ORDER BY id COLLATE "C"`);
+        await expect.poll(booked, PATIENT).toEqual(ids.sort());
+        const removed = `SELECT stream FROM ${schema}.records WHERE type = '$deleted'`;
+        await expect
+          .poll(() => column(removed), PATIENT)
+          .toContainEqual(expect.stringMatching(/^saga:visit/));
+        expect(await column('SELECT sum(deadlocks)::int FROM pg_stat_database')).toEqual([0]);
       },
     );
 
