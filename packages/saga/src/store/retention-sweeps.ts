@@ -36,9 +36,8 @@ const SLICE_SIZE = 250;
 const EVERY_MS = 10_000;
 /** A journal in memory never waits for the event loop, so a sweep yields to it after this long. */
 const YIELD_AFTER_MS = 10;
-/** While closing, no slice begins after the first time, and none is awaited after the second. */
+/** While closing, no slice begins after this long. */
 const LAST_SLICE_MS = 1_000;
-const MAX_CLOSE_MS = 2_000;
 
 export class RetentionSweeps<Tx> {
   readonly #options: RetentionOptions<Tx>;
@@ -93,22 +92,13 @@ export class RetentionSweeps<Tx> {
     if (swept && this.#options.owners()?.some((name) => !swept.has(name))) this.#begin();
   }
 
-  /** Lets the batch in progress finish, for a bounded time. */
+  /** Lets the batch in progress finish, unless that takes long. */
   async close(): Promise<void> {
     const { clock } = this.#options;
     this.sweepInherited();
     this.#closing.abort();
     this.#stopAtMs = clock.monotonic() + LAST_SLICE_MS;
-
-    const running = this.#running;
-    if (running === undefined) return;
-    await new Promise<void>((resolve) => {
-      const timer = clock.setTimer(MAX_CLOSE_MS, resolve);
-      void running.then(() => {
-        timer.cancel();
-        resolve();
-      });
-    });
+    await this.#running;
   }
 
   #hasStopped(): boolean {
