@@ -29,10 +29,16 @@ export class BrokerError extends CodedError<BrokerErrorCode> {
   readonly topic: string | undefined;
   /** The partition concerned, if any. */
   readonly partition: number | undefined;
+  /** After an aborted `close`: the number of writes that may or may not have been stored. */
+  declare readonly unconfirmed?: number;
 
   constructor(code: BrokerErrorCode, message: string, options: BrokerErrorOptions = {}) {
     super(code, message, options);
     this.topic = options.topic;
     this.partition = options.partition;
   }
+}
+
+export function closedError(message: string, options: ErrorOptions): BrokerError {
+  return new BrokerError('BROKER_CLOSED', message, options);
 }

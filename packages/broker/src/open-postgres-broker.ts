@@ -1,6 +1,6 @@
 /** Opens a pool, a journal and a broker together, and closes them together. */
 
-import { anything, checkOptions, type Fields, name } from '@ds/internal';
+import { anything, checkOptions, type Fields, name, type ShutdownOptions } from '@ds/internal';
 import {
   openPostgresJournal,
   type PostgresClient,
@@ -9,6 +9,7 @@ import {
 } from '@ds/journal/postgres';
 import type { WithTypedView } from '@ds/storage';
 import { type Broker, type BrokerOptions, openOwning } from './broker.ts';
+import { openPool } from './own-pool.ts';
 
 /** Requires either `connectionString` or `pool`. */
 export interface PostgresBrokerOptions<Client extends PostgresClient = PostgresClient>
@@ -20,10 +21,6 @@ export interface PostgresBrokerOptions<Client extends PostgresClient = PostgresC
   readonly pool?: PostgresPool<Client> | undefined;
   /** The schema of the journal's tables, which are created if missing. @default 'journal' */
   readonly schema?: string | undefined;
-}
-
-interface OwnPool extends PostgresPool {
-  end(): Promise<void>;
 }
 
 /** `openPostgresJournal` and `openBroker` validate the options that are passed on. */
@@ -60,11 +57,14 @@ export async function openPostgresBroker<Client extends PostgresClient = Postgre
     );
   }
   const ownPool = connectionString === undefined ? undefined : await openPool(connectionString);
-  const pool = (givenPool ?? ownPool) as PostgresPool<Client>;
+  const pool = (givenPool ?? ownPool?.pool) as PostgresPool<Client>;
   let journal: BrokerOptions<Client>['journal'] | undefined;
-  const release = async (): Promise<void> => {
-    await journal?.close();
-    await ownPool?.end();
+  const release = async (until: ShutdownOptions = {}): Promise<void> => {
+    try {
+      await journal?.close(until);
+    } finally {
+      await ownPool?.end(until);
+    }
   };
   try {
     journal = await openPostgresJournal<Client>({ pool, schema, onHistoryLost, clock: rest.clock });
@@ -73,11 +73,4 @@ export async function openPostgresBroker<Client extends PostgresClient = Postgre
     await release();
     throw error;
   }
-}
-
-async function openPool(connectionString: string): Promise<OwnPool> {
-  const { default: pg } = await import('pg').catch((cause: unknown) => {
-    throw new Error('openPostgresBroker: the package pg cannot be loaded; run npm i pg', { cause });
-  });
-  return new pg.Pool({ connectionString });
 }

@@ -1,9 +1,17 @@
 /** A broker's access to its journal: timeouts, retry policy and shutdown of background tasks. */
 import { type Clock, sleep } from '@ds/clock';
-import { backoffMs, finalCauseOf, jitterMs, offAbort, onAbort, setReplyTimer } from '@ds/internal';
+import {
+  backoffMs,
+  finalCauseOf,
+  jitterMs,
+  offAbort,
+  onAbort,
+  Shutdown,
+  setReplyTimer,
+} from '@ds/internal';
 import type { Appended, Journal, JournalRecord, ReadOptions, StreamWrite } from '@ds/journal';
 import { emit } from './diagnostics.ts';
-import { BrokerError } from './errors.ts';
+import { BrokerError, closedError } from './errors.ts';
 
 /** The version of the catalog, topic and group records. See docs/format.md. */
 export const FORMAT = 1;
@@ -45,12 +53,17 @@ export class Session<Tx = unknown> {
   readonly tasks: Set<() => Promise<void>> = new Set();
   /** Aborts when the broker closes. */
   readonly closing: AbortController = new AbortController();
+  readonly shutdown: Shutdown;
+  /** Counts the writes of the broker's queues and siblings. */
+  unconfirmedInParts: () => number = () => 0;
 
   constructor(journal: Journal<Tx>, clock: Clock, random: () => number, timeoutMs: number) {
     this.journal = journal;
     this.clock = clock;
     this.random = random;
     this.timeoutMs = timeoutMs;
+    const untracked = (): number => this.unconfirmedInParts();
+    this.shutdown = new Shutdown({ clock, error: closedError, untracked });
   }
 
   assertOpen(): void {
@@ -63,15 +76,28 @@ export class Session<Tx = unknown> {
     timeoutMs: number = this.timeoutMs,
   ): Promise<T> {
     return new Promise((resolve, reject) => {
+      const { givenUp } = this.shutdown;
+      givenUp.throwIfAborted();
       const controller = new AbortController();
       const result = work(controller.signal);
-      const timer = setReplyTimer(this.clock, timeoutMs, () => {
-        const message = `the journal did not respond within ${timeoutMs} ms; a write may still take effect, so retry it with the same ids`;
-        const error = new BrokerError('BROKER_TIMEOUT', message);
+
+      const release = (): void => {
+        timer.cancel();
+        offAbort(givenUp, giveUp);
+      };
+      const fail = (error: unknown): void => {
+        release();
         reject(error);
         controller.abort(error);
+      };
+      const giveUp = (): void => fail(givenUp.reason);
+
+      onAbort(givenUp, giveUp);
+      const timer = setReplyTimer(this.clock, timeoutMs, () => {
+        const message = `the journal did not respond within ${timeoutMs} ms; a write may still take effect, so retry it with the same ids`;
+        fail(new BrokerError('BROKER_TIMEOUT', message));
       });
-      result.then(resolve, reject).finally(() => timer.cancel());
+      result.then(resolve, reject).finally(release);
     });
   }
 

@@ -20,6 +20,8 @@ export class CacheError extends CodedError<CacheErrorCode> {
   override readonly name = 'CacheError';
   /** For `CACHE_UNWRITTEN`: the changes that did not reach the database. */
   readonly unwritten: readonly { readonly key: unknown; readonly value: unknown }[];
+  /** After an aborted `close`: the number of writes that may or may not have been stored. */
+  declare readonly unconfirmed?: number;
 
   constructor(
     code: CacheErrorCode,

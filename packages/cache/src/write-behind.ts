@@ -36,6 +36,7 @@ import {
   positive,
   required,
   SharedTimer,
+  Shutdown,
   setReplyTimer,
   signal,
   type Validator,
@@ -129,7 +130,7 @@ const FIELDS: Fields<WriteBehindOptions<never, never>> = {
   clock: CLOCK,
   random: callable,
 };
-const CLOSE_FIELDS = { timeoutMs: positive };
+const CLOSE_FIELDS = { timeoutMs: positive, signal };
 const FIRST_RETRY_MS = 100;
 const LONGEST_RETRY_MS = 5_000;
 
@@ -178,7 +179,7 @@ class WriteBehindQueue<K, V> {
   #wake: (() => void) | undefined;
   #pauseTimer: SharedTimer | undefined;
   readonly #flushes = new Set<Flush>();
-  #closing: Promise<void> | undefined;
+  #closing: Shutdown | undefined;
   /**
    * Size of the next batch. It halves after each failure, to isolate a change that always fails.
    */
@@ -265,7 +266,7 @@ class WriteBehindQueue<K, V> {
 
   /**
    * Stops accepting changes and writes the remaining ones.
-   * @throws {CacheError} `CACHE_UNWRITTEN`, with the remaining changes, after `timeoutMs` (30 s)
+   * @throws {CacheError} `CACHE_UNWRITTEN`, with the remaining changes, after `timeoutMs` (30 s) or an abort
    */
   close(
     options: {
@@ -274,11 +275,18 @@ class WriteBehindQueue<K, V> {
        * @default 30_000
        */
       readonly timeoutMs?: number;
+      /** Ends the wait earlier. The error then has `unconfirmed`, and the reason as its `cause`. */
+      readonly signal?: AbortSignal | undefined;
     } = {},
   ): Promise<void> {
-    const { timeoutMs = 30_000 } = checkOptions('WriteBehind.close', options, CLOSE_FIELDS);
-    this.#closing ??= this.#close(timeoutMs);
-    return this.#closing;
+    const given = checkOptions('WriteBehind.close', options, CLOSE_FIELDS);
+    this.#closing ??= new Shutdown({
+      clock: this.#clock,
+      error: (_, { cause }) => this.#unwritten(cause),
+      untracked: () => this.#remaining().length,
+    });
+    const shutdown = this.#closing;
+    return shutdown.close(given, () => this.#close(given.timeoutMs ?? 30_000, shutdown));
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -411,13 +419,13 @@ class WriteBehindQueue<K, V> {
     };
   }
 
-  async #close(timeoutMs: number): Promise<void> {
+  async #close(timeoutMs: number, shutdown: Shutdown): Promise<void> {
     const late = new AbortController();
     const timer = setReplyTimer(this.#clock, timeoutMs, () => late.abort());
     try {
-      await this.flush({ signal: late.signal });
+      await shutdown.waitUnlessAborted(this.flush({ signal: late.signal }));
     } catch {
-      throw this.#unwritten();
+      throw this.#unwritten(this.#lastError);
     } finally {
       timer.cancel();
       this.#aborted.abort();
@@ -427,13 +435,18 @@ class WriteBehindQueue<K, V> {
   }
 
   /** Builds the `CACHE_UNWRITTEN` error, and rejects pending flushes with it. */
-  #unwritten(): CacheError {
-    const unwritten = [...this.#queue].map(plainChange);
+  /** The queued changes, and those that are still on their way into the log. */
+  #remaining(): Queued<K, V>[] {
+    return [...new Set([...this.#queue, ...this.#latestEntering.values()])];
+  }
+
+  #unwritten(cause: unknown): CacheError {
+    const unwritten = this.#remaining().map(plainChange);
     const where = this.#log === undefined ? 'and are lost' : 'and stay in the store';
     const error = new CacheError(
       'CACHE_UNWRITTEN',
       `${unwritten.length} changes are not written, ${where}`,
-      { cause: this.#lastError, unwritten },
+      { cause, unwritten },
     );
     for (const flush of this.#flushes) flush.settle(error);
     return error;

@@ -28,6 +28,8 @@ export class EventStoreError extends CodedError<EventStoreErrorCode> {
   readonly version: number | undefined;
   /** The name of the projection that failed. */
   readonly projection: string | undefined;
+  /** After an aborted `close`: the number of writes that may or may not have been stored. */
+  declare readonly unconfirmed?: number;
 
   constructor(code: EventStoreErrorCode, message: string, options: EventStoreErrorOptions = {}) {
     super(code, message, options);
@@ -37,8 +39,11 @@ export class EventStoreError extends CodedError<EventStoreErrorCode> {
   }
 }
 
-export function closed(): EventStoreError {
-  return new EventStoreError('EVENTSTORE_CLOSED', 'the event store is closed');
+export function closed(
+  message = 'the event store is closed',
+  options?: ErrorOptions,
+): EventStoreError {
+  return new EventStoreError('EVENTSTORE_CLOSED', message, options);
 }
 
 /** The default `onProblem`. */

@@ -12,6 +12,7 @@ import {
   messageOf,
   object,
   required,
+  type ShutdownOptions,
   sharedByCopies,
   withByteStore,
 } from '@ds/internal';
@@ -115,9 +116,9 @@ export async function openWith(
   inUse.add(store);
   let journal: Journal | undefined;
   const projectors: Projector<unknown>[] = [];
-  const onClose = async (): Promise<void> => {
+  const onClose = async (until?: ShutdownOptions): Promise<void> => {
     inUse.delete(store);
-    if (given.journal === undefined) await journal?.close();
+    if (given.journal === undefined) await journal?.close(until);
   };
   try {
     journal = given.journal ?? (await openJournal({ store, clock: given.clock }));
@@ -134,7 +135,15 @@ export async function openWith(
     }
     await clearUnpublished(store);
     const loader = new AggregateLoader({ ...shared, cachedStates });
-    return new EventStore({ journal, store, loader, projectors, consumerId, onClose });
+    return new EventStore({
+      journal,
+      store,
+      loader,
+      projectors,
+      consumerId,
+      onClose,
+      clock: given.clock,
+    });
   } catch (error) {
     for (const projector of projectors) await projector.close();
     await onClose();

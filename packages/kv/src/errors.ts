@@ -42,6 +42,8 @@ export class KvError extends CodedError<KvErrorCode> {
   readonly index: number | undefined;
   /** For `KV_UNAVAILABLE`: the node that is believed to lead. */
   readonly leaderHint: string | undefined;
+  /** After an aborted `close`: the number of writes that may or may not have been stored. */
+  declare readonly unconfirmed?: number;
 
   constructor(code: KvErrorCode, message: string, options: KvErrorOptions = {}) {
     super(code, message, options);
@@ -73,6 +75,11 @@ export function conflict(key: Uint8Array, version: Version | undefined, index?: 
 export function fenced(key: Uint8Array, version: Version | undefined): KvError {
   const message = `fence failed: ${state(key, version)}; the call had no effect`;
   return new KvError('KV_FENCED', message, { key, version });
+}
+
+/** The error of an aborted `close`. `KV_CLOSED` would say that its writes had no effect. */
+export function abortedClose(message: string, options: ErrorOptions): KvError {
+  return new KvError('KV_UNCERTAIN', message, options);
 }
 
 export function closed(): KvError {

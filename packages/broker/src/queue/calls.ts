@@ -48,6 +48,10 @@ export class Calls {
     return this.#waiting.length;
   }
 
+  get waiting(): readonly Call[] {
+    return this.#waiting;
+  }
+
   add<Result>(operation: Operation<Result>): Promise<Result> {
     return new Promise(
       (resolve, reject) => void this.#waiting.push({ operation, resolve, reject }),

@@ -20,6 +20,7 @@ import {
   positive,
   runOperation,
   signal,
+  waitUnless,
 } from '@ds/internal';
 import type { StreamWrite } from '@ds/journal';
 import { emit, type ProcessFacts, processed } from '../diagnostics.ts';
@@ -150,7 +151,8 @@ export class GroupConsumer<V, Tx> implements Consumer {
   readonly close = async (): Promise<void> => {
     this.#isDraining = true;
     const done = Promise.allSettled([this.done]);
-    await Promise.race([Promise.allSettled(this.#batches), done]);
+    const committed = Promise.race([Promise.allSettled(this.#batches), done]);
+    await waitUnless(this.#log.session.shutdown.aborted, committed);
     this.#stop.abort(new BrokerError('BROKER_CLOSED', 'the consumer is closed'));
     await done;
   };

@@ -59,6 +59,8 @@ export interface TieredCacheOptions<V>
   > {
   /** The shared tier, such as a `RedisTier`. Closing the cache closes it. */
   readonly tier: Tier;
+  /** Unused. It is accepted so that all components can share one object of ports. @default undefined */
+  readonly onProblem?: ((problem: string) => void) | undefined;
   /** Time to live, in ms. Every stored value must have one. @default 86_400_000 (one day) */
   readonly ttlMs?: number;
   /**
@@ -109,6 +111,7 @@ const FIELDS: Fields<TieredCacheOptions<never>> = {
   policy,
   clock,
   random,
+  onProblem: callable,
   tier: required(
     object<Tier>('a Tier', 'get', 'take', 'fill', 'release', 'delete', 'clear', 'onChange'),
   ),
@@ -160,7 +163,7 @@ export class TieredCache<V> implements Disposable {
   constructor(options: TieredCacheOptions<V>) {
     const fields = FIELDS as Fields<TieredCacheOptions<V>>;
     const given = checkOptions('TieredCache', options, fields);
-    const { tier, ttlMs = DAY_MS, weigh: weighValue, ...rest } = given;
+    const { tier, ttlMs = DAY_MS, weigh: weighValue, onProblem: _, ...rest } = given;
     const { staleWhileRevalidateMs = 0, serializer = JSON_SERIALIZER, ...local } = rest;
 
     this.#tier = tier;

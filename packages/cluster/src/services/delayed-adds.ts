@@ -7,7 +7,15 @@
  */
 import type { JobOptions, NewJob, Queue } from '@ds/broker';
 import { sleep } from '@ds/clock';
-import { isPlainObject, jsonText, partOfTransaction, sharedByCopies } from '@ds/internal';
+import {
+  closeSignalOf,
+  isPlainObject,
+  jsonText,
+  partOfTransaction,
+  type ShutdownOptions,
+  sharedByCopies,
+  waitUnless,
+} from '@ds/internal';
 import type { ServiceContext } from './service-context.ts';
 
 const POLL_MS = 20;
@@ -21,7 +29,7 @@ export function awaitingTime<Data>({ clock }: ServiceContext, queue: Queue<Data>
   let waiting: Promise<void> | undefined;
   const untilCertain = async (): Promise<void> => {
     do await sleep(clock, POLL_MS);
-    while (clock.isInDoubt!());
+    while (clock.isInDoubt!() && !queue.closed);
     waiting = undefined;
   };
   const holding =
@@ -48,7 +56,10 @@ export function awaitingTime<Data>({ clock }: ServiceContext, queue: Queue<Data>
   const close = queue.close.bind(queue);
   queue.add = holding(queue.add.bind(queue), copyOfData);
   queue.addMany = holding(queue.addMany.bind(queue), copyOfJobs);
-  queue.close = () => (waiting === undefined ? close() : waiting.then(close));
+  queue.close = (options?: ShutdownOptions) =>
+    waiting === undefined
+      ? close(options)
+      : waitUnless(closeSignalOf(options), waiting).then(() => close(options));
   return queue;
 }
 

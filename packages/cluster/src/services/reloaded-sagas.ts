@@ -53,11 +53,25 @@ export function openOrShareSagas(
     }
     const sagas = await openSagas({ ...settings, sagas: definitions, journal, clock, random });
     const close = sagas.close.bind(sagas);
-    sagas.close = (options) =>
-      inTurn(slot, async () => {
-        await close(options);
+    let isClosing = false;
+    const closeNow: typeof close = async (options) => {
+      const forget = (): void => {
         if (slot.open?.sagas === sagas) slot.open = undefined;
-      });
+      };
+      isClosing = true;
+      try {
+        await close(options);
+        forget();
+      } catch (error) {
+        // An aborted close has closed the sagas too, unlike one with an invalid option.
+        if (Object(error).unconfirmed !== undefined) forget();
+        throw error;
+      } finally {
+        isClosing = false;
+      }
+    };
+    // The signal of a second call must reach the first, which has the turn.
+    sagas.close = (options) => (isClosing ? close(options) : inTurn(slot, () => closeNow(options)));
     slot.open = { sagas, settings };
     return sagas;
   }).then((sagas) => (context.open.has(sagas) ? sagas : adopt(context, sagas)));

@@ -58,6 +58,11 @@ export class Shutdown {
     return this.#givenUp.signal;
   }
 
+  /** Whether {@link close} has been called. */
+  get hasBegun(): boolean {
+    return this.#closing !== undefined;
+  }
+
   /** Counts a user's write as unconfirmed until it settles. An aborted close rejects the result. */
   track<T>(write: Promise<T>): Promise<T> {
     return new Promise((resolve, reject) => {
@@ -103,7 +108,7 @@ export class Shutdown {
   async wait(work: Promise<unknown> | undefined): Promise<void> {
     const { clock } = this.#host;
     const tick = (): void => {
-      if (this.#unconfirmed === 0) this.#ticksLeft -= 1;
+      if (this.unconfirmed === 0) this.#ticksLeft -= 1;
       if (this.#ticksLeft > 0) timer = clock.setTimer(TICK_MS, tick);
       else this.#givenUp.abort(this.#host.error('close has stopped waiting for this call', {}));
     };
@@ -130,7 +135,8 @@ export class Shutdown {
     }
   }
 
-  get #unconfirmed(): number {
+  /** The number of the user's writes that have not settled. */
+  get unconfirmed(): number {
     return this.#writes.size + (this.#host.untracked?.() ?? 0);
   }
 
@@ -146,7 +152,7 @@ export class Shutdown {
   #abort(cause: unknown): void {
     if (this.#isDone || this.aborted.aborted) return;
 
-    const unconfirmed = this.#unconfirmed;
+    const unconfirmed = this.unconfirmed;
     const writes = unconfirmed === 1 ? '1 write' : `${unconfirmed} writes`;
     const message = `close was aborted with ${writes} unconfirmed; check what was stored before repeating any`;
     const error = Object.assign(this.#host.error(message, { cause }), { unconfirmed });

@@ -1,5 +1,6 @@
 /** A `Kv` under a key prefix of an etcd cluster. */
 import { createSecureContext } from 'node:tls';
+import { systemClock } from '@ds/clock';
 import {
   checkOptions,
   described,
@@ -8,11 +9,14 @@ import {
   name,
   number,
   required,
+  Shutdown,
+  type ShutdownOptions,
   textOrBytes,
   toBase64,
   validator,
 } from '@ds/internal';
 import { createKv } from '../create-kv.ts';
+import { abortedClose } from '../errors.ts';
 import type { Kv } from '../kv.ts';
 import { type EtcdTls, Gateway } from './gateway.ts';
 import { Keyspace, MAX_KEY_BYTES } from './keyspace.ts';
@@ -71,6 +75,10 @@ export interface EtcdKvStatus {
 export interface EtcdKv extends Kv {
   /** Returns the cluster id and the member in use. */
   status(): EtcdKvStatus;
+  /** Like `close()`, until `signal` aborts. It then rejects if writes are `unconfirmed`. */
+  close(options: ShutdownOptions | undefined): Promise<void>;
+  /** Waits for the writes in flight, each until its timeout, and ends all watches. */
+  close(): Promise<void>;
 }
 
 /** Comparisons that a full batch of conditional writes leaves for fences. */
@@ -148,6 +156,7 @@ export async function connectEtcdKv(options: EtcdKvOptions): Promise<EtcdKv> {
     throw error;
   }
   const keyspace = new Keyspace(members, prefix, maxTxnOps);
+  const shutdown = new Shutdown({ clock: systemClock, error: abortedClose });
   // Closing waits for these, so that it does not turn writes in progress into KV_UNCERTAIN.
   const calls = new Set<Promise<unknown>>();
   const track = <T>(call: Promise<T>): Promise<T> => {
@@ -174,10 +183,10 @@ export async function connectEtcdKv(options: EtcdKvOptions): Promise<EtcdKv> {
       const { entries, more } = await track(keyspace.range(page, call));
       return { entries, more };
     },
-    write: (writes, call) => track(keyspace.write(writes, call)),
+    write: (writes, call) => shutdown.track(track(keyspace.write(writes, call))),
     watch: (watched, signal) => watch({ members, keyspace, timeoutMs }, watched, signal),
     async close() {
-      await Promise.allSettled(calls);
+      await shutdown.waitUnlessAborted(Promise.allSettled(calls));
       members.close();
     },
   });
@@ -185,7 +194,9 @@ export async function connectEtcdKv(options: EtcdKvOptions): Promise<EtcdKv> {
     const { clusterId, endpoint, failovers } = members;
     return { clusterId: clusterId!, endpoint, failovers };
   };
-  return Object.assign(kv, { status });
+  const closeKv = kv.close;
+  const close = (until?: ShutdownOptions): Promise<void> => shutdown.close(until, closeKv);
+  return Object.assign(kv, { close, status });
 }
 
 function checkTls(given: EtcdTls, endpoints: readonly string[]): EtcdTls {

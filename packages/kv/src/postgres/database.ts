@@ -46,6 +46,8 @@ export interface Database {
   /** Quoted, since the name may be a reserved word. */
   readonly schema: string;
   readonly timeoutMs: number;
+  /** Ends the transactions of writes, after an aborted `close`. */
+  readonly givenUp?: AbortSignal;
 }
 
 /** Runs `work` on a pooled connection, which is closed if `work` fails or `signal` aborts. */

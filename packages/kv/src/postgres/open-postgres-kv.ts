@@ -1,11 +1,19 @@
 /** A `Kv` in a schema of a PostgreSQL database. Any number of processes may share it. */
 import { deadline, systemClock } from '@ds/clock';
-import { checkOptions, integer, number, required, validator } from '@ds/internal';
+import {
+  checkOptions,
+  integer,
+  number,
+  required,
+  Shutdown,
+  type ShutdownOptions,
+  validator,
+} from '@ds/internal';
 import { ignoreIdleErrors, schemaName } from '@ds/internal/postgres';
 import type { PageRequest, ReadCall } from '../backend.ts';
 import { successor } from '../bytes.ts';
 import { createKv } from '../create-kv.ts';
-import { KvError } from '../errors.ts';
+import { abortedClose, KvError } from '../errors.ts';
 import type { Entry, Kv } from '../kv.ts';
 import { type Database, failed, type PostgresPool, withSession } from './database.ts';
 import { readHealth } from './health.ts';
@@ -58,6 +66,10 @@ export interface PostgresKvStatus {
 export interface PostgresKv extends Kv {
   /** Returns the schema, and the replication found at open. */
   status(): PostgresKvStatus;
+  /** Like `close()`, until `signal` aborts. It then rejects if writes are `unconfirmed`. */
+  close(options: ShutdownOptions | undefined): Promise<void>;
+  /** Waits for the writes in flight, each until its timeout, and ends all watches. */
+  close(): Promise<void>;
 }
 
 const FIELDS = {
@@ -88,7 +100,8 @@ const FIELDS = {
 export async function openPostgresKv(options: PostgresKvOptions): Promise<PostgresKv> {
   const given = checkOptions('openPostgresKv', options, FIELDS);
   const { pool, schema = 'kv', timeoutMs = 10_000 } = given;
-  const database = { pool, schema: `"${schema}"`, timeoutMs };
+  const shutdown = new Shutdown({ clock: systemClock, error: abortedClose });
+  const database = { pool, schema: `"${schema}"`, timeoutMs, givenUp: shutdown.givenUp };
   ignoreIdleErrors(pool);
   const server = await prepare(database);
   const isSynchronous = server.hasStandbyNames && server.mayWrite;
@@ -131,17 +144,19 @@ export async function openPostgresKv(options: PostgresKvOptions): Promise<Postgr
       return (await range(page, call)).entries[0];
     },
     range,
-    write: (writes, call) => writer.write(writes, call),
+    write: (writes, call) => shutdown.track(writer.write(writes, call)),
     watch: (prefix, signal) => watchers.watch(prefix, signal),
     health: (signal) => readHealth(database, server.hasStandbyNames, signal),
     async close() {
       watchers.close();
-      await writer.idle();
+      await shutdown.waitUnlessAborted(writer.idle());
     },
   });
   const unsynchronized = server.hasStandbys ? 'asynchronous' : 'none';
   const replication = server.hasStandbyNames ? 'synchronous' : unsynchronized;
-  return Object.assign(kv, { status: (): PostgresKvStatus => ({ schema, replication }) });
+  const closeKv = kv.close;
+  const close = (until?: ShutdownOptions): Promise<void> => shutdown.close(until, closeKv);
+  return Object.assign(kv, { close, status: (): PostgresKvStatus => ({ schema, replication }) });
 }
 
 async function prepare(database: Database): Promise<Server> {

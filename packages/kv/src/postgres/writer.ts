@@ -128,8 +128,8 @@ export class Writer {
   }
 
   async #transact(): Promise<void> {
-    const { schema, timeoutMs } = this.#database;
-    const limit = deadline(systemClock, timeoutMs);
+    const { schema, timeoutMs, givenUp } = this.#database;
+    const limit = deadline(systemClock, timeoutMs, givenUp);
     let group = [...this.#queue];
     try {
       const refusals = await withSession(this.#database, limit.signal, async (session) => {

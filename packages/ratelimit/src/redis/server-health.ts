@@ -3,12 +3,13 @@
  * commands, or it may evict keys. Each is logged once and reported by `status()`.
  */
 import type { Clock } from '@ds/clock';
-import { warn } from '../warnings.ts';
+import { problemReporter } from '@ds/internal';
 
 const INSPECT_EVERY_MS = 10_000;
 
 export class ServerHealth {
   readonly #clock: Clock;
+  readonly #report: (problem: string) => void;
   readonly #warned = new Set<string>();
   #inspectAtMs = Number.NEGATIVE_INFINITY;
   #isRejectingWrites = false;
@@ -17,7 +18,8 @@ export class ServerHealth {
   /** The server's `maxmemory-policy`, if it may evict keys. */
   evictionPolicy: string | undefined;
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, onProblem?: (problem: string) => void) {
+    this.#report = problemReporter('@ds/ratelimit', onProblem);
     this.#clock = clock;
   }
 
@@ -65,7 +67,7 @@ export class ServerHealth {
   }
 
   #warnOnce(kind: string, advice: string): void {
-    if (!this.#warned.has(kind)) warn(advice);
+    if (!this.#warned.has(kind)) this.#report(advice);
     this.#warned.add(kind);
   }
 }

@@ -1,6 +1,6 @@
 /** Single statements outside the journal's transactions. */
 import { systemClock } from '@ds/clock';
-import { orAborted, setReplyTimer } from '@ds/internal';
+import { offAbort, onAbort, orAborted, setReplyTimer } from '@ds/internal';
 import { IS_STANDBY, SQLSTATE, sqlstateOf, withClient } from '@ds/internal/postgres';
 import type { PostgresPool } from '@ds/journal/postgres';
 
@@ -8,6 +8,8 @@ import type { PostgresPool } from '@ds/journal/postgres';
 export interface Database {
   readonly pool: PostgresPool;
   readonly timeoutMs: number;
+  /** Ends the queries that `close` has stopped waiting for. */
+  readonly givenUp?: AbortSignal;
 }
 
 /**
@@ -19,12 +21,15 @@ export interface Database {
  * @param check throws if the rows show that the connection is of no use
  */
 export async function ask<Row extends object>(
-  { pool, timeoutMs }: Database,
+  { pool, timeoutMs, givenUp }: Database,
   text: string,
   values?: unknown[],
   check?: (rows: readonly Row[]) => void,
 ): Promise<readonly Row[]> {
+  givenUp?.throwIfAborted();
   const timeout = new AbortController();
+  const giveUp = (): void => timeout.abort(givenUp?.reason);
+  onAbort(givenUp, giveUp);
   const timer = setReplyTimer(systemClock, timeoutMs, () =>
     timeout.abort(new Error(`PostgreSQL did not answer within ${timeoutMs} ms`)),
   );
@@ -44,6 +49,7 @@ export async function ask<Row extends object>(
     }
   } finally {
     timer.cancel();
+    offAbort(givenUp, giveUp);
   }
 }
 
