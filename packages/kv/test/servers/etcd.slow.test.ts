@@ -271,6 +271,16 @@ describeWithEtcd('a Kv on etcd', () => {
     expect(await next(1)).toEqual(['b=2']);
   });
 
+  it('an aborted close reports the write that a frozen member has not confirmed', async () => {
+    const kv = await connectEtcdKv({ endpoints: single.endpoints, timeoutMs: 3_600_000 });
+    await single.freeze(0);
+    onTestFinished(() => single.thaw(0));
+
+    const calls = [kv.put('a', '1'), kv.close({ signal: AbortSignal.abort() })];
+    const rejection = { reason: { code: 'KV_UNCERTAIN', unconfirmed: 1 } };
+    expect(await Promise.allSettled(calls)).toMatchObject([rejection, rejection]);
+  });
+
   it('verifies the certificate of the member, and presents its own', async () => {
     const endpoints = [single.secureEndpoint];
     await expect(connect({ endpoints, tls: identity })).rejects.toMatchObject(code('KV_REJECTED'));
