@@ -43,6 +43,8 @@ export class TxnError extends CodedError<TxnErrorCode> {
   attempts: number | undefined;
   /** False if the transaction had no effect, and never will. True only with `TXN_UNCERTAIN`. */
   readonly mayHaveCommitted: boolean;
+  /** After an aborted `close`: the number of writes that may or may not have been stored. */
+  declare readonly unconfirmed?: number;
 
   constructor(code: TxnErrorCode, message: string, options?: TxnErrorOptions) {
     super(code, message, options);

@@ -9,6 +9,8 @@ import {
   object,
   positive,
   required,
+  Shutdown,
+  type ShutdownOptions,
   validator,
 } from '@ds/internal';
 import { expectGuarantees, type Kv, type KvProblem } from '@ds/kv';
@@ -96,6 +98,11 @@ export async function openDistributed<E extends Encoding = 'bytes'>(
   checkGuarantees(kv);
 
   const closing = new AbortController();
+  const shutdown = new Shutdown({
+    clock,
+    error: (message, facts) => new TxnError('TXN_UNCERTAIN', message, facts),
+    untracked: (): number => runner.status().active,
+  });
   const cleanups = new Set<Promise<void>>();
   let serial = 0;
   const context: Context = {
@@ -105,7 +112,7 @@ export async function openDistributed<E extends Encoding = 'bytes'>(
     closing: closing.signal,
     newId: () => newId(clock.now(), random, ++serial),
     cleanUp(id, work) {
-      const limit = deadline(clock, settings.timeoutMs);
+      const limit = deadline(clock, settings.timeoutMs, shutdown.givenUp);
       const cleanup = work(limit.signal)
         .then(
           () => {},
@@ -171,7 +178,10 @@ export async function openDistributed<E extends Encoding = 'bytes'>(
     },
   });
 
-  async function close(): Promise<void> {
+  const close = (until?: ShutdownOptions): Promise<void> =>
+    shutdown.close(until, () => shutdown.waitUnlessAborted(finish()));
+
+  async function finish(): Promise<void> {
     closing.abort(new TxnError('TXN_CLOSED', 'the transactions are closed; open them again'));
     await runner.close();
     await Promise.all([view.close(), shared.contention.queue.close()]);
