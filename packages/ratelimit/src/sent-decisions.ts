@@ -7,7 +7,7 @@
  * decision that the server never got would cancel the count of a wrong password.
  *
  * Invariant: at most two held-back updates are sent for each call that was sent, so a dead server
- * causes no growing queue. Cost: O(1), and a record for the most recently used keys.
+ * causes no growing queue. Cost: amortized O(1), and a record for each recently used key.
  */
 import type { Update } from './fallback.ts';
 import { RESERVED_MS } from './reservations.ts';
@@ -30,13 +30,20 @@ interface KeyRecord {
 const KEYS_PER_GENERATION = 5_000;
 
 export class SentDecisions {
+  /**
+   * A ring buffer of the keys of the latest decisions. They get their records only when one is looked
+   * up, so a limiter that only decides pays for no hash table.
+   */
+  readonly #unrecorded: string[] = [];
+  #unrecordedCount = 0;
   /** Old records are dropped a generation at a time, as in redis/deny-cache.ts. */
   #current = new Map<string, KeyRecord>();
   #previous = new Map<string, KeyRecord>();
 
   /** Records a `decide` or `peek` that was sent, whether or not it was answered. */
   noteSent(key: string): void {
-    this.#touch(key).open += 1;
+    this.#unrecorded[this.#unrecordedCount % KEYS_PER_GENERATION] = key;
+    this.#unrecordedCount += 1;
   }
 
   /** Records the cost that the fallback admitted for a decision that was held back. */
@@ -90,6 +97,10 @@ export class SentDecisions {
   }
 
   #find(key: string): KeyRecord | undefined {
+    const count = Math.min(this.#unrecordedCount, KEYS_PER_GENERATION);
+    for (let at = 0; at < count; at += 1) this.#touch(this.#unrecorded[at]!).open += 1;
+    this.#unrecordedCount = 0;
+
     return this.#current.get(key) ?? this.#previous.get(key);
   }
 
