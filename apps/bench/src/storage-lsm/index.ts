@@ -5,6 +5,7 @@
  * CPU is that of all threads of the process, which on a shared machine says more than wall time.
  */
 import type { Bench, Measure } from '../bench.ts';
+import { closes } from './closes.ts';
 import { growth } from './growth.ts';
 import { stalls } from './stalls.ts';
 import { measureSustained, SUSTAINED } from './sustained.ts';
@@ -96,5 +97,5 @@ export const bench: Bench = {
     operations: COUNTED_PUTS,
   },
   once: { name: SUSTAINED, measure: measureSustained },
-  instead: { growth, stalls, tiered },
+  instead: { closes, growth, stalls, tiered },
 };
