@@ -4,7 +4,8 @@
  * Invariant: only a tombstone removes a blob's chunks; the absence of a record never does. A name
  * node that is empty or was restored from an old backup therefore cannot erase newer data.
  *
- * Ages are measured on this node's monotonic clock, from when it first saw a record. They decide
+ * Ages are measured on this node's monotonic clock, from when it first saw a record. Only a node
+ * that has just started uses the time in a tombstone (`Repairer.collectOverdue`). Ages decide
  * only when something happens, not whether it is safe.
  */
 import type { Context } from './context.ts';
@@ -32,8 +33,12 @@ export class GarbageCollector {
     }
     const { all, due } = await this.#olderThan('g', retentionMs, signal);
     report.pendingGarbage = all.size;
-    while (due.length > 0) await this.#remove(pass, due.splice(0, MAX_NAMES));
+    await this.removeAll(pass, due);
     return all;
+  }
+
+  async removeAll(pass: RepairPass, dead: BlobRecord[]): Promise<void> {
+    while (dead.length > 0) await this.#remove(pass, dead.splice(0, MAX_NAMES));
   }
 
   async #remove(pass: RepairPass, dead: BlobRecord[]): Promise<void> {

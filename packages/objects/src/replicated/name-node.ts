@@ -279,6 +279,17 @@ export class NameNode {
     }
   }
 
+  /** Up to `limit` blobs that died before `beforeMs`. Releases before 0.11.0 recorded no such time. */
+  async deadBefore(beforeMs: number, limit: number, signal: AbortSignal): Promise<BlobRecord[]> {
+    const dead: BlobRecord[] = [];
+    for await (const entry of this.#scan('g', signal)) {
+      const { atMs } = decodeRecord<{ atMs?: unknown }>(entry, TOMBSTONE);
+      if (typeof atMs !== 'number' || atMs >= beforeMs) continue;
+      if (dead.push({ blob: this.#nameIn(entry), version: entry.version }) === limit) break;
+    }
+    return dead;
+  }
+
   /** Abandons an upload, unless it has ended or sent a heartbeat since `version`. */
   expire({ blob, version }: BlobRecord, signal: AbortSignal): Promise<boolean> {
     return this.#abandon(blob, { version }, signal);
@@ -364,7 +375,7 @@ export class NameNode {
   }
 
   #tombstone(blob: string, published: boolean): Write {
-    return put(this.#key('g', blob), { published });
+    return put(this.#key('g', blob), { published, atMs: Math.floor(this.#options.clock.now()) });
   }
 
   #chunkOf(entry: Entry): Chunk {

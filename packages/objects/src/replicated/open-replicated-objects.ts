@@ -104,9 +104,12 @@ export async function openWithRules(
     const scrubShare = repairIntervalMs / settings.scrubIntervalMs;
     const background = { scrubShare, retentionMs, lostAfterMs, removeOrphans: false };
     repairer.start(repairIntervalMs, background, lifetime.signal);
+    // Running nodes need up to one interval to see a tombstone, and one more to remove its blob.
+    void repairer.collectOverdue(retentionMs + 2 * repairIntervalMs);
   }
 
   const backend = new ReplicatedBackend(context, async () => {
+    await repairer.finishOverdue();
     peers.close();
     await repairer.close();
     await dataNode?.close();

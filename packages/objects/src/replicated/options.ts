@@ -87,7 +87,7 @@ export interface ReplicatedObjectsOptions {
   readonly lostAfterMs?: number | undefined;
   /**
    * How long a replaced or deleted version stays readable for running reads. A read that takes
-   * longer fails with `OBJECTS_CHANGED`.
+   * longer fails with `OBJECTS_CHANGED`. A data node that starts judges this age by its wall clock.
    * @default 10 minutes
    */
   readonly retentionMs?: number | undefined;

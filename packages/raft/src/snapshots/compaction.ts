@@ -36,8 +36,8 @@ export class Compaction {
   readonly #context: CompactionOptions;
   /** Resolves when the compaction in progress has ended. */
   #running: Promise<void> | undefined;
-  /** Entry bytes applied since the last compaction. */
-  #newBytes = 0;
+  /** Entry bytes applied since the last compaction. Those of earlier processes count too. */
+  #newBytes: number;
   /** Runs while the log is large enough for a quiet node to discard. */
   #quietTimer: Timer | undefined;
   #bytesSinceTimer = 0;
@@ -45,6 +45,7 @@ export class Compaction {
 
   constructor(context: CompactionOptions) {
     this.#context = context;
+    this.#newBytes = context.options.log.bytes;
   }
 
   /** Starts a compaction if a threshold is reached. Cheap otherwise. */

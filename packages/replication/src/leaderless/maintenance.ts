@@ -3,8 +3,8 @@
  *
  * Invariant: at most one task of each kind runs, and a failed one is retried at the next heartbeat.
  */
-import type { Timer } from '@ds/clock';
-import { jitterMs } from '@ds/internal';
+import { deadline, type Timer } from '@ds/clock';
+import { jitterMs, waitUnless } from '@ds/internal';
 import type { AntiEntropy } from './anti-entropy.ts';
 import type { HintedHandoff } from './hinted-handoff.ts';
 import type { LocalNode } from './node.ts';
@@ -12,6 +12,9 @@ import type { Peers } from './peers.ts';
 import type { SetAside } from './set-aside.ts';
 import type { TombstoneCollector } from './tombstones.ts';
 import type { ViewChanges } from './view-changes.ts';
+
+/** How long a close waits for an overdue collection of tombstones. */
+const OVERDUE_WAIT_MS = 2_000;
 
 interface Tasks {
   readonly antiEntropy: AntiEntropy;
@@ -28,6 +31,8 @@ export class Maintenance {
   readonly #running = new Set<string>();
   #timer: Timer | undefined;
   #repairAt: number;
+  /** Whether the node had tombstones at its start, and has not finished a repair since. */
+  #isCollectionOverdue: boolean;
   #announced = '';
 
   constructor(node: LocalNode, peers: Peers, tasks: Tasks) {
@@ -36,12 +41,26 @@ export class Maintenance {
     this.#tasks = tasks;
     const { clock, antiEntropyIntervalMs, random } = node.settings;
     this.#repairAt = clock.monotonic() + jitterMs(antiEntropyIntervalMs, random);
+    this.#isCollectionOverdue = node.replica.metadata.tombstones > 0;
   }
 
   start(): void {
     this.#node.listeners.add(() => this.#announce());
     this.#announce();
     this.#schedule();
+  }
+
+  /**
+   * Collects tombstones before a close, because a node that never runs for `antiEntropyIntervalMs`
+   * would keep them forever. Returns `undefined` if nothing is overdue.
+   */
+  collectIfOverdue(): Promise<void> | undefined {
+    if (!this.#isCollectionOverdue) return undefined;
+    const node = this.#node;
+    const limit = deadline(node.settings.clock, OVERDUE_WAIT_MS);
+    // The round fails if a peer is closing too. The tombstones are then overdue at the next start.
+    const collected = Promise.allSettled([this.#tasks.collector.collect()]);
+    return waitUnless(limit.signal, collected).finally(() => limit[Symbol.dispose]());
   }
 
   stop(): void {
@@ -98,6 +117,7 @@ export class Maintenance {
     if (node.ready && clock.monotonic() >= this.#repairAt) {
       this.#run('repair', () =>
         this.repair().finally(() => {
+          this.#isCollectionOverdue = false;
           this.#repairAt = clock.monotonic() + antiEntropyIntervalMs;
         }),
       );

@@ -62,6 +62,14 @@ export class Eraser {
     await this.#journal.append([{ stream: ERASURES, records }]);
   }
 
+  /** Brings the first sweep forward, for a server that closes before it is due. Never rejects. */
+  sweepOnce(): Promise<void> | undefined {
+    if (this.#sweeping !== undefined) return undefined;
+    this.#timer?.cancel();
+    this.#sweeping = this.#sweep();
+    return this.#sweeping;
+  }
+
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#timer?.cancel();

@@ -10,6 +10,8 @@ import type { Clock, Timer } from '@ds/clock';
 import { type RoomJournal, SIGNALS } from './room-journal.ts';
 
 const DELAY_MS = 15_000;
+/** The most signals that a closing server reads to find an old one. */
+const MAX_SIGNALS_SEARCHED = 10_000;
 
 export class Trimmer {
   readonly #journal: RoomJournal;
@@ -40,6 +42,20 @@ export class Trimmer {
       for (const { version } of page) versions.push(version);
     }
     if (versions.length > 1) this.schedule(SIGNALS, Math.max(...versions));
+  }
+
+  /** Removes the signals that were already past the delay when the newest one was recorded. */
+  async trimOldSignals(): Promise<void> {
+    const newestFirst = { stream: SIGNALS, reverse: true, limit: MAX_SIGNALS_SEARCHED };
+    let newestMs: number | undefined;
+    for await (const page of this.#journal.read(newestFirst)) {
+      for (const { recordedAt, version } of page) {
+        newestMs ??= recordedAt;
+        if (newestMs - recordedAt < 2 * DELAY_MS) continue;
+        await this.#journal.retain(SIGNALS, { fromVersion: version + 1 });
+        return;
+      }
+    }
   }
 
   /**
