@@ -1,34 +1,39 @@
 /**
  * Soak test: `npm run soak -- saga`. Each seed runs three workloads (three random sagas, an endless
  * saga, a choreography) with a crash at each sampled crash point in turn, two workers that
- * share a journal, the requests of simulation/requests.ts, and the functions of simulation/functions.ts.
- * `--scenario requests` runs only the requests, which are much cheaper than the rest.
+ * share a journal, the requests of simulation/requests.ts, the functions of simulation/functions.ts,
+ * and the neighbours of simulation/neighbours.ts. `--scenario requests` and `--scenario neighbours` run
+ * only those, which are much cheaper than the rest.
  */
 import { type SoakOptions, type SoakResult, soak } from '@ds/sim';
 import { runChoreography } from './simulation/choreography.ts';
 import { runCrashes } from './simulation/crashes.ts';
 import { runFailover, runTogether } from './simulation/failover.ts';
 import { runFunctions } from './simulation/functions.ts';
+import { runNeighbours } from './simulation/neighbours.ts';
 import { runRequests } from './simulation/requests.ts';
 import { runRounds } from './simulation/rounds.ts';
 
 /** The soak prefers many different sagas to neighbouring crash points of the same one. */
 const SOAK_STRIDE = 24;
 
-export const scenarios: readonly string[] = ['requests'];
+export const scenarios: readonly string[] = ['requests', 'neighbours'];
 
 export function run(options: SoakOptions, scenario?: string): Promise<SoakResult> {
   if (scenario === 'requests') return soak(options, (seed) => runRequests(seed));
+  if (scenario === 'neighbours') return soak(options, (seed) => runNeighbours(seed));
   return soak(options, async (seed) => ({
     ...(await sweep(seed, SOAK_STRIDE)),
     ...(await runRequests(seed)),
-    ...Object.fromEntries(
-      Object.entries(await runFunctions(seed)).map(([name, count]) => [
-        `functions: ${name}`,
-        count,
-      ]),
-    ),
+    ...prefixed('functions', await runFunctions(seed)),
+    ...prefixed('neighbours', await runNeighbours(seed)),
   }));
+}
+
+function prefixed(prefix: string, counts: object): object {
+  return Object.fromEntries(
+    Object.entries(counts).map(([name, count]) => [`${prefix}: ${name}`, count]),
+  );
 }
 
 /** The workloads and their crash points: all of them, or every fourth with an offset per seed. */

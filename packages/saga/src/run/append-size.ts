@@ -1,5 +1,5 @@
 /**
- * Keeps a run going after an append has exceeded the journal's size limit.
+ * Keeps a run going after an append has exceeded the journal's limit of size or depth.
  *
  * The journal does not say which entry was to blame. So from then on appends are *split*: each has one
  * request, result or transition. One that is too large alone fails, and the others are unaffected.
@@ -9,6 +9,8 @@
  *
  * Nothing of this is stored. A saga that is loaded again starts with whole appends.
  */
+import { isShallowEnough } from '@ds/internal';
+import type { StreamWrite } from '@ds/journal';
 import type { SagaEvent } from '../core/history.ts';
 import type { Stepwise } from '../core/internal-transitions.ts';
 import { asMisuse } from '../core/misuse.ts';
@@ -28,15 +30,31 @@ type Remedy =
   | { readonly do: 'reject-request' }
   /** So is the result of this step. */
   | { readonly do: 'fail-step'; readonly step: string }
+  /** A transition that cannot fail, such as the end of a child with its reply, does not fit. */
+  | { readonly do: 'park' }
   /** Not even the record of a failure fits, so another try would loop. */
   | { readonly do: 'stop' };
+
+/**
+ * Whether an append has failed because a value is too large, or is nested too deeply once a record
+ * wraps it. Any other `TypeError` is no fault of a value.
+ */
+export function isOverLimit(
+  error: unknown,
+  events: readonly SagaEvent[],
+  writes: readonly StreamWrite[],
+): error is Error {
+  if (!(error instanceof TypeError)) return error instanceof RangeError;
+  const others = writes.flatMap(({ records }) => records.map(({ data }) => data));
+  return [...events, ...others].some((data) => !isShallowEnough(data));
+}
 
 export class AppendSize {
   #mode: 'whole' | 'request-first' | 'transition-first' = 'whole';
   /** The step whose `catch` returned a result that did not fit in an append of its own. */
-  #oversizedCatch: { readonly step: string; readonly error: RangeError } | undefined;
+  #oversizedCatch: { readonly step: string; readonly error: Error } | undefined;
   /** The version after which the next transition did not fit in an append of its own. */
-  #oversizedTransition: { readonly version: number; readonly error: RangeError } | undefined;
+  #oversizedTransition: { readonly version: number; readonly error: Error } | undefined;
 
   get isSplit(): boolean {
     return this.#mode !== 'whole';
@@ -63,17 +81,24 @@ export class AppendSize {
   appended(hadRequest: boolean): void {
     if (this.isSplit) this.#mode = hadRequest ? 'transition-first' : 'request-first';
     if (hadRequest) this.#oversizedCatch = undefined;
+    else this.#oversizedTransition = undefined;
   }
 
   /** The append after `version` was too large. Each call narrows down the cause, or ends the search. */
-  exceeded(error: RangeError, version: number, { events: [first], alone }: Oversized): Remedy {
+  exceeded(error: Error, version: number, { events: [first], alone }: Oversized): Remedy {
     if (!this.isSplit) {
       this.#mode = 'request-first';
       return { do: 'retry' };
     }
 
     if (alone === undefined) {
-      if (this.#oversizedTransition?.version === version) return { do: 'stop' };
+      if (this.#oversizedTransition?.version === version) {
+        // A saga that has ended, or that was being parked, cannot be parked instead.
+        if (first === undefined || first.type === 'started' || first.type === 'stranded')
+          return { do: 'stop' };
+        this.#mode = 'request-first';
+        return { do: 'park' };
+      }
       this.#oversizedTransition = { version, error };
       return { do: 'retry' };
     }

@@ -4,7 +4,7 @@
  * A new run truncates the history of its predecessor, whose handle may not have asked for the result
  * yet. So the append that starts it also copies that outcome to a second stream of the saga.
  */
-import { freshFrozenCopy } from '@ds/internal';
+import { freshFrozenCopy, isShallowEnough } from '@ds/internal';
 import type { Journal, StreamWrite } from '@ds/journal';
 import type { Ending, RecordedError } from '../core/history.ts';
 import type { Undecided } from '../core/inbox-cursor.ts';
@@ -17,7 +17,7 @@ export interface ReplacedRun {
   readonly ending: Ending;
   readonly endedAtMs: number;
   readonly cause?: RecordedError;
-  /** Not stored if they are too long. */
+  /** Not stored if they are too long or too deeply nested. */
   readonly results?: unknown;
   /** Set if its function has returned undefined. */
   readonly isVoid?: true;
@@ -59,7 +59,7 @@ export class ReplacedRuns<Tx> {
   writeFor(id: string, runs: readonly ReplacedRun[]): StreamWrite {
     const records = runs.map((run) => {
       const { results = null, ...rest } = run;
-      const fits = JSON.stringify(results).length <= MAX_RESULTS_LENGTH;
+      const fits = JSON.stringify(results).length <= MAX_RESULTS_LENGTH && isShallowEnough(run);
       return { type: 'replaced', data: { format: 1, ...(fits ? run : rest) } };
     });
     return { stream: streamOf(id), records };
