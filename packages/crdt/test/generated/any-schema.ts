@@ -67,6 +67,8 @@ class SchemaProgram {
   /** Earlier versions with their values, since the history was last pruned. */
   #past: { version: ReturnType<AnyDocument['version']>; value: unknown }[] = [];
 
+  #hasUndone = false;
+
   constructor(seed: number) {
     this.#choose = new Choices(seed);
     this.shape = documentShape(seed, this.#choose);
@@ -95,7 +97,10 @@ class SchemaProgram {
   readonly #steps: Readonly<Record<string, Step>> = {
     edit: (document) => this.#edit(document),
     move: (document) => this.#moveBetweenLists(document),
-    undo: (document) => document.undo(),
+    undo: (document) => {
+      this.#hasUndone = true;
+      document.undo();
+    },
     redo: (document) => document.redo(),
     merge: (document, other) => {
       const known = document.version();
@@ -107,7 +112,11 @@ class SchemaProgram {
       const after = document.value;
       if (document.edits === edits) return;
       document.undo();
-      deepStrictEqual(document.value, before);
+      // The edit may have revived an undone map entry that holds others' edits, which undo keeps.
+      deepStrictEqual(
+        this.#hasUndone ? withKeysOf(before, document.value) : document.value,
+        before,
+      );
       document.redo();
       deepStrictEqual(document.value, after);
     },
@@ -297,6 +306,15 @@ function openEditor(document: AnyDocument, { kind, path }: Place) {
       editorSchema.nodeFromJSON(exportContent(other.valueAt(path) as Block[], editorSchema))
         .textContent,
   };
+}
+
+/** Returns `value` without the map entries that `model` lacks. */
+function withKeysOf(model: unknown, value: unknown): unknown {
+  if (!(model instanceof Object && value instanceof Object)) return value;
+  const part = (key: string | number): unknown =>
+    withKeysOf(partAt(model, [key]), partAt(value, [key]));
+  if (Array.isArray(value)) return value.map((_, index) => part(index));
+  return Object.fromEntries(Object.keys(model).map((key) => [key, part(key)]));
 }
 
 function partAt(value: unknown, path: Path): unknown {

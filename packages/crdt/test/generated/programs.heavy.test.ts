@@ -1,6 +1,6 @@
 /** A seeded share of the generated programs. `npm run soak -- crdt --scenario NAME` runs more. */
 import { simulation } from '@ds/sim/vitest';
-import { expect } from 'vitest';
+import { expect, it } from 'vitest';
 import { runSchema } from './any-schema.ts';
 import { runEditors } from './editor-session.ts';
 
@@ -28,3 +28,9 @@ simulation(
   },
   (seed) => runEditors(seed),
 );
+
+it.each([
+  ['an empty content field has a key in its list', 281],
+  ['a join that was taken back reports no internal field', 1528],
+  ['a block that lost its record keeps its type in a draft', 2054],
+])('%s', (_, seed) => runSchema(seed));
