@@ -58,6 +58,19 @@ describe('a group that follows a ring', () => {
     expect([voters(), on('a').group.status().problem]).toEqual(['abd', undefined]);
   });
 
+  it('takes back a founder that runs on an empty disk while it is being removed', async () => {
+    const { world, start, on, settle, voters } = await running('abc');
+    // Each delay gives the founder's requests to join another timing within the removal.
+    for (const delayMs of [2_000, 2_170, 2_340]) {
+      world.crash('c', { disk: 'lost' });
+      start('c');
+      await world.runFor(delayMs);
+      await settle(on('a').ring.remove('c'));
+      await world.runFor(3_000);
+      expect(voters()).toBe('abc');
+    }
+  });
+
   it('names a node without the option', async () => {
     const { world, start, problems } = await running('ab');
     start('c', { options: { ring: undefined } });
