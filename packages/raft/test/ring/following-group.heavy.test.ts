@@ -71,6 +71,22 @@ describe('a group that follows a ring', () => {
     }
   });
 
+  it('is not founded again by founders that return with empty disks', async () => {
+    const { world, start, on, settle, until } = await running('abc', { founders: [...'ab'] });
+    await settle(on('a').group.propose('old'));
+    for (const id of 'ab') {
+      await settle(on('c').ring.remove(id));
+      world.crash(id, { disk: 'lost' });
+    }
+
+    // The ring admits the first before the second starts, and the group does not.
+    start('a');
+    await until(() => on('c').ring.status().raft.configuration.voters.includes('a'));
+    start('b');
+    await settle(on('a').group.propose('new'));
+    expect(await settle(on('c').group.query())).toEqual({ ids: ['old', 'new'] });
+  });
+
   it('names a node without the option', async () => {
     const { world, start, problems } = await running('ab');
     start('c', { options: { ring: undefined } });
