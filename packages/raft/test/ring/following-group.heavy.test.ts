@@ -87,6 +87,17 @@ describe('a group that follows a ring', () => {
     expect(await settle(on('c').group.query())).toEqual({ ids: ['old', 'new'] });
   });
 
+  it('stops with a second ring, which a sole founder has formed on an empty disk', async () => {
+    const { world, start, on, settle } = await running('abc', { founders: ['a'] });
+    world.crash('a', { disk: 'lost' });
+    start('a');
+    await world.runFor(4_000);
+
+    await expect(settle(on('a').group.propose('x'))).rejects.toThrow('follows a second ring');
+    await expect(settle(on('a').group.query())).rejects.toThrow('follows a second ring');
+    expect(await settle(on('b').group.propose('y'))).toBe(1);
+  });
+
   it('names a node without the option', async () => {
     const { world, start, problems } = await running('ab');
     start('c', { options: { ring: undefined } });
