@@ -2,6 +2,7 @@
 import { type Journal, openJournal } from '@ds/journal';
 import { expect, it } from 'vitest';
 import { type Definition, NonRetryableError, saga } from '../../src/index.ts';
+import { distant } from '../simulation/distant-journal.ts';
 import { errorOf, Fixture } from './fixture.ts';
 
 const MAX_APPEND_LENGTH = 10_000;
@@ -130,4 +131,29 @@ it('makes transitions while requests keep arriving', async () => {
   for await (const { type } of sagas.history('s')) types.push(type);
   const received = types.slice(0, types.lastIndexOf('signalled')).filter((t) => t === 'received');
   expect(received.length).toBeGreaterThan(1);
+});
+
+it("a flood that is appended one by one does not delay another saga's sleep", async () => {
+  const reader = saga('reader', async (ctx) => {
+    for (;;) await ctx.receive('item', { timeoutMs: 1 });
+  });
+  const nap = saga('nap', async (ctx) => {
+    for (let times = 0; times < 3; times += 1) await ctx.sleep(100);
+  });
+  const place = new Fixture({ sagas: [reader, nap] });
+  const { store, clock } = place;
+  const remote = distant(await openJournal({ store, clock }), { clock, random: () => 1 });
+  const append: Journal['append'] = async (writes, options) => {
+    if (JSON.stringify(writes).length > MAX_APPEND_LENGTH) throw new RangeError('too large');
+    return remote.append(writes, options);
+  };
+  const sagas = await place.open({ journal: { ...remote, append } });
+  await place.until(Promise.all([sagas.start(reader, 'r'), sagas.start(nap, 'n')]));
+
+  let stored = 0;
+  const flood = Array.from({ length: 150 }, () => sagas.signal('r', 'item').then(() => stored++));
+  const settled = Promise.allSettled(flood);
+  await place.until(sagas.result('n'));
+  expect(stored).toBeLessThan(50);
+  await place.until(Promise.all([sagas.close({ graceMs: 0 }), settled]));
 });
