@@ -33,4 +33,6 @@ it.each([
   ['an empty content field has a key in its list', 281],
   ['a join that was taken back reports no internal field', 1528],
   ['a block that lost its record keeps its type in a draft', 2054],
-])('%s', (_, seed) => runSchema(seed));
+])('%s', async (_, seed) => {
+  expect((await runSchema(seed)).edits).toBeGreaterThan(0);
+});
