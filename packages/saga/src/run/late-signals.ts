@@ -10,7 +10,14 @@ import type { RunCore } from '../core/run-core.ts';
 import { awaitedNames } from '../core/signal-rules.ts';
 import { CLOCK_SKEW_MS } from '../store/constants.ts';
 import type { Inbox } from '../store/inbox.ts';
-import type { RequestBarrier } from './run-contract.ts';
+
+/** What a run needs of the barrier. */
+export interface RequestBarrier {
+  /** The requests to this saga that were committed before the returned time have reached its inbox. */
+  watermarkOf(id: string): number;
+  /** Whether timeouts were held back for long at this time. */
+  wasDelaying(atMs: number): boolean;
+}
 
 export interface OverdueWait {
   readonly step: string;

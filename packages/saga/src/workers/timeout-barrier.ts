@@ -18,7 +18,7 @@
  * Cost: nothing until a wait for a signal is overdue.
  */
 import type { Clock } from '@ds/clock';
-import type { RequestBarrier } from '../run/run-contract.ts';
+import type { RequestBarrier } from '../run/late-signals.ts';
 import { CLOCK_SKEW_MS } from '../store/constants.ts';
 
 /** The requests that were committed before `atMs`, and may not have been applied. */
