@@ -42,6 +42,7 @@ it('deleted entries free their space without further writes, once no snapshot ne
   const snapshot = store.snapshot();
   await store.write(deletionsOf(KEYS));
   clock.advance(10_000);
+  await new Promise(setImmediate);
   expect(compact).not.toHaveBeenCalled();
   snapshot.release();
   clock.advance(2_000);
@@ -76,6 +77,7 @@ for (const [deleted, compactions] of [
     const compact = vi.spyOn(store, 'compactRange');
     await store.write(deletionsOf(ids.map((id) => keyOf(id, deleted))));
     clock.advance(2_000);
+    await new Promise(setImmediate);
     expect(compact).toHaveBeenCalledTimes(compactions);
     await store.close();
   });
@@ -98,6 +100,7 @@ it('many tombstones that hide little cause no compaction', async () => {
   const absent = Array.from({ length: 2_000 }, (_, n) => Uint8Array.of(2, n >> 8, n & 255));
   await store.write(deletionsOf([...absent, ...KEYS.slice(0, 20)]));
   clock.advance(10_000);
+  await new Promise(setImmediate);
   expect(compact).not.toHaveBeenCalled();
   await store.close();
 });
@@ -112,6 +115,7 @@ it('slow sampling yields to the event loop, and stops if the store is closed mea
   await using reopened = await open();
   clock.advance(2_000);
   await untilEmpty(reopened);
+  await new Promise(setImmediate);
   expect(compact).not.toHaveBeenCalled();
 });
 
