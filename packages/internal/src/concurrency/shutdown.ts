@@ -8,6 +8,7 @@
  */
 import { signal as signalKind } from '../arguments/validators.ts';
 import { isPlainObject } from '../json/json.ts';
+import { InFlightMap } from './in-flight-map.ts';
 import { offAbort, onAbort, orAborted } from './on-abort.ts';
 import type { TimerSource } from './shared-timer.ts';
 
@@ -38,7 +39,7 @@ export class Shutdown {
   readonly #aborted = new AbortController();
   readonly #givenUp = new AbortController();
   /** Each rejects one tracked write. */
-  readonly #writes = new Set<(error: Error) => void>();
+  readonly #writes = new InFlightMap<object, (error: Error) => void>();
   #ticksLeft = BACKGROUND_TICKS;
   #closing: Promise<void> | undefined;
   #isDone = false;
@@ -66,7 +67,7 @@ export class Shutdown {
   /** Counts a user's write as unconfirmed until it settles. An aborted close rejects the result. */
   track<T>(write: Promise<T>): Promise<T> {
     return new Promise((resolve, reject) => {
-      this.#writes.add(reject);
+      this.#writes.set(reject, reject);
       write.then(
         (result) => {
           this.#writes.delete(reject);
@@ -158,7 +159,7 @@ export class Shutdown {
     const error = Object.assign(this.#host.error(message, { cause }), { unconfirmed });
     if (unconfirmed > 0) this.#failure = error;
 
-    for (const reject of this.#writes) reject(error);
+    for (const reject of this.#writes.values()) reject(error);
     this.#writes.clear();
     this.#aborted.abort(cause);
     this.#givenUp.abort(error);

@@ -1,4 +1,6 @@
 import { getEventListeners } from 'node:events';
+import { GCProfiler, type HeapSpaceStatistics, setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { Shutdown } from '../../src/index.ts';
 
@@ -77,3 +79,25 @@ it.each([['SIGTERM'], [0], [null], [reason], [{ signal: 'SIGTERM' }], [new TestC
     expect(await Promise.all([written, closed])).toEqual(['stored', undefined]);
   },
 );
+
+it('keeps the results of settled writes out of the old generation', async () => {
+  const { shutdown } = stuck();
+  setFlagsFromString('--expose-gc');
+  // Makes the component as old as that of a running service.
+  runInNewContext('gc(); gc()');
+
+  const profiler = new GCProfiler();
+  profiler.start();
+  // About 160 MB in all.
+  const write = async (): Promise<void> => {
+    for (let i = 0; i < 1_250; i += 1) await shutdown.track(Promise.resolve(Array(1_000).fill(i)));
+  };
+  await Promise.all(Array.from({ length: 16 }, write));
+
+  const oldBytes = (heap: { heapSpaceStatistics: HeapSpaceStatistics[] }): number =>
+    heap.heapSpaceStatistics.find(({ spaceName }) => spaceName === 'old_space')!.spaceUsedSize;
+  const growths = profiler
+    .stop()
+    .statistics.map((gc) => oldBytes(gc.afterGC) - oldBytes(gc.beforeGC));
+  expect(growths.reduce((sum, bytes) => sum + Math.max(0, bytes), 0)).toBeLessThan(16 * 2 ** 20);
+});
