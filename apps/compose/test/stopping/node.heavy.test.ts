@@ -162,6 +162,21 @@ describe.each(Object.entries(SITUATIONS))('a node that is %s', (_, arrange) => {
   );
 });
 
+it('a node closes without a signal if a follower of its rooms cannot move its checkpoint', async () => {
+  const {
+    world,
+    nodes: [node],
+  } = await start(1);
+  await settle(world, node.write.rooms('first'));
+  const handle = (): void => void world.partition([['a'], ['b', 'c']]);
+  const following = node.rooms.follow({ name: 'search', handle }).catch(({ code }) => code);
+  await world.runFor(1_000);
+
+  const { value, tookMs } = await settle(world, Promise.all([node.close(), following]));
+  expect(value).toEqual([[], 'CRDT_CLOSED']);
+  expect(tookMs).toBeLessThan(8_000);
+});
+
 describe.each(['journal', 'rooms', 'sagas'] as const)(
   'with writes to the %s in an outage',
   (part) => {

@@ -52,6 +52,10 @@ export interface RoomJournal {
   moveCheckpoint(
     consumer: string,
     update: { readonly from: number; readonly to: number; readonly category: string },
+    options?: {
+      /** Aborts the wait. */
+      readonly signal?: AbortSignal | undefined;
+    },
   ): Promise<void>;
 }
 
