@@ -29,6 +29,16 @@ it('a short preference list is the start of the longest one', () => {
   );
 });
 
+it('a preference list follows the `locate` of a subclass', () => {
+  class WithoutFirstNode extends HashRing {
+    override locate(position: number, isOut?: (node: number) => boolean): number {
+      return super.locate(position, (node) => node === 0 || isOut?.(node) === true);
+    }
+  }
+  const ring = new WithoutFirstNode({ epoch: 1, nodes: ['a', 'b', 'c'] });
+  for (const key of 'abcdefgh') expect(preferenceList(ring, key, 2).sort()).toEqual(['b', 'c']);
+});
+
 it('the walk ends although a node has no point', () => {
   const ring = new HashRing({ epoch: 1, nodes: ['a', { id: 'b', weight: 1e-60 }] });
   expect(preferenceList(ring, 'key', 2)).toEqual(['a']);
