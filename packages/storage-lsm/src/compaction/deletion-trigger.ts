@@ -48,6 +48,7 @@ export interface DeletionTriggerOptions {
   /** Removes the segments of the write-ahead log that are kept for recycling. */
   removeSpareSegments(): void;
   shrinkReserve(): void;
+  syncDirectory(): Promise<void>;
 }
 
 export class DeletionTrigger {
@@ -173,7 +174,9 @@ export class DeletionTrigger {
       const table = this.#deletedAt(cursor, layers(), (sample + jitter) / count);
       if (table !== undefined) found.push(table);
       if (clock.monotonic() < sliceEndMs) continue;
-      await new Promise<void>((resolve) => clock.setTimer(0, resolve));
+      // A close yields through the file system, because the fake timers of a test may never fire.
+      if (this.#isStopped) await this.#options.syncDirectory();
+      else await new Promise<void>((resolve) => clock.setTimer(0, resolve));
       sliceEndMs = clock.monotonic() + SLICE_MS;
     }
     return found;

@@ -2,7 +2,7 @@
 import { ManualClock } from '@ds/clock/memory';
 import type { FileSystem, Operation } from '@ds/storage';
 import { MemoryFileSystem } from '@ds/storage/memory';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 // @boundaries-ignore one suite for all engines of the repository
 import { randomBatch, sweepClose } from '../../../sim/test/engine-suites/closing.ts';
 import {
@@ -90,6 +90,20 @@ it('a close leaves the work that became due after the open', async () => {
   await store.close();
   expect(store.status().levels[0]!.tables).toBeGreaterThanOrEqual(2);
   expect(store.status().merges).toBe(0);
+});
+
+it('a close frees deleted entries although time passes and no timer fires', async () => {
+  const fileSystem: FileSystem = new MemoryFileSystem();
+  const options = { levelZeroTrigger: 9 };
+  for (const life of [0, 1, 2]) await live(fileSystem, putsOf(life, 90), options);
+  await live(fileSystem, [{ type: 'deleteRange', all: true }], options);
+
+  const store = await open(fileSystem, options);
+  expect(tableBytes(store.status())).toBeGreaterThan(4 * KIB);
+  let nowMs = 0;
+  vi.spyOn(fileSystem.clock!, 'monotonic').mockImplementation(() => (nowMs += 10));
+  await store.close();
+  expect(tableBytes(store.status())).toBe(0);
 });
 
 it('a damaged table postpones the compaction, and the close succeeds', async () => {
