@@ -7,7 +7,7 @@
  * decision that the server never got would cancel the count of a wrong password.
  *
  * Invariant: at most two held-back updates are sent for each call that was sent, so a dead server
- * causes no growing queue. Cost: amortized O(1), and a record for each recently used key.
+ * causes no growing queue. Cost: amortized O(1), and memory for the decisions of about two minutes.
  */
 import type { Update } from './fallback.ts';
 import { RESERVED_MS } from './reservations.ts';
@@ -27,28 +27,41 @@ interface KeyRecord {
   unsentAtMs: number;
 }
 
-const KEYS_PER_GENERATION = 5_000;
+const MAX_GENERATION_SIZE = 5_000;
+
+/** The decisions of up to {@link RESERVED_MS}, which are forgotten together. */
+class Generation {
+  /** Keys get their records at the next lookup, so a limiter that only decides needs no hashing. */
+  readonly unrecorded: string[] = [];
+  readonly records = new Map<string, KeyRecord>();
+
+  find(key: string): KeyRecord | undefined {
+    for (const sent of this.unrecorded) this.ensure(sent).open += 1;
+    this.unrecorded.length = 0;
+    return this.records.get(key);
+  }
+
+  ensure(key: string): KeyRecord {
+    const record = this.records.get(key) ?? { open: 0, unsentCost: 0, unsentAtMs: 0 };
+    this.records.set(key, record);
+    return record;
+  }
+}
 
 export class SentDecisions {
-  /**
-   * A ring buffer of the keys of the latest decisions. They get their records only when one is looked
-   * up, so a limiter that only decides pays for no hash table.
-   */
-  readonly #unrecorded: string[] = [];
-  #unrecordedCount = 0;
-  /** Old records are dropped a generation at a time, as in redis/deny-cache.ts. */
-  #current = new Map<string, KeyRecord>();
-  #previous = new Map<string, KeyRecord>();
+  #current = new Generation();
+  #previous = new Generation();
+  #currentSinceMs = Number.NEGATIVE_INFINITY;
 
   /** Records a `decide` or `peek` that was sent, whether or not it was answered. */
-  noteSent(key: string): void {
-    this.#unrecorded[this.#unrecordedCount % KEYS_PER_GENERATION] = key;
-    this.#unrecordedCount += 1;
+  noteSent(key: string, nowMs: number): void {
+    this.#forgetOld(nowMs);
+    this.#current.unrecorded.push(key);
   }
 
   /** Records the cost that the fallback admitted for a decision that was held back. */
   noteHeldBack(key: string, cost: number, nowMs: number): void {
-    const record = this.#find(key);
+    const [record] = this.#recordsOf(key, nowMs);
     if (record === undefined || cost === 0) return;
     record.unsentCost = unsentCostOf(record, nowMs) + cost;
     record.unsentAtMs = nowMs;
@@ -70,52 +83,49 @@ export class SentDecisions {
       await send(delivery);
     } finally {
       if (delivery.isHeldBack && isOwed) sendAnyway();
-      if (!delivery.isHeldBack && update.operation === 'penalize') this.#touch(update.key);
+      if (!delivery.isHeldBack && update.operation === 'penalize') this.#current.ensure(update.key);
     }
   }
 
   /** Returns whether the update follows a call that was sent, and records it as done. */
   #takeOwed({ operation, key, amount }: Update, nowMs: number): boolean {
-    const record = this.#find(key);
-    if (record === undefined || operation === 'block') return false;
+    const records = this.#recordsOf(key, nowMs);
+    if (records.length === 0 || operation === 'block') return false;
 
     if (operation === 'reset') {
-      this.#current.delete(key);
-      this.#previous.delete(key);
+      this.#current.records.delete(key);
+      this.#previous.records.delete(key);
       return true;
     }
 
     // A refund does not name its decision. In doubt, the server keeps its count.
-    if (operation === 'refund' && amount <= unsentCostOf(record, nowMs)) {
-      record.unsentCost -= amount;
+    const unsent = records.find((record) => amount <= unsentCostOf(record, nowMs));
+    if (operation === 'refund' && unsent) {
+      unsent.unsentCost -= amount;
       return false;
     }
 
-    if (record.open === 0) return false;
-    record.open -= 1;
+    const sent = records.findLast(({ open }) => open > 0);
+    if (sent === undefined) return false;
+    sent.open -= 1;
     return true;
   }
 
-  #find(key: string): KeyRecord | undefined {
-    const count = Math.min(this.#unrecordedCount, KEYS_PER_GENERATION);
-    for (let at = 0; at < count; at += 1) this.#touch(this.#unrecorded[at]!).open += 1;
-    this.#unrecordedCount = 0;
-
-    return this.#current.get(key) ?? this.#previous.get(key);
+  /** Returns the key's records, the newer one first. */
+  #recordsOf(key: string, nowMs: number): KeyRecord[] {
+    this.#forgetOld(nowMs);
+    return [this.#current.find(key), this.#previous.find(key)].filter((each) => each !== undefined);
   }
 
-  /** Returns the key's record, in the current generation. */
-  #touch(key: string): KeyRecord {
-    const recent = this.#current.get(key);
-    if (recent !== undefined) return recent;
+  /** Most decisions are never followed by an update, so only their age can end them. */
+  #forgetOld(nowMs: number): void {
+    const ageMs = nowMs - this.#currentSinceMs;
+    const { unrecorded, records } = this.#current;
+    if (ageMs < RESERVED_MS && unrecorded.length + records.size < MAX_GENERATION_SIZE) return;
 
-    const record = this.#previous.get(key) ?? { open: 0, unsentCost: 0, unsentAtMs: 0 };
-    if (this.#current.size >= KEYS_PER_GENERATION) {
-      this.#previous = this.#current;
-      this.#current = new Map();
-    }
-    this.#current.set(key, record);
-    return record;
+    this.#previous = ageMs < 2 * RESERVED_MS ? this.#current : new Generation();
+    this.#current = new Generation();
+    this.#currentSinceMs = nowMs;
   }
 }
 
