@@ -22,6 +22,8 @@ export interface Delivery {
 interface KeyRecord {
   /** The decisions that were sent, less the refunds and penalties that followed. */
   open: number;
+  /** Whether a penalty has followed the latest of them. */
+  isPenalized: boolean;
   /** The cost that the fallback admitted without the server's knowledge, and when it last did. */
   unsentCost: number;
   unsentAtMs: number;
@@ -36,13 +38,22 @@ class Generation {
   readonly records = new Map<string, KeyRecord>();
 
   find(key: string): KeyRecord | undefined {
-    for (const sent of this.unrecorded) this.ensure(sent).open += 1;
+    for (const sent of this.unrecorded) {
+      const record = this.ensure(sent);
+      record.open += 1;
+      record.isPenalized = false;
+    }
     this.unrecorded.length = 0;
     return this.records.get(key);
   }
 
   ensure(key: string): KeyRecord {
-    const record = this.records.get(key) ?? { open: 0, unsentCost: 0, unsentAtMs: 0 };
+    const record = this.records.get(key) ?? {
+      open: 0,
+      isPenalized: false,
+      unsentCost: 0,
+      unsentAtMs: 0,
+    };
     this.records.set(key, record);
     return record;
   }
@@ -103,6 +114,12 @@ export class SentDecisions {
     if (operation === 'refund' && unsent) {
       unsent.unsentCost -= amount;
       return false;
+    }
+
+    // Further penalties may be retries, or those of the whole outage, which would apply all together.
+    if (operation === 'penalize') {
+      if (records[0]!.isPenalized) return false;
+      records[0]!.isPenalized = true;
     }
 
     const sent = records.findLast(({ open }) => open > 0);
