@@ -68,6 +68,19 @@ describe('ClusterCache', () => {
     },
   );
 
+  it('a loader that keeps its aborted results out of the cache stays cancellable', async () => {
+    const { clock, a, fetchFor } = await startCluster();
+    for (let run = 0; run < 2; run += 1) {
+      await fetchFor(250, a, async (_, { signal, keep }) => {
+        await Promise.allSettled([sleep(clock, 60_000, signal)]);
+        keep({ ttlMs: 0 });
+        return 'part';
+      });
+      await clock.run(10);
+    }
+    expect(await fetchFor(250, a, () => 'whole')).toBe('whole');
+  });
+
   it.each([
     ['fills the cache if it ends first', false, 'first'],
     ['is revoked by a deletion', true, undefined],
