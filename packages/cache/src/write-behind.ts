@@ -434,12 +434,12 @@ class WriteBehindQueue<K, V> {
     }
   }
 
-  /** Builds the `CACHE_UNWRITTEN` error, and rejects pending flushes with it. */
   /** The queued changes, and those that are still on their way into the log. */
   #remaining(): Queued<K, V>[] {
     return [...new Set([...this.#queue, ...this.#latestEntering.values()])];
   }
 
+  /** Builds the `CACHE_UNWRITTEN` error, and rejects pending flushes with it. */
   #unwritten(cause: unknown): CacheError {
     const unwritten = this.#remaining().map(plainChange);
     const where = this.#log === undefined ? 'and are lost' : 'and stay in the store';
