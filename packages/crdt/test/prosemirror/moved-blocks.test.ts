@@ -1,9 +1,11 @@
 /** Moves of the blocks that drafts create, whose delimiters are implicit. */
 import { readFileSync } from 'node:fs';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { anchorAt, mergeUpdates, positionOf } from '../../src/document.ts';
+import { anchorAt, Document, mergeUpdates, positionOf } from '../../src/document.ts';
+import { Layout } from '../../src/editors/prosemirror/layout.ts';
 import { LAST } from '../../src/editors/prosemirror/sequence.ts';
 import { SequenceWriter } from '../../src/editors/prosemirror/sequence-writer.ts';
+import { content } from '../../src/prosemirror.ts';
 import { type Edit, schema, User } from './user.ts';
 
 async function open(saved?: Uint8Array): Promise<User> {
@@ -42,6 +44,27 @@ it('an anchor in two joined blank lines resolves', async () => {
     path,
     position: 0,
   });
+});
+
+it('a listener gets the paths of restructured content without a parse of the field', async () => {
+  const user = await drafted('a', 'b', 'c');
+  user.edit((tr) => tr.join(3));
+  const schemas = { body: content(schema) };
+  const follower = Document.load(user.document.save(), { replica: 1, schema: schemas });
+  expect(follower.value.body).toHaveLength(2);
+  const paths = new Set<string>();
+  follower.onChange((change) => paths.add(change.paths.at(-1)!.join()));
+  const update = vi.spyOn(Layout.prototype, 'update');
+  onTestFinished(() => update.mockRestore());
+
+  const edits: Edit[] = [(tr) => tr.split(6), (tr) => tr.setNodeAttribute(7, 'align', 'right')];
+  for (const edit of edits) {
+    user.edit(edit);
+    update.mockClear();
+    follower.apply(user.document.updateSince(follower.version()));
+    expect(update.mock.calls).toHaveLength(0);
+  }
+  expect([...paths]).toEqual(['body']);
 });
 
 it('pruning keeps the end of a moved block whose last character was deleted', async () => {
