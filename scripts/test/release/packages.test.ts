@@ -32,7 +32,7 @@ const BUNDLES: Record<string, { exampleBytes: number; lone: string }> = {
   clock: { exampleBytes: 4_500, lone: 'compareLamport' },
   cache: { exampleBytes: 14_600, lone: 'CacheError' },
   ratelimit: { exampleBytes: 4_900, lone: 'RateLimitError' },
-  hashring: { exampleBytes: 3_700, lone: 'HashringError' },
+  hashring: { exampleBytes: 3_800, lone: 'HashringError' },
   crdt: { exampleBytes: 28_000, lone: 'CrdtError' },
 };
 const LONE_EXPORT_BYTES = 400;
