@@ -137,5 +137,5 @@ function inReadingOrder(folder: string, pages: readonly MarkdownPage[]): string[
   return pages
     .map(({ file }) => file)
     .filter((file) => file.startsWith(`${folder}/`))
-    .sort((a, b) => rank(a) - rank(b));
+    .sort((a, b) => rank(a) - rank(b) || a.localeCompare(b, 'en', { numeric: true }));
 }
