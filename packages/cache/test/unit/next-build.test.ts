@@ -137,19 +137,8 @@ it('a build and the running servers share no data', async () => {
   expect(await visibleTo(inUncleanDirectory)).toEqual([]);
 });
 
-it.each([
-  [
-    'its recorded start',
-    (atMs: number): [Files, Record<string, number>] => [{ [START]: `${atMs}` }, {}],
-  ],
-  [
-    'a file',
-    (atMs: number): [Files, Record<string, number>] => [
-      { [START]: undefined },
-      { '/../BUILD_ID': atMs },
-    ],
-  ],
-])('a server ignores data older than its build, dated by %s', async (_, builtAt) => {
+it('a server ignores data older than the recorded start of its build', async () => {
+  const builtAt = (atMs: number): Files => ({ [START]: `${atMs}` });
   vi.useFakeTimers({ toFake: ['Date'], now: 2_000 });
   onTestFinished(() => void vi.useRealTimers());
   const cache = new SharedMap();
@@ -157,10 +146,12 @@ it.each([
   await startServer(cache).set('menu', data);
 
   vi.setSystemTime(4_000);
-  expect(await startServer(cache, ...builtAt(1_500)).get('menu', data)).not.toBeNull();
-  expect(await startServer(cache, ...builtAt(3_000)).get('menu', data)).toBeNull();
+  expect(await startServer(cache, builtAt(1_500)).get('menu', data)).not.toBeNull();
+  expect(await startServer(cache, builtAt(3_000)).get('menu', data)).toBeNull();
+  const undated = startServer(cache, { [START]: undefined }, { '/../BUILD_ID': 3_000 });
+  expect(await undated.get('menu', data)).not.toBeNull();
 
-  const builtOnFastClock = startServer(cache, ...builtAt(9_000));
+  const builtOnFastClock = startServer(cache, builtAt(9_000));
   await builtOnFastClock.set('menu', data);
   expect(await builtOnFastClock.get('menu', data)).not.toBeNull();
 });
