@@ -2,12 +2,13 @@ import { expect, it } from 'vitest';
 import { initialConfiguration } from '../../src/configuration/configuration.ts';
 import { AddressBook } from '../../src/driver/discovery/address-book.ts';
 
-function network(links: Record<string, { url: string }> = {}) {
+function network(links: Record<string, { url: string; revision?: number }> = {}) {
+  let revision = 0;
   const connected = new Set<string>();
   const transport = {
     status: () => ({ links }),
     peers: () => connected,
-    setPeer: (id: string, url: string) => (links[id] = { url }),
+    setPeer: (id: string, url: string) => (links[id] = { url, revision: ++revision }),
     removePeer: (id: string) => delete links[id],
   };
   /** Returns a function that sets a group's members, and returns the peers that are then dialled. */
@@ -47,10 +48,10 @@ it('a removed member keeps its connection', () => {
   expect(members('ab')).toBe('b');
 });
 
-it('a peer whose address the user has set is dialled after its removal', () => {
+it.each(['ws://c', 'ws://elsewhere'])('a peer that the user has set to %s is kept', (url) => {
   const { group, transport } = network({ b: { url: 'ws://b' } });
   const members = group();
   members('abcd');
-  transport.setPeer('c', 'ws://elsewhere');
+  transport.setPeer('c', url);
   expect(members('a')).toBe('bc');
 });

@@ -45,6 +45,11 @@ import { type ConnectionHost, PeerConnection } from './peer-connection.ts';
 export interface PeerLink {
   /** The URL to dial, or undefined for an inbound-only peer. */
   readonly url: string | undefined;
+  /**
+   * Changes with each `setPeer` for this peer, even with the same URL, so that a caller can tell whether
+   * another has asked for the peer since. Absent before the first.
+   */
+  readonly revision?: number | undefined;
   /** `waiting` means disconnected, awaiting a redial or an inbound connection. */
   readonly state: 'up' | 'connecting' | 'waiting';
   /** Failed dials since the last stable connection. */
@@ -64,6 +69,7 @@ interface Peer {
   readonly id: NodeId;
   /** Undefined for an inbound-only peer. */
   url: string | undefined;
+  revision?: number;
   readonly backoff: Backoff;
   up: PeerConnection | undefined;
   dial: PeerConnection | undefined;
@@ -77,6 +83,7 @@ export class Peering implements ConnectionHost {
   readonly options: ResolvedOptions;
   readonly #network: Network;
   readonly #events: PeeringEvents;
+  #lastRevision = 0;
   readonly #instance: Buffer;
   readonly #refused = new RefusalCounts();
   readonly problems: ConnectionErrors;
@@ -105,6 +112,7 @@ export class Peering implements ConnectionHost {
   /** Adds or updates the URL of `id` and keeps a connection to it. */
   setPeer(id: NodeId, url: string): void {
     const peer = this.#peer(id);
+    peer.revision = ++this.#lastRevision;
     if (peer.url === url) return;
     peer.url = url;
     peer.backoff.reset();
@@ -136,8 +144,9 @@ export class Peering implements ConnectionHost {
   }
 
   links(): Record<NodeId, PeerLink> {
-    const link = ({ url, up, dial, admitted, backoff, ending }: Peer): PeerLink => ({
+    const link = ({ url, revision, up, dial, admitted, backoff, ending }: Peer): PeerLink => ({
       url,
+      ...(revision !== undefined && { revision }),
       state: up ? 'up' : (dial ?? admitted) ? 'connecting' : 'waiting',
       failures: backoff.attempt,
       problem: ending?.problem,

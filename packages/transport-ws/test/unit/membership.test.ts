@@ -52,6 +52,10 @@ describe('a node', () => {
     await until(() => peersOf(moved).length === 1, 'the connection with the new address');
     expect(peersOf(old)).toEqual([]);
     expect(a.status().links.b).toMatchObject({ state: 'up', url: url(moved) });
+
+    const { revision } = a.status().links.b!;
+    a.setPeer('b', url(moved));
+    expect(a.status().links.b).toMatchObject({ state: 'up', revision: revision! + 1 });
   });
 
   it('keeps its connection when setPeer changes nothing', async () => {
