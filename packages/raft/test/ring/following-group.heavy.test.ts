@@ -158,3 +158,23 @@ it.each(['leader', 'follower', 'learner'])(
     await expect(settle(group.query())).rejects.toMatchObject({ code: 'RAFT_CLOSED' });
   },
 );
+
+it('without a ring, readIndex of a removed member waits, with an alert, until it is added again', async () => {
+  const problems: string[] = [];
+  const { world, on, start, settle } = followingWorld(1, {
+    founders: [...'abc'],
+    options: { ring: undefined },
+    onProblem: (problem) => problems.push(problem),
+  });
+  for (const id of 'abc') start(id);
+  await world.runFor(5_000);
+  const leader = on('a').group.status().leader!;
+  const id = leader === 'a' ? 'b' : 'a';
+  await settle(on(leader).group.node.changeMembers([{ type: 'remove', id }]));
+
+  const reading = on(id).group.readIndex();
+  await world.runFor(30_000);
+  expect(problems.join()).toContain('it can be stopped');
+  await settle(on(leader).group.node.changeMembers([{ type: 'voter', id }]));
+  expect(await settle(reading)).toBeGreaterThan(0);
+});
