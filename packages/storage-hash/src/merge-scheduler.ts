@@ -10,7 +10,8 @@
  * headers alone exceed that ratio.
  *
  * Closing cancels the merge, and a cancelled merge frees nothing. So if a merge was already due at
- * the open, and the process has finished none, the close merges one file.
+ * the open, and the process has finished none, the close merges one file. Writes that nobody awaited
+ * have escaped the throttle, so that close also merges the files that they were waiting for.
  *
  * On a full disk the loop frees the reserve and continues. If that is not enough, it stops until
  * the next write. Any other error fails the store.
@@ -48,6 +49,8 @@ export class Background {
   #wantsReserve = false;
   /** The bytes that the merge must visit to keep up with the writes. */
   #debtBytes = 0;
+  /** The debt that was unpaid when the loop was halted. */
+  #unpaidBytes = 0;
   #throttled: (() => void)[] = [];
   mergedFiles = 0;
 
@@ -97,6 +100,7 @@ export class Background {
   /** Starts no further task, cancels the merge at its next slice, and rejects the requests. */
   halt(error: StorageError): void {
     this.#isStopped = true;
+    this.#unpaidBytes = this.#debtBytes;
     for (const { reject } of this.#requests.splice(0)) reject(error);
   }
 
@@ -104,18 +108,32 @@ export class Background {
     await this.#running;
   }
 
-  /** Merges the oldest file on close, if that is overdue. The loop must have stopped. */
+  /**
+   * Merges the oldest files on close, if that is overdue. The loop must have stopped. Dead entries
+   * cost little, so the bound is on the copies: no merge starts once they would fill a file.
+   */
   async catchUp(): Promise<void> {
     const { log, options, reserve } = this.#context;
-    const isOverdue = this.#wasDueAtOpen && this.mergedFiles === 0 && this.#isMergeDue();
-    if (!isOverdue || reserve.isMissing) return;
+    if (!this.#wasDueAtOpen || reserve.isMissing) return;
 
-    if (log.sealed.length === 0) log.rotate();
-    if (log.hasFullFiles) await log.seal();
-    const file = options.decisions.nextToMerge(log.sealed);
-    if (file === undefined) return;
-    await mergeFile(file, { ...this.#context, onSlice: () => this.#yield().then(() => true) });
-    this.mergedFiles += 1;
+    const unpaidFiles = Math.floor(this.#unpaidBytes / options.fileBytes);
+    const wantedFiles = Math.max(1, this.mergedFiles + unpaidFiles);
+    let copiedBytes = 0;
+    while (
+      this.mergedFiles < wantedFiles &&
+      copiedBytes < options.fileBytes &&
+      this.#isMergeDue()
+    ) {
+      if (log.sealed.length === 0) log.rotate();
+      if (log.hasFullFiles) await log.seal();
+      const file = options.decisions.nextToMerge(log.sealed);
+      if (file === undefined) return;
+
+      const otherBytes = log.bytes - file.bytes;
+      await mergeFile(file, { ...this.#context, onSlice: () => this.#yield().then(() => true) });
+      copiedBytes += log.bytes - otherBytes;
+      this.mergedFiles += 1;
+    }
   }
 
   #isMergeDue(): boolean {

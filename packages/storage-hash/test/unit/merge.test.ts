@@ -40,6 +40,24 @@ describe('merging', () => {
     expect(read(store, 'key 7')).toBe('39');
   });
 
+  it('keeps up with short runs that do not await their writes, and copies little at a close', async () => {
+    const fileSystem = new MemoryFileSystem();
+    for (let run = 0; run < 20; run += 1) {
+      const store = await open(fileSystem);
+      // The first run also writes keys that stay live.
+      const length = run === 0 ? 200 : 80;
+      const writes = Array.from({ length }, (_, i) => store.write([put(`key ${i}`, `${run}`)]));
+      const before = store.status().bytesWritten;
+      await Promise.all([store.close(), ...writes]);
+      expect(store.status().bytesWritten - before).toBeLessThan(3 * TINY.fileBytes!);
+    }
+
+    await using store = await open(fileSystem);
+    const { bytes, deadBytes } = store.status();
+    expect(bytes).toBeLessThan(5 * (bytes - deadBytes));
+    expect([read(store, 'key 7'), read(store, 'key 199')]).toEqual(['19', '0']);
+  });
+
   it('ends even if record headers alone exceed the ratio', async () => {
     const options = { maxDeadRatio: 0.1, mergeSliceBytes: 64 };
     await using store = await open(new MemoryFileSystem(), options);
