@@ -62,3 +62,20 @@ it.each([true, false])(
     expect(Buffer.from(peer.updateSince()).includes('password')).toBe(false);
   },
 );
+
+it('a peer keeps what a replica can undo after withNewReplicaId', () => {
+  const original = open(1);
+  original.change(({ note }) => note.set('Some words. '.repeat(20)));
+  const twin = Document.load(original.save(), { replica: 1, schema, pruning });
+  twin.change((draft) => (draft.title = 'twin'));
+  const taken = original.change((draft) => (draft.title = 'original'));
+  expect(() => twin.apply(taken)).toThrow(expect.objectContaining({ code: 'CRDT_REPLICA_TAKEN' }));
+
+  const author = twin.withNewReplicaId({ replica: 2 });
+  author.change(({ note }) => note.set(''));
+  const peer = reloaded(author);
+  expect(peer.prune(new Map([[2, author.version()]]))).toBeGreaterThan(0);
+  const restarted = reloaded(peer);
+  restarted.apply(author.undo());
+  expect(restarted.value).toEqual(author.value);
+});

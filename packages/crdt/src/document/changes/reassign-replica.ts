@@ -1,7 +1,7 @@
 /** Replays a replica's changes under a new id, after a replica id conflict. */
 import type { EventId } from '../../text/update.ts';
 import type { Commits } from '../history/commits.ts';
-import { eventsOf, type Operation, REVERT } from '../history/operation.ts';
+import { eventsOf, type Operation, REVERT, WRITE } from '../history/operation.ts';
 
 /** Replays an operation, mapping its references with `translate`. Returns its new first event. */
 export interface Replayer {
@@ -32,6 +32,9 @@ export function replayUnderNewId(
     return found < 0 ? undefined : found;
   };
   const replay = (transaction: Replayer, operation: Operation): void => {
+    // An undo floor counts the events of the old id. Under the new one, it would let the other
+    // replicas prune changes that can still be undone.
+    if (operation.key === '' && operation.kind === WRITE) return;
     // The new id can revert only the events that were replayed under it.
     if (operation.kind === REVERT && !operation.ranges.every(({ start }) => made.has(start))) {
       return;
