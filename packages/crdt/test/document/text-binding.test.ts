@@ -40,7 +40,7 @@ it('an editor that applies the reported edits mirrors the text through edits and
       const from = below(length + 1);
       const to = from + below(Math.min(4, length - from + 1));
       const choice = random();
-      if (choice < 0.5 && editor.isVisible) {
+      if (choice < 0.5 && editor.isEditable) {
         const edits = [{ from, to, insert: 'xyz'.slice(below(4)) }];
         shown[nth] = applied(shown[nth] as string, edits);
         editor.edit(edits, false);

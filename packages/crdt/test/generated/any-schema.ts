@@ -227,7 +227,8 @@ class SchemaProgram {
     const editor = openEditor(tab, field);
     await Promise.resolve();
     if (tab.valueAt(field.path) === undefined) {
-      editor.type('early');
+      if (field.kind === 'text') await this.#checkFirstEdit(field);
+      else editor.type('early');
       strictEqual(tab.edits, 0, 'an editor has written before its entry arrived');
       this.covered.earlyEditors += 1;
     }
@@ -242,6 +243,15 @@ class SchemaProgram {
       [`typed${before}`, `typed${before}`],
     );
     this.covered.editors += 1;
+  }
+
+  /** The first edit of a text creates the map entries on its path. */
+  async #checkFirstEdit(field: Place): Promise<void> {
+    const tab = this.#open();
+    const editor = openEditor(tab, field);
+    await Promise.resolve();
+    editor.type('early');
+    deepStrictEqual([editor.shown(), editor.storedIn(this.#open(tab))], ['early', 'early']);
   }
 
   /** The server and a client take turns, until the server has pruned the first edits of both. */

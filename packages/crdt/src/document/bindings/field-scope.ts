@@ -20,10 +20,12 @@ export type UndoScope = 'field' | 'document';
 export function fieldScope(document: Document<DocumentSchema>, field: FieldBinding): StepFilter {
   /** The answer for each step, which holds as long as the field belongs to `item`. */
   const known = new WeakMap<Step, { item: Item; isInScope: boolean }>();
-  const changesOnly = (address: TextAddress, step: Step): boolean => {
+  const changesOnly = (parts: readonly TextAddress[], step: Step): boolean => {
     const { state } = partsOf(document);
     for (const operation of operationsOf(step, state, document.replica)) {
-      if (!placesOf(operation, state).every((place) => isInField(address, place))) return false;
+      for (const place of placesOf(operation, state)) {
+        if (!parts.some((part) => isInField(part, place))) return false;
+      }
     }
     return true;
   };
@@ -34,7 +36,7 @@ export function fieldScope(document: Document<DocumentSchema>, field: FieldBindi
     if (address === undefined) return field.isRemoved;
     let answer = known.get(step);
     if (answer?.item !== address.item) {
-      known.set(step, (answer = { item: address.item, isInScope: changesOnly(address, step) }));
+      known.set(step, (answer = { item: address.item, isInScope: changesOnly(field.parts, step) }));
     }
     return answer.isInScope;
   };

@@ -83,7 +83,7 @@ function keysOf(container: Container | undefined): Key[] {
   return membersOf(container).map(({ key }) => key);
 }
 
-class MapField implements Field {
+export class MapField implements Field {
   readonly key: string;
   readonly entries: Field;
 
