@@ -87,6 +87,27 @@ describe('a group that follows a ring', () => {
     expect(await settle(on('c').group.query())).toEqual({ ids: ['old', 'new'] });
   });
 
+  it('is not founded again by a sole founder that has rejoined the ring', async () => {
+    const { world, start, on, settle } = await running('ab', { founders: ['a'] });
+    await settle(on('a').group.propose('old'));
+    await settle(on('b').ring.remove('a'));
+    world.crash('a', { disk: 'lost' });
+
+    // The only node with the data opens the group late.
+    start('b', { groups: [] });
+    start('a', { founders: [], options: { members: ['a'] } });
+    await world.runFor(4_000);
+    start('b');
+    expect(await settle(on('a').group.propose('new'))).toBe(2);
+  });
+
+  it('is added to a ring by a sole founder, while another node still lacks it', async () => {
+    const { world, start, on, settle } = await running('ab', { founders: ['a'], groups: [] });
+    start('a', { groups: ['executed'] });
+    await world.runFor(500);
+    expect(await settle(on('a').group.propose('x'))).toBe(1);
+  });
+
   it('stops with a second ring, which a sole founder has formed on an empty disk', async () => {
     const { world, start, on, settle } = await running('abc', { founders: ['a'] });
     world.crash('a', { disk: 'lost' });
