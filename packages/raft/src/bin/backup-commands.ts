@@ -94,6 +94,12 @@ async function restore(args: string[]): Promise<string[]> {
   );
   const { file, directory, self, 'cluster-id': clusterId, 'skip-indexes': skip } = given;
   const members = given.members.split(',').map((id) => id.trim());
+  // etcd's --initial-cluster takes `id=url`, which would here be a voter that never starts.
+  if (members.some((id) => id === '' || /=\w+:\/\//.test(id))) {
+    throw new UsageError(
+      `--members must be ids without addresses, with one comma between them, as in a,b,c; got '${given.members}'`,
+    );
+  }
   if (!members.includes(self)) {
     throw new UsageError(`--members must include '${self}', got '${given.members}'`);
   }

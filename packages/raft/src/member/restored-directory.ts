@@ -26,7 +26,8 @@ export function checkRestoreFinished(fileSystem: FileSystem, directory: string):
 
 /**
  * Hosts that were each restored with only themselves as `members` would each take writes.
- * @throws {RaftError} `RAFT_WRONG_IDENTITY` at the first start, if the restore named no majority of `members`
+ * @throws {RaftError} `RAFT_WRONG_IDENTITY` at the first start, if the restore named no majority of `members`,
+ *   or only a node that is opened to join others
  */
 export function checkRestoredMembers({ log, self, members }: RaftNodeOptions): void {
   const configuration = log.stagedSnapshot()?.configuration;
@@ -34,7 +35,13 @@ export function checkRestoredMembers({ log, self, members }: RaftNodeOptions): v
   // The founder of any other group has recorded its transport's limit.
   const { disk, maxMessageBytes } = memberInfo(configuration, self);
   const isRestored = disk === configuration.group && maxMessageBytes === 0;
-  if (!isRestored || configuration.voters.length * 2 > members.length) return;
+  if (!isRestored) return;
+
+  if (members.length === 0 && configuration.voters.length === 1) {
+    const text = `the backup was restored for '${self}' alone, which the option members does not name; restore it on one host only, which that option names, with all members, and start the others with empty directories`;
+    throw new RaftError('RAFT_WRONG_IDENTITY', text);
+  }
+  if (configuration.voters.length * 2 > members.length) return;
 
   const text = `the backup was restored for the members ${configuration.voters.join(', ')}, but is opened with ${members.join(', ')}; restore it on one host only, with all members, and start the others with empty directories`;
   throw new RaftError('RAFT_WRONG_IDENTITY', text);
