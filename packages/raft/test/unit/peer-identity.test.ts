@@ -138,6 +138,21 @@ it('all hosts are replaced one by one, each at its own address', async () => {
   expect(hosts.addressUpdates).toContain('d: f is at new f');
 });
 
+it('a new voter is dialled before it has caught up, at the address of the last call', async () => {
+  const hosts = new Hosts();
+  const leader = await hosts.leader(await hosts.open('a', ['a']));
+  const calls = [];
+  for (const address of ['mistyped', 'right']) {
+    calls.push(leader.changeMembers([{ type: 'voter', id: 'd', address }]));
+    await hosts.until(() => hosts.addressUpdates.includes(`a: d is at ${address}`));
+  }
+
+  await hosts.open('d', []);
+  await hosts.done(Promise.all(calls));
+  expect(leader.status().configuration.voters).toEqual(['a', 'd']);
+  expect(hosts.addressUpdates).toEqual(['a: d is at mistyped', 'a: d is at right']);
+});
+
 it('a node that is removed while it is being added does not come back', async () => {
   const hosts = new Hosts();
   const nodes = await Promise.all(ALL.map((id) => hosts.open(id, ALL)));
