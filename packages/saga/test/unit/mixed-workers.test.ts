@@ -1,6 +1,6 @@
 /** Workers with different definitions, on a journal without transactions like that of a cluster. */
 import { type Journal, openJournal } from '@ds/journal';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { fromSignature, signatureOf } from '../../src/definition/outline.ts';
 import { type Definition, saga } from '../../src/index.ts';
 import { errorOf, Fixture } from './fixture.ts';
@@ -37,7 +37,7 @@ async function shared() {
   const pass = async (leases: number): Promise<void> => {
     for (let beat = 0; beat < 3 * leases; beat += 1) await place.clock.run(LEASE_MS / 3);
   };
-  return { place, join, pass, heartbeats };
+  return { place, inner, join, pass, heartbeats };
 }
 
 describe('during a rolling deploy', () => {
@@ -152,4 +152,17 @@ it('a result that is too large for the journal of a cluster fails its step', asy
   expect((await errorOf(place.until(run.result()))).message).toMatch(
     /was undone: .* allows 900000/,
   );
+});
+
+it('a start by name does not wait for an earlier one whose read gets no answer', async () => {
+  const { place, inner, join } = await shared();
+  await join(first);
+  const web = await join();
+  const silence = { [Symbol.asyncIterator]: () => ({ next: () => new Promise(() => {}) }) };
+  const read = vi.spyOn(inner, 'read').mockReturnValueOnce(silence as never);
+  void web.startByName('order', 'stuck');
+  await place.clock.run(1);
+  expect(read.mock.calls[0]).toEqual([{ category: 'saga-outline' }]);
+
+  expect((await place.until(web.startByName('order', 'next'))).id).toBe('next');
 });
