@@ -1,8 +1,9 @@
 import { expect, it } from 'vitest';
 import { initialConfiguration } from '../../src/configuration/configuration.ts';
 import { AddressBook } from '../../src/driver/discovery/address-book.ts';
+import { DialledPeers } from '../../src/driver/discovery/dialled-peers.ts';
 
-function network(links: Record<string, { url: string; revision?: number }> = {}) {
+function network(links: Record<string, { url: string; revision?: number }> = {}, hasRing = true) {
   let revision = 0;
   const connected = new Set<string>();
   const transport = {
@@ -11,6 +12,7 @@ function network(links: Record<string, { url: string; revision?: number }> = {})
     setPeer: (id: string, url: string) => (links[id] = { url, revision: ++revision }),
     removePeer: (id: string) => delete links[id],
   };
+  if (hasRing) DialledPeers.of(transport as never).releasesPeers = true;
   /** Returns a function that sets a group's members, and returns the peers that are then dialled. */
   const group = () => {
     const remembered = initialConfiguration([]);
@@ -37,6 +39,11 @@ it('a removed member is dialled until no group has it, and again when it returns
   const [one, other] = [group(), group()];
   const dialled = [one('abc'), other('abc'), one('ab'), other('ab'), one('abc')];
   expect(dialled).toEqual(['bc', 'bc', 'bc', 'b', 'bc']);
+});
+
+it('a removed member is still dialled if no group follows a ring', () => {
+  const members = network({}, false).group();
+  expect([members('abc'), members('ab')]).toEqual(['bc', 'bc']);
 });
 
 it('a removed member keeps its connection', () => {

@@ -4,7 +4,7 @@
  * At startup there are two sources: the addresses given to the transport and those stored in the
  * log. Either may be stale, because all nodes may have moved together or the given list may be old.
  * The given address is tried first, and the two alternate until one connects. An address from a
- * newer configuration replaces both. The address of a removed member is withdrawn (dialled-peers.ts).
+ * newer configuration replaces both. The address of a removed member may be withdrawn (dialled-peers.ts).
  */
 import type { NodeId } from '@ds/transport';
 import { type Configuration, memberInfo, membersOf } from '../../configuration/configuration.ts';
