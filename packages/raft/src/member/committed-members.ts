@@ -17,10 +17,13 @@ export interface CommittedMembersOptions {
   readonly peers: Peers;
   readonly transport: Transport;
   readonly clock: Clock;
+  /** Only a ring's removal is final. Any other member may be added again. */
+  readonly isRemovalFinal: boolean;
 }
 
 /** A joiner whose admission was lost with a leader is usually added again within this many ticks. */
 const REMOVED_AFTER_TICKS = 4;
+const REMOVED_ALERT = ' removed';
 
 export class CommittedMembers {
   readonly #options: CommittedMembersOptions;
@@ -81,20 +84,33 @@ export class CommittedMembers {
     return read.status === 'fulfilled' && configurationIndex <= commitIndex ? members : undefined;
   }
 
-  /** Rejects the waiting reads of a member whose removal is certain. They could never end. */
+  /** Once a removal is certain, rejects the waiting reads if it is final, or else says why they wait. */
   async tick(): Promise<void> {
-    const { node } = this.#options;
+    const { node, isRemovalFinal } = this.#options;
+    const driver = RaftNodeHandle.driverOf(node);
     const status = node.status();
-    if (!seemsRemoved(status)) this.#removedTicks = 0;
-    if (!seemsRemoved(status) || status.pendingReads === 0 || this.#isAsking) return;
+    if (!seemsRemoved(status)) {
+      this.#removedTicks = 0;
+      driver.alerts.clear(REMOVED_ALERT);
+      return;
+    }
+    if (status.pendingReads === 0 || this.#isAsking) return;
+    // The health monitor reports a member without a leader, but a learner never forgets its leader.
+    const isReported = status.leader === undefined || driver.alerts.isOpen(REMOVED_ALERT);
+    if (isReported && !isRemovalFinal) return;
 
     this.#isAsking = true;
     const members = await this.read().finally(() => (this.#isAsking = false));
     if (members) this.#removedTicks = members.includes(node.self) ? 0 : this.#removedTicks + 1;
     if (this.#removedTicks < REMOVED_AFTER_TICKS || !this.seemsRemoved) return;
 
+    if (!isRemovalFinal) {
+      const problem = `'${node.self}' was removed from its group, so readIndex waits until it is added again: it can be stopped`;
+      driver.alerts.raise(REMOVED_ALERT, problem);
+      return;
+    }
     const text = `'${node.self}' was removed from its group, so its own state is no longer current; read on a member, or use query, which asks one`;
-    RaftNodeHandle.driverOf(node).rejectReads(new RaftError('RAFT_WRONG_IDENTITY', text));
+    driver.rejectReads(new RaftError('RAFT_WRONG_IDENTITY', text));
   }
 }
 

@@ -180,22 +180,29 @@ it.each(['leader', 'follower', 'learner'])(
   },
 );
 
-it('without a ring, readIndex of a removed member waits, with an alert, until it is added again', async () => {
-  const problems: string[] = [];
-  const { world, on, start, settle } = followingWorld(1, {
-    founders: [...'abc'],
-    options: { ring: undefined },
-    onProblem: (problem) => problems.push(problem),
-  });
-  for (const id of 'abc') start(id);
-  await world.runFor(5_000);
-  const leader = on('a').group.status().leader!;
-  const id = leader === 'a' ? 'b' : 'a';
-  await settle(on(leader).group.node.changeMembers([{ type: 'remove', id }]));
+it.each(['voter', 'learner'] as const)(
+  'without a ring, readIndex of a removed %s waits, with an alert, until it is added again',
+  async (type) => {
+    const problems: string[] = [];
+    const { world, on, start, settle } = followingWorld(1, {
+      founders: [...'abc'],
+      options: { ring: undefined },
+      onProblem: (problem) => problems.push(problem),
+    });
+    for (const id of 'abc') start(id);
+    await world.runFor(5_000);
+    const leader = on('a').group.status().leader!;
+    const id = leader === 'a' ? 'b' : 'a';
+    await settle(on(leader).group.node.changeMembers([{ type, id }]));
+    await world.runFor(1_000);
+    await settle(on(leader).group.node.changeMembers([{ type: 'remove', id }]));
 
-  const reading = on(id).group.readIndex();
-  await world.runFor(30_000);
-  expect(problems.join()).toContain('it can be stopped');
-  await settle(on(leader).group.node.changeMembers([{ type: 'voter', id }]));
-  expect(await settle(reading)).toBeGreaterThan(0);
-});
+    const reading = on(id).group.readIndex();
+    await world.runFor(30_000);
+    expect(problems.join()).toContain('it can be stopped');
+    await settle(on(leader).group.node.changeMembers([{ type: 'voter', id }]));
+    expect(await settle(reading)).toBeGreaterThan(0);
+    await world.runFor(2_000);
+    expect(on(id).group.status().problem).toBeUndefined();
+  },
+);
