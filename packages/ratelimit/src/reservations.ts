@@ -33,6 +33,12 @@ export type Reserve = (key: string, cost: number) => Reservation | Promise<Reser
 /** Registered globally, because the limiter may come from another copy of this package. */
 const RESERVE = /* @__PURE__ */ Symbol.for('@ds/ratelimit/reserve');
 
+/**
+ * A method of the error of a refund that an outage has held back. It sends that refund, for a caller
+ * that will not retry it; see sent-decisions.ts.
+ */
+export const SEND_ANYWAY: symbol = /* @__PURE__ */ Symbol.for('@ds/ratelimit/send-anyway');
+
 /** Returns undefined unless {@link reserve} is the caller of `decide`. */
 export type ReserveIfAsked = (key: string, cost: number) => ReturnType<Reserve> | undefined;
 

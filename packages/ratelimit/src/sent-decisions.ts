@@ -1,16 +1,21 @@
 /**
- * Sends the refund, penalty or reset of a decision whenever that decision was sent.
+ * Returns cost to a server that has counted it, when an outage keeps a refund or reset from being sent.
  *
  * During an outage a limiter *holds back* most calls, or they would pile up in its client. But a slow
- * server still applies the decisions that were sent, however late. If their resets were held back,
- * valid logins would add up to a block. Sending all updates would be wrong too: the refund of a
- * decision that the server never got would cancel the count of a wrong password.
+ * server still applies the decisions that were sent, however late. If it got nothing back, valid
+ * logins would add up to a block.
  *
- * Invariant: at most two held-back updates are sent for each call that was sent, so a dead server
- * causes no growing queue. Cost: amortized O(1), and memory for the decisions of about two minutes.
+ * Invariants:
+ * 1. Only cost that was sent is returned. So a dead server causes no growing queue, and the refund of
+ *    a decision that the server never got cannot cancel the count of a wrong password.
+ * 2. A held-back refund is either sent and resolves, or is not sent and rejects, so a retry is safe.
+ * 3. A held-back reset is sent as a refund, which cannot lift a block that is set before it arrives.
+ *
+ * Cost: amortized O(1), and memory for the decisions of about two minutes.
  */
-import type { Update } from './fallback.ts';
-import { RESERVED_MS } from './reservations.ts';
+import { RateLimitError } from './errors.ts';
+import { isOutage, type Update } from './fallback.ts';
+import { RESERVED_MS, SEND_ANYWAY } from './reservations.ts';
 
 /** Tells the caller of a failed call what became of it. @private */
 export interface Delivery {
@@ -18,15 +23,12 @@ export interface Delivery {
   isHeldBack: boolean;
 }
 
-/** It exists if the server may have counted something for the key since its last reset. */
-interface KeyRecord {
-  /** The decisions that were sent, less the refunds and penalties that followed. */
-  open: number;
-  /** Whether a penalty has followed the latest of them. */
-  isPenalized: boolean;
-  /** The cost that the fallback admitted without the server's knowledge, and when it last did. */
-  unsentCost: number;
-  unsentAtMs: number;
+/** The cost that a key was charged and has not got back, by what became of the call. */
+interface Costs {
+  sent: number;
+  /** Sent too, but decided by a built-in fallback. */
+  unanswered: number;
+  heldBack: number;
 }
 
 const MAX_GENERATION_SIZE = 5_000;
@@ -34,102 +36,114 @@ const MAX_GENERATION_SIZE = 5_000;
 /** The decisions of up to {@link RESERVED_MS}, which are forgotten together. */
 class Generation {
   /** Keys get their records at the next lookup, so a limiter that only decides needs no hashing. */
-  readonly unrecorded: string[] = [];
-  readonly records = new Map<string, KeyRecord>();
+  readonly unrecordedKeys: string[] = [];
+  readonly unrecordedCosts: number[] = [];
+  readonly records = new Map<string, Costs>();
 
-  find(key: string): KeyRecord | undefined {
-    for (const sent of this.unrecorded) {
-      const record = this.ensure(sent);
-      record.open += 1;
-      record.isPenalized = false;
+  find(key: string): Costs | undefined {
+    while (this.unrecordedKeys.length > 0) {
+      this.ensure(this.unrecordedKeys.pop()!).sent += this.unrecordedCosts.pop()!;
     }
-    this.unrecorded.length = 0;
     return this.records.get(key);
   }
 
-  ensure(key: string): KeyRecord {
-    const record = this.records.get(key) ?? {
-      open: 0,
-      isPenalized: false,
-      unsentCost: 0,
-      unsentAtMs: 0,
-    };
+  ensure(key: string): Costs {
+    const record = this.records.get(key) ?? { sent: 0, unanswered: 0, heldBack: 0 };
     this.records.set(key, record);
     return record;
   }
 }
 
 export class SentDecisions {
+  readonly #refundAnyway: (key: string, cost: number) => void;
+  readonly #hasCustomFallback: boolean;
   #current = new Generation();
   #previous = new Generation();
   #currentSinceMs = Number.NEGATIVE_INFINITY;
 
-  /** Records a `decide` or `peek` that was sent, whether or not it was answered. */
-  noteSent(key: string, nowMs: number): void {
+  constructor(options: {
+    /** Sends a refund despite an outage, without waiting for the answer. */
+    readonly refundAnyway: (key: string, cost: number) => void;
+    readonly hasCustomFallback: boolean;
+  }) {
+    this.#refundAnyway = options.refundAnyway;
+    this.#hasCustomFallback = options.hasCustomFallback;
+  }
+
+  /** Records cost that the server was sent, and has not denied. */
+  noteSent(key: string, cost: number, nowMs: number): void {
     this.#forgetOld(nowMs);
-    this.#current.unrecorded.push(key);
+    this.#current.unrecordedKeys.push(key);
+    this.#current.unrecordedCosts.push(cost);
   }
 
-  /** Records the cost that the fallback admitted for a decision that was held back. */
-  noteHeldBack(key: string, cost: number, nowMs: number): void {
-    const [record] = this.#recordsOf(key, nowMs);
-    if (record === undefined || cost === 0) return;
-    record.unsentCost = unsentCostOf(record, nowMs) + cost;
-    record.unsentAtMs = nowMs;
+  /** Records cost that the fallback has admitted. */
+  noteFallback(key: string, cost: number, { isHeldBack }: Delivery, nowMs: number): void {
+    const [newest] = this.#recordsOf(key, nowMs);
+    if (isHeldBack) {
+      if (newest !== undefined) newest.heldBack += cost;
+      return;
+    }
+
+    // A program may refund its own fallback when `refund` rejects, so that call must not resolve.
+    this.#current.ensure(key)[this.#hasCustomFallback ? 'sent' : 'unanswered'] += cost;
   }
 
-  /**
-   * Sends an update, and settles as `send` does.
-   * @param sendAnyway sends it despite an outage, without waiting for the answer
-   */
+  /** Sends an update. It settles as `send` does, except for a refund that is sent anyway. */
   async sendUpdate(
-    update: Update,
+    { operation, key, amount }: Update,
     nowMs: number,
     send: (delivery: Delivery) => Promise<unknown>,
-    sendAnyway: () => void,
   ): Promise<void> {
-    const isOwed = this.#takeOwed(update, nowMs);
+    const refunded = operation === 'refund' ? this.#takeCost(key, amount, nowMs) : undefined;
+    const resetCost = operation === 'reset' ? this.#takeAllSent(key, nowMs) : 0;
     const delivery = { isHeldBack: false };
     try {
       await send(delivery);
+    } catch (error) {
+      if (!delivery.isHeldBack || !isOutage(error)) throw error;
+      if (resetCost > 0) this.#refundAnyway(key, resetCost);
+
+      // The fallback has decided and refunded this request. The refund follows it to the server.
+      if (refunded === 'unanswered') return this.#refundAnyway(key, amount);
+      if (refunded !== 'sent') throw error;
+
+      // This cost is counted and a refund may get lost, so the caller chooses whether to retry.
+      // The error is copied, because a backend may reject many calls with the same one.
+      const own = new RateLimitError(error.code, error.message, { cause: error.cause });
+      throw Object.defineProperty(own, SEND_ANYWAY, {
+        value: () => this.#refundAnyway(key, amount),
+      });
     } finally {
-      if (delivery.isHeldBack && isOwed) sendAnyway();
-      if (!delivery.isHeldBack && update.operation === 'penalize') this.#current.ensure(update.key);
+      if (operation === 'penalize' && !delivery.isHeldBack) this.noteSent(key, amount, nowMs);
     }
   }
 
-  /** Returns whether the update follows a call that was sent, and records it as done. */
-  #takeOwed({ operation, key, amount }: Update, nowMs: number): boolean {
+  /** Deducts a refund, and returns from which cost. */
+  #takeCost(key: string, cost: number, nowMs: number): keyof Costs | undefined {
+    if (cost === 0) return undefined;
     const records = this.#recordsOf(key, nowMs);
-    if (records.length === 0 || operation === 'block') return false;
-
-    if (operation === 'reset') {
-      this.#current.records.delete(key);
-      this.#previous.records.delete(key);
-      return true;
-    }
 
     // A refund does not name its decision. In doubt, the server keeps its count.
-    const unsent = records.find((record) => amount <= unsentCostOf(record, nowMs));
-    if (operation === 'refund' && unsent) {
-      unsent.unsentCost -= amount;
-      return false;
+    for (const kind of ['heldBack', 'unanswered', 'sent'] as const) {
+      const record = records.findLast((costs) => costs[kind] >= cost);
+      if (record === undefined) continue;
+      record[kind] -= cost;
+      return kind;
     }
+    return undefined;
+  }
 
-    // Further penalties may be retries, or those of the whole outage, which would apply all together.
-    if (operation === 'penalize') {
-      if (records[0]!.isPenalized) return false;
-      records[0]!.isPenalized = true;
-    }
-
-    const sent = records.findLast(({ open }) => open > 0);
-    if (sent === undefined) return false;
-    sent.open -= 1;
-    return true;
+  /** Forgets a key, and returns the cost that the server may have counted for it. */
+  #takeAllSent(key: string, nowMs: number): number {
+    const records = this.#recordsOf(key, nowMs);
+    this.#current.records.delete(key);
+    this.#previous.records.delete(key);
+    return records.reduce((sum, { sent, unanswered }) => sum + sent + unanswered, 0);
   }
 
   /** Returns the key's records, the newer one first. */
-  #recordsOf(key: string, nowMs: number): KeyRecord[] {
+  #recordsOf(key: string, nowMs: number): Costs[] {
     this.#forgetOld(nowMs);
     return [this.#current.find(key), this.#previous.find(key)].filter((each) => each !== undefined);
   }
@@ -137,16 +151,11 @@ export class SentDecisions {
   /** Most decisions are never followed by an update, so only their age can end them. */
   #forgetOld(nowMs: number): void {
     const ageMs = nowMs - this.#currentSinceMs;
-    const { unrecorded, records } = this.#current;
-    if (ageMs < RESERVED_MS && unrecorded.length + records.size < MAX_GENERATION_SIZE) return;
+    const { unrecordedKeys, records } = this.#current;
+    if (ageMs < RESERVED_MS && unrecordedKeys.length + records.size < MAX_GENERATION_SIZE) return;
 
     this.#previous = ageMs < 2 * RESERVED_MS ? this.#current : new Generation();
     this.#current = new Generation();
     this.#currentSinceMs = nowMs;
   }
-}
-
-/** Like a reservation, an old request is taken to have ended without a refund. */
-function unsentCostOf({ unsentCost, unsentAtMs }: KeyRecord, nowMs: number): number {
-  return nowMs - unsentAtMs < RESERVED_MS ? unsentCost : 0;
 }

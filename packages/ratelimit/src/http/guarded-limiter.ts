@@ -11,7 +11,7 @@ import { argument, setOutageTimer } from '@ds/internal';
 import type { RefundingLimiter } from '../all-of.ts';
 import { limitUnavailable } from '../diagnostics.ts';
 import { type AsyncLimiter, DECISION, type Decision } from '../limiter.ts';
-import { type Reservation, reserve } from '../reservations.ts';
+import { type Reservation, reserve, SEND_ANYWAY } from '../reservations.ts';
 
 export interface GuardedLimiterOptions {
   /** The public function to name in errors. */
@@ -55,11 +55,12 @@ export class GuardedLimiter {
     );
   }
 
-  /** Never rejects. After a failure the request stays counted, so the limit is not exceeded. */
+  /** Never rejects or retries, so the limit is not exceeded. The request may stay counted. */
   async refund(limiter: RefundingLimiter, key: string, cost: number): Promise<void> {
     try {
       await this.#finish(limiter.refund(key, cost));
     } catch (error) {
+      Object(error)[SEND_ANYWAY]?.();
       this.#unavailable(error);
     }
   }

@@ -100,7 +100,7 @@ export function testBlocksInOutages(open: Open): void {
     rig.stall();
     for (let logins = 0; logins < 4; logins += 1) {
       await admittedOf(1, rig, 'ada');
-      await expectUnavailable(rig, rig.limiter.refund('ada'));
+      await rig.run(Promise.allSettled([rig.limiter.refund('ada')]));
     }
 
     await rig.resume();
@@ -110,11 +110,17 @@ export function testBlocksInOutages(open: Open): void {
 
   it('a request that was in progress when the outage began is refunded, also in a burst', async () => {
     const rig = await open(POLICY);
-    await admittedOf(1, rig, 'ada');
-    rig.stall();
-    await admittedOf(1, rig, 'reveals the outage');
-    const burst = Array.from({ length: 2_100 }, () => rig.limiter.decide('another user'));
-    await expectUnavailable(rig, rig.limiter.refund('ada'));
+    const warn = vi.spyOn(console, 'warn').mockImplementation(() => {});
+    onTestFinished(() => warn.mockRestore());
+    const options = { key: () => 'ada', count: 'failed', clock: new ManualClock() } as const;
+    let burst: unknown[] = [];
+    async function respond(): Promise<Response> {
+      rig.stall();
+      await rig.limiter.decide('reveals the outage');
+      burst = Array.from({ length: 2_100 }, () => rig.limiter.decide('another user'));
+      return new Response();
+    }
+    await rig.run(rateLimitFetch(respond, rig.limiter, options)(new Request('http://localhost/')));
     await rig.run(Promise.all(burst));
 
     await rig.resume();
