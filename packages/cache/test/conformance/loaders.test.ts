@@ -68,6 +68,42 @@ describe('ClusterCache', () => {
     },
   );
 
+  it('a loader that reads its signal and exceeds the timeout loses only its first result', async () => {
+    const { clock, a, owner, fetchFor, taking } = await startCluster();
+    for (const cached of [undefined, 'whole', 'whole']) {
+      await fetchFor(41_000, a, (_, { signal }) =>
+        sleep(clock, 10, signal).then(taking(40_000, 'whole')),
+      );
+      expect(owner.get('key')).toBe(cached);
+      await Promise.all([owner.delete('key'), clock.run(100)]);
+    }
+  });
+
+  it('an extended load that hangs is aborted, and its partial result is discarded', async () => {
+    const { clock, a, owner, fetchFor } = await startCluster();
+    for (const allowedMs of [30_000, 60_000]) {
+      let hasEnded = false;
+      await fetchFor(allowedMs + 1_000, a, async (_, { signal }) => {
+        await Promise.allSettled([sleep(clock, 1e9, signal)]);
+        hasEnded = true;
+        return 'part';
+      });
+      expect([hasEnded, owner.get('key')]).toEqual([true, undefined]);
+    }
+  });
+
+  it.each([
+    ['fills the cache', false, 'first'],
+    ['is revoked by a deletion', true, undefined],
+  ])('an overdue load that gave way to a failing one %s', async (_, isDeleted, cached) => {
+    const { clock, a, owner, c, fetchFor, taking } = await startCluster();
+    await fetchFor(31_000, a, taking(40_000, 'first'));
+    await fetchFor(100, c, () => Promise.reject(new Error('busy')));
+    if (isDeleted) await Promise.all([owner.delete('key'), clock.run(100)]);
+    await clock.run(10_000);
+    expect(owner.get('key')).toBe(cached);
+  });
+
   it('a loader that keeps its aborted results out of the cache stays cancellable', async () => {
     const { clock, a, fetchFor } = await startCluster();
     for (let run = 0; run < 2; run += 1) {
