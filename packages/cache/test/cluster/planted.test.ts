@@ -4,6 +4,7 @@ import { huntBug, plantedBugs } from '../planted.ts';
 /** Where the search starts for the bugs that few seeds expose. */
 const FIRST_SEEDS: Record<string, number> = {
   'a sharer keeps serving after its owner drops the lease': 24,
+  'entries from an earlier ownership stay valid': 5,
   'a new owner serves values while other nodes still use the previous one': 9,
 };
 
