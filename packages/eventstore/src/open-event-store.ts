@@ -117,6 +117,7 @@ export async function openWith(
   let journal: Journal | undefined;
   const projectors: Projector<unknown>[] = [];
   const onClose = async (until?: ShutdownOptions): Promise<void> => {
+    for (const projector of projectors) projector.release();
     inUse.delete(store);
     if (given.journal === undefined) await journal?.close(until);
   };

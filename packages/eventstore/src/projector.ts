@@ -9,6 +9,7 @@
  *  - A rebuilt generation replaces the current one only while commits and the consumer are paused,
  *    and only after catching up with it.
  *  - A read model with events that the journal has lost is not served, and is rebuilt at open.
+ *  - It writes nothing after `release`, because another event store may have the store by then.
  */
 
 import { type Clock, sleep } from '@ds/clock';
@@ -22,6 +23,7 @@ import { asOrdered, changedSince, lastPosition, readCategories } from './missed-
 import type { Projection } from './projection.ts';
 import {
   clearGeneration,
+  type ModelStore,
   type NewEvents,
   newGeneration,
   openGeneration,
@@ -69,6 +71,8 @@ const LAST_RETRY_MS = 60_000;
 export class Projector<Value> {
   readonly projection: Projection<Value>;
   readonly #options: ProjectorOptions;
+  /** Refuses writes after `release`. */
+  readonly #store: ModelStore;
   /** The category to read; undefined for all records. */
   readonly #category: string | undefined;
   readonly #categories: readonly string[];
@@ -80,6 +84,7 @@ export class Projector<Value> {
   #rebuilding: Promise<void> | undefined;
   #isBehind = false;
   #isClosed = false;
+  #isReleased = false;
 
   constructor(projection: Projection<Value>, options: ProjectorOptions) {
     const [category, ...others] = projection.sources.keys();
@@ -88,6 +93,14 @@ export class Projector<Value> {
     this.#category = others.length === 0 ? category : undefined;
     this.#categories = [...projection.sources.keys()];
     this.#retentionCheckpoint = new RetentionCheckpoint(projection.name, this.#category, options);
+
+    const { store } = options;
+    this.#store = {
+      maxKeyBytes: store.maxKeyBytes,
+      get: (key) => store.get(key),
+      range: (range) => store.range(range),
+      write: (batch) => (this.#isReleased ? Promise.reject(closed()) : store.write(batch)),
+    };
   }
 
   /** The generation that serves reads. */
@@ -107,8 +120,7 @@ export class Projector<Value> {
   }
 
   async open(): Promise<void> {
-    const { store, journal } = this.#options;
-    this.#generation = await openGeneration(store, journal, this.projection);
+    this.#generation = await openGeneration(this.#store, this.#options.journal, this.projection);
     if (this.projection.isInline) await this.catchUp();
     else await this.#resume();
     // Registers the checkpoint of a store that was last opened under the shared name.
@@ -213,20 +225,29 @@ export class Projector<Value> {
     await this.#rebuilding;
     await this.#stop();
     this.#waiters.rejectAll(closed());
+    if (this.#isReleased) return;
     // The generation is undefined if opening failed.
     if (this.projection.isInline)
       await this.#generation?.saveCheckpoint().catch(this.#options.onProblem);
     else await this.#retentionCheckpoint.flush();
   }
 
+  /** Gives up the store, even if `close` is still waiting for the journal. The next open cleans up. */
+  release(): void {
+    this.#isReleased = true;
+    this.#following?.stop.abort();
+    this.#waiters.rejectAll(closed());
+    this.#retentionCheckpoint.cancel();
+  }
+
   async #rebuild(
     exclusively: <T>(run: () => Promise<T>) => Promise<T>,
     { onProgress, signal }: RebuildOptions,
   ): Promise<void> {
-    const { store, rules } = this.#options;
+    const { rules } = this.#options;
     const end = await lastPosition(this.#options.journal, { category: this.#category });
     // Exclusive, so that concurrent rebuilds get distinct generation numbers.
-    const rebuilt = await exclusively(() => newGeneration(store, this.projection));
+    const rebuilt = await exclusively(() => newGeneration(this.#store, this.projection));
     let old = rebuilt;
     let records = 0;
     const onPage = (page: readonly JournalRecord[]): void => {
@@ -252,7 +273,7 @@ export class Projector<Value> {
         }
       });
     } finally {
-      await clearGeneration(store, old.number);
+      await clearGeneration(this.#store, old.number);
     }
   }
 
@@ -279,6 +300,7 @@ export class Projector<Value> {
   }
 
   #start(): void {
+    if (this.#isReleased) return;
     const stop = new AbortController();
     this.#following = { stop, ended: this.#follow(stop.signal) };
   }

@@ -54,16 +54,19 @@ export interface NewEvents {
   readonly events: readonly DomainEvent[];
 }
 
+/** What a read model needs of its store. */
+export type ModelStore = Pick<KeyValueStore, 'maxKeyBytes' | 'get' | 'range' | 'write'>;
+
 type Checkpoint = number | readonly [stream: string, version: number];
 
 export class ReadModelGeneration<Value> implements ReadModel<Value> {
   readonly number: number;
-  readonly #store: KeyValueStore;
+  readonly #store: ModelStore;
   readonly #projection: Projection<Value>;
   /** The position of the last applied event. */
   position: number;
 
-  constructor(store: KeyValueStore, projection: Projection<Value>, number: number, position = 0) {
+  constructor(store: ModelStore, projection: Projection<Value>, number: number, position = 0) {
     this.number = number;
     this.position = position;
     this.#store = store;
@@ -206,7 +209,7 @@ const ENTRIES = {
  * longer exists, which happens if the event was deleted just before a crash.
  */
 export async function openGeneration<Value>(
-  store: KeyValueStore,
+  store: ModelStore,
   journal: Pick<Journal, 'read'>,
   projection: Projection<Value>,
 ): Promise<ReadModelGeneration<Value>> {
@@ -224,7 +227,7 @@ export async function openGeneration<Value>(
 
 /** Creates an empty generation with an unused number. */
 export async function newGeneration<Value>(
-  store: KeyValueStore,
+  store: ModelStore,
   projection: Projection<Value>,
 ): Promise<ReadModelGeneration<Value>> {
   const prefix = modelKey(SPACE.checkpoint, 0).subarray(0, 3);
@@ -236,7 +239,7 @@ export async function newGeneration<Value>(
 }
 
 /** Removes generations left behind by an interrupted rebuild. */
-export async function clearUnpublished(store: KeyValueStore): Promise<void> {
+export async function clearUnpublished(store: ModelStore): Promise<void> {
   const published = new Set<number>();
   for (const { value } of store.range({ prefix: nameKey(SPACE.projection, '') })) {
     published.add(decodeJson(value) as number);
@@ -248,7 +251,7 @@ export async function clearUnpublished(store: KeyValueStore): Promise<void> {
   }
 }
 
-export async function clearGeneration(store: KeyValueStore, number: number): Promise<void> {
+export async function clearGeneration(store: ModelStore, number: number): Promise<void> {
   await store.write([
     { type: 'deleteRange', prefix: modelKey(SPACE.entry, number) },
     { type: 'delete', key: modelKey(SPACE.checkpoint, number) },
@@ -256,7 +259,7 @@ export async function clearGeneration(store: KeyValueStore, number: number): Pro
 }
 
 /** Removes the read model of a projection that is not open. */
-export async function clearProjection(store: KeyValueStore, name: string): Promise<void> {
+export async function clearProjection(store: ModelStore, name: string): Promise<void> {
   const key = nameKey(SPACE.projection, name);
   const published = store.get(key);
   if (published === undefined) return;

@@ -95,9 +95,14 @@ export class RetentionCheckpoint {
     await this.#moving;
   }
 
-  #moveNow(): void {
+  /** Drops a pending checkpoint, which only makes retention keep more. */
+  cancel(): void {
     this.#timer?.cancel();
     this.#timer = undefined;
+  }
+
+  #moveNow(): void {
+    this.cancel();
     this.#moving = this.#moving.then(() => this.#write()).catch(this.#options.onProblem);
   }
 
