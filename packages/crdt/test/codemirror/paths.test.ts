@@ -52,6 +52,22 @@ it('a hidden field stands in until its entry exists, and a schema can still read
   expect(hidden.valueAt(PATH)).toBe('1old');
 });
 
+it('an edit creates no entry that already has a hidden field', () => {
+  const file = { code: text(), notes: text() };
+  const hidden = new Document({ replica: 2, schema: { app: { files: { a: file } } } });
+  const document = new Document({ replica: 1, schema: { app: { files: map(file) } } });
+  document.apply(hidden.change(({ app }) => app.files.a.code.set('old')));
+  for (const name of ['a', 'ab']) {
+    const notes = new TextBinding(document, ['app', 'files', name, 'notes']);
+    notes.create();
+    notes.edit([{ from: 0, to: 0, insert: 'new' }], false);
+  }
+
+  hidden.apply(document.updateSince());
+  expect(hidden.value.app.files).toEqual({ a: { code: 'old', notes: 'new' } });
+  expect(document.value.app.files).toEqual({ ab: { code: '', notes: 'new' } });
+});
+
 it('the first edit creates an entry, which merges with one that arrives later', async () => {
   const server = new Document({ replica: 1, schema });
   server.change(({ files }) => files.set('a.js', { code: 'a' }));
