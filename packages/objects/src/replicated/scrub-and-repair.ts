@@ -104,8 +104,10 @@ export class Repairer {
 
   /** Gives that removal a bounded time to finish, and then ends it. The peers must still be open. */
   async finishOverdue(): Promise<void> {
-    if (this.#overdue !== undefined) {
-      using limit = deadline(this.#context.clock, OVERDUE_WAIT_MS);
+    const { clock } = this.#context;
+    // Nobody advances a `ManualClock` while a test awaits the close, so the wait would have no bound.
+    if (this.#overdue !== undefined && !('advance' in clock)) {
+      using limit = deadline(clock, OVERDUE_WAIT_MS);
       await waitUnless(limit.signal, Promise.allSettled([this.#overdue]));
     }
     this.#overdueEnd.abort();

@@ -55,9 +55,10 @@ export class Maintenance {
    * would keep them forever. Returns `undefined` if nothing is overdue.
    */
   collectIfOverdue(): Promise<void> | undefined {
-    if (!this.#isCollectionOverdue) return undefined;
-    const node = this.#node;
-    const limit = deadline(node.settings.clock, OVERDUE_WAIT_MS);
+    const { clock } = this.#node.settings;
+    // Nobody advances a `ManualClock` while a test awaits the close, so the wait would have no bound.
+    if (!this.#isCollectionOverdue || 'advance' in clock) return undefined;
+    const limit = deadline(clock, OVERDUE_WAIT_MS);
     // The round fails if a peer is closing too. The tombstones are then overdue at the next start.
     const collected = Promise.allSettled([this.#tasks.collector.collect()]);
     return waitUnless(limit.signal, collected).finally(() => limit[Symbol.dispose]());
