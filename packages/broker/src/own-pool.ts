@@ -1,5 +1,6 @@
 /** The pool of a broker that was given a connection string. */
-import { type ShutdownOptions, waitUnless } from '@ds/internal';
+import { systemClock } from '@ds/clock';
+import { type ShutdownOptions, setOutageTimer, waitUnless } from '@ds/internal';
 import type { PostgresPool } from '@ds/journal/postgres';
 
 /** The journal's timeout. By default, `pg` waits for a frozen server's handshake without limit. */
@@ -22,15 +23,22 @@ export async function openPool(connectionString: string): Promise<OwnPool> {
     constructor(...given: ConstructorParameters<typeof pg.Client>) {
       super(...given);
       clients.add(this);
-      this.once('end', () => clients.delete(this));
+
+      // `connectionTimeoutMillis` would also end the wait for a busy pool, and blame a blocked event loop
+      // on the server.
+      const timer = setOutageTimer(systemClock, CONNECTION_TIMEOUT_MS, () => {
+        const message = `the server accepted no connection within ${CONNECTION_TIMEOUT_MS} ms`;
+        this.connection?.stream.destroy(new Error(message));
+      });
+      this.once('connect', () => timer.cancel());
+      this.once('end', () => {
+        timer.cancel();
+        clients.delete(this);
+      });
     }
   }
 
-  const pool = new pg.Pool({
-    connectionString,
-    connectionTimeoutMillis: CONNECTION_TIMEOUT_MS,
-    Client,
-  });
+  const pool = new pg.Pool({ connectionString, Client });
   return {
     pool,
     async end({ signal }) {

@@ -8,6 +8,8 @@ import { saga } from '@ds/saga';
 import { openPostgresSagas } from '@ds/saga/postgres';
 import pg from 'pg';
 import { beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+// @boundaries-ignore the pool alone, without the timeouts of its journal
+import { openPool } from '../../../../packages/broker/src/own-pool.ts';
 // @boundaries-ignore the journal's tests own the private server
 import {
   describeWithPostgres,
@@ -87,6 +89,26 @@ describeWithPostgres('on PostgreSQL', () => {
     const server = await startPostgres();
     path = `${server.folder}/.s.PGSQL.5432`;
     return () => server.stop();
+  });
+
+  it("a broker's own pool gives up a frozen handshake, but not the wait for a busy pool", async () => {
+    const { port, faults } = await openProxy(path);
+    const { pool, end } = await openPool(`postgres://postgres@127.0.0.1:${port}/postgres`);
+    onTestFinished(() => end({ signal: AbortSignal.abort() }));
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] });
+    onTestFinished(() => void vi.useRealTimers());
+
+    const busy = await Promise.all(Array.from({ length: 10 }, () => pool.connect()));
+    const waiting = pool.connect();
+    vi.advanceTimersByTime(60_000);
+    busy[0]!.release();
+    expect((await (await waiting).query('SELECT 1')).rows).toHaveLength(1);
+
+    faults.frozen();
+    for (const client of busy) client.release(true);
+    const connecting = pool.connect();
+    vi.advanceTimersByTime(10_000);
+    await expect(connecting).rejects.toThrow('accepted no connection within 10000 ms');
   });
 
   describe.each(Object.entries(SUBJECTS))('%s', (title, open) => {
