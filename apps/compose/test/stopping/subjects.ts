@@ -75,7 +75,10 @@ const ofJournal = (part: Journal<never>): Required<Opened> => ({
 });
 
 /** Its calls have no timeout, which makes it the hardest dependency to close on. */
-async function raftJournal(host: NodeEnvironment, clock = host.clock) {
+export async function raftJournal(
+  host: NodeEnvironment,
+  clock: Clock = host.clock,
+): Promise<Journal<never>> {
   const state = { openStore: async () => store(), apply: applyJournal, applyVersion: '1' };
   const { machine, propose, readIndex } = await openRaftMember({
     ...group(host),

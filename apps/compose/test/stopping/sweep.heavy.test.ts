@@ -1,8 +1,9 @@
 /** Every component closes, and leaves no timer, with the nodes that it depends on healthy, gone or frozen. */
+import { openBroker } from '@ds/broker';
 import type { World } from '@ds/sim';
 import { describe, expect, it } from 'vitest';
 import { createWorld, DEADLINE, settle, timeout, watchedClock } from './harness.ts';
-import { FLUSHING, members, REJECTING } from './subjects.ts';
+import { FLUSHING, members, REJECTING, raftJournal } from './subjects.ts';
 
 const FAULTS: Readonly<Record<string, (world: World, id: string) => void>> = {
   healthy: () => {},
@@ -94,4 +95,24 @@ describe.each(Object.entries({ ...FLUSHING, ...REJECTING }))('%s', (title, open)
       await settle(world, written);
     });
   });
+});
+
+it("a journal without a majority does not wait for a closed queue's claim", async () => {
+  const world = createWorld();
+  const nodes = members.map((id) =>
+    world.addNode(id, async (host) => ({ host, journal: await raftJournal(host) })),
+  );
+  await world.runFor(1_500);
+  const { host, journal } = nodes[0]!.handle;
+  const opening = openBroker({ journal, clock: host.clock, random: host.random, timeoutMs: 3_000 });
+  const broker = (await settle(world, opening)).value!;
+  const queue = (await settle(world, broker.queue('jobs'))).value!;
+  queue.work(() => {}, { onError() {} });
+  await settle(world, queue.add('due in the outage', { delayMs: 1_000 }));
+  await world.runFor(300);
+  for (const id of ['b', 'c']) world.crash(id);
+  await world.runFor(1_500);
+
+  await settle(world, broker.close());
+  expect((await settle(world, journal.close())).tookMs).toBeLessThanOrEqual(BACKGROUND_MS);
 });
