@@ -1,6 +1,10 @@
 /** A test can await a close without advancing its `ManualClock`, even if housekeeping is overdue. */
 import { ManualClock } from '@ds/clock/memory';
+import { counter } from '@ds/crdt/document';
+import { Rooms } from '@ds/crdt/rooms';
 import { HashRing } from '@ds/hashring';
+import { openJournal } from '@ds/journal';
+import { connectJournal, serveJournal } from '@ds/journal/remote';
 import { openKv, textKv } from '@ds/kv';
 import { openReplicatedObjects } from '@ds/objects';
 import { openLeaderless } from '@ds/replication';
@@ -58,4 +62,17 @@ it('a data node that has started with old garbage closes', async () => {
   clock.advance(86_400_000);
   const restarted = await drive(openReplicatedObjects(options[0]!));
   await expect(restarted.close()).resolves.toBeUndefined();
+});
+
+it('rooms on a remote journal close', async () => {
+  const { clock, hosts, drive } = createHosts();
+  await using stored = await openJournal({ store: new MemoryStore(), clock });
+  const server = serveJournal({ clock, transport: hosts[0]!.transport, journal: stored });
+  const journal = await drive(connectJournal({ ...hosts[1]!, to: 'a' }));
+  const rooms = new Rooms({ ...hosts[2]!, journal, access: () => 'write' });
+  await drive(rooms.change('room', { count: counter() }, ({ count }) => count.add(1)));
+
+  await expect(rooms.close()).resolves.toBeUndefined();
+  await drive(journal.close());
+  await server.close();
 });
