@@ -68,7 +68,7 @@ it('rooms on a remote journal close', async () => {
   const { clock, hosts, drive } = createHosts();
   await using stored = await openJournal({ store: new MemoryStore(), clock });
   const server = serveJournal({ clock, transport: hosts[0]!.transport, journal: stored });
-  const journal = await drive(connectJournal({ ...hosts[1]!, to: 'a' }));
+  const journal = connectJournal({ ...hosts[1]!, to: 'a' });
   const rooms = new Rooms({ ...hosts[2]!, journal, access: () => 'write' });
   await drive(rooms.change('room', { count: counter() }, ({ count }) => count.add(1)));
 
