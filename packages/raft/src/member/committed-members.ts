@@ -26,6 +26,8 @@ const REMOVED_AFTER_TICKS = 4;
 const REMOVED_ALERT = ' removed';
 
 export class CommittedMembers {
+  /** Whether the user has called `readIndex`. A ring's own reads need no explanation. */
+  hasReaders = false;
   readonly #options: CommittedMembersOptions;
   /** The last answer of a peer. */
   #reported: readonly NodeId[] = [];
@@ -97,7 +99,7 @@ export class CommittedMembers {
     if (status.pendingReads === 0 || this.#isAsking) return;
     // The health monitor reports a member without a leader, but a learner never forgets its leader.
     const isReported = status.leader === undefined || driver.alerts.isOpen(REMOVED_ALERT);
-    if (isReported && !isRemovalFinal) return;
+    if (!isRemovalFinal && (isReported || !this.hasReaders)) return;
 
     this.#isAsking = true;
     const members = await this.read().finally(() => (this.#isAsking = false));
