@@ -70,6 +70,19 @@ it('has one write in flight at a time', async () => {
   expect(writes).toHaveBeenCalledTimes(2);
 });
 
+it("counts a client's edit as unconfirmed until its write is durable", async () => {
+  const { room, finish } = writingRoom();
+  await finish();
+  room.admit('alice', 'write', NO_ORIGIN);
+  const bytes = new Document({ replica: 1, schema }).change(({ todos }) =>
+    todos.push({ title: 'tea' }),
+  );
+  room.receive('alice', { kind: 'update', bytes });
+  expect(room.hasUnawaitedEdits).toBe(true);
+  await room.flush();
+  expect(room.hasUnawaitedEdits).toBe(false);
+});
+
 it("keeps a member's document identity when its access is checked again", async () => {
   const { room, finish } = writingRoom();
   await finish();
