@@ -85,6 +85,7 @@ function settingsOf(targets, { incremental = false, workers }) {
   return {
     mutate: targets,
     ignorePatterns: ['**', ...copied.map((pattern) => `!/${pattern}`)],
+    // typescript-hooks.mjs knows this path, and imports the originals of the files that a copy lacks.
     tempDirName: `${OUTPUT}/copies`,
     cleanTempDir: 'always',
     plugins: [join(TOOLS, 'runner.mjs')],

@@ -3,6 +3,7 @@ import { run } from '../commands/mutate.mjs';
 import { nearestTests } from '../mutate/nearest-tests.mjs';
 import { KeptThreadRunner } from '../mutate/runner.mjs';
 import { ROOT } from '../setup/workspace.mjs';
+import { resolve } from '../testing/typescript-hooks.mjs';
 
 describe('the nearest tests of a file', () => {
   it('are those that import it', () => {
@@ -30,6 +31,15 @@ it.each([
 ])('npm run mutate refuses wrong arguments before it installs anything (%#)', (args, cause) =>
   expect(run(args)).rejects.toThrow(cause),
 );
+
+it("a copied test imports the original of another package's suite", async () => {
+  const root = new URL('../../', import.meta.url).href;
+  const parentURL = `${root}.ds/mutate/copies/sandbox-1/packages/storage-lsm/test/a.test.ts`;
+  const context = { parentURL, conditions: [], importAttributes: {}, importAssertions: {} };
+  const suite = 'sim/test/engine-suites/salvage.ts';
+  const { url } = await resolve(`../../${suite}`, context, () => expect.unreachable());
+  expect(url).toBe(`${root}packages/${suite}`);
+});
 
 it('the runner blames a mutant for its own failure or hang, and for no earlier one', async () => {
   const runner = new KeptThreadRunner([`${ROOT}/scripts/test/mutate-fixture.ts`]);

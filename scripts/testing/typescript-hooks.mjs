@@ -14,6 +14,7 @@ const ROOT_URL = new URL('../../', import.meta.url).href;
 const MEMBER_FOLDER = /^(packages|apps)\/[^/]+\/(?=src\/|test\/)/;
 const COMMON_IMPORT = /^(@ds\/|node:|vitest$|fast-check$)/;
 const TYPESCRIPT_URL = /^file:[^?]*\.ts(\?|$)/;
+const MUTATED_COPY = /\/\.ds\/mutate\/copies\/[^/]+/;
 const ESBUILD_VERSION = require('esbuild/package.json').version;
 
 /** @type {import('esbuild').TransformOptions} */
@@ -48,6 +49,10 @@ export async function resolve(specifier, context, nextResolve) {
     if (found.has(url.href) || existsSync(url)) {
       found.add(url.href);
       return { url: url.href, shortCircuit: true };
+    }
+    // `npm run mutate` copies one package, whose tests may import a suite of another.
+    if (MUTATED_COPY.test(url.href)) {
+      return { url: url.href.replace(MUTATED_COPY, ''), shortCircuit: true };
     }
   }
   // Finding a package searches the disk, and most files of a member import the same ones.
