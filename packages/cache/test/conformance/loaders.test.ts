@@ -131,6 +131,39 @@ describe('ClusterCache', () => {
     expect(owner.get('key')).toBe(cached);
   });
 
+  it('an extended load that has ended is not aborted later', async () => {
+    const { a, fetchFor, taking } = await startCluster(() => ({ loadTimeoutMs: 300 }));
+    const signals: AbortSignal[] = [];
+    for (const ms of [400, 10]) {
+      await fetchFor(1_000, a, (_, { signal }) => {
+        signals.push(signal);
+        return taking(ms, 'whole')();
+      });
+    }
+    expect(signals.map(({ aborted }) => aborted)).toEqual([true, false]);
+  });
+
+  it.each(['lifetime', 'tag'])("the %s that a loader chose ends the owner's copy", async (end) => {
+    const { clock, a, owner, fetchFor } = await startCluster();
+    await fetchFor(100, a, (_, { keep }) => {
+      keep({ ttlMs: 1_000 });
+      keep({ tags: ['menu'] });
+      return 'value';
+    });
+    expect(owner.get('key')).toBe('value');
+
+    if (end === 'tag') await Promise.all([owner.deleteTag('menu'), clock.run(100)]);
+    else await clock.run(1_000);
+    expect(owner.get('key')).toBeUndefined();
+  });
+
+  it.each([undefined, null])('a result of %s is cached only for missingTtlMs', async (missing) => {
+    const { a, c, fetchFor } = await startCluster(() => ({ missingTtlMs: 500 }));
+    await fetchFor(100, a, () => missing as never);
+    expect(await fetchFor(500, c, () => 'created')).toBe(missing);
+    expect(await fetchFor(100, c, () => 'created')).toBe('created');
+  });
+
   it("a load is overdue by its own node's timeout, and not by the owner's", async () => {
     const patient = (node: string) => (node === 'a' ? { loadTimeoutMs: 60_000 } : {});
     const { a, c, fetchFor, taking } = await startCluster(patient);

@@ -172,6 +172,28 @@ it.each([
   expect(await startServer(cache, filesOf(2)).get('/new')).toBeNull();
 });
 
+it('the start of a build limits neither its rendered pages nor a server without a build', async () => {
+  vi.useFakeTimers({ toFake: ['Date'], now: 2_000 });
+  onTestFinished(() => void vi.useRealTimers());
+  const cache = new SharedMap();
+  const builtOnFastClock = { [START]: '9000' };
+  await startServer(cache, builtOnFastClock).set('/new', { html: 'new' });
+  await startServer(cache).set('menu', { kind: 'FETCH' });
+
+  vi.setSystemTime(4_000);
+  expect(await startServer(cache, builtOnFastClock).get('/new')).not.toBeNull();
+  const withoutBuild = new (nextCacheHandler(cache.asTiered))();
+  expect(await withoutBuild.get('menu', { kind: 'FETCH' })).not.toBeNull();
+});
+
+it("a build that keeps 'use cache' in each server's memory neither reads nor stores pages", async () => {
+  const server = startServer(new SharedMap(), {
+    '/../required-server-files.json': JSON.stringify({ config: { cacheComponents: true } }),
+  });
+  await expect(server.get('/index')).rejects.toThrow('set cacheMaxMemorySize to 0');
+  await expect(server.set('/new', { html: 'new' })).rejects.toThrow('set cacheMaxMemorySize to 0');
+});
+
 it('a replaced page does not return when its successor expires, or Redis loses all', async () => {
   const cache = new SharedMap();
   const witness = startServer(cache);
