@@ -81,6 +81,16 @@ describe('a salvage', () => {
     expect([...reached].sort()).toEqual(['current', 'log', 'manifest', 'one block', 'table']);
   });
 
+  it.each(['log', 'manifest'])('blames the loss of a %s on no other file', async (kind) => {
+    const { fileSystem } = await closedStore();
+    const name = fileSystem.list(DIRECTORY).find((each) => parseFileName(each)?.kind === kind);
+    const path = `${DIRECTORY}/${name}`;
+    replace(fileSystem, path, new Uint8Array());
+
+    const { lost } = await salvageLsmStore({ directory: DIRECTORY, target: 't', fileSystem });
+    expect(new Set(lost.map((range) => range.path))).toEqual(new Set([path]));
+  });
+
   it('copies an intact store whole, and the copy accepts writes', async () => {
     const { fileSystem, kept } = await closedStore();
     const report = await salvageLsmStore({ directory: DIRECTORY, target: 't', fileSystem });
