@@ -43,3 +43,7 @@ it.each(Object.entries(bugs))('the scenario catches %s', async (_, bug) => {
   };
   await expect(explore()).rejects.toThrow(/fell|was lost|two increments|bookmark/);
 });
+
+it('a B+tree whose creation was interrupted survives a power loss at its next start', async () => {
+  expect((await runSingleNode(454_292_220)).acknowledged).toBeGreaterThan(0);
+});
