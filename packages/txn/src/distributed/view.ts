@@ -114,7 +114,8 @@ async function* watchCommitted(
       const isPlainPut = stored?.type === 'value' && previous === undefined;
       if (!isNews && !isPlainPut) continue;
       if (value !== undefined) yield { type: 'put', key: change.key, value, version: version! };
-      else if (!isListing) yield { type: 'delete', key: change.key };
+      // One shard of a store can report the deletion of a listed key while another is still listing.
+      else if (!isListing || change.type === 'delete') yield { type: 'delete', key: change.key };
     }
   } finally {
     for (const { ended } of intents.values()) ended.abort();
