@@ -215,6 +215,6 @@ test('every replica of a sealed shard refuses all but stale reads, until the sea
   expect((await cluster.run(store.get('k')))?.value).toBe('after');
 });
 
-it('a watch from before the conversion sees a deletion while another shard is listing', async () => {
+test('a watch from before the conversion sees a deletion while another shard is listing', async () => {
   expect((await runConversion(60_803_055)).transfers).toBeGreaterThan(0);
 });
