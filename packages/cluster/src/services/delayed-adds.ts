@@ -56,7 +56,7 @@ export function awaitingTime<Data>({ clock }: ServiceContext, queue: Queue<Data>
   const close = queue.close.bind(queue);
   queue.add = holding(queue.add.bind(queue), copyOfData);
   queue.addMany = holding(queue.addMany.bind(queue), copyOfJobs);
-  queue.close = (options?: ShutdownOptions) =>
+  queue.close = (options: ShutdownOptions = {}) =>
     waiting === undefined
       ? close(options)
       : waitUnless(closeSignalOf(options), waiting).then(() => close(options));

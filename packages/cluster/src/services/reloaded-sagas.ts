@@ -71,7 +71,8 @@ export function openOrShareSagas(
       }
     };
     // The signal of a second call must reach the first, which has the turn.
-    sagas.close = (options) => (isClosing ? close(options) : inTurn(slot, () => closeNow(options)));
+    sagas.close = (options = {}) =>
+      isClosing ? close(options) : inTurn(slot, () => closeNow(options));
     slot.open = { sagas, settings };
     return sagas;
   }).then((sagas) => (context.open.has(sagas) ? sagas : adopt(context, sagas)));

@@ -172,7 +172,7 @@ class Server implements OtServer {
     return { documents, sessions, commits: this.#commits, rejected: this.#rejected };
   }
 
-  close(options?: ShutdownOptions): Promise<void> {
+  close(options: ShutdownOptions = {}): Promise<void> {
     return this.#shutdown.close(options, () => this.#close());
   }
 

@@ -12,6 +12,8 @@ import { InFlightMap } from './in-flight-map.ts';
 import { offAbort, onAbort, orAborted } from './on-abort.ts';
 import type { TimerSource } from './shared-timer.ts';
 
+// Give this parameter a default value, so that `close.length` is 0. Mocha and Jest pass a `done`
+// callback to a hook that declares a parameter, and then wait for it to be called.
 /** The options of a `close` that waits for writes. */
 export interface ShutdownOptions {
   /**

@@ -163,7 +163,7 @@ class RemoteJournal implements Journal<never> {
   }
 
   /** Closes this client. The served journal stays open. */
-  close(options?: ShutdownOptions): Promise<void> {
+  close(options: ShutdownOptions = {}): Promise<void> {
     return this.#shutdown.close(options, async () => {
       this.#closed = true;
       for (const reader of this.#readers) reader.end(closed());

@@ -195,7 +195,7 @@ export async function connectEtcdKv(options: EtcdKvOptions): Promise<EtcdKv> {
     return { clusterId: clusterId!, endpoint, failovers };
   };
   const closeKv = kv.close;
-  const close = (until?: ShutdownOptions): Promise<void> => shutdown.close(until, closeKv);
+  const close = (until: ShutdownOptions = {}): Promise<void> => shutdown.close(until, closeKv);
   return Object.assign(kv, { close, status });
 }
 

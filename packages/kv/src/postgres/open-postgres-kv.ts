@@ -155,7 +155,7 @@ export async function openPostgresKv(options: PostgresKvOptions): Promise<Postgr
   const unsynchronized = server.hasStandbys ? 'asynchronous' : 'none';
   const replication = server.hasStandbyNames ? 'synchronous' : unsynchronized;
   const closeKv = kv.close;
-  const close = (until?: ShutdownOptions): Promise<void> => shutdown.close(until, closeKv);
+  const close = (until: ShutdownOptions = {}): Promise<void> => shutdown.close(until, closeKv);
   return Object.assign(kv, { close, status: (): PostgresKvStatus => ({ schema, replication }) });
 }
 

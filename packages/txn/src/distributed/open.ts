@@ -178,7 +178,7 @@ export async function openDistributed<E extends Encoding = 'bytes'>(
     },
   });
 
-  const close = (until?: ShutdownOptions): Promise<void> =>
+  const close = (until: ShutdownOptions = {}): Promise<void> =>
     shutdown.close(until, () => shutdown.waitUnlessAborted(finish()));
 
   async function finish(): Promise<void> {

@@ -38,7 +38,7 @@ export function deferringJoins(node: RaftNode, queues: LockQueues, clock: Clock)
 
 /** Returns a view of `node` in which some methods are replaced. */
 export function withOverrides(node: RaftNode, overrides: Partial<RaftNode>): RaftNode {
-  const { close = (options) => node.close(options) } = overrides;
+  const { close = (options = {}) => node.close(options) } = overrides;
   return {
     self: node.self,
     get isOutOfSpace() {

@@ -95,7 +95,7 @@ export function guardDisk({
     propose: (command, options) => admitted(options?.signal, () => node.propose(command, options)),
     readIndex: (options) => admitted(options?.signal, () => node.readIndex(options)),
     registerSession: (options) => admitted(options?.signal, () => node.registerSession(options)),
-    close(options) {
+    close(options = {}) {
       timer?.cancel();
       endGrace();
       return node.close(options);
