@@ -2,9 +2,11 @@
 // or test/planted.ts (see CONTRIBUTING.md). A file that exports a list `scenarios` also receives
 // the one that `--scenario` selects, as the second argument.
 //
-// The file is loaded from source, so no build is needed. `--dist` uses the built packages instead.
+// The file is loaded from source, so no build is needed. With `--dist`, a soak uses the built
+// packages instead.
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
+import { register } from 'node:module';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
@@ -30,9 +32,11 @@ const DEFAULT_MIN_SEEDS = 20;
  * @param {(result: Result) => void} command.report prints the result for people
  * @param {(result: Result) => boolean} command.passed
  * @param {number} command.defaultFirstSeed
+ * @param {boolean} [command.patchesSources] whether the file needs the module hooks
  * @returns {Promise<number>} the exit code
  */
-export async function evidence({ name, defaultSeeds, defaultFirstSeed, args, report, passed }) {
+export async function evidence(command) {
+  const { name, defaultSeeds, defaultFirstSeed, args, report, passed, patchesSources } = command;
   const { member, json, dist, record, seeds, minutes, firstSeed, scenario } = parse(
     name,
     defaultSeeds,
@@ -40,8 +44,10 @@ export async function evidence({ name, defaultSeeds, defaultFirstSeed, args, rep
     args,
   );
   const sources = sourcesHash(member.name);
-  if (dist) await build([member.manifest.name]);
-  const module = await load(join(member.dir, 'test', `${name}.ts`), dist);
+  const file = join(member.dir, 'test', `${name}.ts`);
+  if (dist && patchesSources) console.error('Ignoring --dist: bugs are planted in the sources.');
+  else if (dist) await build([member.manifest.name]);
+  const module = patchesSources ? await loadWithHooks(file) : await load(file, dist);
   if (scenario !== undefined && !module.scenarios.includes(scenario)) {
     await module.close();
     const list = module.scenarios.join(', ') || 'none';
@@ -187,14 +193,25 @@ export async function load(file, dist) {
       },
       plugins: [{ name: 'evidence', resolveId: { order: 'pre', handler: leaveOut }, transform }],
     });
-    Error.prepareStackTrace = stackWithoutPaths;
-    const module = await import(pathToFileURL(join(outDir, 'run.mjs')).href);
-    if (typeof module.run !== 'function') throw new Stop(`${file} exports no function named run.`);
-    return { run: module.run, scenarios: module.scenarios ?? [], close: remove };
+    return { ...(await importRun(join(outDir, 'run.mjs'), file)), close: remove };
   } catch (error) {
     await remove();
     throw error;
   }
+}
+
+/** Imports a TypeScript module through the hooks of the tests, which can patch what it imports. */
+async function loadWithHooks(file) {
+  const data = { conditions: ['@ds/source'] };
+  register('../testing/typescript-hooks.mjs', import.meta.url, { data });
+  return { ...(await importRun(file, file)), close: async () => {} };
+}
+
+async function importRun(path, source) {
+  Error.prepareStackTrace = stackWithoutPaths;
+  const { run, scenarios = [] } = await import(pathToFileURL(path).href);
+  if (typeof run !== 'function') throw new Stop(`${source} exports no function named run.`);
+  return { run, scenarios };
 }
 
 /** Keeps installed dependencies external, because some cannot be bundled. */

@@ -9,6 +9,7 @@ export function run(args) {
     name: 'planted',
     defaultFirstSeed: 1,
     defaultSeeds: DEFAULT_SEEDS,
+    patchesSources: true,
     args,
     report,
     passed,

@@ -8,7 +8,8 @@
 // The quick tier shares its processes, and gains at most a tenth of its CPU time. The release tier
 // starts a process for each of about 300 files, and gains about 0.7 s in each.
 import { createRequire } from 'node:module';
-import { readCompiled, resolve } from './typescript-hooks.mjs';
+import { patchedSources } from './patched-modules.mjs';
+import { load, readCompiled, resolve } from './typescript-hooks.mjs';
 
 const require = createRequire(import.meta.url);
 const FLAG = '--expose-internals';
@@ -34,6 +35,8 @@ export function shortenImports() {
     return resolve(specifier, context, byDefault);
   };
   loader.load = (url, context) => {
+    // Only the thread that resolves the imports knows the patches.
+    if (patchedSources.has(url)) return load(url).then((file) => ({ ...file, responseURL: url }));
     const source = readCompiled(url);
     if (source === undefined) return hooksThread.load(url, context);
     return { format: 'module', responseURL: url, source: codeOf(url, source) };

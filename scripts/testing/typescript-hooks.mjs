@@ -7,6 +7,7 @@ import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync 
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { patchedSources, routeImport } from './patched-modules.mjs';
 
 const require = createRequire(import.meta.url);
 const CACHE = fileURLToPath(new URL('../../node_modules/.cache/ds-typescript', import.meta.url));
@@ -28,22 +29,32 @@ const OPTIONS = {
 };
 
 let isWatching = false;
+/** @type {string[]} export conditions besides those of the process */
+let conditions = [];
 /** @type {Map<string, import('node:module').ResolveFnOutput>} by folder and specifier */
 const resolutions = new Map();
 /** @type {Set<string>} the URLs of the TypeScript files that are known to exist */
 const found = new Set();
 
-/** @type {import('node:module').InitializeHook<{ isWatching: boolean }>} */
+/** @type {import('node:module').InitializeHook<{ isWatching?: boolean, conditions?: string[] }>} */
 export function initialize(data) {
-  isWatching = data.isWatching;
+  ({ isWatching = false, conditions = [] } = data);
   mkdirSync(CACHE, { recursive: true });
 }
 
 /** @type {import('node:module').ResolveHook} */
 export async function resolve(specifier, context, nextResolve) {
+  const resolved = await locate(specifier, context, (name) =>
+    nextResolve(name, { ...context, conditions: [...conditions, ...(context.conditions ?? [])] }),
+  );
+  return { ...resolved, url: routeImport(resolved.url, context.parentURL ?? '') };
+}
+
+/** @type {import('node:module').ResolveHook} */
+async function locate(specifier, context, nextResolve) {
   const { parentURL = '' } = context;
   // vitest's own hook reports every import to the main process, which only watch mode needs.
-  if (isWatching || !parentURL.startsWith('file:')) return nextResolve(specifier, context);
+  if (isWatching || !parentURL.startsWith('file:')) return nextResolve(specifier);
   if (/^\.\.?\/.*\.ts$/.test(specifier)) {
     const url = new URL(specifier, parentURL);
     if (found.has(url.href) || existsSync(url)) {
@@ -57,16 +68,16 @@ export async function resolve(specifier, context, nextResolve) {
   }
   // Finding a package searches the disk, and most files of a member import the same ones.
   const folder = MEMBER_FOLDER.exec(parentURL.replace(ROOT_URL, ''))?.[0];
-  if (!folder || !COMMON_IMPORT.test(specifier)) return nextResolve(specifier, context);
+  if (!folder || !COMMON_IMPORT.test(specifier)) return nextResolve(specifier);
   const key = folder + specifier;
-  if (!resolutions.has(key)) resolutions.set(key, await nextResolve(specifier, context));
+  if (!resolutions.has(key)) resolutions.set(key, await nextResolve(specifier));
   return { ...resolutions.get(key), shortCircuit: true };
 }
 
 /** @type {import('node:module').LoadHook} */
 export async function load(url, context, nextLoad) {
   if (!TYPESCRIPT_URL.test(url)) return nextLoad(url, context);
-  return { format: 'module', source: await compile(fileURLToPath(url)), shortCircuit: true };
+  return { format: 'module', source: await compile(url), shortCircuit: true };
 }
 
 /**
@@ -75,13 +86,14 @@ export async function load(url, context, nextLoad) {
  */
 export function readCompiled(url) {
   if (!TYPESCRIPT_URL.test(url)) return undefined;
-  const { cached } = inputOf(fileURLToPath(url));
+  const { cached } = inputOf(url);
   return existsSync(cached) ? readFileSync(cached) : undefined;
 }
 
-/** @param {string} file */
-function inputOf(file) {
-  const source = readFileSync(file);
+/** @param {string} url */
+function inputOf(url) {
+  const file = fileURLToPath(url);
+  const source = patchedSources.get(url) ?? readFileSync(file);
   const options = { ...OPTIONS, sourcefile: file };
   const key = createHash('sha256').update(JSON.stringify([ESBUILD_VERSION, options]));
   return { source, options, cached: join(CACHE, key.update(source).digest('hex')) };
@@ -89,11 +101,11 @@ function inputOf(file) {
 
 /**
  * Compiles a file once for all processes.
- * @param {string} file
+ * @param {string} url
  * @returns {Promise<string>}
  */
-async function compile(file) {
-  const { source, options, cached } = inputOf(file);
+async function compile(url) {
+  const { source, options, cached } = inputOf(url);
   if (existsSync(cached)) return readFileSync(cached, 'utf8');
 
   const { code } = await require('esbuild').transform(source.toString(), options);

@@ -1,0 +1,1 @@
+export const isAllowed = (count: number): boolean => count < 3;
