@@ -10,9 +10,8 @@
  */
 import type { Journal, JournalError, JournalRecord, ReadOptions } from '@ds/journal';
 import type { KeyValueStore } from '@ds/storage';
-import { type Aggregate, evolveBy, frozenState } from './aggregate.ts';
+import { type Aggregate, evolveBy, frozenState, type VersionedState } from './aggregate.ts';
 import { EventStoreError } from './errors.ts';
-import type { EventRules, VersionedState } from './safety-rules.ts';
 import { readSnapshot, writeSnapshot } from './snapshot.ts';
 import type { DomainEvent } from './stored-event.ts';
 import { unreadable } from './stored-event.ts';
@@ -20,7 +19,6 @@ import { unreadable } from './stored-event.ts';
 export interface AggregateLoaderOptions {
   readonly journal: Pick<Journal, 'read'>;
   readonly store: KeyValueStore;
-  readonly rules: EventRules;
   /** Capacity of the state cache. */
   readonly cachedStates: number;
   readonly onProblem: (problem: unknown) => void;
@@ -115,10 +113,10 @@ export class AggregateLoader {
     aggregate: Aggregate<State, never, Event>,
     stream: string,
   ): Iterable<CachedState<State>> {
-    const { store, rules } = this.#options;
+    const { store } = this.#options;
     const kept = this.#cache.get(stream);
     if (kept !== undefined) yield kept as CachedState<State>;
-    const snapshot = readSnapshot(store, rules, aggregate, stream);
+    const snapshot = readSnapshot(store, aggregate, stream);
     if (snapshot !== undefined) {
       yield { ...(snapshot as VersionedState<State>), snapshotVersion: snapshot.version };
     }
@@ -153,14 +151,16 @@ export class AggregateLoader {
     options: ReadOptions,
     isWanted: (record: JournalRecord) => boolean,
   ): Promise<VersionedState<State> | undefined> {
-    const { journal, rules } = this.#options;
+    const { journal } = this.#options;
     let { state, version, position } = start;
     let isFound = version === 0;
     const versioned = () => ({ state: frozenState(aggregate, state), version, position });
     for await (const page of journal.read(options)) {
       for (const record of page) {
         if (!isFound) {
-          if (!rules.isLastEventOf(start, record)) return undefined;
+          // A cached state or snapshot is valid only if its last event is still in the stream.
+          if (record.version !== start.version || record.position !== start.position)
+            return undefined;
           isFound = true;
           continue;
         }

@@ -94,6 +94,16 @@ export type EventOf<Sources> = Sources extends readonly (infer One)[]
     ? Event
     : never;
 
+/** The state of an aggregate, with the version and position of its last event. */
+export interface VersionedState<State> {
+  /** The frozen result of `evolve`, or `initialState` if there are no events. */
+  readonly state: State;
+  /** The version of the last event; 0 if there is none. */
+  readonly version: number;
+  /** The journal position of the last event. */
+  readonly position: number;
+}
+
 /** The events that a command produces, and the resulting state. */
 export interface Decision<State, Event> {
   readonly events: readonly Event[];

@@ -16,6 +16,7 @@
 import { type RunningOperation, startOperation } from '@ds/internal';
 import type { Appended, Journal, JournalError, NewRecord } from '@ds/journal';
 import type { Transaction } from '@ds/storage';
+import type { VersionedState } from './aggregate.ts';
 import { type Aggregate, decideOn } from './aggregate.ts';
 import type { AggregateLoader } from './aggregate-loader.ts';
 import { commands, conflicts } from './diagnostics.ts';
@@ -23,7 +24,6 @@ import { EventStoreError } from './errors.ts';
 import { asOrdered } from './missed-events.ts';
 import type { EventContext } from './projection.ts';
 import type { Projector } from './projector.ts';
-import type { VersionedState } from './safety-rules.ts';
 import type { DomainEvent } from './stored-event.ts';
 import { recordOf } from './stored-event.ts';
 

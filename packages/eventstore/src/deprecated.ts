@@ -1,7 +1,8 @@
 /** Deprecated aliases of renamed exports. */
+
+import type { VersionedState } from './aggregate.ts';
 import type { AsOf } from './aggregate-loader.ts';
 import type { EventContext } from './projection.ts';
-import type { VersionedState } from './safety-rules.ts';
 
 /** @deprecated Use {@link VersionedState}. */
 export type Standing<State> = VersionedState<State>;

@@ -4,6 +4,7 @@ export {
   aggregate,
   type EventOf,
   type Source,
+  type VersionedState,
 } from './aggregate.ts';
 export type { AsOf } from './aggregate-loader.ts';
 export type { Executed, ExecuteOptions } from './command-executor.ts';
@@ -26,6 +27,5 @@ export {
 } from './projection.ts';
 export type { RebuildOptions, RebuildProgress } from './projector.ts';
 export type { EntryOptions, ReadModel } from './read-model.ts';
-export type { VersionedState } from './safety-rules.ts';
 export type { DomainEvent } from './stored-event.ts';
 export type { Upcaster } from './upcasting.ts';

@@ -25,7 +25,6 @@ import { type Projection, projectionKind } from './projection.ts';
 import { Projector } from './projector.ts';
 import { clearUnpublished } from './read-model.ts';
 import { consumerIdKind, consumerIdOf } from './retention-checkpoint.ts';
-import { type EventRules, eventRules } from './safety-rules.ts';
 
 /** The options of {@link openEventStore}. */
 export interface EventStoreOptions {
@@ -94,14 +93,8 @@ const inUse = /* @__PURE__ */ sharedByCopies('eventstore/stores', () => new Weak
  * const model = await events.model(balances, { after: position });
  * ```
  */
-export function openEventStore(options: WithTypedView<EventStoreOptions>): Promise<EventStore> {
-  return openWith(options, eventRules);
-}
-
-/** Like `openEventStore`, with safety rules that mutation tests can replace. */
-export async function openWith(
+export async function openEventStore(
   options: WithTypedView<EventStoreOptions>,
-  rules: EventRules,
 ): Promise<EventStore> {
   const given = withByteStore(checkOptions('openEventStore', options, FIELDS));
   const { store, projections = [], cachedStates = 1_000, clock = recoveringClock() } = given;
@@ -128,7 +121,7 @@ export async function openWith(
       ? (given.consumerId ?? (await consumerIdOf(store, clock)))
       : undefined;
     const { holdsRetention } = given;
-    const shared = { journal, store, clock, rules, onProblem, consumerId, holdsRetention };
+    const shared = { journal, store, clock, onProblem, consumerId, holdsRetention };
     for (const projection of projections) {
       const projector = new Projector(projection, shared);
       projectors.push(projector);

@@ -30,13 +30,11 @@ import {
   type ReadModelGeneration,
 } from './read-model.ts';
 import { RetentionCheckpoint } from './retention-checkpoint.ts';
-import type { EventRules } from './safety-rules.ts';
 
 export interface ProjectorOptions {
   readonly journal: Journal;
   readonly store: KeyValueStore;
   readonly clock: Clock;
-  readonly rules: EventRules;
   readonly consumerId: string | undefined;
   readonly holdsRetention?: boolean | undefined;
   readonly onProblem: (problem: unknown) => void;
@@ -244,7 +242,6 @@ export class Projector<Value> {
     exclusively: <T>(run: () => Promise<T>) => Promise<T>,
     { onProgress, signal }: RebuildOptions,
   ): Promise<void> {
-    const { rules } = this.#options;
     const end = await lastPosition(this.#options.journal, { category: this.#category });
     // Exclusive, so that concurrent rebuilds get distinct generation numbers.
     const rebuilt = await exclusively(() => newGeneration(this.#store, this.projection));
@@ -260,7 +257,8 @@ export class Projector<Value> {
       await exclusively(async () => {
         await this.#stop();
         try {
-          if (!rules.mayTakeOver(rebuilt.position, this.generation.position)) {
+          // A rebuilt read model may replace the current one only after catching up with it.
+          if (rebuilt.position < this.generation.position) {
             await this.#readOn(rebuilt, rebuilt.position, onPage, signal);
           }
           await rebuilt.publish();

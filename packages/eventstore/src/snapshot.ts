@@ -6,8 +6,8 @@
  * `evolve` calls; increment `revision` for those.
  */
 import { crc32, type KeyValueStore, type Reader } from '@ds/storage';
+import type { VersionedState } from './aggregate.ts';
 import { decodeJson, encodeJson, nameKey, SPACE } from './keys.ts';
-import type { EventRules, VersionedState } from './safety-rules.ts';
 import type { Upcasters } from './upcasting.ts';
 
 export interface Snapshot<State> extends VersionedState<State> {
@@ -27,14 +27,14 @@ const functions = new WeakMap<object, string>();
 
 export function readSnapshot(
   store: Reader,
-  rules: EventRules,
   aggregate: Functions,
   stream: string,
 ): Snapshot<unknown> | undefined {
   const value = store.get(nameKey(SPACE.snapshot, stream));
   if (value === undefined) return undefined;
   const snapshot = decodeJson(value) as Snapshot<unknown>;
-  return rules.isMadeBy(snapshot, functionsOf(aggregate)) ? snapshot : undefined;
+  // A snapshot is valid only for the functions that produced it.
+  return snapshot.by === functionsOf(aggregate) ? snapshot : undefined;
 }
 
 /** Does not sync. If the snapshot is lost, the events are replayed instead. */

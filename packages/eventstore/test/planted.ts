@@ -2,11 +2,18 @@
  * Mutation tests: event stores with one planted bug each, which the simulation must detect from
  * responses and the journal alone. `npm run planted -- eventstore` prints the table.
  */
+
+import { type Patch, throwsWithPatch } from '@ds/internal/planted';
 import type { Appended, AppendOptions, Journal, JournalError, StreamWrite } from '@ds/journal';
 import { type CaughtBug, findPlantedBug, type SoakOptions } from '@ds/sim';
 import type { Batch, KeyValueStore, Operation } from '@ds/storage';
 import { SPACE } from '../src/keys.ts';
-import { type Plant, runBank } from './simulation/scenario.ts';
+import type { Plant } from './simulation/scenario.ts';
+
+type Scenario = typeof import('./simulation/scenario.ts');
+const SCENARIO = new URL('./simulation/scenario.ts', import.meta.url);
+
+type Bug = Plant & { readonly patch?: Patch };
 
 type Append = (writes: readonly StreamWrite[], options?: AppendOptions) => Promise<Appended>;
 
@@ -80,10 +87,16 @@ async function commitApart(journal: Journal, options?: AppendOptions): Promise<v
 const isQuestion = (writes: readonly StreamWrite[]): boolean =>
   writes[0]?.expectedVersion === Number.MAX_SAFE_INTEGER;
 
-export const PLANTS: Readonly<Record<string, Plant>> = {
+export const PLANTS: Readonly<Record<string, Bug>> = {
   'a checkpoint is ahead of its read model': inTwo((each) => isIn(SPACE.checkpoint, each)),
   'a read model is ahead of its checkpoint': inTwo((each) => isIn(SPACE.entry, each)),
-  'a snapshot of an older evolve is used': { rules: { isMadeBy: () => true } },
+  'a snapshot of an older evolve is used': {
+    patch: {
+      file: 'packages/eventstore/src/snapshot.ts',
+      find: 'snapshot.by === functionsOf(aggregate)',
+      replace: 'true',
+    },
+  },
   'a retry uses the old decision': appending((append) => async (writes, options) => {
     try {
       return await append(writes, options);
@@ -92,7 +105,13 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
       return append(unexpected(writes), options);
     }
   }),
-  'a rebuilt read model takes over too early': { rules: { mayTakeOver: () => true } },
+  'a rebuilt read model takes over too early': {
+    patch: {
+      file: 'packages/eventstore/src/projector.ts',
+      find: 'rebuilt.position < this.generation.position',
+      replace: 'false',
+    },
+  },
   'inline projections change after the commit': appending((append, journal) => {
     return async (writes, options) => {
       const appended = await append(writes);
@@ -143,15 +162,11 @@ export async function run(options: SoakOptions): Promise<{ bugs: CaughtBug[] }> 
   return { bugs };
 }
 
-export function huntBug(name: string, plant: Plant, options: SoakOptions): Promise<CaughtBug> {
-  return findPlantedBug(name, options, async (seed) => {
-    try {
-      await runBank(seed, plant);
-      return undefined;
-    } catch (error) {
-      // The same seed must pass without the bug, or the failure proves nothing.
-      const { events } = await runBank(seed);
-      return { events, message: (error as Error).message };
-    }
-  });
+export function huntBug(name: string, bug: Bug, options: SoakOptions): Promise<CaughtBug> {
+  const attempt = throwsWithPatch<Scenario>(
+    SCENARIO,
+    bug.patch ?? [],
+    ({ runBank }, seed, isPlanted) => runBank(seed, isPlanted ? bug : {}),
+  );
+  return findPlantedBug(name, options, attempt);
 }

@@ -24,17 +24,14 @@ import {
   injectFaults,
 } from '../../../journal/test/simulation/machine.ts';
 import { type EventStore, openEventStore } from '../../src/index.ts';
-import { openWith } from '../../src/open-event-store.ts';
-import { type EventRules, eventRules } from '../../src/safety-rules.ts';
 import { type AccountKind, accountOf, entriesOf } from './bank.ts';
 import { judge } from './oracle.ts';
 import { type Branch, isFailure, Teller } from './teller.ts';
 
-/** A planted bug: a faulty port or a replaced safety rule. */
+/** A bug that is planted through a port. */
 export interface Plant {
   wrapStore?(store: KeyValueStore): KeyValueStore;
   wrapJournal?(journal: Journal): Journal;
-  readonly rules?: Partial<EventRules>;
 }
 
 export interface BankRun {
@@ -135,7 +132,7 @@ class Scenario {
 
   async #begin(environment: NodeEnvironment, opened: { close(): Promise<void> }[]): Promise<Life> {
     const { clock, random } = environment;
-    const { wrapStore = (sound) => sound, wrapJournal = (sound) => sound, rules } = this.#plant;
+    const { wrapStore = (sound) => sound, wrapJournal = (sound) => sound } = this.#plant;
     const store = wrapStore(await this.#openStore(environment));
     opened.push(store);
     const journal = wrapJournal(await openJournal({ store, clock }));
@@ -154,7 +151,7 @@ class Scenario {
       cachedStates: this.#cachedStates,
       onProblem: (problem: unknown) => this.#problems.push(problem),
     };
-    const events = await openWith(options, { ...eventRules, ...rules });
+    const events = await openEventStore(options);
     opened.push(events);
     // A competing writer for the same accounts, with a separate cache.
     const other = await openEventStore({ store: new MemoryStore(), journal, clock });

@@ -1,5 +1,6 @@
 /** Snapshots, historical states and upcasting. */
 import { ManualClock } from '@ds/clock/memory';
+import { importPatched } from '@ds/internal/planted';
 import { type Journal, openJournal } from '@ds/journal';
 import { MemoryStore } from '@ds/storage/memory';
 import { expect, it } from 'vitest';
@@ -10,8 +11,6 @@ import {
   openEventStore,
   projection,
 } from '../../src/index.ts';
-import { openWith } from '../../src/open-event-store.ts';
-import { eventRules } from '../../src/safety-rules.ts';
 import { payment } from './shop.ts';
 
 type Counted = { readonly type: 'counted' };
@@ -131,8 +130,13 @@ it('a cached state is not used for a recreated stream', async () => {
   expect(new Set(types)).toEqual(new Set(['other']));
   expect(await events.load(kind, 'a')).toMatchObject({ state: 12, version: 12, position: 25 });
   // Without the position check, the stale state goes undetected.
-  const rules = { ...eventRules, isLastEventOf: () => true };
-  const trusting = await openWith({ store: otherStore, journal }, rules);
+  const opener = new URL('../../src/open-event-store.ts', import.meta.url);
+  const patched = await importPatched<{ openEventStore: typeof openEventStore }>(opener, {
+    file: 'packages/eventstore/src/aggregate-loader.ts',
+    find: ' || record.position !== start.position',
+    replace: '',
+  });
+  const trusting = await patched.openEventStore({ store: otherStore, journal });
   expect((await trusting.load(kind, 'a')).position).toBe(12);
   await trusting.close();
   await strict.close();
