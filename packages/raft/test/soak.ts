@@ -1,8 +1,4 @@
-/**
- * Soak test: `npm run soak -- raft`. Each seed runs a full cluster simulation, a schedule, a
- * share of the log's disk faults, the groups' shared log, nodes with many groups, batched proposals,
- * typed members with their deploys and backups, and a cluster behind the `Kv` port.
- */
+/** `npm run soak -- raft [--scenario NAME]`: every seed in each of Raft's simulations. */
 import { type SoakOptions, type SoakResult, soak } from '@ds/sim';
 import { sweepLog } from './log/log-sweep.ts';
 import { runSharedLog } from './log/shared-log-scenario.ts';
@@ -20,38 +16,50 @@ import { REPLACEMENTS, runReplacement } from './simulation/replace-hosts-scenari
 import { runRollingDeploy } from './simulation/rolling-deploy-scenario.ts';
 import { deferralOf, runRaft } from './simulation/scenario.ts';
 
-export function run(options: SoakOptions): Promise<SoakResult> {
-  return soak(options, async (seed) => {
+/** Each resolves to the counters of one run, and rejects if the run violates a property. */
+const SCENARIOS: Readonly<Record<string, (seed: number) => Promise<object>>> = {
+  cluster: (seed) => runRaft(seed, deferralOf(seed)),
+  schedules: async (seed) => {
     const { broken, coverage, actions } = await runSchedule(seed);
     if (broken !== undefined) throw broken;
-    const { leaders, committed, configurations } = coverage;
-    const schedule = { actions: actions.length, leaders, committed, configurations };
-    const prefixed = Object.entries(schedule).map(([name, count]) => [`schedule ${name}`, count]);
-    const points = Object.values(await sweepLog(seed)).reduce((sum, count) => sum + count, 0);
-    const { sharedSyncs } = await runSharedLog(seed);
-    const others = {
-      'log faults': points,
-      'shared syncs': sharedSyncs,
-      'writes to groups': (await runGroups(seed)).acknowledged,
-      batches: (await runBatches(seed)).batches,
-      'typed commands': (await runMembers(seed)).acknowledged,
-      'executed commands': (await runExecute(seed)).acknowledged,
-      'queries after a deploy': (await runDeploy(seed, ACCIDENTS[seed % ACCIDENTS.length]!))
-        .queries,
-      'orders during a deploy': (await runRollingDeploy(seed)).orders,
-      'orders during restarts': (await runDeployEvent(seed, DEPLOYS[seed % DEPLOYS.length]!))
-        .orders,
-      'orders while hosts are replaced': (
-        await runReplacement(seed, REPLACEMENTS[seed % REPLACEMENTS.length]!)
-      ).orders,
-      backups: (await runBackups(seed)).backups,
-      'commands while founders retire': (await runFounders(seed)).acknowledged,
-      'Kv calls': (await runKv(seed)).length,
-    };
-    return {
-      ...(await runRaft(seed, deferralOf(seed))),
-      ...Object.fromEntries(prefixed),
-      ...others,
-    };
-  });
+    return { actions: actions.length, ...coverage };
+  },
+  'log-faults': (seed) => sweepLog(seed),
+  'shared-log': runSharedLog,
+  groups: runGroups,
+  batches: runBatches,
+  members: runMembers,
+  execute: runExecute,
+  'deploy-accidents': (seed) => runDeploy(seed, variantOf(seed, ACCIDENTS)),
+  'rolling-deploy': runRollingDeploy,
+  'deploy-restarts': (seed) => runDeployEvent(seed, variantOf(seed, DEPLOYS)),
+  'replace-hosts': (seed) => runReplacement(seed, variantOf(seed, REPLACEMENTS)),
+  backups: runBackups,
+  founders: runFounders,
+  kv: async (seed) => ({ calls: (await runKv(seed)).length }),
+};
+
+export const scenarios: readonly string[] = Object.keys(SCENARIOS);
+
+/** `seeds` of the result is the number that every selected scenario completed. */
+export async function run(options: SoakOptions, only?: string): Promise<SoakResult> {
+  const failed: SoakResult['failed'] = [];
+  const coverage: SoakResult['coverage'] = {};
+  let { seeds } = options;
+  for (const scenario of only === undefined ? scenarios : [only]) {
+    const progress = (text: string): void => options.progress(`${scenario}: ${text}`);
+    const result = await soak({ ...options, progress }, SCENARIOS[scenario]!);
+    seeds = Math.min(seeds, result.seeds);
+    for (const { seed, message } of result.failed) {
+      failed.push({ seed, message: `${scenario}: ${message}` });
+    }
+    for (const [name, count] of Object.entries(result.coverage)) {
+      coverage[`${scenario}.${name}`] = count;
+    }
+  }
+  return { seeds, failed, coverage };
+}
+
+function variantOf<Variant>(seed: number, variants: readonly Variant[]): Variant {
+  return variants[seed % variants.length]!;
 }
