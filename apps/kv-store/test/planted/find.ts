@@ -1,6 +1,10 @@
 /** Finds the first seed in which a planted bug becomes visible to users. */
-import { type RunResult, runStore } from '../simulation/run-store.ts';
+import { importPatched } from '@ds/internal/planted';
+import type { RunResult } from '../simulation/run-store.ts';
 import type { Plant } from './plants.ts';
+
+type Simulation = typeof import('../simulation/run-store.ts');
+const SIMULATION = new URL('../simulation/run-store.ts', import.meta.url);
 
 export interface Finding {
   readonly name: string;
@@ -22,12 +26,13 @@ export interface FindOptions {
 
 export async function findPlanted(plant: Plant, options: FindOptions): Promise<Finding> {
   const { firstSeed, seeds, signal, progress } = options;
-  const { name, open, faults, shape } = plant;
+  const { name, open, patch, faults, shape } = plant;
+  const { runStore } = await importPatched<Simulation>(SIMULATION, patch);
   for (let i = 0; i < seeds; i += 1) {
     signal?.throwIfAborted();
     const seed = firstSeed + i;
     progress?.(seed);
-    const { violation, counts } = await runStore({ seed, open, faults, shape });
+    const { violation, counts } = await runStore({ seed, faults, shape, ...(open && { open }) });
     if (violation !== undefined) {
       return { name, caught: true, seeds: i + 1, events: counts.events, by: violation };
     }

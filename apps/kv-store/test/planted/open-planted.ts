@@ -1,16 +1,17 @@
 /** Opens a node like open-kv-node.ts, with one component replaced by a mutant. */
-import { openRaftLog, type RaftLog, type RaftNode, type StateMachine } from '@ds/raft';
+import {
+  openRaftLog,
+  openRaftNode,
+  type RaftLog,
+  type RaftNode,
+  type StateMachine,
+} from '@ds/raft';
 import { type CoordinationMachine, openCoordinationMachine } from '@ds/raft/coordination';
-// @boundaries-ignore as above
-import { type Rules, raftRules } from '../../../../packages/raft/src/core/safety-rules.ts';
-// @boundaries-ignore a seam that raft keeps for planted bugs, and does not publish
-import { openWithRules } from '../../../../packages/raft/src/node/open-node.ts';
 import { KvNode } from '../../src/node/kv-node.ts';
 import { openEngine } from '../../src/node/open-engine.ts';
 import type { OpenKvNodeOptions } from '../../src/node/open-kv-node.ts';
 
 export interface Exchanged {
-  readonly rules?: Partial<Rules>;
   readonly log?: (log: RaftLog) => RaftLog;
   readonly machine?: (machine: CoordinationMachine) => StateMachine;
   readonly raft?: (raft: RaftNode) => RaftNode;
@@ -30,12 +31,7 @@ export async function openPlanted(
 ): Promise<KvNode> {
   const { fileSystem, directory, segmentBytes = 2 ** 20 } = options;
   const same = <T>(part: T): T => part;
-  const {
-    rules = {},
-    log: planLog = same,
-    machine: planMachine = same,
-    raft: planRaft = same,
-  } = exchanged;
+  const { log: planLog = same, machine: planMachine = same, raft: planRaft = same } = exchanged;
   const store = await openEngine({ fileSystem, directory: `${directory}/store` }, options.store);
   const identity = { self, clusterId };
   const log = await openRaftLog({
@@ -46,19 +42,16 @@ export async function openPlanted(
   });
   const maxKeyBytes = Math.min(1_024, store.maxKeyBytes - 10);
   const machine = await openCoordinationMachine({ store, maxKeyBytes });
-  const raft = await openWithRules(
-    {
-      ...options.raft,
-      ...identity,
-      members,
-      transport,
-      clock,
-      random,
-      log: planLog(log),
-      machine: planMachine(machine),
-    },
-    { ...raftRules, ...rules },
-  );
+  const raft = await openRaftNode({
+    ...options.raft,
+    ...identity,
+    members,
+    transport,
+    clock,
+    random,
+    log: planLog(log),
+    machine: planMachine(machine),
+  });
   const parts = { node: planRaft(raft), machine, store, transport, clock, random };
   return new KvNode({ ...options.limits, ...parts });
 }

@@ -2,6 +2,7 @@
  * Mutants modelled on bugs in real replicated stores, each changing one decision. They must be
  * detected only from client histories and the nodes' final state.
  */
+import type { Patch } from '@ds/internal/planted';
 import type { CommittedEntry, RaftLog } from '@ds/raft';
 import type { OpenNode } from '../simulation/run-store.ts';
 import { FAULT_KINDS, type FaultKind, type Swarm } from '../simulation/swarm.ts';
@@ -9,7 +10,10 @@ import { type Exchanged, openPlanted, replaced } from './open-planted.ts';
 
 export interface Plant {
   readonly name: string;
-  readonly open: OpenNode;
+  /** Plants the bug through a port. */
+  readonly open?: OpenNode;
+  /** Plants the bug in the sources. */
+  readonly patch?: Patch;
   /** Faults that this bug needs, so that seeds are not spent on runs without them. */
   readonly faults: readonly FaultKind[];
   /** Adjusts the run to the conditions that expose the bug most often. */
@@ -39,13 +43,16 @@ export const PLANTS: readonly Plant[] = [
         }),
     },
   ),
-  plant(
-    'an entry of an older term is committed by counting',
-    { faults: ['figure-8'], shape: entryByEntry },
-    {
-      rules: { mayCommit: () => true },
+  {
+    name: 'an entry of an older term is committed by counting',
+    faults: ['figure-8'],
+    shape: entryByEntry,
+    patch: {
+      file: 'packages/raft/src/core/safety-rules.ts',
+      find: 'entryTerm === currentTerm',
+      replace: 'true',
     },
-  ),
+  },
   plant(
     'writes are acknowledged before the log is on disk',
     { faults: ['power-cut', 'cluster-power-cut'], shape: slowDisks },

@@ -1,6 +1,6 @@
 /**
  * Keeps the active configuration in step with the log (paper section 6) when a configuration entry
- * is appended, truncated or committed.
+ * is appended or truncated.
  */
 
 import { memberInfo } from '../configuration/configuration.ts';
@@ -16,7 +16,7 @@ export function onEntryAppended(raft: RaftState, { kind, index, command }: LogEn
   refreshConfiguration(raft);
 }
 
-/** Recomputes the active configuration after the log or the commit index has changed. */
+/** Recomputes the active configuration after the log has changed. */
 export function refreshConfiguration(raft: RaftState): void {
   if (!raft.updateConfiguration()) return;
   if (raft.role === 'leader') syncProgress(raft);

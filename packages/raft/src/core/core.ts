@@ -73,7 +73,6 @@ import {
   replicate,
 } from './replication.ts';
 import { enterTerm } from './role.ts';
-import { type Rules, raftRules } from './safety-rules.ts';
 import {
   compact,
   receiveRestored,
@@ -93,9 +92,8 @@ const MAX_TERM_JUMP = 2 ** 32;
 export class RaftCore {
   readonly #raft: RaftState;
 
-  /** Only mutation tests pass `rules`; any other rules than the default break Raft. */
-  constructor(options: CoreOptions, rules: Rules = raftRules) {
-    const raft = new RaftState(options, rules);
+  constructor(options: CoreOptions) {
+    const raft = new RaftState(options);
     this.#raft = raft;
     raft.resetElectionTimer();
     // A single-node cluster campaigns immediately.

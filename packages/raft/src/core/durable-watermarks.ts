@@ -18,10 +18,12 @@
  *
  * Cost: three numbers per member in each periodic heartbeat, and in the next log write.
  */
+
 import type { NodeId } from '@ds/transport';
 import { memberInfo } from '../configuration/configuration.ts';
 import type { DurableWatermark, LogPosition } from '../log/raft-log.ts';
 import type { RaftState } from './raft-state.ts';
+import { hasLostEntries, isUpToDate } from './safety-rules.ts';
 
 /** Leader only: derives the watermarks from the match indexes and the commit index. */
 export function recordWatermarks(raft: RaftState): void {
@@ -44,7 +46,7 @@ export function mergeWatermarks(raft: RaftState, received: readonly DurableWater
   const byDisk = new Map(raft.watermarks.map((watermark) => [watermark.disk, watermark]));
   for (const watermark of received) {
     const known = byDisk.get(watermark.disk);
-    if (known !== undefined && raft.rules.isUpToDate(known, watermark)) continue;
+    if (known !== undefined && isUpToDate(known, watermark)) continue;
     if (!members.some(({ disk }) => disk === watermark.disk)) continue;
     byDisk.set(watermark.disk, watermark);
     hasChanged = true;
@@ -64,15 +66,15 @@ export function lastKnownCommitted({ watermarks, log, commitIndex }: RaftState):
 
 /** Returns a known committed entry that a log ending at `end` lacks. */
 export function missingCommittedEntry(
-  { watermarks, rules }: RaftState,
+  { watermarks }: RaftState,
   end: LogPosition,
 ): DurableWatermark | undefined {
-  return watermarks.find((watermark) => rules.hasLostEntries(watermark, end));
+  return watermarks.find((watermark) => hasLostEntries(watermark, end));
 }
 
 /** Whether the log of `member`, which ends at `end`, is behind that member's own watermark. */
 export function hasRolledBack(raft: RaftState, member: NodeId, end: LogPosition): boolean {
   const { disk } = memberInfo(raft.configuration, member);
   const watermark = raft.watermarks.find((each) => each.disk === disk);
-  return watermark !== undefined && raft.rules.hasLostEntries(watermark, end);
+  return watermark !== undefined && hasLostEntries(watermark, end);
 }

@@ -8,7 +8,9 @@
  *
  * A vote is sent, and a candidate counts its own, only once it is durable.
  */
+
 import type { NodeId } from '@ds/transport';
+import { quorumIndex, quorumVote } from '../configuration/quorum.ts';
 import type { LogPosition } from '../log/raft-log.ts';
 import { syncProgress } from './active-configuration.ts';
 import { hasRolledBack, mergeWatermarks, missingCommittedEntry } from './durable-watermarks.ts';
@@ -17,6 +19,7 @@ import { appendConfiguration, leaderAppend } from './leader-append.ts';
 import { MAX_TERM, type RaftMessage, type VoteMetadata } from './message.ts';
 import { invariant, type RaftState } from './raft-state.ts';
 import { becomeFollower, setRole } from './role.ts';
+import { holdsBack, isUpToDate, mayVote } from './safety-rules.ts';
 
 type Message<K extends RaftMessage['kind']> = Extract<RaftMessage, { kind: K }>;
 
@@ -64,7 +67,7 @@ export function receivePreVoteResponse(
 
 /** Whether to ignore a vote request, without adopting its term, because the leader is alive. */
 export function isDisruptive(raft: RaftState, { term, transfer }: Message<'vote'>): boolean {
-  return !transfer && raft.leaderIsAlive && raft.rules.holdsBack(term, raft.term);
+  return !transfer && raft.leaderIsAlive && holdsBack(term, raft.term);
 }
 
 export function receiveVote(raft: RaftState, from: NodeId, message: Message<'vote'>): void {
@@ -75,7 +78,7 @@ export function receiveVote(raft: RaftState, from: NodeId, message: Message<'vot
   const granted =
     (raft.role === 'follower' || raft.role === 'pre-candidate') &&
     (raft.leader === undefined || raft.leader === from) &&
-    raft.rules.mayVote(raft.votedFor, from) &&
+    mayVote(raft.votedFor, from) &&
     isCandidateUpToDate(raft, message);
   if (granted) {
     if (raft.votedFor !== from) {
@@ -115,7 +118,7 @@ export function hardStateSettled(raft: RaftState): void {
 /** Steps down if no majority has responded for one election timeout. */
 export function checkQuorum(raft: RaftState): void {
   const { self, nowMs, progress } = raft;
-  const contactMs = raft.rules.agreed(raft.configuration, (id) =>
+  const contactMs = quorumIndex(raft.configuration, (id) =>
     id === self ? nowMs : (progress.get(id)?.lastContactMs ?? Number.NEGATIVE_INFINITY),
   );
   if (nowMs - contactMs < raft.options.electionTimeoutMs) return;
@@ -200,7 +203,7 @@ function isCandidateUpToDate(
 ): boolean {
   mergeWatermarks(raft, watermarks);
   const end: LogPosition = { index: lastIndex, term: lastTerm };
-  return raft.rules.isUpToDate(end, raft.end) && missingCommittedEntry(raft, end) === undefined;
+  return isUpToDate(end, raft.end) && missingCommittedEntry(raft, end) === undefined;
 }
 
 function recordVote(
@@ -219,8 +222,9 @@ function voteForSelf(raft: RaftState): void {
 /** Recounts all votes against the latest watermarks, including those of the last response. */
 function isElected(raft: RaftState): boolean {
   if (missingCommittedEntry(raft, raft.end) !== undefined) return false;
-  return raft.rules.isElected(raft.configuration, (voter) => {
+  const result = quorumVote(raft.configuration, (voter) => {
     const vote = raft.votes.get(voter);
     return vote?.granted && !hasRolledBack(raft, voter, vote.end);
   });
+  return result === 'won';
 }

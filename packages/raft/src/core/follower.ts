@@ -2,12 +2,14 @@
  * Follower side of log replication (paper 5.3): appends the leader's entries where the logs match,
  * and acknowledges them once durable. Messages may be delayed, duplicated or reordered.
  */
+
 import type { NodeId } from '@ds/transport';
 import { onEntryAppended, refreshConfiguration } from './active-configuration.ts';
 import { lastKnownCommitted, mergeWatermarks } from './durable-watermarks.ts';
 import type { AppendMessage, Match, RaftMessage } from './message.ts';
 import type { RaftState } from './raft-state.ts';
 import { heardFromLeader } from './role.ts';
+import { firstConflict } from './safety-rules.ts';
 import { contradicts, isTermHistory } from './term-history.ts';
 
 export function receiveAppend(raft: RaftState, from: NodeId, message: AppendMessage): void {
@@ -31,7 +33,7 @@ export function receiveAppend(raft: RaftState, from: NodeId, message: AppendMess
   const terms = new Array<number>(entries.length - skip);
   for (let i = skip; i < entries.length; i += 1) terms[i - skip] = entries[i]!.term;
   const first = message.previousIndex + skip + 1;
-  const conflict = raft.rules.firstConflict(first, terms, (index) => log.term(index));
+  const conflict = firstConflict(first, terms, (index) => log.term(index));
   if (conflict !== undefined) {
     // A correct leader never conflicts with a committed entry.
     if (conflict <= log.lastIndex && conflict <= lastKnownCommitted(raft)) {
@@ -100,9 +102,7 @@ export function receiveHeartbeat(
 /** Advances the commit index to the leader's, up to the last entry known to match its log. */
 export function followCommit(raft: RaftState, leaderCommit: number): void {
   const commitIndex = Math.min(leaderCommit, raft.verifiedIndex);
-  if (commitIndex <= raft.commitIndex) return;
-  raft.commitIndex = commitIndex;
-  refreshConfiguration(raft);
+  if (commitIndex > raft.commitIndex) raft.commitIndex = commitIndex;
 }
 
 /** Records that the log matches the leader's up to `index`, and schedules an acknowledgement. */

@@ -42,10 +42,11 @@ export class Lease {
   }
 
   /** Records that a quorum has acknowledged all rounds up to `round`. */
-  confirmed(round: number, startOf: (sentMs: number) => number): void {
+  confirmed(round: number): void {
     let count = 0;
     while (count < this.#sent.length && this.#sent[count]!.round <= round) {
-      this.#sinceMs = startOf(this.#sent[count]!.sentMs);
+      // A follower's timeout started when the heartbeat arrived, at the earliest when it was sent.
+      this.#sinceMs = this.#sent[count]!.sentMs;
       count += 1;
     }
     if (count > 0) this.#sent.splice(0, count);

@@ -24,16 +24,17 @@ import { appendConfiguration } from './leader-append.ts';
 import { resign } from './leadership-transfer.ts';
 import type { RaftState } from './raft-state.ts';
 import { becomeFollower } from './role.ts';
+import { knowsCommitIndex, mayChangeMembers, mayLeaveJoint } from './safety-rules.ts';
 
 /** Returns the encoded configuration to propose for `changes`, or the reason to reject them. */
 export function changeMembers(
   raft: RaftState,
   changes: readonly MemberChange[],
 ): Uint8Array | RaftError {
-  const { configuration, configurationIndex, commitIndex, rules } = raft;
+  const { configuration, configurationIndex, commitIndex } = raft;
   try {
-    const knows = rules.knowsCommitIndex(raft.log.term(commitIndex), raft.term);
-    if (!rules.mayChangeMembers(configurationIndex, commitIndex, knows)) {
+    const knows = knowsCommitIndex(raft.log.term(commitIndex), raft.term);
+    if (!mayChangeMembers(configurationIndex, commitIndex, knows)) {
       throw knows
         ? refused('uncommitted', 'a membership change is in progress: wait until it is complete')
         : refused(
@@ -70,10 +71,10 @@ export function bootstrap(raft: RaftState, configuration: Configuration): void {
 
 /** After a configuration commits: leaves a joint one, or resigns if no longer a voter. */
 export function settleConfiguration(raft: RaftState): void {
-  const { configuration, configurationIndex, commitIndex, rules } = raft;
+  const { configuration, configurationIndex, commitIndex } = raft;
   if (configuration.outgoing.length > 0) {
     const mayLeave = configuration.autoLeave && raft.transfer === undefined;
-    if (mayLeave && rules.mayLeaveJoint(configurationIndex, commitIndex)) {
+    if (mayLeave && mayLeaveJoint(configurationIndex, commitIndex)) {
       appendConfiguration(raft, leaveJoint(configuration));
     }
     return;

@@ -2,13 +2,13 @@
  * Orders writes to stable storage and tracks which are durable (invariants 6 and 7 in core.ts).
  *
  * Each write has a sequence number. Writes complete in order, so one number also covers all earlier
- * writes. `rules.durableIndex` derives the durable prefix of the current log from the writes still
+ * writes. `lastDurableIndex` derives the durable prefix of the current log from the writes still
  * in flight.
  */
 import { hardStateSettled } from './election.ts';
 import type { SequencedWrite } from './events.ts';
 import { invariant, type RaftState } from './raft-state.ts';
-import type { WriteRecord } from './safety-rules.ts';
+import { lastDurableIndex, type WriteRecord } from './safety-rules.ts';
 
 /** Collects the changes since the last write, if there are any. */
 export function takeWrite(raft: RaftState): SequencedWrite | undefined {
@@ -58,8 +58,7 @@ export function receivePersisted(
     'storage reported a write that was never issued',
   );
   raft.persisted = done;
-  const ownTerm = (at: number): number | undefined => raft.log.term(at);
-  const durable = raft.rules.durableIndex(done, pendingWrites, raft.unwrittenFrom, ownTerm);
+  const durable = lastDurableIndex(done, pendingWrites, raft.unwrittenFrom);
   if (durable !== raft.durableIndex) {
     raft.durableIndex = durable;
     raft.commitMayAdvance = true;

@@ -10,10 +10,7 @@ import {
   isVoter,
   membersOf,
 } from '../configuration/configuration.ts';
-import {
-  ConfigurationHistory,
-  type IndexedConfiguration,
-} from '../configuration/configuration-history.ts';
+import { ConfigurationHistory } from '../configuration/configuration-history.ts';
 import { RaftError } from '../errors.ts';
 import type {
   DurableWatermark,
@@ -28,7 +25,7 @@ import { LogView } from './log-view.ts';
 import { MESSAGE_OVERHEAD_BYTES, type RaftMessage } from './message.ts';
 import type { Progress } from './progress.ts';
 import { ReadQueue } from './read-queue.ts';
-import type { Rules, WriteRecord } from './safety-rules.ts';
+import { mayHavePromised, type WriteRecord } from './safety-rules.ts';
 import { isTermHistory, type TermHistory } from './term-history.ts';
 
 /** A member's role. A pre-candidate is asking whether it could win, without raising its term. */
@@ -98,7 +95,6 @@ export interface Vote {
 
 export class RaftState {
   readonly options: CoreOptions;
-  readonly rules: Rules;
   readonly self: NodeId;
   readonly log: LogView;
   readonly configurations: ConfigurationHistory;
@@ -204,10 +200,9 @@ export class RaftState {
   restoring: LogPosition | undefined;
   restoreAfterSequence = 0;
 
-  constructor(options: CoreOptions, rules: Rules) {
+  constructor(options: CoreOptions) {
     const { recovered, self } = options;
     this.options = options;
-    this.rules = rules;
     this.self = self;
     this.log = new LogView(recovered);
     this.configurations = new ConfigurationHistory(recovered.configurations);
@@ -219,7 +214,7 @@ export class RaftState {
     this.termHistory = holdings.filter(isTermHistory);
     this.nowMs = options.nowMs;
     this.random = options.random;
-    if (rules.mayHavePromised(options.leaseReads, this.term)) this.leaderContactMs = this.nowMs;
+    if (mayHavePromised(options.leaseReads, this.term)) this.leaderContactMs = this.nowMs;
     // Applied entries are committed, so the commit index starts at the applied index.
     this.appliedIndex = Math.max(options.appliedIndex, recovered.base.index);
     this.commitIndex = this.appliedIndex;
@@ -325,7 +320,9 @@ export class RaftState {
 
   /** Recomputes the active configuration. Returns whether it changed. */
   updateConfiguration(): boolean {
-    const { index, configuration } = this.#activeConfiguration();
+    // Paper section 6: the latest in the log, committed or not. A member that waited for the commit
+    // would use the old quorum while others use the new one.
+    const { index, configuration } = this.configurations.latest;
     if (index === this.configurationIndex && configuration === this.configuration) return false;
     this.configuration = configuration;
     this.configurationIndex = index;
@@ -334,10 +331,6 @@ export class RaftState {
     this.isVoter = isVoter(configuration, this.self);
     this.maxPayloadBytes = commonMessageBytes(configuration) - MESSAGE_OVERHEAD_BYTES;
     return true;
-  }
-
-  #activeConfiguration(): IndexedConfiguration {
-    return this.rules.configurationInForce(this.configurations.all, this.commitIndex);
   }
 
   /** Drops the entries after `index`, which conflict with the leader's log. */

@@ -13,12 +13,15 @@
  *
  * A leader change fails no read: local reads are retried with the next leader.
  */
+
 import type { NodeId } from '@ds/transport';
+import { quorumIndex } from '../configuration/quorum.ts';
 import { followCommit } from './follower.ts';
 import { broadcastHeartbeat } from './heartbeat.ts';
 import type { RaftMessage } from './message.ts';
 import type { RaftState } from './raft-state.ts';
 import { MAX_READ_ROUNDS, MAX_REMOTE_READS, type Read } from './read-queue.ts';
+import { confirmsLeader, isLeaseValid, knowsCommitIndex, stillLeads } from './safety-rules.ts';
 
 type Message<K extends RaftMessage['kind']> = Extract<RaftMessage, { kind: K }>;
 
@@ -33,10 +36,10 @@ export function receiveReadRequest(
   { context }: Message<'read'>,
 ): void {
   if (raft.role !== 'leader' || raft.reads.remote >= MAX_REMOTE_READS) return;
-  const { rules, configuration, self, log, commitIndex, term } = raft;
+  const { configuration, self, log, commitIndex, term } = raft;
   const read = { from, id: context };
-  const isQuorum = rules.confirmsLeader(configuration, self, from);
-  if (isQuorum && rules.knowsCommitIndex(log.term(commitIndex), term)) {
+  const isQuorum = confirmsLeader(configuration, self, from);
+  if (isQuorum && knowsCommitIndex(log.term(commitIndex), term)) {
     answer(raft, commitIndex, [read]);
   } else raft.reads.waiting.push(read);
   // The follower needs the entries up to the read index.
@@ -95,7 +98,7 @@ export function readDeadline(raft: RaftState): number {
 function startRound(raft: RaftState): void {
   const { reads, log, commitIndex } = raft;
   if (reads.rounds.length >= MAX_READ_ROUNDS) return;
-  if (!raft.rules.knowsCommitIndex(log.term(commitIndex), raft.term)) return;
+  if (!knowsCommitIndex(log.term(commitIndex), raft.term)) return;
   if (raft.options.leaseReads && leaseHolds(raft)) {
     answer(raft, commitIndex, reads.waiting);
     reads.waiting = [];
@@ -114,7 +117,7 @@ function confirmRounds(raft: RaftState): void {
   const confirmed = confirmedRound(raft);
   while (reads.rounds.length > 0) {
     const { round, index, reads: members } = reads.rounds[0]!;
-    if (!raft.rules.stillLeads(confirmed, round)) return;
+    if (!stillLeads(confirmed, round)) return;
     reads.rounds.shift();
     answer(raft, index, members);
     if (!raft.options.deferredAppendIntervalMs) continue;
@@ -125,18 +128,18 @@ function confirmRounds(raft: RaftState): void {
 }
 
 /** The latest heartbeat round acknowledged by a quorum, counting the leader. */
-function confirmedRound({ reads, self, progress, rules, configuration }: RaftState): number {
-  return rules.agreed(configuration, (id) =>
+function confirmedRound({ reads, self, progress, configuration }: RaftState): number {
+  return quorumIndex(configuration, (id) =>
     id === self ? reads.round : (progress.get(id)?.round ?? 0),
   );
 }
 
 function leaseHolds(raft: RaftState): boolean {
-  const { lease, nowMs, options, rules } = raft;
-  lease.confirmed(confirmedRound(raft), (sentMs) => rules.leaseStart(sentMs, nowMs));
+  const { lease, nowMs, options } = raft;
+  lease.confirmed(confirmedRound(raft));
   const elapsedMs = nowMs - lease.sinceMs;
   const { electionTimeoutMs, maxClockDrift } = options;
-  return rules.leaseHolds(elapsedMs, electionTimeoutMs, maxClockDrift, lease.isTransferring);
+  return isLeaseValid(elapsedMs, electionTimeoutMs, maxClockDrift, lease.isTransferring);
 }
 
 function answer(raft: RaftState, index: number, reads: readonly Read[]): void {

@@ -6,10 +6,11 @@
  * a window. Ordered or reliable delivery is not required: heartbeats carry the last index sent,
  * responses the last index received, and gaps are retransmitted.
  */
+
 import type { NodeId } from '@ds/transport';
+import { quorumIndex } from '../configuration/quorum.ts';
 import { RaftError } from '../errors.ts';
 import { entryBytes, type LogEntry } from '../log/entry.ts';
-import { refreshConfiguration } from './active-configuration.ts';
 import { chooseDeferred, isWithheld } from './deferred-appends.ts';
 import type { Proposal, Proposed } from './events.ts';
 import { leaderAppend } from './leader-append.ts';
@@ -18,6 +19,7 @@ import { changeMembers } from './membership.ts';
 import type { AppendMessage, RaftMessage } from './message.ts';
 import type { Progress } from './progress.ts';
 import { invariant, type RaftState } from './raft-state.ts';
+import { mayCommit } from './safety-rules.ts';
 
 type Message<K extends RaftMessage['kind']> = Extract<RaftMessage, { kind: K }>;
 
@@ -247,14 +249,13 @@ export function receiveUndelivered(raft: RaftState, peer: NodeId): void {
 export function advanceCommit(raft: RaftState): void {
   raft.commitMayAdvance = false;
   const { self, durableIndex, progress } = raft;
-  const index = raft.rules.agreed(raft.configuration, (id) =>
+  const index = quorumIndex(raft.configuration, (id) =>
     id === self ? durableIndex : (progress.get(id)?.matchIndex ?? 0),
   );
   if (index <= raft.commitIndex) return;
   const term = raft.log.term(index);
   invariant(term !== undefined, 3, 'a majority holds entries that the leader does not');
-  if (!raft.rules.mayCommit(term, raft.term)) return;
+  if (!mayCommit(term, raft.term)) return;
   raft.commitIndex = index;
-  refreshConfiguration(raft);
   chooseDeferred(raft);
 }

@@ -8,6 +8,7 @@
  *
  * Invariant: a snapshot that is known to lack an entry committed here is refused (term-history.ts).
  */
+
 import type { NodeId } from '@ds/transport';
 import type { LogBase, LogPosition } from '../log/raft-log.ts';
 import { refreshConfiguration } from './active-configuration.ts';
@@ -16,6 +17,7 @@ import { oweAcknowledgement } from './follower.ts';
 import type { RaftMessage, SnapshotMessage } from './message.ts';
 import { invariant, type RaftState } from './raft-state.ts';
 import { heardFromLeader } from './role.ts';
+import { installDecision } from './safety-rules.ts';
 import { adoptTerms, contradicts, rememberTerms } from './term-history.ts';
 
 export function receiveSnapshotChunk(
@@ -75,7 +77,7 @@ export function receiveSnapshotEnded(raft: RaftState, peer: NodeId): void {
 /** Installs or discards a snapshot that is now complete and durable on this node. */
 export function receiveStaged(raft: RaftState, base: LogBase): void {
   const { log } = raft;
-  const decision = raft.rules.installDecision(base, raft.commitIndex, log.term(base.index));
+  const decision = installDecision(base, raft.commitIndex, log.term(base.index));
   if (raft.role === 'leader' || raft.restoring !== undefined || decision === 'ignore') {
     raft.effects.discardStaged = true;
     return;

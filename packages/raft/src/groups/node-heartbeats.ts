@@ -87,7 +87,7 @@ export class NodeHeartbeats {
   }
 
   /** Whether a peer that holds `sent` needs no new list. */
-  protected isUnchanged(sent: readonly Claim[], claims: readonly Claim[]): boolean {
+  #isUnchanged(sent: readonly Claim[], claims: readonly Claim[]): boolean {
     const isSame = ({ name, group, term, index }: Claim, i: number): boolean => {
       const other = sent[i]!;
       return (
@@ -98,7 +98,7 @@ export class NodeHeartbeats {
   }
 
   /** Passes a claim to the local member. Returns whether it agrees. */
-  protected accept(leader: NodeId, claim: Claim): boolean {
+  #accept(leader: NodeId, claim: Claim): boolean {
     const member = this.#members.get(claim.name);
     if (member?.core.configuration.group !== claim.group) return false;
     const nowMs = this.#options.clock.monotonic();
@@ -107,7 +107,7 @@ export class NodeHeartbeats {
   }
 
   /** The followers of `member` to which this node makes a claim. */
-  protected idleFollowersOf(member: RaftDriver): readonly NodeId[] {
+  #idleFollowersOf(member: RaftDriver): readonly NodeId[] {
     // The core of a stopped member may still have the leader role.
     return member.isOpen ? member.core.idleFollowers() : [];
   }
@@ -132,7 +132,7 @@ export class NodeHeartbeats {
     for (const peer of this.#sent.keys()) if (!claimsByPeer.has(peer)) this.#sent.delete(peer);
     for (const [peer, claims] of claimsByPeer) {
       let list = this.#sent.get(peer);
-      if (list === undefined || !this.isUnchanged(list.claims, claims)) {
+      if (list === undefined || !this.#isUnchanged(list.claims, claims)) {
         list = { version: ++this.#version, claims };
         this.#sent.set(peer, list);
       }
@@ -145,7 +145,7 @@ export class NodeHeartbeats {
     const claimsByPeer = new Map<NodeId, Claim[]>();
     for (const [name, member] of this.#members) {
       const { configuration, term, commitIndex: index, maxPayloadBytes } = member.core;
-      for (const peer of this.idleFollowersOf(member)) {
+      for (const peer of this.#idleFollowersOf(member)) {
         const claims = claimsByPeer.get(peer) ?? [];
         if ((claims.length + 1) * CLAIM_BYTES > maxPayloadBytes) continue;
         claims.push({ name, group: configuration.group, term, index });
@@ -163,7 +163,7 @@ export class NodeHeartbeats {
     if (list?.version !== version) {
       if (isFromLeader) this.#send(from, [UNKNOWN, version]);
     } else if (isFromLeader) {
-      const rejected = [...list.claims.keys()].filter((i) => !this.accept(from, list.claims[i]!));
+      const rejected = [...list.claims.keys()].filter((i) => !this.#accept(from, list.claims[i]!));
       this.#send(from, [RESPONSE, version, ...rejected]);
     } else if (message.kind === 'response') {
       this.#receiveResponse(from, list.claims, new Set(message.rejected));

@@ -25,12 +25,11 @@ import {
   type CoordinationMachine,
   openCoordinationMachine,
 } from '../coordination/state-machine.ts';
-import { raftRules } from '../core/safety-rules.ts';
 import { RaftError } from '../errors.ts';
 import { createRaftKv } from '../kv/raft-kv.ts';
 import { MAX_SEGMENT_BYTES, MIN_SEGMENT_BYTES } from '../log/open-log.ts';
 import type { RaftNode, RaftStatus } from '../node/node.ts';
-import { openWithRules, RaftNodeHandle } from '../node/open-node.ts';
+import { openNodeHandle, RaftNodeHandle } from '../node/open-node.ts';
 import {
   type OpenReplicaOptions,
   openReplicaWith,
@@ -192,14 +191,6 @@ const GROUP_NAME = matching("1 to 48 lower-case letters, digits, '-' or '_'", /^
  * ```
  */
 export function createRaftGroups(options: WithTypedView<RaftGroupsOptions>): RaftGroups {
-  return createGroupsWith(options, NodeHeartbeats);
-}
-
-/** Like {@link createRaftGroups}, with a part replaced for mutation tests. */
-export function createGroupsWith(
-  options: WithTypedView<RaftGroupsOptions>,
-  Heartbeats: typeof NodeHeartbeats,
-): RaftGroups {
   checkOptions('createRaftGroups', options, FIELDS);
   const {
     fileSystem,
@@ -234,7 +225,7 @@ export function createGroupsWith(
   });
   const idleHeartbeatIntervalMs = electionTimeoutMs * 0.4;
   const idleTicks = Math.floor(idleHeartbeatIntervalMs / heartbeatIntervalMs);
-  const heartbeats = new Heartbeats({
+  const heartbeats = new NodeHeartbeats({
     transport: options.transport,
     clusterId,
     clock: ticks,
@@ -284,7 +275,7 @@ export function createGroupsWith(
         onProblem: (problem) => onProblem(rewordProblem?.(problem) ?? problem, group),
       },
     };
-    const opening = openReplicaWith(replica, (each) => openWithRules(each, raftRules, host));
+    const opening = openReplicaWith(replica, (each) => openNodeHandle(each, host));
     const opened = await opening.catch(async (error: unknown) => {
       await release();
       throw error;

@@ -34,7 +34,6 @@ import type {
   SnapshotStage,
   StagedSnapshot,
 } from './raft-log.ts';
-import type { LogRules } from './safety-rules.ts';
 import {
   baseRecordBytes,
   encodeSegmentHeader,
@@ -56,7 +55,6 @@ export interface LogSettings {
   readonly directory: string;
   readonly identity: Identity;
   readonly segmentBytes: number;
-  readonly rules: LogRules;
   readonly lock: Lock;
   readonly staging: SnapshotStaging;
 }
@@ -369,6 +367,7 @@ export class FileRaftLog implements RaftLog {
     }
   }
 
+  /** Whether the oldest segment may be deleted. */
   get #hasRemovable(): boolean {
     const next = this.#segments[1];
     if (next === undefined || this.#obsoletedAt > this.#synced) return false;
@@ -376,7 +375,10 @@ export class FileRaftLog implements RaftLog {
       this.#index.firstPosition ?? this.#end,
       this.#syncedWatermarksAt ?? this.#end,
     );
-    return this.#settings.rules.mayRemove(next.start, needed, this.#synced);
+    if (needed < next.start) return false;
+    // The next segment's header replaces the oldest one's metadata, so it must be durable. It may
+    // have been written during the last sync.
+    return next.start < this.#synced;
   }
 
   #segmentOf(position: number): Segment {

@@ -15,7 +15,6 @@ import type { LogEntry } from './entry.ts';
 import { isLogName, isSnapshotName } from './log-names.ts';
 import { corrupt, scanSegments } from './log-recovery.ts';
 import { findLogId, rejectVersion1 } from './open-log.ts';
-import { logRules } from './safety-rules.ts';
 import {
   decodeRecord,
   decodeSegmentHeader,
@@ -74,7 +73,7 @@ function checkLog(fileSystem: FileSystem, directory: string, firstName: string |
   const path = `${directory}/${firstName}`;
   const identity = identityIn(readFirstBytes(fileSystem, path, HEADER_BYTES));
   if (identity === undefined) throw corrupt(path, 0, 'its header is invalid');
-  scanSegments({ fileSystem, directory, identity: { ...identity, logId }, rules: logRules });
+  scanSegments({ fileSystem, directory, identity: { ...identity, logId } });
 }
 
 function* inspectSnapshot(path: string, fileSystem: FileSystem): Generator<string> {

@@ -24,7 +24,6 @@ import { readFirstBytes, readWholeFile } from '@ds/storage/engine';
 import { RaftError } from '../errors.ts';
 import { LogIndex } from './log-index.ts';
 import { segmentPath, segmentsOf } from './log-names.ts';
-import type { LogRules } from './safety-rules.ts';
 import {
   decodeRecord,
   decodeSegmentHeader,
@@ -54,7 +53,6 @@ export interface ReadLogOptions {
   readonly fileSystem: FileSystem;
   readonly directory: string;
   readonly identity: Identity;
-  readonly rules: LogRules;
 }
 
 export interface ReadLog {
@@ -94,7 +92,7 @@ export function readLog(options: ReadLogOptions): ReadLog | undefined {
 
 /** Like {@link readLog}, but opens no file for writing. */
 export function scanSegments(options: ReadLogOptions): ScannedLog | undefined {
-  const { fileSystem, directory, identity, rules } = options;
+  const { fileSystem, directory, identity } = options;
   const found = findSegments(fileSystem, directory, identity);
   const [first] = found;
   if (first === undefined) return undefined;
@@ -121,7 +119,7 @@ export function scanSegments(options: ReadLogOptions): ScannedLog | undefined {
       torn = true;
     }
     // The stream breaks here: inside this segment, or at a segment whose creation was cut short.
-    classifyBreak(found.slice(i), isNext, position, rules);
+    classifyBreak(found.slice(i), isNext, position);
     break;
   }
   if (!index.isComplete) throw corrupt(directory, undefined, 'segments are missing');
@@ -212,12 +210,7 @@ function indexRecord(
  * Throws if a record after the break proves that the broken range was synced. `isNext` is true if
  * `rest[0]` contains or directly follows the break, and false if it follows a gap.
  */
-function classifyBreak(
-  rest: readonly FoundSegment[],
-  isNext: boolean,
-  position: number,
-  rules: LogRules,
-): void {
+function classifyBreak(rest: readonly FoundSegment[], isNext: boolean, position: number): void {
   for (const [i, { path, read, header }] of rest.entries()) {
     const isBroken = isNext && i === 0;
     // Without a header, a segment's start is known only if it directly follows the break.
@@ -227,7 +220,8 @@ function classifyBreak(
     const bytes = read();
     for (let at = isBroken ? broken : HEADER_BYTES; at < bytes.length; at += 8) {
       const synced = syncedBefore(bytes, at, start + at - HEADER_BYTES);
-      if (synced === 0 || !rules.isCorruption(position, synced)) continue;
+      // A crash can tear only bytes that were not yet synced.
+      if (synced <= position) continue;
       if (isBroken) throw corrupt(path, broken, 'synced data is invalid');
       throw corrupt(
         rest[0]!.path,

@@ -74,7 +74,7 @@ function encodeByToken(state: object): Uint8Array {
   return concat(...chunks, encoder.encode(text));
 }
 
-/** Exported for tests, which cannot afford a state that needs it. */
+/** Like `JSON.parse`, for a text that is too long for one string. */
 export function decodeByToken(json: Uint8Array): unknown {
   const root: unknown[] = [];
   const open: object[] = [root];

@@ -5,8 +5,7 @@
 import { type DiskFault, type DiskOperation, seededRandom } from '@ds/sim';
 import { StorageError } from '@ds/storage';
 import { MemoryFileSystem } from '@ds/storage/memory';
-import { RaftError } from '../../src/index.ts';
-import { openLogWithRules } from '../../src/log/open-log.ts';
+import { openRaftLog, RaftError } from '../../src/index.ts';
 import { describeLog, LogViolation } from './log-model.ts';
 import { DIRECTORY, IDENTITY, LogMachine, type PlantedLog } from './log-workload.ts';
 
@@ -63,7 +62,7 @@ export async function sweepLog(
   return coverage;
 }
 
-/** The disk calls of a workload without faults or planted bugs. */
+/** The disk calls of a workload without faults. */
 async function callsOf(workload: number): Promise<DiskOperation[]> {
   const machine = new LogMachine(workload);
   const operations: DiskOperation[] = [];
@@ -71,7 +70,9 @@ async function callsOf(workload: number): Promise<DiskOperation[]> {
     operations.push(operation);
     return 'ok';
   });
-  await live(machine);
+  await live(machine).catch((cause: Error) => {
+    throw new LogViolation(`${cause.message}\nin workload ${workload}, without a fault`, { cause });
+  });
   return operations;
 }
 
@@ -137,7 +138,7 @@ async function sweepCorruption(seed: number, workload: number, planted: PlantedL
       }
       copy.open(path, { mode: 'create' }).write(0, bytes);
     }
-    await expectReported(copy, whole, `workload ${workload}, ${place}`, planted);
+    await expectReported(copy, whole, `workload ${workload}, ${place}`);
   }
 }
 
@@ -145,10 +146,9 @@ async function expectReported(
   fileSystem: MemoryFileSystem,
   whole: string,
   place: string,
-  { rules }: PlantedLog,
 ): Promise<void> {
   try {
-    const log = await openLogWithRules({ fileSystem, directory: DIRECTORY, ...IDENTITY }, rules);
+    const log = await openRaftLog({ fileSystem, directory: DIRECTORY, ...IDENTITY });
     if (describeLog(log) !== whole) throw new LogViolation(`corruption went undetected: ${place}`);
     await log.close();
   } catch (error) {

@@ -13,8 +13,7 @@ import {
   type RaftLog,
   type SnapshotStage,
 } from '../../src/index.ts';
-import { openLogWithRules } from '../../src/log/open-log.ts';
-import type { LogRules } from '../../src/log/safety-rules.ts';
+import { openRaftLog } from '../../src/log/open-log.ts';
 import { LogModel, LogViolation, stagedName } from './log-model.ts';
 
 export const DIRECTORY = 'raft';
@@ -26,9 +25,8 @@ const SETTLE_TICKS = 12;
 
 const encoder = new TextEncoder();
 
-/** A planted bug in the log's safety rules or in the file system under it. */
+/** A planted bug in the file system under the log. */
 export interface PlantedLog {
-  readonly rules?: Partial<LogRules>;
   readonly fileSystem?: (inner: ReturnType<SimDisk['fileSystem']>) => typeof inner;
 }
 
@@ -66,7 +64,7 @@ export class LogMachine {
     const fileSystem = this.#planted.fileSystem?.(inner) ?? inner;
     const options = { fileSystem, directory: DIRECTORY, segmentBytes: SEGMENT_BYTES, ...IDENTITY };
     this.#log = undefined;
-    const log = await this.#settled(openLogWithRules(options, this.#planted.rules));
+    const log = await this.#settled(openRaftLog(options));
     this.#log = log;
     this.model.recovered(log);
     this.#term = Math.max(this.#term, log.recovered().hardState.term) + 1;

@@ -1,65 +1,53 @@
-/** Planted bugs (mutants) of the groups' shared log, which its scenario must catch. */
-import { AssertionError } from 'node:assert';
-import { RaftError } from '../../src/index.ts';
-import { SharedLog } from '../../src/shared-log/shared-log.ts';
-import type { SharedSegment } from '../../src/shared-log/shared-segment.ts';
-import { runSharedLog } from './shared-log-scenario.ts';
+/** Planted bugs of the groups' shared log, which its scenario must catch. */
+import { type Patch, withPatch } from '@ds/internal/planted';
+import { type CaughtBug, findPlantedBug, type SoakOptions } from '@ds/sim';
 
 export interface PlantedSharedLog {
   readonly name: string;
-  readonly Log: typeof SharedLog;
+  readonly patch: Patch;
 }
+
+type Scenario = typeof import('./shared-log-scenario.ts');
+const SCENARIO = new URL('./shared-log-scenario.ts', import.meta.url);
+
+const file = 'packages/raft/src/shared-log/shared-log.ts';
 
 export const plantedSharedLogs: readonly PlantedSharedLog[] = [
   {
     name: 'the shared log is not replayed',
-    Log: class extends SharedLog {
-      protected override async replay(): Promise<void> {}
-    },
+    patch: { file, find: 'await this.#replay(log, () => true);', replace: '' },
   },
   {
     name: 'a checkpoint does not sync the segments',
-    Log: class extends SharedLog {
-      protected override async persist(): Promise<void> {}
-    },
+    patch: { file, find: 'this.#persist(segment)', replace: 'Promise.resolve()' },
   },
   {
     name: 'a checkpoint syncs the segments without their buffered writes',
-    Log: class extends SharedLog {
-      protected override async persist(segment: SharedSegment): Promise<void> {
-        if (!segment.isRemoved) await segment.file.datasync();
-      }
-    },
+    patch: { file, find: 'await segment.syncFile();', replace: 'await segment.file.datasync();' },
   },
   {
     name: 'a checkpoint discards the writes of a failed group',
-    Log: class extends SharedLog {
-      protected override copyStranded(): void {}
-    },
+    patch: { file, find: 'if (this.#stranded.size > 0) this.#copyStranded(log);', replace: '' },
   },
   {
     name: 'a new segment is synced through the shared log',
-    Log: class extends SharedLog {
-      override sync(segment: SharedSegment): Promise<void> {
-        segment.needsOwnSync = false;
-        return super.sync(segment);
-      }
-    },
+    patch: { file, find: '!segment.needsOwnSync && ', replace: '' },
   },
 ];
 
-export async function findSharedLogBug(
-  { name, Log }: PlantedSharedLog,
-  options: { readonly firstSeed: number; readonly seeds: number },
-): Promise<{ name: string; caught: boolean; seeds: number; events: number }> {
-  for (let seeds = 1; seeds <= options.seeds; seeds += 1) {
+export function findSharedLogBug(
+  { name, patch }: PlantedSharedLog,
+  options: SoakOptions,
+): Promise<CaughtBug> {
+  const attempt = withPatch<Scenario>(SCENARIO, patch, async ({ runSharedLog }, seed) => {
     try {
-      await runSharedLog(options.firstSeed + seeds - 1, Log);
+      await runSharedLog(seed);
+      return undefined;
     } catch (error) {
-      const isCorrupt = error instanceof RaftError && error.code === 'RAFT_CORRUPT';
-      if (!isCorrupt && !(error instanceof AssertionError)) throw error;
-      return { name, caught: true, seeds, events: 0 };
+      const { code, message } = Object(error);
+      if (code !== 'RAFT_CORRUPT' && code !== 'ERR_ASSERTION') throw error;
+      return { events: 0, message };
     }
-  }
-  return { name, caught: false, seeds: options.seeds, events: 0 };
+  });
+  return findPlantedBug(name, options, attempt);
 }

@@ -26,7 +26,6 @@ const isAssertionError = (error: unknown): boolean => error instanceof assert.As
 
 export async function runSharedLog(
   seed: number,
-  Log: typeof SharedLog = SharedLog,
 ): Promise<{ sharedSyncs: number; faults: number; brokenGroups: number }> {
   const random = seededRandom(seed, 'shared log');
   const disk = new SimDisk({ random });
@@ -59,7 +58,7 @@ export async function runSharedLog(
   /** Without `isShared`, the groups open as release 0.3.0 would open them. */
   async function live(isShared: boolean, writes: boolean): Promise<void> {
     const fileSystem = disk.fileSystem();
-    const shared = new Log({ ...IDENTITY, fileSystem, directory: '/groups' });
+    const shared = new SharedLog({ ...IDENTITY, fileSystem, directory: '/groups' });
     if (isShared) await shared.recover();
     const runGroup = async (group: string): Promise<void> => {
       if (shared.isStranded(group)) await shared.detach(group);

@@ -20,5 +20,6 @@ simulation(
 );
 
 it.each(plantedSharedLogs)('the scenario detects that $name', async (bug) => {
-  expect(await findSharedLogBug(bug, { firstSeed: 1, seeds: 100 })).toMatchObject({ caught: true });
+  const search = { firstSeed: 1, seeds: 100, signal: new AbortController().signal, progress() {} };
+  expect(await findSharedLogBug(bug, search)).toMatchObject({ caught: true });
 });

@@ -1,8 +1,7 @@
 import { simulation } from '@ds/sim/vitest';
 import { describe, expect, it } from 'vitest';
-import { findLogBug } from '../planted.ts';
 import { type SweepCoverage, sweepLog } from './log-sweep.ts';
-import { plantedLogs } from './planted-logs.ts';
+import { findLogBug, plantedLogs } from './planted-logs.ts';
 
 simulation(
   'the log keeps synced data and never reports a crash as corruption, wherever a fault occurs',

@@ -5,9 +5,8 @@
  */
 import { type NodeEnvironment, seededRandom, World } from '@ds/sim';
 import type { Channel, Transport } from '@ds/transport';
-import { raftRules } from '../../src/core/safety-rules.ts';
 import { openRaftLog, type RaftNodeOptions, type Transaction } from '../../src/index.ts';
-import { openWithRules, type RaftNodeHandle } from '../../src/node/open-node.ts';
+import { openNodeHandle, type RaftNodeHandle } from '../../src/node/open-node.ts';
 import { KeyValueMachine } from '../../src/state-machine/kv-state-machine.ts';
 import { StoreDisk } from '../simulation/crash-store.ts';
 import { Invariants } from '../simulation/invariants.ts';
@@ -229,7 +228,7 @@ export class Lab {
     const transport = this.#counted(environment.transport);
     const ports = { clock, transport, random, log, machine };
     const options = { members: this.ids, ...identity, ...ports, ...settings, onProblem: () => {} };
-    const node = await openWithRules(options, raftRules);
+    const node = await openNodeHandle(options);
     const server = { node, machine, boot: environment.boot };
     this.#servers.set(self, server);
     return server;

@@ -6,7 +6,6 @@
 import type { KeyValueInput } from '@ds/sim';
 import type { Proposal, RaftEvent, Ready } from '../../src/core/events.ts';
 import { decodeMessage, encodeMessage, type RaftMessage } from '../../src/core/message.ts';
-import { raftRules } from '../../src/core/safety-rules.ts';
 import { Invariants } from '../simulation/invariants.ts';
 import type { Action } from './action.ts';
 import { type Planted, type Settings, SimulatedMember } from './simulated-member.ts';
@@ -59,13 +58,12 @@ export class ScheduleWorld {
 
   constructor(settings: WorldSettings, planted: Planted) {
     this.#settings = settings;
-    const rules = { ...raftRules, ...planted.rules };
     const nodes = new Map<string, SimulatedMember>();
     for (const id of [...settings.voters, ...settings.joiners]) {
       const voters = settings.voters.includes(id) ? settings.voters : [];
       const now = (): number => this.#now(id);
       const core = settings.core;
-      nodes.set(id, new SimulatedMember({ id, voters, rules, planted, settings: core, now }));
+      nodes.set(id, new SimulatedMember({ id, voters, planted, settings: core, now }));
     }
     this.nodes = nodes;
   }

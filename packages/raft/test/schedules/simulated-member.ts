@@ -7,7 +7,6 @@ import { MemoryStore } from '@ds/storage/memory';
 import { initialConfiguration } from '../../src/configuration/configuration.ts';
 import { type CoreOptions, RaftCore } from '../../src/core/core.ts';
 import type { RaftEvent, Ready, SequencedWrite } from '../../src/core/events.ts';
-import type { Rules } from '../../src/core/safety-rules.ts';
 import { recoverMachine } from '../../src/driver/storage/recovery.ts';
 import type { KvStateMachine } from '../../src/index.ts';
 import { MemoryRaftLog } from '../../src/log/memory-log.ts';
@@ -15,10 +14,8 @@ import type { LogBase, LogWrite } from '../../src/log/raft-log.ts';
 import { KeyValueMachine } from '../../src/state-machine/kv-state-machine.ts';
 import { applyCommand } from '../simulation/kv-service.ts';
 
-/** A planted bug. With no field set, the member runs the unmodified code. */
+/** A planted bug of the driver, which a simulated member stands in for. */
 export interface Planted {
-  readonly rules?: Partial<Rules>;
-  readonly Machine?: typeof KeyValueMachine;
   /** Alters each write before it reaches the log. */
   readonly alterWrite?: (write: SequencedWrite) => SequencedWrite;
   /** Reports writes as durable before they are. */
@@ -35,7 +32,6 @@ export type Settings = Omit<
 export interface MemberOptions {
   readonly id: string;
   readonly voters: readonly string[];
-  readonly rules: Rules;
   readonly planted: Planted;
   readonly settings: Settings;
   /** Its clock's reading now. */
@@ -89,7 +85,7 @@ export class SimulatedMember {
 
   /** Starts a new incarnation from the disk's contents. */
   async boot(kept = 0): Promise<void> {
-    const { id, rules, planted, settings, now } = this.#options;
+    const { id, settings, now } = this.#options;
     this.#written.push(...this.#pending.splice(0, kept));
     this.#pending = [];
     this.#arriving = undefined;
@@ -97,8 +93,7 @@ export class SimulatedMember {
     this.log = new MemoryRaftLog();
     for (const write of this.#written) this.log.write(write);
     await this.#stageAgain();
-    const Machine = planted.Machine ?? KeyValueMachine;
-    const machine = new Machine({
+    const machine = new KeyValueMachine({
       store: this.#store,
       apply: applyCommand,
       maxSessions: MAX_SESSIONS,
@@ -117,7 +112,7 @@ export class SimulatedMember {
     // Leave space for each incarnation's read contexts.
     const incarnation = this.#lives * 2 ** 20;
     const life = { recovered, appliedIndex, nowMs: now(), random: 0, incarnation };
-    this.core = new RaftCore({ ...settings, self: id, ...life }, rules);
+    this.core = new RaftCore({ ...settings, self: id, ...life });
   }
 
   step(event: RaftEvent): void {

@@ -2,7 +2,7 @@
  * Rolls one member's disk back to an older copy, once every other member has persisted a later
  * watermark for it. No acknowledged write may then be lost, under any leader.
  */
-import { raftRules } from '../../src/core/safety-rules.ts';
+import { hasLostEntries } from '../../src/core/safety-rules.ts';
 import type { LogBase, LogPosition, LogWrite, RaftLog } from '../../src/log/raft-log.ts';
 import type { RaftNodeHandle } from '../../src/node/open-node.ts';
 import type { StoreDisk } from './crash-store.ts';
@@ -44,7 +44,7 @@ export class DiskRollback {
   isKnownTo(id: string, { boot, node, log }: BackedUp): boolean {
     const { hardState, lastIndex } = log.recovered();
     const held = hardState.holdings?.find(({ disk }) => disk === this.#disk);
-    if (held === undefined || !raftRules.hasLostEntries(held, this.#end)) return false;
+    if (held === undefined || !hasLostEntries(held, this.#end)) return false;
     const heard = this.#heard.get(id);
     // Once a later entry is durable, so is the watermark written with it.
     if (heard?.boot === boot) return node.core.status().durableIndex > heard.lastIndex;

@@ -9,8 +9,7 @@ import assert from 'node:assert/strict';
 import { sleep } from '@ds/clock';
 import { KvError } from '@ds/kv';
 import { chaos, drawFaults, drawOne, type NodeEnvironment, seededRandom, World } from '@ds/sim';
-import { NodeHeartbeats } from '../../src/groups/node-heartbeats.ts';
-import { createGroupsWith, type RaftGroup } from '../../src/groups/raft-groups.ts';
+import { createRaftGroups, type RaftGroup } from '../../src/groups/raft-groups.ts';
 import { StoreDisk } from './crash-store.ts';
 
 const MEMBERS = ['a', 'b', 'c'];
@@ -36,10 +35,7 @@ export interface GroupsRun {
   readonly crashes: number;
 }
 
-export async function runGroups(
-  seed: number,
-  Heartbeats: typeof NodeHeartbeats = NodeHeartbeats,
-): Promise<GroupsRun> {
+export async function runGroups(seed: number): Promise<GroupsRun> {
   const random = seededRandom(seed, 'groups');
   const faults = drawFaults(seededRandom(seed, 'faults'));
   const world = new World({ seed, network: faults.network, disk: faults.disk });
@@ -82,7 +78,7 @@ export async function runGroups(
       openStore: ({ directory }: { directory: string }) =>
         disks[names.indexOf(directory.split('/')[2]!)]!.open(clock, random),
     };
-    const host = createGroupsWith(options, Heartbeats);
+    const host = createRaftGroups(options);
     const groups = await Promise.all(names.map((name) => host.open(name, { members: MEMBERS })));
     hosts.set(self, { groups, sent: () => transport.status().sent });
     for (const [i, group] of groups.entries()) void write(environment, i, group);

@@ -16,5 +16,6 @@ simulation(
 );
 
 it.each(plantedHeartbeats)('the scenario detects that $name', async (bug) => {
-  expect(await findHeartbeatsBug(bug, { firstSeed: 1, seeds: 40 })).toMatchObject({ caught: true });
+  const search = { firstSeed: 1, seeds: 40, signal: new AbortController().signal, progress() {} };
+  expect(await findHeartbeatsBug(bug, search)).toMatchObject({ caught: true });
 });

@@ -1,53 +1,53 @@
-/** Planted bugs (mutants) of quiescence, which the groups' scenario must catch. */
+/** Planted bugs of quiescence, which the groups' scenario must catch. */
 import { AssertionError } from 'node:assert';
-import type { RaftDriver } from '../../src/driver/driver.ts';
-import { type Claim, NodeHeartbeats } from '../../src/groups/node-heartbeats.ts';
-import { runGroups } from './groups-scenario.ts';
+import { type Patch, withPatch } from '@ds/internal/planted';
+import { type CaughtBug, findPlantedBug, type SoakOptions } from '@ds/sim';
 
 export interface PlantedHeartbeats {
   readonly name: string;
-  readonly Heartbeats: typeof NodeHeartbeats;
+  readonly patch: Patch;
 }
+
+type Scenario = typeof import('./groups-scenario.ts');
+const SCENARIO = new URL('./groups-scenario.ts', import.meta.url);
+
+const file = 'packages/raft/src/groups/node-heartbeats.ts';
 
 export const plantedHeartbeats: readonly PlantedHeartbeats[] = [
   {
     name: 'a list that has lost a claim keeps its version',
-    Heartbeats: class extends NodeHeartbeats {
-      protected override isUnchanged(sent: readonly Claim[], claims: readonly Claim[]): boolean {
-        return claims.length < sent.length || super.isUnchanged(sent, claims);
-      }
+    patch: {
+      file,
+      find: 'return sent.length === claims.length &&',
+      replace: 'return claims.length < sent.length || sent.length === claims.length &&',
     },
   },
   {
     name: 'a node agrees to the claims about its closed groups',
-    Heartbeats: class extends NodeHeartbeats {
-      protected override accept(leader: string, claim: Claim): boolean {
-        super.accept(leader, claim);
-        return true;
-      }
+    patch: {
+      file,
+      find: '!this.#accept(from, list.claims[i]!)',
+      replace: 'void this.#accept(from, list.claims[i]!)',
     },
   },
   {
     name: 'a node makes claims for a leader that has stopped',
-    Heartbeats: class extends NodeHeartbeats {
-      protected override idleFollowersOf(member: RaftDriver): readonly string[] {
-        return member.core.idleFollowers();
-      }
-    },
+    patch: { file, find: 'member.isOpen ?', replace: 'true ?' },
   },
 ];
 
-export async function findHeartbeatsBug(
-  { name, Heartbeats }: PlantedHeartbeats,
-  options: { readonly firstSeed: number; readonly seeds: number },
-): Promise<{ name: string; caught: boolean; seeds: number; events: number }> {
-  for (let seeds = 1; seeds <= options.seeds; seeds += 1) {
+export function findHeartbeatsBug(
+  { name, patch }: PlantedHeartbeats,
+  options: SoakOptions,
+): Promise<CaughtBug> {
+  const attempt = withPatch<Scenario>(SCENARIO, patch, async ({ runGroups }, seed) => {
     try {
-      await runGroups(options.firstSeed + seeds - 1, Heartbeats);
+      await runGroups(seed);
+      return undefined;
     } catch (error) {
       if (!(error instanceof AssertionError)) throw error;
-      return { name, caught: true, seeds, events: 0 };
+      return { events: 0, message: error.message };
     }
-  }
-  return { name, caught: false, seeds: options.seeds, events: 0 };
+  });
+  return findPlantedBug(name, options, attempt);
 }

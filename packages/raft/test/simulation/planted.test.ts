@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { findBug, MAX_EVENTS, plantedBugs } from '../planted.ts';
+import { findBug, MAX_EVENTS } from '../planted.ts';
 import { describeAction } from '../schedules/action.ts';
+import { plantedBugs } from '../schedules/planted-bugs.ts';
 
 /** A seed that exposes each bug. `npm run planted` searches from 1. */
 const KNOWN: Readonly<Record<string, number>> = {

@@ -17,9 +17,8 @@ import {
   World,
 } from '@ds/sim';
 import { isJoint } from '../../src/configuration/configuration.ts';
-import { raftRules } from '../../src/core/safety-rules.ts';
 import { type KvStateMachine, openRaftLog, type RaftStatus } from '../../src/index.ts';
-import { openWithRules } from '../../src/node/open-node.ts';
+import { openNodeHandle } from '../../src/node/open-node.ts';
 import { KeyValueMachine } from '../../src/state-machine/kv-state-machine.ts';
 import { StoreDisk } from './crash-store.ts';
 import { type BackedUp, DiskRollback } from './disk-rollback.ts';
@@ -270,7 +269,7 @@ class Scenario {
       if (problem.includes('committed here')) this.#contradiction = `${self}: ${problem}`;
     };
     const options = { members, ...identity, ...ports, ...settings, onProblem };
-    const node = await openWithRules(options, raftRules);
+    const node = await openNodeHandle(options);
     node.onChange(({ state, failure }) => {
       if (state !== 'failed' || !this.#lives(environment)) return;
       if (copy !== undefined && failure?.includes('an older copy')) {

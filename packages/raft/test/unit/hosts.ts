@@ -4,7 +4,6 @@ import { seededRandom } from '@ds/sim';
 import { MemoryStore } from '@ds/storage/memory';
 import { measurePlain, type Transport } from '@ds/transport';
 import { MemoryNetwork } from '@ds/transport/memory';
-import { type Rules, raftRules } from '../../src/core/safety-rules.ts';
 import {
   openKvStateMachine,
   type RaftNode,
@@ -12,11 +11,10 @@ import {
   type RaftTransport,
 } from '../../src/index.ts';
 import { MemoryRaftLog } from '../../src/memory.ts';
-import { openWithRules } from '../../src/node/open-node.ts';
+import { openRaftNode } from '../../src/node/open-node.ts';
 
 interface HostOptions extends Partial<RaftNodeOptions> {
   readonly maxMessageBytes?: number;
-  readonly rules?: Rules;
   readonly store?: MemoryStore;
   /** Peer addresses given to the transport at startup. */
   readonly links?: Readonly<Record<string, { readonly url: string }>>;
@@ -49,7 +47,6 @@ export class Hosts {
       log = new MemoryRaftLog(),
       address = '',
       maxMessageBytes = 2 ** 20,
-      rules = raftRules,
       store = new MemoryStore(),
       links = {},
       ...settings
@@ -85,7 +82,7 @@ export class Hosts {
     const ports = { transport, clock: this.clock, random: this.#random, log, machine };
     const identity = { self, members, clusterId: 'raft', address };
     try {
-      return await openWithRules({ ...identity, onProblem, ...ports, ...settings }, rules);
+      return await openRaftNode({ ...identity, onProblem, ...ports, ...settings });
     } catch (error) {
       await joined.close();
       throw error;

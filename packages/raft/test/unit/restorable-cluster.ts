@@ -1,6 +1,5 @@
 /** A three-member cluster whose data directories can be backed up and restored. */
 import { MemoryStore } from '@ds/storage/memory';
-import { type Rules, raftRules } from '../../src/core/safety-rules.ts';
 import {
   type ForceNewClusterResult,
   forceNewCluster,
@@ -26,21 +25,18 @@ export function copyOf(log: RaftLog): RaftLog {
 /** Any member can be stopped and reopened with other data. */
 export class RestorableCluster {
   readonly hosts: Hosts;
-  readonly #rules: Partial<Rules>;
   readonly #settings: Partial<RaftNodeOptions>;
   readonly #logs = new Map(ALL.map((id) => [id, new MemoryRaftLog() as RaftLog]));
   readonly #stores = new Map(ALL.map((id) => [id, new MemoryStore()]));
 
-  constructor(seed: number, rules: Partial<Rules> = {}, settings: Partial<RaftNodeOptions> = {}) {
+  constructor(seed: number, settings: Partial<RaftNodeOptions> = {}) {
     this.#settings = settings;
     this.hosts = new Hosts(undefined, seed);
-    this.#rules = rules;
   }
 
   open(...ids: string[]): Promise<RaftNode[]> {
-    const rules = { ...raftRules, ...this.#rules };
     return Promise.all(
-      ids.map((id) => this.hosts.open(id, ALL, { ...this.#settings, ...this.kept(id), rules })),
+      ids.map((id) => this.hosts.open(id, ALL, { ...this.#settings, ...this.kept(id) })),
     );
   }
 

@@ -1,20 +1,28 @@
 /** Detection of a data directory that was restored from an older copy. */
+
+import { importPatched } from '@ds/internal/planted';
 import { MemoryStore } from '@ds/storage/memory';
 import { expect, it } from 'vitest';
-import { type Rules, raftRules } from '../../src/core/safety-rules.ts';
 import type { RaftLog, RaftNode } from '../../src/index.ts';
 import { MemoryRaftLog } from '../../src/memory.ts';
 import { Group } from './group.ts';
 import { Hosts } from './hosts.ts';
 import { ALL, copyOf, RestorableCluster } from './restorable-cluster.ts';
 
+/** Imports a test cluster whose members detect no rollback. */
+function withoutDetection<Module>(path: string): Promise<Module> {
+  return importPatched<Module>(new URL(path, import.meta.url), {
+    file: 'packages/raft/src/core/safety-rules.ts',
+    find: 'return !isUpToDate(end, committed);',
+    replace: 'return false;',
+  });
+}
+
 /** Of three members one is offline, and one restarts from an older copy of its directory. */
-async function restoreOlderCopy(rules = raftRules) {
-  const hosts = new Hosts();
+async function restoreOlderCopy(hosts = new Hosts()) {
   const logs = new Map(ALL.map((id) => [id, new MemoryRaftLog() as RaftLog]));
   const stores = new Map(ALL.map((id) => [id, new MemoryStore()]));
-  const open = (id: string) =>
-    hosts.open(id, ALL, { log: logs.get(id)!, store: stores.get(id)!, rules });
+  const open = (id: string) => hosts.open(id, ALL, { log: logs.get(id)!, store: stores.get(id)! });
   const nodes = await Promise.all(ALL.map(open));
   const leader = await hosts.leader(...nodes);
   await hosts.done(leader.propose(Uint8Array.of(1)));
@@ -49,8 +57,8 @@ it('a member with an older copy of its directory does not count until it is remo
 });
 
 it('planted: without detection, a leader is elected that lacks acknowledged writes', async () => {
-  const rules = { ...raftRules, hasLostEntries: () => false };
-  const { hosts, leader, open, node, away } = await restoreOlderCopy(rules);
+  const patched = await withoutDetection<typeof import('./hosts.ts')>('./hosts.ts');
+  const { hosts, leader, open, node, away } = await restoreOlderCopy(new patched.Hosts());
   const { commitIndex } = leader.status();
   await hosts.until(() => node.status().leader === leader.self);
   await hosts.shut(leader);
@@ -68,8 +76,7 @@ it('planted: without detection, a leader is elected that lacks acknowledged writ
  * 'b' is backed up and then acknowledges more entries. 'c' receives that watermark and stops. 'a'
  * and 'b' continue; then 'b' is restored from the backup and 'a' goes down.
  */
-async function restoreWithoutLeader(seed: number, rules?: Partial<Rules>) {
-  const group = new RestorableCluster(seed, rules);
+async function restoreWithoutLeader(group: RestorableCluster) {
   const all = await group.open(...ALL);
   await group.write(1, all);
   const backup = group.backUp('b');
@@ -90,7 +97,7 @@ const SEEDS = Array.from({ length: 10 }, (_, i) => i + 1);
 it.each(SEEDS)(
   'any member with a later watermark exposes a rollback, even without a leader (%i)',
   async (seed) => {
-    const { group, nodes } = await restoreWithoutLeader(seed);
+    const { group, nodes } = await restoreWithoutLeader(new RestorableCluster(seed));
     await group.hosts.until(() => nodes[0]!.status().state === 'failed');
     expect(nodes[0]!.status().problem).toContain('replaced by an older copy');
     await expect(group.hosts.leader(...nodes)).rejects.toThrow(
@@ -103,7 +110,9 @@ it.each(SEEDS)(
 );
 
 it('planted: without the watermark check, two of three elect a leader that lacks acknowledged writes', async () => {
-  const { group, nodes } = await restoreWithoutLeader(1, { hasLostEntries: () => false });
+  type Module = typeof import('./restorable-cluster.ts');
+  const patched = await withoutDetection<Module>('./restorable-cluster.ts');
+  const { group, nodes } = await restoreWithoutLeader(new patched.RestorableCluster(1));
   await group.hosts.leader(...nodes);
 });
 

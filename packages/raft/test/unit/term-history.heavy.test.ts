@@ -8,7 +8,7 @@ const DISPUTED = 2;
 
 /** 'a' is down while 'b' and 'c' write and compact for some terms. They restart before it returns. */
 async function returnLate(seed: number, terms: number, isRestored: boolean) {
-  const group = new RestorableCluster(seed, {}, COMPACTING);
+  const group = new RestorableCluster(seed, COMPACTING);
   let nodes = await group.open(...ALL);
   await group.write(1, nodes);
   await group.shut(nodes);

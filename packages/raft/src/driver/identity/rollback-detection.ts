@@ -13,7 +13,7 @@
 import { randomId } from '../../configuration/configuration.ts';
 import type { RaftCore } from '../../core/core.ts';
 import type { RaftMessage } from '../../core/message.ts';
-import type { Rules } from '../../core/safety-rules.ts';
+import { hasLostEntries } from '../../core/safety-rules.ts';
 import { RaftError } from '../../errors.ts';
 import type { DurableWatermark, RaftLog } from '../../log/raft-log.ts';
 
@@ -22,7 +22,6 @@ export interface LocalLog {
   readonly core: RaftCore;
   readonly log: RaftLog;
   readonly disk: number;
-  readonly rules: Rules;
   readonly random: () => number;
 }
 
@@ -31,9 +30,9 @@ export interface LocalLog {
  * with which the node must stop.
  */
 export function detectRollback(message: RaftMessage, own: LocalLog): RaftError | undefined {
-  const { self, core, log, disk, rules, random } = own;
+  const { self, core, log, disk, random } = own;
   const watermark = watermarksIn(message)?.find((each) => each.disk === disk);
-  if (watermark === undefined || !rules.hasLostEntries(watermark, core.end)) return undefined;
+  if (watermark === undefined || !hasLostEntries(watermark, core.end)) return undefined;
   const { term, votedFor } = core.status();
   const other = randomId(random);
   log.write({ hardState: { term, votedFor, disk: other }, entries: [] });

@@ -9,7 +9,7 @@
 
 import type { FormerGroup } from '../../configuration/configuration.ts';
 import type { RaftCore } from '../../core/core.ts';
-import { raftRules } from '../../core/safety-rules.ts';
+import { isUpToDate } from '../../core/safety-rules.ts';
 import { RaftError } from '../../errors.ts';
 
 /**
@@ -21,7 +21,7 @@ export function supersededError(
   { end }: Pick<RaftCore, 'end'>,
 ): RaftError | undefined {
   // The election rule: if the inherited log is up to date, it has every entry committed here.
-  if (!raftRules.isUpToDate(former, end)) return undefined;
+  if (!isUpToDate(former, end)) return undefined;
   const text =
     `this member's cluster was superseded: '${successor}' formed a new cluster with forceNewCluster ` +
     'and has all of its entries; empty the data directory, then add this node to the new cluster';
