@@ -2,31 +2,60 @@
  * Mutation tests of the distributed limiter. The simulation must detect each bug from callers'
  * results. `npm run planted -- ratelimit` prints the table.
  */
+import { type Patch, withPatch } from '@ds/internal/planted';
 import { type CaughtBug, findPlantedBug, type SoakOptions } from '@ds/sim';
 import { Violation } from './simulation/checker.ts';
-import { type Planted, runLeases } from './simulation/scenario.ts';
+import type { Planted } from './simulation/scenario.ts';
 
-export const plantedBugs: Readonly<Record<string, Planted>> = {
-  'tokens leased before a crash are leased again': { rules: { sureLevel: () => Infinity } },
+type Scenario = typeof import('./simulation/scenario.ts');
+const SCENARIO = new URL('./simulation/scenario.ts', import.meta.url);
+const SERVER = 'packages/ratelimit/src/leases/lease-server.ts';
+const CLIENT = 'packages/ratelimit/src/leases/lease-client.ts';
+
+export const plantedBugs: Readonly<Record<string, Planted & { readonly patch?: Patch }>> = {
+  'tokens leased before a crash are leased again': {
+    patch: { file: SERVER, find: 'if (this.#options.startsEmpty)', replace: 'if (false)' },
+  },
   'buckets refill by the wall clock': { usesWallClock: true },
   'an unreturned lease counts as unspent': {
-    rules: { unheardRest: (lent) => lent },
+    patch: {
+      file: SERVER,
+      find: 'if (overAtMs > nowMs) break;',
+      replace: `if (overAtMs > nowMs) break;
+        const { response, isReturned } = this.#leases.get(this.#expired + 1)!;
+        if (!isReturned) this.#options.buckets.refund(response.key, response.tokens);`,
+    },
   },
-  'a duplicated lease return is credited twice': { rules: { givenBack: (rest) => rest } },
+  'a duplicated lease return is credited twice': {
+    patch: [
+      { file: SERVER, find: 'if (!isOutstanding) return;', replace: '' },
+      {
+        file: SERVER,
+        find: 'lent.isReturned = true;',
+        replace: 'if (isOutstanding) lent.isReturned = true;',
+      },
+    ],
+  },
   'a refund is credited twice': {
-    rules: { refunded: (tokens, cost) => tokens + 2 * cost },
+    patch: { file: CLIENT, find: 'lease.tokens + cost', replace: 'lease.tokens + 2 * cost' },
   },
   // The first owner waits correctly, but its successors do not.
   'two owners lend in two epochs': {
-    rules: { opensAtMs: (sinceMs, leaseMs) => sinceMs + (sinceMs < 300 ? leaseMs : 0) },
+    patch: {
+      file: SERVER,
+      find: 'const opensAtMs = this.#since(sinceEpoch, nowMs) + leaseMs;',
+      replace: `const sinceMs = this.#since(sinceEpoch, nowMs);
+        const opensAtMs = sinceMs + (sinceMs < 300 ? leaseMs : 0);`,
+    },
   },
 };
 
 /** Runs seeds until one detects the bug. */
 export function huntLeases(name: string, options: SoakOptions): Promise<CaughtBug> {
-  return findPlantedBug(name, options, async (seed) => {
+  const { patch = [], ...ports } = plantedBugs[name]!;
+  const attempt = withPatch<Scenario>(SCENARIO, patch, async ({ runLeases }, seed, isPlanted) => {
     try {
-      await runLeases(seed, plantedBugs[name]);
+      await runLeases(seed, isPlanted ? ports : {});
       return undefined;
     } catch (error) {
       // A liveness failure does not count as detecting this bug.
@@ -34,6 +63,7 @@ export function huntLeases(name: string, options: SoakOptions): Promise<CaughtBu
       return { events: error.decisions, message: error.message };
     }
   });
+  return findPlantedBug(name, options, attempt);
 }
 
 export async function run(options: SoakOptions): Promise<{ bugs: CaughtBug[] }> {

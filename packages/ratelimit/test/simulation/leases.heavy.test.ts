@@ -43,8 +43,14 @@ it.each([0.5, 2])(
   },
 );
 
-/** Starting seeds for bugs that take long to find from seed 1. */
-const KNOWN: Readonly<Record<string, number>> = { 'two owners lend in two epochs': 183 };
+/** Starting seeds for the bugs that seed 1 does not find. */
+const KNOWN: Readonly<Record<string, number>> = {
+  'tokens leased before a crash are leased again': 2,
+  'buckets refill by the wall clock': 4,
+  'a duplicated lease return is credited twice': 7,
+  'a refund is credited twice': 2,
+  'two owners lend in two epochs': 183,
+};
 
 describe('the simulation notices that', () => {
   it.each(Object.keys(plantedBugs))('%s', async (name) => {

@@ -17,7 +17,6 @@ import {
 } from '@ds/sim';
 import { DistributedLimiter, RateLimitError } from '../../src/distributed.ts';
 import { REMEMBERED_LEASES } from '../../src/leases/messages.ts';
-import { type LeaseRules, leaseRules } from '../../src/leases/safety-rules.ts';
 import { BoundChecker, type Rule } from './checker.ts';
 import { tap, type Wire } from './wire.ts';
 
@@ -35,8 +34,8 @@ const CALM = {
   partitionEveryMs: Number.POSITIVE_INFINITY,
 };
 
+/** A bug that is planted through a port. The others are patches; see ../planted.ts. */
 export interface Planted {
-  readonly rules?: Partial<LeaseRules>;
   /** Buckets refill by the wall clock. */
   readonly usesWallClock?: boolean;
 }
@@ -58,8 +57,6 @@ export async function runLeases(seed: number, planted: Planted = {}): Promise<Le
   const world = new World({ seed, network: story.network });
   const views = new Views(world, random);
   const group = new Group(world, views, story, planted);
-  const soundRules = { ...leaseRules };
-  Object.assign(leaseRules, planted.rules);
   try {
     for (const id of NODES) world.addNode(id, (environment) => void group.beClient(environment));
     skewClocks(world, faults.clocks);
@@ -79,7 +76,6 @@ export async function runLeases(seed: number, planted: Planted = {}): Promise<Le
     return { ...group.checker.counts(), owners: views.epoch, crashes, messages: group.wire.sent };
   } finally {
     await world.close().catch(() => {});
-    Object.assign(leaseRules, soundRules);
   }
 }
 
