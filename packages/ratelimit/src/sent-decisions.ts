@@ -1,161 +1,145 @@
 /**
- * Returns cost to a server that has counted it, when an outage keeps a refund or reset from being sent.
+ * Returns cost to a server that has counted it, although an outage keeps calls from being sent.
  *
- * During an outage a limiter *holds back* most calls, or they would pile up in its client. But a slow
- * server still applies the decisions that were sent, however late. If it got nothing back, valid
- * logins would add up to a block.
+ * During an outage a limiter *holds back* its calls: it rejects them without sending them, or they
+ * would pile up in its client. But a slow server still applies the decisions that were sent before,
+ * however late. Take a login that calls `decide`, and `reset` after the right password. The decision
+ * times out and is counted late, and the reset is held back. A few valid logins would add up to a
+ * block. So these refunds are sent despite the outage, once each and without confirmation:
+ *
+ * 1. For a request that the fallback has turned away, if the server then allows it.
+ * 2. For a `refund` of a decision that timed out. That `refund` resolves.
+ * 3. For a `refund` of any other sent decision, if its caller asks through {@link SEND_ANYWAY}, as
+ *    the middleware does. That `refund` rejects.
+ * 4. For a `reset`: all the cost that this limiter has sent for the key. The reset itself is not
+ *    sent, because it could lift a block that another process sets before it arrives.
  *
  * Invariants:
- * 1. Only cost that was sent is returned. So a dead server causes no growing queue, and the refund of
- *    a decision that the server never got cannot cancel the count of a wrong password.
- * 2. A held-back refund is either sent and resolves, or is not sent and rejects, so a retry is safe.
- * 3. A held-back reset is sent as a refund, which cannot lift a block that is set before it arrives.
- *
- * Cost: amortized O(1), and memory for the decisions of about two minutes.
+ * - Only cost that was sent is returned. So a dead server causes no growing queue, and the refund of
+ *   a decision that the server never got cannot cancel the count of a wrong password.
+ * - A held-back refund is either sent and resolves, or is not sent and rejects, so a retry is safe.
  */
+import type { Clock } from '@ds/clock';
+import { CostLedger } from './cost-ledger.ts';
 import { RateLimitError } from './errors.ts';
 import { isOutage, type Update } from './fallback.ts';
-import { RESERVED_MS, SEND_ANYWAY } from './reservations.ts';
+import type { Decision } from './limiter.ts';
+import { SEND_ANYWAY } from './reservations.ts';
 
 /** Tells the caller of a failed call what became of it. @private */
 export interface Delivery {
-  /** Set by the backend if the call failed without being sent. */
+  /** Set by the backend if the server will never apply the call, as when it was not sent. */
   isHeldBack: boolean;
+  /** May be set for a decision that was sent. Resolves to whether the server allowed it after all. */
+  isAllowedLate?: Promise<boolean> | undefined;
 }
 
-/** The cost that a key was charged and has not got back, by what became of the call. */
-interface Costs {
-  sent: number;
-  /** Sent too, but decided by a built-in fallback. */
-  unanswered: number;
-  heldBack: number;
-}
+type Send = (delivery: Delivery) => Promise<unknown>;
 
-const MAX_GENERATION_SIZE = 5_000;
-
-/** The decisions of up to {@link RESERVED_MS}, which are forgotten together. */
-class Generation {
-  /** Keys get their records at the next lookup, so a limiter that only decides needs no hashing. */
-  readonly unrecordedKeys: string[] = [];
-  readonly unrecordedCosts: number[] = [];
-  readonly records = new Map<string, Costs>();
-
-  find(key: string): Costs | undefined {
-    while (this.unrecordedKeys.length > 0) {
-      this.ensure(this.unrecordedKeys.pop()!).sent += this.unrecordedCosts.pop()!;
-    }
-    return this.records.get(key);
-  }
-
-  ensure(key: string): Costs {
-    const record = this.records.get(key) ?? { sent: 0, unanswered: 0, heldBack: 0 };
-    this.records.set(key, record);
-    return record;
-  }
+export interface SentDecisionsOptions {
+  readonly clock: Pick<Clock, 'monotonic'>;
+  /** Sends a refund despite an outage, without waiting for the answer. */
+  readonly refundAnyway: (key: string, cost: number) => void;
+  readonly hasCustomFallback: boolean;
 }
 
 export class SentDecisions {
+  readonly #ledger = new CostLedger();
+  readonly #clock: Pick<Clock, 'monotonic'>;
   readonly #refundAnyway: (key: string, cost: number) => void;
   readonly #hasCustomFallback: boolean;
-  #current = new Generation();
-  #previous = new Generation();
-  #currentSinceMs = Number.NEGATIVE_INFINITY;
 
-  constructor(options: {
-    /** Sends a refund despite an outage, without waiting for the answer. */
-    readonly refundAnyway: (key: string, cost: number) => void;
-    readonly hasCustomFallback: boolean;
-  }) {
+  constructor(options: SentDecisionsOptions) {
+    this.#clock = options.clock;
     this.#refundAnyway = options.refundAnyway;
     this.#hasCustomFallback = options.hasCustomFallback;
   }
 
-  /** Records cost that the server was sent, and has not denied. */
-  noteSent(key: string, cost: number, nowMs: number): void {
-    this.#forgetOld(nowMs);
-    this.#current.unrecordedKeys.push(key);
-    this.#current.unrecordedCosts.push(cost);
+  /** Records cost that the server has allowed. */
+  noteAllowed(key: string, cost: number, nowMs: number = this.#clock.monotonic()): void {
+    this.#ledger.add(key, cost, 'sent', nowMs);
   }
 
-  /** Records cost that the fallback has admitted. */
-  noteFallback(key: string, cost: number, { isHeldBack }: Delivery, nowMs: number): void {
-    const [newest] = this.#recordsOf(key, nowMs);
-    if (isHeldBack) {
-      if (newest !== undefined) newest.heldBack += cost;
-      return;
+  /** Records what the fallback makes of a decision whose call has failed. Settles as `deciding` does. */
+  async followFallback<Answer extends Decision>(
+    key: string,
+    cost: number,
+    delivery: Delivery,
+    deciding: Promise<Answer>,
+  ): Promise<Answer> {
+    let isAdmitted = false;
+    try {
+      const decision = await deciding;
+      isAdmitted = decision.allowed;
+      return decision;
+    } finally {
+      if (isAdmitted) this.#noteAdmitted(key, cost, delivery);
+      else this.#refundIfAllowedLate(key, cost, delivery);
     }
-
-    // A program may refund its own fallback when `refund` rejects, so that call must not resolve.
-    this.#current.ensure(key)[this.#hasCustomFallback ? 'sent' : 'unanswered'] += cost;
   }
 
-  /** Sends an update. It settles as `send` does, except for a refund that is sent anyway. */
-  async sendUpdate(
-    { operation, key, amount }: Update,
-    nowMs: number,
-    send: (delivery: Delivery) => Promise<unknown>,
-  ): Promise<void> {
-    const refunded = operation === 'refund' ? this.#takeCost(key, amount, nowMs) : undefined;
-    const resetCost = operation === 'reset' ? this.#takeAllSent(key, nowMs) : 0;
+  /** Sends an update. It settles as `send` does, except in case 2. */
+  async sendUpdate({ operation, key, amount }: Update, send: Send): Promise<void> {
+    if (operation === 'refund') await this.#sendRefund(key, amount, send);
+    else if (operation === 'reset') await this.#sendReset(key, send);
+    else if (operation === 'penalize') await this.#sendPenalty(key, amount, send);
+    else await send({ isHeldBack: false });
+  }
+
+  #noteAdmitted(key: string, cost: number, { isHeldBack }: Delivery): void {
+    // A program may refund its own fallback when `refund` rejects, so case 2 must not apply to it.
+    const ifSent = this.#hasCustomFallback ? 'sent' : 'unanswered';
+    this.#ledger.add(key, cost, isHeldBack ? 'heldBack' : ifSent, this.#clock.monotonic());
+  }
+
+  /** Case 1. A request that was turned away consumes nothing, and its caller will not refund it. */
+  #refundIfAllowedLate(key: string, cost: number, { isAllowedLate }: Delivery): void {
+    void isAllowedLate?.then((isCounted) => {
+      if (isCounted) this.#refundAnyway(key, cost);
+    });
+  }
+
+  async #sendRefund(key: string, cost: number, send: Send): Promise<void> {
+    const outcome = this.#ledger.deduct(key, cost, this.#clock.monotonic());
     const delivery = { isHeldBack: false };
     try {
       await send(delivery);
     } catch (error) {
       if (!delivery.isHeldBack || !isOutage(error)) throw error;
-      if (resetCost > 0) this.#refundAnyway(key, resetCost);
 
-      // The fallback has decided and refunded this request. The refund follows it to the server.
-      if (refunded === 'unanswered') return this.#refundAnyway(key, amount);
-      if (refunded !== 'sent') throw error;
+      // Case 2. The fallback has decided and refunded this request, and the server follows it.
+      if (outcome === 'unanswered') return this.#refundAnyway(key, cost);
+      // Case 3. An unconfirmed refund may get lost, so the caller chooses between it and a retry.
+      if (outcome === 'sent') throw withSendAnyway(error, () => this.#refundAnyway(key, cost));
+      throw error;
+    }
+  }
 
-      // This cost is counted and a refund may get lost, so the caller chooses whether to retry.
-      // The error is copied, because a backend may reject many calls with the same one.
-      const own = new RateLimitError(error.code, error.message, { cause: error.cause });
-      throw Object.defineProperty(own, SEND_ANYWAY, {
-        value: () => this.#refundAnyway(key, amount),
-      });
+  /** Case 4. */
+  async #sendReset(key: string, send: Send): Promise<void> {
+    const sentCost = this.#ledger.clear(key, this.#clock.monotonic());
+    const delivery = { isHeldBack: false };
+    try {
+      await send(delivery);
+    } catch (error) {
+      if (delivery.isHeldBack && isOutage(error) && sentCost > 0) this.#refundAnyway(key, sentCost);
+      throw error;
+    }
+  }
+
+  /** A penalty that was sent counts like a decision, even if its call fails. */
+  async #sendPenalty(key: string, cost: number, send: Send): Promise<void> {
+    const delivery = { isHeldBack: false };
+    try {
+      await send(delivery);
     } finally {
-      if (operation === 'penalize' && !delivery.isHeldBack) this.noteSent(key, amount, nowMs);
+      if (!delivery.isHeldBack) this.noteAllowed(key, cost);
     }
   }
+}
 
-  /** Deducts a refund, and returns from which cost. */
-  #takeCost(key: string, cost: number, nowMs: number): keyof Costs | undefined {
-    if (cost === 0) return undefined;
-    const records = this.#recordsOf(key, nowMs);
-
-    // A refund does not name its decision. In doubt, the server keeps its count.
-    for (const kind of ['heldBack', 'unanswered', 'sent'] as const) {
-      const record = records.findLast((costs) => costs[kind] >= cost);
-      if (record === undefined) continue;
-      record[kind] -= cost;
-      return kind;
-    }
-    return undefined;
-  }
-
-  /** Forgets a key, and returns the cost that the server may have counted for it. */
-  #takeAllSent(key: string, nowMs: number): number {
-    const records = this.#recordsOf(key, nowMs);
-    this.#current.records.delete(key);
-    this.#previous.records.delete(key);
-    return records.reduce((sum, { sent, unanswered }) => sum + sent + unanswered, 0);
-  }
-
-  /** Returns the key's records, the newer one first. */
-  #recordsOf(key: string, nowMs: number): Costs[] {
-    this.#forgetOld(nowMs);
-    return [this.#current.find(key), this.#previous.find(key)].filter((each) => each !== undefined);
-  }
-
-  /** Most decisions are never followed by an update, so only their age can end them. */
-  #forgetOld(nowMs: number): void {
-    const ageMs = nowMs - this.#currentSinceMs;
-    const { unrecordedKeys, records } = this.#current;
-    if (ageMs < RESERVED_MS && unrecordedKeys.length + records.size < MAX_GENERATION_SIZE) return;
-
-    this.#previous = ageMs < 2 * RESERVED_MS ? this.#current : new Generation();
-    this.#current = new Generation();
-    this.#currentSinceMs = nowMs;
-  }
+/** Copies the error, because a backend may reject many calls with the same one. */
+function withSendAnyway(error: RateLimitError, sendAnyway: () => void): RateLimitError {
+  const copy = new RateLimitError(error.code, error.message, { cause: error.cause });
+  return Object.defineProperty(copy, SEND_ANYWAY, { value: sendAnyway });
 }
