@@ -9,10 +9,11 @@
  *
  * KEYS: the states.
  * ARGV: an amount and a mode, either once for all keys or once per key. The modes are `take`,
- * `look` (dry run), `force` (apply regardless of the limit), `reset` and `block` (the amount is a
- * duration in ticks). A denied `take` starts the limiter's block in the same call, unless the key
- * has open reservations, which `reserve:GROUP` (a `take`) and `release` (the amount is the group)
- * count in a key of the same hash slot; see ../reservations.ts.
+ * `look` (dry run), `try` (a `look` that fails if a write would), `force` (apply regardless of the
+ * limit), `reset` and `block` (the amount is a duration in ticks). A denied `take` starts the
+ * limiter's block in the same call, unless the key has open reservations, which `reserve:GROUP` (a
+ * `take`) and `release` (the amount is the group) count in a key of the same hash slot; see
+ * ../reservations.ts.
  * One extra argument appends the server's eviction policy to the reply.
  * Reply, per key: the algorithm's numbers, described below. If the server rejects the write, for
  * example when out of memory, the reply is the error text and nothing is consumed. `READONLY` fails
@@ -193,6 +194,20 @@ local function decide(key, state, amount, how, i)
 end`;
 }
 
+/**
+ * The trial write of ../unwritten-keys.ts. A key without usage would be deleted, which even a full
+ * server accepts, so it is stored for a millisecond instead.
+ */
+const TRY_WRITE = `
+local function tryWrite(key, state, amount, _, i)
+  local reply = decide(key, state, amount, 'look', i)
+  if type(reply) == 'string' or outcomeOf(reply) ~= 'allowed' then return reply end
+  minTtlMs = 1
+  local written = decide(key, state, 0, 'force', i)
+  minTtlMs = 0
+  return type(written) == 'string' and written or reply
+end`;
+
 /** @param algorithm defines `decide(key, state, amount, mode, index)` and `outcomeOf(reply)` */
 export function scriptOf(
   { ticksPerMs }: Pick<Policy, 'ticksPerMs'>,
@@ -208,7 +223,7 @@ local pcall, pack, unpackTo, sub = redis.pcall, struct.pack, struct.unpack, stri
 local keys, max, min, ceil = KEYS, math.max, math.min, math.ceil
 local time = redis.call('TIME')
 local now = ${now}
-local states, ttlTexts, readOnly = {}, {}
+local states, ttlTexts, minTtlMs, readOnly = {}, {}, 0
 
 local function blockOf(state)
   return max(0, unpackTo('>d', state, #state - 7) - now)
@@ -218,6 +233,7 @@ local function write(key, state, ttlMs, blocked)
   if blocked > 0 then
     state, ttlMs = state .. pack('>d', now + blocked), max(ttlMs, ceil(blocked / ${ticksPerMs}))
   end
+  if ttlMs < minTtlMs then ttlMs = minTtlMs end
   local reply
   if ttlMs > 0 then
     local ttl = ttlTexts[ttlMs]
@@ -235,6 +251,7 @@ local function write(key, state, ttlMs, blocked)
   end
   states[key] = state
 end${algorithm}${blockTicks > 0 ? blocking(blockTicks, ticksPerMs) : ''}
+${TRY_WRITE}
 
 local replies = redis.call('MGET', unpack(KEYS))
 local amount, how, isMixed = tonumber(ARGV[1]), ARGV[2], #ARGV > 3
@@ -243,7 +260,7 @@ for i = 1, #keys do
   local key = keys[i]
   local state = states[key]
   if state == nil then state = replies[i] end
-  replies[i] = decide(key, state, amount, how, i)
+  replies[i] = (how == 'try' and tryWrite or decide)(key, state, amount, how, i)
 end
 
 if readOnly then return readOnly end

@@ -1,6 +1,7 @@
 /**
  * Tracks the conditions under which a reachable server does not enforce the limit: it rejects
- * commands, or it may evict keys. Each is logged once and reported by `status()`.
+ * commands, or it may evict keys. Each is logged once and reported by `status()`. No decision
+ * depends on them.
  */
 import type { Clock } from '@ds/clock';
 import { problemReporter } from '@ds/internal';
@@ -12,9 +13,8 @@ export class ServerHealth {
   readonly #report: (problem: string) => void;
   readonly #warned = new Set<string>();
   #inspectAtMs = Number.NEGATIVE_INFINITY;
-  #isRejectingWrites = false;
-  /** The last error, until the server has recovered. */
-  problem: string | undefined;
+  #callError: string | undefined;
+  #writeError: string | undefined;
   /** The server's `maxmemory-policy`, if it may evict keys. */
   evictionPolicy: string | undefined;
 
@@ -23,9 +23,9 @@ export class ServerHealth {
     this.#clock = clock;
   }
 
-  /** Whether the server's latest problem is that it only serves reads. */
-  get isRejectingWrites(): boolean {
-    return this.problem !== undefined && this.#isRejectingWrites;
+  /** The last error, until the server has recovered. */
+  get problem(): string | undefined {
+    return this.#callError ?? this.#writeError;
   }
 
   /** Whether the next call should also read the eviction policy. */
@@ -47,16 +47,19 @@ export class ServerHealth {
   }
 
   /** A read does not show that writes work again, since a replica or a full server serves it. */
-  succeeded(hasWritten: boolean): void {
-    if (hasWritten || !this.#isRejectingWrites) this.problem = undefined;
+  succeeded(what: 'read' | 'write'): void {
+    this.#callError = undefined;
+    if (what === 'write') this.#writeError = undefined;
   }
 
-  failed(error: unknown, isRejectedWrite: boolean): void {
+  failed(error: unknown, what: 'call' | 'write'): void {
     const problem = String((error as Error | null)?.message ?? error);
-    const isReplica = problem.includes('READONLY');
-    this.#isRejectingWrites = isRejectedWrite || isReplica;
     if (problem === this.problem) return;
-    this.problem = problem;
+    const isReplica = problem.includes('READONLY');
+    const isOfWrite = what === 'write' || isReplica;
+    this.#writeError = isOfWrite ? problem : undefined;
+    this.#callError = isOfWrite ? undefined : problem;
+
     const remedy = isReplica
       ? '. The client is connected to a replica: make it reconnect (ioredis: reconnectOnError)'
       : '';

@@ -211,7 +211,7 @@ describeWithRedis('on Redis', () => {
       const unavailable = { reason: { code: 'RATELIMIT_UNAVAILABLE' } };
       expect([a, b]).toMatchObject([unavailable, unavailable]);
       expect(usedUp).toMatchObject({ value: { allowed: false, remaining: 0 } });
-      await limiter.peek('a');
+      await limiter.peek('never written');
       expect(limiter.status()).toMatchObject({
         isAway: true,
         problem: expect.stringMatching(/OOM/),

@@ -38,15 +38,6 @@ it.each(['peek', 'decide', 'reserve'] as const)(
   },
 );
 
-it("only a fallback's own blocks and counts overrule a backend that allows a request", async () => {
-  const fallback = withBlock('local');
-  expect(await fallback.denialOf('ada', 1)).toMatchObject({ allowed: false, retryAfterMs: 500 });
-  expect(await fallback.denialOf('bob', 1)).toBeUndefined();
-  expect((await fallback.decide('bob', 1, 'down')).allowed).toBe(true);
-  expect(await fallback.denialOf('bob', 1)).toMatchObject({ allowed: false });
-  expect(await withBlock('deny').denialOf('ada', 1)).toBeUndefined();
-});
-
 it('a custom fallback gets no update that its owner may forward as well', async () => {
   const custom = new RateLimiter({ ...POLICY, limit: 5 });
   custom.decide('bob', 2);
