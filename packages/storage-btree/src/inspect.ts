@@ -13,7 +13,7 @@ import {
   Memtable,
   readWholeFile,
   replayBatch,
-  scanLog,
+  scanRecords,
 } from '@ds/storage/engine';
 import { DATA_NAME, LOG_FORMAT, numbersOf } from './file-names.ts';
 import { loadNode } from './pages/node-cursor.ts';
@@ -24,7 +24,6 @@ import { META_SLOT_BYTES, TreeFile } from './pages/tree-file.ts';
 import type { TreeReference } from './pages/tree-reference.ts';
 import { readSlot } from './persistence/data-file.ts';
 import { type Meta, readMeta } from './persistence/meta.ts';
-import { SAFE_DECISIONS } from './safety-rules.ts';
 
 export interface InspectOptions {
   readonly fileSystem: FileSystem;
@@ -64,8 +63,8 @@ function* inspectData({
     yield* described(() => inspectMetaPage(file, 0));
     yield* described(() => inspectMetaPage(file, META_SLOT_BYTES));
     const slots = [readSlot(file, 0), readSlot(file, META_SLOT_BYTES)] as const;
-    const { meta } = readMeta(slots, file.path, SAFE_DECISIONS);
-    const pager = new Pager(new TreeFile(file, meta.pageBytes, 0), 0, SAFE_DECISIONS);
+    const { meta } = readMeta(slots, file.path);
+    const pager = new Pager(new TreeFile(file, meta.pageBytes, 0), 0);
     if (meta.root.page !== 0) yield* inspectPage(pager, meta.root, entries, 1);
   } finally {
     file.close();
@@ -74,7 +73,7 @@ function* inspectData({
 
 function* inspectMetaPage(file: File, position: number): Generator<string, void> {
   const slot = readSlot(file, position);
-  const { meta } = readMeta([slot, slot], file.path, SAFE_DECISIONS);
+  const { meta } = readMeta([slot, slot], file.path);
   yield `  meta page at byte ${position}: ${describeMeta(meta)}`;
 }
 
@@ -134,10 +133,10 @@ function* inspectLog(
   const bytes = readWholeFile(fileSystem, path);
   yield `${logName(number)}: ${bytes.length} bytes`;
   const of = { format: LOG_FORMAT, number, path };
-  const { firstSequence } = decodeFileHeader(bytes, of, SAFE_DECISIONS);
+  const { firstSequence } = decodeFileHeader(bytes, of);
   const memtable = new Memtable(firstSequence, 0);
   let records = 0;
-  const scan = scanLog(bytes, number, firstSequence, SAFE_DECISIONS, (record) => {
+  const scan = scanRecords(bytes, number, firstSequence, (record) => {
     records += 1;
     const payload = { start: record.payloadStart, end: record.payloadEnd, path };
     return replayBatch(bytes, payload, record.firstSequence, memtable);

@@ -6,12 +6,12 @@ import { LOCK_NAME } from './file-names.ts';
 import {
   type BtreeStoreOptions,
   type ReadOnlyBtreeStoreOptions,
+  type ResolvedOptions,
   resolveOptions,
 } from './options.ts';
 import { checkDirectory } from './persistence/data-file.ts';
 import { recover } from './persistence/recovery.ts';
 import { openToRead, type ReadOnlyBtreeStore } from './read-only-store.ts';
-import { SAFE_DECISIONS, type SafetyDecisions } from './safety-rules.ts';
 import { BtreeStore } from './store.ts';
 
 /**
@@ -39,18 +39,12 @@ export async function openBtreeStore(options: BtreeStoreOptions): Promise<BtreeS
 export async function openBtreeStore(
   options: BtreeStoreOptions | ReadOnlyBtreeStoreOptions,
 ): Promise<BtreeStore | ReadOnlyBtreeStore> {
-  return options?.readOnly === true
-    ? openToRead(resolveOptions(options))
-    : openWithDecisions(options, SAFE_DECISIONS);
+  const settings = resolveOptions(options);
+  return options.readOnly === true ? openToRead(settings) : openToWrite(settings);
 }
 
-/** @internal For forests, and for mutation tests that replace one safety rule. */
-export async function openWithDecisions(
-  options: BtreeStoreOptions,
-  decisions: SafetyDecisions,
-  isForest = false,
-): Promise<BtreeStore> {
-  const settings = resolveOptions(options, decisions, isForest);
+/** Opens the writable store of a single tree or of a forest. */
+export async function openToWrite(settings: ResolvedOptions): Promise<BtreeStore> {
   const { fileSystem } = settings;
   const directory = await openDirectory(fileSystem, settings.directory);
   const resolved = { ...settings, directory };

@@ -13,7 +13,6 @@ import {
 import { type BasicFileSystem, DEFAULT_LIMITS, type FileSystem } from '@ds/storage';
 import { completeFileSystem } from '@ds/storage/engine';
 import { pageLimits } from './pages/page.ts';
-import { SAFE_DECISIONS, type SafetyDecisions } from './safety-rules.ts';
 
 const KIB = 1024;
 const MIB = 1024 * KIB;
@@ -81,7 +80,6 @@ export interface ReadOnlyBtreeStoreOptions extends Omit<BtreeStoreOptions, 'read
 
 export interface ResolvedOptions extends Required<Omit<BtreeStoreOptions, 'readOnly'>> {
   readonly fileSystem: FileSystem;
-  readonly decisions: SafetyDecisions;
   readonly isForest: boolean;
 }
 
@@ -110,8 +108,6 @@ export const FIELDS: Fields<Omit<BtreeStoreOptions, 'readOnly'> & { readonly rea
 /** @throws {TypeError | RangeError} naming the invalid option */
 export function resolveOptions(
   options: BtreeStoreOptions | ReadOnlyBtreeStoreOptions,
-  decisions: SafetyDecisions = SAFE_DECISIONS,
-  isForest = false,
 ): ResolvedOptions {
   const { readOnly: _, ...given } = checkOptions('openBtreeStore', options, FIELDS);
   const fileSystem = completeFileSystem(given.fileSystem);
@@ -125,7 +121,7 @@ export function resolveOptions(
     logBufferBytes: 0,
     blockingSync: false,
   });
-  return { ...settings, fileSystem, decisions, isForest };
+  return { ...settings, fileSystem, isForest: false };
 }
 
 /** Capped at 1 GiB, because each page also has an object, and more would slow garbage collection. */

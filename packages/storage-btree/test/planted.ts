@@ -1,38 +1,74 @@
 /**
- * Mutants of the engine. Each replaces one safety rule or file system call with a plausible bug,
- * which black-box fault injection must detect. `npm run planted -- storage-btree` prints the table.
+ * Plausible bugs, each a patch to the engine or a fault in the code around it. The black-box fault
+ * injection must catch each one. `npm run planted -- storage-btree` prints the table.
  */
+import { type Edit, importPatched, type Patch } from '@ds/internal/planted';
 import type { CaughtBug, SoakOptions } from '@ds/sim';
-import {
-  alteredFileSystem,
-  alteredFiles,
-  findEngineBugs,
-  type PlantedEngine,
-} from '@ds/sim/engines';
+import { alteredFileSystem, alteredFiles, type PlantedEngine } from '@ds/sim/engines';
 import type { File, FileSystem } from '@ds/storage';
-import { SAFE_DECISIONS } from '../src/safety-rules.ts';
-import { LevelPass } from '../src/write/level-pass.ts';
+// @boundaries-ignore one suite for all engines of the repository
+import {
+  findBugs,
+  LOG_CHECKSUMS_IGNORED,
+  STALE_RECORDS_REPLAYED,
+} from '../../sim/test/engine-suites/planted.ts';
 import { btreeEngine, fileKind, type Plant } from './simulation/btree-engine.ts';
 
-export const PLANTS: Readonly<Record<string, Plant>> = {
+type EngineModule = typeof import('./simulation/btree-engine.ts');
+const ENGINE = new URL('./simulation/btree-engine.ts', import.meta.url);
+
+interface Bug extends Plant {
+  readonly patch?: Patch;
+}
+
+function edit(file: string, find: string, replace: string): Edit {
+  return { file: `packages/storage-btree/src/${file}`, find, replace };
+}
+
+export const BUGS: Readonly<Record<string, Bug>> = {
   'the meta page is written before the pages are durable': {
-    decisions: { ...SAFE_DECISIONS, syncsPagesFirst: false },
+    patch: edit(
+      'persistence/checkpoint.ts',
+      'pages that it names.\n    await file.datasync();',
+      '',
+    ),
   },
   'the meta page is written before its log is durable': {
-    decisions: { ...SAFE_DECISIONS, syncsLogFirst: false },
+    patch: edit('persistence/checkpoint.ts', 'await logIsReady();', ''),
   },
   'a page is overwritten while a reader needs it': {
-    decisions: { ...SAFE_DECISIONS, reusableUpTo: ({ settledVersion }) => settledVersion },
+    patch: edit(
+      'persistence/checkpoint.ts',
+      'Math.min(this.#settledVersion, this.#readers.oldest)',
+      'this.#settledVersion',
+    ),
   },
   'a page is overwritten while the last checkpoint needs it': {
-    decisions: { ...SAFE_DECISIONS, reusableUpTo: ({ oldestReader }) => oldestReader },
+    patch: edit(
+      'persistence/checkpoint.ts',
+      'Math.min(this.#settledVersion, this.#readers.oldest)',
+      'this.#readers.oldest',
+    ),
   },
   'checksums are not compared': {
-    decisions: { ...SAFE_DECISIONS, checksumMatches: () => true },
+    patch: [
+      LOG_CHECKSUMS_IGNORED,
+      edit('pages/pager.ts', 'stored !== crc32(bytes, 4, pageBytes, id)', 'false'),
+      edit('pages/pager.ts', 'stored !== checksum', 'false'),
+      edit('pages/pager.ts', 'page.checksum === checksum', 'true'),
+      edit('pages/overflow.ts', 'getU32(bytes, at + 4) !== checksum', 'false'),
+      edit('persistence/meta.ts', 'getU32(bytes, CRC_AT) !== crc32(bytes, 0, CRC_AT)', 'false'),
+    ],
   },
-  'a split is not propagated to the parent': { patch: dropSplits },
+  'a split is not propagated to the parent': {
+    patch: edit(
+      'write/level-pass.ts',
+      'result.push(replacement)',
+      'result.push({ ...replacement, children: replacement.children.slice(0, 1) })',
+    ),
+  },
   'the free list is lost when opening': {
-    decisions: { ...SAFE_DECISIONS, readsSpaceMap: false },
+    patch: edit('persistence/data-file.ts', 'if (page === 0) return;', 'return;'),
   },
   'a write is acknowledged before its sync': {
     wrap: withFiles(['log'], (file) => ({
@@ -57,7 +93,7 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
     wrap: (inner) => alteredFileSystem(inner, { syncDirectory: async () => {} }),
   },
   'stale records of a recycled log are replayed': {
-    decisions: { ...SAFE_DECISIONS, isNextRecord: () => true },
+    patch: STALE_RECORDS_REPLAYED,
   },
   'a transaction is committed in two halves': {
     writers: {
@@ -82,19 +118,6 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
   },
 };
 
-/** Makes each pass report only the first of the pages that replace an old one. */
-function dropSplits(): () => void {
-  const { run } = LevelPass.prototype;
-  LevelPass.prototype.run = function (maxPages) {
-    return run
-      .call(this, maxPages)
-      .map((each) => ({ ...each, children: each.children.slice(0, 1) }));
-  };
-  return () => {
-    LevelPass.prototype.run = run;
-  };
-}
-
 /** Wraps a file system, overriding some calls on files of the given kinds. */
 function withFiles(
   kinds: readonly string[],
@@ -106,11 +129,12 @@ function withFiles(
     );
 }
 
-export function plantedEngine(plant: Plant): PlantedEngine {
-  return { planted: btreeEngine(plant), sound: btreeEngine() };
+export async function plant(bug: Bug): Promise<PlantedEngine> {
+  const patched = await importPatched<EngineModule>(ENGINE, bug.patch);
+
+  return { planted: patched.btreeEngine(bug), sound: btreeEngine() };
 }
 
 export function run(options: SoakOptions): Promise<{ bugs: CaughtBug[] }> {
-  const bugs = Object.entries(PLANTS).map(([name, plant]) => [name, plantedEngine(plant)] as const);
-  return findEngineBugs(Object.fromEntries(bugs), options);
+  return findBugs({ bugs: BUGS, plant }, options);
 }

@@ -6,7 +6,7 @@ import {
   type LogRecord,
   readWholeFile,
   replayBatch,
-  scanLogInSlices,
+  scanRecordsInSlices,
 } from '@ds/storage/engine';
 import { DATA_FORMAT, dataPath } from './file-names.ts';
 import { type DataFile, type HintedFile, HintWriter } from './hints.ts';
@@ -35,11 +35,11 @@ export async function scanFile(
   options: ResolvedOptions,
   pause: () => Promise<void>,
 ): Promise<ScannedFile> {
-  const { fileSystem, directory, storeId, decisions } = options;
+  const { fileSystem, directory, storeId } = options;
   const path = dataPath(directory, number);
   const bytes = readWholeFile(fileSystem, path);
   const expected = { format: DATA_FORMAT, number, path, storeId };
-  const { firstSequence } = decodeFileHeader(bytes, expected, decisions);
+  const { firstSequence } = decodeFileHeader(bytes, expected);
   const hints = new HintWriter();
   const target: Parameters<typeof replayBatch>[3] = {
     insert(_sequence, key, value) {
@@ -55,7 +55,7 @@ export async function scanFile(
     const payload = { start: record.payloadStart, end: record.payloadEnd, path };
     return replayBatch(bytes, payload, record.firstSequence, target);
   };
-  const slices = scanLogInSlices(bytes, number, firstSequence, decisions, onRecord, SLICE_BYTES);
+  const slices = scanRecordsInSlices(bytes, number, firstSequence, onRecord, SLICE_BYTES);
   let step = slices.next();
   for (; !step.done; step = slices.next()) await pause();
   const scan = step.value;

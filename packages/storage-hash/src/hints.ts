@@ -140,17 +140,17 @@ export function writeHintFile({ file, hints }: HintedFile, options: ResolvedOpti
 
 /** Returns `undefined` unless the hint file exists and is intact. */
 export function readHintFile(number: number, options: ResolvedOptions): HintedFile | undefined {
-  const { fileSystem, directory, storeId, decisions } = options;
+  const { fileSystem, directory, storeId } = options;
   const path = hintPath(directory, number);
   try {
     const bytes = readWholeFile(fileSystem, path);
     const expected = { format: HINT_FORMAT, number, path, storeId };
-    const { firstSequence } = decodeFileHeader(bytes, expected, decisions);
+    const { firstSequence } = decodeFileHeader(bytes, expected);
     const end = bytes.length - 4;
     const reader = new ByteReader(bytes, path, 0, FILE_HEADER_BYTES, end);
     const file = { number, firstSequence, bytes: reader.u32(), nextSequence: reader.u64() };
     const checksum = crc32(bytes, FILE_HEADER_BYTES, end, number);
-    if (!decisions.checksumMatches(getU32(bytes, end), checksum)) return undefined;
+    if (getU32(bytes, end) !== checksum) return undefined;
     return { file, hints: bytes.subarray(reader.at, end) };
   } catch (error) {
     const codes = ['STORAGE_NOT_FOUND', 'STORAGE_CORRUPT', 'STORAGE_FORMAT'];

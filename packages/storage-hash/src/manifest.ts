@@ -18,7 +18,6 @@ import {
   encodeFileHeader,
   FILE_HEADER_BYTES,
   inPreallocatedSpace,
-  type LogDecisions,
   readFirstBytes,
 } from '@ds/storage/engine';
 import { MANIFEST_FORMAT, MANIFEST_NAME, NEW_MANIFEST_NAME } from './file-names.ts';
@@ -102,18 +101,14 @@ export async function createManifest(
  * Returns the newest valid copy.
  * @throws {StorageError} `STORAGE_CORRUPT` or `STORAGE_FORMAT` if there is none
  */
-export function readManifest(
-  fileSystem: FileSystem,
-  directory: string,
-  decisions: LogDecisions,
-): ManifestCopy {
+export function readManifest(fileSystem: FileSystem, directory: string): ManifestCopy {
   const path = `${directory}/${MANIFEST_NAME}`;
   const bytes = readFirstBytes(fileSystem, path, SECOND_COPY_AT + COPY_BYTES);
   let newest: ManifestCopy | undefined;
   let failure: StorageError | undefined;
   for (const offset of [0, SECOND_COPY_AT]) {
     try {
-      const copy = decodeCopy(bytes, offset, path, decisions);
+      const copy = decodeCopy(bytes, offset, path);
       if (newest === undefined || copy.generation > newest.generation) newest = copy;
     } catch (error) {
       if (!(error instanceof StorageError)) throw error;
@@ -138,14 +133,9 @@ function encodeCopy(state: ManifestState, storeId: number, generation: number): 
   return out.view();
 }
 
-function decodeCopy(
-  file: Uint8Array,
-  offset: number,
-  path: string,
-  decisions: LogDecisions,
-): ManifestCopy {
+function decodeCopy(file: Uint8Array, offset: number, path: string): ManifestCopy {
   const bytes = file.subarray(offset, offset + COPY_BYTES);
-  const header = decodeFileHeader(bytes, { format: MANIFEST_FORMAT, path }, decisions);
+  const header = decodeFileHeader(bytes, { format: MANIFEST_FORMAT, path });
   const reader = new ByteReader(bytes, path, offset, FILE_HEADER_BYTES);
   const state = {
     firstFile: reader.u32(),
@@ -153,7 +143,7 @@ function decodeCopy(
     nextFile: reader.u32(),
     syncedSequence: reader.u64(),
   };
-  if (!decisions.checksumMatches(reader.u32(), checksumOf(bytes, header.firstSequence))) {
+  if (reader.u32() !== checksumOf(bytes, header.firstSequence)) {
     throw corrupt(path, offset, 'the manifest does not match its checksum');
   }
   return { ...state, storeId: header.storeId, generation: header.firstSequence, offset };

@@ -19,6 +19,7 @@
 import { orAborted } from '@ds/internal';
 import { isResourceExhausted, type StorageError } from '@ds/storage';
 import { isFull, type SpaceReserve } from '@ds/storage/engine';
+import type { DataFile } from './hints.ts';
 import { type MergeContext, mergeFile } from './merge.ts';
 
 /** Writers may be this many merge slices ahead before they are throttled. */
@@ -126,7 +127,7 @@ export class Background {
     ) {
       if (log.sealed.length === 0) log.rotate();
       if (log.hasFullFiles) await log.seal();
-      const file = options.decisions.nextToMerge(log.sealed);
+      const file = this.#nextToMerge();
       if (file === undefined) return;
 
       const otherBytes = log.bytes - file.bytes;
@@ -134,6 +135,14 @@ export class Background {
       copiedBytes += log.bytes - otherBytes;
       this.mergedFiles += 1;
     }
+  }
+
+  /**
+   * Always the oldest file. A merge drops the file's deletions, so a value in an older file would
+   * come back after a restart.
+   */
+  #nextToMerge(): DataFile | undefined {
+    return this.#context.log.sealed[0];
   }
 
   #isMergeDue(): boolean {
@@ -205,7 +214,7 @@ export class Background {
 
   /** Ends the passes that are complete, and merges one file for the others. */
   async #mergeNext(): Promise<void> {
-    const { log, options } = this.#context;
+    const { log } = this.#context;
     const { active, oldestNumber } = log;
     const isEmpty = log.sealed.length === 0 && active.firstSequence === active.nextSequence;
     const isComplete = (lastFile: number): boolean => isEmpty || oldestNumber > lastFile;
@@ -219,7 +228,7 @@ export class Background {
       return !isOver;
     });
     if (this.#lastFileToMerge() === 0) return;
-    const file = options.decisions.nextToMerge(log.sealed);
+    const file = this.#nextToMerge();
     if (file === undefined) return log.rotate();
     const onSlice = async (bytes: number): Promise<boolean> => {
       this.#pay(bytes);

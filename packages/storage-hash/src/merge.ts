@@ -44,8 +44,10 @@ export async function mergeFile(file: DataFile, context: MergeContext): Promise<
   const visitor: HintVisitor = {
     put(key, found) {
       visitedBytes += putBytes(key.length, found.length);
-      if (!options.decisions.isLive(found, keys.get(key))) return;
-      copies.push({ type: 'put', key, value: values.read(found) });
+      // A copy of a value that was since overwritten or deleted would bring that value back.
+      const current = keys.get(key);
+      const isLive = current?.file === found.file && current.offset === found.offset;
+      if (isLive) copies.push({ type: 'put', key, value: values.read(found) });
     },
     delete(key) {
       visitedBytes += putBytes(key.length, 0);

@@ -11,7 +11,6 @@ import {
 import { createManifest, readManifest } from './manifest.ts';
 import { checkHashOptions, type HashStoreOptions, withDefaults } from './options.ts';
 import { recover } from './recovery.ts';
-import { SAFE_DECISIONS, type SafetyDecisions } from './safety-rules.ts';
 import { HashStore } from './store.ts';
 
 /**
@@ -28,16 +27,8 @@ import { HashStore } from './store.ts';
  * await store.close();
  * ```
  */
-export function openHashStore(options: HashStoreOptions): Promise<HashStore> {
-  return openWithDecisions(options, SAFE_DECISIONS);
-}
-
-/** @internal Lets mutation tests replace a safety rule. */
-export async function openWithDecisions(
-  given: HashStoreOptions,
-  decisions: SafetyDecisions,
-): Promise<HashStore> {
-  const checked = checkHashOptions(given);
+export async function openHashStore(options: HashStoreOptions): Promise<HashStore> {
+  const checked = checkHashOptions(options);
   const { fileSystem } = checked;
   const directory = await openDirectory(fileSystem, checked.directory);
   // Check for foreign files before locking, because the lock leaves files in the directory. The
@@ -46,11 +37,11 @@ export async function openWithDecisions(
   const lock = takeLock(fileSystem, `${directory}/${LOCK_NAME}`);
   try {
     const state = hasStore(fileSystem, directory)
-      ? readManifest(fileSystem, directory, decisions)
+      ? readManifest(fileSystem, directory)
       : await createManifest(fileSystem, directory, lock.id);
     const { storeId } = state;
-    const options = { ...withDefaults({ ...checked, directory }), decisions, storeId };
-    return new HashStore(options, await recover(state, options), lock);
+    const resolved = { ...withDefaults({ ...checked, directory }), storeId };
+    return new HashStore(resolved, await recover(state, resolved), lock);
   } catch (error) {
     lock.release();
     throw error;

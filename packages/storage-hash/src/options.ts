@@ -11,7 +11,6 @@ import {
 } from '@ds/internal';
 import { type BasicFileSystem, DEFAULT_LIMITS, type FileSystem } from '@ds/storage';
 import { completeFileSystem } from '@ds/storage/engine';
-import type { SafetyDecisions } from './safety-rules.ts';
 
 const KIB = 1024;
 const MIB = 1024 * KIB;
@@ -58,7 +57,6 @@ export interface HashStoreOptions {
 /** The options with every default filled in, and the identity of the opened store. */
 export interface ResolvedOptions extends Required<HashStoreOptions> {
   readonly fileSystem: FileSystem;
-  readonly decisions: SafetyDecisions;
   /** The id in the header of each of the store's files. */
   readonly storeId: number;
 }
@@ -87,9 +85,7 @@ export function checkHashOptions(options: HashStoreOptions): CheckedOptions {
 }
 
 /** Fills in the defaults. The directory must exist, because they depend on its volume. */
-export function withDefaults(
-  given: CheckedOptions,
-): Omit<ResolvedOptions, 'decisions' | 'storeId'> {
+export function withDefaults(given: CheckedOptions): Omit<ResolvedOptions, 'storeId'> {
   const volumeBytes = given.fileSystem.volumeBytes?.(given.directory) ?? Number.POSITIVE_INFINITY;
   // Use smaller files on a small volume. A store that has filled its volume can reclaim space only
   // if there is room for a few files besides the data.

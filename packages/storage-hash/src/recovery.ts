@@ -119,7 +119,7 @@ async function replay(
     if (header === 'torn' || hasGap) {
       if (isRequired) throw lostRecords(last?.file, options);
       const bytes = readWholeFile(fileSystem, path);
-      claimed = Math.max(claimed, claimBehind(bytes, FILE_HEADER_BYTES, number, options.decisions));
+      claimed = Math.max(claimed, claimBehind(bytes, FILE_HEADER_BYTES, number));
       continue;
     }
     if (scanned !== undefined) await seal(scanned, options);
@@ -150,7 +150,7 @@ async function replay(
 function readHeader(
   number: number,
   isRequired: boolean,
-  { fileSystem, directory, storeId, decisions }: ResolvedOptions,
+  { fileSystem, directory, storeId }: ResolvedOptions,
 ): { readonly firstSequence: number; readonly fileBytes: number } | 'torn' | 'foreign' {
   const path = dataPath(directory, number);
   const file = fileSystem.open(path, { mode: 'read' });
@@ -158,7 +158,7 @@ function readHeader(
     const bytes = new Uint8Array(FILE_HEADER_BYTES);
     const start = bytes.subarray(0, file.read(0, bytes));
     const expected = { format: DATA_FORMAT, number, path, ...(isRequired && { storeId }) };
-    const header = decodeFileHeader(start, expected, decisions);
+    const header = decodeFileHeader(start, expected);
     if (header.storeId !== storeId) return 'foreign';
     return { firstSequence: header.firstSequence, fileBytes: file.size() };
   } catch (error) {

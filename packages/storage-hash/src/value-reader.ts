@@ -37,7 +37,8 @@ export class ValueReader {
     const file = this.#obsolete[0];
     if (file === undefined) return false;
     const [oldest] = this.#pins;
-    return oldest === undefined || !this.#options.decisions.mayRead(file.number, oldest.oldestFile);
+    // A reader may still need any file that was part of the store when it started.
+    return oldest === undefined || file.number < oldest.oldestFile;
   }
 
   /** Cost: one read call. @throws {StorageError} `STORAGE_CORRUPT` */
@@ -48,7 +49,7 @@ export class ValueReader {
     if (file.read(offset, value) < length) {
       throw corrupt(file.path, offset, 'the file ends before the end of a value');
     }
-    if (!this.#options.decisions.checksumMatches(checksum, crc32(value))) {
+    if (crc32(value) !== checksum) {
       throw corrupt(file.path, offset, 'a value does not match its checksum');
     }
     return value;

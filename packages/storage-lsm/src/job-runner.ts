@@ -10,7 +10,6 @@ import { type BlockCodec, SNAPPY, STORED } from './block/block-codec.ts';
 import { type CompactionJob, runCompactionJob } from './compaction/compaction-job.ts';
 import type { CompactorEvent } from './compaction/compactor.ts';
 import { fastestKernel } from './kernel/wasm-kernel.ts';
-import { SAFE_DECISIONS } from './safety-rules.ts';
 import { TableSet } from './table/table-cache.ts';
 import { type FlushJob, flushMemtable } from './write/flush.ts';
 
@@ -45,14 +44,12 @@ export async function runJob(job: CompactionJob, options: RunJobOptions): Promis
     blockCacheBytes: 0,
     compression: undefined,
     codecs,
-    decisions: SAFE_DECISIONS,
   });
   let outcome: CompactorEvent;
   try {
     const written = await runCompactionJob(job, {
       fileSystem,
       tables,
-      decisions: SAFE_DECISIONS,
       sliceBytes,
       codecs,
       fileOf: (facts) => ({ facts, versions: 0, open: undefined }),
@@ -87,7 +84,6 @@ export async function runFlushJob(
         fileSystem,
         directory,
         mergeSliceBytes: sliceBytes,
-        decisions: SAFE_DECISIONS,
       },
       snapshots,
       newFileNumber: () => id,

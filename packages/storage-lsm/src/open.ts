@@ -5,7 +5,6 @@ import { openDirectory } from '@ds/storage';
 import { readWhileWriterActive, takeLock } from '@ds/storage/engine';
 import type { Compactor } from './compaction/compactor.ts';
 import { LOCK_NAME } from './files/file-names.ts';
-import type { Kernel } from './kernel/kernel.ts';
 import {
   fitToVolume,
   type LsmStoreOptions,
@@ -15,7 +14,6 @@ import {
 } from './options.ts';
 import { openReadOnly, type ReadOnlyLsmStore } from './read-only-store.ts';
 import { findStoreId, recover } from './recovery.ts';
-import { SAFE_DECISIONS, type SafetyDecisions } from './safety-rules.ts';
 import { LsmStore } from './store.ts';
 
 /**
@@ -41,9 +39,8 @@ export async function openLsmStore(options: LsmStoreOptions): Promise<LsmStore>;
 export async function openLsmStore(
   options: LsmStoreOptions | ReadOnlyLsmStoreOptions,
 ): Promise<LsmStore | ReadOnlyLsmStore> {
-  return options?.readOnly === true
-    ? openReadOnly(resolveOptions(options))
-    : openWithDecisions(options, SAFE_DECISIONS);
+  const settings = resolveOptions(options);
+  return options.readOnly === true ? openReadOnly(settings) : openWithSettings(options, settings);
 }
 
 /** A compactor reports to one store, which also closes it, so stores must not share one. */
@@ -52,31 +49,22 @@ const compactorsInUse = /* @__PURE__ */ sharedByCopies(
   () => new WeakSet<Compactor>(),
 );
 
-/** @internal Lets tests replace a safety rule, or choose the kernel. */
-export async function openWithDecisions(
-  options: LsmStoreOptions,
-  decisions: SafetyDecisions,
-  kernel?: Kernel,
-): Promise<LsmStore> {
-  return openWithSettings(options, resolveOptions(options, decisions, kernel));
-}
-
 /** @internal On a small volume, the sizes in `settings` that `options` does not give are lowered. */
 export async function openWithSettings(
   options: LsmStoreOptions,
   settings: Settings,
 ): Promise<LsmStore> {
-  const { fileSystem, compactor, decisions } = settings;
+  const { fileSystem, compactor } = settings;
   if (compactor !== undefined && compactorsInUse.has(compactor)) {
     throw new TypeError('openLsmStore: compactor belongs to another store; create one per store');
   }
   const directory = await openDirectory(fileSystem, settings.directory);
   // Check for foreign files before locking, because the lock leaves files in the directory. The
   // check is repeated under the lock.
-  readWhileWriterActive(directory, () => findStoreId(fileSystem, directory, decisions));
+  readWhileWriterActive(directory, () => findStoreId(fileSystem, directory));
   const lock = takeLock(fileSystem, `${directory}/${LOCK_NAME}`);
   try {
-    const storeId = findStoreId(fileSystem, directory, decisions) ?? lock.id;
+    const storeId = findStoreId(fileSystem, directory) ?? lock.id;
     const fitted = fitToVolume(settings, options, fileSystem.volumeBytes?.(directory));
     const resolved = { ...fitted, directory, storeId };
     const recovered = await recover(resolved);

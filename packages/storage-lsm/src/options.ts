@@ -18,7 +18,6 @@ import { type BlockCodec, codecsByNumber } from './block/block-codec.ts';
 import type { Compactor } from './compaction/compactor.ts';
 import type { Kernel } from './kernel/kernel.ts';
 import { fastestKernel } from './kernel/wasm-kernel.ts';
-import { SAFE_DECISIONS, type SafetyDecisions } from './safety-rules.ts';
 import type { Flusher } from './write/flush.ts';
 
 const KIB = 1024;
@@ -180,7 +179,6 @@ export interface Settings
   readonly fileSystem: FileSystem;
   readonly compression: BlockCodec | undefined;
   readonly compactor: Compactor | undefined;
-  readonly decisions: SafetyDecisions;
   readonly kernel: Kernel;
   readonly flusher?: Flusher | undefined;
 }
@@ -227,11 +225,7 @@ export const FIELDS: Fields<Omit<CurrentOptions, 'readOnly'> & { readonly readOn
 };
 
 /** @throws {TypeError | RangeError} with a message that names the invalid option */
-export function resolveOptions(
-  options: LsmStoreOptions | ReadOnlyLsmStoreOptions,
-  decisions: SafetyDecisions = SAFE_DECISIONS,
-  kernel: Kernel = fastestKernel(),
-): Settings {
+export function resolveOptions(options: LsmStoreOptions | ReadOnlyLsmStoreOptions): Settings {
   const renamed = renameOptions('openLsmStore', options, {
     compactorPatienceMs: 'compactorTimeoutMs',
   });
@@ -272,7 +266,7 @@ export function resolveOptions(
 
   const fileSystem = completeFileSystem(given.fileSystem);
   const sharedCache = settings.sharedCache && given.blockCacheBytes === undefined;
-  return { ...settings, sharedCache, fileSystem, compression, compactor, decisions, kernel };
+  return { ...settings, sharedCache, fileSystem, compression, compactor, kernel: fastestKernel() };
 }
 
 /**

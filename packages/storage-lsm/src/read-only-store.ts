@@ -45,10 +45,10 @@ import { TableSet } from './table/table-cache.ts';
  * `STORAGE_FORMAT`
  */
 export function openReadOnly(settings: Settings): ReadOnlyLsmStore {
-  const { fileSystem, decisions } = settings;
+  const { fileSystem } = settings;
   const directory = fileSystem.resolve(settings.directory);
   return readWhileWriterActive(directory, () => {
-    const storeId = findStoreId(fileSystem, directory, decisions) ?? 0;
+    const storeId = findStoreId(fileSystem, directory) ?? 0;
     const options = { ...settings, directory, storeId };
     const state = readDirectory(options);
     if (state.manifestNumber === undefined) {
@@ -214,13 +214,12 @@ class ReadOnlyStore implements KeyValueStore {
 
   #verify(options: VerifyOptions): Promise<VerifyReport> {
     const { version, manifestNumber = 0, logs } = this.#state;
-    const { fileSystem, directory, storeId, decisions } = this.#options;
+    const { fileSystem, directory, storeId } = this.#options;
     return verifyFiles(
       {
         fileSystem,
         directory,
         storeId,
-        decisions,
         manifestNumbers: [manifestNumber],
         tables: this.#tables,
         levels: version.levels,

@@ -43,7 +43,6 @@ import { readCurrent, readManifest } from './levels/manifest.ts';
 import { Version, type VersionEdit } from './levels/version.ts';
 import { VersionSet } from './levels/version-set.ts';
 import type { ResolvedOptions } from './options.ts';
-import type { SafetyDecisions } from './safety-rules.ts';
 import { TableSet } from './table/table-cache.ts';
 import type { TableFacts } from './table/table-file.ts';
 import { flushMemtable } from './write/flush.ts';
@@ -71,14 +70,10 @@ const FAR_NUMBER = 2 ** 31;
  * Returns the id of the store in `directory`, or `undefined` if there is none yet. Read-only.
  * @throws {StorageError} `STORAGE_FORMAT` if the directory holds another program's database
  */
-export function findStoreId(
-  fileSystem: FileSystem,
-  directory: string,
-  decisions: SafetyDecisions,
-): number | undefined {
+export function findStoreId(fileSystem: FileSystem, directory: string): number | undefined {
   const found = listFiles(fileSystem, directory);
   if (found.some(({ file }) => file.kind === 'current')) {
-    return readCurrent(fileSystem, directory, decisions).storeId;
+    return readCurrent(fileSystem, directory).storeId;
   }
   assertNoForeignFiles(
     fileSystem,
@@ -93,7 +88,7 @@ export function findStoreId(
     const path = `${directory}/${name}`;
     const bytes = readStart(fileSystem, path, FILE_HEADER_BYTES) ?? NO_BYTES;
     try {
-      return decodeFileHeader(bytes, { format: file.format, path }, decisions).storeId;
+      return decodeFileHeader(bytes, { format: file.format, path }).storeId;
     } catch (error) {
       if (!(error instanceof StorageError)) throw error;
     }
@@ -147,7 +142,6 @@ export async function recover(options: ResolvedOptions): Promise<Recovered> {
 
 /** Recovery on a full disk: keeps the old logs and appends new records to them. */
 function recoverInPlace(manifestNumber: number, options: ResolvedOptions): Recovered {
-  const { decisions } = options;
   // Replay into a single memtable, so that one flush makes all these logs obsolete.
   const state = readDirectory({ ...options, memtableBytes: Number.MAX_SAFE_INTEGER });
   const { version, flushedSequence, logs, replay, freeNumber } = state;
@@ -162,7 +156,7 @@ function recoverInPlace(manifestNumber: number, options: ResolvedOptions): Recov
     logNumber: logs[0]!,
     syncedSequence: () => log.syncedSequence,
   });
-  versions.resumeManifest(manifestNumber, decisions);
+  versions.resumeManifest(manifestNumber);
   // First free the space used by the failed recovery attempt.
   removeLeftovers(versions, new Set(replay.ends.map(({ number }) => number)), options);
   log.resume(replay.ends);
@@ -174,7 +168,7 @@ async function recoverIntoNewLog(
   state: DirectoryState,
   options: ResolvedOptions,
 ): Promise<Recovered> {
-  const { fileSystem, directory, storeId, decisions } = options;
+  const { fileSystem, directory, storeId } = options;
   const { version, replay, ...read } = state;
   const tables = new TableSet(options, options.fileSystem.memoryBytes);
 
@@ -186,7 +180,8 @@ async function recoverIntoNewLog(
     if (facts !== undefined) added.push({ level: 0, facts });
   }
 
-  const nextSequence = decisions.firstSequenceAfterRecovery(replay.lastSequence);
+  // A sequence must never be used twice, or a recovered entry could outrank a later write.
+  const nextSequence = replay.lastSequence + 1;
   const log = new WriteAheadLog({ ...options, format: LOG_FORMAT }, nextSequence - 1);
   const segment = log.rotate(freeNumber++, nextSequence);
   const versions = new VersionSet({
@@ -227,7 +222,7 @@ function readEdits(
   found: readonly FoundFile[],
   options: ResolvedOptions,
 ): { manifestNumber: number | undefined; edits: VersionEdit[] } {
-  const { fileSystem, directory, storeId, decisions } = options;
+  const { fileSystem, directory, storeId } = options;
   if (!found.some(({ file }) => file.kind === 'current')) {
     // Data is written only after `lsm-current`. Without data, a crash interrupted the store's
     // creation; with data, the file was lost.
@@ -236,11 +231,11 @@ function readEdits(
     }
     return { manifestNumber: undefined, edits: [] };
   }
-  const { number } = readCurrent(fileSystem, directory, decisions);
+  const { number } = readCurrent(fileSystem, directory);
   if (!numbersOf(found, 'manifest').includes(number)) {
     throw corrupt(`${directory}/${manifestName(number)}`, 0, 'the manifest is missing');
   }
-  const edits = readManifest({ fileSystem, directory, storeId }, number, decisions);
+  const edits = readManifest({ fileSystem, directory, storeId }, number);
   return { manifestNumber: number, edits };
 
   function hasData({ name, file }: FoundFile): boolean {

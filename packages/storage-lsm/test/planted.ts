@@ -1,25 +1,52 @@
 /**
- * Mutants of the engine, each with one safety rule or file system call replaced by a plausible bug.
- * The black-box fault injection tests must catch each one. `npm run planted -- storage-lsm` prints
- * the table.
+ * Plausible bugs, each a patch to the engine or a fault in the code around it. The black-box fault
+ * injection must catch each one. `npm run planted -- storage-lsm` prints the table.
  */
+import { type Edit, importPatched, type Patch } from '@ds/internal/planted';
 import type { CaughtBug, SoakOptions } from '@ds/sim';
-import {
-  alteredFileSystem,
-  alteredFiles,
-  findEngineBugs,
-  type PlantedEngine,
-} from '@ds/sim/engines';
+import { alteredFileSystem, alteredFiles, type PlantedEngine } from '@ds/sim/engines';
 import { type File, type FileSystem, StorageError } from '@ds/storage';
-import { SAFE_DECISIONS } from '../src/safety-rules.ts';
+// @boundaries-ignore one suite for all engines of the repository
+import {
+  findBugs,
+  LOG_CHECKSUMS_IGNORED,
+  STALE_RECORDS_REPLAYED,
+} from '../../sim/test/engine-suites/planted.ts';
 import { fileKind, lsmEngine, type Plant } from './simulation/lsm-engine.ts';
 
-export const PLANTS: Readonly<Record<string, Plant>> = {
+type EngineModule = typeof import('./simulation/lsm-engine.ts');
+const ENGINE = new URL('./simulation/lsm-engine.ts', import.meta.url);
+type Opener = typeof import('../src/open.ts');
+const OPENER = new URL('../src/open.ts', import.meta.url);
+
+interface Bug extends Plant {
+  readonly patch?: Patch;
+}
+
+export function edit(file: string, find: string, replace: string): Edit {
+  return { file: `packages/storage-lsm/src/${file}`, find, replace };
+}
+
+const RESULT_NOT_CHECKED = edit(
+  'write/background.ts',
+  'checkedTables(job, outcome.written, tables)',
+  'outcome.written.tables',
+);
+
+export const BUGS: Readonly<Record<string, Bug>> = {
   'the directory is never synced': {
     wrap: (inner) => alteredFileSystem(inner, { syncDirectory: async () => {} }),
   },
   'checksums are not compared': {
-    decisions: { ...SAFE_DECISIONS, checksumMatches: () => true },
+    patch: [
+      LOG_CHECKSUMS_IGNORED,
+      edit('table/table-format.ts', 'stored === checksumOf(memory, start, extent, kernel)', 'true'),
+      edit(
+        'table/table-format.ts',
+        'getU32(bytes, 36) !== crc32(bytes, 0, 36, offset >>> 0)',
+        'false',
+      ),
+    ],
   },
   'lsm-current names a manifest that is not synced': {
     wrap: withFiles(['manifest', 'current-new'], () => ({ datasync: async () => {} })),
@@ -38,33 +65,33 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
     })),
   },
   'sequences are used again after recovery': {
-    decisions: {
-      ...SAFE_DECISIONS,
-      firstSequenceAfterRecovery: (lastSequence) => Math.max(1, lastSequence - 20),
-    },
+    patch: edit('recovery.ts', 'replay.lastSequence + 1', 'Math.max(1, replay.lastSequence - 20)'),
   },
   'a tombstone is dropped above older data': {
-    decisions: { ...SAFE_DECISIONS, mayDropTombstone: (facts) => facts.seenByAllSnapshots },
+    patch: edit('compaction/retention.ts', ' && this.#options.nothingBelow(extent)', ''),
   },
   'a range tombstone is dropped above older data': {
-    decisions: { ...SAFE_DECISIONS, mayDropRangeTombstone: (facts) => facts.seenByAllSnapshots },
+    patch: edit('compaction/retention.ts', 'stripe === 0 && nothingBelow(extent)', 'stripe === 0'),
   },
   'a range tombstone is dropped that a snapshot cannot see yet': {
-    decisions: { ...SAFE_DECISIONS, mayDropRangeTombstone: (facts) => facts.nothingBelow },
+    patch: edit(
+      'compaction/retention.ts',
+      'stripe === 0 && nothingBelow(extent)',
+      'nothingBelow(extent)',
+    ),
   },
   'old records of a log used again are replayed': {
-    decisions: { ...SAFE_DECISIONS, isNextRecord: () => true },
+    patch: STALE_RECORDS_REPLAYED,
   },
   'a result of another merge is accepted': {
-    decisions: {
-      ...SAFE_DECISIONS,
-      isOfJob: () => true,
-      checkResult: async (_job, { tables }) => tables,
-    },
+    patch: [
+      edit('compaction/remote-job.ts', '!isOfJob(event.job, this.#job)', 'false'),
+      RESULT_NOT_CHECKED,
+    ],
     fates: ['prompt', 'late', 'stale', 'doubled'],
   },
   'what a merge is said to have made is not checked': {
-    decisions: { ...SAFE_DECISIONS, checkResult: async (_job, { tables }) => tables },
+    patch: RESULT_NOT_CHECKED,
     fates: ['prompt', 'lies'],
   },
 };
@@ -106,13 +133,20 @@ function removeLogsEarly(inner: FileSystem): FileSystem {
   });
 }
 
-export function plantedEngine(plant: Plant): PlantedEngine {
-  const { fates } = plant;
-  const sound = lsmEngine(fates === undefined ? {} : { fates });
-  return { planted: lsmEngine(plant), sound };
+/** `openLsmStore` as it would be with the patch. */
+export async function patchedOpener(patch: Patch): Promise<Opener['openLsmStore']> {
+  return (await importPatched<Opener>(OPENER, patch)).openLsmStore;
+}
+
+export async function plant(bug: Bug): Promise<PlantedEngine> {
+  const patched = await importPatched<EngineModule>(ENGINE, bug.patch);
+  const { fates } = bug;
+  return {
+    planted: patched.lsmEngine(bug),
+    sound: lsmEngine(fates === undefined ? {} : { fates }),
+  };
 }
 
 export function run(options: SoakOptions): Promise<{ bugs: CaughtBug[] }> {
-  const bugs = Object.entries(PLANTS).map(([name, plant]) => [name, plantedEngine(plant)] as const);
-  return findEngineBugs(Object.fromEntries(bugs), options);
+  return findBugs({ bugs: BUGS, plant }, options);
 }

@@ -7,12 +7,12 @@ import {
   type FaultName,
   findEngineBug,
   injectFaultEverywhere,
-  type PlantedEngine,
   SEEDS_PER_WORKLOAD,
   sweep,
 } from '@ds/sim/engines';
 import type { KeyValueStore } from '@ds/storage';
 import { describe, expect, it } from 'vitest';
+import type { EngineBugs } from './planted.ts';
 
 export interface Trials<Store extends KeyValueStore> {
   readonly engine: Engine<Store>;
@@ -69,8 +69,8 @@ const BUDGET = 40;
  * Mutation test: some fault point must expose each planted bug.
  * @param known a seed that exposes each bug quickly; `npm run planted` searches from 1
  */
-export function describePlanted(
-  bugs: Readonly<Record<string, PlantedEngine>>,
+export function describePlanted<Bug>(
+  { bugs, plant }: EngineBugs<Bug>,
   known: Readonly<Record<string, number>>,
 ): void {
   it('a seed is known for each of them', () => {
@@ -79,13 +79,15 @@ export function describePlanted(
 
   describe('the fault points detect that', () => {
     it.each(Object.entries(bugs))('%s', async (name, bug) => {
-      const { caught, message } = await findEngineBug(name, bug, {
+      const { caught, message } = await findEngineBug(name, await plant(bug), {
         firstSeed: known[name]!,
         seeds: BUDGET,
         signal: new AbortController().signal,
         progress: () => {},
       });
       expect(message).toMatch(/ at \{"seed":/);
+      // Such an error would show only that the patch no longer fits the code around it.
+      expect(message).not.toMatch(/ is not (defined|a function)/);
       expect(caught).toBe(true);
     });
   });

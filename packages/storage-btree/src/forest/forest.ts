@@ -12,9 +12,8 @@ import {
   StorageError,
   type WriteOptions,
 } from '@ds/storage';
-import { openWithDecisions } from '../open.ts';
-import type { BtreeStoreOptions } from '../options.ts';
-import { SAFE_DECISIONS } from '../safety-rules.ts';
+import { openToWrite } from '../open.ts';
+import { type BtreeStoreOptions, resolveOptions } from '../options.ts';
 import type { BtreeStore } from '../store.ts';
 import type { Transaction } from '../transactions/transaction.ts';
 import { CATALOG, catalogKey, numberIn, prefixOf } from './catalog.ts';
@@ -45,7 +44,7 @@ export type ForestOperation = Operation & {
  * ```
  */
 export async function openBtreeForest(options: BtreeStoreOptions): Promise<BtreeForest> {
-  return new BtreeForest(await openWithDecisions(options, SAFE_DECISIONS, true));
+  return new BtreeForest(await openToWrite({ ...resolveOptions(options), isForest: true }));
 }
 
 /**

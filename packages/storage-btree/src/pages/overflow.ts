@@ -7,7 +7,6 @@
 import { crc32 } from '@ds/storage';
 import { getU32, setU32 } from '@ds/storage/engine';
 import type { SpaceMap } from '../persistence/space-map.ts';
-import type { SafetyDecisions } from '../safety-rules.ts';
 import { getU48, setU48 } from './numbers.ts';
 import { OVERFLOW_BYTES } from './page.ts';
 import type { PageWriter } from './page-writer.ts';
@@ -24,12 +23,7 @@ export function writeOverflow(value: Uint8Array, writer: PageWriter): Uint8Array
 }
 
 /** Reads and verifies the value whose overflow reference is at `at`. */
-export function readOverflow(
-  bytes: Uint8Array,
-  at: number,
-  pager: Pager,
-  decisions: SafetyDecisions,
-): Uint8Array {
+export function readOverflow(bytes: Uint8Array, at: number, pager: Pager): Uint8Array {
   const first = getU32(bytes, at);
   const length = getU48(bytes, at + 8);
   const { file } = pager;
@@ -41,7 +35,7 @@ export function readOverflow(
   const value = new Uint8Array(length);
   const read = file.read(first, value);
   const checksum = crc32(value, 0, length, first);
-  if (read < length || !decisions.checksumMatches(getU32(bytes, at + 4), checksum)) {
+  if (read < length || getU32(bytes, at + 4) !== checksum) {
     throw pager.corruption(first, 'an overflow value does not match its checksum');
   }
   return value;

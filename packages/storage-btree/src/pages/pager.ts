@@ -10,7 +10,6 @@
  */
 import { crc32 } from '@ds/storage';
 import { corrupt, getU32 } from '@ds/storage/engine';
-import type { SafetyDecisions } from '../safety-rules.ts';
 import { NO_FRAME, Page } from './page.ts';
 import { PageArena } from './page-arena.ts';
 import { PageCache } from './page-cache.ts';
@@ -25,7 +24,6 @@ export class Pager {
   readonly file: TreeFile;
   readonly arena: PageArena;
   readonly #cache: PageCache;
-  readonly #decisions: SafetyDecisions;
   readonly #spare: Page[] = [];
   readonly #classify: (corruption: Error) => Error;
   #reads = 0;
@@ -34,7 +32,6 @@ export class Pager {
   constructor(
     file: TreeFile,
     cacheBytes: number,
-    decisions: SafetyDecisions,
     classify: (corruption: Error) => Error = (corruption) => corruption,
   ) {
     this.#classify = classify;
@@ -43,7 +40,6 @@ export class Pager {
     // Without a cache, nothing would return a loaded page to the arena.
     this.arena = new PageArena(file.pageBytes, capacity === 0 ? 0 : capacity + MAX_SPARE_PAGES);
     this.#cache = new PageCache(capacity, this.arena);
-    this.#decisions = decisions;
   }
 
   get cachedBytes(): number {
@@ -123,11 +119,10 @@ export class Pager {
       throw this.corruption(id, 'the file ends before this page');
     }
     const stored = getU32(bytes, 0);
-    const computed = crc32(bytes, 4, pageBytes, id);
-    if (!this.#decisions.checksumMatches(stored, computed)) {
+    if (stored !== crc32(bytes, 4, pageBytes, id)) {
       throw this.corruption(id, `page ${id} does not match its checksum`);
     }
-    if (!this.#decisions.checksumMatches(checksum, stored)) {
+    if (stored !== checksum) {
       throw this.corruption(
         id,
         `page ${id} does not match the checksum in its parent (lost or misdirected write)`,
@@ -188,7 +183,7 @@ export class Pager {
   }
 
   #expect(page: Page, checksum: number): Page {
-    if (this.#decisions.checksumMatches(checksum, page.checksum)) return page;
+    if (page.checksum === checksum) return page;
     throw this.corruption(
       page.id,
       `page ${page.id} does not match the checksum in its parent (lost or misdirected write)`,

@@ -19,7 +19,6 @@ import type { PageWriter } from '../pages/page-writer.ts';
 import { META_SLOT_BYTES } from '../pages/tree-file.ts';
 import type { TreeReference } from '../pages/tree-reference.ts';
 import type { Readers } from '../read/readers.ts';
-import type { SafetyDecisions } from '../safety-rules.ts';
 import {
   encodeMeta,
   type LogPosition,
@@ -31,7 +30,6 @@ import {
 export class Checkpoints {
   readonly #writer: PageWriter;
   readonly #readers: Readers;
-  readonly #decisions: SafetyDecisions;
   #last: Meta;
   #lastComplete: Meta;
   #chunks: SpaceChunk[];
@@ -41,10 +39,9 @@ export class Checkpoints {
   /** Tail of the queue of syncs and meta writes. Once it rejects, all later work rejects too. */
   #queueTail: Promise<void> = Promise.resolve();
 
-  constructor(writer: PageWriter, readers: Readers, decisions: SafetyDecisions, last: Meta) {
+  constructor(writer: PageWriter, readers: Readers, last: Meta) {
     this.#writer = writer;
     this.#readers = readers;
-    this.#decisions = decisions;
     this.#last = last;
     this.#lastComplete = last;
     this.#chunks = [...last.chunks];
@@ -150,9 +147,9 @@ export class Checkpoints {
 
   /** Reclaims pages that no meta page or reader needs, and truncates the file's free tail. */
   reuse(): void {
-    const settledVersion = this.#settledVersion;
-    const oldestReader = this.#readers.oldest;
-    this.#writer.space.release(this.#decisions.reusableUpTo({ settledVersion, oldestReader }));
+    // Recovery may fall back to the settled version, and a reader still sees the version at which
+    // it started. Pages that a later version freed belong to those trees, and must stay intact.
+    this.#writer.space.release(Math.min(this.#settledVersion, this.#readers.oldest));
     this.#cut(false);
   }
 
@@ -170,11 +167,15 @@ export class Checkpoints {
 
   async #writeMetaPages(meta: Meta, logIsReady: () => Promise<void>): Promise<void> {
     const { file } = this.#writer.pager.file;
-    const { syncsPagesFirst, syncsLogFirst } = this.#decisions;
     const bytes = encodeMeta(meta);
-    if (syncsPagesFirst) await file.datasync();
-    if (syncsLogFirst) await logIsReady();
+
+    // The meta page must not reach the disk before the pages that it names.
+    await file.datasync();
+    // Nor before its log: recovery takes a missing log, or one that ends too early, for corruption.
+    await logIsReady();
+    // The sync above also covered the second meta page of the previous commit.
     this.#settledVersion = this.#durableVersion;
+
     inPreallocatedSpace(file.path, () => file.write(0, bytes));
     await file.datasync();
     this.#durableVersion = meta.version;
@@ -183,6 +184,8 @@ export class Checkpoints {
       this.#lastComplete = meta;
       this.#checkpoints += 1;
     }
+
+    // The second copy is overwritten only now, so a power loss cannot tear both.
     inPreallocatedSpace(file.path, () => file.write(META_SLOT_BYTES, bytes));
     this.reuse();
   }

@@ -26,7 +26,6 @@ import { DATA_FORMAT } from '../file-names.ts';
 import { getU48, setU48 } from '../pages/numbers.ts';
 import { META_SLOT_BYTES } from '../pages/tree-file.ts';
 import type { TreeReference } from '../pages/tree-reference.ts';
-import type { SafetyDecisions } from '../safety-rules.ts';
 
 const MAGIC: string = DATA_FORMAT.magic;
 const CRC_AT: number = META_SLOT_BYTES - 4;
@@ -101,8 +100,8 @@ export function encodeMeta(meta: Meta): Uint8Array {
 }
 
 /** Decodes one meta page, or returns `undefined` if its checksum is wrong. */
-function decodeSlot(bytes: Uint8Array, decisions: SafetyDecisions): Meta | undefined {
-  if (!decisions.checksumMatches(getU32(bytes, CRC_AT), crc32(bytes, 0, CRC_AT))) return undefined;
+function decodeSlot(bytes: Uint8Array): Meta | undefined {
+  if (getU32(bytes, CRC_AT) !== crc32(bytes, 0, CRC_AT)) return undefined;
 
   const count = Math.min(getU32(bytes, 48), MAX_SPACE_CHUNKS);
   return {
@@ -138,9 +137,8 @@ function decodeSlot(bytes: Uint8Array, decisions: SafetyDecisions): Meta | undef
 export function readMeta(
   slots: readonly [Uint8Array, Uint8Array],
   path: string,
-  decisions: SafetyDecisions,
 ): { meta: Meta; slot: 0 | 1; isSettled: boolean } {
-  const [first, second] = slots.map((slot) => decodeSlot(slot, decisions));
+  const [first, second] = slots.map((slot) => decodeSlot(slot));
   const slot = (first?.version ?? -1) >= (second?.version ?? -1) ? 0 : 1;
   const meta = slot === 0 ? first : second;
   const bytes = slots[slot];

@@ -156,7 +156,7 @@ export function replayUpToDamage(
 ): ReturnType<typeof replayIntactRecords> {
   const { logNumber, appliedSequence, syncedSequence } = log;
   if (logNumber === 0) return { memtables: [], lastSequence: appliedSequence, ends: [] };
-  const { fileSystem, directory, decisions, bufferBytes } = options;
+  const { fileSystem, directory, bufferBytes } = options;
   const logs = numbersOf(LOG_FORMAT, fileSystem, directory);
   const needed = logs.filter((number) => number >= logNumber);
   const place = { fileSystem, directory, format: LOG_FORMAT, storeId };
@@ -167,7 +167,7 @@ export function replayUpToDamage(
   return replayIntactRecords(
     needed,
     { flushedSequence: appliedSequence, syncedSequence },
-    { ...place, decisions, memtableBytes: bufferBytes, ...(take && { take }) },
+    { ...place, memtableBytes: bufferBytes, ...(take && { take }) },
   );
 }
 

@@ -12,8 +12,9 @@
 import { countWhile } from '@ds/internal';
 import { compareBytes, type Entry } from '@ds/storage';
 import { copyOf, VisibleCursor } from '@ds/storage/engine';
+import type { Pager } from '../pages/pager.ts';
 import { deletedRanges } from '../write/memtable-changes.ts';
-import { entryAt, hasKey, type PageSource, rankOf } from './tree-reader.ts';
+import { entryAt, hasKey, rankOf } from './tree-reader.ts';
 import { probesOf, type View, valueIn } from './view.ts';
 
 interface Mark {
@@ -35,13 +36,13 @@ interface Change {
 
 export class CountDelta {
   readonly #view: View;
-  readonly #pages: PageSource;
+  readonly #pager: Pager;
   readonly #marks: readonly Mark[];
 
-  constructor(view: View, pages: PageSource) {
+  constructor(view: View, pager: Pager) {
     this.#view = view;
-    this.#pages = pages;
-    this.#marks = makeMarks(view, pages);
+    this.#pager = pager;
+    this.#marks = makeMarks(view, pager);
   }
 
   /** The number of keys in the view. */
@@ -52,7 +53,7 @@ export class CountDelta {
   /** Counts the keys less than `key`. */
   rank(key: Uint8Array): number {
     const before = this.#lastWhere((mark) => compareBytes(mark.key, key) < 0);
-    return this.#beyond(before, rankOf(this.#view.tree, key, this.#pages));
+    return this.#beyond(before, rankOf(this.#view.tree, key, this.#pager));
   }
 
   /** Returns the entry at zero-based `position`. */
@@ -60,12 +61,12 @@ export class CountDelta {
     if (!(position >= 0 && position < this.entries)) return undefined;
     const mark = this.#marks[this.#lastWhere(({ below }) => below <= position)];
     const { tree } = this.#view;
-    if (mark === undefined) return entryAt(tree, position, this.#pages);
+    if (mark === undefined) return entryAt(tree, position, this.#pager);
     if (position < mark.belowNext) {
-      const value = valueIn(this.#view, mark.key, this.#pages);
+      const value = valueIn(this.#view, mark.key, this.#pager);
       return value && { key: mark.key.slice(), value };
     }
-    return entryAt(tree, mark.treeNext + position - mark.belowNext, this.#pages);
+    return entryAt(tree, mark.treeNext + position - mark.belowNext, this.#pager);
   }
 
   /** Converts a tree rank between mark `index` and the next mark to a view rank. */
@@ -81,14 +82,14 @@ export class CountDelta {
   }
 }
 
-function makeMarks(view: View, pages: PageSource): Mark[] {
+function makeMarks(view: View, pager: Pager): Mark[] {
   const marks: Mark[] = [];
   let last = { belowNext: 0, treeNext: 0, isHidden: false };
   for (const { key, kind, hides } of changesIn(view)) {
-    const rank = rankOf(view.tree, key, pages);
+    const rank = rankOf(view.tree, key, pager);
     const below = last.belowNext + (last.isHidden ? 0 : rank - last.treeNext);
     const isHidden = hides ?? last.isHidden;
-    const isReplaced = kind !== 'none' && hasKey(view.tree, key, pages);
+    const isReplaced = kind !== 'none' && hasKey(view.tree, key, pager);
     last = {
       belowNext: below + (kind === 'put' ? 1 : 0),
       treeNext: rank + (isReplaced ? 1 : 0),

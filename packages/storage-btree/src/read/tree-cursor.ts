@@ -12,8 +12,6 @@ import { readOverflow } from '../pages/overflow.ts';
 import { OVERFLOW, PAGE_HEADER_BYTES, type Page } from '../pages/page.ts';
 import type { Pager } from '../pages/pager.ts';
 import type { TreeReference } from '../pages/tree-reference.ts';
-import type { SafetyDecisions } from '../safety-rules.ts';
-import type { PageSource } from './tree-reader.ts';
 import type { EntryCursor } from './view.ts';
 
 export class TreeCursor implements Cursor, EntryCursor {
@@ -27,7 +25,6 @@ export class TreeCursor implements Cursor, EntryCursor {
   keyEnd = 0;
   readonly #tree: TreeReference;
   readonly #pager: Pager;
-  readonly #decisions: SafetyDecisions;
   readonly #nodes: NodeCursor;
   #leaf: Page | undefined;
   #leafBefore: Page | undefined;
@@ -38,10 +35,9 @@ export class TreeCursor implements Cursor, EntryCursor {
   /** The current entry's overflow value, once it has been read. */
   #overflowValue: Uint8Array | undefined;
 
-  constructor(tree: TreeReference, { pager, decisions }: PageSource) {
+  constructor(tree: TreeReference, pager: Pager) {
     this.#tree = tree;
     this.#pager = pager;
-    this.#decisions = decisions;
     this.#nodes = new NodeCursor(pager, tree, 0);
   }
 
@@ -141,12 +137,7 @@ export class TreeCursor implements Cursor, EntryCursor {
   }
 
   #overflow(): Uint8Array {
-    this.#overflowValue ??= readOverflow(
-      this.#leaf!.bytes,
-      this.#valueStart,
-      this.#pager,
-      this.#decisions,
-    );
+    this.#overflowValue ??= readOverflow(this.#leaf!.bytes, this.#valueStart, this.#pager);
     return this.#overflowValue;
   }
 

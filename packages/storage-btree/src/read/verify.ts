@@ -10,10 +10,10 @@ import { compareBytes } from '@ds/storage';
 import type { Yielder } from '@ds/storage/engine';
 import { overflowPages, readOverflow } from '../pages/overflow.ts';
 import { OVERFLOW, Page } from '../pages/page.ts';
+import type { Pager } from '../pages/pager.ts';
 import type { TreeReference } from '../pages/tree-reference.ts';
 import type { Checkpoints } from '../persistence/checkpoint.ts';
 import type { SpaceMap } from '../persistence/space-map.ts';
-import type { PageSource } from './tree-reader.ts';
 
 /** Statistics of a verified tree. */
 export interface TreeReport {
@@ -32,17 +32,17 @@ export interface TreeReport {
 /** The caller must keep the pages of `tree` from being reused until this settles. */
 export async function verifyTree(
   tree: TreeReference,
-  source: PageSource,
+  pager: Pager,
   space: SpaceMap,
   checkpoints: Checkpoints,
   yielder: Yielder,
 ): Promise<TreeReport> {
-  const walk = new Walk(source);
+  const walk = new Walk(pager);
   const used = Array.from({ length: space.end }, (_, id) => space.isUsed(id));
 
   for (const page of checkpoints.spacePages()) {
     walk.use(page.page);
-    source.pager.read(page.page, page.checksum);
+    pager.read(page.page, page.checksum);
   }
   if (tree.page !== 0) {
     for (const pages of walk.visit(tree, undefined, undefined)) await yielder.due(pages);
@@ -51,20 +51,20 @@ export async function verifyTree(
   for (let id = 1; id < used.length; id += 1) {
     if (used[id] === walk.seen.has(id)) continue;
     const what = walk.seen.has(id) ? 'in use but marked as free' : 'marked as used but unreachable';
-    throw source.pager.corruption(id, `page ${id} is ${what}`);
+    throw pager.corruption(id, `page ${id} is ${what}`);
   }
   return walk.report();
 }
 
 /** The pages of `tree`, all of which it reads and checks. */
-export function pagesOf(tree: TreeReference, source: PageSource): Iterable<number> {
-  const walk = new Walk(source);
+export function pagesOf(tree: TreeReference, pager: Pager): Iterable<number> {
+  const walk = new Walk(pager);
   if (tree.page !== 0) Array.from(walk.visit(tree, undefined, undefined));
   return walk.seen;
 }
 
 class Walk {
-  readonly #source: PageSource;
+  readonly #pager: Pager;
   readonly seen = new Set<number>();
   #entries = 0;
   #leaves = 0;
@@ -72,12 +72,12 @@ class Walk {
   #overflowPages = 0;
   #leafBytes = 0;
 
-  constructor(source: PageSource) {
-    this.#source = source;
+  constructor(pager: Pager) {
+    this.#pager = pager;
   }
 
   report(): TreeReport {
-    const capacity = this.#leaves * this.#source.pager.file.pageBytes;
+    const capacity = this.#leaves * this.#pager.file.pageBytes;
     return {
       entries: this.#entries,
       leaves: this.#leaves,
@@ -88,7 +88,7 @@ class Walk {
   }
 
   use(id: number): void {
-    if (this.seen.has(id)) throw this.#source.pager.corruption(id, `page ${id} is used twice`);
+    if (this.seen.has(id)) throw this.#pager.corruption(id, `page ${id} is used twice`);
     this.seen.add(id);
   }
 
@@ -101,7 +101,7 @@ class Walk {
     lower: Uint8Array | undefined,
     upper: Uint8Array | undefined,
   ): Generator<number, void> {
-    const { pager } = this.#source;
+    const pager = this.#pager;
     this.use(tree.page);
     const page = new Page(pager.read(tree.page, tree.checksum));
 
@@ -149,7 +149,7 @@ class Walk {
   }
 
   #leaf(page: Page): void {
-    const { pager, decisions } = this.#source;
+    const pager = this.#pager;
     this.#leaves += 1;
     this.#entries += page.count;
     this.#check(page, page.entries === page.count, 'the entry count differs from the cell count');
@@ -164,7 +164,7 @@ class Walk {
       const { first, count } = overflowPages(page.bytes, valueStart, page.bytes.length);
       for (let id = first; id < first + count; id += 1) this.use(id);
       this.#overflowPages += count;
-      readOverflow(page.bytes, valueStart, pager, decisions);
+      readOverflow(page.bytes, valueStart, pager);
     }
     this.#check(
       page,
@@ -174,6 +174,6 @@ class Walk {
   }
 
   #check(page: Page, isRight: boolean, reason: string): void {
-    if (!isRight) throw this.#source.pager.corruption(page.id, `page ${page.id}: ${reason}`);
+    if (!isRight) throw this.#pager.corruption(page.id, `page ${page.id}: ${reason}`);
   }
 }

@@ -18,7 +18,6 @@ import { OVERFLOW, type Page } from '../pages/page.ts';
 import type { Pager } from '../pages/pager.ts';
 import type { TreeReference } from '../pages/tree-reference.ts';
 import type { Meta } from '../persistence/meta.ts';
-import { SAFE_DECISIONS } from '../safety-rules.ts';
 import { type FoundLeaf, findLeaves } from './leaf-search.ts';
 
 /** A subtree holds the keys from `lower` up to, but excluding, `upper`. */
@@ -148,7 +147,7 @@ export class DamagedTree {
     leaf.readCell(index);
     if (leaf.tag !== OVERFLOW) return leaf.bytes.subarray(leaf.valueStart, leaf.valueEnd);
     try {
-      return readOverflow(leaf.bytes, leaf.valueStart, this.#pager, SAFE_DECISIONS);
+      return readOverflow(leaf.bytes, leaf.valueStart, this.#pager);
     } catch (error) {
       this.lost.push({ ...lossOf(error, this.#pager.file.path), gte: key, lte: key });
       return undefined;

@@ -8,7 +8,7 @@ import { longestKey, type ResolvedOptions } from '../options.ts';
 import { type OpenedData, publish, readPages } from '../persistence/data-file.ts';
 import { encodeMeta, type Meta } from '../persistence/meta.ts';
 import { TreeCursor } from '../read/tree-cursor.ts';
-import { hasKey, type PageSource } from '../read/tree-reader.ts';
+import { hasKey } from '../read/tree-reader.ts';
 import { bulkLoad } from '../write/bulk-load.ts';
 import type { Changes } from '../write/changes.ts';
 import { changesOf } from '../write/memtable-changes.ts';
@@ -21,7 +21,6 @@ export class TreeCopy {
   readonly #options: ResolvedOptions;
   readonly #signal: AbortSignal;
   readonly #data: OpenedData;
-  readonly #pages: PageSource;
   readonly #working: WorkingTree;
   readonly #yielder: Yielder;
 
@@ -29,7 +28,6 @@ export class TreeCopy {
     this.#options = options;
     this.#signal = signal;
     this.#data = readPages(draft, empty, options);
-    this.#pages = { pager: this.#data.pager, decisions: options.decisions };
     this.#working = new WorkingTree(this.#data);
     this.#yielder = new Yielder(options.fileSystem.clock);
   }
@@ -39,12 +37,12 @@ export class TreeCopy {
   }
 
   has(key: Uint8Array): boolean {
-    return hasKey(this.#working.tree, key, this.#pages);
+    return hasKey(this.#working.tree, key, this.#data.pager);
   }
 
   /** Yields views of the entries from the key `from` on. */
   *scan(from: Uint8Array = new Uint8Array(0)): Generator<Entry, void> {
-    const cursor = new TreeCursor(this.#working.tree, this.#pages);
+    const cursor = new TreeCursor(this.#working.tree, this.#data.pager);
     try {
       for (cursor.seek(from); cursor.valid; cursor.next()) {
         yield { key: cursor.keyView(), value: cursor.valueView() };

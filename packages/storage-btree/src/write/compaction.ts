@@ -5,14 +5,12 @@
  * round is committed, and its old pages are reclaimed, before the next begins.
  */
 import type { OpenedData } from '../persistence/data-file.ts';
-import type { PageSource } from '../read/tree-reader.ts';
 import { relocate } from './relocation.ts';
 import type { WorkingTree } from './working-tree.ts';
 
 export interface CompactionContext {
   readonly data: OpenedData;
   readonly working: WorkingTree;
-  readonly pages: PageSource;
   checkpoint(): Promise<void>;
   /** Throws if the compaction is aborted or the store is no longer writable. */
   check(): void;
@@ -22,7 +20,7 @@ export interface CompactionContext {
 const SLICE_PAGES = 1024;
 
 export async function compactFile(context: CompactionContext): Promise<void> {
-  const { data, working, pages, checkpoint, check } = context;
+  const { data, working, checkpoint, check } = context;
   const { writer, checkpoints } = data;
   const { space } = writer;
   for (let above = Number.POSITIVE_INFINITY; ; ) {
@@ -36,6 +34,6 @@ export async function compactFile(context: CompactionContext): Promise<void> {
     if (stillAbove === 0 || stillAbove >= above) return;
     above = stillAbove;
     checkpoints.moveChunksAbove(limit);
-    working.replace((tree) => relocate(tree, limit, SLICE_PAGES, pages, writer));
+    working.replace((tree) => relocate(tree, limit, SLICE_PAGES, data.pager, writer));
   }
 }

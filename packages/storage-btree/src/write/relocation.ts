@@ -12,8 +12,8 @@ import { loadNode, release } from '../pages/node-cursor.ts';
 import { overflowPages, readOverflow, writeOverflow } from '../pages/overflow.ts';
 import { CHILD_BYTES, OVERFLOW, type Page } from '../pages/page.ts';
 import type { PageWriter } from '../pages/page-writer.ts';
+import type { Pager } from '../pages/pager.ts';
 import type { TreeReference } from '../pages/tree-reference.ts';
-import type { PageSource } from '../read/tree-reader.ts';
 
 /**
  * Moves up to about `maxPages` pages from above `limit` to free pages, and returns the new tree.
@@ -22,25 +22,25 @@ export function relocate(
   tree: TreeReference,
   limit: number,
   maxPages: number,
-  source: PageSource,
+  pager: Pager,
   writer: PageWriter,
 ): TreeReference {
-  const moved = new Relocation(limit, maxPages, source, writer).move(tree);
+  const moved = new Relocation(limit, maxPages, pager, writer).move(tree);
   writer.flush();
   return moved;
 }
 
 class Relocation {
   readonly #limit: number;
-  readonly #source: PageSource;
+  readonly #pager: Pager;
   readonly #writer: PageWriter;
   /** How many more pages may be moved. */
   #left: number;
 
-  constructor(limit: number, maxPages: number, source: PageSource, writer: PageWriter) {
+  constructor(limit: number, maxPages: number, pager: Pager, writer: PageWriter) {
     this.#limit = limit;
     this.#left = maxPages;
-    this.#source = source;
+    this.#pager = pager;
     this.#writer = writer;
   }
 
@@ -48,7 +48,7 @@ class Relocation {
     const isHigh = tree.page > this.#limit;
     if (tree.page === 0 || !this.#mayMove()) return tree;
     if (tree.level === 0 && !tree.hasOverflow && !isHigh) return tree;
-    const page = loadNode(this.#source.pager, tree.page, tree.checksum, tree.level);
+    const page = loadNode(this.#pager, tree.page, tree.checksum, tree.level);
     try {
       return this.#movePage(tree, page, isHigh);
     } finally {
@@ -90,7 +90,7 @@ class Relocation {
    */
   #moveValues(page: Page): Uint8Array | undefined {
     let bytes: Uint8Array | undefined;
-    const { pager, decisions } = this.#source;
+    const pager = this.#pager;
     const { space, pageBytes } = this.#writer;
     for (let index = 0; page.hasOverflow && index < page.count && this.#mayMove(); index += 1) {
       page.readCell(index);
@@ -98,7 +98,7 @@ class Relocation {
       const { valueStart } = page;
       const { first, count } = overflowPages(page.bytes, valueStart, pageBytes);
       if (first + count - 1 <= this.#limit || !space.hasRunBelow(first, count)) continue;
-      const value = readOverflow(page.bytes, valueStart, pager, decisions);
+      const value = readOverflow(page.bytes, valueStart, pager);
       bytes ??= page.bytes.slice();
       bytes.set(writeOverflow(value, this.#writer), valueStart);
       space.free(first, count);

@@ -9,7 +9,6 @@ import type { TreeReference } from '../../src/pages/tree-reference.ts';
 import { openDataFile } from '../../src/persistence/data-file.ts';
 import { TreeCursor } from '../../src/read/tree-cursor.ts';
 import { verifyTree } from '../../src/read/verify.ts';
-import { SAFE_DECISIONS } from '../../src/safety-rules.ts';
 import { applyChanges } from '../../src/write/apply.ts';
 import { changesOf } from '../../src/write/memtable-changes.ts';
 import { seedsFrom } from '../seeds.ts';
@@ -70,7 +69,7 @@ class Subject {
   async check(): Promise<void> {
     const { pager } = this.#data;
     const found: string[] = [];
-    const cursor = new TreeCursor(this.#tree, { pager, decisions: SAFE_DECISIONS });
+    const cursor = new TreeCursor(this.#tree, pager);
     for (cursor.first(); cursor.valid; cursor.next()) {
       found.push(`${toText(cursor.key())}=${toText(cursor.value())}`);
     }
@@ -81,8 +80,7 @@ class Subject {
 
   #verify(): ReturnType<typeof verifyTree> {
     const { pager, writer, checkpoints } = this.#data;
-    const source = { pager, decisions: SAFE_DECISIONS };
-    return verifyTree(this.#tree, source, writer.space, checkpoints, new Yielder(undefined));
+    return verifyTree(this.#tree, pager, writer.space, checkpoints, new Yielder(undefined));
   }
 }
 

@@ -1,4 +1,4 @@
-/** Adapts the engine, or a mutant of it, to the fault injection of `@ds/sim/engines`. */
+/** Adapts the engine to the fault injection of `@ds/sim/engines`. */
 import { drawInteger, drawOne, type Random, seededRandom } from '@ds/sim';
 import type { Engine } from '@ds/sim/engines';
 import type { Batch, Entry, FileSystem } from '@ds/storage';
@@ -12,16 +12,11 @@ import {
   type ReadOnlyBtreeStore,
   type Transaction,
 } from '../../src/index.ts';
-import { openWithDecisions } from '../../src/open.ts';
-import { SAFE_DECISIONS, type SafetyDecisions } from '../../src/safety-rules.ts';
 import { text, toText } from '../text.ts';
 import { TINY } from '../tiny.ts';
 
-/** A mutation: a replaced safety rule or method, a faulty file system wrapper, or none. */
+/** A bug in the file system under the engine, or in the code that calls it. */
 export interface Plant {
-  readonly decisions?: SafetyDecisions;
-  /** Replaces a method until the next engine opens, and returns the function that restores it. */
-  patch?(): () => void;
   wrap?(fileSystem: FileSystem): FileSystem;
   /** Replaces the engine's normal ways of writing. */
   readonly writers?: Engine<BtreeStore>['writers'];
@@ -55,19 +50,15 @@ const WRITERS: NonNullable<Plant['writers']> = {
   },
 };
 
-let undoPatch: (() => void) | undefined;
-
 export function btreeEngine(plant: Plant = {}): Engine<BtreeStore> {
-  const { patch, wrap, decisions = SAFE_DECISIONS, writers = WRITERS } = plant;
+  const { wrap, writers = WRITERS } = plant;
   return {
-    open: ({ fileSystem, directory, seed }) => {
-      undoPatch?.();
-      undoPatch = patch?.();
-      return openWithDecisions(
-        { ...limitsOf(seed), directory, fileSystem: wrap?.(fileSystem) ?? fileSystem },
-        decisions,
-      );
-    },
+    open: ({ fileSystem, directory, seed }) =>
+      openBtreeStore({
+        ...limitsOf(seed),
+        directory,
+        fileSystem: wrap?.(fileSystem) ?? fileSystem,
+      }),
     fileKind,
     // Some values need overflow pages.
     valueBytes: (random) =>

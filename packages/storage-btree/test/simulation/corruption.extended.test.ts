@@ -3,7 +3,7 @@
  */
 import { corruptEveryByte, type Leaving } from '@ds/sim/engines';
 import { describe, expect, it } from 'vitest';
-import { PLANTS } from '../planted.ts';
+import { BUGS, plant } from '../planted.ts';
 import { btreeEngine } from './btree-engine.ts';
 
 const engine = btreeEngine();
@@ -30,7 +30,7 @@ describe('a flipped bit in any byte', () => {
   }
 
   it('is served as data where checksums are ignored (planted)', async () => {
-    const planted = btreeEngine(PLANTS['checksums are not compared']);
+    const { planted } = await plant(BUGS['checksums are not compared']!);
     const inPages = (kind: string, position: number): boolean =>
       kind === 'data' && position >= 2 * HEAD_BYTES;
     await expect(corruptEveryByte(planted, 'flipped bit', { takes: inPages })).rejects.toThrow();

@@ -1,10 +1,10 @@
 // @boundaries-ignore one suite for all engines of the repository
 import { describePlanted } from '../../../sim/test/engine-suites/faults.ts';
-import { PLANTS, plantedEngine } from '../planted.ts';
+import { BUGS, plant } from '../planted.ts';
 
-const bugs = Object.entries(PLANTS).map(([name, plant]) => [name, plantedEngine(plant)] as const);
+const engineBugs = { bugs: BUGS, plant };
 
-describePlanted(Object.fromEntries(bugs), {
+describePlanted(engineBugs, {
   'the meta page is written before the pages are durable': 6,
   'the meta page is written before its log is durable': 1,
   'a page is overwritten while a reader needs it': 1,

@@ -11,9 +11,8 @@ import type { TreeReference } from '../../src/pages/tree-reference.ts';
 import { openDataFileToRead } from '../../src/persistence/data-file.ts';
 import { BufferedCursor } from '../../src/read/buffered-cursor.ts';
 import { TreeCursor } from '../../src/read/tree-cursor.ts';
-import { getValue, type PageSource } from '../../src/read/tree-reader.ts';
+import { getValue } from '../../src/read/tree-reader.ts';
 import type { EntryCursor } from '../../src/read/view.ts';
-import { SAFE_DECISIONS } from '../../src/safety-rules.ts';
 import { text } from '../text.ts';
 
 const ENTRIES = 1200;
@@ -36,7 +35,7 @@ class ForgetfulPager extends Pager {
 
 interface Opened {
   readonly tree: TreeReference;
-  readonly pages: PageSource;
+  readonly pager: Pager;
 }
 
 async function open(Kind: typeof Pager): Promise<Opened> {
@@ -54,9 +53,8 @@ async function open(Kind: typeof Pager): Promise<Opened> {
   );
   await store.close();
   const { meta, pager } = openDataFileToRead(resolveOptions(options));
-  const decisions = SAFE_DECISIONS;
-  const own = new Kind(pager.file, CACHED_PAGES * PAGE_BYTES, decisions);
-  return { tree: meta.root, pages: { pager: own, decisions } };
+  const own = new Kind(pager.file, CACHED_PAGES * PAGE_BYTES);
+  return { tree: meta.root, pager: own };
 }
 
 /**
@@ -64,13 +62,13 @@ async function open(Kind: typeof Pager): Promise<Opened> {
  * the cursor is on a page and just after it has left. Returns the number of incorrect views.
  */
 function wrongViews(
-  cursorIn: (tree: TreeReference, pages: PageSource) => EntryCursor,
+  cursorIn: (tree: TreeReference, pager: Pager) => EntryCursor,
   opened: Opened,
   isReverse: boolean,
 ): number {
   let wrong = 0;
   for (let first = 0; first < STEPS_BETWEEN_READS; first += 1) {
-    wrong += wrongViewsReadingFrom(first, cursorIn(opened.tree, opened.pages), opened, isReverse);
+    wrong += wrongViewsReadingFrom(first, cursorIn(opened.tree, opened.pager), opened, isReverse);
   }
   return wrong;
 }
@@ -78,7 +76,7 @@ function wrongViews(
 function wrongViewsReadingFrom(
   first: number,
   cursor: EntryCursor,
-  { tree, pages }: Opened,
+  { tree, pager }: Opened,
   isReverse: boolean,
 ): number {
   const decoder = new TextDecoder();
@@ -90,7 +88,7 @@ function wrongViewsReadingFrom(
     const number = isReverse ? ENTRIES - 1 - seen : seen;
     const view = cursor.valueView();
     for (let i = 1; i <= 5 && seen % STEPS_BETWEEN_READS === first; i += 1) {
-      getValue(tree, keyOf((number + i * 97) % ENTRIES), pages);
+      getValue(tree, keyOf((number + i * 97) % ENTRIES), pager);
     }
     if (decoder.decode(view) !== valueText(number)) wrong += 1;
     seen += 1;
@@ -102,9 +100,9 @@ function wrongViewsReadingFrom(
 }
 
 /** A merging cursor, as a range uses when the write buffer is not empty. */
-function merged(tree: TreeReference, pages: PageSource): BufferedCursor {
+function merged(tree: TreeReference, pager: Pager): BufferedCursor {
   const [sequence, gaps] = [Number.MAX_SAFE_INTEGER, new DeletedRangeCache(0)];
-  return new BufferedCursor({ tree, memtables: [], sequence, gaps }, pages);
+  return new BufferedCursor({ tree, memtables: [], sequence, gaps }, pager);
 }
 
 describe('the page under a cursor', () => {
@@ -113,7 +111,7 @@ describe('the page under a cursor', () => {
 
     it(`stays intact when it is evicted, ${way}`, async () => {
       const opened = await open(Pager);
-      const inTree = (tree: TreeReference, pages: PageSource) => new TreeCursor(tree, pages);
+      const inTree = (tree: TreeReference, pager: Pager) => new TreeCursor(tree, pager);
       expect(wrongViews(inTree, opened, isReverse)).toBe(0);
       expect(wrongViews(merged, opened, isReverse)).toBe(0);
     });
@@ -134,11 +132,11 @@ describe('the page under a cursor', () => {
 
 describe('evicted pages', () => {
   it('are recycled, so a long range allocates no pages', async () => {
-    const { tree, pages } = await open(Pager);
-    const allocate = vi.spyOn(pages.pager.arena, 'allocate');
-    const cursor = new TreeCursor(tree, pages);
+    const { tree, pager } = await open(Pager);
+    const allocate = vi.spyOn(pager.arena, 'allocate');
+    const cursor = new TreeCursor(tree, pager);
     for (cursor.first(); cursor.valid; ) cursor.next();
-    expect(pages.pager.reads).toBeGreaterThan(30);
+    expect(pager.reads).toBeGreaterThan(30);
     expect(allocate.mock.calls.length).toBeLessThan(CACHED_PAGES + 5);
   });
 
@@ -164,11 +162,11 @@ describe('evicted pages', () => {
   });
 
   it('get buffers of their own once abandoned cursors pin the whole arena', async () => {
-    const { tree, pages } = await open(Pager);
-    for (let n = 0; n < 100; n += 1) new TreeCursor(tree, pages).seek(keyOf((n * 97) % ENTRIES));
-    expect(pages.pager.arena.allocate()).toBeUndefined();
+    const { tree, pager } = await open(Pager);
+    for (let n = 0; n < 100; n += 1) new TreeCursor(tree, pager).seek(keyOf((n * 97) % ENTRIES));
+    expect(pager.arena.allocate()).toBeUndefined();
     for (let n = 0; n < ENTRIES; n += 7) {
-      expect(getValue(tree, keyOf(n), pages)).toEqual(text(valueText(n)));
+      expect(getValue(tree, keyOf(n), pager)).toEqual(text(valueText(n)));
     }
   });
 });

@@ -1,15 +1,12 @@
-/** Adapts the engine, or a mutant of it, to the fault injection tests of `@ds/sim/engines`. */
+/** Adapts the engine to the fault injection tests of `@ds/sim/engines`. */
 import { drawOne, seededRandom } from '@ds/sim';
 import type { Engine } from '@ds/sim/engines';
 import type { FileSystem } from '@ds/storage';
-import type { HashStore, HashStoreOptions } from '../../src/index.ts';
-import { openWithDecisions } from '../../src/open.ts';
-import { SAFE_DECISIONS, type SafetyDecisions } from '../../src/safety-rules.ts';
+import { type HashStore, type HashStoreOptions, openHashStore } from '../../src/index.ts';
 import { TINY } from '../tiny.ts';
 
-/** A mutation: a replaced safety rule, a faulty file system, or none. */
+/** A bug in the file system under the engine. */
 export interface Plant {
-  readonly decisions?: Partial<SafetyDecisions>;
   wrap?(fileSystem: FileSystem): FileSystem;
 }
 
@@ -24,13 +21,10 @@ function limitsOf(seed: number): Partial<HashStoreOptions> {
   };
 }
 
-export function hashEngine({ wrap, decisions }: Plant = {}): Engine<HashStore> {
+export function hashEngine({ wrap }: Plant = {}): Engine<HashStore> {
   return {
     open: ({ fileSystem, directory, seed }) =>
-      openWithDecisions(
-        { ...limitsOf(seed), directory, fileSystem: wrap?.(fileSystem) ?? fileSystem },
-        { ...SAFE_DECISIONS, ...decisions },
-      ),
+      openHashStore({ ...limitsOf(seed), directory, fileSystem: wrap?.(fileSystem) ?? fileSystem }),
     fileKind,
     verify: (store) => store.verify(),
     actions: { compact: { afterSnapshot: true, run: (store) => store.compact() } },

@@ -1,8 +1,10 @@
 // @boundaries-ignore one suite for all engines of the repository
 import { describePlanted } from '../../../sim/test/engine-suites/faults.ts';
-import { BUGS } from '../planted.ts';
+import { BUGS, plant } from '../planted.ts';
 
-describePlanted(BUGS, {
+const engineBugs = { bugs: BUGS, plant };
+
+describePlanted(engineBugs, {
   'the directory is never synced': 1,
   'checksums are not compared': 1,
   'a write is acknowledged before its sync': 4,

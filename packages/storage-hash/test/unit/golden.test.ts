@@ -12,7 +12,6 @@ import { readHintFile } from '../../src/hints.ts';
 import { openHashStore } from '../../src/index.ts';
 import { readManifest } from '../../src/manifest.ts';
 import { withDefaults } from '../../src/options.ts';
-import { SAFE_DECISIONS as decisions } from '../../src/safety-rules.ts';
 import { text, toText } from '../text.ts';
 
 const FOLDER = new URL('../golden/v1/', import.meta.url);
@@ -45,8 +44,8 @@ it.each([true, false])('opens the files of version 1 (with hint files: %s)', asy
 
 it('decodes the hint files of version 1, which opening would silently do without', () => {
   const fileSystem = goldenFiles(() => true);
-  const { storeId } = readManifest(fileSystem, 'd', decisions);
-  const options = { ...withDefaults({ ...SMALL, fileSystem }), decisions, storeId };
+  const { storeId } = readManifest(fileSystem, 'd');
+  const options = { ...withDefaults({ ...SMALL, fileSystem }), storeId };
   expect(readHintFile(1, options)?.file).toMatchObject({ number: 1, firstSequence: 1 });
 });
 

@@ -14,7 +14,7 @@ import { RunCursor } from '../table/run-cursor.ts';
 import type { TableSet } from '../table/table-cache.ts';
 import type { TableFacts, TableFile } from '../table/table-file.ts';
 import { tablesLoop } from './loop-inputs.ts';
-import { Retention, type RetentionDecisions } from './retention.ts';
+import { Retention } from './retention.ts';
 import { TableOutput, type Written } from './table-output.ts';
 
 /** Layout of the output tables: a `TableShape` that refers to its codec by id. */
@@ -67,7 +67,6 @@ export interface CompactionJob {
 export interface JobContext {
   readonly fileSystem: FileSystem;
   readonly tables: TableSet;
-  readonly decisions: RetentionDecisions;
   readonly sliceBytes: number;
   /** Codecs available for compressing the output. */
   readonly codecs: readonly BlockCodec[];
@@ -85,7 +84,7 @@ export async function runCompactionJob(
   job: CompactionJob,
   context: JobContext,
 ): Promise<Written | undefined> {
-  const { fileSystem, tables, decisions, sliceBytes, fileOf, onSlice } = context;
+  const { fileSystem, tables, sliceBytes, fileOf, onSlice } = context;
   const { codec, ...layout } = job.shape;
   const compression = [...context.codecs, SNAPPY].find(({ id }) => id === codec);
   if (codec !== STORED && compression === undefined) {
@@ -99,7 +98,6 @@ export async function runCompactionJob(
   const shape = { ...layout, compression, kernel: tables.kernel };
   const retention = new Retention({
     snapshots,
-    decisions,
     fragments: mergeFragments(withRanges.map((table) => tables.reader(table).tombstones())),
     nothingBelow: (extent) => !unionOverlaps(job.beneath, extent),
   });

@@ -17,18 +17,6 @@ import type { TableFacts } from '../table/table-file.ts';
 import { type CompactionJob, jobEntries } from './compaction-job.ts';
 import type { Written } from './table-output.ts';
 
-/** Safety rules for accepting a compactor's results. */
-export interface JobDecisions {
-  /** Whether a job id or table number reported by a compactor belongs to `job`. */
-  isOfJob(number: number, job: CompactionJob): boolean;
-  /** Resolves with the output tables of `job`, or rejects if the result is invalid. */
-  checkResult(
-    job: CompactionJob,
-    written: Written,
-    tables: TableSet,
-  ): Promise<readonly TableFacts[]>;
-}
-
 /**
  * Resolves with the output tables of `job`, or rejects with the reason why the result is invalid.
  */

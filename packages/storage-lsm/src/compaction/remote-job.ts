@@ -5,7 +5,7 @@
  * Invariant: a job settles once. Later events, and events of other jobs, are ignored.
  */
 import { type CompactionJob, jobEntries } from './compaction-job.ts';
-import type { JobDecisions } from './compaction-result.ts';
+import { isOfJob } from './compaction-result.ts';
 import type { Compactor, CompactorEvent } from './compactor.ts';
 import type { Written } from './table-output.ts';
 
@@ -16,7 +16,6 @@ export type JobOutcome =
 export interface RemoteJobOptions {
   readonly compactor: Compactor;
   readonly timeoutMs: number;
-  readonly decisions: Pick<JobDecisions, 'isOfJob'>;
   onProgress(): void;
   /** Called once. */
   onSettled(outcome: JobOutcome): void;
@@ -54,7 +53,8 @@ export class RemoteJob {
   }
 
   onEvent(event: CompactorEvent): void {
-    if (this.#isSettled || !this.#options.decisions.isOfJob(event.job, this.#job)) return;
+    // A job that was cancelled earlier may still report, and its tables are not this job's result.
+    if (this.#isSettled || !isOfJob(event.job, this.#job)) return;
     if (event.type === 'done') this.#settle({ type: 'done', written: event });
     else if (event.type === 'failed') this.#settle({ type: 'failed', reason: event.reason });
     else if (event.entriesRead > this.#entriesRead && event.entriesRead <= this.entries) {

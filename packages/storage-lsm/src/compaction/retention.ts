@@ -17,24 +17,9 @@ import {
 } from '@ds/storage/engine';
 import type { KeyExtent } from '../table/key-range.ts';
 
-export interface RetentionDecisions {
-  /** Whether a compaction may drop a point tombstone. */
-  mayDropTombstone(facts: TombstoneFacts): boolean;
-  /** Whether a compaction may drop a range tombstone. */
-  mayDropRangeTombstone(facts: TombstoneFacts): boolean;
-}
-
-export interface TombstoneFacts {
-  /** Every snapshot is at least as new as the tombstone. */
-  readonly seenByAllSnapshots: boolean;
-  /** No table below the output level overlaps the tombstone. */
-  readonly nothingBelow: boolean;
-}
-
 export interface RetentionOptions {
   /** Sequence numbers of the open snapshots, ascending. */
   readonly snapshots: readonly number[];
-  readonly decisions: RetentionDecisions;
   /** All range tombstones of the input. */
   readonly fragments: readonly TombstoneFragment[];
   /** Whether no table below the output level overlaps `extent`. Called only for tombstones. */
@@ -64,12 +49,13 @@ export class Retention {
     return !this.mayDropTombstone(key, stripe === 0);
   }
 
+  /**
+   * A snapshot older than the tombstone keeps the deleted value alive, and so may a deeper level.
+   * Without the tombstone, that value would reappear.
+   */
   mayDropTombstone(key: Uint8Array, seenByAllSnapshots: boolean): boolean {
-    const { decisions, nothingBelow } = this.#options;
-    return decisions.mayDropTombstone({
-      seenByAllSnapshots,
-      nothingBelow: nothingBelow({ smallest: key, largest: key, openEnd: false }),
-    });
+    const extent = { smallest: key, largest: key, openEnd: false };
+    return seenByAllSnapshots && this.#options.nothingBelow(extent);
   }
 
   /**
@@ -77,17 +63,15 @@ export class Retention {
    * snapshot or to hide older data.
    */
   *keptFragments(): Generator<TombstoneFragment> {
-    const { fragments, decisions, nothingBelow } = this.#options;
+    const { fragments, nothingBelow } = this.#options;
     for (const { start, end, sequences } of fragments) {
       const extent = { smallest: start, largest: end, openEnd: true };
       const kept = sequences.filter((sequence, i) => {
         const stripe = this.#stripeOf(sequence);
         if (i > 0 && this.#stripeOf(sequences[i - 1]!) === stripe) return false;
-        const seenByAllSnapshots = stripe === 0;
-        return !decisions.mayDropRangeTombstone({
-          seenByAllSnapshots,
-          nothingBelow: nothingBelow(extent),
-        });
+        // As for a point tombstone, an older snapshot or a deeper level may hold what it deletes.
+        const mayDrop = stripe === 0 && nothingBelow(extent);
+        return !mayDrop;
       });
       if (kept.length > 0) yield { start, end, sequences: kept };
     }

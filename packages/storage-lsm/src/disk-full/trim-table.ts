@@ -52,7 +52,7 @@ export async function trimTable(
   context: TrimmingContext,
 ): Promise<readonly TableFacts[] | undefined> {
   const { options, tables, snapshots, newFileNumber, onSlice } = context;
-  const { fileSystem, directory, mergeSliceBytes: sliceBytes, decisions } = options;
+  const { fileSystem, directory, mergeSliceBytes: sliceBytes } = options;
   const own = new RunCursor([table], tables, { scan: true });
   own.first();
   const others = above.map((each) => new RunCursor([each], tables));
@@ -62,7 +62,6 @@ export async function trimTable(
   const withRanges = [table, ...above].filter(({ facts }) => facts.rangeTombstones > 0);
   const retention = new Retention({
     snapshots,
-    decisions,
     fragments: mergeFragments(withRanges.map(fragmentsOf)),
     // Deeper levels may hold older versions of the deleted keys.
     nothingBelow: () => false,

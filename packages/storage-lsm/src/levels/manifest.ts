@@ -13,12 +13,11 @@ import {
   decodeFileHeader,
   encodeFileHeader,
   type FileHeader,
-  type LogDecisions,
   type LogRecord,
   RECORD_HEADER_BYTES,
   readWholeFile,
   runToCompletion,
-  scanLogInSlices,
+  scanRecordsInSlices,
   sealRecord,
 } from '@ds/storage/engine';
 import { CURRENT_FORMAT, MANIFEST_FORMAT } from '../files/file-formats.ts';
@@ -78,13 +77,11 @@ export class Manifest {
   }
 
   /** Reopens the current manifest for appending after its last edit. */
-  static resume(place: ManifestLocation, number: number, decisions: LogDecisions): Manifest {
+  static resume(place: ManifestLocation, number: number): Manifest {
     const path = `${place.directory}/${manifestName(number)}`;
     const bytes = readWholeFile(place.fileSystem, path);
     const whole = Number.POSITIVE_INFINITY;
-    const { edits, endOffset } = runToCompletion(
-      decodeManifest(bytes, place, number, decisions, whole),
-    );
+    const { edits, endOffset } = runToCompletion(decodeManifest(bytes, place, number, whole));
     const file = place.fileSystem.open(path, { mode: 'write' });
     // Zero the torn tail left by a crash, so that it cannot be read as a later edit.
     file.write(endOffset, new Uint8Array(bytes.length - endOffset));
@@ -165,25 +162,16 @@ async function nameCurrent(
 }
 
 /** Reads `lsm-current`: the current manifest's number and the store id. @throws {StorageError} */
-export function readCurrent(
-  fileSystem: FileSystem,
-  directory: string,
-  decisions: LogDecisions,
-): FileHeader {
+export function readCurrent(fileSystem: FileSystem, directory: string): FileHeader {
   const path = `${directory}/${CURRENT_NAME}`;
   const bytes = readWholeFile(fileSystem, path);
-  return decodeFileHeader(bytes, { format: CURRENT_FORMAT, path }, decisions);
+  return decodeFileHeader(bytes, { format: CURRENT_FORMAT, path });
 }
 
 /** Reads the edits of a manifest. @throws {StorageError} if a synced edit is corrupt */
-export function readManifest(
-  place: ReadLocation,
-  number: number,
-  decisions: LogDecisions,
-): VersionEdit[] {
+export function readManifest(place: ReadLocation, number: number): VersionEdit[] {
   const bytes = readWholeFile(place.fileSystem, `${place.directory}/${manifestName(number)}`);
-  return runToCompletion(decodeManifest(bytes, place, number, decisions, Number.POSITIVE_INFINITY))
-    .edits;
+  return runToCompletion(decodeManifest(bytes, place, number, Number.POSITIVE_INFINITY)).edits;
 }
 
 /** Decodes the edits of a manifest, yielding after every `sliceBytes`. */
@@ -191,17 +179,16 @@ export function* decodeManifest(
   bytes: Uint8Array,
   { directory, storeId }: ReadLocation,
   number: number,
-  decisions: LogDecisions,
   sliceBytes: number,
 ): Generator<void, { readonly edits: VersionEdit[]; readonly endOffset: number }> {
   const path = `${directory}/${manifestName(number)}`;
-  decodeFileHeader(bytes, { format: MANIFEST_FORMAT, number, path, storeId }, decisions);
+  decodeFileHeader(bytes, { format: MANIFEST_FORMAT, number, path, storeId });
   const edits: VersionEdit[] = [];
   const onEdit = ({ payloadStart, payloadEnd }: LogRecord): number => {
     edits.push(decodeEdit(bytes, payloadStart, payloadEnd, path));
     return 1;
   };
-  const scan = yield* scanLogInSlices(bytes, number, 1, decisions, onEdit, sliceBytes);
+  const scan = yield* scanRecordsInSlices(bytes, number, 1, onEdit, sliceBytes);
   // The first edit was durable before `lsm-current` pointed here, so it must exist.
   if (scan.syncedSequence >= scan.nextSequence || edits.length === 0) {
     throw corrupt(path, scan.endOffset, 'a synced edit is incomplete or fails its checksum');

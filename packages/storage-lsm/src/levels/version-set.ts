@@ -5,7 +5,6 @@
  * when no pinned version references it, and so never while the durable manifest does.
  */
 import { type FileSystem, isResourceExhausted } from '@ds/storage';
-import type { LogDecisions } from '@ds/storage/engine';
 import { ignoreResourceExhaustion } from '@ds/storage/engine';
 import { manifestName, tableName } from '../files/file-names.ts';
 import type { TableSet } from '../table/table-cache.ts';
@@ -108,8 +107,8 @@ export class VersionSet {
   }
 
   /** Reopens the existing manifest, for when the disk is too full to write a new one. */
-  resumeManifest(number: number, decisions: LogDecisions): void {
-    this.#manifest = Manifest.resume(this.#options, number, decisions);
+  resumeManifest(number: number): void {
+    this.#manifest = Manifest.resume(this.#options, number);
     this.#manifestStartBytes = this.#manifest.bytes;
   }
 

@@ -13,7 +13,7 @@ import {
   Memtable,
   readWholeFile,
   replayBatch,
-  scanLog,
+  scanRecords,
   type TombstoneFragment,
 } from '@ds/storage/engine';
 import type { BlockCodec } from '../block/block-codec.ts';
@@ -21,7 +21,6 @@ import { LOG_FORMAT } from '../files/file-formats.ts';
 import { CURRENT_NAME, logName, parseFileName, tableName } from '../files/file-names.ts';
 import { readCurrent, readManifest } from '../levels/manifest.ts';
 import { Version } from '../levels/version.ts';
-import { SAFE_DECISIONS } from '../safety-rules.ts';
 import { RunCursor } from '../table/run-cursor.ts';
 import { TableSet } from '../table/table-cache.ts';
 import type { TableFacts, TableFile } from '../table/table-file.ts';
@@ -66,7 +65,6 @@ export function* inspect({
     directory,
     codecs,
     compression: undefined,
-    decisions: SAFE_DECISIONS,
     maxOpenTables: 1,
     blockCacheBytes: 0,
   });
@@ -99,8 +97,8 @@ function* described<T>(lines: Generator<string, T>): Generator<string, T | undef
 }
 
 function* inspectManifest({ fileSystem, directory }: Context): Generator<string, Version> {
-  const { number } = readCurrent(fileSystem, directory, SAFE_DECISIONS);
-  const edits = readManifest({ fileSystem, directory }, number, SAFE_DECISIONS);
+  const { number } = readCurrent(fileSystem, directory);
+  const edits = readManifest({ fileSystem, directory }, number);
   yield `${CURRENT_NAME} names manifest ${number}, which has ${edits.length} edits`;
   let version = Version.empty();
   for (const edit of edits) version = version.apply(edit);
@@ -121,11 +119,11 @@ function* inspectLog(context: Context, number: number): Generator<string, void> 
   const bytes = readWholeFile(context.fileSystem, path);
   yield `${logName(number)}: ${bytes.length} bytes`;
   const of = { format: LOG_FORMAT, number, path };
-  const { firstSequence } = decodeFileHeader(bytes, of, SAFE_DECISIONS);
+  const { firstSequence } = decodeFileHeader(bytes, of);
 
   const memtable = new Memtable(firstSequence, bytes.length);
   let records = 0;
-  const scan = scanLog(bytes, number, firstSequence, SAFE_DECISIONS, (record) => {
+  const scan = scanRecords(bytes, number, firstSequence, (record) => {
     records += 1;
     const payload = { start: record.payloadStart, end: record.payloadEnd, path };
     return replayBatch(bytes, payload, record.firstSequence, memtable);

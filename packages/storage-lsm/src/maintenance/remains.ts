@@ -19,7 +19,7 @@ import {
   Memtable,
   readWholeFile,
   replayBatch,
-  scanLog,
+  scanRecords,
   type TombstoneFragment,
 } from '@ds/storage/engine';
 import { BlockCursor } from '../block/block-cursor.ts';
@@ -53,7 +53,7 @@ type ManifestState = ReturnType<typeof foldEdits>;
 
 /** @throws {StorageError} `STORAGE_NOT_FOUND` if the directory has neither tables nor logs */
 export function readRemains(options: Settings, tables: TableSet): Remains {
-  const { fileSystem, directory, decisions } = options;
+  const { fileSystem, directory } = options;
   const files = fileSystem.list(directory).map(parseFileName);
   const numbersOf = (kind: 'log' | 'table'): number[] =>
     files.flatMap((file) => (file?.kind === kind ? [file.number] : [])).sort((a, b) => a - b);
@@ -65,8 +65,8 @@ export function readRemains(options: Settings, tables: TableSet): Remains {
   const remains: Remains = { cursors: [], fragments: [], lost: [], warnings: [] };
   let manifest: ManifestState | undefined;
   try {
-    const { number, storeId } = readCurrent(fileSystem, directory, decisions);
-    const state = foldEdits(readManifest({ fileSystem, directory, storeId }, number, decisions));
+    const { number, storeId } = readCurrent(fileSystem, directory);
+    const state = foldEdits(readManifest({ fileSystem, directory, storeId }, number));
     if (isOutdated(state, numbersOf('table'), numbersOf('log'))) {
       throw corrupt(`${directory}/${manifestName(number)}`, 0, 'it does not match the files');
     }
@@ -122,7 +122,7 @@ function readTable(
 function readLogs(
   numbers: readonly number[],
   manifest: ManifestState | undefined,
-  { fileSystem, directory, decisions, memtableBytes }: Settings,
+  { fileSystem, directory, memtableBytes }: Settings,
   { cursors, fragments, lost, warnings }: Remains,
 ): void {
   const { logNumber = 0, flushedSequence = 0, syncedSequence = 0 } = manifest ?? {};
@@ -135,9 +135,9 @@ function readLogs(
     try {
       const bytes = readWholeFile(fileSystem, path);
       const expected = { format: LOG_FORMAT, number, path };
-      const { firstSequence } = decodeFileHeader(bytes, expected, decisions);
+      const { firstSequence } = decodeFileHeader(bytes, expected);
       const memtable = new Memtable(firstSequence, memtableBytes);
-      const scan = scanLog(bytes, number, firstSequence, decisions, (record) => {
+      const scan = scanRecords(bytes, number, firstSequence, (record) => {
         const payload = { start: record.payloadStart, end: record.payloadEnd, path };
         return replayBatch(bytes, payload, record.firstSequence, memtable);
       });
@@ -162,7 +162,7 @@ function readLogs(
     const reason = 'a synced record is incomplete or fails its checksum';
     lost.push(lossOf(corrupt(path, end.offset, reason), path));
   } else {
-    const log = { fileSystem, directory, decisions, format: LOG_FORMAT };
+    const log = { fileSystem, directory, format: LOG_FORMAT };
     examineLogTail(numbers, { ...end, nextSequence: next }, log, { lost, warnings });
   }
 }

@@ -11,10 +11,9 @@ import {
   ByteReader,
   corrupt,
   decodeFileHeader,
-  type LogDecisions,
   type LogRecord,
   readWholeFile,
-  scanLogInSlices,
+  scanRecordsInSlices,
 } from '@ds/storage/engine';
 import { BlockSpace } from '../block/block-space.ts';
 import { LOG_FORMAT } from '../files/file-formats.ts';
@@ -58,7 +57,6 @@ export interface VerifySource {
   readonly fileSystem: FileSystem;
   readonly directory: string;
   readonly storeId: number;
-  readonly decisions: LogDecisions;
   readonly tables: TableSet;
   readonly levels: readonly (readonly TableFile[])[];
   /** The manifests that `lsm-current` may point to. */
@@ -80,7 +78,7 @@ export async function verifyFiles(
   source: VerifySource,
   { onProgress, signal }: VerifyOptions = {},
 ): Promise<VerifyReport> {
-  const { fileSystem, directory, decisions } = source;
+  const { fileSystem, directory } = source;
   let files = 0;
   let bytes = 0;
   const pause = async (path: string): Promise<void> => {
@@ -102,7 +100,7 @@ export async function verifyFiles(
   // are mutually consistent.
   const [named, manifest] = readNamedManifest(source);
   files += 1;
-  const edits = decodeManifest(manifest, source, named, decisions, LOG_SLICE_BYTES);
+  const edits = decodeManifest(manifest, source, named, LOG_SLICE_BYTES);
   await inSlices(directory, edits);
   bytes += manifest.length;
   files += 1;
@@ -142,10 +140,9 @@ export async function verifyFiles(
 function readNamedManifest({
   fileSystem,
   directory,
-  decisions,
   manifestNumbers,
 }: VerifySource): [number, Uint8Array] {
-  const { number: named } = readCurrent(fileSystem, directory, decisions);
+  const { number: named } = readCurrent(fileSystem, directory);
   if (!manifestNumbers.includes(named)) {
     const path = `${directory}/${CURRENT_NAME}`;
     throw corrupt(path, 12, `it points to manifest ${named} instead of ${manifestNumbers[0]}`);
@@ -154,15 +151,14 @@ function readNamedManifest({
 }
 
 function* verifyLog(
-  { fileSystem, storeId, decisions }: VerifySource,
+  { fileSystem, storeId }: VerifySource,
   { path, number, offset }: VerifySource['logs'][number],
 ): Generator<void, number> {
   const bytes = readWholeFile(fileSystem, path).subarray(0, offset);
   const of = { format: LOG_FORMAT, number, path, storeId };
-  const { firstSequence } = decodeFileHeader(bytes, of, decisions);
+  const { firstSequence } = decodeFileHeader(bytes, of);
   const onRecord = ({ payloadStart }: LogRecord): number => operationsAt(bytes, payloadStart, path);
-  const rest = [decisions, onRecord, LOG_SLICE_BYTES] as const;
-  const scan = yield* scanLogInSlices(bytes, number, firstSequence, ...rest);
+  const scan = yield* scanRecordsInSlices(bytes, number, firstSequence, onRecord, LOG_SLICE_BYTES);
   if (scan.syncedSequence >= scan.nextSequence || (offset ?? scan.endOffset) !== scan.endOffset) {
     throw corrupt(path, scan.endOffset, 'a record is incomplete or fails its checksum');
   }

@@ -5,7 +5,6 @@
  * `reader` each time. That is free while the table is open.
  */
 import { type File, type FileSystem, isResourceExhausted } from '@ds/storage';
-import type { LogDecisions } from '@ds/storage/engine';
 import { BlockCache, sharedBlockCache } from '../block/block-cache.ts';
 import { type BlockCodec, codecsByNumber } from '../block/block-codec.ts';
 import { tableName } from '../files/file-names.ts';
@@ -27,7 +26,6 @@ export interface TableSetOptions {
   readonly kernel?: Kernel;
   readonly compression: BlockCodec | undefined;
   readonly codecs: readonly BlockCodec[];
-  readonly decisions: LogDecisions;
 }
 
 export class TableSet {
@@ -50,7 +48,6 @@ export class TableSet {
           : new BlockCache(options.blockCacheBytes),
       kernel,
       codecs: codecsByNumber(compression ? [compression, ...codecs] : codecs),
-      decisions: options.decisions,
       statistics: this.statistics,
     };
   }

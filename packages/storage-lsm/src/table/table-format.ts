@@ -17,15 +17,7 @@
  * at or after every key of its block and before every key of the next.
  */
 import { crc32, type File, StorageError } from '@ds/storage';
-import {
-  checkMagic,
-  corrupt,
-  getU32,
-  getU64,
-  type LogDecisions,
-  setU32,
-  setU64,
-} from '@ds/storage/engine';
+import { checkMagic, corrupt, getU32, getU64, setU32, setU64 } from '@ds/storage/engine';
 import { STORED } from '../block/block-codec.ts';
 import { inWords, type Words } from '../block/xxhash32.ts';
 import { TABLE_FORMAT } from '../files/file-formats.ts';
@@ -69,21 +61,10 @@ export function checksumOf(
   return kernel.checksum(memory, start, start + length + 1, offset | 0);
 }
 
-/** What it takes to verify a part. */
-export interface Verifier {
-  readonly decisions: LogDecisions;
-  readonly kernel: Kernel;
-}
-
 /** Whether the part that begins at `start` of `memory` matches the checksum in its trailer. */
-export function isIntact(
-  memory: Words,
-  start: number,
-  extent: Extent,
-  { decisions, kernel }: Verifier,
-): boolean {
+export function isIntact(memory: Words, start: number, extent: Extent, kernel: Kernel): boolean {
   const stored = getU32(memory.bytes, start + extent.length + 1);
-  return decisions.checksumMatches(stored, checksumOf(memory, start, extent, kernel));
+  return stored === checksumOf(memory, start, extent, kernel);
 }
 
 /**
@@ -95,13 +76,13 @@ export function checkTrailer(
   start: number,
   extent: Extent,
   path: string,
-  verifier: Verifier,
+  kernel: Kernel,
 ): number {
   const codecAt = start + extent.length;
   if (codecAt + TRAILER_BYTES > memory.bytes.length) {
     throw corrupt(path, extent.offset, 'the file ends inside a block');
   }
-  if (!isIntact(memory, start, extent, verifier)) {
+  if (!isIntact(memory, start, extent, kernel)) {
     throw corrupt(path, extent.offset, 'a block does not match its checksum');
   }
   return memory.bytes[codecAt]!;
@@ -112,13 +93,13 @@ export function checkTrailer(
  * trailer.
  * @throws {StorageError} `STORAGE_CORRUPT`, or `STORAGE_FORMAT` if it is compressed
  */
-export function readPart(file: File, extent: Extent, decisions: LogDecisions): Uint8Array {
+export function readPart(file: File, extent: Extent): Uint8Array {
   const { path } = file;
   const { offset, length } = extent;
   const memory = inWords(new Uint8Array(length + TRAILER_BYTES));
   const read = file.read(offset, memory.bytes);
   if (read < memory.bytes.length) throw corrupt(path, offset + read, 'the file is truncated');
-  const codec = checkTrailer(memory, 0, extent, path, { decisions, kernel: JAVASCRIPT_KERNEL });
+  const codec = checkTrailer(memory, 0, extent, path, JAVASCRIPT_KERNEL);
   if (codec !== STORED) {
     throw new StorageError('STORAGE_FORMAT', `${path} uses codec ${codec}`, { path, offset });
   }
@@ -139,15 +120,14 @@ export function encodeFooter({ filter, index, properties }: Footer, offset: numb
 }
 
 /** @throws {StorageError} `STORAGE_CORRUPT`, `STORAGE_FORMAT` */
-export function readFooter(file: File, fileBytes: number, decisions: LogDecisions): Footer {
+export function readFooter(file: File, fileBytes: number): Footer {
   const offset = fileBytes - FOOTER_BYTES;
   const bytes = new Uint8Array(FOOTER_BYTES);
   if (offset < 0 || file.read(offset, bytes) < FOOTER_BYTES) {
     throw corrupt(file.path, Math.max(0, offset), 'the footer is truncated');
   }
   checkMagic(bytes.subarray(40), TABLE_FORMAT, file.path);
-  const computed = crc32(bytes, 0, 36, offset >>> 0);
-  if (!decisions.checksumMatches(getU32(bytes, 36), computed)) {
+  if (getU32(bytes, 36) !== crc32(bytes, 0, 36, offset >>> 0)) {
     throw corrupt(file.path, offset, 'the footer does not match its checksum');
   }
   const extent = (at: number, lengthAt: number): Extent => {

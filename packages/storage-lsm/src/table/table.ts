@@ -16,7 +16,6 @@ import {
   corrupt,
   decodeFileHeader,
   FILE_HEADER_BYTES,
-  type LogDecisions,
   NO_FRAGMENTS,
   type TombstoneFragment,
   viewOf,
@@ -75,7 +74,6 @@ export interface TableContext {
   readonly storeId?: number | undefined;
   readonly cache: BlockCache;
   readonly codecs: ReadonlyMap<number, BlockCodec>;
-  readonly decisions: LogDecisions;
   readonly statistics: ReadStatistics;
   readonly kernel: Kernel;
 }
@@ -101,7 +99,6 @@ export class Table {
   readonly #cached: BlockOwner;
   #missesBeforeReadAhead: number;
   readonly #codecs: ReadonlyMap<number, BlockCodec>;
-  readonly #decisions: LogDecisions;
   readonly #statistics: ReadStatistics;
   readonly #properties: Extent;
   readonly #filter: Uint8Array;
@@ -115,14 +112,13 @@ export class Table {
   #tombstones: readonly TombstoneFragment[] | undefined;
 
   constructor(file: File, facts: { number: number; bytes: number }, context: TableContext) {
-    const { storeId, cache, codecs, decisions, statistics } = context;
+    const { storeId, cache, codecs, statistics } = context;
     this.#context = context;
     this.kernel = context.kernel;
     this.file = file;
     this.#cache = cache;
     this.#codecs = codecs;
     this.#statistics = statistics;
-    this.#decisions = decisions;
 
     const size = file.size();
     if (size !== facts.bytes) {
@@ -131,12 +127,12 @@ export class Table {
     const header = new Uint8Array(FILE_HEADER_BYTES);
     const read = file.read(0, header);
     const expected = { format: TABLE_FORMAT, number: facts.number, path: file.path, storeId };
-    decodeFileHeader(header.subarray(0, read), expected, decisions);
+    decodeFileHeader(header.subarray(0, read), expected);
 
-    const footer = readFooter(file, size, decisions);
+    const footer = readFooter(file, size);
     this.#properties = footer.properties;
-    this.#filter = readPart(file, footer.filter, decisions);
-    const { separators, offsets, maxBlockBytes } = readIndex(file, footer, decisions);
+    this.#filter = readPart(file, footer.filter);
+    const { separators, offsets, maxBlockBytes } = readIndex(file, footer);
 
     this.blockCount = offsets.length - 1;
     this.maxBlockBytes = maxBlockBytes;
@@ -222,7 +218,7 @@ export class Table {
     for (let i = index; i < end; i += 1) {
       const extent = this.#extent(i);
       const start = extent.offset - offset;
-      const codec = checkTrailer(memory, start, extent, this.file.path, this.#context);
+      const codec = checkTrailer(memory, start, extent, this.file.path, this.#context.kernel);
       const { length } = extent;
       run.push({
         bytes: memory.bytes,
@@ -254,7 +250,7 @@ export class Table {
 
   #readTombstones(): readonly TombstoneFragment[] {
     const { path } = this.file;
-    const bytes = readPart(this.file, this.#properties, this.#decisions);
+    const bytes = readPart(this.file, this.#properties);
     const reader = new ByteReader(bytes, path, this.#properties.offset);
     const properties = new Map<number, number>();
     while (!reader.done) properties.set(reader.varint(), reader.varint());
@@ -264,7 +260,7 @@ export class Table {
     if (offset + length > this.#properties.offset) {
       throw reader.corrupt('the range tombstone block is out of bounds');
     }
-    const part = readPart(this.file, { offset, length }, this.#decisions);
+    const part = readPart(this.file, { offset, length });
     return decodeFragments(part, path, offset);
   }
 
@@ -298,7 +294,7 @@ export class Table {
     }
     const extent = this.#extent(index);
     const start = extent.offset - origin;
-    const codec = checkTrailer(memory, start, extent, path, this.#context);
+    const codec = checkTrailer(memory, start, extent, path, this.#context.kernel);
     if (this.#isCachedAsStored(codec, extent)) {
       lastRead.set(memory, start, extent.length, codec !== STORED);
     } else {
@@ -318,7 +314,7 @@ export class Table {
     const extent = this.#extent(index);
     const codec = memory.bytes[start + extent.length]!;
     if (!this.#isCachedAsStored(codec, extent)) return;
-    if (!isIntact(memory, start, extent, this.#context)) return;
+    if (!isIntact(memory, start, extent, this.#context.kernel)) return;
     lastRead.set(memory, start, extent.length, codec !== STORED);
     this.#cache.offer(this.#cached, index, lastRead);
   }
@@ -387,9 +383,8 @@ export class TableLookup extends BlockCursor implements Match {
 function readIndex(
   file: File,
   footer: ReturnType<typeof readFooter>,
-  decisions: LogDecisions,
 ): { separators: SortedKeys; offsets: number[]; maxBlockBytes: number } {
-  const index = readPart(file, footer.index, decisions);
+  const index = readPart(file, footer.index);
   const starts: number[] = [];
   const ends: number[] = [];
   const offsets: number[] = [FILE_HEADER_BYTES];

@@ -10,7 +10,7 @@ import type { TableScratch, TableShape } from '../table/table-writer.ts';
 
 export interface FlushContext {
   readonly options: TableShape &
-    Pick<ResolvedOptions, 'fileSystem' | 'directory' | 'mergeSliceBytes' | 'decisions'>;
+    Pick<ResolvedOptions, 'fileSystem' | 'directory' | 'mergeSliceBytes'>;
   /** Sequence numbers of the open snapshots, ascending. */
   readonly snapshots: readonly number[];
   readonly scratch?: TableScratch;
@@ -54,10 +54,9 @@ export async function flushMemtable(
   memtable: Memtable,
   { options, snapshots, scratch, newFileNumber, onSlice }: FlushContext,
 ): Promise<TableFacts | undefined> {
-  const { fileSystem, directory, mergeSliceBytes, decisions } = options;
+  const { fileSystem, directory, mergeSliceBytes } = options;
   const retention = new Retention({
     snapshots,
-    decisions,
     fragments: memtable.tombstones.view(),
     // Keep all tombstones, because any table may hold older data.
     nothingBelow: () => false,

@@ -3,14 +3,12 @@ import { describe } from 'vitest';
 // @boundaries-ignore one suite for all engines of the repository
 import { describeRules } from '../../../sim/test/engine-suites/rules.ts';
 import { type LsmStoreOptions, snappyCodec } from '../../src/index.ts';
-import { openWithDecisions } from '../../src/open.ts';
-import { SAFE_DECISIONS } from '../../src/safety-rules.ts';
-import { KERNELS } from '../simulation/lsm-engine.ts';
+import { KERNELS, openWithKernel } from '../simulation/lsm-engine.ts';
 import { TINY } from '../tiny.ts';
 import { corrupt } from './corrupt.ts';
 
 describe.each(Object.entries(KERNELS))('in %s', (_, kernel) => {
   const open = (options: LsmStoreOptions) =>
-    openWithDecisions({ compression: snappyCodec(), ...options }, SAFE_DECISIONS, kernel);
+    openWithKernel({ compression: snappyCodec(), ...options }, kernel);
   describeRules({ open, tiny: TINY, corrupt });
 });

@@ -63,7 +63,7 @@ class Trial {
       mergeSliceBytes: drawOne(random, [1024, 1 << 20]),
       tableBytes: drawOne(random, [1024, 8192, 1 << 20]),
     };
-    this.#options = { ...resolveOptions(given, undefined, kernel), storeId: 7 };
+    this.#options = { ...resolveOptions(given), kernel, storeId: 7 };
     const prefix = 'p'.repeat(drawOne(random, [0, 14, 200]));
     this.keys = Array.from({ length: drawOne(random, [3, 150]) }, () =>
       text(prefix + drawInteger(random, 0, 36 ** drawInteger(random, 1, 4)).toString(36)),
@@ -87,7 +87,7 @@ class Trial {
 
   /** Returns the metadata and the bytes of the output, and the progress after each slice. */
   async merge(id: number): Promise<unknown> {
-    const { fileSystem, decisions, blockBytes, compression, tableBytes } = this.#options;
+    const { fileSystem, blockBytes, compression, tableBytes } = this.#options;
     const shape = { storeId: 7, blockBytes, bloomBitsPerKey: 10, codec: compression?.id ?? 0 };
     const job = { id, directory: 'd', level: 0, inputs: this.tables, below: [], shape, tableBytes };
     const beneath = [{ smallest: text('a'), largest: text('k'), openEnd: false }];
@@ -97,7 +97,6 @@ class Trial {
       {
         fileSystem,
         tables: this.open(),
-        decisions,
         sliceBytes: this.#options.mergeSliceBytes,
         codecs: [],
         fileOf,

@@ -14,8 +14,7 @@ import { MemoryFileSystem } from '@ds/storage/memory';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type LsmStore, openLsmStore } from '../../src/index.ts';
-import { openWithDecisions } from '../../src/open.ts';
-import { SAFE_DECISIONS, type SafetyDecisions } from '../../src/safety-rules.ts';
+import { edit, patchedOpener } from '../planted.ts';
 import { text, toText } from '../text.ts';
 import { TINY } from '../tiny.ts';
 
@@ -59,14 +58,14 @@ class Run {
   #held: Pair[] = [];
   #written = 0;
 
-  readonly #decisions: SafetyDecisions;
+  readonly #open: typeof openLsmStore;
 
-  constructor(decisions: SafetyDecisions = SAFE_DECISIONS) {
-    this.#decisions = decisions;
+  constructor(open = openLsmStore) {
+    this.#open = open;
   }
 
   async work(steps: readonly (typeof step extends fc.Arbitrary<infer S> ? S : never)[]) {
-    this.#store = await openWithDecisions(this.#options, this.#decisions);
+    this.#store = await this.#open(this.#options);
     for (const each of steps) {
       if (typeof each !== 'string') await this.#write(each);
       else if (each === 'fill') await this.#fill();
@@ -131,7 +130,7 @@ class Run {
   async #reopen(): Promise<void> {
     for (const { release } of this.#held.splice(0)) release();
     await this.#store!.close();
-    this.#store = await openWithDecisions(this.#options, this.#decisions);
+    this.#store = await this.#open(this.#options);
   }
 
   #check(): void {
@@ -168,14 +167,12 @@ describe('deleted ranges', () => {
   });
 
   it('resurrect keys if a tombstone is dropped too early (planted)', async () => {
-    const hasty: SafetyDecisions = {
-      ...SAFE_DECISIONS,
-      mayDropRangeTombstone: ({ seenByAllSnapshots }) => seenByAllSnapshots,
-    };
-    const careless = { ...SAFE_DECISIONS, mayDropRangeTombstone: () => true };
-    for (const decisions of [hasty, careless]) {
+    for (const condition of ['stripe === 0', 'true']) {
+      const open = await patchedOpener(
+        edit('compaction/retention.ts', 'stripe === 0 && nothingBelow(extent)', condition),
+      );
       const property = fc.asyncProperty(fc.array(step, { maxLength: 60 }), async (steps) => {
-        await new Run(decisions).work(steps);
+        await new Run(open).work(steps);
       });
       const { failed } = await fc.check(property, { numRuns: 300, endOnFailure: true, seed: 1 });
       expect(failed).toBe(true);

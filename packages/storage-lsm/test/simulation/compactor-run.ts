@@ -3,7 +3,6 @@ import { drawInteger, seededRandom, type World } from '@ds/sim';
 import { compareBytes, type Operation, StorageError } from '@ds/storage';
 import { parseFileName } from '../../src/files/file-names.ts';
 import type { LsmStore } from '../../src/index.ts';
-import type { SafetyDecisions } from '../../src/safety-rules.ts';
 import { makeWorld } from './message-compactor.ts';
 
 const STEPS = 220;
@@ -19,11 +18,8 @@ export interface CompactorRun {
 }
 
 /** Writes while killing workers and stores, then heals all faults and checks every key. */
-export async function runCompactor(
-  seed: number,
-  decisions?: SafetyDecisions,
-): Promise<CompactorRun> {
-  const world = makeWorld(seed, decisions);
+export async function runCompactor(seed: number): Promise<CompactorRun> {
+  const world = makeWorld(seed);
   const run = new Run(world, seed);
   try {
     await run.work();

@@ -1,6 +1,8 @@
 /** Remote compactions may be late, lost or duplicated, and their worker may die. */
+
+import { importPatched } from '@ds/internal/planted';
 import { describe, expect, it } from 'vitest';
-import { SAFE_DECISIONS, type SafetyDecisions } from '../../src/safety-rules.ts';
+import { BUGS } from '../planted.ts';
 import { seedsFrom } from '../seeds.ts';
 import { runCompactor } from './compactor-run.ts';
 
@@ -23,16 +25,15 @@ describe('a compactor that is another node', () => {
   });
 
   it('corrupts data if the result of an abandoned job is accepted (planted)', async () => {
-    const credulous: SafetyDecisions = {
-      ...SAFE_DECISIONS,
-      isOfJob: () => true,
-      checkResult: async (_, { tables }) => tables,
-    };
+    const credulous = await importPatched<typeof import('./compactor-run.ts')>(
+      new URL('./compactor-run.ts', import.meta.url),
+      BUGS['a result of another merge is accepted']!.patch,
+    );
     const violations: string[] = [];
     for (let seed = 1; seed <= 6; seed += 1) {
       // The store may detect the violation first, and throw.
       const failed = (error: Error): { violation: string } => ({ violation: error.message });
-      const { violation } = await runCompactor(seed, credulous).catch(failed);
+      const { violation } = await credulous.runCompactor(seed).catch(failed);
       if (violation !== undefined) violations.push(violation);
     }
     expect(violations.length).toBeGreaterThan(0);

@@ -4,7 +4,7 @@
  */
 import { corruptEveryByte, type Leaving } from '@ds/sim/engines';
 import { describe, expect, it } from 'vitest';
-import { PLANTS } from '../planted.ts';
+import { BUGS, plant } from '../planted.ts';
 import { KERNELS, lsmEngine } from './lsm-engine.ts';
 
 const engine = lsmEngine();
@@ -39,7 +39,7 @@ describe('a flipped bit in any byte', () => {
   }
 
   it('is served as data where checksums are ignored (planted)', async () => {
-    const planted = lsmEngine(PLANTS['checksums are not compared']);
+    const { planted } = await plant(BUGS['checksums are not compared']!);
     await expect(corruptEveryByte(planted, 'flipped bit')).rejects.toThrow(/ is .* and not /);
   });
 });

@@ -1,4 +1,4 @@
-/** Adapts the engine, or a mutant of it, to the fault injection tests of `@ds/sim/engines`. */
+/** Adapts the engine to the fault injection tests of `@ds/sim/engines`. */
 import { drawInteger, drawOne, seededRandom } from '@ds/sim';
 import type { Engine, OpenContext } from '@ds/sim/engines';
 import type { FileSystem } from '@ds/storage';
@@ -14,8 +14,8 @@ import { JAVASCRIPT_KERNEL } from '../../src/kernel/javascript-kernel.ts';
 import type { Kernel } from '../../src/kernel/kernel.ts';
 import { WasmKernel } from '../../src/kernel/wasm-kernel.ts';
 import { deflateCodec } from '../../src/node.ts';
-import { openWithDecisions } from '../../src/open.ts';
-import { SAFE_DECISIONS, type SafetyDecisions } from '../../src/safety-rules.ts';
+import { openWithSettings } from '../../src/open.ts';
+import { resolveOptions } from '../../src/options.ts';
 import { text } from '../text.ts';
 import { TINY } from '../tiny.ts';
 import { type JobFate, TIMEOUT_TURNS, UnreliableCompactor } from './unreliable-compactor.ts';
@@ -26,9 +26,13 @@ export const KERNELS: Readonly<Record<'WebAssembly' | 'JavaScript', Kernel>> = {
   JavaScript: JAVASCRIPT_KERNEL,
 };
 
-/** A mutation: a replaced safety rule, a faulty file system, or none. */
+/** Like `openLsmStore`, which always takes the fastest kernel. */
+export async function openWithKernel(options: LsmStoreOptions, kernel: Kernel): Promise<LsmStore> {
+  return openWithSettings(options, { ...resolveOptions(options), kernel });
+}
+
+/** Changes to the engine's surroundings. */
 export interface Plant {
-  readonly decisions?: SafetyDecisions;
   wrap?(fileSystem: FileSystem): FileSystem;
   /** Possible outcomes of each remote compaction. @default a mix, in half of the seeds */
   readonly fates?: readonly JobFate[];
@@ -69,16 +73,15 @@ function compactorOf(
 export type Strategy = 'leveled' | 'tiered' | 'alternating';
 
 export function lsmEngine(plant: Plant = {}, strategy: Strategy = 'leveled'): Engine<LsmStore> {
-  const { wrap, decisions = SAFE_DECISIONS } = plant;
+  const { wrap } = plant;
   return {
     open(place) {
       const { fileSystem, directory, seed } = place;
       const compaction = strategy === 'alternating' ? alternate(place) : strategy;
       const options = { ...limitsOf(seed), ...compactorOf(place, plant), compaction, directory };
       if (plant.kernel !== undefined) options.compression = snappyCodec();
-      return openWithDecisions(
+      return openWithKernel(
         { ...options, fileSystem: wrap?.(fileSystem) ?? fileSystem },
-        decisions,
         plant.kernel ?? (seed % 4 < 2 ? KERNELS.WebAssembly : KERNELS.JavaScript),
       );
     },

@@ -10,10 +10,9 @@ import {
   type Compactor,
   type CompactorEvent,
   type LsmStore,
+  openLsmStore,
   runJob,
 } from '../../src/index.ts';
-import { openWithDecisions } from '../../src/open.ts';
-import { SAFE_DECISIONS, type SafetyDecisions } from '../../src/safety-rules.ts';
 import { TINY } from '../tiny.ts';
 
 type Message = CompactionJob | CompactorEvent;
@@ -24,7 +23,7 @@ export interface StoreNode {
 }
 
 /** Creates two nodes, `store` and `worker`, on a network that is faulty until healed. */
-export function makeWorld(seed: number, decisions: SafetyDecisions = SAFE_DECISIONS): World {
+export function makeWorld(seed: number): World {
   const world = new World({
     seed,
     network: {
@@ -51,16 +50,13 @@ export function makeWorld(seed: number, decisions: SafetyDecisions = SAFE_DECISI
   });
   world.addNode('store', async (environment): Promise<LsmStore> => {
     disk = environment.fileSystem;
-    return openWithDecisions(
-      {
-        ...TINY,
-        directory: 'data/store',
-        fileSystem: environment.fileSystem,
-        compactor: messageCompactor(environment),
-        compactorTimeoutMs: 400,
-      },
-      decisions,
-    );
+    return openLsmStore({
+      ...TINY,
+      directory: 'data/store',
+      fileSystem: environment.fileSystem,
+      compactor: messageCompactor(environment),
+      compactorTimeoutMs: 400,
+    });
   });
   return world;
 }

@@ -1,10 +1,10 @@
 // @boundaries-ignore one suite for all engines of the repository
 import { describePlanted } from '../../../sim/test/engine-suites/faults.ts';
-import { PLANTS, plantedEngine } from '../planted.ts';
+import { BUGS, plant } from '../planted.ts';
 
-const bugs = Object.entries(PLANTS).map(([name, plant]) => [name, plantedEngine(plant)] as const);
+const engineBugs = { bugs: BUGS, plant };
 
-describePlanted(Object.fromEntries(bugs), {
+describePlanted(engineBugs, {
   'the directory is never synced': 10,
   'checksums are not compared': 9,
   'lsm-current names a manifest that is not synced': 1,

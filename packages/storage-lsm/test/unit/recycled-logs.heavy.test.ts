@@ -1,8 +1,8 @@
 /** Stale records in a recycled log file must never be replayed. */
 import { MemoryFileSystem } from '@ds/storage/memory';
 import { describe, expect, it } from 'vitest';
-import { openWithDecisions } from '../../src/open.ts';
-import { SAFE_DECISIONS, type SafetyDecisions } from '../../src/safety-rules.ts';
+import { openLsmStore } from '../../src/index.ts';
+import { BUGS, patchedOpener } from '../planted.ts';
 import { text, toText } from '../text.ts';
 import { TINY } from '../tiny.ts';
 
@@ -28,7 +28,7 @@ class CountingFileSystem extends MemoryFileSystem {
 /** The files of a store whose process was killed after `count` writes. */
 async function killedAfter(count: number): Promise<CountingFileSystem> {
   const fileSystem = new CountingFileSystem();
-  const store = await openWithDecisions({ ...OPTIONS, fileSystem }, SAFE_DECISIONS);
+  const store = await openLsmStore({ ...OPTIONS, fileSystem });
   for (let i = 0; i < count; i += 1) {
     const value = text(`value ${i} `.padEnd(90, 'v'));
     await store.write([{ type: 'put', key: text(`key ${i % KEYS}`), value }], { durable: true });
@@ -50,9 +50,9 @@ async function killedAfter(count: number): Promise<CountingFileSystem> {
 async function isRight(
   fileSystem: MemoryFileSystem,
   count: number,
-  decisions: SafetyDecisions,
+  open = openLsmStore,
 ): Promise<boolean> {
-  await using store = await openWithDecisions({ ...OPTIONS, fileSystem }, decisions);
+  await using store = await open({ ...OPTIONS, fileSystem });
   const found = [...store.range()].map(({ key, value }) => `${toText(key)}=${toText(value)}`);
   const expected = Array.from({ length: KEYS }, (_, key) => {
     const newest = count - 1 - ((((count - 1 - key) % KEYS) + KEYS) % KEYS);
@@ -67,12 +67,14 @@ describe('a recycled log', () => {
       const fileSystem = await killedAfter(count);
       expect(fileSystem.logsRenamed).toBeGreaterThan(5);
       expect(fileSystem.logsMade - fileSystem.logsRenamed).toBeLessThan(6);
-      expect(await isRight(fileSystem, count, SAFE_DECISIONS), `after ${count}`).toBe(true);
+      expect(await isRight(fileSystem, count), `after ${count}`).toBe(true);
     }
   });
 
   it('returns old values if stale records are not detected (planted)', async () => {
-    const careless = { ...SAFE_DECISIONS, isNextRecord: () => true };
+    const careless = await patchedOpener(
+      BUGS['old records of a log used again are replayed']!.patch!,
+    );
     let wrong = 0;
     for (let count = 100; count < 140; count += 1) {
       const outcome = await isRight(await killedAfter(count), count, careless).catch(() => false);

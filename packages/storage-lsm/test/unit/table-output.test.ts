@@ -7,7 +7,6 @@ import { expect, it } from 'vitest';
 import { Retention } from '../../src/compaction/retention.ts';
 import { TableOutput } from '../../src/compaction/table-output.ts';
 import { JAVASCRIPT_KERNEL } from '../../src/kernel/javascript-kernel.ts';
-import { SAFE_DECISIONS } from '../../src/safety-rules.ts';
 import { TableSet } from '../../src/table/table-cache.ts';
 import { text, toText } from '../text.ts';
 
@@ -29,7 +28,6 @@ it('a range tombstone that starts at a table boundary goes entirely into the nex
     shape: { storeId: 1, blockBytes: 256, bloomBitsPerKey: 10, kernel: JAVASCRIPT_KERNEL },
     retention: new Retention({
       snapshots: [],
-      decisions: SAFE_DECISIONS,
       fragments,
       nothingBelow: () => false,
     }),
@@ -51,7 +49,6 @@ it('a range tombstone that starts at a table boundary goes entirely into the nex
     blockCacheBytes: 0,
     compression: undefined,
     codecs: [],
-    decisions: SAFE_DECISIONS,
   });
   const found = written?.tables.map((facts) => {
     const table = tables.openOnce(facts);

@@ -15,7 +15,7 @@ import { StorageError } from '../errors.ts';
 import type { FileSystem } from '../file-system.ts';
 import { corrupt } from './byte-reader.ts';
 import { getU32, getU64, setU32, setU64 } from './byte-writer.ts';
-import type { LogDecisions } from './safety-rules.ts';
+import type { LogDecisions } from './deprecated.ts';
 import { readStart } from './whole-file.ts';
 
 /** @private */
@@ -93,13 +93,13 @@ export function encodeFileHeader(header: FileHeaderInput): Uint8Array {
 export function decodeFileHeader<Format extends FileFormatInput = FileFormat>(
   bytes: Uint8Array,
   { format, number, path, storeId }: ExpectedHeader<Format>,
-  decisions: Pick<LogDecisions, 'checksumMatches'>,
+  deprecatedChecks?: Pick<LogDecisions, 'checksumMatches'>,
 ): Omit<FileHeader, 'format'> & { readonly format: Format } {
   if (bytes.length < FILE_HEADER_BYTES) {
     throw corrupt(path, bytes.length, 'the header is truncated');
   }
   checkMagic(bytes, format, path);
-  if (!decisions.checksumMatches(getU32(bytes, 36), crc32(bytes, 0, 36))) {
+  if (!checksumMatches(getU32(bytes, 36), crc32(bytes, 0, 36), deprecatedChecks)) {
     throw corrupt(path, 0, 'the header does not match its checksum');
   }
   checkVersion(getU32(bytes, 8), format, path);
@@ -110,6 +110,15 @@ export function decodeFileHeader<Format extends FileFormatInput = FileFormat>(
     throw corrupt(path, 12, `the header has file number ${written}`);
   }
   return { format, number: written, firstSequence: getU64(bytes, 16), storeId: owner };
+}
+
+/** Compares two checksums, unless the caller passed the deprecated {@link LogDecisions}. */
+export function checksumMatches(
+  stored: number,
+  computed: number,
+  deprecatedChecks: Pick<LogDecisions, 'checksumMatches'> | undefined,
+): boolean {
+  return deprecatedChecks?.checksumMatches(stored, computed) ?? stored === computed;
 }
 
 /** Whether `error` reports an intact file that belongs to another store. */

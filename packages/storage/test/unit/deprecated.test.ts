@@ -84,6 +84,22 @@ it('a log without a store id or a format name is called logName() and is replaye
   expect([replay.lastSequence, replay.memtables.length]).toEqual([1, 1]);
 });
 
+it("a caller's own checks still decide which headers and records are valid", () => {
+  const bytes = encodeFileHeader({ format, number: 3, firstSequence: 9 });
+  const log = new engine.ByteWriter(128);
+  log.length = bytes.length + engine.RECORD_HEADER_BYTES + 1;
+  engine.sealRecord(log, 40, 40, { logNumber: 2, firstSequence: 9, syncedSequence: 0 });
+  const endOf = (decisions: engine.LogDecisions): number =>
+    engine.scanLog(log.bytes.subarray(0, log.length), 3, 9, decisions, () => 1).nextSequence;
+  expect(endOf(SAFE_LOG_DECISIONS)).toBe(9);
+  expect(endOf({ ...SAFE_LOG_DECISIONS, isNextRecord: () => true })).toBe(10);
+
+  bytes[36]! ^= 1;
+  const expected = { format, path: 'file' };
+  expect(() => decodeFileHeader(bytes, expected)).toThrow(/checksum/);
+  expect(decodeFileHeader(bytes, expected, { checksumMatches: () => true }).number).toBe(3);
+});
+
 it('each deprecated alias refers to its replacement', () => {
   expect(main.isShortage).toBe(main.isResourceExhausted);
   expect(main.unlessShortage).toBe(engine.ignoreResourceExhaustion);
