@@ -1,16 +1,14 @@
 /**
- * Mutation tests: journals with one planted bug each, which the simulation must detect from the
+ * Journals with one planted bug each, which the simulation must detect from the
  * view of clients and consumers. `npm run planted -- journal` prints the table.
  */
-import { byteStore, withByteStore } from '@ds/internal';
+import { type Patch, throwsWithPatch } from '@ds/internal/planted';
 import { type CaughtBug, findPlantedBug, type SoakOptions } from '@ds/sim';
 import type { Batch, KeyValueStore, Operation } from '@ds/storage';
-import { type JournalEnd, readEnd } from '../src/embedded/appender.ts';
 import { isReservedKey, SPACE, type Space } from '../src/embedded/keys.ts';
-import { EmbeddedJournal } from '../src/embedded/open-journal.ts';
 import { openJournal } from '../src/index.ts';
 import { ChecksVersionsApartFromAppending } from './conformance/broken-journals.ts';
-import { type Plant, runJournal } from './simulation/scenario.ts';
+import type { Plant } from './simulation/scenario.ts';
 
 type Write = KeyValueStore['write'];
 
@@ -42,26 +40,24 @@ function inTwo(split: (batch: Batch) => readonly [Batch, Batch]): Pick<Plant, 'w
   });
 }
 
-class ReadsWhatIsNotDurable extends EmbeddedJournal {
-  readonly #store: KeyValueStore;
-  constructor(options: ConstructorParameters<typeof EmbeddedJournal>[0]) {
-    super(options);
-    this.#store = options.store;
-  }
-  protected override readableEnd(): JournalEnd {
-    return readEnd(this.#store);
-  }
-}
+type Scenario = typeof import('./simulation/scenario.ts');
+const SCENARIO = new URL('./simulation/scenario.ts', import.meta.url);
+const EMBEDDED = 'packages/journal/src/embedded/open-journal.ts';
 
-export const PLANTS: Readonly<Record<string, Plant>> = {
+/** A faulty store, a faulty wrapper of the journal, or a patch of its source. */
+type Bug = Plant & { readonly patch?: Patch };
+
+export const PLANTS: Readonly<Record<string, Bug>> = {
   'an append is acknowledged before its sync': writing((sound) => (batch) => sound.write(batch)),
   'readers see records that are not durable': {
-    open: async (options) => {
-      await byteStore(options.store).sync();
-      const journal = new ReadsWhatIsNotDurable(withByteStore(options));
-      await journal.clearDeleted();
-      return journal;
-    },
+    patch: [
+      {
+        file: EMBEDDED,
+        find: 'import { decodeLocation',
+        replace: 'import { readEnd, decodeLocation',
+      },
+      { file: EMBEDDED, find: 'end: () => this.#writer.end', replace: 'end: () => readEnd(store)' },
+    ],
   },
   'a group is committed in two halves': inTwo((batch) => {
     const middle = batch.length >> 1;
@@ -101,15 +97,10 @@ export async function run(options: SoakOptions): Promise<{ bugs: CaughtBug[] }> 
   return { bugs };
 }
 
-export function huntBug(name: string, plant: Plant, options: SoakOptions): Promise<CaughtBug> {
-  return findPlantedBug(name, options, async (seed) => {
-    try {
-      await runJournal(seed, plant);
-      return undefined;
-    } catch (error) {
-      // The same seed must pass without the bug, or the failure proves nothing.
-      const { events } = await runJournal(seed);
-      return { events, message: (error as Error).message };
-    }
-  });
+export function huntBug(name: string, bug: Bug, options: SoakOptions): Promise<CaughtBug> {
+  const { patch = [], ...plant } = bug;
+  const attempt = throwsWithPatch<Scenario>(SCENARIO, patch, ({ runJournal }, seed, isPlanted) =>
+    runJournal(seed, isPlanted ? plant : {}),
+  );
+  return findPlantedBug(name, options, attempt);
 }

@@ -21,13 +21,13 @@ export interface RefusedSignal {
 }
 
 export class SignalBuffers {
-  readonly #saga: Pick<Progress, 'rules' | 'steps'>;
+  readonly #saga: Pick<Progress, 'steps'>;
   readonly #byStep = new Map<string, CheckedSignal>();
   #forLaterRounds: CheckedSignal[] = [];
   #unchecked: UncheckedSignal[] = [];
   #refused: RefusedSignal[] = [];
 
-  constructor(saga: Pick<Progress, 'rules' | 'steps'>) {
+  constructor(saga: Pick<Progress, 'steps'>) {
     this.#saga = saga;
   }
 
@@ -54,13 +54,13 @@ export class SignalBuffers {
     return this.#byStep.get(step)!.payload;
   }
 
-  /** The checked signals that this round has not consumed, in arrival order. */
+  /**
+   * The checked signals that this round has not consumed, in arrival order. `continueAsNew` carries
+   * exactly these over to the next round.
+   */
   unread(): readonly SignalEvent[] {
-    const { rules } = this.#saga;
-    return [
-      ...[...this.#byStep.values()].filter(({ name }) => rules.carriesOver(this.#hasEnded(name))),
-      ...(rules.carriesOver(false) ? this.#forLaterRounds : []),
-    ];
+    const ofThisRound = [...this.#byStep.values()].filter(({ name }) => !this.#hasEnded(name));
+    return [...ofThisRound, ...this.#forLaterRounds];
   }
 
   /** The unread signals, followed by the unchecked ones. */

@@ -9,7 +9,6 @@
  */
 import type { Node, Sequence, StepNode, SubSagaNode } from '../definition/steps.ts';
 import type { Ending, RecordedError } from './history.ts';
-import type { SagaRules } from './safety-rules.ts';
 import { StepResults } from './step-results.ts';
 
 /** The input and results visible to the functions of a saga or sub-saga. */
@@ -95,7 +94,6 @@ export type StepState =
 
 /** The part of a saga's state that determines its next actions. */
 export interface Progress {
-  readonly rules: SagaRules;
   readonly steps: ReadonlyMap<string, StepState>;
   /** Compensation attempts by step. */
   readonly undoing: ReadonlyMap<string, Attempts>;
@@ -206,14 +204,19 @@ export function backward(
   actions: Action[],
 ): boolean {
   const order = (): Sequence => {
-    if (scope.concurrency === undefined) return [...progress.rules.undoOrder(steps)];
+    if (scope.concurrency === undefined) return undoOrder(steps);
     const items = itemsOf(steps, scope);
     const withStatus = (status: StepState['status']): Sequence =>
       items.filter(({ name }) => progress.steps.get(scope.prefix + name)?.status === status);
     // Items in progress come first, because their running steps must be aborted immediately.
-    return [...withStatus('entered'), ...progress.rules.undoOrder(withStatus('ended'))];
+    return [...withStatus('entered'), ...undoOrder(withStatus('ended'))];
   };
   return walk(steps, scope, order, (node) => backwardNode(node, scope, progress, actions));
+}
+
+/** A step may depend on the effects of earlier ones, so steps are compensated in reverse order. */
+function undoOrder(steps: Sequence): Sequence {
+  return [...steps].reverse();
 }
 
 export function backwardNode(

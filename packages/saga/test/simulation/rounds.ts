@@ -3,17 +3,14 @@
  * accepted ones. Each of those must be consumed once, in order.
  */
 import { World } from '@ds/sim';
-import type { Transaction } from '@ds/storage';
 import { MemoryStore } from '@ds/storage/memory';
-import { openWith } from '../../src/api/open-sagas.ts';
-import { sagaRules } from '../../src/core/safety-rules.ts';
-import { type SagaError, type Sagas, saga } from '../../src/index.ts';
+import { openSagas, type SagaError, type Sagas, saga } from '../../src/index.ts';
 import { type Crash, CrashInjector, CrashingStore, type CrashOutcome } from './crashes.ts';
 
 const SIGNALS = 12;
 const LAST = -1;
 
-export async function runRounds({ seed, crashAt, planted = {} }: Crash): Promise<CrashOutcome> {
+export async function runRounds({ seed, crashAt }: Crash): Promise<CrashOutcome> {
   const world = new World({ seed });
   const random = world.fork('people');
   const medium = new MemoryStore();
@@ -41,10 +38,7 @@ export async function runRounds({ seed, crashAt, planted = {} }: Crash): Promise
     const life = doom.lifeOf(environment);
     const { clock } = life;
     const store = new CrashingStore(medium, life);
-    const sagas = await openWith<Transaction>(
-      { store, clock, random: life.random, sagas: [counter] },
-      { ...sagaRules, ...planted.rules },
-    );
+    const sagas = await openSagas({ store, clock, random: life.random, sagas: [counter] });
     await sagas.start(counter, 'counter', 1);
     return sagas;
   });

@@ -1,0 +1,8 @@
+/** The simulations in one module, which a planted bug loads again with its patch. */
+export { runChoreography } from './choreography.ts';
+export { runCrashes } from './crashes.ts';
+export { runFailover, runTogether } from './failover.ts';
+export { runFunctions } from './functions.ts';
+export { runNeighbours } from './neighbours.ts';
+export { runRequests } from './requests.ts';
+export { runRounds } from './rounds.ts';
