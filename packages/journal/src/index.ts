@@ -13,5 +13,6 @@ export {
   type ReadOptions,
   type Retention,
   type StreamWrite,
+  type WithStatements,
 } from './journal.ts';
 export { eachRecord } from './pages.ts';

@@ -25,6 +25,7 @@ import type {
   ReadOptions,
   Retention,
   StreamWrite,
+  WithStatements,
 } from './journal.ts';
 
 const MAX_STREAM_BYTES = 256;
@@ -66,7 +67,17 @@ const RECORD: Fields<NewRecord> = {
 const WRITE_KEYS = { stream: true, records: true, expectedVersion: true } as const;
 const RECORD_KEYS = { type: true, data: true, metadata: true, id: true } as const;
 
-const APPEND: Fields<AppendOptions> = { with: callable, signal };
+const oneStatement: Validator<boolean | WithStatements> = validator(
+  'a boolean, or the functions replaces and texts with an array of arrays as values',
+  (value) => {
+    if (typeof value === 'boolean') return true;
+    const { replaces, texts, values } = Object(value);
+    const areArrays = Array.isArray(values) && values.every(Array.isArray);
+    return typeof replaces === 'function' && typeof texts === 'function' && areArrays;
+  },
+);
+
+const APPEND: Fields<AppendOptions> = { with: callable, signal, oneStatement };
 const WITH_KEY = { with: true } as const;
 const NO_OPTIONS = {};
 

@@ -29,23 +29,12 @@
  * the number of those that follow the record.
  */
 import { runOf } from '@ds/internal/postgres';
+import type { WithStatements } from '../journal.ts';
 import { SETTINGS, unquoted } from './client.ts';
 import { isBloated, stateRow, storeStreamEnds, streamRow } from './row-versions.ts';
 
-/**
- * What a `with` function does, as SQL. If the function has this as its property `asStatements`, the
- * journal may run it instead. It is not in the `Journal` interface; `@ds/saga` sets it by name.
- */
-export interface WithStatements {
-  /**
-   * INSERT, UPDATE or DELETE statements without RETURNING.
-   * @param guard a condition, without which they must change nothing
-   * @param parameters the placeholders of `values`
-   */
-  readonly texts: (guard: string, parameters: readonly string[]) => readonly string[];
-  /** Arrays, which are concatenated for the appends of a group that have the same `texts`. */
-  readonly values: readonly (readonly unknown[])[];
-}
+/** The statements of all appends of a group. */
+export type ExtraStatements = Pick<WithStatements, 'texts' | 'values'>;
 
 export interface StatementShape {
   readonly schema: string;
@@ -79,7 +68,7 @@ export function exactStatement(shape: StatementShape): string {
 
 export function relativeStatement(
   shape: StatementShape,
-  extra: WithStatements | undefined,
+  extra: ExtraStatements | undefined,
 ): string {
   const { schema, statePage } = shape;
   const bounds = given(shape, '$14::bigint[]', '$19::boolean[]');
