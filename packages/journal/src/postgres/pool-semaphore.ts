@@ -1,14 +1,18 @@
 /**
- * A semaphore that keeps one connection of a pool free for short queries.
+ * Keeps one connection of a pool, the *spare*, free of the user's code.
  *
  * A `with` callback may call the journal, which needs a second connection. If such callbacks held
- * all connections, they would deadlock. Long-lived holders therefore acquire a permit first, and
- * there is one permit fewer than connections.
+ * all connections, they would deadlock, and stop every heartbeat. Long-lived holders therefore acquire
+ * a permit first, and there is one permit fewer than connections.
+ *
+ * The rule: only the user's code waits for the user's code. The journal's own transactions take a
+ * permit if one is free, and otherwise borrow the spare, one at a time (own-transactions.ts).
  *
  * A nested `with` needs two permits and can still deadlock. Waiters are rejected when no permit has
  * been released for 30 s.
  */
 import type { Clock, Timer } from '@ds/clock';
+import { offAbort, onAbort } from '@ds/internal';
 import { JournalError } from '../errors.ts';
 import type { PostgresPool } from './client.ts';
 
@@ -16,9 +20,18 @@ const DEADLOCK_TIMEOUT_MS = 30_000;
 /** The default pool size of `pg`. */
 const DEFAULT_CLIENTS = 10;
 
+/** The right to use one connection. */
+export interface Permit {
+  readonly isSpare: boolean;
+  /** Call it exactly once. */
+  release(): void;
+}
+
 interface Waiter {
-  readonly resolve: () => void;
-  readonly reject: (error: JournalError) => void;
+  /** `slow` is an own transaction that must not borrow the spare. */
+  readonly kind: 'user' | 'own' | 'slow';
+  readonly resolve: (permit: Permit) => void;
+  readonly reject: (error: unknown) => void;
 }
 
 /** Several journals may share a pool. */
@@ -37,6 +50,9 @@ export function semaphoreOf(pool: PostgresPool, clock: Clock): PoolSemaphore {
 export class PoolSemaphore {
   readonly #clock: Clock;
   #free: number;
+  /** The number of permits that the user's code holds. */
+  #heldByUsers = 0;
+  #isSpareBorrowed = false;
   #waiting: Waiter[] = [];
   /** Set while there are waiters. */
   #deadlockTimer: Timer | undefined;
@@ -46,40 +62,114 @@ export class PoolSemaphore {
     this.#clock = clock;
   }
 
-  /** Resolves to a function that releases the permit. Call it exactly once. */
-  async acquire(): Promise<() => void> {
-    if (this.#free > 0) this.#free -= 1;
-    else {
-      await new Promise<void>((resolve, reject) => {
-        this.#waiting.push({ resolve, reject });
-        this.#deadlockTimer ??= this.#startDeadlockTimer();
-      });
-    }
-    return () => this.#release();
+  /** Waits in line for a permit to run the user's code. An abort leaves the line. */
+  async acquire(signal?: AbortSignal): Promise<Permit> {
+    signal?.throwIfAborted();
+    return new Promise((resolve, reject) => {
+      const leave = (): void => {
+        this.#waiting.splice(this.#waiting.indexOf(waiter), 1);
+        reject(signal!.reason);
+        this.#dispatch();
+      };
+      const settling =
+        <T>(settle: (value: T) => void) =>
+        (value: T): void => {
+          offAbort(signal, leave);
+          settle(value);
+        };
+      const waiter: Waiter = { kind: 'user', resolve: settling(resolve), reject: settling(reject) };
+
+      onAbort(signal, leave);
+      this.#waiting.push(waiter);
+      this.#dispatch();
+    });
   }
 
-  /** Like `acquire`, but returns undefined if no permit is free. */
+  /** For an own transaction: a permit or the spare, whichever is available first. */
+  acquireOrBorrow(): Promise<Permit> {
+    return new Promise((resolve, reject) => {
+      this.#waiting.push({ kind: 'own', resolve, reject });
+      this.#dispatch();
+    });
+  }
+
+  /** For an own transaction that was too slow for the spare: the next permit that is released. */
+  acquireNext(): Promise<Permit> {
+    return new Promise((resolve, reject) => {
+      this.#waiting.unshift({ kind: 'slow', resolve, reject });
+      this.#dispatch();
+    });
+  }
+
+  /** Returns a function that releases a permit, or undefined if none is free. */
   tryAcquire(): (() => void) | undefined {
-    if (this.#free === 0) return undefined;
-    this.#free -= 1;
-    return () => this.#release();
+    return this.#free === 0 ? undefined : this.#take(false).release;
   }
 
-  #release(): void {
-    const next = this.#waiting.shift();
-    if (next === undefined) this.#free += 1;
-    else next.resolve();
-    this.#deadlockTimer?.cancel();
-    this.#deadlockTimer = this.#waiting.length === 0 ? undefined : this.#startDeadlockTimer();
+  /** Hands out what is free. */
+  #dispatch(): void {
+    while (this.#free > 0 && this.#waiting.length > 0) {
+      const { kind, resolve } = this.#waiting.shift()!;
+      resolve(this.#take(kind === 'user'));
+    }
+
+    // Behind other own transactions the wait is short, or they all wait for the same lock.
+    const mayLend = !this.#isSpareBorrowed && this.#heldByUsers > 0;
+    const at = mayLend ? this.#waiting.findIndex(({ kind }) => kind === 'own') : -1;
+    if (at >= 0) this.#waiting.splice(at, 1)[0]!.resolve(this.#lendSpare());
+
+    if (this.#waiting.length > 0) this.#deadlockTimer ??= this.#startDeadlockTimer();
+    else this.#stopDeadlockTimer();
+  }
+
+  #take(isForUser: boolean): Permit {
+    this.#free -= 1;
+    if (isForUser) this.#heldByUsers += 1;
+    const release = (): void => {
+      this.#free += 1;
+      if (isForUser) this.#heldByUsers -= 1;
+      this.#stopDeadlockTimer();
+      this.#dispatch();
+    };
+    return { isSpare: false, release };
+  }
+
+  #lendSpare(): Permit {
+    this.#isSpareBorrowed = true;
+    const release = (): void => {
+      this.#isSpareBorrowed = false;
+      this.#dispatch();
+    };
+    return { isSpare: true, release };
   }
 
   #startDeadlockTimer(): Timer {
     return this.#clock.setTimer(DEADLOCK_TIMEOUT_MS, () => {
-      const waiting = this.#waiting;
-      this.#waiting = [];
+      // Those that wait for the spare are not part of the deadlock.
+      const isStuck = ({ kind }: Waiter): boolean => kind !== 'own' || !this.#isSpareBorrowed;
+      const stuck = this.#waiting.filter(isStuck);
+      this.#waiting = this.#waiting.filter((waiter) => !isStuck(waiter));
       this.#deadlockTimer = undefined;
-      for (const { reject } of waiting) reject(deadlocked());
+      for (const { reject } of stuck) reject(deadlocked());
     });
+  }
+
+  #stopDeadlockTimer(): void {
+    this.#deadlockTimer?.cancel();
+    this.#deadlockTimer = undefined;
+  }
+}
+
+/** Runs `work` once the permit is granted, and releases that afterwards. */
+export async function holding<T>(
+  granted: Promise<Permit>,
+  work: (permit: Permit) => Promise<T>,
+): Promise<T> {
+  const permit = await granted;
+  try {
+    return await work(permit);
+  } finally {
+    permit.release();
   }
 }
 
