@@ -170,7 +170,9 @@ const crashed = defineFormat({
   open: (directory) => openMembers(directory, { voters: ['a', 'b', 'c'] }),
   async fill(members) {
     await fillStores(members.first);
-    await (await members.first.objects('photos')).put('2024/cat.txt', 'meow');
+    const photos = await members.first.objects('photos');
+    // The replaced version leaves a tombstone.
+    for (const content of ['purr', 'meow']) await photos.put('2024/cat.txt', content);
     await members.first.stores.settle();
     await replicated(members, await contentsOf(members.first));
   },

@@ -2,10 +2,13 @@
 import assert from 'node:assert/strict';
 import * as crdt from '@ds/crdt';
 import { openDocument } from '@ds/crdt/browser';
+import { sharedText } from '@ds/crdt/codemirror';
 import * as fields from '@ds/crdt/document';
 import { joinRoom, Rooms } from '@ds/crdt/rooms';
 import { DeltaReplica } from '@ds/crdt/sync';
 import { MemoryNetwork } from '@ds/transport/memory';
+// @boundaries-ignore the package's tests know how to run an editor without a DOM
+import { HeadlessView } from '../../../../packages/crdt/test/codemirror/headless-view.ts';
 import { openBrowserStorage } from './browser-storage.ts';
 import {
   closing,
@@ -193,6 +196,45 @@ const documents = valuesFormat('crdt-document', {
   'history-dropped': savedDocument({ forgetting: fields.forgetting }),
 });
 
+const projectSchema = { files: fields.map({ code: fields.text() }) };
+type Project = fields.Document<typeof projectSchema>;
+
+async function openEditor(project: Project): Promise<HeadlessView> {
+  const editor = new HeadlessView(sharedText(project, ['files', 'a.js', 'code']));
+  // The extension shows the text in a microtask.
+  await Promise.resolve();
+  return editor;
+}
+
+/** A map entry that an editor created, beside the hidden field that an older editor wrote to. */
+const editorEntry = defineFormat({
+  name: 'crdt-editor-entry',
+  async open(directory) {
+    const files = openFiles(directory);
+    const options = { replica: files.has('project') ? 3 : 1, schema: projectSchema };
+    const project = files.has('project')
+      ? fields.Document.load(files.get('project'), options)
+      : new fields.Document(options);
+    const editor = await openEditor(project);
+    return { project, editor, close: () => files.set('project', project.save()) };
+  },
+  fill({ project, editor }) {
+    editor.dispatch({ changes: { from: 0, insert: 'in the entry' } });
+    // A schema with an object in place of the map writes to the hidden field.
+    const schema = { files: { 'a.js': { code: fields.text() } } };
+    const older = new fields.Document({ replica: 2, schema });
+    project.apply(older.change(({ files }) => files['a.js'].code.insert(0, 'hidden, ')));
+  },
+  read: ({ project, editor }) => ({
+    stored: project.value.files['a.js']!.code,
+    shown: editor.state.doc.toString(),
+  }),
+  update({ editor }, { stored, shown }) {
+    editor.dispatch({ changes: { from: shown.length, insert: '!' } });
+    return { stored: `${stored}!`, shown: `${shown}!` };
+  },
+});
+
 interface Replica {
   apply(update: Uint8Array): unknown;
   updateSince(): Uint8Array;
@@ -308,6 +350,7 @@ export const CRDT_FORMATS: readonly Format[] = [
   texts,
   textUpdates,
   documents,
+  editorEntry,
   documentUpdates,
   rooms,
   indexedDb,

@@ -62,7 +62,10 @@ const quota = defineFormat({
     const quota = new Quota({ store, name: 'api', limit: 500, per: 'month', clock: clockFrom() });
     return { quota, close: closing(quota, store) };
   },
-  fill({ quota }) {
+  async fill({ quota }) {
+    // The second save checks only some of these for expiry, and stores where to continue.
+    for (let n = 0; n < 20; n += 1) quota.decide(`other ${n}`);
+    await quota.flush();
     quota.decide('light', 12);
     quota.decide('exhausted', 500);
   },

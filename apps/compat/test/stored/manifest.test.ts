@@ -58,6 +58,10 @@ const SEALED: Record<string, { readonly lines: number; readonly sha256: string }
     lines: 636,
     sha256: '0aa492a77e4db4e5759fe5eacfe3c4aca116498cf1ac8ebf4e2c5fe99f767855',
   },
+  '0.11.0': {
+    lines: 655,
+    sha256: '1b82257169e9ba47f35f5134d9ae75adad2edcb867ee15c2f18c8f3c3f65d66a',
+  },
 };
 
 /** The digest of each packed API report, because a diff does not show what changed in a pack. */
@@ -72,6 +76,7 @@ const SEALED_REPORTS: Record<string, string> = {
   '0.8.0': 'ac605fd87bdcf68100ae96cf605cff43f919db3c5642b597ba5cc46e50a14e50',
   '0.9.0': 'f775d7a8ecf435f7436802aec6348b80cf2dc9e0a86968000ba7b6484e2774ae',
   '0.10.0': '335c35721828449198544dac86b800003230b096db7db5a827a02f55ca4056d3',
+  '0.11.0': '52512d3529b919855ceeb75071f6ca90527ebb942d84db00c30f9568c7bbe8c9',
 };
 
 const manifestOf = (files: FileTree): string[] =>

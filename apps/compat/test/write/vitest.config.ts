@@ -28,12 +28,20 @@ function resolveId(specifier: string): string | undefined {
   return entry && join(directory, (entry.import ?? entry).default);
 }
 
+// CodeMirror rejects the extensions of another copy, so the formats use the checkout's.
+const editorAliases = Object.fromEntries(
+  ['@codemirror/state', '@codemirror/view'].map((name) => [
+    name,
+    join(checkout, 'packages/crdt/node_modules', name, 'dist/index.js'),
+  ]),
+);
+
 // vitest passes the conditions on to Node, which would resolve a release's imports to its sources.
 const conditions = isHere ? ['@ds/source', 'node'] : ['node'];
 
 const config: ViteUserConfig = defineConfig({
   root: import.meta.dirname,
-  resolve: { conditions },
+  resolve: { conditions, alias: editorAliases },
   ssr: { resolve: { conditions } },
   plugins: [{ name: 'release', enforce: 'pre', resolveId }],
   test: {
