@@ -6,10 +6,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify, stripVTControlCharacters } from 'node:util';
 import { expect, onTestFinished, test } from 'vitest';
-import { PREVIOUS_RELEASE, ROOT } from '../api/releases.ts';
+import { ROOT } from '../api/releases.ts';
 import { freeAddresses } from './addresses.ts';
 import { bundle, extractRelease, hasRelease } from './bundle.ts';
 
+/** The last release whose members know nothing of backups. */
+const RELEASE = '0.10.0';
 const MEMBERS = ['a', 'b', 'c'];
 const LIBRARIES = ['@ds/raft', '@ds/transport-ws', '@ds/storage/node'];
 const page = (name: string) => fs.readFileSync(join(ROOT, 'packages/raft/docs', name), 'utf8');
@@ -58,8 +60,8 @@ async function createSite(cwd: string) {
   };
 }
 
-test.skipIf(!hasRelease(PREVIOUS_RELEASE) && process.env.CI !== 'true')(
-  `a group of ${PREVIOUS_RELEASE} is backed up, cloned and restored as the manual says`,
+test.skipIf(!hasRelease(RELEASE) && process.env.CI !== 'true')(
+  `a group of ${RELEASE} is backed up, cloned and restored as the manual says`,
   { timeout: 300_000 },
   async () => {
     const work = fs.mkdtempSync(join(tmpdir(), 'ds-raft-backup-'));
@@ -67,7 +69,7 @@ test.skipIf(!hasRelease(PREVIOUS_RELEASE) && process.env.CI !== 'true')(
     const entry = join(work, 'entry.mjs');
     const [previous, current] = [join(work, 'previous.mjs'), join(work, 'current.mjs')];
     fs.writeFileSync(entry, LIBRARIES.map((name) => `export * from '${name}';`).join('\n'));
-    extractRelease(PREVIOUS_RELEASE, join(work, 'release'));
+    extractRelease(RELEASE, join(work, 'release'));
     await bundle(entry, join(work, 'release'), previous);
     await bundle(entry, ROOT, current);
     await bundle(join(ROOT, 'packages/raft/src/bin.ts'), ROOT, join(work, 'bin.mjs'));
