@@ -16,6 +16,9 @@
  * Each object has a clock of its own so that only objects in use recover. A shared list would revive
  * every object that an earlier request or test has left open, and keep it in memory.
  *
+ * `SharedTimer` of `@ds/internal` solves the same problem for a single timer on any clock. It serves
+ * where this clock cannot: on a clock that the caller supplies, and in bundles too small for this file.
+ *
  * Cost on other hosts: three comparisons per timer, and one per clock reading.
  */
 import { isWorkerd } from '@ds/internal';

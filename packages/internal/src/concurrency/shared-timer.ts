@@ -6,6 +6,10 @@
  * So each caller that joins a {@link SharedTimer} checks it, and sets a backup if it is overdue. The
  * original is kept, because it may only be late. The first of the two to fire cancels the other.
  *
+ * `recoveringClock` of `@ds/clock` recovers all timers of an object, including those of loops that no
+ * caller joins. But it replaces the system clock, so it does nothing for a clock that the user
+ * supplies, and it is several times the size of this class, which counts in a small bundle.
+ *
  * Cost: one clock reading per caller.
  */
 
