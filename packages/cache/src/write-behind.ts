@@ -95,9 +95,9 @@ export interface WriteBehindOptions<K, V> {
    * The source of time.
    * @default systemClock
    */
-  readonly clock?: Clock;
+  readonly clock?: Clock | undefined;
   /** Returns a number in [0, 1). @default Math.random */
-  readonly random?: () => number;
+  readonly random?: (() => number) | undefined;
 }
 
 /** The result of a write-behind queue's `status()`. */

@@ -31,7 +31,7 @@ export interface TimeInterval {
 /** Options of {@link BoundedClock}. */
 export interface BoundedClockOptions {
   /** The source of physical time. @default systemClock */
-  readonly clock?: Clock;
+  readonly clock?: Clock | undefined;
   /** Maximum error of the wall clock when this clock is created. */
   readonly uncertaintyMs: number;
   /** Maximum drift of the monotonic clock, in parts per million. @default 200 */

@@ -56,9 +56,9 @@ export interface GossipOptions extends Partial<GossipSettings> {
   /** The defaults of the {@link GossipSettings}. @default 'lan' */
   readonly preset?: GossipPreset;
   /** Only its monotonic time is used. @default systemClock */
-  readonly clock?: Clock;
+  readonly clock?: Clock | undefined;
   /** Returns a number in [0, 1). Its sequence must differ on each start. @default Math.random */
-  readonly random?: () => number;
+  readonly random?: (() => number) | undefined;
   /** Receives rejected messages, addresses and members, once a minute per code. @default console.warn */
   readonly onProblem?: (problem: GossipError) => unknown;
 }

@@ -24,11 +24,11 @@ export interface ReplicaOptions {
   /** An engine for this replica alone. It is not closed with the store. */
   readonly store: KeyValueStore;
   /** Returns a number in [0, 1), for ids. Must not repeat after a restart. @default Math.random */
-  readonly random?: () => number;
+  readonly random?: (() => number) | undefined;
 }
 
 /** Each topology documents its own use of time. */
-type Common = ReplicaOptions & { readonly clock?: Clock; readonly timeoutMs?: number };
+type Common = ReplicaOptions & { readonly clock?: Clock | undefined; readonly timeoutMs?: number };
 
 export const REPLICA_FIELDS: Fields<Common> = {
   cluster: required(word(128)),

@@ -37,7 +37,7 @@ export interface BackoffOptions {
    */
   readonly jitter?: 'full' | 'decorrelated' | 'none';
   /** Returns a number in [0, 1). @default Math.random */
-  readonly random?: () => number;
+  readonly random?: (() => number) | undefined;
 }
 
 /** The bound after `attempt` failures: `initialMs * factor ** attempt`, at most `maxMs`. */

@@ -82,7 +82,7 @@ export interface RetryOptions<T = unknown> extends RetryHooks<T> {
    * The source of time.
    * @default systemClock
    */
-  readonly clock?: Clock;
+  readonly clock?: Clock | undefined;
   /** Delays between attempts: a `Backoff`, which is reset on success, or options for a new one. */
   readonly backoff?: Backoff | BackoffOptions;
   /** Maximum number of attempts. Required unless `deadlineMs` is set. */

@@ -51,7 +51,7 @@ export interface MemoryStoreOptions extends Partial<Limits> {
    * only if you pass a clock; by default, writes never read the time.
    * @default systemClock
    */
-  readonly clock?: Pick<Clock, 'monotonic' | 'setTimer'>;
+  readonly clock?: Pick<Clock, 'monotonic' | 'setTimer'> | undefined;
 }
 
 /**

@@ -62,7 +62,7 @@ export interface NatsTransportOptions {
   /** Decides which authenticated nodes may connect. It must be synchronous. @default all */
   readonly accept?: (id: NodeId) => boolean;
   /** Times heartbeats and batches. The NATS client has its own timers. @default systemClock */
-  readonly clock?: Clock;
+  readonly clock?: Clock | undefined;
   /** The interval between heartbeats and announcements. @default 500 */
   readonly heartbeatIntervalMs?: number;
   /**
@@ -109,6 +109,7 @@ export interface NatsTransportOptions {
 /** Validated options with defaults applied. */
 export interface ResolvedOptions
   extends Required<Omit<NatsTransportOptions, 'onHandlerError' | 'signal'>> {
+  readonly clock: Clock;
   readonly key: Uint8Array;
   readonly servers: readonly string[];
   readonly onHandlerError: HandlerErrorListener | undefined;

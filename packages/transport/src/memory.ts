@@ -36,7 +36,7 @@ import { copyPlain } from './transport.ts';
 /** Options of {@link MemoryNetwork}. */
 export interface MemoryNetworkOptions {
   /** Schedules deliveries. With a manual clock, the test controls them. @default systemClock */
-  readonly clock?: Clock;
+  readonly clock?: Clock | undefined;
   /** One-way latency of every message. @default 0 */
   readonly latencyMs?: number;
   /** Maximum message size. @default 1 MiB */

@@ -28,6 +28,7 @@ import {
   object,
   positive,
   required,
+  type SharedPorts,
   signal as signalKind,
   text,
 } from '@ds/internal';
@@ -54,13 +55,12 @@ export interface Serializer<V> {
  */
 export interface TieredCacheOptions<V>
   extends Pick<
-    CacheOptions<string, V>,
-    'maxEntries' | 'maxWeight' | 'weigh' | 'loadTimeoutMs' | 'policy' | 'clock' | 'random'
-  > {
+      CacheOptions<string, V>,
+      'maxEntries' | 'maxWeight' | 'weigh' | 'loadTimeoutMs' | 'policy' | 'clock' | 'random'
+    >,
+    SharedPorts {
   /** The shared tier, such as a `RedisTier`. Closing the cache closes it. */
   readonly tier: Tier;
-  /** Unused. It is accepted so that all components can share one object of ports. @default undefined */
-  readonly onProblem?: ((problem: string) => void) | undefined;
   /** Time to live, in ms. Every stored value must have one. @default 86_400_000 (one day) */
   readonly ttlMs?: number;
   /**

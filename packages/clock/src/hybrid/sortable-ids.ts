@@ -24,13 +24,13 @@ export interface SortableIdsOptions {
    * one.
    * @default a new hybrid logical clock on the system clock
    */
-  readonly clock?: Pick<HybridLogicalClock, 'now'> | Clock;
+  readonly clock?: Pick<HybridLogicalClock, 'now'> | Clock | undefined;
   /**
    * Returns a number in [0, 1), for the 58 bits that are chosen once per generator.
    *
    * @default Math.random
    */
-  readonly random?: () => number;
+  readonly random?: (() => number) | undefined;
 }
 
 const UUID = /^([0-9a-f]{8})-([0-9a-f]{4})-7([0-9a-f]{3})-([89ab][0-9a-f]{3})-[0-9a-f]{12}$/i;

@@ -49,9 +49,9 @@ export interface OpenDocumentOptions<S extends DocumentSchema> {
    * The source of timers.
    * @default systemClock
    */
-  readonly clock?: Pick<Clock, 'setTimer'>;
+  readonly clock?: Pick<Clock, 'setTimer'> | undefined;
   /** Returns a number in [0, 1). Generates the replica id. @default Math.random */
-  readonly random?: () => number;
+  readonly random?: (() => number) | undefined;
 }
 
 /** A log with more updates is compacted into one when the document is opened. */

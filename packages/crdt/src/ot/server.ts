@@ -16,6 +16,7 @@ import {
   object,
   problemReporter,
   required,
+  type SharedPorts,
   Shutdown,
   type ShutdownOptions,
   syncFunction,
@@ -43,7 +44,7 @@ import { OT_TYPE, type OtType } from './ot-type.ts';
 import { textType } from './text-type.ts';
 
 /** The options of {@link serveOt}. */
-export interface OtServerOptions {
+export interface OtServerOptions extends SharedPorts {
   /** Reaches the clients. A document and each operation must fit in one of its messages. */
   readonly transport: OtTransport;
   /** Stores the documents, in the categories `ot` and `ot-snapshot`. */
@@ -67,8 +68,6 @@ export interface OtServerOptions {
   readonly onProblem?: ((problem: string) => void) | undefined;
   /** Bounds the wait of `close` for reads. @default systemClock */
   readonly clock?: Clock | undefined;
-  /** Unused. It is accepted so that all components can share one object of ports. @default undefined */
-  readonly random?: (() => number) | undefined;
 }
 
 /** The state of a server. Counts start at 0 with each server. */

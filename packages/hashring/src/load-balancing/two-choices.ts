@@ -11,7 +11,7 @@ import { Balancer, type BalancerOptions, load } from './balancer.ts';
 /** Options of {@link TwoChoices}. */
 export interface TwoChoicesOptions extends BalancerOptions {
   /** A number in [0, 1). @default Math.random */
-  readonly random?: () => number;
+  readonly random?: (() => number) | undefined;
 }
 
 /** Chooses the less loaded of two random nodes, which stops independent clients from herding. */

@@ -7,6 +7,17 @@ import { object } from './validators.ts';
 
 type Port = Record<string, unknown>;
 
+/**
+ * Ports that a component accepts even if it has no use for them, so that one object of ports fits
+ * all components. A component that uses one declares it again, and says what for.
+ */
+export interface SharedPorts {
+  /** Returns a number in [0, 1). @default Math.random, if the component draws any */
+  readonly random?: (() => number) | undefined;
+  /** Is told of problems that no call can report. @default a warning, if the component has any */
+  readonly onProblem?: ((problem: string) => void) | undefined;
+}
+
 export const CLOCK: Validator = /* @__PURE__ */ object<Port>(
   'a Clock',
   'now',

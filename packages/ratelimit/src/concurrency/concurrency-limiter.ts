@@ -49,7 +49,7 @@ export interface ConcurrencyLimiterOptions {
    * The source of time.
    * @default systemClock
    */
-  readonly clock?: Clock;
+  readonly clock?: Clock | undefined;
 }
 
 /** The options of {@link ConcurrencyLimiter.run}. */

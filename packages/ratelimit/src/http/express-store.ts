@@ -19,7 +19,7 @@ export interface ExpressStoreOptions {
    * The source of time.
    * @default systemClock
    */
-  readonly clock?: Clock;
+  readonly clock?: Clock | undefined;
 }
 
 const FIELDS: Fields<ExpressStoreOptions> = {

@@ -69,10 +69,12 @@ export interface ChainOptions extends ReplicaOptions {
    */
   readonly name?: string;
   /** Times leases and heartbeats. Wall-clock time does not matter. @default systemClock */
-  readonly clock?: Clock;
+  readonly clock?: Clock | undefined;
 }
 
 export interface Settings extends Required<ChainOptions> {
+  readonly clock: Clock;
+  readonly random: () => number;
   readonly self: NodeId;
   /** The interval of heartbeats and lease renewals. */
   readonly tickMs: number;

@@ -41,7 +41,7 @@ export interface LeaderlessOptions extends ReplicaOptions {
    */
   readonly bootstrap?: boolean;
   /** The source of hybrid timestamps and timers. @default systemClock */
-  readonly clock?: Clock;
+  readonly clock?: Clock | undefined;
   /**
    * The transport channel. Stores that share a transport need different names.
    *
@@ -95,6 +95,8 @@ export interface LeaderlessOptions extends ReplicaOptions {
 }
 
 export interface Settings extends Required<LeaderlessOptions> {
+  readonly clock: Clock;
+  readonly random: () => number;
   readonly self: string;
   /** The largest state that a write may produce, and the payload of one batch. */
   readonly maxStateBytes: number;

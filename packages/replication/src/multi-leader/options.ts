@@ -61,10 +61,12 @@ export interface MultiLeaderOptions extends ReplicaOptions {
    */
   readonly name?: string;
   /** The source of hybrid timestamps and timers. @default systemClock */
-  readonly clock?: Clock;
+  readonly clock?: Clock | undefined;
 }
 
 export interface Settings extends Required<MultiLeaderOptions> {
+  readonly clock: Clock;
+  readonly random: () => number;
   readonly self: NodeId;
   /** The settings that all leaders must share, as JSON. */
   readonly configuration: string;

@@ -50,7 +50,7 @@ export interface SingleLeaderOptions extends ReplicaOptions {
    *
    * @default systemClock
    */
-  readonly clock?: Clock;
+  readonly clock?: Clock | undefined;
 }
 
 /** The options of a single-leader store's operations. */

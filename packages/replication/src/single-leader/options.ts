@@ -1,5 +1,6 @@
 /** Validation of the options of a single-leader store, and their defaults. */
 
+import type { Clock } from '@ds/clock';
 import {
   argument,
   arrayOf,
@@ -18,6 +19,8 @@ import { Quorums } from './quorums.ts';
 
 export interface Settings
   extends Required<Omit<SingleLeaderOptions, 'leader' | 'mode' | 'writeQuorum'>> {
+  readonly clock: Clock;
+  readonly random: () => number;
   readonly self: NodeId;
   readonly leader: NodeId | undefined;
   readonly quorums: Quorums;

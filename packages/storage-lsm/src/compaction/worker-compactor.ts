@@ -23,7 +23,7 @@ export interface WorkerCompactorOptions {
    * The source of the idle timer and the job timeout.
    * @default systemClock
    */
-  readonly clock?: Pick<Clock, 'setTimer'>;
+  readonly clock?: Pick<Clock, 'setTimer'> | undefined;
   /**
    * A compaction of tables with fewer bytes runs on the calling thread.
    * @default 2097152 (2 MiB)

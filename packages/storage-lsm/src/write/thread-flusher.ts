@@ -29,7 +29,7 @@ export interface ThreadFlusherOptions {
   readonly access: HostAccess;
   /** A smaller memtable is flushed on the calling thread. */
   readonly minBytes?: number;
-  readonly clock?: Pick<Clock, 'setTimer'>;
+  readonly clock?: Pick<Clock, 'setTimer'> | undefined;
 }
 
 export function threadFlusher({

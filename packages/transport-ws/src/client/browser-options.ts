@@ -66,9 +66,9 @@ export interface BrowserTransportOptions {
    */
   readonly WebSocket?: WebSocketConstructor;
   /** Drives heartbeats and timeouts. @default systemClock */
-  readonly clock?: Clock;
+  readonly clock?: Clock | undefined;
   /** Returns a number in [0, 1) for reconnect jitter. @default Math.random */
-  readonly random?: () => number;
+  readonly random?: (() => number) | undefined;
   /** Idle time after which a heartbeat is sent. Should match the listener's. @default 5_000 */
   readonly heartbeatIntervalMs?: number;
   /** @deprecated Use `heartbeatIntervalMs`. */

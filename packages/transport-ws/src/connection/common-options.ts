@@ -28,7 +28,7 @@ export const limit: Validator<number> = validator(
 );
 
 interface CommonOptions {
-  readonly clock?: Clock;
+  readonly clock?: Clock | undefined;
   readonly heartbeatIntervalMs?: number;
   readonly deadAfterMs?: number;
   readonly handshakeTimeoutMs?: number;

@@ -76,7 +76,7 @@ export interface ClientListenerOptions {
    */
   readonly fallbacks?: readonly ('sse' | 'polling')[];
   /** Drives heartbeats and timeouts. @default systemClock */
-  readonly clock?: Clock;
+  readonly clock?: Clock | undefined;
   /** Idle time after which a heartbeat is sent. @default 5_000 */
   readonly heartbeatIntervalMs?: number;
   /** @deprecated Use `heartbeatIntervalMs`. */
@@ -138,6 +138,7 @@ export interface ResolvedClientListenerOptions
     Required<ClientListenerOptions>,
     'listen' | 'heartbeatMs' | 'onHandlerError' | 'onProblem' | 'signal'
   > {
+  readonly clock: Clock;
   readonly listen: ResolvedListenOn;
   readonly onHandlerError: HandlerErrorListener | undefined;
   readonly onProblem: ProblemListener | undefined;

@@ -24,9 +24,9 @@ export interface ImportRoomsOptions {
   /** The journal that the new servers share. */
   readonly journal: RoomJournal;
   /** The source of timers. @default systemClock */
-  readonly clock?: Clock;
+  readonly clock?: Clock | undefined;
   /** Returns a number in [0, 1), for the ids of large records. @default Math.random */
-  readonly random?: () => number;
+  readonly random?: (() => number) | undefined;
 }
 
 /** The result of {@link importRooms}. */

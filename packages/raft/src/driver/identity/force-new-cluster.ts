@@ -25,7 +25,7 @@ export interface ForceNewClusterOptions {
   /** The state machine's applied index, which can raise the reported `keptIndex`. @default 0 */
   readonly appliedIndex?: number;
   /** The source of the new group id. @default Math.random */
-  readonly random?: () => number;
+  readonly random?: (() => number) | undefined;
 }
 
 /** What the new cluster inherited. */
