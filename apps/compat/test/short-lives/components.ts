@@ -64,7 +64,10 @@ async function brokerOf(host: Host) {
   return { journal, broker: own(await openBroker({ journal, clock, random })) };
 }
 
-/** Two jobs on an engine: one overwrites its data, and one deletes a large load and then only reads. */
+/**
+ * The jobs on an engine: one overwrites its data, one deletes a large load and then only reads, and
+ * the others add one small record in each run.
+ */
 function engine(name: string, open: (disk: Host['disk']) => Promise<KeyValueStore>) {
   const puts = (count: number) =>
     times(count, (key) => ({ type: 'put', key, value: VALUE }) as const);
@@ -83,7 +86,28 @@ function engine(name: string, open: (disk: Host['disk']) => Promise<KeyValueStor
       };
     },
   };
-  return { [name]: overwriting, [`${name}, emptied`]: emptied };
+  const adding = (
+    keyOf: (run: number) => number,
+    deletedOf?: (run: number) => number,
+  ): Component => ({
+    async open({ own, disk }) {
+      const db = typedStore(own(await open(disk)));
+      return async (run) => {
+        await db.put(keyOf(run), run);
+        if (deletedOf) await db.delete(deletedOf(run));
+      };
+    },
+  });
+  return {
+    [name]: overwriting,
+    [`${name}, emptied`]: emptied,
+    [`${name}, ascending keys`]: adding((run) => run),
+    [`${name}, scattered keys`]: adding((run) => (run * 7919) % 1009),
+    [`${name}, deleted keys`]: adding(
+      (run) => run,
+      (run) => run - 5,
+    ),
+  };
 }
 
 /** Adds two keys, and deletes those of the run before. */

@@ -4,6 +4,7 @@
  * In a level that exceeds its target size, picks the table with the lowest ratio of overlapping
  * bytes in the next level to its own bytes. All tables of level 0 are compacted together. A table
  * that overlaps nothing is moved without being rewritten (a trivial move), as in a sequential load.
+ * Tiny tables are merged with their neighbours instead (tiny-tables.ts).
  *
  * Cost: each byte is rewritten about fan-out times per level. Source: O'Neil et al., "The
  * Log-Structured Merge-Tree" (1996); the leveled form is LevelDB's (Dean and Ghemawat, 2011).
@@ -16,6 +17,7 @@ import { extentOf, type KeyExtent, overlap, unionOf } from '../table/key-range.t
 import type { TableFacts, TableFile } from '../table/table-file.ts';
 import type { TableShape } from '../table/table-writer.ts';
 import type { CompactionJob, JobShape } from './compaction-job.ts';
+import { type TableSizes, withTinyNeighbours } from './tiny-tables.ts';
 
 const LEVEL_GROWTH = 10;
 /**
@@ -43,7 +45,8 @@ export function sourcesOf({ inputs, between }: Compaction): TableFile[] {
 export type CompactionLimits = Pick<
   ResolvedOptions,
   'compaction' | 'levelZeroTrigger' | 'levelOneBytes'
->;
+> &
+  TableSizes;
 
 /** Returns the next compaction, or `undefined` if every level is within its target size. */
 export function pickCompaction(version: Version, limits: CompactionLimits): Compaction | undefined {
@@ -61,7 +64,8 @@ export function pickCompaction(version: Version, limits: CompactionLimits): Comp
     bestScore = score;
   }
   if (best < 0) return undefined;
-  return compactionOf(version, best, best === 0 ? undefined : cheapestTable(version, best));
+  const table = best === 0 ? undefined : cheapestTable(version, best);
+  return withTinyNeighbours(version, compactionOf(version, best, table), limits);
 }
 
 /** The compaction that moves `table` of `level`, or all of level 0, down by one level. */

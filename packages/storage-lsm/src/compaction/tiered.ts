@@ -19,6 +19,7 @@
 import { LEVELS, type Version } from '../levels/version.ts';
 import { extentOf } from '../table/key-range.ts';
 import type { Compaction, CompactionLimits } from './leveled.ts';
+import { withTinyNeighbours } from './tiny-tables.ts';
 
 const LAST_LEVEL = LEVELS - 1;
 const MAX_DELETED_SHARE = 1 / 4;
@@ -29,12 +30,12 @@ const MAX_SIZE_AMPLIFICATION = 2;
 export function pickTiered(version: Version, limits: CompactionLimits): Compaction | undefined {
   const move = moveIntoEmptyLevel(version);
   if (move !== undefined) return move;
-  if (isMostlyDeleted(version)) return mergeDownTo(version, LAST_LEVEL);
+  if (isMostlyDeleted(version)) return mergeDownTo(version, LAST_LEVEL, limits);
   const { levels, levelBytes, bytes } = version;
   if (levels[0]!.length < limits.levelZeroTrigger) return undefined;
   const oldestBytes = levelBytes[LAST_LEVEL]!;
   if (bytes - oldestBytes >= MAX_SIZE_AMPLIFICATION * oldestBytes) {
-    return mergeDownTo(version, LAST_LEVEL);
+    return mergeDownTo(version, LAST_LEVEL, limits);
   }
   let level = 1;
   let mergedBytes = levelBytes[0]! + levelBytes[1]!;
@@ -42,7 +43,7 @@ export function pickTiered(version: Version, limits: CompactionLimits): Compacti
     level += 1;
     mergedBytes += levelBytes[level]!;
   }
-  return mergeDownTo(version, level);
+  return mergeDownTo(version, level, limits);
 }
 
 /** Fills the deepest empty level with the oldest run above it. */
@@ -69,9 +70,9 @@ function isMostlyDeleted({ levels }: Version): boolean {
 }
 
 /** Merges all runs above `outputLevel` into it. */
-function mergeDownTo(version: Version, outputLevel: number): Compaction {
+function mergeDownTo(version: Version, outputLevel: number, limits: CompactionLimits): Compaction {
   const [inputs = [], ...between] = version.levels.slice(0, outputLevel);
   const extent = extentOf([...inputs, ...between.flat()].map(({ facts }) => facts));
   const below = version.overlapping(outputLevel, extent);
-  return { level: 0, inputs, between, outputLevel, below };
+  return withTinyNeighbours(version, { level: 0, inputs, between, outputLevel, below }, limits);
 }

@@ -147,6 +147,13 @@ describe.each(seedsFrom(1, 1))('no fault loses a write (seed %d)', (seed) => {
   it('in the compaction of the oldest tables of level 0', () =>
     sweep({ levelZeroTrigger: 6 }, batches(40), hasMergedAndLeft(1)));
 
+  it('in a merge of tiny tables that do not overlap', () =>
+    sweep(
+      { memtableBytes: 16 * KIB },
+      (life) => [{ type: 'put', key: Uint8Array.of(life), value: Uint8Array.of(life) }],
+      hasMergedAndLeft(0),
+    ));
+
   it('in a merge within level 0', () =>
     sweep({}, (life) => randomBatch(seed, life, life < 2 ? 70 : 4), hasMergedAndLeft(1)));
 
