@@ -1,6 +1,6 @@
 /** What the salvage of every engine reports about its log, and leaves behind when it fails. */
 import { SimDisk, seededRandom } from '@ds/sim';
-import type { File, FileSystem, KeyValueStore } from '@ds/storage';
+import { type File, type FileSystem, type KeyValueStore, StorageError } from '@ds/storage';
 import { readWholeFile, type SalvageReport } from '@ds/storage/engine';
 import { expect, it } from 'vitest';
 
@@ -41,6 +41,30 @@ export function testSalvage(
 
   it('the intact log of a killed process causes neither a loss nor a warning', async () => {
     expect(await salvageOn(await killed())).toEqual({ entries: KEYS, lost: [] });
+  });
+
+  it('a kill at any call of an open, a write or a close causes no loss', async () => {
+    let warnings = 0;
+    for (let call = 0, left = -1; left < 0; call += 1) {
+      const disk = await killed();
+      left = call;
+      disk.onCall(({ path }) => {
+        if (left-- !== 0) return 'ok';
+        disk.crash('process');
+        throw new StorageError('STORAGE_CLOSED', 'the process was killed', { path });
+      });
+      const run = async (): Promise<void> => {
+        await using store = await open({ fileSystem: disk.fileSystem(), directory: 'd' });
+        await store.write([{ type: 'put', key: Uint8Array.of(0), value: Uint8Array.of(1) }]);
+      };
+      await run().catch(() => expect(left).toBeLessThan(0));
+      disk.onCall(undefined);
+
+      const report = await salvageOn(disk);
+      expect(report, `call ${call}`).toMatchObject({ entries: KEYS, lost: [] });
+      if (report.warnings?.some((each) => each.includes('no valid header'))) warnings += 1;
+    }
+    expect(warnings).toBeGreaterThan(0);
   });
 
   it.each([1, 200])(

@@ -11,9 +11,12 @@
 import { StorageError } from '@ds/storage';
 import {
   type Cursor,
+  claimBehind,
   corrupt,
   decodeFileHeader,
   examineLogTail,
+  FILE_HEADER_BYTES,
+  ifReadable,
   type LostRange,
   lossOf,
   Memtable,
@@ -135,6 +138,13 @@ function readLogs(
     try {
       const bytes = readWholeFile(fileSystem, path);
       const expected = { format: LOG_FORMAT, number, path };
+      // A crash can leave the next log without its header. Unless records follow, nothing is lost.
+      const isUnfinished =
+        number > logNumber &&
+        ifReadable(() => decodeFileHeader(bytes, expected)) === undefined &&
+        claimBehind(bytes, FILE_HEADER_BYTES, number) === 0;
+      if (isUnfinished) continue;
+
       const { firstSequence } = decodeFileHeader(bytes, expected);
       const memtable = new Memtable(firstSequence, memtableBytes);
       const scan = scanRecords(bytes, number, firstSequence, (record) => {

@@ -1,7 +1,7 @@
 /** Salvaging a damaged store, and rewriting the tables of an intact one. */
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { drawInteger, drawOne, seededRandom } from '@ds/sim';
+import { drawInteger, drawOne, SimDisk, seededRandom } from '@ds/sim';
 import { compareBytes } from '@ds/storage';
 import { readWholeFile } from '@ds/storage/engine';
 import type { MemoryFileSystem } from '@ds/storage/memory';
@@ -89,6 +89,25 @@ describe('a salvage', () => {
 
     const { lost } = await salvageLsmStore({ directory: DIRECTORY, target: 't', fileSystem });
     expect(new Set(lost.map((range) => range.path))).toEqual(new Set([path]));
+  });
+
+  it('reports a later log that has records but no header', async () => {
+    const disk = new SimDisk({ random: seededRandom(1) });
+    const place = () => ({ fileSystem: disk.fileSystem(), directory: DIRECTORY });
+    const store = await openLsmStore({ ...place(), memtableBytes: 1024 });
+    // The process dies before it can flush, so both logs are live.
+    for (const key of ['a', 'b']) {
+      store.write([{ type: 'put', key: text(key), value: new Uint8Array(2048) }]).catch(() => {});
+    }
+    disk.crash('process');
+    const { fileSystem } = place();
+    const logs = fileSystem.list(DIRECTORY).filter((name) => parseFileName(name)?.kind === 'log');
+    expect(logs.length).toBeGreaterThan(1);
+    fileSystem.open(`${DIRECTORY}/${logs[1]}`, { mode: 'write' }).write(0, new Uint8Array(40));
+
+    const { entries, lost } = await salvageLsmStore({ ...place(), target: 't' });
+    expect(entries).toBe(1);
+    expect(lost).toMatchObject([{ gte: undefined, lte: undefined }]);
   });
 
   it('copies an intact store whole, and the copy accepts writes', async () => {

@@ -8,6 +8,7 @@
  * |-------------------------------------|--------------------------------------|-------------|
  * | a later record or segment           | completed writes are missing         | a loss      |
  * | only a part of the next record      | a write may have been interrupted    | a warning   |
+ * | a segment without a valid header    | its creation may have been cut short | a warning   |
  * | zeros, or a recycled file's records | the log ends here                    | nothing     |
  */
 import { corrupt } from './byte-reader.ts';
@@ -31,13 +32,15 @@ export function examineLogTail(
   const pathOf = (number: number): string => `${directory}/${fileName(format, number)}`;
   let hasGap = false;
   let isTorn = false;
+  const headerless: string[] = [];
   for (const number of numbers.filter((each) => each >= end.number)) {
     // The replay has already reported a segment that cannot be read.
     const bytes = ifReadable(() => readWholeFile(fileSystem, pathOf(number)));
     if (bytes === undefined) continue;
     const first = readHeader(bytes, number, pathOf(number), false, options);
     if (first === 'foreign') continue;
-    hasGap ||= first !== undefined && first > end.nextSequence;
+    if (first === undefined) headerless.push(pathOf(number));
+    else hasGap ||= first > end.nextSequence;
 
     const start = number === end.number ? end.offset : FILE_HEADER_BYTES;
     for (const { firstSequence, payload } of headersBehind(bytes, start, number, decisions)) {
@@ -52,10 +55,18 @@ export function examineLogTail(
   if (hasGap) {
     const reason = 'the log has a gap, and the writes in and behind it were not copied';
     findings.lost.push(lossOf(corrupt(path, end.offset, reason), path));
-  } else if (isTorn) {
+    return;
+  }
+  if (isTorn) {
     findings.warnings.push(
       `${path} ends inside the record at offset ${end.offset}, which was not copied. That is ` +
         'normal after a crash, but if the file was cut short later, the latest writes are missing',
+    );
+  }
+  for (const segment of headerless) {
+    findings.warnings.push(
+      `${segment} has no valid header and no records. That is normal after a crash, but if the ` +
+        'file was emptied later, the latest writes are missing',
     );
   }
 }
