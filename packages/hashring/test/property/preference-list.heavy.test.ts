@@ -1,7 +1,7 @@
 /** Lists of the nodes that hold copies of a key. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { holderOf, nextView, preferenceList, Slots } from '../../src/index.ts';
+import { holderOf, Ketama, nextView, preferenceList, Slots } from '../../src/index.ts';
 import { consistent, keys, names, placements } from '../placements.ts';
 
 const members = fc.uniqueArray(
@@ -128,4 +128,15 @@ describe('without zones the second node takes over from the first, and has the d
       expect(nextView(before, { epoch: 2, nodes }).ownerOf(key).node).toBe(second);
     }
   });
+});
+
+it('leaves out a node that Ketama gives no point, and lists all others', () => {
+  const large = ['a', 'b', 'c'].map((id) => ({ id, zone: id === 'c' ? 'y' : 'x' }));
+  const small = { id: 'small', weight: 0.001, zone: 'z' };
+  const view = new Ketama({ epoch: 1, nodes: [...large, small] });
+  for (const key of fewKeys) {
+    for (const count of [3, 4, 9]) {
+      expect(preferenceList(view, key, count).sort()).toEqual(['a', 'b', 'c']);
+    }
+  }
 });
