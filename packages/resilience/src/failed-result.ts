@@ -9,6 +9,8 @@ const FAILED_RESULT = /* @__PURE__ */ Symbol.for('@ds/resilience/failed-result')
 
 export interface FailedResult {
   readonly result: unknown;
+  /** Whether its body was cancelled, so that it is of no use to a caller. */
+  isCancelled?: boolean;
 }
 
 export function isFailedResult(thrown: unknown): thrown is FailedResult {
@@ -28,9 +30,10 @@ export function checkResult<T>(
 }
 
 /** Cancels the unread body of a fetch `Response`, which would otherwise hold its connection. */
-export function discardResult({ result }: FailedResult): void {
-  const body = (result as { body?: unknown } | undefined)?.body;
+export function discardResult(failed: FailedResult): void {
+  const body = (failed.result as { body?: unknown } | undefined)?.body;
   if (!(body instanceof ReadableStream) || body.locked) return;
+  failed.isCancelled = true;
   // A body that has already failed holds no connection.
   body.cancel().catch(() => {});
 }

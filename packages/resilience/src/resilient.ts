@@ -30,7 +30,7 @@ import { Backoff, type BackoffOptions } from './backoff.ts';
 import { Bulkhead } from './bulkhead.ts';
 import { CircuitBreaker, type CircuitBreakerOptions } from './circuit-breaker.ts';
 import { ResilienceError } from './errors.ts';
-import { checkResult, isFailedResult } from './failed-result.ts';
+import { checkResult, discardResult, type FailedResult, isFailedResult } from './failed-result.ts';
 import { markQueueTimeout } from './queue-timeout.ts';
 import { HOOK_FIELDS, type RetryHooks, repeat } from './retry.ts';
 import { RetryBudget, type RetryBudgetOptions } from './retry-budget.ts';
@@ -146,9 +146,19 @@ export function resilient(options: ResilientOptions = {}): Resilient {
     const { signal, fallback } =
       callOptions === undefined ? NO_OPTIONS : checkOptions('the call', callOptions, CALL_FIELDS);
     const limits = { clock, timeoutMs, signal };
+
+    // A retried result is the call's answer if the retry is refused, so it stays intact until the
+    // operation runs again.
+    let retried: FailedResult | undefined;
+    const again: Operation<T> = (attempt) => {
+      if (retried) discardResult(retried);
+      retried = undefined;
+      return operation(attempt);
+    };
     const once = (attempt: number): Promise<T> => {
+      const next = retried ? again : operation;
       const limited = (): Promise<T> =>
-        checkResult(attemptWith(operation, attempt, limits), given.retryOnResult);
+        checkResult(attemptWith(next, attempt, limits), given.retryOnResult);
       if (!breaker) return limited();
       if (breaker.state === 'closed') return breaker.run(limited, signal && { signal });
       return breaker.run(limited, { signal, trialTimeoutMs: timeoutMs });
@@ -163,11 +173,16 @@ export function resilient(options: ResilientOptions = {}): Resilient {
       finalError,
       hooks: given,
       retryable: worthIt,
+      onRetriedResult: (failed: FailedResult): void => {
+        retried = failed;
+      },
     };
+
     try {
       return await (isRepeated ? repeat(once, plan) : once(1));
     } catch (error) {
       if (isFailedResult(error)) return error.result as T;
+      if (retried) discardResult(retried);
       if (!fallback || signal?.aborted) throw error;
       return fallback(error) as F;
     }
@@ -178,11 +193,15 @@ export function resilient(options: ResilientOptions = {}): Resilient {
 const NO_OPTIONS: CallOptions<never> = {};
 
 /**
- * If the breaker or the bulkhead refused the last retry, returns the error of the attempt before
+ * If the breaker or the bulkhead refused the last retry, returns the failure of the attempt before
  * it. The refusal alone would suggest that the service was never called.
  */
 function finalError(last: unknown, previous: unknown): unknown {
-  return last instanceof ResilienceError ? (previous ?? last) : last;
+  if (!(last instanceof ResilienceError)) return last;
+  if (!isFailedResult(previous) || !previous.isCancelled) return previous ?? last;
+  // The operation ran again, and a breaker inside it refused. As a `cause`, that refusal would
+  // make `IdempotentCalls` conclude that nothing was sent.
+  return new Error(`the service's answer was discarded for a retry, which failed: ${last.message}`);
 }
 
 /** A call that waited for at most this share of its timeout gave the service enough time. */

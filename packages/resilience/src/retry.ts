@@ -28,7 +28,7 @@ import {
 import { ATTEMPTS, attemptOnce, type Operation } from './attempt.ts';
 import { Backoff, type BackoffOptions } from './backoff.ts';
 import { classifyError } from './classify-error.ts';
-import { checkResult, discardResult, isFailedResult } from './failed-result.ts';
+import { checkResult, discardResult, type FailedResult, isFailedResult } from './failed-result.ts';
 import { requestedDelayMs } from './retry-after.ts';
 import type { RetryBudget } from './retry-budget.ts';
 
@@ -48,8 +48,8 @@ export interface FailedAttempt<T = unknown> {
 export interface RetryHooks<T = unknown> {
   /**
    * Whether a result, such as a 503 response, counts as a failed attempt, also for the breaker. If
-   * no retry follows, the call resolves with it. The unread body of a discarded `Response` is
-   * cancelled. Must be synchronous.
+   * no retry follows, or the breaker or bulkhead refuses the retry, the call resolves with it. The
+   * unread body of a discarded `Response` is cancelled. Must be synchronous.
    */
   retryOnResult?(result: T): boolean;
   /**
@@ -171,6 +171,8 @@ export interface RetryPlan {
   readonly shouldStop?: () => boolean;
   /** Chooses the rejection, given the last error and the one before it. */
   readonly finalError?: (last: unknown, previous: unknown) => unknown;
+  /** Takes over a result that will be retried. @default it is discarded before the wait */
+  readonly onRetriedResult?: (failed: FailedResult) => void;
   /** Called after the first failure, because most calls never need a backoff. */
   readonly backoff: () => Backoff;
 }
@@ -206,8 +208,8 @@ export async function repeat<T>(
         invokeSafely('@ds/resilience: onFailedAttempt', hooks.onFailedAttempt, failure);
       }
       if (delayMs === undefined) throw plan.finalError?.(error, previous) ?? error;
-      if (isFailedResult(error)) discardResult(error);
-      else previous = error;
+      if (isFailedResult(error)) (plan.onRetriedResult ?? discardResult)(error);
+      previous = error;
       await sleep(clock, delayMs, signal);
     }
   }

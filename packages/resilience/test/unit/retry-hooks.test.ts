@@ -1,6 +1,13 @@
+import { sleep } from '@ds/clock';
 import { ManualClock } from '@ds/clock/memory';
 import { describe, expect, it, vi } from 'vitest';
-import { type FailedAttempt, RetryBudget, resilient, retry } from '../../src/index.ts';
+import {
+  type FailedAttempt,
+  ResilienceError,
+  RetryBudget,
+  resilient,
+  retry,
+} from '../../src/index.ts';
 
 const backoff = { initialMs: 10, jitter: 'none' } as const;
 const retryOnResult = ({ status }: Response): boolean => status === 503;
@@ -69,5 +76,57 @@ describe('retries', () => {
     call.breaker?.open();
     await clock.run(100);
     await failed;
+  });
+});
+
+describe('a result whose retry does not reach the service', () => {
+  const busy = (): Response => new Response('busy', { status: 503 });
+
+  it('is returned with its body if the breaker has opened meanwhile', async () => {
+    const clock = new ManualClock();
+    const call = resilient({ clock, backoff, attempts: 2, retryOnResult });
+    const result = call(busy, { fallback: () => new Response('never sent') });
+    await clock.run(1);
+    while (call.breaker!.state === 'closed') call.breaker!.report(call.breaker!.admit(), 'failure');
+    await clock.run(20);
+    expect(await (await result).text()).toBe('busy');
+  });
+
+  it('is returned with its body if the bulkhead has filled meanwhile', async () => {
+    const clock = new ManualClock();
+    const limits = { maxConcurrent: 1, maxQueue: 0 };
+    const call = resilient({ clock, backoff, attempts: 2, retryOnResult, ...limits });
+    const result = call(busy);
+    await clock.run(1);
+    const other = call(() => sleep(clock, 50).then(() => new Response()));
+    await clock.run(100);
+    expect(await (await result).text()).toBe('busy');
+    await other;
+  });
+
+  it('has its body cancelled if the call is aborted', async () => {
+    const clock = new ManualClock();
+    const abort = new AbortController();
+    const response = busy();
+    const call = resilient({ clock, backoff, attempts: 2, retryOnResult });
+    const result = call(() => response, { signal: abort.signal });
+    await clock.run(1);
+    abort.abort(new Error('stop'));
+    await expect(result).rejects.toThrow('stop');
+    expect(response.bodyUsed).toBe(true);
+  });
+
+  it('is neither returned cancelled nor called unsent if an inner breaker refuses', async () => {
+    const clock = new ManualClock();
+    const response = busy();
+    const call = resilient({ clock, backoff, attempts: 2, retryOnResult });
+    const failure = call(({ attempt }) => {
+      if (attempt === 1) return response;
+      expect(response.bodyUsed).toBe(true);
+      throw new ResilienceError('RESILIENCE_OPEN', 'the circuit is open');
+    }).catch((error) => error);
+    await clock.run(100);
+    expect(await failure).not.toBeInstanceOf(ResilienceError);
+    expect((await failure).message).toMatch(/discarded for a retry.*the circuit is open/);
   });
 });
