@@ -4,11 +4,15 @@
  * During a deploy of `apply`, the followers with the new code compute other outcomes than the leader
  * has acknowledged, so the leader may be the only member with the right state (divergence-guard.ts).
  *
- * 1. The leader holds back new commands, and applies those in flight, so that its state is final.
- * 2. It asks each follower to compare, and those that differ copy the state.
+ * 1. The leader asks the voters that have not said which code they run, as one that has just joined.
+ * 2. It holds back new commands, and applies those in flight, so that its state is final.
+ * 3. It asks each follower to compare, and those that differ copy the state.
  *
  * A leader that closes or transfers leadership can lead again, so it tries once. One that is removed
- * or demoted repeats step 2 until a remaining voter has the state.
+ * or demoted repeats step 3 until a remaining voter has the state.
+ *
+ * A leader that is deposed hands nothing over, and its successor gives way to it instead. So a new
+ * leader removes no member until it has compared its state with theirs.
  */
 import { type Clock, sleep } from '@ds/clock';
 import { orAborted, type Waiters } from '@ds/internal';
@@ -52,6 +56,9 @@ export class Handover {
   }
 
   async beforeClose(): Promise<void> {
+    const unknown = this.#withoutReport(this.#responsiveVoters);
+    if (unknown.length > 0) await this.#askForReports(unknown);
+
     if (!this.#isNeeded) return;
     this.#addHolds(1);
     await this.#offerState();
@@ -59,8 +66,7 @@ export class Handover {
 
   /** Hands the state over, and holds commands until `resign` has settled. */
   async around({ remainingVoters, signal, resign }: Resignation): Promise<void> {
-    // A voter that has just started has not said which code it runs, and would be overlooked.
-    const unknown = this.#withoutReport(remainingVoters ?? []);
+    const unknown = this.#withoutReport(remainingVoters ?? this.#responsiveVoters);
     if (unknown.length > 0) await orAborted(this.#askForReports(unknown), signal);
 
     // Outside a deploy, a transfer of leadership must begin immediately.
@@ -76,6 +82,13 @@ export class Handover {
     }
   }
 
+  /** Resolves when this member may remove another. Returns undefined if it may now. */
+  beforeRemoval(signal: AbortSignal | undefined): Promise<unknown> | undefined {
+    const { guard, changed } = this.#parts;
+    if (!guard.isUnverifiedLeader) return undefined;
+    return changed.until(() => !guard.isUnverifiedLeader, { signal });
+  }
+
   get #isNeeded(): boolean {
     const { guard, machine } = this.#parts;
     return guard.isAnswering && machine.lineage.lastCommand > 0 && this.#followers.length > 0;
@@ -87,6 +100,12 @@ export class Handover {
     return node.status().members.filter((id) => id !== node.self && peers.reportOf(id));
   }
 
+  /** The voters that acknowledge this leader's entries. One that is down must not delay a transfer. */
+  get #responsiveVoters(): NodeId[] {
+    const { configuration, peers } = this.#parts.node.status();
+    return configuration.voters.filter((id) => peers[id]?.active && peers[id].matchIndex > 0);
+  }
+
   #withoutReport(voters: readonly NodeId[]): NodeId[] {
     const { guard, machine, peers } = this.#parts;
     const { lastCommand, hasOnlyEffects } = machine.lineage;
@@ -94,6 +113,7 @@ export class Handover {
     return voters.filter((id) => !peers.reportOf(id));
   }
 
+  /** Step 1. */
   async #askForReports(voters: readonly NodeId[]): Promise<void> {
     const { node, clock, guard } = this.#parts;
     const asking = Promise.all(voters.map((id) => guard.check(id)));
@@ -127,7 +147,7 @@ export class Handover {
     }
   }
 
-  /** Steps 1 and 2. Followers that are down do not delay it for long. */
+  /** Steps 2 and 3. Followers that are down do not delay it for long. */
   async #offerState(): Promise<void> {
     const { node, machine, clock, peers, changed } = this.#parts;
     const followers = this.#followers;

@@ -16,7 +16,13 @@ import {
 export interface Replacement {
   readonly form: 'apply' | 'execute';
   /** How the old members leave. A leader that is killed takes the only right state with it. */
-  readonly exit: 'removed' | 'demoted' | 'removed together' | 'removed after a transfer' | 'killed';
+  readonly exit:
+    | 'removed'
+    | 'demoted'
+    | 'removed together'
+    | 'removed after a transfer'
+    | 'closed'
+    | 'killed';
   /** The links between the old and the new hosts. With it, the state is large, and its snapshot is timed. */
   readonly kilobitsPerSecond?: number;
   /** Which of the remedies of `RAFT_DIVERGED` the operator needs. */
@@ -156,6 +162,8 @@ export async function runReplacement(
       await moreOrders();
       open.delete(id);
       world.crash(id, { disk: 'process' });
+    } else if (exit === 'closed') {
+      await stop(id);
     } else if (exit === 'demoted') {
       await change('learner', id);
     } else if (exit === 'removed after a transfer' && member.status().role === 'leader') {
