@@ -4,7 +4,8 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { Stop } from '../setup/stop.mjs';
 import { ROOT } from '../setup/workspace.mjs';
-import { load, wholeNumber } from './evidence.mjs';
+import { load } from '../testing/load-run.mjs';
+import { wholeNumber } from './evidence.mjs';
 
 const USAGE = 'usage: npm run faults [-- FAULT...] [--seconds N] [--rounds N] [--json]';
 const KINDS = ['put', 'get', 'lock'];

@@ -6,7 +6,6 @@ import { ROOT } from '../setup/workspace.mjs';
 import { type Package, read } from './api.ts';
 import { indexFile, indexPage } from './index-page.ts';
 import { withApiLinks } from './links.ts';
-import { EVIDENCE_PAGE, withMarks } from './soaks.mjs';
 import { tiersOf } from './tiers.ts';
 
 /** The new text of each index and each page of the manual that is out of date, by file. */
@@ -15,10 +14,7 @@ export function outdatedPages(packages: readonly Package[]): Map<string, string>
   const tiers = tiersOf(packages, manual);
   const pages = [
     ...packages.map((each) => [indexFile(each), indexPage(each, tiers)] as const),
-    ...manual.map(({ file, text: written }) => {
-      const text = withApiLinks(file, written, packages);
-      return [file, file === EVIDENCE_PAGE ? withMarks(text) : text] as const;
-    }),
+    ...manual.map(({ file, text }) => [file, withApiLinks(file, text, packages)] as const),
   ];
   return new Map(
     pages.filter(([file, text]) => !existsSync(join(ROOT, file)) || read(file) !== text),

@@ -1,19 +1,43 @@
 import { describe, expect, it } from 'vitest';
-import { sourcesHash, withMarks, withSoak } from '../reference/soaks.mjs';
+import { withSoak } from '../testing/soak-table.mjs';
+import { sharesOf } from '../testing/soak-workers.mjs';
 import { soakFor } from '../testing/timed-soak.mjs';
 
-const pageWith = (plain: string, ring: string) =>
-  `## Soaks\n\n| compose | Crashes. | ${plain} |\n| compose, \`ring\` | Joins. | ${ring} |\n\n## Next\n`;
+describe('the table of soaks', () => {
+  const pageWith = (ring: string) =>
+    `## Soaks\n\n| compose | Crashes. | 50 (aaaa) |\n| compose, \`ring\` | Joins. | ${ring} |\n\n## Next\n`;
+  const soak = { name: 'compose', scenario: 'ring', commit: 'cccc', simulatedMs: 0 };
 
-it('marks a soak once its sources have changed', () => {
-  const soak = { name: 'compose', scenario: 'ring', seeds: 3_000, hash: 'aa' };
-  const page = withSoak(pageWith('50', '20 †'), soak);
-  expect(withMarks(page, () => 'aa')).toBe(pageWith('50 †', '3,000 <!-- aa -->'));
-  expect(withMarks(page, () => 'bb')).toBe(pageWith('50 †', '3,000 <!-- aa --> †'));
+  it.each([
+    ['none', 20, '20 (cccc)'],
+    ['3,000 (aaaa)', 20, '3,000 (aaaa)<br>20 (cccc)'],
+    ['3,000 (aaaa)<br>500 (bbbb, 2 h)', 20, '3,000 (aaaa)<br>500 (bbbb, 2 h)<br>20 (cccc)'],
+    ['3,000 (aaaa)<br>500 (bbbb, 2 h)', 500, '3,000 (aaaa)<br>500 (cccc)'],
+    ['3,000 (aaaa)<br>500 (bbbb, 2 h)', 5_000, '5,000 (cccc)'],
+    ['500 (cccc, 2 h)', 20, '500 (cccc, 2 h)'],
+  ])('replaces no soak with a smaller one: %s, and %i seeds', (before, seeds, after) => {
+    expect(withSoak(pageWith(before), { ...soak, seeds })).toBe(pageWith(after));
+  });
+
+  it('gives the simulated hours', () => {
+    const page = withSoak(pageWith('none'), { ...soak, seeds: 9, simulatedMs: 5_400_000 });
+    expect(page).toBe(pageWith('9 (cccc, 1.5 h)'));
+  });
+
+  it('rejects a scenario without a row, and names the rows of the package', () => {
+    expect(() => withSoak(pageWith('none'), { ...soak, scenario: 'year', seeds: 1 })).toThrow(
+      /no row for "compose, `year`".*"compose, `ring`"/,
+    );
+  });
 });
 
-it('gives packages different hashes', () => {
-  expect(sourcesHash('hashring')).not.toBe(sourcesHash('saga'));
+it('the shares of the workers hold each seed once', () => {
+  expect(sharesOf(100, 8, 3)).toEqual([
+    { firstSeed: 100, seeds: 2 },
+    { firstSeed: 102, seeds: 3 },
+    { firstSeed: 105, seeds: 3 },
+  ]);
+  expect(sharesOf(100, 1, 3)).toEqual([{ firstSeed: 100, seeds: 1 }]);
 });
 
 describe('a soak by time', () => {

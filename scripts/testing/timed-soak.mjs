@@ -7,7 +7,7 @@
 /**
  * @typedef {{ firstSeed: number, seeds: number, signal: AbortSignal }} SoakOptions
  * @typedef {{ seeds: number, failed: { seed: number, message: string }[],
- *   coverage?: Record<string, number> }} SoakResult
+ *   simulatedMs?: number, coverage?: Record<string, number> }} SoakResult
  */
 
 /** A round has at most this many times the seeds before it, since a few predict the pace badly. */
@@ -25,10 +25,11 @@ const MAXIMUM = /(^|\.)max[A-Z]/;
  */
 export async function soakFor(durationMs, options, runRound, nowMs = () => performance.now()) {
   const startMs = nowMs();
-  const total = { seeds: 0, failed: [], coverage: {} };
+  let total = sumOf([]);
   let { seeds } = options;
   while (seeds > 0 && !options.signal.aborted) {
-    add(total, await runRound({ ...options, firstSeed: options.firstSeed + total.seeds, seeds }));
+    const firstSeed = options.firstSeed + total.seeds;
+    total = sumOf([total, await runRound({ ...options, firstSeed, seeds })]);
 
     const elapsedMs = nowMs() - startMs;
     const growth = Math.min(MAX_GROWTH, (durationMs - elapsedMs) / elapsedMs);
@@ -38,14 +39,20 @@ export async function soakFor(durationMs, options, runRound, nowMs = () => perfo
 }
 
 /**
- * @param {Required<SoakResult>} total
- * @param {SoakResult} round
+ * The result of one soak over the seeds of all these.
+ * @param {SoakResult[]} results
+ * @returns {Required<SoakResult>}
  */
-function add(total, { seeds, failed, coverage = {} }) {
-  total.seeds += seeds;
-  total.failed = total.failed.concat(failed);
-  for (const [name, count] of Object.entries(coverage)) {
-    const before = total.coverage[name] ?? 0;
-    total.coverage[name] = MAXIMUM.test(name) ? Math.max(before, count) : before + count;
+export function sumOf(results) {
+  const total = { seeds: 0, simulatedMs: 0, failed: [], coverage: {} };
+  for (const { seeds, simulatedMs = 0, failed, coverage = {} } of results) {
+    total.seeds += seeds;
+    total.simulatedMs += simulatedMs;
+    total.failed = total.failed.concat(failed);
+    for (const [name, count] of Object.entries(coverage)) {
+      const before = total.coverage[name] ?? 0;
+      total.coverage[name] = MAXIMUM.test(name) ? Math.max(before, count) : before + count;
+    }
   }
+  return total;
 }
