@@ -3,24 +3,30 @@
  * results alone. `npm run planted -- cache` prints the table, including write-behind-bugs.ts.
  */
 import type { Clock } from '@ds/clock';
-import { type CaughtBug, findPlantedBug, SimulationError, type SoakOptions } from '@ds/sim';
-import type { ClusterRules } from '../src/cluster/safety-rules.ts';
-import { ClusterCache, type ClusterCacheOptions, InvalidationBus } from '../src/cluster.ts';
-import { runBroadcast } from './cluster/broadcast-scenario.ts';
-import { type CacheFactory, runCluster } from './cluster/scenario.ts';
-import { lateCaller } from './cluster/stories.ts';
+import { type Patch, throwsWithPatch, withPatch } from '@ds/internal/planted';
+import {
+  type Catch,
+  type CaughtBug,
+  findPlantedBug,
+  SimulationError,
+  type SoakOptions,
+} from '@ds/sim';
 import { huntWriteBehindBug, WRITE_BEHIND_BUGS } from './write-behind-bugs.ts';
+
+const SOURCES = 'packages/cache/src/cluster';
+
+type Attempt = (seed: number) => Promise<Catch | undefined>;
 
 interface PlantedBug {
   readonly name: string;
-  readonly rules?: Partial<ClusterRules>;
+  readonly patch?: Patch;
   readonly clock?: (clock: Clock) => Clock;
   /** The fault that exposes the bug. */
   readonly shownBy?: 'sleeps' | 'changes';
   /** Needs hundreds of seeds, so only `npm run planted` runs it. */
   readonly isRare?: true;
-  /** A scripted run that replaces the full simulation. Returns the violation, if any. */
-  readonly story?: (create: CacheFactory, seed: number) => Promise<string | undefined>;
+  /** A simpler run that replaces the full simulation. */
+  readonly story?: (patch: Patch) => Attempt;
 }
 
 /** A clock whose wall time also stops during a suspend. */
@@ -32,97 +38,143 @@ function sleepy(clock: Clock): Clock {
   };
 }
 
-/** A bus that never detects gaps. */
-class GapIgnoringBus extends InvalidationBus<number> {
-  protected override isGap(): boolean {
-    return false;
-  }
+function lateCaller(patch: Patch): Attempt {
+  const url = new URL('./cluster/stories.ts', import.meta.url);
+  return withPatch<typeof import('./cluster/stories.ts')>(url, patch, async (stories) => {
+    const message = await stories.lateCaller();
+    return message === undefined ? undefined : { events: 1, message };
+  });
 }
 
-async function deafToGaps(_: CacheFactory, seed: number): Promise<string | undefined> {
-  try {
-    await runBroadcast(seed, (options) => new GapIgnoringBus(options));
-    return undefined;
-  } catch (error) {
-    await runBroadcast(seed);
-    return String(error);
-  }
+function broadcast(patch: Patch): Attempt {
+  const url = new URL('./cluster/broadcast-scenario.ts', import.meta.url);
+  return throwsWithPatch<typeof import('./cluster/broadcast-scenario.ts')>(
+    url,
+    patch,
+    ({ runBroadcast }, seed) => runBroadcast(seed),
+  );
 }
 
 export const plantedBugs: readonly PlantedBug[] = [
-  { name: 'a load that began before a deletion is kept', rules: { mayKeep: () => true } },
+  {
+    name: 'a load that began before a deletion is kept',
+    patch: [
+      {
+        file: `${SOURCES}/directory.ts`,
+        find: 'if (grant?.token !== token) return false;',
+        replace: '',
+      },
+      {
+        file: `${SOURCES}/directory.ts`,
+        find: 'isStillOwned(grant.epoch',
+        replace: 'grant === undefined || isStillOwned(grant.epoch',
+      },
+    ],
+  },
   {
     name: 'a sharer keeps serving after its owner drops the lease',
-    rules: { isRenewed: () => true },
+    patch: {
+      file: `${SOURCES}/cluster-cache.ts`,
+      find: "if (response.type === 'done')",
+      replace: 'if (true)',
+    },
     shownBy: 'sleeps',
   },
-  { name: 'a deletion does not wait for sharers', rules: { toWaitFor: () => [] } },
+  {
+    name: 'a deletion does not wait for sharers',
+    patch: { file: `${SOURCES}/directory.ts`, find: 'new Set(holders)', replace: 'new Set()' },
+  },
   {
     name: 'entries from an earlier ownership stay valid',
-    rules: { isStillOwned: () => true },
+    patch: {
+      file: `${SOURCES}/ownership-tracker.ts`,
+      find: 'start !== undefined && epoch >= start.epoch',
+      replace: 'true',
+    },
     shownBy: 'changes',
   },
   {
     name: "a new owner confirms before the previous owner's leases expire",
-    rules: { confirmsFromMs: (start) => start.atMs },
+    patch: {
+      file: `${SOURCES}/directory.ts`,
+      find: 'start.atMs + viewLagMs + this.#waitMs',
+      replace: 'start.atMs',
+    },
     shownBy: 'changes',
   },
   {
     name: 'a new owner serves values while other nodes still use the previous one',
-    rules: { grantsFromMs: (start) => start.atMs },
+    patch: {
+      file: `${SOURCES}/directory.ts`,
+      find: 'nowMs < start.atMs + viewLagMs',
+      replace: 'nowMs < start.atMs',
+    },
     shownBy: 'changes',
   },
   {
     name: "an owner confirms with an older view than the requester's",
-    rules: { isAbreast: () => true },
+    patch: {
+      file: `${SOURCES}/directory.ts`,
+      find: 'start === undefined || isBehind',
+      replace: 'start === undefined',
+    },
     isRare: true,
   },
   {
     name: 'an owner ignores clock drift',
-    rules: { waitMs: (leaseMs) => leaseMs },
+    patch: {
+      file: `${SOURCES}/directory.ts`,
+      find: '(leaseMs * (1 + maxClockDrift)) / (1 - maxClockDrift)',
+      replace: 'leaseMs',
+    },
     isRare: true,
   },
   {
     name: 'callers join a fetch that no lease covers',
-    rules: { mayJoin: () => true },
+    patch: {
+      file: `${SOURCES}/remote-fetch.ts`,
+      find: 'cover === undefined || cover.holds(clock)',
+      replace: 'true',
+    },
     // Random runs need thousands of seeds to find this.
     story: lateCaller,
   },
-  { name: 'a missed message is not noticed', story: deafToGaps },
+  {
+    name: 'a missed message is not noticed',
+    patch: { file: `${SOURCES}/invalidation-bus.ts`, find: 'if (isGap)', replace: 'if (false)' },
+    story: broadcast,
+  },
   { name: 'a lease survives a host suspend', clock: sleepy, shownBy: 'sleeps' },
 ];
 
-function createWith({ rules = {}, clock }: PlantedBug) {
-  return (options: ClusterCacheOptions<number>): ClusterCache<number> => {
-    class Planted extends ClusterCache<number> {
-      protected override get rules(): ClusterRules {
-        return { ...super.rules, ...rules };
+function simulation({ patch = [], clock, shownBy }: PlantedBug): Attempt {
+  const url = new URL('./cluster/scenario.ts', import.meta.url);
+  return withPatch<typeof import('./cluster/scenario.ts')>(
+    url,
+    patch,
+    async ({ runCluster }, seed, isPlanted) => {
+      let events = 0;
+      const onEnd = (count: number): void => {
+        events = count;
+      };
+      try {
+        await runCluster(seed, undefined, {
+          wrapClock: isPlanted ? clock : undefined,
+          always: shownBy,
+          onEnd,
+        });
+        return undefined;
+      } catch (error) {
+        if (!(error instanceof SimulationError) || error.code !== 'SIM_VIOLATED') throw error;
+        return { events, message: error.message };
       }
-    }
-    return new Planted({ ...options, ...(clock && { clock: clock(options.clock!) }) });
-  };
+    },
+  );
 }
 
 /** Runs seeds until one detects the bug. That seed must pass without the bug. */
 export function huntBug(bug: PlantedBug, options: SoakOptions): Promise<CaughtBug> {
-  return findPlantedBug(bug.name, options, async (seed) => {
-    if (bug.story !== undefined) {
-      const message = await bug.story(createWith(bug), seed);
-      return message === undefined ? undefined : { events: 1, message };
-    }
-    let events = 0;
-    const onEnd = (count: number): void => {
-      events = count;
-    };
-    try {
-      await runCluster(seed, undefined, { create: createWith(bug), always: bug.shownBy, onEnd });
-      return undefined;
-    } catch (error) {
-      if (!(error instanceof SimulationError) || error.code !== 'SIM_VIOLATED') throw error;
-      await runCluster(seed, undefined, { always: bug.shownBy });
-      return { events, message: error.message };
-    }
-  });
+  return findPlantedBug(bug.name, options, bug.story?.(bug.patch ?? []) ?? simulation(bug));
 }
 
 export async function run(options: SoakOptions): Promise<{ bugs: CaughtBug[] }> {

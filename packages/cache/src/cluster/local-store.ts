@@ -13,8 +13,7 @@ import type { Cache } from '../cache.ts';
 import type { Lease } from '../lease.ts';
 import type { OwnedValues, Stored } from './directory.ts';
 import type { KeepMs, Scope, Shared } from './messages.ts';
-import type { OwnershipTracker } from './ownership-tracker.ts';
-import type { ClusterRules } from './safety-rules.ts';
+import { isStillOwned, type OwnershipTracker } from './ownership-tracker.ts';
 
 /** An entry of the local cache. */
 export interface LocalCopy {
@@ -48,7 +47,6 @@ export interface LocalStoreOptions {
   readonly cache: Cache<string, LocalCopy>;
   readonly clock: Clock;
   readonly ownership: OwnershipTracker;
-  readonly rules: ClusterRules;
   /** The lease that covers this node's own keys. */
   readonly own: Lease;
 }
@@ -111,10 +109,10 @@ export class LocalStore implements OwnedValues {
       if (held.order <= order && key.startsWith(prefix)) return false;
     }
     if (held.epoch === undefined) return true;
-    const { ownership, rules } = this.#options;
+    const { ownership } = this.#options;
     const epoch = ownership.latest?.epoch;
     if (held.epoch === epoch) return true;
-    if (epoch === undefined || !rules.isStillOwned(held.epoch, ownership.of(key))) return false;
+    if (epoch === undefined || !isStillOwned(held.epoch, ownership.of(key))) return false;
     held.epoch = epoch;
     return true;
   }

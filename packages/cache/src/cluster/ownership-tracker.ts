@@ -23,6 +23,11 @@ export interface Start {
   readonly atMs: number;
 }
 
+/** Whether the ownership that began at `start` has lasted since `epoch` without interruption. */
+export function isStillOwned(epoch: number, start: Start | undefined): boolean {
+  return start !== undefined && epoch >= start.epoch;
+}
+
 interface Seen extends Start {
   readonly view: ClusterView;
   /** Whether no other view can have taken effect between the previous view and this one. */

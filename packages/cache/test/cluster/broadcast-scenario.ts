@@ -5,15 +5,13 @@
  */
 import { sleep } from '@ds/clock';
 import { chaos, drawFaults, type NodeEnvironment, seededRandom, World } from '@ds/sim';
-import { InvalidationBus, type InvalidationBusOptions } from '../../src/cluster.ts';
+import { InvalidationBus } from '../../src/cluster.ts';
 import { Cache } from '../../src/index.ts';
 
 const NODES = ['a', 'b', 'c'];
 const KEYS = ['k1', 'k2', 'k3'];
 const CHAOS_MS = 3_000;
 const REPEAT_MS = 100;
-
-type Create = (options: InvalidationBusOptions<number>) => InvalidationBus<number>;
 
 export interface BroadcastRun {
   readonly deletions: number;
@@ -27,17 +25,20 @@ interface Member {
   stop(): void;
 }
 
-export async function runBroadcast(
-  seed: number,
-  create: Create = (options) => new InvalidationBus(options),
-): Promise<BroadcastRun> {
+export async function runBroadcast(seed: number): Promise<BroadcastRun> {
   const faults = drawFaults(seededRandom(seed, 'faults'));
   const world = new World({ seed, network: faults.network });
   const written = new Map<string, number>();
   let version = 0;
   const open = ({ transport, clock, random }: NodeEnvironment): Member => {
     const cache = new Cache<string, number>({ maxEntries: 10, clock, random });
-    const shared = create({ cache, transport, clock, random, heartbeatIntervalMs: REPEAT_MS });
+    const shared = new InvalidationBus({
+      cache,
+      transport,
+      clock,
+      random,
+      heartbeatIntervalMs: REPEAT_MS,
+    });
     let isOpen = true;
     const work = async (): Promise<void> => {
       while (isOpen && world.now < CHAOS_MS) {

@@ -2,7 +2,6 @@
 import { assert, expect, it } from 'vitest';
 import { Directory, type Stored } from '../../src/cluster/directory.ts';
 import { OwnershipTracker } from '../../src/cluster/ownership-tracker.ts';
-import { clusterRules } from '../../src/cluster/safety-rules.ts';
 
 const LEASE_MS = 1_000;
 const TIMEOUT_MS = 100;
@@ -14,7 +13,6 @@ function startOwner() {
     self: 'owner',
     ownership,
     home: Object.assign(values, { forget: () => values.clear() }),
-    rules: clusterRules,
     leaseMs: LEASE_MS,
     maxClockDrift: 0,
     viewLagMs: 0,

@@ -4,7 +4,7 @@
  * and keys change owners. Every read must see all writes whose invalidation was confirmed before
  * the read started.
  */
-import { sleep } from '@ds/clock';
+import { type Clock, sleep } from '@ds/clock';
 import { HashRing } from '@ds/hashring';
 import {
   chaos,
@@ -15,7 +15,7 @@ import {
   skewClocks,
   World,
 } from '@ds/sim';
-import { CacheError, ClusterCache, type ClusterCacheOptions } from '../../src/cluster.ts';
+import { CacheError, ClusterCache } from '../../src/cluster.ts';
 
 const NODES = ['a', 'b', 'c', 'd'];
 const KEYS = ['x1', 'x2', 'y1', 'y2'];
@@ -23,8 +23,6 @@ const CHAOS_MS = 6_000;
 const CATCH_UP_MS = 60_000;
 const LEASE_MS = 300;
 const VIEW_LAG_MS = 200;
-
-export type CacheFactory = (options: ClusterCacheOptions<number>) => ClusterCache<number>;
 
 export interface ClusterRun {
   readonly reads: number;
@@ -44,7 +42,7 @@ export interface ClusterRun {
 
 export interface ClusterRunOptions {
   /** @default a `ClusterCache` */
-  readonly create?: CacheFactory;
+  readonly wrapClock?: ((clock: Clock) => Clock) | undefined;
   /** Forces suspends or view changes in every run. */
   readonly always?: 'sleeps' | 'changes' | undefined;
   /** Receives the event count, even if the run fails. */
@@ -121,7 +119,7 @@ interface Counts {
 export async function runCluster(
   seed: number,
   schedule?: Schedule<World>,
-  { create = (options) => new ClusterCache(options), always, onEnd }: ClusterRunOptions = {},
+  { wrapClock = (clock) => clock, always, onEnd }: ClusterRunOptions = {},
 ): Promise<ClusterRun> {
   const faults = drawFaults(seededRandom(seed, 'faults'));
   const draw = seededRandom(seed, 'sizes');
@@ -136,9 +134,9 @@ export async function runCluster(
   const counts: Counts = { ...zero, sleeps: 0 };
   const open = (environment: NodeEnvironment): Client => {
     const { self, clock, transport, random } = environment;
-    const cache = create({
+    const cache = new ClusterCache<number>({
       transport,
-      clock,
+      clock: wrapClock(clock),
       random,
       leaseMs: LEASE_MS,
       viewLagMs: VIEW_LAG_MS,

@@ -1,7 +1,6 @@
 /** A small cluster in virtual time, for scripted tests. */
 import { type NodeEnvironment, World } from '@ds/sim';
 import { ClusterCache, type ClusterCacheOptions, type ClusterView } from '../../src/cluster.ts';
-import type { CacheFactory } from './scenario.ts';
 
 export const LEASE_MS = 1_000;
 export const VIEW_LAG_MS = 100;
@@ -14,15 +13,12 @@ export class SmallCluster {
   /** Per-node overrides of the view. */
   readonly views: Map<string, ClusterView | undefined> = new Map();
 
-  constructor(
-    options: Partial<ClusterCacheOptions<number>> = {},
-    create: CacheFactory = (all) => new ClusterCache(all),
-  ) {
+  constructor(options: Partial<ClusterCacheOptions<number>> = {}) {
     const open = ({ self, transport, clock, random }: NodeEnvironment): ClusterCache<number> => {
       const view = () => (this.views.has(self) ? this.views.get(self) : this.view);
       const times = { leaseMs: LEASE_MS, viewLagMs: VIEW_LAG_MS };
       const ports = { transport, clock, random, view };
-      return create({ maxEntries: 100, ...ports, ...times, ...options });
+      return new ClusterCache({ maxEntries: 100, ...ports, ...times, ...options });
     };
     for (const id of ['a', 'b', 'c']) this.world.addNode(id, open);
   }

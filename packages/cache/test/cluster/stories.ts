@@ -1,13 +1,12 @@
 /** Scripted interleavings that random runs rarely produce. */
-import type { CacheFactory } from './scenario.ts';
 import { SETTLED_MS, SmallCluster } from './small-cluster.ts';
 
 /**
  * A node is partitioned during a load. The key is then written and deleted elsewhere, and a new
  * caller arrives at that node. Returns the violation, if any.
  */
-export async function lateCaller(create?: CacheFactory): Promise<string | undefined> {
-  const cluster = new SmallCluster({}, create);
+export async function lateCaller(): Promise<string | undefined> {
+  const cluster = new SmallCluster();
   const { world } = cluster;
   await world.runFor(SETTLED_MS);
   const cache = cluster.cache<number>('b');
