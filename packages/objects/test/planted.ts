@@ -2,11 +2,21 @@
  * Mutation tests: replicated stores with one planted bug each, which the simulation must detect.
  * `npm run planted -- objects` prints the table.
  */
+
+import { type Patch, throwsWithPatch } from '@ds/internal/planted';
 import { type Entry, type Kv, KvError, type Write } from '@ds/kv';
 import { type CaughtBug, findPlantedBug, type SoakOptions } from '@ds/sim';
-import { includesCopy } from '../src/replicated/records.ts';
-import { runRestores } from './simulation/restore-scenario.ts';
-import { override, type Plant, runObjects } from './simulation/scenario.ts';
+import { override, type Plant } from './simulation/scenario.ts';
+
+const RULES = 'packages/objects/src/replicated/safety-rules.ts';
+const SCENARIO = new URL('./simulation/scenario.ts', import.meta.url);
+const RESTORES = new URL('./simulation/restore-scenario.ts', import.meta.url);
+
+interface Bug extends Plant {
+  readonly patch?: Patch;
+  /** Whether it takes the restore of a backup to expose it. */
+  readonly needsRestores?: true;
+}
 
 /** Rewrites or drops the writes of a batch. */
 function rewriting(rewrite: (write: Write, key: string) => Write | []): Plant {
@@ -23,7 +33,7 @@ function unconditional(write: Write): Write | [] {
   return rest;
 }
 
-export const PLANTS: Readonly<Record<string, Plant>> = {
+export const PLANTS: Readonly<Record<string, Bug>> = {
   'a copy is acknowledged before its bytes are synced': {
     wrapFileSystem: (sound) =>
       override(sound, {
@@ -41,30 +51,45 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
           /\/\w\w$/.test(path) ? undefined : sound.syncDirectory(path),
       }),
   },
-  'one copy is enough': { rules: { isDurable: (_, nodes) => nodes.length > 0 } },
-  'copies in one zone are enough': {
-    rules: { isDurable: (_, nodes, minReplicas) => nodes.length >= minReplicas },
-  },
-  'repair drops copies before their replacements exist': {
-    rules: { mayDropCopies: () => true },
-  },
-  'the sweep removes a copy that a running repair has just made': {
-    scenario: runRestores,
-    rules: {
-      isSuperseded: ({ node, generation }, { replicas }) =>
-        !replicas.some((each) => each.node === node && each.generation === generation),
+  'one copy is enough': {
+    patch: {
+      file: RULES,
+      find: 'nodes.length >= minReplicas && zones(nodes) >= wantedZones',
+      replace: 'nodes.length > 0',
     },
   },
+  'copies in one zone are enough': {
+    patch: {
+      file: RULES,
+      find: 'nodes.length >= minReplicas && zones(nodes) >= wantedZones',
+      replace: 'nodes.length >= minReplicas',
+    },
+  },
+  'repair drops copies before their replacements exist': {
+    patch: { file: RULES, find: 'if (wanted === 0 ||', replace: 'return true; if (' },
+  },
+  'the sweep removes a copy that a running repair has just made': {
+    needsRestores: true,
+    patch: { file: RULES, find: 'record.generation >= copy.generation && ', replace: '' },
+  },
   'repair adopts a superseded copy, whose removal is on its way': {
-    scenario: runRestores,
-    rules: { mayAdopt: (copy, { replicas }) => !includesCopy(replicas, copy) },
+    needsRestores: true,
+    patch: {
+      file: RULES,
+      find: 'copy.generation > record.generation',
+      replace: '!includesCopy(record.replicas, copy)',
+    },
   },
   'repair ignores copies that are newer than a restored record': {
-    scenario: runRestores,
-    rules: { mayAdopt: () => false },
+    needsRestores: true,
+    patch: { file: RULES, find: 'copy.generation > record.generation', replace: 'false' },
   },
   'the chunks of an open upload count as orphans': {
-    rules: { isOrphan: (state) => state === 'unknown' || state === 'open' },
+    patch: {
+      file: 'packages/objects/src/replicated/scrub-and-repair.ts',
+      find: "blob, state === 'unknown'",
+      replace: "blob, state === 'unknown' || state === 'open'",
+    },
   },
   'an expired upload can be published': rewriting((write, key) =>
     key.startsWith('/u/') && write.type !== 'put' && write.if === 'exists'
@@ -115,16 +140,18 @@ export async function run(options: SoakOptions): Promise<{ bugs: CaughtBug[] }> 
   return { bugs };
 }
 
-export function huntBug(name: string, plant: Plant, options: SoakOptions): Promise<CaughtBug> {
-  const { scenario = runObjects } = plant;
-  return findPlantedBug(name, options, async (seed) => {
-    try {
-      await scenario(seed, plant);
-      return undefined;
-    } catch (error) {
-      // The same seed must pass without the bug, or the failure proves nothing.
-      const { events } = await scenario(seed);
-      return { events, message: (error as Error).message };
-    }
-  });
+export function huntBug(name: string, bug: Bug, options: SoakOptions): Promise<CaughtBug> {
+  const { patch = [], needsRestores } = bug;
+  const attempt = needsRestores
+    ? throwsWithPatch<typeof import('./simulation/restore-scenario.ts')>(
+        RESTORES,
+        patch,
+        ({ runRestores }, seed) => runRestores(seed),
+      )
+    : throwsWithPatch<typeof import('./simulation/scenario.ts')>(
+        SCENARIO,
+        patch,
+        ({ runObjects }, seed, isPlanted) => runObjects(seed, isPlanted ? bug : {}),
+      );
+  return findPlantedBug(name, options, attempt);
 }

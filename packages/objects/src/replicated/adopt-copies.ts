@@ -12,18 +12,19 @@
 import type { Context } from './context.ts';
 import { type Chunk, copyName, type Replica } from './records.ts';
 import type { RepairPass } from './repair-pass.ts';
+import { mayAdopt } from './safety-rules.ts';
 
 /**
  * Returns the record afterwards, or `undefined` if the chunk was collected meanwhile.
  * @param files every copy of the chunk that an inventory has
  */
 export async function adoptCopies(
-  { nameNode, rules }: Context,
+  { nameNode }: Context,
   pass: RepairPass,
   chunk: Chunk,
   files: readonly Replica[],
 ): Promise<Chunk | undefined> {
-  const candidates = files.filter((copy) => rules.mayAdopt(copy, chunk));
+  const candidates = files.filter((copy) => mayAdopt(copy, chunk));
   if (candidates.length === 0) return chunk;
   // A running repair may have named the file, and not yet synced its directory.
   const verdictOn = async ({ node, generation }: Replica): Promise<boolean | undefined> => {

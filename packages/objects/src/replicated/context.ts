@@ -3,7 +3,6 @@ import type { Clock } from '@ds/clock';
 import type { View } from '@ds/hashring';
 import type { NameNode } from './name-node.ts';
 import type { Peers } from './peers.ts';
-import type { SafetyRules } from './safety-rules.ts';
 
 export interface Context {
   /** The store's id. */
@@ -13,7 +12,6 @@ export interface Context {
   readonly view: () => View;
   readonly clock: Clock;
   readonly random: () => number;
-  readonly rules: SafetyRules;
   readonly replicas: number;
   readonly minReplicas: () => number;
   readonly chunkBytes: number;

@@ -13,7 +13,6 @@ import { NameNode } from './name-node.ts';
 import { type ReplicatedObjectsOptions, type Settings, settingsOf } from './options.ts';
 import { Peers } from './peers.ts';
 import type { RepairReport } from './repair-pass.ts';
-import { SAFE_RULES, type SafetyRules } from './safety-rules.ts';
 import { Repairer } from './scrub-and-repair.ts';
 
 /** Options of {@link ReplicatedObjects.repair}. */
@@ -75,14 +74,6 @@ export interface ReplicatedObjects extends ObjectStore {
 export async function openReplicatedObjects(
   options: ReplicatedObjectsOptions,
 ): Promise<ReplicatedObjects> {
-  return openWithRules(options, SAFE_RULES);
-}
-
-/** Not public: tests pass mutants of the rules. */
-export async function openWithRules(
-  options: ReplicatedObjectsOptions,
-  rules: SafetyRules,
-): Promise<ReplicatedObjects> {
   const settings = settingsOf(options);
   const { clock, timeoutMs, replicas, repairIntervalMs, retentionMs, lostAfterMs } = settings;
   const nameNode = new NameNode(settings);
@@ -92,7 +83,7 @@ export async function openWithRules(
     throw error?.name === 'KvError' ? translate(error) : error;
   });
 
-  const context: Context = { ...settings, store, nameNode, peers, rules };
+  const context: Context = { ...settings, store, nameNode, peers };
   const lifetime = new Lifetime();
   const repairer = new Repairer(context);
   const repairsInBackground = tree !== undefined && Number.isFinite(repairIntervalMs);

@@ -17,6 +17,7 @@ import { place, storageNodes } from './placement.ts';
 import { readChunk } from './read-chunk.ts';
 import { type Chunk, copyName, includesCopy, type Replica } from './records.ts';
 import type { RepairPass } from './repair-pass.ts';
+import { isSuperseded, mayDropCopies } from './safety-rules.ts';
 import { sendCopies } from './write-pipeline.ts';
 
 const MAX_LOST_KEYS = 1000;
@@ -46,7 +47,7 @@ async function replicate(
   pass: RepairPass,
   { chunk, files, unsuspected, awaited, scrub }: ChunkTask,
 ): Promise<void> {
-  const { nameNode, rules } = context;
+  const { nameNode } = context;
   const { view, report, signal } = pass;
   const storing = storageNodes(view);
   const wanted = Math.min(context.replicas, storing.length);
@@ -109,7 +110,7 @@ async function replicate(
   }
 
   const intactTargets = targetsGiven(holders()).filter((node) => holders().includes(node));
-  const mayDrop = rules.mayDropCopies(view, intactTargets, wanted, context.minReplicas());
+  const mayDrop = mayDropCopies(view, intactTargets, wanted, context.minReplicas());
   const stays = ({ node }: Replica): boolean =>
     !created.includes(node) && (!mayDrop || intactTargets.includes(node) || isAway(node));
   const dropped = chunk.replicas.filter((replica) => !stays(replica));
@@ -128,7 +129,7 @@ async function replicate(
   // Remove unlisted copies only if all target nodes have an intact one. The record alone is not
   // enough: if it was restored from a backup, it may list only copies that are gone.
   if (mayDrop) {
-    const superseded = unlisted.filter((copy) => rules.isSuperseded(copy, record));
+    const superseded = unlisted.filter((copy) => isSuperseded(copy, record));
     await remove(pass, chunk, superseded);
   }
   report.damagedCopies += damaged;

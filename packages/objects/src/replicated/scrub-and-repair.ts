@@ -207,12 +207,14 @@ export class Repairer {
     chunks: readonly Chunk[],
     inventories: readonly { node: string; names: readonly string[] }[],
   ): Promise<void> {
-    const { nameNode, rules } = this.#context;
+    const { nameNode } = this.#context;
     const recorded = new Set(chunks.map(({ id }) => id));
     const verdicts = new Map<string, boolean>();
     const isOrphan = async (blob: string): Promise<boolean> => {
       if (!verdicts.has(blob)) {
-        verdicts.set(blob, rules.isOrphan(await nameNode.stateOf(blob, pass.signal)));
+        const state = await nameNode.stateOf(blob, pass.signal);
+        // An open upload is no orphan: its chunks reach the disks before their records exist.
+        verdicts.set(blob, state === 'unknown');
       }
       return verdicts.get(blob)!;
     };

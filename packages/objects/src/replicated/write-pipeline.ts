@@ -12,6 +12,7 @@ import { describeFailures, failureOf } from './peers.ts';
 import { distance, place, zoneOf } from './placement.ts';
 import type { Failure, WriteRequest } from './protocol.ts';
 import { copyName, randomId } from './records.ts';
+import { isDurable } from './safety-rules.ts';
 
 export interface Sent {
   /** The nodes that now have a durable copy. */
@@ -33,7 +34,7 @@ export async function writeChunk(
   data: Uint8Array,
   signal: AbortSignal,
 ): Promise<string[]> {
-  const { peers, rules, replicas } = context;
+  const { peers, replicas } = context;
   const minReplicas = context.minReplicas();
   const view = context.view();
   const name = copyName(chunk, 0);
@@ -57,7 +58,7 @@ export async function writeChunk(
   // directly. Such a node may only be reconnecting, or be cut off from another replica but not from
   // this writer.
   const tried = new Set<string>();
-  while (!rules.isDurable(view, stored, minReplicas)) {
+  while (!isDurable(view, stored, minReplicas)) {
     const zones = stored.map((node) => zoneOf(view, node));
     const helps = (node: string): boolean =>
       !tried.has(node) && (stored.length < minReplicas || !zones.includes(zoneOf(view, node)));

@@ -24,7 +24,7 @@ import {
 import { MemoryStore } from '@ds/storage/memory';
 import { pattern } from '../../src/conformance/context.ts';
 import type { RepairReport, ReplicatedObjects } from '../../src/index.ts';
-import { openWithRules } from '../../src/replicated/open-replicated-objects.ts';
+import { openReplicatedObjects } from '../../src/replicated/open-replicated-objects.ts';
 import {
   CHUNK,
   type ChunkRecord,
@@ -33,9 +33,9 @@ import {
   parseCopyName,
   type Replica,
 } from '../../src/replicated/records.ts';
-import { SAFE_RULES } from '../../src/replicated/safety-rules.ts';
+import { isSuperseded } from '../../src/replicated/safety-rules.ts';
 import { filesIn } from '../subjects.ts';
-import { complete, type Plant } from './scenario.ts';
+import { complete } from './scenario.ts';
 import { NameService } from './unreliable-kv.ts';
 
 export interface RestoreRun {
@@ -60,10 +60,10 @@ const LAYOUTS = [
   ['a1', 'a2', 'b1', 'b2', 'c1'],
 ];
 
-export async function runRestores(seed: number, plant: Plant = {}): Promise<RestoreRun> {
+export async function runRestores(seed: number): Promise<RestoreRun> {
   const world = new World({ seed });
   try {
-    return await new RestoreScenario(world, seededRandom(seed, 'restores'), plant).run();
+    return await new RestoreScenario(world, seededRandom(seed, 'restores')).run();
   } finally {
     // A failed run has already thrown its error.
     await world.close().catch(() => {});
@@ -73,7 +73,6 @@ export async function runRestores(seed: number, plant: Plant = {}): Promise<Rest
 class RestoreScenario {
   readonly #world: World;
   readonly #random: Random;
-  readonly #plant: Plant;
   readonly #ids: readonly string[];
   readonly #names: NameService;
   readonly #backups: Backup[] = [];
@@ -89,10 +88,9 @@ class RestoreScenario {
   #view: View;
   #puts = 0;
 
-  constructor(world: World, random: Random, plant: Plant) {
+  constructor(world: World, random: Random) {
     this.#world = world;
     this.#random = random;
-    this.#plant = plant;
     this.#ids = drawOne(random, LAYOUTS);
     this.#view = this.#viewWithout(undefined, 1);
     this.#names = new NameService(world, () => this.#kv);
@@ -140,7 +138,7 @@ class RestoreScenario {
       clock,
       random,
     };
-    return openWithRules(options, { ...SAFE_RULES, ...this.#plant.rules });
+    return openReplicatedObjects(options);
   }
 
   #anyStore(except?: string): ReplicatedObjects {
@@ -237,7 +235,6 @@ class RestoreScenario {
 
   /** The files that a slow, concurrent pass may have decided to remove by now. */
   async #supersededCopies(): Promise<(Replica & { chunk: string })[]> {
-    const { isSuperseded } = { ...SAFE_RULES, ...this.#plant.rules };
     const records = await this.#chunkRecords();
     return this.#ids
       .flatMap((node) =>

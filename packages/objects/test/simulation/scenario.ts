@@ -27,18 +27,14 @@ import type { FileSystem } from '@ds/storage';
 import { MemoryStore } from '@ds/storage/memory';
 import { hasCode } from '../../src/errors.ts';
 import { listAll, type ReplicatedObjects } from '../../src/index.ts';
-import { openWithRules } from '../../src/replicated/open-replicated-objects.ts';
+import { openReplicatedObjects } from '../../src/replicated/open-replicated-objects.ts';
 import { blobOf, type ChunkRecord, copyName, parseCopyName } from '../../src/replicated/records.ts';
-import { SAFE_RULES, type SafetyRules } from '../../src/replicated/safety-rules.ts';
 import { filesIn } from '../subjects.ts';
 import { NameService } from './unreliable-kv.ts';
 import { Workload } from './workload.ts';
 
-/** A planted bug. */
+/** A bug that is planted through a port. */
 export interface Plant {
-  /** The scenario that detects it. @default runObjects */
-  readonly scenario?: (seed: number, plant?: Plant) => Promise<{ readonly events: number }>;
-  readonly rules?: Partial<SafetyRules>;
   wrapKv?(sound: Kv): Kv;
   wrapFileSystem?(sound: FileSystem): FileSystem;
 }
@@ -256,7 +252,7 @@ class Scenario {
 
   async #open(environment: NodeEnvironment): Promise<ReplicatedObjects> {
     const { self, clock, random, transport } = environment;
-    const { wrapKv = (kv) => kv, wrapFileSystem = (each) => each, rules } = this.#plant;
+    const { wrapKv = (kv) => kv, wrapFileSystem = (each) => each } = this.#plant;
     for (;;) {
       const options = {
         ...this.#settings,
@@ -274,7 +270,7 @@ class Scenario {
         random,
       };
       try {
-        return await openWithRules(options, { ...SAFE_RULES, ...rules });
+        return await openReplicatedObjects(options);
       } catch (error) {
         const isRefused = hasCode(error, 'OBJECTS_FOREIGN', 'OBJECTS_CORRUPT');
         if (isRefused && this.#doomed.includes(self)) {
