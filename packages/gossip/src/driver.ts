@@ -47,8 +47,7 @@ type Subscriptions<Event> = Set<(event: Event) => unknown>;
  * ```
  */
 export async function openGossip(options: GossipOptions): Promise<Gossip> {
-  const resolved = resolveOptions(options);
-  return new GossipDriver(resolved, new GossipCore(resolved.clock.monotonic(), resolved));
+  return new GossipDriver(resolveOptions(options));
 }
 
 export class GossipDriver implements Gossip {
@@ -71,11 +70,11 @@ export class GossipDriver implements Gossip {
   #timer: Timer | undefined;
   #timerAt = Infinity;
 
-  constructor(options: ResolvedOptions, core: GossipCore) {
+  constructor(options: ResolvedOptions) {
     const { transport, clock } = options;
     this.self = options.self;
     this.#options = options;
-    this.#core = core;
+    this.#core = new GossipCore(options.clock.monotonic(), options);
     this.#channel = transport.channel(options.name, (plain) => this.#decode(plain));
     try {
       // The transport does not dial itself, so this call only validates the advertised address.
@@ -87,12 +86,12 @@ export class GossipDriver implements Gossip {
     }
     this.#channel.onMessage((from, message) => {
       this.#counts.received += 1;
-      core.receive(clock.monotonic(), from, message);
+      this.#core.receive(clock.monotonic(), from, message);
       this.#flush();
     });
     this.#unsubscribe = transport.onPeer(({ kind, peer }) => {
-      if (kind === 'up') core.connected(peer);
-      else if (core.table.records.get(peer)?.state === 'left') this.#release(peer);
+      if (kind === 'up') this.#core.connected(peer);
+      else if (this.#core.table.records.get(peer)?.state === 'left') this.#release(peer);
       this.#flush();
     });
     this.#schedule();

@@ -106,16 +106,16 @@ export class GossipCore {
     const { fanout, gossipIntervalMs, probeIntervalMs, reconnectIntervalMs } = this.#settings;
     const silent = this.prober.tick(now);
     if (silent !== undefined)
-      this.merge(now, { ...silent, state: 'suspect', accuser: this.#self.id });
+      this.#merge(now, { ...silent, state: 'suspect', accuser: this.#self.id });
     for (const [id, { expiresAt }] of this.#suspicions) {
       if (now < expiresAt) continue;
-      this.merge(now, { ...this.table.records.get(id)!, state: 'dead', accuser: null });
+      this.#merge(now, { ...this.table.records.get(id)!, state: 'dead', accuser: null });
     }
     if (now >= this.#reconnectAt) {
       const isAlone = this.table.liveCount === 0;
       this.#reconnectAt = now + Math.min(reconnectIntervalMs, isAlone ? probeIntervalMs : Infinity);
       this.#expireTombstones(now);
-      this.reconnect();
+      this.#reconnect();
     }
     if (now >= this.#syncAt) {
       this.#syncAt = now + syncDelayMs(this.#settings, this.#size());
@@ -139,10 +139,10 @@ export class GossipCore {
         body.type === 'sync' &&
         record.state === 'dead' &&
         isLive(this.table.records.get(record.id));
-      this.merge(now, isDisputed ? { ...record, state: 'suspect' } : record);
+      this.#merge(now, isDisputed ? { ...record, state: 'suspect' } : record);
     }
     for (const broadcast of broadcasts) {
-      if (!this.isNewBroadcast(broadcast)) continue;
+      if (!this.broadcasts.admit(broadcast, this.table)) continue;
       this.#effects.push({ type: 'deliver', broadcast });
       if (!this.broadcasts.forward(broadcast)) this.counts.droppedBroadcasts += 1;
     }
@@ -193,17 +193,17 @@ export class GossipCore {
   }
 
   /** Applies a record, and spreads it if it is new. */
-  protected merge(now: number, record: MemberRecord): void {
+  #merge(now: number, record: MemberRecord): void {
     const { id } = record;
     if (id === this.#self.id) {
-      this.refute(record);
+      this.#refute(record);
       return;
     }
     const previous = this.table.records.get(id);
     if (previous === undefined) {
       // Accepting bad news of an unknown member would pass expired tombstones around forever.
       if (record.state !== 'alive' || !this.#makeRoom(now, id)) return;
-    } else if (!this.supersedes(record, previous)) {
+    } else if (!supersedes(record, previous)) {
       if (record.state === 'suspect' && !supersedes(previous, record)) this.#confirm(record);
       return;
     }
@@ -216,12 +216,8 @@ export class GossipCore {
     this.#effects.push({ type: 'change', record, previous });
   }
 
-  protected supersedes(record: MemberRecord, previous: MemberRecord): boolean {
-    return supersedes(record, previous);
-  }
-
   /** Overrides an accusation of this node, or a record of one of its earlier runs. */
-  protected refute(record: MemberRecord): void {
+  #refute(record: MemberRecord): void {
     const self = this.#self;
     if (record.incarnation < self.incarnation) return;
     if (record.boot === self.boot) {
@@ -233,7 +229,7 @@ export class GossipCore {
   }
 
   /** Contacts an absent seed and a dead member. Without this, a partition would never heal. */
-  protected reconnect(): void {
+  #reconnect(): void {
     const { records, tombstones } = this.table;
     const seed = this.#pick(this.#options.seeds.filter((id) => !isLive(records.get(id))));
     const dead = this.#pick(
@@ -241,10 +237,6 @@ export class GossipCore {
     );
     if (seed !== undefined) this.#sync(seed, true);
     if (dead !== undefined && dead !== seed) this.prober.ping(dead);
-  }
-
-  protected isNewBroadcast(broadcast: BroadcastRecord): boolean {
-    return this.broadcasts.admit(broadcast, this.table);
   }
 
   /** Counts an independent suspicion of the same incarnation, which shortens the timeout. */

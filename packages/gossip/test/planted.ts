@@ -1,51 +1,62 @@
 /** Mutation tests: the simulation must detect each bug. `npm run planted -- gossip`. */
+
+import { type Patch, withPatch } from '@ds/internal/planted';
 import { type CaughtBug, findPlantedBug, type SoakOptions } from '@ds/sim';
 import type { Transport } from '@ds/transport';
-import { type MemberRecord, supersedes } from '../src/member-record.ts';
-import { GossipCore } from '../src/swim.ts';
-import { type Mutant, runCluster, Violation } from './simulation/scenario.ts';
+import type { Mutant } from './simulation/scenario.ts';
 
-export const plantedBugs: Readonly<Record<string, Mutant>> = {
+type Scenario = typeof import('./simulation/scenario.ts');
+const SCENARIO = new URL('./simulation/scenario.ts', import.meta.url);
+const SWIM = 'packages/gossip/src/swim.ts';
+
+export const plantedBugs: Readonly<Record<string, Mutant & { readonly patch?: Patch }>> = {
   'a node does not refute accusations': {
-    Core: class extends GossipCore {
-      protected override refute(): void {}
-    },
+    patch: { file: SWIM, find: 'this.#refute(record);', replace: '' },
   },
   'dead members are never contacted again': {
-    Core: class extends GossipCore {
-      override connected(peer: string): void {
-        if (this.table.tombstones.size === 0) super.connected(peer);
-      }
-      protected override reconnect(): void {
-        if (this.table.tombstones.size === 0) super.reconnect();
-      }
-    },
+    patch: [
+      {
+        file: SWIM,
+        find: 'connected(peer: NodeId): void {',
+        replace: 'connected(peer) { if (this.table.tombstones.size > 0) return;',
+      },
+      {
+        file: SWIM,
+        find: 'this.#reconnect();',
+        replace: 'if (this.table.tombstones.size === 0) this.#reconnect();',
+      },
+    ],
   },
   'a new address is rejected as a conflict': {
-    Core: class extends GossipCore {
-      protected override supersedes(next: MemberRecord, known: MemberRecord): boolean {
-        return next.address === known.address && supersedes(next, known);
-      }
+    patch: {
+      file: SWIM,
+      find: '!supersedes(record, previous)',
+      replace: 'record.address !== previous.address || !supersedes(record, previous)',
     },
   },
   'an old alive record overrides a suspicion': {
-    Core: class extends GossipCore {
-      protected override supersedes(next: MemberRecord, known: MemberRecord): boolean {
-        return (next.state === 'alive' && known.state === 'suspect') || supersedes(next, known);
-      }
+    patch: {
+      file: SWIM,
+      find: '!supersedes(record, previous)',
+      replace:
+        "!(record.state === 'alive' && previous.state === 'suspect') && !supersedes(record, previous)",
     },
   },
   'a suspect is never declared dead': { options: { suspicionMultiplier: 1_000 } },
   'broadcasts are not deduplicated': {
-    Core: class extends GossipCore {
-      #forwarded = 0;
-
+    patch: [
       // Bounded, because the resulting storm would make the run slow.
-      protected override isNewBroadcast(): boolean {
-        this.#forwarded += 1;
-        return this.#forwarded < 20;
-      }
-    },
+      {
+        file: SWIM,
+        find: 'export class GossipCore {',
+        replace: 'export class GossipCore { #forwarded = 0;',
+      },
+      {
+        file: SWIM,
+        find: '!this.broadcasts.admit(broadcast, this.table)',
+        replace: '++this.#forwarded >= 20',
+      },
+    ],
   },
   'there are no indirect probes': { options: { indirectProbes: 0 } },
   'timeouts use the wall clock': {
@@ -70,15 +81,21 @@ export const plantedBugs: Readonly<Record<string, Mutant>> = {
 
 /** Runs seeds until one detects the bug. */
 export function hunt(name: string, options: SoakOptions): Promise<CaughtBug> {
-  return findPlantedBug(name, options, async (seed) => {
-    try {
-      await runCluster(seed, plantedBugs[name]);
-      return undefined;
-    } catch (error) {
-      if (!(error instanceof Violation)) throw error;
-      return { events: error.events, message: error.message };
-    }
-  });
+  const bug = plantedBugs[name]!;
+  const attempt = withPatch<Scenario>(
+    SCENARIO,
+    bug.patch ?? [],
+    async (scenario, seed, isPlanted) => {
+      try {
+        await scenario.runCluster(seed, isPlanted ? bug : {});
+        return undefined;
+      } catch (error) {
+        if (!(error instanceof scenario.Violation)) throw error;
+        return { events: error.events, message: error.message };
+      }
+    },
+  );
+  return findPlantedBug(name, options, attempt);
 }
 
 export async function run(options: SoakOptions): Promise<{ bugs: CaughtBug[] }> {

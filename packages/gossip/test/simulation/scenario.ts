@@ -11,10 +11,8 @@ import type { Transport } from '@ds/transport';
 import { GossipDriver } from '../../src/driver.ts';
 import type { Gossip, GossipOptions } from '../../src/index.ts';
 import { resolveOptions } from '../../src/options.ts';
-import { GossipCore } from '../../src/swim.ts';
 
 export interface Mutant {
-  readonly Core?: typeof GossipCore;
   readonly clock?: (clock: Clock) => Clock;
   readonly transport?: (transport: Transport, cluster: string) => Transport;
   readonly options?: Partial<GossipOptions>;
@@ -76,8 +74,7 @@ export async function runCluster(seed: number, mutant: Mutant = {}): Promise<Cou
         onProblem: () => {},
         ...mutant.options,
       });
-      const core = new (mutant.Core ?? GossipCore)(options.clock.monotonic(), options);
-      const gossip = new GossipDriver(options, core);
+      const gossip = new GossipDriver(options);
       const delivered = new Set<unknown>();
       gossip.onChange(({ member, previous }) => {
         counts.changes += 1;
