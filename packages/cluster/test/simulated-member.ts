@@ -2,7 +2,6 @@
 import type { NodeEnvironment, World } from '@ds/sim';
 import type { Transport } from '@ds/transport';
 import { RemoteClient, type RemoteClientOptions } from '../src/api/client/remote-client.ts';
-import type { ClusterMember } from '../src/api/embedded/member.ts';
 import { type OpenMemberOptions, openMember } from '../src/api/embedded/open-member.ts';
 import type { ClusterHandle, MemberHandle } from '../src/index.ts';
 
@@ -26,7 +25,6 @@ export async function endWorld(world: World): Promise<void> {
 export async function openSimulated(
   environment: NodeEnvironment,
   options: Partial<OpenMemberOptions> = {},
-  Member?: typeof ClusterMember,
 ): Promise<MemberHandle> {
   const { self, clock, transport, fileSystem, random } = environment;
   const all: OpenMemberOptions = {
@@ -49,7 +47,7 @@ export async function openSimulated(
     raft: { electionTimeoutMs: 400, heartbeatIntervalMs: 100, snapshotEveryEntries: 50 },
     ...options,
   };
-  const member = await openMember(all, Member);
+  const member = await openMember(all);
   opened.push(member);
   return member;
 }

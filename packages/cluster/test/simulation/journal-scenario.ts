@@ -14,7 +14,6 @@
 import { sleep } from '@ds/clock';
 import type { Appended, JournalRecord, StreamWrite } from '@ds/journal';
 import { chaos, drawFaults, type NodeEnvironment, seededRandom, skewClocks, World } from '@ds/sim';
-import type { ClusterMember } from '../../src/api/embedded/member.ts';
 import type { Cluster, ClusterClient, ClusterJournal } from '../../src/index.ts';
 import { connectSimulated, endWorld, MEMBERS, openSimulated } from '../simulated-member.ts';
 
@@ -50,8 +49,8 @@ interface Answered {
   readonly appended: Appended | undefined;
 }
 
-export async function runJournal(seed: number, Member?: typeof ClusterMember): Promise<JournalRun> {
-  return new Life(seed, Member).run();
+export async function runJournal(seed: number): Promise<JournalRun> {
+  return new Life(seed).run();
 }
 
 class Life {
@@ -72,13 +71,13 @@ class Life {
   #removed = 0;
   #violation: Error | undefined;
 
-  constructor(seed: number, Member?: typeof ClusterMember) {
+  constructor(seed: number) {
     this.#faults = drawFaults(seededRandom(seed, 'faults'));
     const { network, disk, clocks } = this.#faults;
     this.#world = new World({ seed, network, disk });
     for (const id of MEMBERS) {
       this.#world.addNode(id, async (environment) => {
-        const cluster = await openSimulated(environment, { leaseMs: 1_000 }, Member);
+        const cluster = await openSimulated(environment, { leaseMs: 1_000 });
         this.#takePart(cluster, environment);
         return { cluster, stop: () => cluster.close() };
       });

@@ -5,7 +5,6 @@
  *  3. After the faults, a down member loses its keys and regains some when it returns.
  */
 import { chaos, drawFaults, type NodeEnvironment, seededRandom, World } from '@ds/sim';
-import type { ClusterMember } from '../../src/api/embedded/member.ts';
 import type { Cluster } from '../../src/index.ts';
 import { endWorld, MEMBERS, openSimulated } from '../simulated-member.ts';
 
@@ -27,11 +26,11 @@ interface Handle {
   epoch: number;
 }
 
-export async function runRing(seed: number, Member?: typeof ClusterMember): Promise<RingRun> {
+export async function runRing(seed: number): Promise<RingRun> {
   const { network, disk, chaos: faults } = drawFaults(seededRandom(seed, 'faults'));
   const world = new World({ seed, network, disk });
   const open = async (environment: NodeEnvironment): Promise<Handle> => {
-    return { cluster: await openSimulated(environment, {}, Member), epoch: 0 };
+    return { cluster: await openSimulated(environment), epoch: 0 };
   };
   /** The ring's members, by epoch. */
   const shown = new Map<number, string>();

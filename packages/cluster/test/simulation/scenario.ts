@@ -11,7 +11,6 @@
  */
 import { sleep } from '@ds/clock';
 import { chaos, drawFaults, type NodeEnvironment, seededRandom, skewClocks, World } from '@ds/sim';
-import type { ClusterMember } from '../../src/api/embedded/member.ts';
 import type { ClusterClient, LockHandle } from '../../src/index.ts';
 import { connectSimulated, endWorld, MEMBERS, openSimulated } from '../simulated-member.ts';
 
@@ -35,8 +34,8 @@ export interface ClusterRun {
   readonly events: number;
 }
 
-export async function runCluster(seed: number, Member?: typeof ClusterMember): Promise<ClusterRun> {
-  return new Life(seed, Member).run();
+export async function runCluster(seed: number): Promise<ClusterRun> {
+  return new Life(seed).run();
 }
 
 class Life {
@@ -53,7 +52,7 @@ class Life {
   #lateWrites = 0;
   #violation: Error | undefined;
 
-  constructor(seed: number, Member?: typeof ClusterMember) {
+  constructor(seed: number) {
     const random = seededRandom(seed, 'faults');
     this.#faults = drawFaults(random);
     const { network, disk, clocks } = this.#faults;
@@ -63,7 +62,7 @@ class Life {
     this.#world = new World({ seed, network, disk });
     for (const id of MEMBERS) {
       this.#world.addNode(id, async (environment) => {
-        const cluster = await openSimulated(environment, { leaseMs }, Member);
+        const cluster = await openSimulated(environment, { leaseMs });
         return this.#takePart(cluster, environment);
       });
     }
