@@ -3,11 +3,13 @@
  *
  * 1. Ask the members in turn for such a read. Without it, a member that is cut off would give the same
  *    old state every night. One whose state differs from the leader's declines.
- * 2. Ask the first that answers for a snapshot that includes the index of its read.
- * 3. Fetch that part by part, as a repair does (member/state-transfer.ts). The member repeats its latest
+ * 2. Once one has answered, ask all for the id of their group, and fail if those differ. A member that
+ *    has lost its disk may have founded an empty group, whose backup would replace the last good one.
+ * 3. Ask that member for a snapshot that includes the index of its read.
+ * 4. Fetch that part by part, as a repair does (member/state-transfer.ts). The member repeats its latest
  *    part on request, and releases the snapshot after ten seconds without one.
  *
- * A failure in step 1 or 2 moves on to the next member. One in step 3 ends the backup, because the caller
+ * A failure in step 1 or 3 moves on to the next member. One in step 4 ends the backup, because the caller
  * already has a part of it. Cost: two parts in memory, and one round trip for each.
  */
 import { recoveringClock, sleep } from '@ds/clock';
@@ -55,6 +57,8 @@ export interface BackupRaftGroupOptions
 
 interface Backup extends BackupPorts, RaftBackupOptions {
   readonly members: readonly NodeId[];
+  /** Further nodes that step 2 asks. */
+  readonly foreign?: readonly NodeId[];
 }
 
 /** A snapshot that `member` has begun to send. */
@@ -71,6 +75,8 @@ const REQUEST_TIMEOUT_MS = 4_000;
 /** For the first part, a member serializes the whole of an object. */
 const FIRST_PART_TIMEOUT_MS = 15_000;
 const PART_TIMEOUT_MS = 15_000;
+/** How long step 2 waits for a member. A job's connections come up one by one. */
+const IDENTIFY_TIMEOUT_MS = 2_000;
 const RETRY_DELAY_MS = 100;
 const KEEP_ALIVE_INTERVAL_MS = 2_000;
 /** A stream that was dropped without being closed must not pin a snapshot for good. */
@@ -82,7 +88,8 @@ const FIELDS: Fields<RaftBackupOptions> = { timeoutMs: positive, signal: signalK
  * Streams a backup of a running group, with every command that was acknowledged before the stream was
  * first read. It comes from `member`, or from another member if that one cannot give it.
  *
- * @throws {RaftError} `RAFT_TRANSFER_FAILED` without a majority, or if the sending member fails
+ * @throws {RaftError} `RAFT_TRANSFER_FAILED` without a majority, or if the sending member fails;
+ *   `RAFT_WRONG_IDENTITY` if the members that answer belong to different groups
  * @example
  * ```ts
  * await writeFile(`${Date.now()}.backup`, backupRaftMember(member), { flush: true });
@@ -96,9 +103,17 @@ export function backupRaftMember(
   const ports = backupPortsOf(argument('backupRaftMember: the member', member, opened))!;
   const checked = checkOptions('backupRaftMember', options, FIELDS);
 
-  const { self, members } = member.node.status();
+  const { self, members, problems = [] } = member.node.status();
+  // A member that has founded a group of its own lists only itself, but its old group still contacts it.
+  const foreign = problems.flatMap(({ kind, node }) => (kind === 'foreign-peer' && node) || []);
   const signal = eitherSignal(checked.signal, ports.closed);
-  return stream({ ...ports, ...checked, signal, members: [...new Set([self, ...members])] });
+  return stream({
+    ...ports,
+    ...checked,
+    signal,
+    members: [...new Set([self, ...members])],
+    foreign,
+  });
 }
 
 /**
@@ -202,13 +217,14 @@ async function findSource(backup: Backup): Promise<Transfer> {
   throw new RaftError('RAFT_TRANSFER_FAILED', text);
 }
 
-/** Steps 1 and 2. */
+/** Steps 1 to 3. */
 async function begin(backup: Backup, member: NodeId): Promise<Transfer | undefined> {
   const { peers, transport, name, signal, random = Math.random } = backup;
   const read = await peers.ask(member, { kind: 'backup' }, signal, REQUEST_TIMEOUT_MS);
   if (read === undefined || read.kind === 'unable') return undefined;
   // A member of 0.10.0 has run a query instead, whose answer or error also follows such a read.
   const ready = read.kind === 'ready' ? read : { clusterId: name, index: 0 };
+  await checkOneGroup(backup);
 
   const maxBytes = messageLimit(transport) - MESSAGE_OVERHEAD_BYTES;
   const request: SnapshotRequest = {
@@ -222,7 +238,31 @@ async function begin(backup: Backup, member: NodeId): Promise<Transfer | undefin
   return { member, request, first, header: { ...ready, index: first.index, term: first.term } };
 }
 
-/** Step 3. Resolves with no bytes at the end. */
+/** Step 2. */
+async function checkOneGroup(backup: Backup): Promise<void> {
+  const { name, foreign = [] } = backup;
+  const members = [...new Set([...backup.members, ...foreign])];
+  const groups = await Promise.all(members.map((member) => groupOf(backup, member)));
+  const distinct = [...new Set(groups)].filter((group) => group > 0);
+  if (distinct.length <= 1) return;
+
+  const sides = distinct.map((group) => members.filter((_, at) => groups[at] === group).join(', '));
+  const text = `no backup was taken, because the members belong to different groups named '${name}' (${sides.join('; ')}). One has probably lost its disk and founded an empty group: stop it, and start it with an empty directory and bootstrap: false`;
+  throw new RaftError('RAFT_WRONG_IDENTITY', text);
+}
+
+/** Resolves with 0 if `member` has no group, does not respond, or is of a release before 0.12.0. */
+async function groupOf({ peers, clock, signal }: Backup, member: NodeId): Promise<number> {
+  const endMs = clock.monotonic() + IDENTIFY_TIMEOUT_MS;
+  do {
+    const answer = await peers.ask(member, { kind: 'identify' }, signal, IDENTIFY_TIMEOUT_MS / 4);
+    if (answer !== undefined) return answer.kind === 'identity' ? answer.group : 0;
+    await sleep(clock, RETRY_DELAY_MS, signal);
+  } while (clock.monotonic() < endMs);
+  return 0;
+}
+
+/** Step 4. Resolves with no bytes at the end. */
 async function fetchPart(
   { peers, clock, signal }: Backup,
   { member, request, header }: Transfer,

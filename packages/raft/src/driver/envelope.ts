@@ -30,7 +30,7 @@ export interface Hello {
   readonly clusterId: string;
   /** The message size limit of the sender's transport. */
   readonly maxMessageBytes: number;
-  /** The sender's `members` option. */
+  /** The nodes with which the sender would found a cluster. */
   readonly members: readonly string[];
 }
 

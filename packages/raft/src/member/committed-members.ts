@@ -7,7 +7,6 @@
  */
 import { type Clock, deadline } from '@ds/clock';
 import type { NodeId, Transport } from '@ds/transport';
-import { RaftError } from '../errors.ts';
 import type { RaftStatus } from '../node/node.ts';
 import { RaftNodeHandle } from '../node/open-node.ts';
 import type { Peers } from './peers.ts';
@@ -17,68 +16,58 @@ export interface CommittedMembersOptions {
   readonly peers: Peers;
   readonly transport: Transport;
   readonly clock: Clock;
-  /** Only a ring's removal is final. Any other member may be added again. */
-  readonly isRemovalFinal: boolean;
+  /** Gets the members that can take this node's calls, while it cannot itself. */
+  readonly onOutside: (members: readonly NodeId[]) => void;
 }
 
-/** A joiner whose admission was lost with a leader is usually added again within this many ticks. */
-const REMOVED_AFTER_TICKS = 4;
-const REMOVED_ALERT = ' removed';
+/** How many peers that are not known as members are asked at a time. Most may be clients. */
+const MAX_STRANGERS = 32;
 
 export class CommittedMembers {
-  /** Whether the user has called `readIndex`. A ring's own reads need no explanation. */
-  hasReaders = false;
   readonly #options: CommittedMembersOptions;
   /** The last answer of a peer. */
   #reported: readonly NodeId[] = [];
-  /** Selects the peer to ask. It moves on after each failure. */
+  /** The failures since that answer. They select the peers to ask. */
   #failures = 0;
-  #removedTicks = 0;
-  #isAsking = false;
 
   constructor(options: CommittedMembersOptions) {
     this.#options = options;
-  }
-
-  /** A guess, which is good enough for passing a query to another member. */
-  get seemsRemoved(): boolean {
-    return seemsRemoved(this.#options.node.status());
   }
 
   /** The connected peers that are likely to be members, the likeliest first. */
   get likelyMembers(): NodeId[] {
     const { node, transport } = this.#options;
     const { removedBy = [], members } = node.status();
+    const { hasData } = RaftNodeHandle.driverOf(node).founding;
+    const greeted = [...hasData.keys()].filter((id) => hasData.get(id));
+
     const connected = new Set(transport.peers());
-    const known = new Set([...this.#reported, ...removedBy, ...members]);
+    const known = new Set([...this.#reported, ...removedBy, ...members, ...greeted]);
     return [...known].filter((id) => connected.has(id));
   }
 
-  /** Resolves with undefined if neither this node nor the peer that it has asked can tell now. */
+  /** Resolves with undefined if neither this node nor the peers that it has asked can tell now. */
   async read(): Promise<readonly NodeId[] | undefined> {
-    const { peers, transport } = this.#options;
+    const { node, onOutside } = this.#options;
     const own = await this.readLocally();
     if (own) return own;
 
-    // The members that this node knows may all have left, and a joiner knows none.
-    const candidates = [...new Set([...this.likelyMembers, ...transport.peers()])].filter((id) => {
-      const report = peers.reportOf(id);
-      return report === undefined || report.followsRing !== undefined;
-    });
-    const peer = candidates[this.#failures % candidates.length];
-    const response = peer === undefined ? undefined : await peers.ask(peer, { kind: 'members' });
-    if (response?.kind !== 'members') {
-      this.#failures += 1;
-      return undefined;
-    }
-    this.#reported = response.members;
-    return response.members;
+    const members = await this.#askAny(this.#choosePeers());
+    this.#failures = members ? 0 : this.#failures + 1;
+    if (members === undefined) return undefined;
+
+    this.#reported = members;
+    const others = members.filter((id) => id !== node.self);
+    const isOutside = others.length === members.length || node.core.end.index === 0;
+    if (isOutside && others.length > 0) onOutside(others);
+    return members;
   }
 
   /** Resolves with undefined unless this node is a member, has a leader, and no change is in progress. */
   async readLocally(): Promise<readonly NodeId[] | undefined> {
     const { node, clock } = this.#options;
-    if (node.core.leader === undefined || this.seemsRemoved) return undefined;
+    const { leader, end } = node.core;
+    if (leader === undefined || end.index === 0 || seemsRemoved(node.status())) return undefined;
     using limit = deadline(clock, node.options.electionTimeoutMs);
     const [read] = await Promise.allSettled([RaftNodeHandle.read(node, { signal: limit.signal })]);
 
@@ -86,37 +75,41 @@ export class CommittedMembers {
     return read.status === 'fulfilled' && configurationIndex <= commitIndex ? members : undefined;
   }
 
-  /** Once a removal is certain, rejects the waiting reads if it is final, or else says why they wait. */
-  async tick(): Promise<void> {
-    const { node, isRemovalFinal } = this.#options;
-    const driver = RaftNodeHandle.driverOf(node);
-    const status = node.status();
-    if (!seemsRemoved(status)) {
-      this.#removedTicks = 0;
-      driver.alerts.clear(REMOVED_ALERT);
-      return;
-    }
-    if (status.pendingReads === 0 || this.#isAsking) return;
-    // The health monitor reports a member without a leader, but a learner never forgets its leader.
-    const isReported = status.leader === undefined || driver.alerts.isOpen(REMOVED_ALERT);
-    if (!isRemovalFinal && (isReported || !this.hasReaders)) return;
+  /**
+   * The likeliest member, or after a failure all likely ones and some strangers, because the members that
+   * this node knows may all have left.
+   */
+  #choosePeers(): NodeId[] {
+    const { peers, transport } = this.#options;
+    // Members before 0.11.0 do not know the request.
+    const mayAnswer = (id: NodeId): boolean => {
+      const report = peers.reportOf(id);
+      return report === undefined || report.followsRing !== undefined;
+    };
+    const likely = this.likelyMembers.filter(mayAnswer);
+    if (this.#failures === 0 && likely.length > 0) return likely.slice(0, 1);
 
-    this.#isAsking = true;
-    const members = await this.read().finally(() => (this.#isAsking = false));
-    if (members) this.#removedTicks = members.includes(node.self) ? 0 : this.#removedTicks + 1;
-    if (this.#removedTicks < REMOVED_AFTER_TICKS || !this.seemsRemoved) return;
+    const strangers = [...transport.peers()].filter((id) => !likely.includes(id) && mayAnswer(id));
+    const pages = Math.max(1, Math.ceil(strangers.length / MAX_STRANGERS));
+    const first = (this.#failures % pages) * MAX_STRANGERS;
+    return [...likely, ...strangers.slice(first, first + MAX_STRANGERS)];
+  }
 
-    if (!isRemovalFinal) {
-      const problem = `'${node.self}' was removed from its group, so readIndex waits until it is added again: it can be stopped`;
-      driver.alerts.raise(REMOVED_ALERT, problem);
-      return;
-    }
-    const text = `'${node.self}' was removed from its group, so its own state is no longer current; read on a member, or use query, which asks one`;
-    driver.rejectReads(new RaftError('RAFT_WRONG_IDENTITY', text));
+  /** Resolves with the first answer, so that a silent peer delays only a failure. */
+  #askAny(ids: readonly NodeId[]): Promise<readonly NodeId[] | undefined> {
+    return new Promise((resolve, reject) => {
+      const asking = ids.map(async (id) => {
+        const response = await this.#options.peers.ask(id, { kind: 'members' });
+        if (response?.kind === 'members') resolve(response.members);
+      });
+      Promise.all(asking).then(() => resolve(undefined), reject);
+    });
   }
 }
 
-function seemsRemoved({ self, members, leader, removedBy, configuration }: RaftStatus): boolean {
+/** A guess from this node's own state, which is good enough for passing a query to another member. */
+export function seemsRemoved(status: RaftStatus): boolean {
+  const { self, members, leader, removedBy, configuration } = status;
   if (leader === self || members.length === 0) return false;
   if (!members.includes(self)) return true;
   if (leader !== undefined) return removedBy?.includes(leader) === true;

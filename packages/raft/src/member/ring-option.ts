@@ -4,7 +4,10 @@ import { type Validator, validator } from '@ds/internal';
 import type { NodeId } from '@ds/transport';
 import type { RaftNodeHandle } from '../node/open-node.ts';
 import type { Ring } from '../ring/open-ring.ts';
+import type { CommittedMembers } from './committed-members.ts';
 import type { Report } from './peer-protocol.ts';
+import type { Peers } from './peers.ts';
+import type { RemovedDisks } from './removed-disks.ts';
 
 export interface FollowerParts {
   /** The group's name. */
@@ -16,7 +19,16 @@ export interface FollowerParts {
   reportOf(peer: NodeId): Report | undefined;
 }
 
+/** What a ring needs of its own member, beside the public calls. */
+export interface RingParts {
+  readonly peers: Peers;
+  readonly committedMembers: CommittedMembers;
+  readonly removedDisks: RemovedDisks;
+}
+
 export interface Follower {
+  /** Whether the ring has removed this node. */
+  readonly hasLeftRing: boolean;
   close(): void;
 }
 

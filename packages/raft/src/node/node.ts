@@ -32,8 +32,15 @@ export interface RaftNodeOptions {
    */
   readonly address?: string;
   /**
+   * Whether an empty node may found a cluster. With `false` it only joins one, as with etcd's
+   * `--initial-cluster-state existing`. An empty node cannot tell a first start from a lost disk, so
+   * pass `true` on all initial members for their first start, and `false` ever after. It has no effect
+   * on a node with data. @default true
+   */
+  readonly bootstrap?: boolean | undefined;
+  /**
    * Bootstraps the cluster without waiting for the other initial members. Set it on one node only,
-   * and only if none of the others has data. @default false
+   * and only if none of the others has data. `bootstrap: false` overrides it. @default false
    */
   readonly bootstrapAlone?: boolean;
   /** @deprecated Use `bootstrapAlone`. */

@@ -28,6 +28,7 @@ import type { RaftNodeOptions } from './node.ts';
 type CurrentOptions = Omit<RaftNodeOptions, 'foundAlone' | 'channelName'>;
 
 export interface ResolvedOptions extends Required<CurrentOptions> {
+  readonly bootstrap: boolean;
   readonly clock: Clock;
   readonly random: () => number;
   readonly onProblem: (problem: string) => void;
@@ -48,6 +49,7 @@ export const NODE_FIELDS: Fields<CurrentOptions> = {
   self: required(nodeId),
   members: required(arrayOf(nodeId)),
   address,
+  bootstrap: flag,
   bootstrapAlone: flag,
   onProblem: callable,
   mayJoin: callable,
@@ -92,6 +94,7 @@ export function resolveOptions(passed: RaftNodeOptions): ResolvedOptions {
   const resolved = withDefaults(options, {
     clock: recoveringClock(),
     address: '',
+    bootstrap: true,
     bootstrapAlone: false,
     onProblem: (problem: string) => console.warn(`@ds/raft: ${options.self}: ${problem}`),
     mayJoin: () => true,

@@ -58,17 +58,41 @@ describe('a group that follows a ring', () => {
     expect([voters(), on('a').group.status().problem]).toEqual(['abd', undefined]);
   });
 
-  it('takes back a founder that runs on an empty disk while it is being removed', async () => {
-    const { world, start, on, settle, voters } = await running('abc');
+  it('takes a wiped founder back only when it is emptied after its removal', async () => {
+    const { world, start, on, settle, voters, problems } = await running('abc');
     // Each delay gives the founder's requests to join another timing within the removal.
     for (const delayMs of [2_000, 2_170, 2_340]) {
       world.crash('c', { disk: 'lost' });
       start('c');
       await world.runFor(delayMs);
+      expect(on('c').group.status().lastIndex).toBe(0);
       await settle(on('a').ring.remove('c'));
+      await world.runFor(3_000);
+      expect(voters()).toBe('ab');
+      await expect(on('c').ring.ready()).rejects.toThrow('empty all its directories');
+
+      world.crash('c', { disk: 'lost' });
+      start('c');
       await world.runFor(3_000);
       expect(voters()).toBe('abc');
     }
+    expect(problems.join()).toMatch(/group 'executed': 'c' has another disk.*ring\.remove\('c'\)/);
+  });
+
+  it('ends the calls of a removed node that no member answers any more', async () => {
+    const { world, on, settle } = await running('abc');
+    await settle(on('a').ring.remove('c'));
+    world.partition([['a', 'b'], ['c']]);
+    const { group, ring } = on('c');
+
+    const calls = [group.propose('x'), group.query(), group.readIndex(), ring.remove('c')];
+    const codes = (await settle(Promise.allSettled(calls))).map((each) => Object(each).reason.code);
+    const [uncertain, removed] = ['RAFT_UNCERTAIN', 'RAFT_WRONG_IDENTITY'];
+    expect(codes).toEqual([uncertain, removed, removed, uncertain]);
+
+    world.heal();
+    await world.runFor(2_000);
+    expect(await settle(group.propose('y'))).toBeGreaterThan(0);
   });
 
   it('is not founded again by founders that return with empty disks', async () => {
@@ -172,7 +196,7 @@ it.each(['leader', 'follower', 'learner'])(
     await expect(settle(group.readIndex())).rejects.toMatchObject({ code: 'RAFT_WRONG_IDENTITY' });
     expect(await settle(group.query(undefined, { maxStalenessMs: 10 }))).toEqual({ ids: ['x'] });
     await world.runFor(12_000);
-    expect(problems.filter((problem) => !problem.endsWith('it can be stopped'))).toEqual([]);
+    expect(problems.filter((problem) => !problem.endsWith('ring.remove has resolved'))).toEqual([]);
     expect(problems.join()).not.toContain('offline');
 
     await settle(group.close());

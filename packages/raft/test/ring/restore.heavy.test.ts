@@ -42,6 +42,18 @@ it.each(['lost', 'kept'])('a group is restored, and follows a ring that was %s',
   expect(await settle(on('e').group.query())).toEqual({ ids: ['old', 'new'] });
 });
 
+it.each(['b', 'd'])('a group is restored on %s, the last node of its ring', async (last) => {
+  const { world, start, on, settle, backup } = await backedUp();
+  for (const id of CURRENT.filter((each) => each !== last)) {
+    await settle(on(last).ring.remove(id));
+    world.crash(id);
+  }
+  await runOn(world, last, (host) => restore(host, backup, [last]));
+  start(last, { options });
+  await world.runFor(1_000);
+  expect(await settle(on(last).group.propose('new'))).toBe(2);
+});
+
 it('a node that is no founder refuses a restore that names only itself', async () => {
   const { world, backup } = await backedUp();
   await runOn(world, 'd', (host) => restore(host, backup, ['d']));

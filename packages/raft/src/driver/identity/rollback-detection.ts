@@ -16,12 +16,14 @@ import type { RaftMessage } from '../../core/message.ts';
 import { hasLostEntries } from '../../core/safety-rules.ts';
 import { RaftError } from '../../errors.ts';
 import type { DurableWatermark, RaftLog } from '../../log/raft-log.ts';
+import type { OperatorAlerts } from '../monitoring/alerts.ts';
 
 export interface LocalLog {
   readonly self: string;
   readonly core: RaftCore;
   readonly log: RaftLog;
   readonly disk: number;
+  readonly alerts: Pick<OperatorAlerts, 'advice'>;
   readonly random: () => number;
 }
 
@@ -40,8 +42,8 @@ export function detectRollback(message: RaftMessage, own: LocalLog): RaftError |
   log.sync().catch(() => {});
   const text =
     `the log ends at entry ${core.end.index}, but this member has acknowledged entry ` +
-    `${watermark.index}: its data directory was replaced by an older copy; remove '${self}' ` +
-    'from the cluster, then add it again';
+    `${watermark.index}: its data directory was replaced by an older copy; ` +
+    own.alerts.advice.replace(self);
   return new RaftError('RAFT_CORRUPT', text);
 }
 

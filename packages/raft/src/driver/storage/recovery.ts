@@ -27,8 +27,8 @@ import type { ResolvedOptions } from '../../node/options.ts';
 import type { StateMachine } from '../../state-machine/state-machine.ts';
 
 /**
- * Gives a new log its disk id, durably because other members will record it. A single member or
- * `bootstrapAlone` also gets its initial configuration. An existing configuration is kept: it
+ * Gives a new log its disk id, durably because other members will record it. A founder that
+ * waits for no other also gets its initial configuration. An existing configuration is kept: it
  * changes only through log entries.
  * @throws {RangeError} if the transport's message limit is below the cluster's.
  */
@@ -38,6 +38,7 @@ export async function initializeLog({
   address,
   log,
   random,
+  bootstrap,
   bootstrapAlone,
   maxMessageBytes,
 }: ResolvedOptions): Promise<void> {
@@ -50,7 +51,7 @@ export async function initializeLog({
     return;
   }
   const disk = randomId(random);
-  const isAlone = members.length === 1 || bootstrapAlone;
+  const isAlone = bootstrap && (members.length === 1 || bootstrapAlone);
   const configuration = isAlone
     ? initialConfiguration(members, disk, { [self]: { disk, address, maxMessageBytes } })
     : initialConfiguration([]);
