@@ -3,6 +3,7 @@ import { type SoakOptions, type SoakResult, soak } from '@ds/sim';
 import { sweepLog } from './log/log-sweep.ts';
 import { runSharedLog } from './log/shared-log-scenario.ts';
 import { runFounders } from './ring/founders-scenario.ts';
+import { runOperator } from './ring/operator-scenario.ts';
 import { runSchedule } from './schedules/run-schedule.ts';
 import { runBackups } from './simulation/backup-scenario.ts';
 import { runBatches } from './simulation/batch-scenario.ts';
@@ -36,6 +37,7 @@ const SCENARIOS: Readonly<Record<string, (seed: number) => Promise<object>>> = {
   'replace-hosts': (seed) => runReplacement(seed, variantOf(seed, REPLACEMENTS)),
   backups: runBackups,
   founders: runFounders,
+  operator: runOperator,
   kv: async (seed) => ({ calls: (await runKv(seed)).length }),
 };
 
