@@ -6,8 +6,11 @@ export type TransportName = (typeof TRANSPORTS)[number];
 
 /** The nodes, in processes or in the simulator. */
 export interface Deployment {
-  /** Starts or restarts a node, and resolves when it serves. That needs a majority of the nodes. */
-  start(id: string): Promise<void>;
+  /**
+   * Starts or restarts a node, and resolves when it serves. That needs a majority of the nodes. Only with
+   * `init` may it found the groups.
+   */
+  start(id: string, options?: { readonly init?: boolean }): Promise<void>;
   /** Ends a node without a shutdown. */
   kill(id: string): Promise<void>;
   /** Closes a node, and resolves when it has ended by itself. */

@@ -8,6 +8,8 @@ export interface Host {
   readonly transport: Transport;
   readonly fileSystem: FileSystem;
   readonly directory: string;
+  /** Whether empty directories may found the ring and the groups. Only the first start may. */
+  readonly bootstrap?: boolean | undefined;
   readonly clock: Clock;
   readonly random: () => number;
   readonly onProblem: (problem: string) => void;

@@ -29,9 +29,11 @@ async function open(settings: Settings): Promise<void> {
     transport: await openTransport(settings),
     fileSystem: nodeFileSystem(),
     clock: systemClock,
+    random: Math.random,
   };
+  const bootstrap = process.argv.includes('--init');
   const onProblem = (problem: string): void => console.warn(`${self}: ${problem}`);
-  const node = await openNode({ self, directory, ...ports, random: Math.random, onProblem });
+  const node = await openNode({ self, directory, bootstrap, ...ports, onProblem });
   shop = new Shop(node);
   close = async () => {
     await node.close({ signal: AbortSignal.timeout(CLOSE_TIMEOUT_MS) });

@@ -59,11 +59,11 @@ export class Processes implements Deployment {
     signal.addEventListener('abort', () => this.#failed.abort(signal.reason), { once: true });
   }
 
-  async start(self: string): Promise<void> {
+  async start(self: string, { init = false } = {}): Promise<void> {
     this.#network ??= this.#openNetwork();
     const network = networkOf(self, await this.#network);
     this.#ended.throwIfAborted();
-    const child = this.#fork();
+    const child = this.#fork(init ? ['--init'] : []);
     this.#children.set(self, child);
     child.on('message', (reply: Reply) => this.#waiting.get(reply.id)?.(reply));
     child.on('error', (error) => this.#failed.abort(error));
@@ -129,11 +129,11 @@ export class Processes implements Deployment {
     rmSync(this.#directory, { recursive: true, force: true });
   }
 
-  #fork(): ChildProcess {
+  #fork(args: string[]): ChildProcess {
     const exec = fileURLToPath(new URL('./node.js', import.meta.url));
     const stdio: StdioOptions = ['ignore', 2, 2, 'ipc'];
-    if (this.#transport !== 'cluster') return fork(exec, { stdio });
-    cluster.setupPrimary({ exec, args: [], stdio });
+    if (this.#transport !== 'cluster') return fork(exec, args, { stdio });
+    cluster.setupPrimary({ exec, args, stdio });
     // A worker repeats the errors of its process, which `start` handles.
     return this.#relay.add(cluster.fork().on('error', () => {})).process;
   }

@@ -1,5 +1,5 @@
 /** Runs the nodes in the simulator, with its network, disks and clocks. */
-import { World } from '@ds/sim';
+import { type NodeEnvironment, World } from '@ds/sim';
 import type { Deployment } from './deployment.ts';
 import { openNode, type ShopNode } from './node.ts';
 import { Shop } from './shop.ts';
@@ -13,11 +13,13 @@ export class Simulated implements Deployment {
     this.#onProblem = onProblem;
   }
 
-  async start(id: string): Promise<void> {
+  async start(id: string, { init = false } = {}): Promise<void> {
     const world = this.#world;
     const onProblem = this.#onProblem;
-    if (world.nodes.some((node) => node.id === id)) world.restart(id);
-    else world.addNode(id, (host) => openNode({ ...host, directory: 'data', onProblem }));
+    const open = (host: NodeEnvironment): Promise<ShopNode> =>
+      openNode({ ...host, directory: 'data', bootstrap: init, onProblem });
+    if (world.nodes.some((node) => node.id === id)) world.restart(id, open);
+    else world.addNode(id, open);
     while (world.node(id).state !== 'running') await this.sleep(50);
   }
 

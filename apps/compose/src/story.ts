@@ -33,7 +33,7 @@ export async function tellStory(nodes: Deployment, narrator: Narrator): Promise<
     }
   };
 
-  await Promise.all(NODES.map((id) => nodes.start(id)));
+  await Promise.all(NODES.map((id) => nodes.start(id, { init: true })));
   const tickets = await on(NODES, (shop) => shop.increment('tickets'));
   const victim = await until(() => nodes.shop('a').leader());
   const survivors = NODES.filter((id) => id !== victim);

@@ -25,6 +25,8 @@ async function createSite(cwd: string) {
     const adapted = code!
       .replaceAll(/'@ds\/.*'/g, "'./library.mjs'")
       .replaceAll('10_000', '100_000')
+      // 0.11.0 lacks this option.
+      .replace('members, bootstrap, transport', 'members, transport')
       .replace(/peers = .*/, `peers = ${JSON.stringify(peers)};`);
     fs.writeFileSync(join(cwd, name!), adapted);
   }
