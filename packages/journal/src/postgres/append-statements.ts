@@ -1,41 +1,24 @@
 /**
- * The SQL of an append in one statement (direct-append.ts). A statement's snapshot predates the append
- * lock that it takes, so it must cope with commits that it cannot see. There are two forms.
+ * The SQL of an append in one statement (direct-append.ts), in its two forms.
  *
- * The *exact* form requires a numeric expected version for every write. It checks the versions and ids
- * in its snapshot, and then takes the lock. Every append and deletion changes the journal's last
- * position, so the checks still hold if that is the position of the snapshot. Otherwise it reads its
- * streams' rows again with `FOR UPDATE`, which sees past the snapshot. A stream that has the same
- * version has the same ids. A new stream has no row to read, so its check then fails.
- *
- * The *relative* form costs the server more, and counts versions from the ends of the streams:
- *
- * 1. It checks the versions and ids in its snapshot.
- * 2. It runs the statements of a `with`. As in a transaction, they take their locks before the append
- *    lock. In the other order, the two kinds of append would deadlock.
- * 3. It takes the append lock. If it has changed nothing yet, it rereads rows like the exact form.
- * 4. It moves the ends of the streams with an upsert, which also sees past the snapshot, and inserts the
- *    records. If those ends or a duplicate id show that it has lost a race, an error undoes it all.
- *
- * The parameters:
- *
- *     $1 to $9     per record: place, stream, version, category, type, data, bytes, metadata, id
- *     $10 to $14   per stream: name, first place, last version, last place, lowest allowed version
- *     $15 to $18   the number of records, the notification, the verified run, the last seen position
- *     $19, $20     relative only: per stream whether $14 is exact, per record the number of its stream
- *     further      for bloated tables an address in `state`, and then the values of the `with`
- *
- * A place counts from the journal's end. In the relative form, $12 is the number of new records, and $3
- * the number of those that follow the record.
+ * A statement's snapshot predates the append lock that it takes, which is the lock on the row of
+ * `state`. So it may miss commits. The rule: it writes only if what it has checked in its snapshot
+ * still holds under that lock. Otherwise it returns no row, or raises an error that undoes it.
  */
 import { runOf } from '@ds/internal/postgres';
 import type { WithStatements } from '../journal.ts';
+import { type ParameterName, Placeholders } from './append-parameters.ts';
 import { SETTINGS, unquoted } from './client.ts';
 import { isBloated, stateRow, storeStreamEnds, streamRow } from './row-versions.ts';
 
 /** The statements of all appends of a group. */
 export type ExtraStatements = Pick<WithStatements, 'texts' | 'values'>;
 
+export type StatementForm =
+  | { readonly form: 'exact' }
+  | { readonly form: 'relative'; readonly extra: ExtraStatements | undefined };
+
+/** What the text depends on, besides the form. */
 export interface StatementShape {
   readonly schema: string;
   readonly statePage: number;
@@ -43,94 +26,130 @@ export interface StatementShape {
   readonly isPrepared: boolean;
 }
 
-const ADVANCE = `SET position = position + $15::bigint, recorded_at =
-  greatest(recorded_at, floor(extract(epoch FROM clock_timestamp()) * 1000)::bigint)`;
-const ENDED = 'RETURNING position - $15::bigint AS base, recorded_at, ctid::text AS address';
+export interface Statement {
+  readonly text: string;
+  /** Its parameters in order. The values of the extra statements come before them. */
+  readonly parameters: readonly ParameterName[];
+}
+
+/** The columns of a record that both forms store as they are. */
+const CONTENT = ['categories', 'types', 'data', 'bytes', 'metadata', 'ids'] as const;
 /** SQL cannot raise an error, so this text is cast to a number. It appears in the server's log. */
 const LOST_RACE = '@ds/journal: another append was faster; this is harmless';
 
-export function exactStatement(shape: StatementShape): string {
+/**
+ * The *exact* form requires a numeric expected version for every write.
+ *
+ * 1. `ended` checks the versions and ids in its snapshot, and takes the lock.
+ * 2. If it had to wait, PostgreSQL evaluates its condition again. Every append and deletion changes the
+ *    journal's position, so the checks still hold if that is the position of the snapshot. Otherwise it
+ *    reads its streams' rows with `FOR UPDATE`, which sees past the snapshot. That happens only here, so
+ *    no stream is locked before `state`. A stream that has the same version has the same ids. A new
+ *    stream has no row to read, so its check then fails.
+ * 3. The other queries select from `ended`, and so write nothing if that has no row.
+ *
+ * In both forms, the ids are looked up in a scalar subquery, which uses the index even if the table has
+ * no statistics yet.
+ */
+function exactStatement(shape: StatementShape): Statement {
   const { schema, statePage } = shape;
-  const expected = `unnest(${given(shape, '$10::text[]', '$14::bigint[]')}) AS e (stream, lowest)`;
-  const areStreamsUnchanged = `NOT EXISTS (SELECT FROM ${expected} WHERE ${hasMoved(shape)})`;
+  const placeholders = new Placeholders(shape.isPrepared);
+  const $ = placeholders.of;
 
-  return `WITH ended AS (
-      UPDATE ${schema}.state ${ADVANCE}
-      WHERE (position = ${stateRow(schema, 'position')} OR ${areStreamsUnchanged})
-        ${nearEnd(shape, '$19')} AND ${runOf('state')} = $17 AND position >= $18
-        AND NOT EXISTS (SELECT FROM ${expected} WHERE lowest <> ${versionInSnapshot(shape)})
-        AND ${areIdsNew(shape)}
-      ${ENDED}
-    ), added AS (${insertRecords(shape, 'exact')}),
-    ${storeStreamEnds(schema, streamEnds(shape), statePage)}
-    SELECT base, recorded_at, address, pg_notify('${unquoted(schema)}', $16), ${SETTINGS} FROM ended`;
+  const text = `WITH ended AS (
+      UPDATE ${schema}.state
+      SET position = position + ${$('recordCount')},
+        recorded_at = greatest(recorded_at, floor(extract(epoch FROM clock_timestamp()) * 1000)::bigint)
+      WHERE (position = ${stateRow(schema, 'position')} OR NOT EXISTS (
+          SELECT FROM unnest(${$('streams', 'lowestVersions')}) AS e (stream, lowest)
+          WHERE lowest IS DISTINCT FROM ${streamRow(schema, 'e.stream', 'version', 'FOR UPDATE')}))
+        ${nearEnd(shape, $)} AND ${runOf('state')} = ${$('verifiedRun')} AND position >= ${$('seenPosition')}
+        AND NOT EXISTS (
+          SELECT FROM unnest(${$('streams', 'lowestVersions')}) AS e (stream, lowest)
+          WHERE lowest <> coalesce(${streamRow(schema, 'e.stream', 'version')}, 0))
+        AND NOT EXISTS (
+          SELECT FROM unnest(${$('recordStreams', 'ids')}) AS n (stream, id)
+          WHERE (SELECT true FROM ${schema}.records r WHERE r.stream = n.stream AND r.id = n.id))
+      RETURNING position - ${$('recordCount')} AS base, recorded_at, ctid::text AS address
+    ), added AS (
+      INSERT INTO ${schema}.records
+        (position, stream, version, category, type, data, bytes, metadata, id, recorded_at)
+      SELECT base + place, stream, version, category, type, data, bytes, metadata, id, recorded_at
+      FROM ended, unnest(${$('places', 'recordStreams', 'versions', ...CONTENT)})
+        AS n (place, stream, version, category, type, data, bytes, metadata, id)
+    ), ${storeStreamEnds(schema, streamEnds(shape, $('streams', 'firstPlaces', 'lastVersions', 'lastPlaces')), statePage)}
+    SELECT base, recorded_at, address, pg_notify('${unquoted(schema)}', ${$('notification')}), ${SETTINGS}
+    FROM ended`;
+  return { text, parameters: placeholders.used };
 }
 
-export function relativeStatement(
-  shape: StatementShape,
-  extra: ExtraStatements | undefined,
-): string {
+/**
+ * The *relative* form costs the server more, and counts versions from the ends of the streams.
+ *
+ * 1. `checked` checks the versions and ids in its snapshot.
+ * 2. `with_0`, `with_1` and so on are the statements of a `with`. As in a transaction, they take their
+ *    locks before the append lock. In the other order, the two kinds of append would deadlock.
+ * 3. `ended` takes the append lock. If nothing has been changed yet, it rereads rows like the exact form.
+ * 4. `stored` moves the ends of the streams with an upsert, which also sees past the snapshot, and
+ *    `added` inserts the records.
+ * 5. If those ends or a duplicate id show that it has lost a race, an error undoes it all. So does a
+ *    missing `base`: the statements of the `with` have then run, but the row of `state` was not found.
+ */
+function relativeStatement(shape: StatementShape, extra: ExtraStatements | undefined): Statement {
   const { schema, statePage } = shape;
-  const bounds = given(shape, '$14::bigint[]', '$19::boolean[]');
-  const expected = `unnest(${given(shape, '$10::text[]')}, ${bounds}) AS e (stream, lowest, is_exact)`;
-  const isWrong = (version: string): string =>
-    `CASE WHEN is_exact THEN ${version} <> lowest ELSE lowest > 0 AND ${version} < lowest END`;
+  const extraParameters = extra?.values.map((_, at) => `$${at + 1}`) ?? [];
+  const placeholders = new Placeholders(shape.isPrepared, extraParameters.length);
+  const $ = placeholders.of;
+  const others = extra?.texts('EXISTS (SELECT FROM checked)', extraParameters) ?? [];
 
-  const isChecked = 'EXISTS (SELECT FROM checked)';
-  const parameters = extra?.values.map((_, at) => `$${(isBloated(statePage) ? 22 : 21) + at}`);
-  const others = extra?.texts(isChecked, parameters!) ?? [];
-  // Counting their rows makes PostgreSQL finish them before it takes the append lock.
-  const haveOthersRun = others.map((_, at) => `(SELECT count(*) FROM with_${at}) >= 0`);
-  const areStreamsUnchanged = `(position = (SELECT position FROM checked) OR NOT EXISTS (
-    SELECT FROM ${expected} WHERE is_exact AND lowest > 0 AND ${hasMoved(shape)}))`;
-  const mayLock = [isChecked, ...(extra ? haveOthersRun : [areStreamsUnchanged])].join(' AND ');
+  const beforeLock = extra
+    ? // Counting their rows makes PostgreSQL finish them before it takes the append lock.
+      others.map((_, at) => `AND (SELECT count(*) FROM with_${at}) >= 0`).join(' ')
+    : `AND (position = (SELECT position FROM checked) OR NOT EXISTS (
+        SELECT FROM unnest(${$('streams', 'lowestVersions', 'areExact')}) AS e (stream, lowest, is_exact)
+        WHERE is_exact AND lowest > 0
+          AND lowest IS DISTINCT FROM ${streamRow(schema, 'e.stream', 'version', 'FOR UPDATE')}))`;
 
-  // Without `base`, the other statements have run, but the row of `state` was not found.
-  const hasLostRace = `base IS NULL OR EXISTS (
-    SELECT FROM unnest(versions, ${given(shape, '$12::bigint[]')}, ${bounds})
-      AS e (version, count, lowest, is_exact)
-    WHERE ${isWrong('version - count')})`;
-
-  return `WITH checked AS MATERIALIZED (
-      SELECT position FROM ${stateRow(schema)} s WHERE ${runOf('s')} = $17 AND position >= $18
-        AND NOT EXISTS (SELECT FROM ${expected} WHERE ${isWrong(versionInSnapshot(shape))})
-        AND ${areIdsNew(shape)}
-    ), ${others.map((text, at) => `with_${at} AS (${text} RETURNING 1), `).join('')}
-    ended AS (UPDATE ${schema}.state ${ADVANCE} WHERE ${mayLock} ${nearEnd(shape, '$21')} ${ENDED}),
-    ${storeStreamEnds(schema, streamEnds(shape), statePage, 'relative')},
+  const text = `WITH checked AS MATERIALIZED (
+      SELECT position FROM ${stateRow(schema)} s
+      WHERE ${runOf('s')} = ${$('verifiedRun')} AND position >= ${$('seenPosition')}
+        AND NOT EXISTS (
+          SELECT FROM unnest(${$('streams', 'lowestVersions', 'areExact')}) AS e (stream, lowest, is_exact)
+          WHERE ${isUnexpected(`coalesce(${streamRow(schema, 'e.stream', 'version')}, 0)`)})
+        AND NOT EXISTS (
+          SELECT FROM unnest(${$('recordStreams', 'ids')}) AS n (stream, id)
+          WHERE (SELECT true FROM ${schema}.records r WHERE r.stream = n.stream AND r.id = n.id))
+    ), ${others.map((other, at) => `with_${at} AS (${other} RETURNING 1), `).join('')}
+    ended AS (
+      UPDATE ${schema}.state
+      SET position = position + ${$('recordCount')},
+        recorded_at = greatest(recorded_at, floor(extract(epoch FROM clock_timestamp()) * 1000)::bigint)
+      WHERE EXISTS (SELECT FROM checked) ${beforeLock} ${nearEnd(shape, $)}
+      RETURNING position - ${$('recordCount')} AS base, recorded_at, ctid::text AS address
+    ), ${storeStreamEnds(schema, streamEnds(shape, $('streams', 'firstPlaces', 'addedCounts', 'lastPlaces')), statePage, 'relative')},
     heads AS (SELECT array_agg(version ORDER BY position) AS versions FROM stored),
-    added AS (${insertRecords(shape, 'relative')})
+    added AS (
+      INSERT INTO ${schema}.records
+        (position, stream, version, category, type, data, bytes, metadata, id, recorded_at)
+      SELECT base + place, stream, (SELECT versions FROM heads)[nth] - following,
+        category, type, data, bytes, metadata, id, recorded_at
+      FROM ended, unnest(${$('places', 'recordStreams', 'followingCounts', ...CONTENT, 'streamNumbers')})
+        AS n (place, stream, following, category, type, data, bytes, metadata, id, nth)
+    )
     SELECT base, recorded_at, address, array_to_string(versions, ',') AS versions,
-      (CASE WHEN ${hasLostRace} THEN '${LOST_RACE}' END)::int,
-      pg_notify('${unquoted(schema)}', $16), ${SETTINGS}
+      (CASE WHEN base IS NULL OR EXISTS (
+        SELECT FROM unnest(versions, ${$('addedCounts', 'lowestVersions', 'areExact')})
+          AS e (version, count, lowest, is_exact)
+        WHERE ${isUnexpected('version - count')}
+      ) THEN '${LOST_RACE}' END)::int,
+      pg_notify('${unquoted(schema)}', ${$('notification')}), ${SETTINGS}
     FROM ${extra ? 'checked LEFT JOIN ended ON true' : 'ended'}, heads`;
+  return { text, parameters: placeholders.used };
 }
 
-/**
- * PostgreSQL reuses a prepared statement's generic plan only if it seems no more expensive than a plan
- * for the actual values. To make both estimates equal, a prepared statement hides them in subqueries.
- */
-function given({ isPrepared }: StatementShape, ...values: string[]): string {
-  return values.map((value) => (isPrepared ? `(SELECT ${value})` : value)).join(', ');
-}
-
-function versionInSnapshot({ schema }: StatementShape): string {
-  return `coalesce(${streamRow(schema, 'e.stream', 'version')}, 0)`;
-}
-
-/**
- * Use it only where the journal's position differs from the snapshot's. That happens when PostgreSQL
- * evaluates the condition again after waiting for the lock, so no stream is locked before `state`.
- */
-function hasMoved({ schema }: StatementShape): string {
-  return `lowest IS DISTINCT FROM ${streamRow(schema, 'e.stream', 'version', 'FOR UPDATE')}`;
-}
-
-/** A scalar subquery uses the index even if the table has no statistics yet. */
-function areIdsNew(shape: StatementShape): string {
-  return `NOT EXISTS (
-    SELECT FROM unnest(${given(shape, '$2::text[]', '$9::text[]')}) AS n (stream, id)
-    WHERE (SELECT true FROM ${shape.schema}.records r WHERE r.stream = n.stream AND r.id = n.id))`;
+/** Whether a stream's version contradicts the columns `lowest` and `is_exact`. */
+function isUnexpected(version: string): string {
+  return `CASE WHEN is_exact THEN ${version} <> lowest ELSE lowest > 0 AND ${version} < lowest END`;
 }
 
 /**
@@ -138,29 +157,31 @@ function areIdsNew(shape: StatementShape): string {
  * seen. A range, unlike an exact address, still matches after retention has updated the row. If the row
  * has moved to an earlier page, nothing is written, and the caller falls back to a transaction.
  */
-function nearEnd(shape: StatementShape, address: string): string {
-  return isBloated(shape.statePage) ? `AND ctid > ${given(shape, `${address}::tid`)}` : '';
+function nearEnd({ statePage }: StatementShape, $: Placeholders['of']): string {
+  return isBloated(statePage) ? `AND ctid > ${$('stateAddress')}` : '';
 }
 
 /** The plan for bloated tables depends on the number of streams, which the LIMIT tells the planner. */
-function streamEnds(shape: StatementShape): string {
-  const columns = given(shape, '$10::text[]', '$11::bigint[]', '$12::bigint[]', '$13::bigint[]');
+function streamEnds(shape: StatementShape, columns: string): string {
   const limit = shape.isPrepared && isBloated(shape.statePage) ? `LIMIT ${shape.streamCount}` : '';
   return `SELECT stream, base + first, version, base + place
     FROM ended, unnest(${columns}) AS n (stream, first, version, place) ${limit}`;
 }
 
-function insertRecords(shape: StatementShape, form: 'exact' | 'relative'): string {
-  const isRelative = form === 'relative';
-  const columns = [
-    ...['$1::bigint[]', '$2::text[]', '$3::bigint[]', '$4::text[]', '$5::text[]'],
-    ...["string_to_array($6, chr(10), '')::json[]", '$7::bytea[]', '$8::json[]', '$9::text[]'],
-    ...(isRelative ? ['$20::int[]'] : []),
-  ];
-  const version = isRelative ? '(SELECT versions FROM heads)[nth] - version' : 'version';
-  return `INSERT INTO ${shape.schema}.records
-      (position, stream, version, category, type, data, bytes, metadata, id, recorded_at)
-    SELECT base + place, stream, ${version}, category, type, data, bytes, metadata, id, recorded_at
-    FROM ended, unnest(${given(shape, ...columns)})
-      AS n (place, stream, version, category, type, data, bytes, metadata, id${isRelative ? ', nth' : ''})`;
+/** By journal, or by kind of `with`. It saves building and hashing a long text for each append. */
+const known = new WeakMap<object, Map<string, Statement>>();
+
+export function statementOf(journal: object, shape: StatementShape, how: StatementForm): Statement {
+  const owner = (how.form === 'relative' && how.extra?.texts) || journal;
+  const statements = known.get(owner) ?? new Map<string, Statement>();
+  known.set(owner, statements);
+
+  const { schema, statePage, streamCount, isPrepared } = shape;
+  const bloat = isBloated(statePage) ? `bloated ${isPrepared && streamCount}` : '';
+  const key = `${schema} ${how.form} ${isPrepared} ${bloat}`;
+  const statement =
+    statements.get(key) ??
+    (how.form === 'exact' ? exactStatement(shape) : relativeStatement(shape, how.extra));
+  statements.set(key, statement);
+  return statement;
 }
