@@ -61,6 +61,14 @@ export class Shutdown {
     return this.#givenUp.signal;
   }
 
+  /**
+   * Whether background work may begin a further piece. The second half of its time is kept for the
+   * pieces in progress, so that none is given up halfway while the other system is healthy.
+   */
+  get mayBeginWork(): boolean {
+    return this.#ticksLeft > BACKGROUND_TICKS / 2 && !this.givenUp.aborted;
+  }
+
   /** Whether {@link close} has been called. */
   get hasBegun(): boolean {
     return this.#closing !== undefined;

@@ -1,55 +1,41 @@
 /**
- * Membership of the workers that share a journal: sends heartbeats, reads those of other workers,
- * and takes over the sagas of dead ones. See worker-liveness.ts.
+ * Ownership among workers that share a journal. Each worker has a stream, and follows those of all.
  *
- * Each worker has a stream, and all workers follow all of these. The worker that takes over from a dead
- * one is its *heir*: it appends `inherited` to the dead worker's stream, at the expected version, so that
- * a late heartbeat or another heir makes it fail. A worker that finds itself inherited is *displaced*,
- * and joins again under a new name.
+ * The rule: who is alive, and who is responsible for whose sagas, follows from these streams alone. This
+ * file reads them into a view (worker-liveness.ts), and answers from it. Others write them:
+ *
+ *     heartbeats.ts            this worker's own records, and its lease
+ *     heir.ts                  the takeover from a dead worker
+ *     worker-housekeeping.ts   the removal of old records
+ *
+ * A worker that finds itself taken over is *displaced*, and joins again under a new name.
  */
 
-import { type Clock, sleep, type Timer } from '@ds/clock';
+import { sleep } from '@ds/clock';
 import { type Shutdown, waitUnless } from '@ds/internal';
-import type { Appended, JournalRecord, StreamWrite } from '@ds/journal';
+import type { JournalRecord, StreamWrite } from '@ds/journal';
 import { NOTHING_INTERRUPTED } from '../core/history.ts';
 import { titleOf } from '../definition/outline.ts';
 import type { Owned, Ownership } from '../run/ownership.ts';
 import { DEFAULT_RETENTION_MS, RETRY_MS } from '../store/constants.ts';
-import { isConflict, isRemoved } from '../store/journal-errors.ts';
+import { isRemoved } from '../store/journal-errors.ts';
 import { WORKERS, workerStreamOf } from '../store/stream-names.ts';
-import { type OwnerRecords, restoreDeletedOwners } from './deleted-owners.ts';
-import { PastWorkers, QUEUE } from './past-workers.ts';
+import { type Heartbeat, Heartbeats, type HeartbeatsOptions } from './heartbeats.ts';
+import { inheritOrphans } from './heir.ts';
+import { QUEUE } from './past-workers.ts';
+import { type HousekeepingOptions, WorkerHousekeeping } from './worker-housekeeping.ts';
 import { type MemberEvent, WorkerLiveness } from './worker-liveness.ts';
 
-export interface MembershipOptions<Tx> extends OwnerRecords<Tx> {
-  readonly clock: Clock;
-  /** A worker is considered dead after this long without a heartbeat. */
-  readonly leaseMs: number;
-  readonly retentionMs: number;
-  /** The saga definitions that this worker has registered. A heartbeat announces further ones. */
-  readonly sagas: () => readonly string[];
+export interface MembershipOptions<Tx> extends HeartbeatsOptions<Tx>, HousekeepingOptions<Tx> {
   /** Returns a worker name that has never been used. */
   readonly newName: () => Promise<string>;
   /** Called when this worker's name or its inherited workers change, and after each heartbeat. */
   readonly onChange: () => void;
   /** Called when another worker has appended to the history, or only the inbox, of a saga that this one owns. */
   readonly onNotified: (id: string, isForInbox: boolean) => void;
-  readonly onError: (error: unknown) => void;
   readonly report: (problem: string) => void;
 }
 
-/** What this release does, and some earlier ones do not. */
-const ABILITIES = { admits: true, inboxes: true } as const;
-/** Retention of worker records, in lease periods. */
-const KEPT_LEASES = 20;
-/** After this many heartbeats, a worker repeats its join record and prunes old records. */
-const PRUNE_EVERY = 30;
-/** A takeover names at most this many workers, which keeps its append small. */
-const MAX_TAKEOVERS = 100;
-/** This many of them are the oldest, whose expired sagas a short-lived worker would otherwise never reach. */
-const OLDEST_TAKEOVERS = 20;
-/** How long a worker that closes before its first heartbeat may prune. */
-const PRUNE_AT_CLOSE_MS = 1_000;
 /** The pause before a read that a compaction has interrupted starts again. */
 const REREAD_MS = 50;
 /**
@@ -58,43 +44,32 @@ const REREAD_MS = 50;
  * back would discard every attempt.
  */
 const PATIENT_HEARTBEATS = 30;
-/** A worker is stuck once this many of its heartbeats are unread, and it has read none for this long. */
-const STUCK_HEARTBEATS = 4;
-const STUCK_MS = 5_000;
 
 export class Membership<Tx> implements Ownership {
   readonly #options: MembershipOptions<Tx>;
+  /** The first ends the reads and the housekeeping, the second the wait for this worker's appends. */
   readonly #closing = new AbortController();
   readonly #closed = new AbortController();
+  readonly #heartbeats: Heartbeats<Tx>;
+  readonly #housekeeping: WorkerHousekeeping<Tx>;
+  #following: Promise<void> | undefined;
+
   #members: WorkerLiveness;
   /** The position of the last record that `#members` reflects. */
   #position = 0;
   /** The position of this worker's last takeover. */
   #takeoverPosition = 0;
-  readonly #past: PastWorkers<Tx>;
-  /** The outdated workers that this one has warned of. */
-  readonly #reported = new Set<string>();
-  /** The workers that this one scanned for or saw alive, when it last reported a change. */
-  #lastView = '';
-  #following: Promise<void> | undefined;
-  /** Whether a check for deleted owners is in progress. */
-  #isRestoring = false;
-  #timer: Timer | undefined;
-  #heartbeats = 0;
-  /** The number of definitions in this worker's last join record. */
-  #announced = 0;
   /** The heartbeat count up to which this worker is slow to suspect others. */
   #patientUntil = 0;
-  /** When this worker last read its own heartbeat, by the monotonic clock. */
-  #renewedAtMs = 0;
-  /** The heartbeats that it has appended since. */
-  #unreadHeartbeats = 0;
-  /** Whether a step is waiting for the next heartbeat. */
-  #isStalled = false;
+  /** The workers that this one scanned for or saw alive, when it last reported a change. */
+  #lastView = '';
+  /** The outdated workers that this one has warned of. */
+  readonly #reported = new Set<string>();
 
   constructor(options: MembershipOptions<Tx>) {
     this.#options = options;
-    this.#past = new PastWorkers(options);
+    this.#heartbeats = new Heartbeats(options, this.#closed.signal);
+    this.#housekeeping = new WorkerHousekeeping(options, () => this.#members, this.#closing.signal);
     this.#members = new WorkerLiveness('', options.sagas(), options.leaseMs / 3);
   }
 
@@ -114,14 +89,8 @@ export class Membership<Tx> implements Ownership {
     return this.#members.peers;
   }
 
-  /**
-   * After a blocked event loop or a partition, another worker may have taken over. The margin also
-   * lets a heartbeat through when many steps each block briefly.
-   */
   holdsLease(): boolean {
-    const { clock, leaseMs } = this.#options;
-    if (clock.monotonic() - this.#renewedAtMs > (leaseMs * 2) / 3) this.#isStalled = true;
-    return !this.#isStalled;
+    return this.#heartbeats.holdsLease();
   }
 
   workersWith(saga: string): readonly string[] {
@@ -158,14 +127,6 @@ export class Membership<Tx> implements Ownership {
     return name;
   }
 
-  async join(): Promise<void> {
-    await this.#enrol();
-    await new Promise<void>((resolve) => {
-      this.#following = this.#follow(resolve);
-    });
-    this.#scheduleHeartbeat();
-  }
-
   currentOwnerOf({ owner, definition }: Owned): string | undefined {
     // After a rejoin the view is empty until it has caught up, which proves nobody dead.
     const current = this.#members.hasJoined
@@ -187,38 +148,42 @@ export class Membership<Tx> implements Ownership {
     return this.#members.heardAtMs(owner!) ?? Math.floor(this.#options.clock.now());
   }
 
+  async join(): Promise<void> {
+    await this.#enrol();
+    await new Promise<void>((resolve) => {
+      this.#following = this.#follow(resolve);
+    });
+    this.#heartbeats.start((heartbeat) => this.#afterHeartbeat(heartbeat));
+  }
+
   async close(isCutOff: boolean, shutdown: Shutdown): Promise<void> {
+    const { onError } = this.#options;
     this.#closing.abort();
-    this.#timer?.cancel();
+    this.#heartbeats.stop();
     await shutdown.wait(this.#following);
-    if (!shutdown.aborted.aborted) await this.#leave(isCutOff, shutdown);
-    if (this.#heartbeats === 0 && this.#takeoverPosition > 0 && !shutdown.givenUp.aborted) {
-      await shutdown.wait(this.#pruneAtClose().catch(this.#options.onError));
+    // Best effort: without this record, the others wait for the lease to expire.
+    if (!shutdown.aborted.aborted)
+      await shutdown.wait(this.#heartbeats.leave(isCutOff).catch(onError));
+
+    await shutdown.wait(this.#housekeeping.idle());
+    const hasUnprunedHeritage = this.#heartbeats.count === 0 && this.#takeoverPosition > 0;
+    if (hasUnprunedHeritage && !shutdown.givenUp.aborted) {
+      await shutdown.wait(this.#pruneAtClose(shutdown).catch(onError));
     }
     this.#closed.abort();
   }
 
-  /** A worker prunes at its heartbeats, and a cron job ends before the first. */
-  async #pruneAtClose(): Promise<void> {
+  /** A worker prunes only those that its view shows as inherited, so it first reads its own takeover. */
+  async #pruneAtClose(shutdown: Shutdown): Promise<void> {
     const { journal, onChange } = this.#options;
-    const { signal } = this.#closed;
-    // The journal has not even taken the record that this worker has left.
-    if (signal.aborted) return;
     if (this.#position < this.#takeoverPosition) {
-      for await (const page of journal.read({ category: WORKERS, after: this.#position, signal })) {
+      const unread = { category: WORKERS, after: this.#position, signal: shutdown.givenUp };
+      for await (const page of journal.read(unread)) {
         for (const record of page) this.#applyRecord(this.#members, record);
       }
       onChange();
     }
-    await this.#past.prune(this.#members, { withinMs: PRUNE_AT_CLOSE_MS, signal });
-  }
-
-  async #leave(isCutOff: boolean, shutdown: Shutdown): Promise<void> {
-    // Best effort, with a timeout: without this record the others wait for the lease to expire.
-    const { clock, onError } = this.#options;
-    const timer = clock.setTimer(RETRY_MS, () => this.#closed.abort());
-    await shutdown.waitUnlessAborted(this.#publish({ type: 'left', isCutOff }).catch(onError));
-    timer.cancel();
+    await this.#housekeeping.pruneAtClose(shutdown);
   }
 
   /** Joins under a new name. After a failure the old name stays, so that the caller tries again. */
@@ -226,92 +191,17 @@ export class Membership<Tx> implements Ownership {
     const { newName, leaseMs } = this.#options;
     const name = await newName();
     const sagas = this.#options.sagas();
-    const records = [{ type: 'joined', data: { sagas, ...this.#settings } }];
-    await this.#append([{ stream: workerStreamOf(name), expectedVersion: 0, records }]);
+    await this.#heartbeats.join(name, sagas);
     this.#members = new WorkerLiveness(name, sagas, leaseMs / 3);
-    this.#announced = sagas.length;
   }
 
-  /** What a join record tells the others, besides the definitions. */
-  get #settings(): typeof ABILITIES & { readonly leaseMs: number; readonly retentionMs: number } {
-    const { leaseMs, retentionMs } = this.#options;
-    // JSON has no infinity.
-    return { ...ABILITIES, leaseMs, retentionMs: Math.min(retentionMs, Number.MAX_SAFE_INTEGER) };
-  }
-
-  async #publish({ type, ...data }: MemberEvent): Promise<void> {
-    const stream = workerStreamOf(this.name);
-    const write = { stream, expectedVersion: 'exists', records: [{ type, data }] } as const;
-    await this.#append([write]);
-  }
-
-  /** Without the signal, the journal's own `close` would wait for a heartbeat as for a user's write. */
-  #append(writes: readonly StreamWrite[]): Promise<Appended> {
-    return this.#options.journal.append(writes, { signal: this.#closed.signal });
-  }
-
-  /**
-   * Whether this worker can append but not read, as on a Raft member that was removed. It can run no
-   * step, so it sends no heartbeat until it reads again, and the others take its sagas over.
-   */
-  get #isStuck(): boolean {
-    const unreadMs = this.#options.clock.monotonic() - this.#renewedAtMs;
-    return this.#unreadHeartbeats >= STUCK_HEARTBEATS && unreadMs >= STUCK_MS;
-  }
-
-  #scheduleHeartbeat(): void {
-    const { clock, leaseMs, onError } = this.#options;
-    // Three heartbeats per lease, which `MISSED` in worker-liveness.ts relies on.
-    this.#timer = clock.setTimer(leaseMs / 3, async () => {
-      if (this.#isStuck) return this.#scheduleHeartbeat();
-      try {
-        this.#heartbeats += 1;
-        const endsPeriod = this.#heartbeats % PRUNE_EVERY === 0;
-        const sagas = this.#options.sagas();
-        const joins = endsPeriod || sagas.length > this.#announced;
-        await this.#publish(
-          joins ? { type: 'joined', sagas, ...this.#settings } : { type: 'alive' },
-        );
-        this.#announced = sagas.length;
-        this.#unreadHeartbeats += 1;
-
-        // Notifications are not enough to find every due saga. A worker with an outdated view
-        // notifies a former owner or none, and one that was wrongly declared dead may have started
-        // sagas before it noticed.
-        if (sagas.length > 0 || this.scanned.length > 1) this.#options.onChange();
-        // Once per lease. Short-lived workers check too, so this begins with the first heartbeat.
-        if (sagas.length > 0 && this.#heartbeats % 3 === 1) void this.#restoreOwners();
-        await this.#prune(endsPeriod);
-      } catch (error) {
-        // After a conflict, the consumer loop reads what has changed, such as this stream's deletion.
-        if (!isConflict(error) && !this.#closing.signal.aborted) onError(error);
-      }
-      if (!this.#closing.signal.aborted) this.#scheduleHeartbeat();
-    });
-  }
-
-  /** @param isFull whether a period of `PRUNE_EVERY` heartbeats has ended */
-  async #prune(isFull: boolean): Promise<void> {
-    const { journal, leaseMs } = this.#options;
-    const { signal } = this.#closing;
-    if (isFull)
-      await journal.retain(workerStreamOf(this.name), { maxAgeMs: KEPT_LEASES * leaseMs });
-    // The next heartbeat waits for this call, so a backlog must not use up the lease.
-    await this.#past.prune(this.#members, { withinMs: leaseMs / 6, signal, isFull });
-  }
-
-  /** Runs beside the heartbeats, which a slow query of the index must not delay. */
-  async #restoreOwners(): Promise<void> {
-    const { signal } = this.#closing;
-    if (this.#isRestoring || signal.aborted) return;
-    this.#isRestoring = true;
-    try {
-      await restoreDeletedOwners(this.#options, (name) => this.#members.has(name), signal);
-    } catch (error) {
-      // Closing interrupts the check, which the other workers repeat.
-      if (!signal.aborted) this.#options.onError(error);
-    }
-    this.#isRestoring = false;
+  #afterHeartbeat(heartbeat: Heartbeat): void {
+    const { sagas, onChange } = this.#options;
+    // Notifications are not enough to find every due saga. A worker with an outdated view notifies a
+    // former owner or none, and one that was wrongly declared dead may have started sagas before it
+    // noticed.
+    if (sagas().length > 0 || this.scanned.length > 1) onChange();
+    this.#housekeeping.afterHeartbeat(heartbeat);
   }
 
   async #follow(onJoined: () => void): Promise<void> {
@@ -320,7 +210,7 @@ export class Membership<Tx> implements Ownership {
     while (!signal.aborted) {
       try {
         if (this.#members.isDisplaced) {
-          this.#patientUntil = this.#heartbeats + PATIENT_HEARTBEATS;
+          this.#patientUntil = this.#heartbeats.count + PATIENT_HEARTBEATS;
           await this.#enrol();
         }
         await this.#readUntilDisplaced(onJoined);
@@ -351,7 +241,8 @@ export class Membership<Tx> implements Ownership {
       if (members.hasJoined) onJoined();
       if (members.isDisplaced) return;
       if (!members.hasJoined) continue;
-      if (page.some((record) => this.#isOwnHeartbeat(record))) this.#renew();
+      const hasOwnHeartbeat = page.some((record) => this.#isOwnHeartbeat(record));
+      if (hasOwnHeartbeat && this.#heartbeats.renew()) this.#options.onChange();
       this.#notifyChange();
       await this.#takeOverOrphans();
     }
@@ -383,14 +274,6 @@ export class Membership<Tx> implements Ownership {
     return stream === workerStreamOf(this.name) && (type === 'alive' || type === 'joined');
   }
 
-  #renew(): void {
-    this.#unreadHeartbeats = 0;
-    this.#renewedAtMs = this.#options.clock.monotonic();
-    if (!this.#isStalled) return;
-    this.#isStalled = false;
-    this.#options.onChange();
-  }
-
   #notifyChange(): void {
     const names = [...this.scanned, ...this.peers.map(({ name }) => name)].join();
     if (names === this.#lastView) return;
@@ -398,31 +281,10 @@ export class Membership<Tx> implements Ownership {
     this.#options.onChange();
   }
 
-  /**
-   * A dead worker leaves behind all the workers that it had inherited, so one append takes over many.
-   * Whether it succeeds or conflicts, the category then has a record that this worker has not read.
-   * Reading it repeats this call for the orphans that remain.
-   */
   async #takeOverOrphans(): Promise<void> {
-    const records = [{ type: 'inherited', data: { by: this.name } }];
-    const isPatient = this.#heartbeats < this.#patientUntil;
-    const orphans = this.#members
-      .orphans()
-      .filter(({ name }) => !isPatient || this.#members.isIdle(name) || this.isLongGone(name))
-      .sort((a, b) => this.#members.heardAtMs(a.name)! - this.#members.heardAtMs(b.name)!);
-    // The latest workers most likely have unfinished sagas. Those in the middle wait for the next append.
-    orphans.splice(OLDEST_TAKEOVERS, orphans.length - MAX_TAKEOVERS);
-    const writes = orphans.map(({ name, version }) => ({
-      stream: workerStreamOf(name),
-      expectedVersion: version,
-      records,
-    }));
-    if (writes.length === 0) return;
-    try {
-      this.#takeoverPosition = (await this.#append(writes)).position;
-    } catch (error) {
-      // Another worker took over first, or a suspected worker is alive.
-      if (!isConflict(error)) throw error;
-    }
+    const isPatient = this.#heartbeats.count < this.#patientUntil;
+    const how = { isPatient, signal: this.#closed.signal };
+    const position = await inheritOrphans(this.#options.journal, this.#members, how);
+    this.#takeoverPosition = position ?? this.#takeoverPosition;
   }
 }

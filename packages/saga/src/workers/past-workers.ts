@@ -24,8 +24,9 @@ export interface PastWorkersOptions<Tx> extends OwnerRecords<Tx> {
 }
 
 export interface Pruning {
-  /** No further stream is begun after this long, or once `signal` has aborted. */
-  readonly withinMs: number;
+  /** Whether a further stream may be begun. */
+  readonly mayContinue: () => boolean;
+  /** Ends the wait for an append. */
   readonly signal: AbortSignal;
   /** Looks at every stream again, however recent its takeover. */
   readonly isFull?: boolean;
@@ -41,9 +42,8 @@ export class PastWorkers<Tx> {
   }
 
   /** Makes no call of the journal unless something is due. */
-  async prune(members: WorkerLiveness, { withinMs, signal, isFull }: Pruning): Promise<void> {
+  async prune(members: WorkerLiveness, { mayContinue, signal, isFull }: Pruning): Promise<void> {
     const { journal, index, clock, leaseMs } = this.#options;
-    const endMs = clock.monotonic() + withinMs;
     if (isFull) this.#checked.clear();
 
     // Just after a takeover, a worker with an outdated view may still start a saga for that name.
@@ -64,7 +64,7 @@ export class PastWorkers<Tx> {
       .values();
     const work = async (): Promise<void> => {
       for (const { name } of queue) {
-        if (signal.aborted || clock.monotonic() > endMs) return;
+        if (!mayContinue()) return;
         if (unused.has(name)) this.#checked.add(name);
         const mayDelete = unused.has(name) && !(await ownsSagas(index, name));
         if (mayDelete) await journal.deleteStream(workerStreamOf(name));

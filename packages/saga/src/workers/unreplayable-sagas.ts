@@ -10,28 +10,20 @@ import { RunCore } from '../core/run-core.ts';
 import type { SagaError } from '../definition/errors.ts';
 import { functionOutline } from '../definition/outline.ts';
 import { companionWrites } from '../run/companion-writes.ts';
-import type { Ownership } from '../run/ownership.ts';
-import type { Definitions } from '../store/definitions.ts';
-import type { HistoryStore, RecordedEvent } from '../store/history-store.ts';
+import type { RecordedEvent } from '../store/history-store.ts';
 import type { Entry } from '../store/run-index.ts';
+import type { Worker } from './worker.ts';
 
 type Event<Type extends SagaEvent['type']> = Extract<SagaEvent, { readonly type: Type }>;
-
-/** What this needs of the executor. */
-export interface UnreplayableParts<Tx> {
-  readonly histories: HistoryStore<Tx>;
-  readonly definitions: Definitions;
-  readonly ownership: Ownership;
-}
 
 const PARKED: IndexState = { state: 'parked', atMs: 0 };
 
 export class UnreplayableSagas<Tx> {
-  readonly #worker: UnreplayableParts<Tx>;
+  readonly #worker: Worker<Tx>;
   readonly #onMessage: (id: string) => void;
 
   /** @param onMessage see `RunDependencies.onMessage` */
-  constructor(worker: UnreplayableParts<Tx>, onMessage: (id: string) => void) {
+  constructor(worker: Worker<Tx>, onMessage: (id: string) => void) {
     this.#worker = worker;
     this.#onMessage = onMessage;
   }

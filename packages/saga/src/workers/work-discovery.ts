@@ -7,27 +7,27 @@
  * - parked sagas that a deploy may have made runnable (parked-sagas.ts).
  */
 import { type Examined, WakeUps } from '../store/wake-ups.ts';
-import type { ParkedSagas, ParkingWorker } from './parked-sagas.ts';
+import { ParkedSagas } from './parked-sagas.ts';
 import { lookAtInbox } from './unread-messages.ts';
 import type { WorkStealing } from './work-stealing.ts';
-
-/** What this needs of the executor. */
-export type DiscoveringWorker<Tx> = ParkingWorker<Tx> & { readonly parked: ParkedSagas<Tx> };
+import type { Worker } from './worker.ts';
 
 /** Differs from every view of the workers, so that the next discovery looks at everything. */
 const NEW_CODE = '';
 
 export class WorkDiscovery<Tx> {
   readonly wakeUps: WakeUps<Tx>;
-  readonly #worker: DiscoveringWorker<Tx>;
+  readonly #worker: Worker<Tx>;
+  readonly #parked: ParkedSagas<Tx>;
   readonly #stealing: WorkStealing<Tx>;
   /** The workers that this one knew of at its last heartbeat; undefined until it has opened. */
   #lastView: string | undefined;
 
-  constructor(worker: DiscoveringWorker<Tx>, stealing: WorkStealing<Tx>) {
+  constructor(worker: Worker<Tx>, stealing: WorkStealing<Tx>) {
     const { histories, definitions, ownership } = worker;
     this.#worker = worker;
     this.#stealing = stealing;
+    this.#parked = new ParkedSagas(worker);
     this.wakeUps = new WakeUps({
       journal: histories.journal,
       onError: histories.recordError,
@@ -50,7 +50,7 @@ export class WorkDiscovery<Tx> {
   }
 
   #discoverWork(): void {
-    const { isClosing, isShared, definitions, ownership, parked } = this.#worker;
+    const { isClosing, isShared, definitions, ownership } = this.#worker;
     if (isClosing || definitions.titles.length === 0) return;
 
     const { name, scanned = [], peers } = ownership;
@@ -63,7 +63,7 @@ export class WorkDiscovery<Tx> {
     if (!isShared) return;
     this.#stealing.probe();
     // In a deploy, a worker with the old code may have parked a saga after this one started.
-    if (hasChanged) parked.resume(hasNewCode);
+    if (hasChanged) this.#parked.resume(hasNewCode);
   }
 
   async #examineInbox(id: string, notified: string | undefined): Promise<Examined> {

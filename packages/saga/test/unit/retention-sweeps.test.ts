@@ -1,5 +1,6 @@
 /** The pace of retention, and removals that are interrupted. */
 import { ManualClock } from '@ds/clock/memory';
+import { Shutdown } from '@ds/internal';
 import { expect, it, vi } from 'vitest';
 import { saga } from '../../src/index.ts';
 import { type RetentionOptions, RetentionSweeps } from '../../src/store/retention-sweeps.ts';
@@ -14,7 +15,8 @@ function setUp(count: number, removalMs: number, mayGo = (_atMs: number): boolea
   const list = ({ after, limit }: ListOptions) =>
     [...left].filter(({ atMs }) => atMs > (after?.atMs ?? -1)).slice(0, limit);
   const histories = { recordError: vi.fn() };
-  const options = { clock, histories, index: { list }, retentionMs: 0, owners() {} };
+  const shutdown = new Shutdown({ clock, error: (message) => new Error(message) });
+  const options = { clock, shutdown, histories, index: { list }, retentionMs: 0, owners() {} };
 
   const inFlight = { now: 0, most: 0 };
   let commit: Promise<void> | undefined;
@@ -28,7 +30,7 @@ function setUp(count: number, removalMs: number, mayGo = (_atMs: number): boolea
       return mayGo(entry.atMs) && left.delete(entry);
     },
   );
-  return { clock, left, sweeps, inFlight, histories };
+  return { clock, left, sweeps, inFlight, histories, shutdown };
 }
 
 it('opening waits for one batch, and the sweep removes the rest one slice at a time', async () => {
@@ -42,9 +44,9 @@ it.each([
   ['finishes the batch in progress', 100, 2_000],
   ['begins no slice after a second', 600, 2_500],
 ])('closing %s', async (_, removalMs, expected) => {
-  const { clock, left, sweeps } = setUp(3_000, removalMs);
+  const { clock, left, sweeps, shutdown } = setUp(3_000, removalMs);
   void sweeps.sweep();
-  const leftAtClose = sweeps.close().then(() => left.size);
+  const leftAtClose = shutdown.wait(sweeps.close()).then(() => left.size);
   await clock.run(60_000);
   expect([await leftAtClose, left.size]).toEqual([expected, expected]);
 });
