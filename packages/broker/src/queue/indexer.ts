@@ -5,12 +5,12 @@
  * small backlog is cheap to replay, and has no index: a queue whose workers keep up pays nothing.
  */
 import type { Clock } from '@ds/clock';
+import { TimeSlice } from '@ds/internal';
 import { codeOf } from '../session.ts';
 import type { Backlog } from './backlog.ts';
 import type { QueueLog } from './log.ts';
 import { LogIndex, RunBuilder } from './log-index.ts';
 import { readChanges } from './records.ts';
-import { TimeSlice } from './time-slice.ts';
 
 /** The steps in the smallest backlog that gets an index. A reader replays about one. */
 const STEPS = 8;

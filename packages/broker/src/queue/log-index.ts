@@ -15,6 +15,7 @@
  * the log alone and may lag behind it, so any process may extend it, and none has to.
  */
 import { murmur3 } from '@ds/hashring';
+import type { TimeSlice } from '@ds/internal';
 import type { NewRecord } from '@ds/journal';
 import { BrokerError } from '../errors.ts';
 import type { QueueLog } from './log.ts';
@@ -25,7 +26,6 @@ import {
   StateIndexBuilder,
   type StateRun,
 } from './state-index.ts';
-import type { TimeSlice } from './time-slice.ts';
 
 export const idTerm = (id: string): string => `i${id}`;
 const deduplicationTerm = (deduplicationId: string): string => `d${deduplicationId}`;

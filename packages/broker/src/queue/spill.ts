@@ -4,10 +4,9 @@
  * A queue whose workers keep up never writes to the store. Nothing here is durable.
  */
 import type { Clock } from '@ds/clock';
-import { pooledText, sharedByCopies } from '@ds/internal';
+import { pooledText, sharedByCopies, TimeSlice } from '@ds/internal';
 import { type KeyValueStore, prefixBounds, WriteSet } from '@ds/storage';
 import { PackedStore } from './packed-store.ts';
-import { TimeSlice } from './time-slice.ts';
 
 const encoder = /* @__PURE__ */ new TextEncoder();
 const decoder = /* @__PURE__ */ new TextDecoder('utf-8', { ignoreBOM: true });

@@ -3,13 +3,13 @@
  *
  * Awaiting a resolved promise only queues a microtask, so a loop of awaited writes or a long scan
  * would starve timers and I/O. Such code calls {@link Yielder.due} after each unit of work and
- * awaits the result.
+ * awaits the result. Idle time does not count as busy, so nothing waits while a test's clock stands still.
  *
  * Cost: a subtraction per call, a clock read every 16 calls, and one event-loop turn every 5 ms.
  */
 
 import type { Clock } from '@ds/clock';
-import { SharedTimer } from '@ds/internal';
+import { TimeSlice } from '@ds/internal';
 
 /** The clock methods that a {@link Yielder} uses. */
 export type YielderClock = Pick<Clock, 'monotonic' | 'setTimer'>;
@@ -19,15 +19,12 @@ const PIECES_PER_CLOCK_READ = 16;
 
 /** Makes a long loop yield to the event loop every few milliseconds. */
 export class Yielder {
-  readonly #clock: YielderClock | undefined;
+  readonly #slice: TimeSlice | undefined;
   #pieces = PIECES_PER_CLOCK_READ;
-  #lastTurnMs = Number.NEGATIVE_INFINITY;
-  #turn: Promise<void> | undefined;
-  #timer: SharedTimer | undefined;
 
   /** Without a clock it never yields, which leaves scheduling to a simulator. */
   constructor(clock: YielderClock | undefined) {
-    this.#clock = clock;
+    this.#slice = clock && new TimeSlice(clock, HELD_MS);
   }
 
   /**
@@ -41,23 +38,12 @@ export class Yielder {
 
   /** The pending yield, if any. */
   get turn(): Promise<void> | undefined {
-    this.#timer?.check();
-    return this.#turn;
+    return this.#slice?.turn;
   }
 
   #checkClock(): Promise<void> | undefined {
-    const clock = this.#clock;
-    this.#pieces = clock === undefined ? Number.POSITIVE_INFINITY : PIECES_PER_CLOCK_READ;
-    if (clock === undefined || clock.monotonic() - this.#lastTurnMs < HELD_MS) return undefined;
-    this.#timer?.check();
-    this.#turn ??= new Promise((resolve) => {
-      this.#timer = new SharedTimer(clock, 0, () => {
-        this.#turn = undefined;
-        this.#lastTurnMs = clock.monotonic();
-        resolve();
-      });
-    });
-    return this.#turn;
+    this.#pieces = this.#slice ? PIECES_PER_CLOCK_READ : Number.POSITIVE_INFINITY;
+    return this.#slice?.due();
   }
 }
 
