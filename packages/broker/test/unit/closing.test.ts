@@ -1,0 +1,75 @@
+/** The order in which a broker stops its consumers and its queues' workers. */
+import { setImmediate as turn } from 'node:timers/promises';
+import { sleep } from '@ds/clock';
+import { ManualClock } from '@ds/clock/memory';
+import { openJournal } from '@ds/journal';
+import { MemoryStore } from '@ds/storage/memory';
+import { expect, it } from 'vitest';
+import { openBroker } from '../../src/index.ts';
+
+/** Runs one of two jobs, of 2 s each, while a batch of a topic has 7 s left. */
+async function startBusyBroker(owner: 'broker' | 'sibling') {
+  const clock = new ManualClock();
+  const journal = await openJournal({ store: new MemoryStore(), clock });
+  const broker = await openBroker({ journal, clock });
+  const host = owner === 'broker' ? broker : broker.sibling();
+  const queue = await host.queue('payouts', { maxAttempts: 1 });
+  const started: unknown[] = [];
+  queue.work(({ data }, { signal }) => {
+    started.push(data);
+    return sleep(clock, 2_000, signal);
+  });
+  await queue.addMany([{ data: 1 }, { data: 2 }]);
+
+  const reports = await host.topic('reports');
+  await reports.publish({ value: 'monthly' });
+  const printed: string[] = [];
+  const print = async (_: unknown, { signal }: { signal: AbortSignal }): Promise<void> => {
+    await sleep(clock, 8_000, signal);
+    printed.push(await queue.add(3));
+  };
+  reports.consume('printers', print, { onError() {} });
+  await clock.run(1_000);
+
+  async function countsLeft() {
+    await using next = await openBroker({ journal, clock });
+    return await (await next.queue('payouts', { maxAttempts: 1 })).counts();
+  }
+  return { clock, broker, started, printed, countsLeft };
+}
+
+it.each(['broker', 'sibling'] as const)(
+  "a close with a signal releases the %s's jobs while it waits for a consumer",
+  async (owner) => {
+    const { clock, broker, started, countsLeft } = await startBusyBroker(owner);
+    const deadline = new AbortController();
+    const closed = broker.close({ signal: deadline.signal });
+    await clock.run(2_500);
+    deadline.abort();
+    await closed;
+
+    await turn();
+    expect(started).toEqual([1]);
+    expect(await countsLeft()).toMatchObject({ waiting: 2, dead: 0 });
+  },
+);
+
+it('a consumer that finishes before the signal aborts can still add a job', async () => {
+  const { clock, broker, printed, countsLeft } = await startBusyBroker('broker');
+  const closed = broker.close({ signal: new AbortController().signal });
+  await clock.run(8_000);
+  await closed;
+  expect(printed).toHaveLength(1);
+  expect(await countsLeft()).toMatchObject({ waiting: 3 });
+});
+
+it.each(['broker', 'sibling'] as const)(
+  "a close without a signal runs the %s's jobs until the consumers have finished",
+  async (owner) => {
+    const { clock, broker, started } = await startBusyBroker(owner);
+    const closed = broker.close();
+    await clock.run(8_000);
+    await closed;
+    expect(started.slice(0, 2)).toEqual([1, 2]);
+  },
+);
