@@ -90,7 +90,10 @@ export class Projector<Value> {
     this.#options = options;
     this.#category = others.length === 0 ? category : undefined;
     this.#categories = [...projection.sources.keys()];
-    this.#retentionCheckpoint = new RetentionCheckpoint(projection.name, this.#category, options);
+    this.#retentionCheckpoint = new RetentionCheckpoint(projection.name, this.#category, {
+      ...options,
+      onProblem: this.#reportUnlessReleased,
+    });
 
     const { store } = options;
     this.#store = {
@@ -225,9 +228,8 @@ export class Projector<Value> {
     this.#waiters.rejectAll(closed());
     if (this.#isReleased) return;
     // The generation is undefined if opening failed.
-    if (this.projection.isInline)
-      await this.#generation?.saveCheckpoint().catch(this.#options.onProblem);
-    else await this.#retentionCheckpoint.flush();
+    if (!this.projection.isInline) return this.#retentionCheckpoint.flush();
+    await this.#generation?.saveCheckpoint().catch(this.#reportUnlessReleased);
   }
 
   /** Gives up the store, even if `close` is still waiting for the journal. The next open cleans up. */
@@ -237,6 +239,11 @@ export class Projector<Value> {
     this.#waiters.rejectAll(closed());
     this.#retentionCheckpoint.cancel();
   }
+
+  /** A checkpoint that `close` has stopped waiting for may fail because its journal has closed. */
+  readonly #reportUnlessReleased = (problem: unknown): void => {
+    if (!this.#isReleased) this.#options.onProblem(problem);
+  };
 
   async #rebuild(
     exclusively: <T>(run: () => Promise<T>) => Promise<T>,

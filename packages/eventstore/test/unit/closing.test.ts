@@ -49,3 +49,21 @@ it('a projection that close has stopped waiting for leaves the reopened store al
   expect((await third.model(visits, { after: position })).get('all')).toBe(1);
   expect(onProblem).not.toHaveBeenCalled();
 });
+
+it('an idle event store that closes with an aborted signal reports no problem', async () => {
+  const onProblem = vi.fn();
+  const projections = ['a', 'b', 'c'].map((name) =>
+    projection(name, {
+      of: page,
+      initialValue: 0,
+      project: (model) => model.update('all', () => 1),
+    }),
+  );
+  const events = await openEventStore({ store: new MemoryStore(), projections, onProblem });
+  const { position } = await events.execute(page, 'home', {});
+  for (const each of projections) await events.model(each, { after: position });
+
+  await events.close({ signal: AbortSignal.abort() });
+  await setImmediate();
+  expect(onProblem).not.toHaveBeenCalled();
+});
