@@ -192,8 +192,9 @@ class RemoteJournal implements Journal<never> {
     };
     const pages: Pages = new Pages(next, signal, () => {
       if (!this.#readers.delete(pages) || !isOpen) return;
-      // If this request is lost with the connection, the server ends the reader anyway.
-      this.#track(this.#request(['end', id])).catch(() => {});
+      // If this request is lost with the connection, the server ends the reader anyway. So
+      // `close` does not wait for the answer.
+      this.#request(['end', id]).catch(() => {});
     });
     this.#readers.add(pages);
     if (this.#closed) pages.end(closed());
