@@ -262,6 +262,8 @@ export const COMPONENTS: Readonly<Record<string, Component>> = {
     };
     const kv = await pairOf(host, (ports) => openLeaderless({ ...ports, ...options }));
     await until(host, () => kv.status().state === 'ready');
+    // A close abandons the collection of tombstones, so a life must last for one round of it.
+    await sleep(host.clock, 50);
     return kv;
   }),
   chain: rolling(async (host) => {

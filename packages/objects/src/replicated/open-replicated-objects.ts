@@ -96,11 +96,10 @@ export async function openReplicatedObjects(
     const background = { scrubShare, retentionMs, lostAfterMs, removeOrphans: false };
     repairer.start(repairIntervalMs, background, lifetime.signal);
     // Running nodes need up to one interval to see a tombstone, and one more to remove its blob.
-    void repairer.collectOverdue(retentionMs + 2 * repairIntervalMs);
+    void repairer.collectOverdue(retentionMs + 2 * repairIntervalMs, lifetime.signal);
   }
 
   const backend = new ReplicatedBackend(context, async () => {
-    await repairer.finishOverdue();
     peers.close();
     await repairer.close();
     await dataNode?.close();

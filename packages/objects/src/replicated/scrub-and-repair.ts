@@ -8,8 +8,8 @@
  * Cost: a scan of the chunk records and a listing of each node's files, with 1/256 of both in memory.
  * Data is read only to scrub or copy it.
  */
-import { deadline, type Timer } from '@ds/clock';
-import { orAborted, waitUnless } from '@ds/internal';
+import type { Timer } from '@ds/clock';
+import { orAborted } from '@ds/internal';
 import { problem } from '../diagnostics.ts';
 import { ObjectsError } from '../errors.ts';
 import type { Context } from './context.ts';
@@ -36,9 +36,8 @@ interface Survey {
 }
 
 const CONCURRENT_CHUNKS = 4;
-/** How many dead blobs a starting node removes, and how long its close waits for that. */
+/** How many dead blobs a starting node removes. */
 const MAX_OVERDUE_BLOBS = 10_000;
-const OVERDUE_WAIT_MS = 2_000;
 
 export class Repairer {
   lastReport: RepairReport | undefined;
@@ -49,9 +48,6 @@ export class Repairer {
   #absentSince = new Map<string, number>();
   #previous: Promise<unknown> = Promise.resolve();
   #timer: Timer | undefined;
-  /** Set while overdue garbage is being removed. */
-  #overdue: Promise<void> | undefined;
-  readonly #overdueEnd = new AbortController();
 
   constructor(context: Context) {
     this.#context = context;
@@ -85,32 +81,18 @@ export class Repairer {
 
   /**
    * Removes the blobs that have been dead for `ageMs`. A pass measures ages from this process's start,
-   * so nodes that only ever run briefly would keep all garbage. Never rejects.
+   * so nodes that only ever run briefly would keep all garbage. An abort leaves the rest to the next
+   * start. Never rejects.
    */
-  async collectOverdue(ageMs: number): Promise<void> {
+  async collectOverdue(ageMs: number, signal: AbortSignal): Promise<void> {
     const { nameNode, clock, peers } = this.#context;
-    const { signal } = this.#overdueEnd;
     try {
       const dead = await nameNode.deadBefore(clock.now() - ageMs, MAX_OVERDUE_BLOBS, signal);
       if (dead.length === 0 || signal.aborted) return;
-      this.#overdue = this.#collector.removeAll(new RepairPass(this.#context, signal), dead);
-      await this.#overdue;
+      await this.#collector.removeAll(new RepairPass(this.#context, signal), dead);
     } catch (error) {
       if (!signal.aborted) problem.publish({ node: peers.self, error });
-    } finally {
-      this.#overdue = undefined;
     }
-  }
-
-  /** Gives that removal a bounded time to finish, and then ends it. The peers must still be open. */
-  async finishOverdue(): Promise<void> {
-    const { clock } = this.#context;
-    // Nobody advances a `ManualClock` while a test awaits the close, so the wait would have no bound.
-    if (this.#overdue !== undefined && !('advance' in clock)) {
-      using limit = deadline(clock, OVERDUE_WAIT_MS);
-      await waitUnless(limit.signal, Promise.allSettled([this.#overdue]));
-    }
-    this.#overdueEnd.abort();
   }
 
   /** Call it after the signals of all passes have aborted. */

@@ -3,8 +3,8 @@
  *
  * Invariant: at most one task of each kind runs, and a failed one is retried at the next heartbeat.
  */
-import { deadline, type Timer } from '@ds/clock';
-import { jitterMs, waitUnless } from '@ds/internal';
+import type { Timer } from '@ds/clock';
+import { jitterMs } from '@ds/internal';
 import type { AntiEntropy } from './anti-entropy.ts';
 import type { HintedHandoff } from './hinted-handoff.ts';
 import type { LocalNode } from './node.ts';
@@ -12,9 +12,6 @@ import type { Peers } from './peers.ts';
 import type { SetAside } from './set-aside.ts';
 import type { TombstoneCollector } from './tombstones.ts';
 import type { ViewChanges } from './view-changes.ts';
-
-/** How long a close waits for an overdue collection of tombstones. */
-const OVERDUE_WAIT_MS = 2_000;
 
 interface Tasks {
   readonly antiEntropy: AntiEntropy;
@@ -31,7 +28,7 @@ export class Maintenance {
   readonly #running = new Set<string>();
   #timer: Timer | undefined;
   #repairAt: number;
-  /** Whether the node had tombstones at its start, and has not finished a repair since. */
+  /** Whether the node had tombstones at its start, and has not begun to collect them. */
   #isCollectionOverdue: boolean;
   #announced = '';
 
@@ -48,20 +45,6 @@ export class Maintenance {
     this.#node.listeners.add(() => this.#announce());
     this.#announce();
     this.#schedule();
-  }
-
-  /**
-   * Collects tombstones before a close, because a node that never runs for `antiEntropyIntervalMs`
-   * would keep them forever. Returns `undefined` if nothing is overdue.
-   */
-  collectIfOverdue(): Promise<void> | undefined {
-    const { clock } = this.#node.settings;
-    // Nobody advances a `ManualClock` while a test awaits the close, so the wait would have no bound.
-    if (!this.#isCollectionOverdue || 'advance' in clock) return undefined;
-    const limit = deadline(clock, OVERDUE_WAIT_MS);
-    // The round fails if a peer is closing too. The tombstones are then overdue at the next start.
-    const collected = Promise.allSettled([this.#tasks.collector.collect()]);
-    return waitUnless(limit.signal, collected).finally(() => limit[Symbol.dispose]());
   }
 
   stop(): void {
@@ -118,7 +101,6 @@ export class Maintenance {
     if (node.ready && clock.monotonic() >= this.#repairAt) {
       this.#run('repair', () =>
         this.repair().finally(() => {
-          this.#isCollectionOverdue = false;
           this.#repairAt = clock.monotonic() + antiEntropyIntervalMs;
         }),
       );
@@ -144,6 +126,18 @@ export class Maintenance {
     if (node.usable && node.membership.views.length === 1 && isHandoverDue) {
       this.#run('handover', () => setAside.handOverStrayKeys());
     }
+    this.#collectIfOverdue();
+  }
+
+  /**
+   * Collects the tombstones of earlier runs as soon as every node is ready. A node that never runs
+   * for `antiEntropyIntervalMs` would otherwise keep them forever. A close abandons the round.
+   */
+  #collectIfOverdue(): void {
+    if (!this.#isCollectionOverdue) return;
+    if (!this.#node.placement.nodes.every((id) => this.#peers.isReady(id))) return;
+    this.#isCollectionOverdue = false;
+    this.#run('repair', () => this.#tasks.collector.collect());
   }
 
   #run(name: string, task: () => Promise<void>): void {

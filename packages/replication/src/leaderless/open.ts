@@ -229,8 +229,6 @@ export async function openLeaderless(
       return await writes.write({ key, value, context, ack }, call, false);
     },
     async close() {
-      const collected = maintenance.collectIfOverdue();
-      if (collected !== undefined) await collected;
       node.closing.abort(new KvError('KV_CLOSED', 'the store is closed'));
       maintenance.stop();
       node.changed();

@@ -1,11 +1,12 @@
 /**
  * Removes the content of deleted rooms. The journal keeps records that a consumer has not handled, and
  * does not remember that their removal was wanted. Such a deletion is therefore noted in a stream, which
- * every server works through once a minute. The content then goes however the consumer's checkpoint
- * stops holding it, and whichever servers are running by then.
+ * every server works through when it starts, and then once a minute. The content then goes however the
+ * consumer's checkpoint stops holding it, and whichever servers are running by then.
  */
 import type { Clock, Timer } from '@ds/clock';
 import { malformed } from '../../errors.ts';
+import { abortableJournal } from './abortable-journal.ts';
 import { checkFormat, FORMAT } from './records.ts';
 import { ERASURES, factsOf, type RoomJournal, type RoomJournalRecord } from './room-journal.ts';
 
@@ -28,15 +29,16 @@ export function decodeErasure(data: unknown): Erasure {
 
 export class Eraser {
   readonly #journal: RoomJournal;
+  readonly #closing = new AbortController();
+  /** The journal for sweeps. Its calls end at the close, unlike those of a user's deletion. */
+  readonly #swept: RoomJournal;
   readonly #clock: Clock;
   readonly #onFailure: (error: unknown) => void;
   readonly #afterSweep: (() => Promise<void>) | undefined;
   /** The position of the last note that is known to be done. The journal keeps the newest one. */
   #done = 0;
   #timer: Timer | undefined;
-  #sweeping: Promise<void> | undefined;
   #isFailing = false;
-  #isClosed = false;
 
   /**
    * @param onFailure called once per outage
@@ -49,6 +51,7 @@ export class Eraser {
     afterSweep?: () => Promise<void>,
   ) {
     this.#journal = journal;
+    this.#swept = abortableJournal(journal, this.#closing.signal);
     this.#clock = clock;
     this.#onFailure = onFailure;
     this.#afterSweep = afterSweep;
@@ -57,81 +60,75 @@ export class Eraser {
 
   /** Resolves when the records are removed, or the note is durable. */
   async erase(erasure: Erasure): Promise<void> {
-    if (await this.#remove(erasure)) return;
+    if (await remove(this.#journal, erasure)) return;
     const records = [{ type: 'erasure', data: { format: FORMAT, ...erasure } }];
     await this.#journal.append([{ stream: ERASURES, records }]);
   }
 
-  /** Brings the first sweep forward, for a server that closes before it is due. Never rejects. */
-  sweepOnce(): Promise<void> | undefined {
-    if (this.#sweeping !== undefined) return undefined;
-    this.#timer?.cancel();
-    this.#sweeping = this.#sweep();
-    return this.#sweeping;
+  /** Erases what the notes name, and removes the notes that are done. */
+  async workThroughNotes(): Promise<void> {
+    let isFirst = true;
+    for await (const page of this.#swept.read({ stream: ERASURES })) {
+      for (const { data, version, position } of page) {
+        // The earlier notes are done. They go step by step, because the server may close at any moment.
+        if (!isFirst) await this.#swept.retain(ERASURES, { fromVersion: version });
+        isFirst = false;
+
+        if (position <= this.#done) continue;
+        // A checkpoint that holds this room's records also holds the later deletions.
+        if (!(await this.#retry(decodeErasure(data), position))) return;
+        this.#done = position;
+      }
+    }
   }
 
-  async close(): Promise<void> {
-    this.#isClosed = true;
+  /** Abandons a sweep in progress. The next server resumes it. */
+  close(): void {
+    this.#closing.abort();
     this.#timer?.cancel();
-    await this.#sweeping;
   }
 
   #schedule(): void {
-    if (this.#isClosed) return;
+    if (this.#closing.signal.aborted) return;
     this.#timer = this.#clock.setTimer(INTERVAL_MS, () => {
-      this.#sweeping = this.#sweep().then(() => this.#schedule());
+      void this.#sweep().then(() => this.#schedule());
     });
   }
 
   async #sweep(): Promise<void> {
     try {
-      const fromVersion = await this.#workThroughNotes();
-      if (fromVersion > 1) await this.#journal.retain(ERASURES, { fromVersion });
+      await this.workThroughNotes();
       await this.#afterSweep?.();
       this.#isFailing = false;
     } catch (error) {
+      if (this.#closing.signal.aborted) return;
       const { code, isHistoryLost } = factsOf(error);
       // Another server has removed what this one was reading.
       if (code === 'JOURNAL_REMOVED' && !isHistoryLost) return;
       if (!this.#isFailing) this.#onFailure(error);
       this.#isFailing = true;
-      this.#isClosed ||= code === 'JOURNAL_CLOSED';
+      if (code === 'JOURNAL_CLOSED') this.close();
     }
-  }
-
-  /** Returns the version of the first note to keep, or 0 if none can go. */
-  async #workThroughNotes(): Promise<number> {
-    let fromVersion = 0;
-    let notes = 0;
-    for await (const page of this.#journal.read({ stream: ERASURES })) {
-      for (const { data, version, position } of page) {
-        if (notes++ > 0) fromVersion = version;
-        if (position <= this.#done) continue;
-        // A checkpoint that holds this room's records also holds the later deletions.
-        if (this.#isClosed || !(await this.#retry(decodeErasure(data), position))) {
-          return fromVersion;
-        }
-        this.#done = position;
-      }
-    }
-    return fromVersion;
   }
 
   async #retry(erasure: Erasure, notedAt: number): Promise<boolean> {
-    const oldest = await this.#oldestOf(erasure.stream);
+    const oldest = await oldestOf(this.#swept, erasure.stream);
     // If the stream was deleted in the journal itself, its versions now belong to another document.
     if (oldest === undefined || oldest.position > notedAt) return true;
-    return oldest.version >= erasure.fromVersion || this.#remove(erasure);
+    return oldest.version >= erasure.fromVersion || remove(this.#swept, erasure);
   }
+}
 
-  /** Returns false if a checkpoint holds records back. */
-  async #remove({ stream, fromVersion }: Erasure): Promise<boolean> {
-    await this.#journal.retain(stream, { fromVersion });
-    return ((await this.#oldestOf(stream))?.version ?? fromVersion) >= fromVersion;
-  }
+/** Returns false if a checkpoint holds records back. */
+async function remove(journal: RoomJournal, { stream, fromVersion }: Erasure): Promise<boolean> {
+  await journal.retain(stream, { fromVersion });
+  return ((await oldestOf(journal, stream))?.version ?? fromVersion) >= fromVersion;
+}
 
-  async #oldestOf(stream: string): Promise<RoomJournalRecord | undefined> {
-    for await (const [oldest] of this.#journal.read({ stream, limit: 1 })) return oldest;
-    return undefined;
-  }
+async function oldestOf(
+  journal: RoomJournal,
+  stream: string,
+): Promise<RoomJournalRecord | undefined> {
+  for await (const [oldest] of journal.read({ stream, limit: 1 })) return oldest;
+  return undefined;
 }

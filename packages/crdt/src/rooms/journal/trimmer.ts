@@ -4,17 +4,22 @@
  * again, and one that misses a signal must call `access` for all its clients.
  *
  * A removal that fails or is lost in a crash costs only space. The next one in that stream covers it.
- * Signals contain users' presence and must go even if none follows, so they are also swept periodically.
+ * Signals contain users' presence and must go even if none follows, so they are also swept: when a
+ * server starts, and periodically.
  */
 import type { Clock, Timer } from '@ds/clock';
+import { abortableJournal } from './abortable-journal.ts';
 import { type RoomJournal, SIGNALS } from './room-journal.ts';
 
 const DELAY_MS = 15_000;
-/** The most signals that a closing server reads to find an old one. */
+/** The most signals that a starting server reads to find an old one. */
 const MAX_SIGNALS_SEARCHED = 10_000;
 
 export class Trimmer {
   readonly #journal: RoomJournal;
+  readonly #closing = new AbortController();
+  /** The journal for sweeps. Its calls end at the close. */
+  readonly #swept: RoomJournal;
   readonly #clock: Clock;
   readonly #onFailure: (error: unknown) => void;
   /** The first version to keep in each stream: at the next tick, and at the one after it. */
@@ -22,10 +27,10 @@ export class Trimmer {
   #later: Map<string, number> = new Map();
   #timer: Timer | undefined;
   #running: Promise<void> = Promise.resolve();
-  #isClosed = false;
 
   constructor(journal: RoomJournal, clock: Clock, onFailure: (error: unknown) => void) {
     this.#journal = journal;
+    this.#swept = abortableJournal(journal, this.#closing.signal);
     this.#clock = clock;
     this.#onFailure = onFailure;
   }
@@ -38,7 +43,7 @@ export class Trimmer {
   /** Schedules the removal of signals that a shutdown, a failure or a checkpoint has left behind. */
   async sweepSignals(): Promise<void> {
     const versions: number[] = [];
-    for await (const page of this.#journal.read({ stream: SIGNALS, reverse: true, limit: 2 })) {
+    for await (const page of this.#swept.read({ stream: SIGNALS, reverse: true, limit: 2 })) {
       for (const { version } of page) versions.push(version);
     }
     if (versions.length > 1) this.schedule(SIGNALS, Math.max(...versions));
@@ -48,11 +53,11 @@ export class Trimmer {
   async trimOldSignals(): Promise<void> {
     const newestFirst = { stream: SIGNALS, reverse: true, limit: MAX_SIGNALS_SEARCHED };
     let newestMs: number | undefined;
-    for await (const page of this.#journal.read(newestFirst)) {
+    for await (const page of this.#swept.read(newestFirst)) {
       for (const { recordedAt, version } of page) {
         newestMs ??= recordedAt;
         if (newestMs - recordedAt < 2 * DELAY_MS) continue;
-        await this.#journal.retain(SIGNALS, { fromVersion: version + 1 });
+        await this.#swept.retain(SIGNALS, { fromVersion: version + 1 });
         return;
       }
     }
@@ -72,7 +77,7 @@ export class Trimmer {
 
   /** Trims the rooms now. Signals are left to the other servers, which are still reading them. */
   close(): Promise<void> {
-    this.#isClosed = true;
+    this.#closing.abort();
     this.#timer?.cancel();
     const all = new Map([...this.#due, ...this.#later]);
     all.delete(SIGNALS);
@@ -80,7 +85,7 @@ export class Trimmer {
   }
 
   #setTimer(): void {
-    if (this.#isClosed) return;
+    if (this.#closing.signal.aborted) return;
     this.#timer ??= this.#clock.setTimer(DELAY_MS, () => {
       this.#timer = undefined;
       void this.#trim(this.#due);

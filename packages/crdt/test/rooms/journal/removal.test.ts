@@ -47,7 +47,8 @@ describe('the eraser', () => {
   it('leaves no timer if it is closed during a sweep', async () => {
     const { site, eraser } = await noted();
     site.clock.advance(60_000);
-    await site.settle(eraser.close());
+    eraser.close();
+    await site.pass(1);
     expect([site.clock.pendingTimers, site.types(ERASURES)]).toEqual([0, ['erasure']]);
   });
 });
