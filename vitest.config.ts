@@ -3,7 +3,7 @@
 //
 // Tests come in two tiers, selected by `--mode`: `quick` for `npm test`, `release` for
 // `npm run test:release`. Without it, as in `npx vitest packages/raft`, every test runs.
-// A file's name or folder selects its tier and its process: see "Tests" in CONTRIBUTING.md.
+// A file's name or folder selects its tier and its process: see "Tiers" in docs/testing.md.
 import { join, relative } from 'node:path';
 import { defineConfig, type TestProjectInlineConfiguration } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';

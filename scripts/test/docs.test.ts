@@ -20,9 +20,10 @@ it('every relative link in the docs points to a file', () => {
   expect(broken).toEqual([]);
 });
 
-it('README.md lists every package, and ARCHITECTURE.md gives each its layer', () => {
+it('both READMEs list every package, and ARCHITECTURE.md gives each its layer', () => {
   const names = publicPackages().map(({ name }) => name);
   expect(names.filter((name) => !page('README.md').includes(`](packages/${name})`))).toEqual([]);
+  expect(names.filter((name) => !page('packages/README.md').includes(`](${name})`))).toEqual([]);
   const [, layers = ''] = page('ARCHITECTURE.md').match(/## Layers\n.*?```\n(.*?)```/s) ?? [];
   const drawn = new Set(layers.match(/[\w-]+/g));
   expect(names.filter((name) => !drawn.has(name))).toEqual([]);
@@ -30,7 +31,9 @@ it('README.md lists every package, and ARCHITECTURE.md gives each its layer', ()
 
 it('the journey of one put goes through files that are there', () => {
   const [, journey = ''] =
-    page('ARCHITECTURE.md').match(/## The journey of one sharded put\n(.*?)\n## /s) ?? [];
+    page('packages/raft-store/docs/internals.md').match(
+      /## The journey of one sharded put\n(.*?)\n## /s,
+    ) ?? [];
   const files = new Set(journey.match(/[\w/-]+\.ts\b/g));
 
   const isThere = (file: string): boolean => {

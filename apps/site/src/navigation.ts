@@ -35,6 +35,9 @@ const CONTRIBUTING = [
   'docs/contributors.md',
   'CONTRIBUTING.md',
   'ARCHITECTURE.md',
+  'docs/testing.md',
+  'docs/mutation-testing.md',
+  'docs/adding-a-package.md',
   'docs/compatibility.md',
   'docs/evidence.md',
   'docs/publishing.md',
@@ -67,7 +70,7 @@ export function sectionsOf(
   const matching = (pattern: RegExp): string[] => [...left.keys()].filter((f) => pattern.test(f));
   const nameOf = (folder: string): string => folder.replace(/^packages/, '@ds');
   const foldersIn = (kind: string): string[] => [
-    ...new Set(matching(new RegExp(`^${kind}/`)).map((file) => file.split('/', 2).join('/'))),
+    ...new Set(matching(new RegExp(`^${kind}/[^/]+/`)).map((file) => file.split('/', 2).join('/'))),
   ];
 
   const contributors = [
@@ -81,7 +84,7 @@ export function sectionsOf(
     ),
   ];
   const packages = [
-    take('All packages', ['README.md']),
+    take('All packages', ['README.md', 'packages/README.md']),
     ...foldersIn('packages').map((folder) => {
       const { title, items } = take(nameOf(folder), under(folder));
       const main = entries.find((entry) => entry.folder === folder);
