@@ -6,7 +6,7 @@
  * 2. Once one has answered, ask all for the id of their group, and fail if those differ. A member that
  *    has lost its disk may have founded an empty group, whose backup would replace the last good one.
  * 3. Ask that member for a snapshot that includes the index of its read.
- * 4. Fetch that part by part, as a repair does (member/state-transfer.ts). The member repeats its latest
+ * 4. Fetch that part by part, as a repair does (peers/snapshot-source.ts). The member repeats its latest
  *    part on request, and releases the snapshot after ten seconds without one.
  *
  * A failure in step 1 or 3 moves on to the next member. One in step 4 ends the backup, because the caller
@@ -34,8 +34,8 @@ import { RaftError } from '../errors.ts';
 import { type BackupPorts, backupPortsOf } from '../member/backup-source.ts';
 import type { ConnectRaftGroupOptions } from '../member/connect-group.ts';
 import type { RaftMember } from '../member/member.ts';
-import type { SnapshotPart, SnapshotRequest } from '../member/peer-protocol.ts';
-import { Peers } from '../member/peers.ts';
+import type { SnapshotPart, SnapshotRequest } from '../peers/peer-protocol.ts';
+import { Peers } from '../peers/peers.ts';
 import { clock as clockKind, nodeId, transport as transportKind } from '../validators.ts';
 import { type BackupHeader, BackupWriter } from './backup-format.ts';
 

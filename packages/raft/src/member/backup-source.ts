@@ -2,10 +2,10 @@
 import type { Clock } from '@ds/clock';
 import type { Transport } from '@ds/transport';
 import type { RaftNode } from '../node/node.ts';
-import { ObjectMachine } from '../state-machine/object-machine.ts';
-import type { BackupReady } from './peer-protocol.ts';
-import type { Peers } from './peers.ts';
-import type { TransferParts } from './state-transfer.ts';
+import type { BackupReady } from '../peers/peer-protocol.ts';
+import type { Peers } from '../peers/peers.ts';
+import type { SourceParts } from '../peers/snapshot-source.ts';
+import { ObjectMachine } from './object-machine.ts';
 
 /** What a backup needs to reach the members. */
 export interface BackupPorts {
@@ -35,7 +35,7 @@ export function backupPortsOf(member: unknown): MemberBackupPorts | undefined {
 }
 
 /** Call it after a linearizable read. */
-export function backupReady({ node, machine }: TransferParts): BackupReady {
+export function backupReady({ node, machine }: SourceParts): BackupReady {
   const state = machine instanceof ObjectMachine ? 'object' : 'store';
   return { kind: 'ready', state, clusterId: node.options.clusterId, index: machine.appliedIndex };
 }

@@ -1,7 +1,7 @@
 /** The committed changes of a member's state, as its subscribers get them. */
 import { type Key, typedReader, typedTransaction } from '@ds/storage';
-import { DELETED } from '../state-machine/member-machine.ts';
 import { decodePatches } from '../state-machine/state-json.ts';
+import { DELETED } from './member-machine.ts';
 
 /** One change of a plain object. A `path` has the keys and indexes that lead there from the state. */
 export type ObjectChange =

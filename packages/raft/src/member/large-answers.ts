@@ -6,7 +6,7 @@
  */
 import type { Clock } from '@ds/clock';
 import { concat, crc32 } from '@ds/internal';
-import type { FirstOfAnswer, PeerRequest, PeerResponse } from './peer-protocol.ts';
+import type { FirstOfAnswer, PeerRequest, PeerResponse } from '../peers/peer-protocol.ts';
 
 const MAX_PART_BYTES = 2 ** 18;
 /** Beyond this, further answers are refused, and their members ask again. A single one may be larger. */

@@ -13,8 +13,8 @@
 import type { NodeId } from '@ds/transport';
 import { MAX_MEMBERS } from '../configuration/configuration.ts';
 import type { RaftDriver } from '../driver/driver.ts';
+import type { Identity, IdentityRequest, Removal } from '../peers/peer-protocol.ts';
 import type { Markers } from './markers.ts';
-import type { Identity, IdentityRequest, Removal } from './peer-protocol.ts';
 
 const MARKER = 'removed';
 const MAX_REMEMBERED = 4 * MAX_MEMBERS;

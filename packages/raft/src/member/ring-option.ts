@@ -3,10 +3,10 @@ import type { Clock } from '@ds/clock';
 import { type Validator, validator } from '@ds/internal';
 import type { NodeId } from '@ds/transport';
 import type { RaftNodeHandle } from '../node/open-node.ts';
+import type { Report } from '../peers/peer-protocol.ts';
+import type { Peers } from '../peers/peers.ts';
 import type { Ring } from '../ring/open-ring.ts';
 import type { CommittedMembers } from './committed-members.ts';
-import type { Report } from './peer-protocol.ts';
-import type { Peers } from './peers.ts';
 import type { RemovedDisks } from './removed-disks.ts';
 
 export interface FollowerParts {

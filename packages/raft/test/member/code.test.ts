@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { codeOf, mustAgree } from '../../src/state-machine/code.ts';
+import { codeOf, mustAgree } from '../../src/apply/code.ts';
 import { add, addWithFee } from './machine.ts';
 
 it.each([

@@ -2,10 +2,10 @@ import { ManualClock } from '@ds/clock/memory';
 import { SimDisk, seededRandom } from '@ds/sim';
 import { StorageError } from '@ds/storage';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { DivergenceGuard } from '../../src/apply/divergence-guard.ts';
 import { MemoryRaftLog } from '../../src/log/memory-log.ts';
-import { DivergenceGuard } from '../../src/member/divergence-guard.ts';
-import type { PeerRequest, Report } from '../../src/member/peer-protocol.ts';
-import { SnapshotSource } from '../../src/member/state-transfer.ts';
+import type { PeerRequest, Report } from '../../src/peers/peer-protocol.ts';
+import { SnapshotSource } from '../../src/peers/snapshot-source.ts';
 import {
   add,
   addWithFee,
@@ -494,7 +494,7 @@ describe('a member', () => {
     const before = await start('b');
     await before.commit(1, 2, 3);
     const { checksum } = before.machine.lineage;
-    before.machine.onBatch = (index) => (before.firstRuns.vouched = index);
+    before.machine.outcomes.onBatch = (index) => (before.firstRuns.vouched = index);
     await before.commit(digest, 4);
     const after = await start('b', { rule: other, code: 2, disk: before.disk });
     await after.commit(1);

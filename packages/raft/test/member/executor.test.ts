@@ -4,10 +4,10 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { diskFullError, RaftError } from '../../src/errors.ts';
 import type { CommittedEntry, SessionTag } from '../../src/log/entry.ts';
 import { Executor } from '../../src/member/executor.ts';
+import { writeChanges } from '../../src/member/member-machine.ts';
 import { ObjectTip, type Run, StoreTip } from '../../src/member/tip.ts';
 import { RaftNodeHandle } from '../../src/node/open-node.ts';
 import { decodeEffect, NO_EFFECT } from '../../src/state-machine/effect.ts';
-import { writeChanges } from '../../src/state-machine/member-machine.ts';
 import { SPACE } from '../../src/state-machine/store-keys.ts';
 import { addOrRefuse, bytes, effectOf, openMachine, setting, settled, text } from './machine.ts';
 

@@ -1,8 +1,8 @@
 import { ManualClock } from '@ds/clock/memory';
 import { MemoryStore } from '@ds/storage/memory';
 import { describe, expect, it } from 'vitest';
+import { digestAfter, digestStore } from '../../src/apply/store-digest.ts';
 import { Lineage, sumWith } from '../../src/state-machine/lineage.ts';
-import { digestAfter, digestStore } from '../../src/state-machine/store-digest.ts';
 import { SPACE } from '../../src/state-machine/store-keys.ts';
 import { bytes } from './machine.ts';
 

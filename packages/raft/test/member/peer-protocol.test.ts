@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { decodePeerRequest, encodeMessage } from '../../src/member/peer-protocol.ts';
+import { decodePeerRequest, encodeMessage } from '../../src/peers/peer-protocol.ts';
 
 const checksum = { index: 4, origin: 0, sum: 9 };
 const common = { standing: 'following', vouched: 3, code: 7 } as const;

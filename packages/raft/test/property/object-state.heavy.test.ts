@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { jsonText } from '@ds/internal';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
+import { watchNames } from '../../src/apply/name-watch.ts';
 import {
   applyPatches,
   plainCopy,
@@ -232,7 +233,8 @@ it("the caller's objects keep their identity, are restored, and are not shared",
 
 it('apply gets ordinary objects until a client mentions an inherited name', () => {
   const record = (state: object, command: unknown, apply: (draft: Any) => unknown) =>
-    recordChanges(state, apply, new TextEncoder().encode(JSON.stringify(command))).result;
+    recordChanges(state, apply, watchNames(new TextEncoder().encode(JSON.stringify(command))))
+      .result;
   const isOrdinary = (draft: Any) => {
     const order = (draft.order = { id: 1 });
     return order.constructor === Object && isDeepStrictEqual(order, { id: 1 });

@@ -1,8 +1,8 @@
 /** Joins and removals that meet a failure, a restart or each other. */
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { RaftClient } from '../../src/index.ts';
+import { MemberMachine } from '../../src/member/member-machine.ts';
 import type { RingOptions } from '../../src/ring/open-ring.ts';
-import { MemberMachine } from '../../src/state-machine/member-machine.ts';
 import { ringWorld, simulate } from './ring-world.ts';
 
 it('a removal waits for the first ring, before which no node has a view', async () => {

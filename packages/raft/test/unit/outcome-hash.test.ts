@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
+import { hashPatches } from '../../src/apply/outcome-hash.ts';
 import { recordChanges } from '../../src/state-machine/object-state.ts';
-import { hashPatches } from '../../src/state-machine/outcome-hash.ts';
 import { decodeState, encodeState } from '../../src/state-machine/state-json.ts';
 
 const initial = { count: 1, total: 5, list: [1, 2, 3], user: { name: 'a', visits: 0 } };

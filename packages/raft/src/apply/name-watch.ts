@@ -1,5 +1,5 @@
 /**
- * Decides when the objects that `apply` assigns need the guard of assigned-objects.ts.
+ * Decides when the objects that `apply` assigns need the guard of draft/assigned-objects.ts.
  *
  * A log must replay as it first ran, and in 0.7.0 these objects were ordinary ones: with a `constructor`,
  * methods and the usual prototype. A guarded object cannot have those. But the guard matters only if a
@@ -9,6 +9,7 @@
  * The decision depends only on the command and the state, so every member makes the same.
  * Cost: no text is searched unless the command assigns an object.
  */
+import type { AssignmentWatch, WatchAssignments } from '../state-machine/object-state.ts';
 
 /** In any case and within a longer text, which `apply` may split. An escaped letter may hide one. */
 const INHERITED_NAME =
@@ -16,7 +17,12 @@ const INHERITED_NAME =
 
 const decoder = /* @__PURE__ */ new TextDecoder('utf-8', { ignoreBOM: true });
 
-export class NameWatch {
+/** @param command its JSON text */
+export function watchNames(command: Uint8Array): WatchAssignments {
+  return (guard) => new NameWatch(command, guard);
+}
+
+class NameWatch implements AssignmentWatch {
   readonly #command: Uint8Array;
   readonly #guard: (value: object) => void;
   /** The strings that were read before the first assignment. */
@@ -24,20 +30,17 @@ export class NameWatch {
   readonly #unguarded: object[] = [];
   #hasMetName = false;
 
-  /** @param command its JSON text */
   constructor(command: Uint8Array, guard: (value: object) => void) {
     this.#command = command;
     this.#guard = guard;
   }
 
-  /** The command has read a string or a key of the state. */
   read(text: string): void {
     if (this.#hasMetName) return;
     if (this.#unguarded.length === 0) this.#unsearched.push(text);
     else this.#search(text);
   }
 
-  /** The command has put an object into the state. */
   assigned(value: object): void {
     if (this.#hasMetName) this.#guard(value);
     else if (this.#unguarded.push(value) === 1) {

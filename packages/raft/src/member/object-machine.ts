@@ -1,5 +1,5 @@
 /**
- * A state machine whose state is one JSON object in memory (object-state.ts).
+ * A state machine whose state is one JSON object in memory (state-machine/object-state.ts).
  *
  * It is the member's state machine on a store in memory, which keeps the sessions and the applied
  * index. A snapshot has that machine's format, with the object's JSON text as the user's records.
@@ -13,20 +13,23 @@ import { concat, crc32, pooledText } from '@ds/internal';
 import { type FileSystem, isResourceExhausted, openDirectory } from '@ds/storage';
 import { readWholeFile, removeBestEffort } from '@ds/storage/engine';
 import { MemoryStore } from '@ds/storage/memory';
+import { hashPatches, type Outcomes, watchNames } from '../apply/index.ts';
 import { invariant } from '../core/raft-state.ts';
 import { RaftError } from '../errors.ts';
 import type { CommittedEntry } from '../log/entry.ts';
-import { resolveMoves } from './draft/moves.ts';
-import type { Effect } from './effect.ts';
-import type { FirstRuns } from './first-runs.ts';
-import type { KvStateMachineSnapshot } from './kv-state-machine.ts';
-import { readSnapshot, type SnapshotRecord, writeSnapshot } from './machine-snapshot.ts';
+import { resolveMoves } from '../state-machine/draft/moves.ts';
+import type { Effect } from '../state-machine/effect.ts';
+import type { KvStateMachineSnapshot } from '../state-machine/kv-state-machine.ts';
+import {
+  readSnapshot,
+  type SnapshotRecord,
+  writeSnapshot,
+} from '../state-machine/machine-snapshot.ts';
+import { applyPatches, type Patch, recordApplied } from '../state-machine/object-state.ts';
+import { decodePatches, decodeState, encodeState } from '../state-machine/state-json.ts';
+import { POSITION_KEY, SPACE, u64Key } from '../state-machine/store-keys.ts';
+import type { WriteSet } from '../state-machine/write-set.ts';
 import { MemberMachine } from './member-machine.ts';
-import { applyPatches, type Patch, recordApplied } from './object-state.ts';
-import { hashPatches } from './outcome-hash.ts';
-import { decodePatches, decodeState, encodeState } from './state-json.ts';
-import { POSITION_KEY, SPACE, u64Key } from './store-keys.ts';
-import type { WriteSet } from './write-set.ts';
 
 export interface ObjectMachineOptions<State> {
   readonly fileSystem: FileSystem;
@@ -37,7 +40,7 @@ export interface ObjectMachineOptions<State> {
   readonly apply:
     | ((state: State, command: Uint8Array, entry: CommittedEntry) => Uint8Array)
     | undefined;
-  readonly firstRuns: FirstRuns;
+  readonly outcomes: Outcomes;
 }
 
 const FILE_NAME = 'state';
@@ -97,7 +100,7 @@ export class ObjectMachine<State extends object> extends MemberMachine {
 
   /** @param hasFile whether `store` was read from the file */
   constructor(options: ObjectMachineOptions<State>, store: MemoryStore, hasFile: boolean) {
-    super({ store, apply: options.apply, firstRuns: options.firstRuns, hasEffects: true });
+    super({ store, apply: options.apply, outcomes: options.outcomes, hasEffects: true });
     this.state = options.initial;
     this.#options = options;
     this.#store = store;
@@ -161,7 +164,7 @@ export class ObjectMachine<State extends object> extends MemberMachine {
         this.#draft = draft;
         return this.callApply(entry, changes);
       },
-      entry.command,
+      watchNames(entry.command),
     );
     this.#loggedBytes += entry.command.length;
     this.#patches = patches;

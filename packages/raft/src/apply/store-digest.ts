@@ -5,9 +5,9 @@
 import { type Clock, sleep } from '@ds/clock';
 import { crc32 } from '@ds/internal';
 import type { Reader } from '@ds/storage';
-import { mix } from './outcome-hash.ts';
-import { SPACE } from './store-keys.ts';
-import type { KeyChange } from './write-set.ts';
+import { mix } from '../state-machine/murmur.ts';
+import { SPACE } from '../state-machine/store-keys.ts';
+import type { KeyChange } from '../state-machine/write-set.ts';
 
 /** Timers and messages get a turn after this many bytes. An entry counts as at least 64. */
 const SLICE_BYTES = 2 ** 17;

@@ -1,6 +1,6 @@
 /**
  * The state machine of `openRaftMember`. An entry is either a command, which `apply` runs on every
- * member, or an effect of `execute` (effect.ts).
+ * member, or an effect of `execute` (state-machine/effect.ts).
  *
  * **Effects.** An effect names its base, the effect that the leader computed it on. It is applied only
  * if that is the *head*, the last effect that has changed the state. Otherwise it is *void*: it changes
@@ -8,9 +8,9 @@
  * has the same head at the same entry, so all agree. Safety rests on this check alone. With the first
  * effect, the state gets a format that 0.7.0 refuses, and is synced before the next entry.
  *
- * **Commands.** Their outcomes are summed up (lineage.ts), and compared with this member's first run of
- * them (first-runs.ts). If a replay differs under other code, the machine *pauses* before that command,
- * so that the old code can still continue from there. So does one that cannot apply an entry. It then
+ * **Commands.** `Outcomes` (apply/) keeps what each has changed, and may reject a replay that differs.
+ *
+ * **Pauses.** The machine *pauses* before such a replay, and before an entry that it cannot apply. It then
  * accepts entries without applying them, so that its node keeps voting and replicating. `resume`
  * later takes them from the log.
  */
@@ -19,6 +19,14 @@ import { invokeSafely } from '@ds/internal';
 import type { KeyValueStore, Transaction } from '@ds/storage';
 import { ignoreResourceExhaustion } from '@ds/storage/engine';
 import { Listeners, type Unsubscribe } from '@ds/transport';
+import {
+  digestAfter,
+  digestStore,
+  type GuardedMachine,
+  NetChanges,
+  type Outcomes,
+  type Pause,
+} from '../apply/index.ts';
 import { RaftError } from '../errors.ts';
 import type { CommittedEntry, SessionTag } from '../log/entry.ts';
 import type { RaftLog } from '../log/raft-log.ts';
@@ -32,15 +40,12 @@ import {
   isEffect,
   isSameEffect,
   NO_EFFECT,
-} from './effect.ts';
-import type { FirstRuns } from './first-runs.ts';
-import { KeyValueMachine, type KvStateMachineOptions } from './kv-state-machine.ts';
-import { Lineage } from './lineage.ts';
-import { NetChanges, NO_CHANGES, REFUSED_HASH, RESTARTED_HASH } from './outcome-hash.ts';
-import type { ApplyResult } from './state-machine.ts';
-import { digestAfter, digestStore } from './store-digest.ts';
-import { encodePosition, POSITION_KEY } from './store-keys.ts';
-import { ownCopy, type WriteSet } from './write-set.ts';
+} from '../state-machine/effect.ts';
+import { KeyValueMachine, type KvStateMachineOptions } from '../state-machine/kv-state-machine.ts';
+import { Lineage } from '../state-machine/lineage.ts';
+import type { ApplyResult } from '../state-machine/state-machine.ts';
+import { encodePosition, POSITION_KEY } from '../state-machine/store-keys.ts';
+import { ownCopy, type WriteSet } from '../state-machine/write-set.ts';
 
 export interface MemberMachineOptions {
   readonly store: KeyValueStore;
@@ -50,13 +55,8 @@ export interface MemberMachineOptions {
     | undefined;
   /** False if commands are any bytes, so that none is an effect. */
   readonly hasEffects: boolean;
-  readonly firstRuns: FirstRuns;
+  readonly outcomes: Outcomes;
 }
-
-/** Why a machine has stopped applying. */
-export type Pause =
-  | { readonly reason: 'replay' | 'no-apply' | 'misfit'; readonly entry: CommittedEntry }
-  | { readonly reason: 'skipped-effects' | 'repair' };
 
 /** What an entry has changed: an object's patches as JSON, or a store's keys and values in turn. */
 export interface EntryChanges {
@@ -79,26 +79,18 @@ const NO_RESULT: ApplyResult = { ok: true, result: NOTHING };
 const READ_BYTES = 2 ** 20;
 const decoder = /* @__PURE__ */ new TextDecoder('utf-8', { ignoreBOM: true });
 
-export class MemberMachine extends KeyValueMachine {
+export class MemberMachine extends KeyValueMachine implements GuardedMachine {
   lineage!: Lineage;
   pause: Pause | undefined;
   /** The last entry that the node has handed over. It is ahead of `appliedIndex` during a pause. */
   offeredIndex = 0;
-  /** `sync` reports no later index, so that the log keeps what a repair will replay. */
-  pinnedIndex: number = Number.POSITIVE_INFINITY;
 
-  /** Called with the last index of a batch, before its first runs are stored. */
-  onBatch: ((index: number) => void) | undefined;
-  /** Called for the first replay that differs from the first run. */
-  onNewOutcome: ((index: number) => void) | undefined;
   /** Called when the machine pauses by itself, and when it has restored a snapshot of the leader. */
   onPause: (() => void) | undefined;
   onRestored: (() => void) | undefined;
-  /** Called when the checksum has restarted from a digest. */
-  onDigest: (() => void) | undefined;
 
   readonly changeListeners: Listeners<[EntryChanges]> = new Listeners();
-  readonly firstRuns: FirstRuns;
+  readonly outcomes: Outcomes;
   protected readonly options: MemberMachineOptions;
 
   /** The hash and, if anybody listens, the changes of the entry that is being applied. */
@@ -129,7 +121,7 @@ export class MemberMachine extends KeyValueMachine {
       isDeletion: options.hasEffects ? isDeletingEffect : () => false,
     });
     this.options = options;
-    this.firstRuns = options.firstRuns;
+    this.outcomes = options.outcomes;
     this.onApplied(() => {
       this.#announce();
       this.#isMidBatch = false;
@@ -235,7 +227,6 @@ export class MemberMachine extends KeyValueMachine {
   }
 
   protected override perform(entry: CommittedEntry, changes: WriteSet): Uint8Array {
-    this.hash = NO_CHANGES;
     this.changed = this.#effect = undefined;
     if (this.options.hasEffects && isEffect(entry.command)) {
       return this.#performEffect(entry, changes);
@@ -310,7 +301,9 @@ export class MemberMachine extends KeyValueMachine {
 
   /** Makes an applied effect the head, and queues its changes for the subscribers. */
   #settleEffect(index: number, effect: Effect, changes: WriteSet): void {
-    if (effect.isDigest && !this.lineage.isExecuting) this.#restartChecksum(index, changes);
+    if (effect.isDigest && !this.lineage.isExecuting) {
+      this.outcomes.restartChecksum(this.lineage, index, this.digest(changes));
+    }
     if (!isSameEffect(effect.id, NO_EFFECT)) this.lineage.head = effect.id;
     if (effect.isInitial) this.lineage.forgetCommands();
 
@@ -321,41 +314,23 @@ export class MemberMachine extends KeyValueMachine {
     });
   }
 
-  /** Compares an outcome of `apply` with its first run, and keeps it. Returns undefined if it pauses instead. */
+  /** Keeps an outcome of `apply`. Returns undefined if it pauses instead. */
   #settleCommand(
     entry: CommittedEntry,
     result: ApplyResult,
     changes: WriteSet,
   ): ApplyResult | undefined {
     const { index } = entry;
-    const hash = result.ok ? this.hash : REFUSED_HASH;
-    if ((this.firstRuns.expected(index) ?? hash) !== hash) {
-      // Under other code, the state stays as it was, so that the former code can continue from it.
-      if (this.firstRuns.isBinding) {
-        changes.rollBack();
-        this.pause = { reason: 'replay', entry };
-        return undefined;
-      }
-      this.firstRuns.disown();
-      this.firstRuns.keep(0, index - 1);
-      this.onNewOutcome?.(index);
+    if (!this.outcomes.record(this.lineage, index, result.ok ? this.hash : undefined)) {
+      changes.rollBack();
+      this.pause = { reason: 'replay', entry };
+      return undefined;
     }
 
-    this.lineage.add(index, hash);
-    this.firstRuns.add(index, hash);
     if (!result.ok) return result;
     this.commitCommand();
     if (this.changed?.length) this.#unannounced.push({ index, changes: this.changed });
     return result;
-  }
-
-  /** No member vouches for a new digest, not even the leader, until the members have compared theirs. */
-  #restartChecksum(index: number, changes: WriteSet): void {
-    const { firstRuns } = this;
-    this.lineage.restart(index, this.digest(changes));
-    firstRuns.add(index, RESTARTED_HASH);
-    if ((firstRuns.vouched ?? 0) < index) firstRuns.vouched = 0;
-    this.onDigest?.();
   }
 
   protected override isRemembered(result: ApplyResult): boolean {
@@ -366,8 +341,7 @@ export class MemberMachine extends KeyValueMachine {
     this.#isMidBatch = true;
     // The record would make the state look whole.
     if (!this.lineage.hasSkippedEffects) this.lineage.write(index, changes);
-    this.onBatch?.(index);
-    this.firstRuns.flush();
+    this.outcomes.finishBatch(index);
   }
 
   /** Adds a listener, and first gives it a reset, once the state is the one that later changes build on. */
@@ -405,12 +379,8 @@ export class MemberMachine extends KeyValueMachine {
     } else for (const each of all) this.changeListeners.emit(each);
   }
 
-  override async sync(): Promise<number> {
-    if (this.firstRuns.vouched === 0) await this.firstRuns.sync();
-    const durable = await this.syncState();
-    this.firstRuns.keep(durable + 1);
-    await this.firstRuns.sync();
-    return Math.min(durable, this.pinnedIndex);
+  override sync(): Promise<number> {
+    return this.outcomes.syncWith(() => this.syncState());
   }
 
   /** On a full disk, it leaves that to the next sync. */
@@ -440,10 +410,7 @@ export class MemberMachine extends KeyValueMachine {
   async #replace(meta: Position, chunks: Chunks): Promise<void> {
     this.#unannounced =
       this.changeListeners.size > 0 ? [{ index: meta.index, changes: undefined }] : [];
-    // They were computed on the state that is being replaced.
-    this.firstRuns.vouched = 0;
-    this.firstRuns.isWrong = false;
-    this.firstRuns.keep(0, 0);
+    this.outcomes.forget();
     await super.restore(meta, chunks);
     if (!this.lineage.isExecuting) return;
     const value = this.positionRecord(meta);
@@ -481,14 +448,7 @@ export class MemberMachine extends KeyValueMachine {
 
   override async close(): Promise<void> {
     await Promise.allSettled([this.#busy]);
-    try {
-      if (this.firstRuns.vouched === 0) await this.firstRuns.sync();
-      await this.closeState();
-      if (this.lineage.lastCommand > 0) this.firstRuns.flush(true);
-      await this.firstRuns.sync();
-    } finally {
-      this.firstRuns.close();
-    }
+    await this.outcomes.closeWith(() => this.closeState(), this.lineage);
   }
 
   protected closeState(): Promise<void> {

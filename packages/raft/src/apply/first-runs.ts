@@ -22,8 +22,8 @@
  */
 import { crc32 } from '@ds/internal';
 import { type File, type FileSystem, isResourceExhausted } from '@ds/storage';
+import { type Checksum, sumWith } from '../state-machine/lineage.ts';
 import { type Code, isOtherCode, mustAgree } from './code.ts';
-import { type Checksum, sumWith } from './lineage.ts';
 import { RESTARTED_HASH } from './outcome-hash.ts';
 
 const FILE_NAME = 'first-runs';

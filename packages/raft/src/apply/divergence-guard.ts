@@ -22,15 +22,16 @@ import { isResourceExhausted } from '@ds/storage';
 import type { NodeId } from '@ds/transport';
 import type { OperatorAlerts } from '../driver/monitoring/alerts.ts';
 import { RaftError } from '../errors.ts';
-import { isOtherCode, mustAgree } from '../state-machine/code.ts';
+import type { Checked, Report } from '../peers/peer-protocol.ts';
+import { type Peers, within } from '../peers/peers.ts';
 import type { Checksum } from '../state-machine/lineage.ts';
-import type { Pause } from '../state-machine/member-machine.ts';
+import { isOtherCode, mustAgree } from './code.ts';
+import type { FirstRuns } from './first-runs.ts';
 import { type Entered, type GuardState, transition } from './guard-state.ts';
-import type { Checked, Report } from './peer-protocol.ts';
-import { type Peers, within } from './peers.ts';
-import { repairFrom, type TransferParts } from './state-transfer.ts';
+import type { Pause } from './guarded-machine.ts';
+import { type RepairParts, repairFrom } from './repair.ts';
 
-export interface GuardParts extends TransferParts {
+export interface GuardParts extends RepairParts {
   readonly peers: Peers;
   readonly alerts: OperatorAlerts;
   readonly hasApply: boolean;
@@ -61,6 +62,7 @@ const MAX_SEARCH_MS = 10_000;
 
 export class DivergenceGuard {
   readonly #parts: GuardParts;
+  readonly #firstRuns: FirstRuns;
   #entered: Entered = { state: 'following', term: 0 };
   /** A leader has confirmed the current state up to this index; -1 if it has not been compared. */
   #confirmed = -1;
@@ -74,30 +76,31 @@ export class DivergenceGuard {
   #copyDueMs = Number.NEGATIVE_INFINITY;
   /** Undefined while the group has a leader that answers. */
   #searchEndsMs: number | undefined;
-  /** The entry at which the checksum has last restarted from a digest (lineage.ts). */
+  /** The entry at which the checksum has last restarted from a digest (state-machine/lineage.ts). */
   #digestIndex = -1;
 
   constructor(parts: GuardParts) {
     const { machine, alerts, node } = parts;
     this.#parts = parts;
+    this.#firstRuns = machine.outcomes.firstRuns;
     // A state that has not been compared yet, such as one of 0.7.0, beats one that is known to be wrong.
-    machine.firstRuns.vouched ??= Math.max(1, machine.lineage.origin);
+    this.#firstRuns.vouched ??= Math.max(1, machine.lineage.origin);
 
-    machine.onNewOutcome = (index) => {
+    machine.outcomes.onNewOutcome = (index) => {
       const remedy = parts.acceptsNewOutcomes
         ? 'It has accepted new outcomes; remove the option acceptNewOutcomes'
         : REMEDY;
       const problem = `member '${node.self}' has diverged: entry ${index} has another outcome than before the restart, and keeps it unless a reachable member has the first. ${remedy}`;
       alerts.raise(OUTCOME_ALERT, problem);
     };
-    machine.onDigest = () => {
+    machine.outcomes.onDigest = () => {
       this.#backoffMs = FIRST_BACKOFF_MS;
       this.#copyDueMs = Number.NEGATIVE_INFINITY;
       this.#digestIndex = machine.lineage.lastCommand;
       if (this.isAnswering) this.#enter('following');
     };
-    machine.onBatch = (index) => {
-      if (this.isAnswering) machine.firstRuns.vouched = index;
+    machine.outcomes.onBatch = (index) => {
+      if (this.isAnswering) this.#firstRuns.vouched = index;
     };
     machine.onPause = machine.onRestored = () => this.#stateReplaced();
     this.#stateReplaced();
@@ -113,7 +116,7 @@ export class DivergenceGuard {
   get state(): GuardState {
     const { machine, node } = this.#parts;
     const { hasOnlyEffects } = machine.lineage;
-    if (machine.pause || (machine.firstRuns.isWrong && !hasOnlyEffects)) return 'blocked';
+    if (machine.pause || (this.#firstRuns.isWrong && !hasOnlyEffects)) return 'blocked';
 
     // An entered state lapses with its term, and with the role or the leader that it depends on.
     const { state, term } = this.#entered;
@@ -160,29 +163,30 @@ export class DivergenceGuard {
 
   /** Why this member must not serve, even if no other can. */
   get #obstacle(): string | undefined {
-    const { pause, firstRuns, lineage } = this.#parts.machine;
+    const { pause, lineage } = this.#parts.machine;
+    const firstRuns = this.#firstRuns;
     if (pause) return pause.reason === 'repair' ? undefined : reasonOf(pause);
     return firstRuns.isWrong && !lineage.hasOnlyEffects ? `${WRONG}. ${RECOVERY}` : undefined;
   }
 
   /** Whether rule 5 holds between this member and a peer. */
   mustAgreeWith(peer: NodeId): boolean {
-    const { machine, peers } = this.#parts;
-    const { code, hasDiffered } = machine.firstRuns;
+    const { peers } = this.#parts;
+    const { code, hasDiffered } = this.#firstRuns;
     const report = peers.reportOf(peer);
     return report !== undefined && mustAgree(report, code, report.hasDiffered || hasDiffered);
   }
 
   receiveReport(report: Report): void {
     if (report.announced) this.noteAnnounced(report.announced);
-    if (report.hasDiffered && !isOtherCode(report, this.#parts.machine.firstRuns.code)) {
+    if (report.hasDiffered && !isOtherCode(report, this.#firstRuns.code)) {
       this.#noteDiffered();
     }
   }
 
   /** Rule 5: stores the checksum of what a leader with other code has acknowledged. */
   noteAnnounced(checksum: Checksum): void {
-    const { firstRuns } = this.#parts.machine;
+    const firstRuns = this.#firstRuns;
     const known = Math.max(firstRuns.vouched ?? 0, firstRuns.announced?.index ?? 0);
     if (checksum.index <= known || this.#parts.acceptsNewOutcomes) return;
     firstRuns.announced = checksum;
@@ -191,7 +195,7 @@ export class DivergenceGuard {
 
   /** Records that members have differed under the same code, which exempts that code from rule 5. */
   #noteDiffered(): void {
-    const { firstRuns } = this.#parts.machine;
+    const firstRuns = this.#firstRuns;
     if (firstRuns.hasDiffered || firstRuns.code.version !== 0) return;
     firstRuns.hasDiffered = true;
     this.#flush(true);
@@ -199,7 +203,8 @@ export class DivergenceGuard {
 
   /** A checksum that this state has not been confirmed for: a leader's, or that of refused first runs. */
   get #announced(): Checksum | undefined {
-    const { pause, firstRuns, lineage } = this.#parts.machine;
+    const { pause, lineage } = this.#parts.machine;
+    const firstRuns = this.#firstRuns;
     const { vouched = 0, announced, hasDiffered } = firstRuns;
     // A follower stores what it vouches for only with its next batch, so any undisputed first run counts.
     if (pause?.reason === 'replay' && vouched > 0) return firstRuns.checksumAfter(lineage.checksum);
@@ -214,9 +219,9 @@ export class DivergenceGuard {
   }
 
   get report(): Report {
-    const { firstRuns, lineage } = this.#parts.machine;
+    const { lineage } = this.#parts.machine;
     const standing = !this.isUsable ? 'diverged' : this.isAnswering ? 'leading' : 'following';
-    const { vouched = 0, code, hasDiffered } = firstRuns;
+    const { vouched = 0, code, hasDiffered } = this.#firstRuns;
     const announced = this.#announced;
     return {
       standing,
@@ -291,7 +296,8 @@ export class DivergenceGuard {
   /** Rules 1 and 2: confirms this state with the leader's checksum, or begins a repair. */
   #follow(leader: NodeId, response: Checked): void {
     const { machine, node, alerts, onChange, acceptsNewOutcomes } = this.#parts;
-    const { lineage, firstRuns } = machine;
+    const { lineage } = machine;
+    const firstRuns = this.#firstRuns;
     const { index, origin, sum } = response;
     const own = lineage.sumAt(index);
     this.#searchEndsMs = undefined;
@@ -333,7 +339,7 @@ export class DivergenceGuard {
 
   /** Rules 4 and 5 for a new leader. It ends early if the guard leaves `verifying`. */
   async #verify(): Promise<void> {
-    const { node, machine, clock, alerts, heartbeatIntervalMs, signal } = this.#parts;
+    const { node, clock, alerts, heartbeatIntervalMs, signal } = this.#parts;
     const entered = this.#entered;
     const isOver = (): boolean =>
       signal.aborted || this.#entered !== entered || this.state !== 'verifying';
@@ -364,7 +370,7 @@ export class DivergenceGuard {
     // Rule 5: a leader that is gone may have acknowledged other outcomes.
     const announced = this.#announced;
     if (announced && this.#compare(announced) === 'different') {
-      machine.firstRuns.disown(true);
+      this.#firstRuns.disown(true);
       this.#stateReplaced();
       return;
     }
@@ -372,7 +378,7 @@ export class DivergenceGuard {
     this.#enter('answering');
     const hadDiverged = alerts.isOpen(ALERT);
     alerts.clear(ALERT);
-    if (hadDiverged && machine.firstRuns.vouched === 0) {
+    if (hadDiverged && this.#firstRuns.vouched === 0) {
       const problem = `member '${node.self}' has diverged, and leads because no reachable member has a better state. Acknowledged commands may have other outcomes now. ${REMEDY}`;
       alerts.raise(OUTCOME_ALERT, problem);
     }
@@ -462,7 +468,7 @@ export class DivergenceGuard {
 
   #flush(isForced: boolean): void {
     try {
-      if (!this.#parts.signal.aborted) this.#parts.machine.firstRuns.flush(isForced);
+      if (!this.#parts.signal.aborted) this.#firstRuns.flush(isForced);
     } catch (error) {
       this.#failUnlessClosed(error);
     }
@@ -507,7 +513,7 @@ export class DivergenceGuard {
     this.#backoffMs *= 2;
     if (!isCopied) return;
 
-    machine.firstRuns.vouched = Math.min(source.index, source.report.vouched);
+    this.#firstRuns.vouched = Math.min(source.index, source.report.vouched);
     this.#agreedInTerm = term;
     alerts.clear(OUTCOME_ALERT);
     this.#stateReplaced();

@@ -20,13 +20,13 @@ import type { NodeId } from '@ds/transport';
 import type { Resignation } from '../driver/requests/member-change.ts';
 import { RaftError } from '../errors.ts';
 import type { RaftNodeHandle } from '../node/open-node.ts';
-import type { MemberMachine } from '../state-machine/member-machine.ts';
+import { type Peers, within } from '../peers/peers.ts';
 import type { DivergenceGuard } from './divergence-guard.ts';
-import { type Peers, within } from './peers.ts';
+import type { GuardedMachine } from './guarded-machine.ts';
 
 export interface HandoverParts {
   readonly node: RaftNodeHandle;
-  readonly machine: MemberMachine;
+  readonly machine: GuardedMachine;
   readonly clock: Clock;
   readonly peers: Peers;
   readonly guard: DivergenceGuard;

@@ -3,11 +3,13 @@
  * message is an object with `protocol: 1`, validated field by field.
  */
 import { isCount } from '../counts.ts';
-import type { Code } from '../state-machine/code.ts';
 import type { Checksum } from '../state-machine/lineage.ts';
 
 /** Where a member stands. Every `check` carries one in each direction. */
-export interface Report extends Code {
+export interface Report {
+  /** The hashes of its `apply` and its `applyVersion` (apply/code.ts). */
+  readonly code: number;
+  readonly version: number;
   /** `leading`: its outcomes are the ones that callers get. Only 0.8.0 sends `unsure`. */
   readonly standing: 'leading' | 'following' | 'unsure' | 'diverged';
   /** Its state is known to be the acknowledged one up to this index. */

@@ -3,21 +3,16 @@
  * which reaches the same state in another way is not taken for code that diverges: swapped statements,
  * a `push` in the place of a spread, or an assignment that changes nothing.
  */
+
 import { crc32 } from '@ds/internal';
-import type { Patch } from './object-state.ts';
+import { mix } from '../state-machine/murmur.ts';
+import type { Patch } from '../state-machine/object-state.ts';
 
 /** The hashes of the outcomes of a command without changes, and of one that was refused. */
 export const NO_CHANGES = 0;
 export const REFUSED_HASH = 1;
 /** Among first runs, it marks an entry at which the checksum was restarted. */
 export const RESTARTED_HASH = 2;
-
-/** One round of MurmurHash3. */
-export function mix(hash: number, value: number): number {
-  const spread = Math.imul(value, 0xcc9e2d51);
-  const mixed = hash ^ Math.imul((spread << 15) | (spread >>> 17), 0x1b873593);
-  return (Math.imul((mixed << 13) | (mixed >>> 19), 5) + 0xe6546b64) | 0;
-}
 
 /** Adds JSON data to a hash. Serializing it first would cost more than a small command does. */
 export function hashJson(hash: number, value: unknown): number {

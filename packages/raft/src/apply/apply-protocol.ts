@@ -1,0 +1,227 @@
+/**
+ * The service's part in `apply`: what the members do together to keep the outcomes that callers got.
+ *
+ * - divergence-guard.ts compares the states, and says whether this member may use its own.
+ * - handover.ts passes a leader's state on before it gives up leadership.
+ * - move-to-execute.ts ends the use of `apply`.
+ *
+ * This file joins them, and proposes the commands. During a deploy, it answers a command only after
+ * the followers with other code have been told its outcome (the guard's rule 5).
+ */
+import { orAborted, type Waiters } from '@ds/internal';
+import type { NodeId } from '@ds/transport';
+import type { Resignation } from '../driver/requests/member-change.ts';
+import type { RaftError } from '../errors.ts';
+import type { ProposeOptions, ReadOptions } from '../node/node.ts';
+import { RaftNodeHandle } from '../node/open-node.ts';
+import type { Checked, PeerRequest, Report } from '../peers/peer-protocol.ts';
+import { within } from '../peers/peers.ts';
+import { DivergenceGuard, type GuardParts } from './divergence-guard.ts';
+import { Handover } from './handover.ts';
+import { type LeaderRole, type MoveParts, MoveToExecute } from './move-to-execute.ts';
+
+export interface ApplyProtocolParts extends GuardParts, MoveParts {
+  /** Checked whenever the role, the standing or the state has changed. */
+  readonly changed: Waiters;
+  /** Throws if this member has been removed, so that no leader will confirm its state. */
+  readonly checkCurrent: () => void;
+}
+
+type Request<Kind> = Extract<PeerRequest, { readonly kind: Kind }>;
+
+export class ApplyProtocol {
+  readonly #parts: ApplyProtocolParts;
+  readonly #guard: DivergenceGuard;
+  readonly #handover: Handover;
+  readonly #move: MoveToExecute;
+
+  /** Undefined unless this member leads. */
+  #role: LeaderRole | undefined;
+  /** The commands that this member has proposed, and that have no outcome yet. */
+  #commandsInFlight = 0;
+  /** The followers with other code, which must learn of each outcome before its caller does. */
+  #otherCode: readonly NodeId[] = [];
+  /** The announcement that the outcomes of one batch share, until it has begun. */
+  #nextAnnouncement: Promise<void> | undefined;
+
+  constructor(parts: ApplyProtocolParts) {
+    this.#parts = parts;
+    // The guard reports a change from its constructor, before `update` can use it.
+    let isBuilt = false;
+    this.#guard = new DivergenceGuard({ ...parts, onChange: () => isBuilt && parts.onChange() });
+    this.#handover = new Handover({ ...parts, guard: this.#guard });
+    this.#move = new MoveToExecute(parts);
+    isBuilt = true;
+  }
+
+  // Commands.
+
+  /** Call it whenever the node or the state has changed. Returns the role if this member leads. */
+  update(isOpenLeader: boolean): LeaderRole | undefined {
+    this.#guard.update(isOpenLeader);
+    if (!this.#guard.isAnswering) {
+      this.#role = isOpenLeader ? 'preparing' : undefined;
+      return this.#role;
+    }
+
+    this.#role = this.#roleWhileAnswering();
+    if (this.#role !== 'executing') this.#move.digestAfterUpgrade();
+    return this.#role;
+  }
+
+  #roleWhileAnswering(): LeaderRole {
+    if (this.#parts.machine.lineage.isExecuting) return 'executing';
+    if (this.#handover.holdsCommands) return 'preparing';
+    return this.#move.nextRole(this.#role, this.#commandsInFlight > 0);
+  }
+
+  /** Whether this member leads, and its outcomes are the ones that callers get. */
+  get isAnswering(): boolean {
+    return this.#guard.isAnswering;
+  }
+
+  /** Logs a command as it is. Call it in the role `applying`. */
+  propose(command: Uint8Array, options: ProposeOptions): Promise<Uint8Array> {
+    const { node, hasExecute } = this.#parts;
+    return hasExecute || this.#otherCode.length > 0
+      ? this.#proposeCounted(command, options)
+      : RaftNodeHandle.append(node, command, options);
+  }
+
+  /** Proposes a command during a deploy, or before the move to `execute`. */
+  async #proposeCounted(command: Uint8Array, { tag }: ProposeOptions): Promise<Uint8Array> {
+    const { node, onChange } = this.#parts;
+    this.#commandsInFlight += 1;
+    try {
+      // Without the signal, because an abort does not withdraw the command.
+      return await RaftNodeHandle.append(node, command, { tag });
+    } finally {
+      this.#commandsInFlight -= 1;
+      if (this.#role === 'preparing') onChange();
+      if (this.#otherCode.length > 0) await this.#announce();
+    }
+  }
+
+  /** If this leader is killed after its answer, followers with other code know what it has answered. */
+  #announce(): Promise<void> {
+    const { machine, peers, clock, heartbeatIntervalMs } = this.#parts;
+    this.#nextAnnouncement ??= Promise.resolve().then(() => {
+      this.#nextAnnouncement = undefined;
+      if (!this.#guard.isAnswering) return;
+      const acknowledged = machine.lineage.checksum;
+      const asking = this.#otherCode
+        .filter((peer) => this.#guard.mustAgreeWith(peer))
+        .map((peer) => peers.ask(peer, { kind: 'compare', isLast: false, acknowledged }));
+      return within(clock, 2 * heartbeatIntervalMs, Promise.all(asking));
+    });
+    return this.#nextAnnouncement;
+  }
+
+  // Reads.
+
+  /** Whether this member may use its own state: it has one, and knows of no better. */
+  get isUsable(): boolean {
+    return this.#guard.isUsable;
+  }
+
+  /** Whether the current state may be used for an answer, without asking the leader. */
+  get isConfirmed(): boolean {
+    return this.#guard.isConfirmed();
+  }
+
+  /** Waits for a verdict on the state as it is now. Resolves with whether it may be used. */
+  async confirm(options: ReadOptions | undefined): Promise<boolean> {
+    const { machine, node, checkCurrent } = this.#parts;
+    const guard = this.#guard;
+    const { lineage } = machine;
+    // A read that may be stale must not need the leader.
+    const index = options?.maxStalenessMs ? 0 : lineage.lastCommand;
+    while (guard.isUsable && machine.lineage === lineage && !guard.isConfirmed(index)) {
+      RaftNodeHandle.driverOf(node).checkOpen();
+      checkCurrent();
+      await orAborted(guard.confirm(), options?.signal);
+    }
+    return machine.lineage === lineage && guard.isConfirmed(index);
+  }
+
+  /** Whether an unusable state will soon be replaced, so that it is worth waiting for. */
+  get awaitsCopy(): boolean {
+    return this.#guard.awaitsCopy;
+  }
+
+  /** The members that can answer a query, the leader first. */
+  get usablePeers(): NodeId[] {
+    return this.#guard.usablePeers;
+  }
+
+  /** The error for every call, if no member may serve. */
+  get refusal(): RaftError | undefined {
+    return this.#guard.refusal;
+  }
+
+  // The other members.
+
+  /** Exchanges reports with the members that have sent none since they connected. */
+  exchangeReports(): void {
+    for (const peer of this.#move.unheard) void this.#guard.check(peer);
+  }
+
+  receiveReport(report: Report): void {
+    const { node } = this.#parts;
+    this.#guard.receiveReport(report);
+    const others = node.status().members.filter((id) => id !== node.self);
+    this.#otherCode = others.filter((peer) => this.#guard.mustAgreeWith(peer));
+  }
+
+  serveCheck({ index, report }: Request<'check'>): Checked {
+    const checked = this.#guard.checked(index);
+    // The peer takes over this checksum, after which only a digest can show a difference.
+    if (report.hasPartialChecksum && checked.sum !== null) this.#move.hasMetPartialChecksum = true;
+    return checked;
+  }
+
+  /** Compares this state with the leader's, and copies that if this is the last chance. */
+  async serveCompare(
+    from: NodeId,
+    request: Request<'compare'>,
+    signal: AbortSignal,
+  ): Promise<void> {
+    // Even a member without a usable state must learn what the leader has acknowledged.
+    if (this.#guard.mustAgreeWith(from)) this.#guard.noteAnnounced(request.acknowledged);
+
+    await RaftNodeHandle.read(this.#parts.node, { signal });
+    // A copy in progress may be of an earlier state, so there may be two.
+    for (let copies = 0; copies < 2; copies += 1) {
+      if ((await this.confirm({ signal })) || !request.isLast) break;
+      await this.#guard.repair(true);
+    }
+  }
+
+  // The end of leadership, and of the member.
+
+  /** Calls `resign` once this leader's state is safe with its followers. */
+  handOver(resignation: Resignation): Promise<void> {
+    return this.#handover.around(resignation);
+  }
+
+  /** Resolves when this member may remove another. Returns undefined if it may now. */
+  beforeRemoval(signal: AbortSignal | undefined): Promise<unknown> | undefined {
+    return this.#handover.beforeRemoval(signal);
+  }
+
+  /** Lets the followers copy a closing leader's state. */
+  beforeClose(): Promise<void> {
+    return this.#handover.beforeClose();
+  }
+
+  /** The background work. Call it twice a second. */
+  tick(): void {
+    this.#guard.tick();
+    this.#move.tick(this.#guard.isAnswering ? this.#role : undefined);
+  }
+
+  /** Resolves when no repair uses the log any more. Abort `signal` first. */
+  close(): Promise<void> {
+    return this.#guard.close();
+  }
+}
