@@ -23,20 +23,20 @@ describe('size', () => {
     expect(bytesOf(`${name}, encode, decode`)).toBeLessThanOrEqual(4.1 * 1024);
   });
 
-  it('Text with undo and presence is at most 20.9 kB', () => {
+  it('Text with undo and presence is at most 21.1 kB', () => {
     const bytes = bytesOf('Text, Undo, Presence, anchorAt, positionOf');
     expect(bytes).toBeGreaterThan(4_000);
-    expect(bytes).toBeLessThanOrEqual(20.9 * 1024);
+    expect(bytes).toBeLessThanOrEqual(21.1 * 1024);
   });
 
-  it('a Document with all kinds of fields is at most 29.6 kB', () => {
+  it('a Document with all kinds of fields is at most 30.8 kB', () => {
     const names = 'Document, list, tree, map, set, text, richText, lww, max, counter, multiValue';
     const bytes = packedBytes(documents, names);
     expect(bytes).toBeGreaterThan(4_000);
-    expect(bytes).toBeLessThanOrEqual(29.6 * 1024);
+    expect(bytes).toBeLessThanOrEqual(30.8 * 1024);
   });
 
-  it('a Document with its room and the storage of a browser is at most 34.3 kB', () => {
+  it('a Document with its room and the storage of a browser is at most 35.5 kB', () => {
     const program = [
       `export { Document } from './src/document.ts';`,
       `export { joinRoom } from './src/rooms.ts';`,
@@ -45,6 +45,6 @@ describe('size', () => {
     const code = bundleOf(program, fileURLToPath(new URL('../..', import.meta.url)));
     const bytes = gzipSync(code, { level: 9 }).length;
     expect(bytes).toBeGreaterThan(4_000);
-    expect(bytes).toBeLessThanOrEqual(34.3 * 1024);
+    expect(bytes).toBeLessThanOrEqual(35.5 * 1024);
   });
 });

@@ -3,9 +3,9 @@
  * previous one by the same author, as when somebody types alone. Such commits cannot conflict, wait or
  * be late, so they need no checks beyond decoding.
  *
- * 1. Decode the commits, and merge consecutive keystrokes into one operation.
- * 2. Add their events to the graph, and copy their bytes to the log in one piece.
- * 3. Apply the merged operations.
+ * 1. Decode the commits, and merge consecutive keystrokes into one operation (keystrokes.ts).
+ * 2. Add their events to the graph, and apply the merged operations.
+ * 3. Copy their bytes to the log in one piece.
  *
  * Invariant: the log and the state are the same as if the commits had been applied one by one. The
  * run ends before any commit that is in doubt, and the caller then accepts or rejects that one.
@@ -13,7 +13,8 @@
 import { ByteReader } from '../../encoding/bytes.ts';
 import type { EventRange } from '../../text/event-graph.ts';
 import { MAX_EVENTS } from '../../text/update.ts';
-import { CONTINUES, type Commits } from '../history/commits.ts';
+import { CONTINUES } from '../history/commit-log.ts';
+import type { Commits } from '../history/commits.ts';
 import {
   ERASE,
   KEEP,
@@ -23,13 +24,14 @@ import {
   TYPE,
 } from '../history/operation.ts';
 import type { State } from '../state/state.ts';
+import { type FramePosition, skipDeletions, skipTyping } from './keystrokes.ts';
 
 /** A longer run is applied in pieces, which bounds the decoded operations that are held at a time. */
-const MAX_RUN_BYTES = 2 ** 12;
+const MAX_MERGED = 256;
+/** A longer commit is left to the caller, so that it is never decoded twice. */
+const MAX_COMMIT_BYTES = 2 ** 12;
 /** An editor rereads its whole field after merged deletions, so smaller updates keep them apart. */
 const LARGE_UPDATE_BYTES = 2 ** 10;
-/** The frame of a commit that types one ASCII character after the previous event. */
-const KEYSTROKE_BYTES = 6;
 
 type Mutable<T> = { -readonly [Key in keyof T]: T[Key] };
 
@@ -49,7 +51,7 @@ export function applyRun(
 ): number {
   const start = commits.graph.length;
   const sequence = commits.graph.count(replica);
-  const frames = update.subarray(from, from + MAX_RUN_BYTES);
+  const frames = update.subarray(from);
   // Each event takes at least a byte.
   if (Math.max(start, sequence) + frames.length > MAX_EVENTS) return 0;
 
@@ -58,37 +60,47 @@ export function applyRun(
   const source = new OperationReader(reader, commits.fieldsOf(replica), names);
   const mergesDeletions = update.length > LARGE_UPDATE_BYTES;
   const merged: Merged[] = [];
-  let last: Merged | undefined;
-  let offset = 0;
-  let event = start;
+  const next: FramePosition = { offset: 0, event: start };
+  const applyMerged = (): void => {
+    const { length } = commits.graph;
+    commits.append(replica, next.event - length, [length - 1]);
+    for (const { operation, parts } of merged.splice(0)) state.apply(operation, parts);
+  };
+
   for (;;) {
     const operations = readCommit(reader, source);
     if (operations === undefined) break;
-    commits.addToIndex(event, offset);
-    offset = frames.length - reader.remaining;
-    event = source.end;
+    if (merged.length >= MAX_MERGED) applyMerged();
+    commits.addToIndex(next.event, next.offset);
 
+    // A commit has at least one operation, so `last` is defined after this loop.
+    let last = merged.at(-1) as Merged;
     for (const operation of operations) {
       if (last && extend(last.operation, operation, mergesDeletions)) last.parts += 1;
       else merged.push((last = { operation, parts: 1 }));
     }
 
-    // Most commits of a text are plain keystrokes, which are recognized without decoding.
-    if (last?.operation.kind === TYPE) {
-      const typed = readKeystrokes(commits, frames, offset, event);
-      last.operation.value += typed;
-      last.parts += typed.length;
-      event += typed.length;
-      offset += reader.bytes(KEYSTROKE_BYTES * typed.length).length;
+    // A streak of keystrokes may follow, which extends the last operation.
+    const offset = (next.offset = frames.length - reader.remaining);
+    const event = (next.event = source.end);
+    const { kind, ranges } = last.operation;
+    if (kind === TYPE) last.operation.value += skipTyping(frames, next);
+    else if (kind === ERASE && mergesDeletions && ranges.length === 1) {
+      skipDeletions(frames, next, names, ranges[0] as EventRange);
     }
-    source.restart(event);
+    if (next.event > event) {
+      commits.addToIndex(event, offset, next.event - event);
+      last.parts += next.event - event;
+      reader.bytes(next.offset - offset);
+    }
+    source.restart(next.event);
   }
-  if (offset === 0) return 0;
+  if (next.offset === 0) return 0;
 
-  commits.append(replica, event - start, [start - 1]);
-  commits.keepFrames(frames.subarray(0, offset));
-  merged.forEach(({ operation, parts }) => void state.apply(operation, parts));
-  return offset;
+  // The frames can come last, because only a revert reads the log, and a run has none.
+  applyMerged();
+  commits.keepFrames(frames.subarray(0, next.offset));
+  return next.offset;
 }
 
 /** Decodes the next commit, if it belongs to the run. */
@@ -97,6 +109,7 @@ function readCommit(reader: ByteReader, source: OperationReader): Operation[] | 
   try {
     const frame = reader.integer();
     const bytesAfter = reader.remaining - Math.floor(frame / 4);
+    if (frame > 4 * MAX_COMMIT_BYTES) return undefined;
     // The header 0 says that the commit has no other parents and no new fields.
     if (frame % 4 !== CONTINUES || bytesAfter < 0 || reader.byte() !== 0) return undefined;
 
@@ -127,26 +140,4 @@ function extend(last: Mutable<Operation>, next: Operation, mergesDeletions: bool
   else if (start === range.end) range.end = end;
   else return false;
   return true;
-}
-
-/** Indexes the keystrokes from byte `from` on, the first of which is `event`. Returns their text. */
-function readKeystrokes(commits: Commits, frames: Uint8Array, from: number, event: number): string {
-  const codes: number[] = [];
-  for (let offset = from; isKeystroke(frames, offset); offset += KEYSTROKE_BYTES) {
-    commits.addToIndex(event + codes.length, offset);
-    codes.push(frames[offset + 5] as number);
-  }
-  return String.fromCharCode(...codes);
-}
-
-function isKeystroke(frames: Uint8Array, offset: number): boolean {
-  return (
-    offset + KEYSTROKE_BYTES <= frames.length &&
-    frames[offset] === 4 * (KEYSTROKE_BYTES - 1) + CONTINUES &&
-    frames[offset + 1] === 0 && // an empty header
-    frames[offset + 2] === TYPE &&
-    frames[offset + 3] === 2 && // its parent is the previous event
-    frames[offset + 4] === 1 && // one character
-    (frames[offset + 5] as number) < 0x80
-  );
 }

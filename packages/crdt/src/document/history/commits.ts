@@ -3,14 +3,11 @@
  *
  * A commit is stored and forwarded in its author's encoding. It is therefore applied atomically,
  * and two replicas can detect different commits under one id. It is decoded again only when part of
- * it is reverted. The log frames it as an update does when it omits the id, which the graph has, so
- * a run of one author's commits is received and sent by copying one slice.
+ * it is reverted. Its bytes are in commit-log.ts.
  *
  * The height of an event is the length of its longest path to the root of the event graph, like a
  * Lamport timestamp. It is the same on every replica, and exceeds the height of each causal
  * predecessor. Sorting by height, then by id, gives the total order of events.
- *
- * Cost: O(log commits) per lookup; 8 bytes of index per commit.
  */
 import { varintBytes } from '@ds/internal';
 import { ByteReader, ByteWriter } from '../../encoding/bytes.ts';
@@ -20,6 +17,7 @@ import { malformed } from '../../errors.ts';
 import { EventGraph, insert, isSame, type Version } from '../../text/event-graph.ts';
 import { Int32Vector } from '../../text/int32-vector.ts';
 import { type EventId, MAX_EVENTS, MAX_REPLICA, type VersionVector } from '../../text/update.ts';
+import { CommitLog } from './commit-log.ts';
 import { type Names, type Operation, OperationReader, type OperationWriter } from './operation.ts';
 
 /** The header of a commit, which precedes its operations. */
@@ -42,11 +40,6 @@ export interface Operations {
 /** The first byte of an update that starts with a {@link BaseSnapshot} instead of a commit. */
 export const BASE = 0;
 
-/**
- * Flag: the commit directly continues the previous one by the same author, so its id is omitted.
- */
-export const CONTINUES = 2;
-
 const scratch: ByteWriter = /* @__PURE__ */ new ByteWriter(128);
 
 /** The snapshot that replaces pruned events, framed as the start of an update. */
@@ -57,7 +50,7 @@ export interface BaseSnapshot {
   readonly total: number;
 }
 
-export class Commits {
+export class Commits extends CommitLog {
   readonly graph: EventGraph;
   /** Replaces the commits before index `first`. */
   base: BaseSnapshot | undefined;
@@ -70,21 +63,14 @@ export class Commits {
   omitted = 0;
   /** The height of the first event of each run in the graph. */
   readonly #heights: Int32Vector = new Int32Vector();
-  readonly #bytes: ByteWriter = new ByteWriter(0);
-  /** For each commit, its first event and its byte offset. */
-  readonly #starts: Int32Vector = new Int32Vector();
-  readonly #offsets: Int32Vector = new Int32Vector();
   readonly #fields: Map<number, string[]> = new Map();
 
   /** @param height the height of the first event, if the graph is not empty */
   constructor(graph: EventGraph = new EventGraph(), height?: number) {
+    super();
     this.graph = graph;
     this.names = graph;
     if (height !== undefined) this.#heights.push(height);
-  }
-
-  get length(): number {
-    return this.#starts.length;
   }
 
   /** Appends `count` events after `parents`. Returns the number of the first. */
@@ -121,20 +107,7 @@ export class Commits {
   keep(start: number, bytes: Uint8Array, { replica, sequence, fields }: CommitHead): void {
     this.learn(replica, fields);
     const body = bytes.subarray(varintBytes(replica) + varintBytes(sequence));
-    this.addToIndex(start, 0);
-    this.#bytes.integer(4 * body.length + CONTINUES);
-    this.#bytes.bytes(body);
-  }
-
-  /** Indexes a commit whose frame will start `offset` bytes after the present end of the log. */
-  addToIndex(start: number, offset: number): void {
-    this.#starts.push(start);
-    this.#offsets.push(this.#bytes.length + offset);
-  }
-
-  /** Stores the frames of the commits that were just indexed. */
-  keepFrames(frames: Uint8Array): void {
-    this.#bytes.bytes(frames);
+    this.beginFrame(start, body.length).bytes(body);
   }
 
   /** Encodes and stores a local commit whose first event is `start`. */
@@ -151,46 +124,20 @@ export class Commits {
     }
     if (fields.length > 0) writer.integer(fields.length);
     for (const field of fields) writeValue(writer, field);
-    this.addToIndex(start, 0);
-    this.#bytes.integer(4 * (writer.length + bytes.length) + CONTINUES);
-    this.#bytes.bytes(writer.view());
-    this.#bytes.bytes(bytes.view());
-  }
 
-  /** Returns the index of the commit that contains `event`. */
-  indexOf(event: number): number {
-    return this.#starts.lastAtMost(event);
-  }
-
-  startOf(index: number): number {
-    return this.#starts.at(index);
+    const body = this.beginFrame(start, writer.length + bytes.length);
+    body.bytes(writer.view());
+    body.bytes(bytes.view());
   }
 
   /** Returns the number of the first event after a commit. */
   endOf(index: number): number {
-    return index + 1 < this.length ? this.#starts.at(index + 1) : this.graph.length;
+    return index + 1 < this.length ? this.startOf(index + 1) : this.graph.length;
   }
 
   idOf(index: number): EventId {
     const start = this.startOf(index);
     return { replica: this.graph.replicaOf(start), sequence: this.graph.sequenceOf(start) };
-  }
-
-  /** Returns a view of the frames of the commits [`from`, `to`), valid until the next is stored. */
-  framesOf(from: number, to: number): Uint8Array {
-    const end = to < this.length ? this.#offsets.at(to) : this.#bytes.length;
-    return this.#bytes.view().subarray(this.#offsets.at(from), end);
-  }
-
-  /** Returns the first commit whose frame starts at least `bytes` after that of `index`. */
-  indexAfter(index: number, bytes: number): number {
-    return this.#offsets.lastAtMost(this.#offsets.at(index) + Math.ceil(bytes) - 1) + 1;
-  }
-
-  /** Returns a view of a commit without its id. */
-  bodyOf(index: number): Uint8Array {
-    const reader = new ByteReader(this.#bytes.view(), this.#offsets.at(index));
-    return reader.bytes(Math.floor(reader.integer() / 4));
   }
 
   /** Returns a copy of a commit in its author's encoding. */
