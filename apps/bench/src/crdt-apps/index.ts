@@ -1,7 +1,7 @@
 /**
  * Compares `Document` with Yjs and Loro in four ordinary applications (applications.ts), and on the
- * recorded writing of a paper (paper.ts). `--size` multiplies the applications' content, and
- * `--history` their number of edits. Times are process CPU.
+ * recorded writing of a paper and of a story (paper.ts). `--size` multiplies the applications'
+ * content, and `--history` their number of edits. Times are process CPU.
  */
 import type { Bench, Measure, Target } from '../bench.ts';
 
@@ -36,5 +36,7 @@ export const bench: Bench = {
     row('paper, warm open', 'ms'),
     row('paper, memory when opened', 'MB'),
     row('paper, join', 'kB', 'ours <= 220'),
+    row('story, first open', 'ms'),
+    row('story, warm open', 'ms'),
   ],
 };

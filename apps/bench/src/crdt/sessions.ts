@@ -107,9 +107,9 @@ export function textMeasurements<Document>(library: Library<Document>): Measurem
 /**
  * Replays the two-author trace, giving each author the history that each transaction depends on.
  */
-function write<Document>(
+export function write<Document>(
   { txns }: Session,
-  library: Library<Document>,
+  library: Pick<Library<Document>, 'open' | 'edit'>,
   apply: (document: Document, update: Uint8Array) => void,
 ): Uint8Array[] {
   const writers = [library.open(1), library.open(2)];
