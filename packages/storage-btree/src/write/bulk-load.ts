@@ -96,7 +96,7 @@ async function* untilAborted(
 
 /** A buffer of copied entries, applied to the tree together. */
 class Slice {
-  readonly #out = new ByteWriter(SLICE_BYTES + SLICE_BYTES / 8);
+  readonly #out: ByteWriter;
   /** The key offset and value offset of each entry, flattened. */
   readonly #starts: number[] = [];
   /** The last key of the previous slice, which the first key of this one must exceed. */
@@ -104,6 +104,8 @@ class Slice {
 
   constructor(before: Uint8Array | undefined) {
     this.#before = before;
+    // The first slice grows as needed, because a small load never fills it.
+    this.#out = new ByteWriter(before === undefined ? 4096 : SLICE_BYTES + SLICE_BYTES / 8);
   }
 
   get isEmpty(): boolean {

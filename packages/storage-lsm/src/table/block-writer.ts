@@ -13,7 +13,8 @@ import { checksumOf, type Extent } from './table-format.ts';
 const WRITE_BYTES = 256 * 1024;
 
 export class BlockWriter {
-  readonly #out = new ByteWriter(WRITE_BYTES + 8192);
+  /** A small table needs little. Five doublings give room for a chunk and its last block. */
+  readonly #out = new ByteWriter((WRITE_BYTES + 8192) / 32);
   #memory = inWords(this.#out.bytes);
   /** File offset of the start of `#out`. */
   #origin = 0;
