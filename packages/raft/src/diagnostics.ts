@@ -2,7 +2,7 @@
 import { type DiagnosticsChannel, diagnosticsChannel } from '@ds/internal';
 import type { NodeId } from '@ds/transport';
 import type { Configuration } from './configuration/configuration.ts';
-import type { RaftRole } from './node/node.ts';
+import type { RaftRole } from './interfaces/node.ts';
 
 /**
  * The message type of each diagnostics channel `ds:raft:NAME`. `node` is the id of the publishing

@@ -6,7 +6,6 @@ import {
   keyValueStore,
   MONOTONIC_CLOCK,
   object,
-  required,
   signal,
   TRANSPORT,
   type Validator,
@@ -15,7 +14,6 @@ import {
 import type { FileSystem } from '@ds/storage';
 import { checkNodeId, type NodeId } from '@ds/transport';
 import { isCount } from './counts.ts';
-import type { SessionTag } from './log/entry.ts';
 
 export const nodeId: Validator<NodeId> = validator(
   'a node id (a string of 1 to 128 bytes)',
@@ -51,12 +49,6 @@ export const count: Validator<number> = validator(
   isCount,
   'number',
 );
-
-export const TAG: Fields<SessionTag> = {
-  session: required(count),
-  sequence: required(count),
-  acknowledged: required(count),
-};
 
 /** Options of every call that waits. */
 export const WAIT: Fields<{ readonly signal?: AbortSignal | undefined }> = { signal };

@@ -12,7 +12,7 @@ import { orAborted, type Waiters } from '@ds/internal';
 import type { NodeId } from '@ds/transport';
 import type { Resignation } from '../driver/requests/member-change.ts';
 import type { RaftError } from '../errors.ts';
-import type { ProposeOptions, ReadOptions } from '../node/node.ts';
+import type { ProposeOptions, ReadOptions } from '../interfaces/node.ts';
 import { RaftNodeHandle } from '../node/open-node.ts';
 import type { Checked, PeerRequest, Report } from '../peers/peer-protocol.ts';
 import { within } from '../peers/peers.ts';

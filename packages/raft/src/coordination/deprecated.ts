@@ -1,6 +1,6 @@
 /** Names that earlier releases exported from `@ds/raft/coordination`. */
 import type { Clock } from '@ds/clock';
-import type { RaftNode } from '../node/node.ts';
+import type { RaftNode } from '../interfaces/node.ts';
 import { INTERVAL_MS, leaseClockOf, LeaseClock as RunningClock } from './lease-clock.ts';
 import { MAX_ADVANCE_MS } from './lease-table.ts';
 import { type CoordinationResult, decodeResult } from './results.ts';

@@ -9,7 +9,7 @@
 import type { Clock, Timer } from '@ds/clock';
 import type { Unsubscribe } from '@ds/transport';
 import { RaftError } from '../errors.ts';
-import type { RaftNode } from '../node/node.ts';
+import type { RaftNode } from '../interfaces/node.ts';
 import { encodeCommand } from './commands.ts';
 
 export interface LeaseClockOptions {

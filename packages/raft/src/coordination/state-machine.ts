@@ -34,14 +34,14 @@ import type { KeyValueStore, Transaction, WithTypedView } from '@ds/storage';
 import { Listeners, type Unsubscribe } from '@ds/transport';
 import type { Configuration } from '../configuration/configuration.ts';
 import { decodeConfiguration } from '../configuration/configuration-codec.ts';
+import type { RaftNode } from '../interfaces/node.ts';
+import type { ApplyResult } from '../interfaces/state-machine.ts';
 import type { CommittedEntry } from '../log/entry.ts';
-import type { RaftNode } from '../node/node.ts';
 import {
   KeyValueMachine,
   type KvStateMachine,
   type KvStateMachineSnapshot,
 } from '../state-machine/kv-state-machine.ts';
-import type { ApplyResult } from '../state-machine/state-machine.ts';
 import type { WriteSet } from '../state-machine/write-set.ts';
 import { store as storeKind } from '../validators.ts';
 import {

@@ -26,9 +26,10 @@ import {
   openCoordinationMachine,
 } from '../coordination/state-machine.ts';
 import { RaftError } from '../errors.ts';
+import type { RaftNode, RaftStatus } from '../interfaces/node.ts';
+import type { StateMachine } from '../interfaces/state-machine.ts';
 import { createRaftKv } from '../kv/raft-kv.ts';
 import { MAX_SEGMENT_BYTES, MIN_SEGMENT_BYTES } from '../log/open-log.ts';
-import type { RaftNode, RaftStatus } from '../node/node.ts';
 import { openNodeHandle, RaftNodeHandle } from '../node/open-node.ts';
 import {
   type OpenReplicaOptions,
@@ -37,7 +38,6 @@ import {
   type StoreLocation,
 } from '../server/replica.ts';
 import { SharedLogUsers } from '../shared-log/shared-log-users.ts';
-import type { StateMachine } from '../state-machine/state-machine.ts';
 import { clock as clockKind, fileSystem, nodeId, transport } from '../validators.ts';
 import { NodeHeartbeats } from './node-heartbeats.ts';
 import { replayLog } from './replay-log.ts';

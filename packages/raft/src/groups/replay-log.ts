@@ -8,9 +8,9 @@
 import { type Clock, sleep } from '@ds/clock';
 import { type KeyValueStore, type Snapshot, WriteSet } from '@ds/storage';
 import { RaftError } from '../errors.ts';
+import type { StateMachine } from '../interfaces/state-machine.ts';
 import type { LogEntry } from '../log/entry.ts';
 import type { RaftLog } from '../log/raft-log.ts';
-import type { StateMachine } from '../state-machine/state-machine.ts';
 
 /** A copy of a state machine that has applied the whole log. */
 export interface ReplayedMachine<Machine> {

@@ -1,7 +1,7 @@
 /** A member's part in a backup; backup/take-backup.ts explains the protocol. */
 import type { Clock } from '@ds/clock';
 import type { Transport } from '@ds/transport';
-import type { RaftNode } from '../node/node.ts';
+import type { RaftNode } from '../interfaces/node.ts';
 import type { BackupReady } from '../peers/peer-protocol.ts';
 import type { Peers } from '../peers/peers.ts';
 import type { SourceParts } from '../peers/snapshot-source.ts';

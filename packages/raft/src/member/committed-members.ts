@@ -7,7 +7,7 @@
  */
 import { type Clock, deadline } from '@ds/clock';
 import type { NodeId, Transport } from '@ds/transport';
-import type { RaftStatus } from '../node/node.ts';
+import type { RaftStatus } from '../interfaces/node.ts';
 import { RaftNodeHandle } from '../node/open-node.ts';
 import type { Peers } from '../peers/peers.ts';
 

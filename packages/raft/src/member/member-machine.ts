@@ -28,9 +28,10 @@ import {
   type Pause,
 } from '../apply/index.ts';
 import { RaftError } from '../errors.ts';
+import type { RaftNode } from '../interfaces/node.ts';
+import type { ApplyResult } from '../interfaces/state-machine.ts';
 import type { CommittedEntry, SessionTag } from '../log/entry.ts';
 import type { RaftLog } from '../log/raft-log.ts';
-import type { RaftNode } from '../node/node.ts';
 import { refusalFrom } from '../refusal.ts';
 import {
   decodeEffect,
@@ -43,7 +44,6 @@ import {
 } from '../state-machine/effect.ts';
 import { KeyValueMachine, type KvStateMachineOptions } from '../state-machine/kv-state-machine.ts';
 import { Lineage } from '../state-machine/lineage.ts';
-import type { ApplyResult } from '../state-machine/state-machine.ts';
 import { encodePosition, POSITION_KEY } from '../state-machine/store-keys.ts';
 import { ownCopy, type WriteSet } from '../state-machine/write-set.ts';
 

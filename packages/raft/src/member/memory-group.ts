@@ -4,8 +4,8 @@ import { argument, arrayOf, callable, checkOptions, name, oneOf, required } from
 import { MemoryFileSystem } from '@ds/storage/memory';
 import { MemoryNetwork } from '@ds/transport/memory';
 import { RaftError } from '../errors.ts';
+import type { WaitOptions } from '../interfaces/node.ts';
 import { findLeader } from '../node/memory-cluster.ts';
-import type { WaitOptions } from '../node/node.ts';
 import { clock as clockKind, nodeId } from '../validators.ts';
 import type { ObjectChange } from './changes.ts';
 import type {

@@ -4,7 +4,7 @@
  * once all of their requests have ended. So an abandoned query outlives the others by at most a tick.
  */
 import { InFlightMap } from '@ds/internal';
-import type { ReadOptions } from '../node/node.ts';
+import type { ReadOptions } from '../interfaces/node.ts';
 
 interface SharedSignal {
   readonly controller: AbortController;

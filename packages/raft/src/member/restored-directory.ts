@@ -3,7 +3,7 @@ import type { FileSystem } from '@ds/storage';
 import type { NodeId } from '@ds/transport';
 import { type Configuration, memberInfo } from '../configuration/configuration.ts';
 import { RaftError } from '../errors.ts';
-import type { RaftNodeOptions } from '../node/node.ts';
+import type { RaftNodeOptions } from '../interfaces/node.ts';
 import { namesIn } from './markers.ts';
 
 /** An empty file that a restore creates first and removes last. */

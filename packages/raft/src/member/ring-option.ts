@@ -2,10 +2,10 @@
 import type { Clock } from '@ds/clock';
 import { type Validator, validator } from '@ds/internal';
 import type { NodeId } from '@ds/transport';
+import type { Ring } from '../interfaces/ring.ts';
 import type { RaftNodeHandle } from '../node/open-node.ts';
 import type { Report } from '../peers/peer-protocol.ts';
 import type { Peers } from '../peers/peers.ts';
-import type { Ring } from '../ring/open-ring.ts';
 import type { CommittedMembers } from './committed-members.ts';
 import type { RemovedDisks } from './removed-disks.ts';
 

@@ -19,9 +19,15 @@ import {
 } from '@ds/internal';
 import type { MemberChange } from '../configuration/configuration.ts';
 import { isCount } from '../counts.ts';
+import type { ProposeOptions, ReadOptions } from '../interfaces/node.ts';
 import type { SessionTag } from '../log/entry.ts';
-import { address, nodeId, TAG, WAIT } from '../validators.ts';
-import type { ProposeOptions, ReadOptions } from './node.ts';
+import { address, count, nodeId, WAIT } from '../validators.ts';
+
+const TAG: Fields<SessionTag> = {
+  session: required(count),
+  sequence: required(count),
+  acknowledged: required(count),
+};
 
 const NO_OPTIONS: ProposeOptions = {};
 const PROPOSE: Readonly<Record<string, true>> = { tag: true, signal: true };

@@ -2,8 +2,8 @@
 import type { Clock } from '@ds/clock';
 import { concat } from '@ds/internal';
 import type { NodeId } from '@ds/transport';
+import type { MachineSnapshot, StateMachine } from '../interfaces/state-machine.ts';
 import type { RaftNodeHandle } from '../node/open-node.ts';
-import type { MachineSnapshot, StateMachine } from '../state-machine/state-machine.ts';
 import type { PeerResponse, SnapshotRequest } from './peer-protocol.ts';
 
 export interface SourceParts {

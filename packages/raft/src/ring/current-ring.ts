@@ -21,7 +21,7 @@ import { type Clock, sleep } from '@ds/clock';
 import { HashRing } from '@ds/hashring';
 import { latestView } from '@ds/internal';
 import type { NodeId } from '@ds/transport';
-import type { RaftNode } from '../node/node.ts';
+import type { RaftNode } from '../interfaces/node.ts';
 
 /**
  * The committed state from which a ring follows.

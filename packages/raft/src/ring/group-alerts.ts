@@ -3,8 +3,8 @@
  * for that, because a leader without the option `ring` reports nothing.
  */
 import type { NodeId } from '@ds/transport';
+import type { RaftStatus } from '../interfaces/node.ts';
 import type { FollowerParts } from '../member/ring-option.ts';
-import type { RaftStatus } from '../node/node.ts';
 import { RaftNodeHandle } from '../node/open-node.ts';
 import { REFRESH_MS } from './current-ring.ts';
 import type { GroupChanges } from './group-changes.ts';

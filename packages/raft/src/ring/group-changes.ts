@@ -12,7 +12,7 @@ import { type Clock, deadline } from '@ds/clock';
 import type { NodeId } from '@ds/transport';
 import type { MemberChange } from '../configuration/configuration.ts';
 import { messageOf } from '../errors.ts';
-import type { RaftStatus } from '../node/node.ts';
+import type { RaftStatus } from '../interfaces/node.ts';
 import type { RaftNodeHandle } from '../node/open-node.ts';
 import { nextChange } from './next-change.ts';
 import type { RosterState } from './roster.ts';

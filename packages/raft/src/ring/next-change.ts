@@ -1,7 +1,7 @@
 /** Decides how a group that follows a ring changes next. It is a pure function of the two. */
 import type { NodeId } from '@ds/transport';
 import { type MemberChange, memberInfo } from '../configuration/configuration.ts';
-import type { RaftStatus } from '../node/node.ts';
+import type { RaftStatus } from '../interfaces/node.ts';
 import type { Roster } from './current-ring.ts';
 
 /** Further nodes are learners: more voters would slow commits down, and add little safety. */

@@ -7,9 +7,9 @@
 import { type Clock, deadline, sleep } from '@ds/clock';
 import type { NodeId } from '@ds/transport';
 import { RaftError } from '../errors.ts';
+import type { RaftStatus } from '../interfaces/node.ts';
 import type { RaftMember } from '../member/member.ts';
 import type { RingParts } from '../member/ring-option.ts';
-import type { RaftStatus } from '../node/node.ts';
 import { REFRESH_MS } from './current-ring.ts';
 import type { RosterCommand } from './roster.ts';
 

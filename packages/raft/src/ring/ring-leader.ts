@@ -17,8 +17,8 @@
 import { orAborted } from '@ds/internal';
 import type { NodeId } from '@ds/transport';
 import { messageOf, RaftError } from '../errors.ts';
+import type { RaftStatus } from '../interfaces/node.ts';
 import type { RingParts } from '../member/ring-option.ts';
-import type { RaftStatus } from '../node/node.ts';
 import { RaftNodeHandle } from '../node/open-node.ts';
 import type { Removal } from '../peers/peer-protocol.ts';
 import type { FollowingGroup } from './following-group.ts';

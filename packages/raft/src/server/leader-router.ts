@@ -13,7 +13,7 @@ import type { Clock, Timer } from '@ds/clock';
 import { callable, checkOptions, type Fields, object, required } from '@ds/internal';
 import { type NodeId, TransportError } from '@ds/transport';
 import { RaftError } from '../errors.ts';
-import type { RaftNode } from '../node/node.ts';
+import type { RaftNode } from '../interfaces/node.ts';
 import { clock } from '../validators.ts';
 
 const RETRY_MS = 20;

@@ -19,7 +19,7 @@ import {
 import { type NodeId, type Transport, TransportError } from '@ds/transport';
 import type { Configuration, MemberChange } from '../configuration/configuration.ts';
 import { RaftError } from '../errors.ts';
-import type { RaftNode, WaitOptions } from '../node/node.ts';
+import type { RaftNode, WaitOptions } from '../interfaces/node.ts';
 import { checkedChanges } from '../node/validate.ts';
 import { clock, transport, WAIT } from '../validators.ts';
 

@@ -24,13 +24,13 @@ import {
   type ForceNewClusterResult,
   forceNewCluster,
 } from '../driver/identity/force-new-cluster.ts';
+import type { RaftNode, RaftNodeOptions } from '../interfaces/node.ts';
+import type { StateMachine } from '../interfaces/state-machine.ts';
 import { openRaftLog } from '../log/open-log.ts';
 import type { RaftLog } from '../log/raft-log.ts';
-import type { RaftNode, RaftNodeOptions } from '../node/node.ts';
 import { openRaftNode } from '../node/open-node.ts';
 import { SharedLog } from '../shared-log/shared-log.ts';
 import { openKvStateMachine } from '../state-machine/kv-state-machine.ts';
-import type { StateMachine } from '../state-machine/state-machine.ts';
 import { fileSystem, nodeId, store as storeKind } from '../validators.ts';
 
 /** Where data is stored. */

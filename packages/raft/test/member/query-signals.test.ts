@@ -1,7 +1,7 @@
 import { orAborted } from '@ds/internal';
 import { expect, it, vi } from 'vitest';
+import type { ReadOptions } from '../../src/interfaces/node.ts';
 import { QuerySignals } from '../../src/member/query-signals.ts';
-import type { ReadOptions } from '../../src/node/node.ts';
 import { settled } from './machine.ts';
 
 it('a query that is answered in time needs no signal of its own', async () => {

@@ -3,7 +3,7 @@ import { sleep } from '@ds/clock';
 import { ManualClock } from '@ds/clock/memory';
 import { missedViews } from '@ds/internal';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import type { RaftStatus } from '../../src/node/node.ts';
+import type { RaftStatus } from '../../src/interfaces/node.ts';
 import { CurrentRing, type Roster } from '../../src/ring/current-ring.ts';
 
 const NEVER_MS = 1e9;

@@ -28,13 +28,13 @@ const add = (state: { ids: string[] }, id: string) => state.ids.push(id);
 export class OperatorWorld {
   readonly world: World;
   readonly random: () => number;
-  readonly hosts = new Map<string, Host>();
+  readonly hosts: Map<string, Host> = new Map();
   /** The hosts that the operator counts as the ring. Their calls must succeed. */
-  readonly healthy = new Set<string>();
+  readonly healthy: Set<string> = new Set();
   /** The hosts that the supervisor keeps running. */
-  readonly supervised = new Set<string>();
+  readonly supervised: Set<string> = new Set();
   /** The acknowledged commands, by their position in the state. */
-  readonly ledger = new Map<number, string>();
+  readonly ledger: Map<number, string> = new Map();
   readonly alerts: string[] = [];
   /** The option `members` of every host. */
   founders: readonly string[] = [];
@@ -89,7 +89,7 @@ export class OperatorWorld {
   }
 
   /** Gives a host empty directories. */
-  provision(id: string, { isFounder = false } = {}): void {
+  provision(id: string, { isFounder = false }: { isFounder?: boolean } = {}): void {
     const [ringDirectory, groupDirectory] = [this.newName(), this.newName()];
     const founds = { foundsRing: isFounder, foundsGroup: isFounder };
     this.hosts.set(id, { ringDirectory, groupDirectory, ...founds });
@@ -141,7 +141,13 @@ export class OperatorWorld {
 
   callOn(
     id: string,
-    kind = drawOne(this.random, ['propose', 'propose', 'query', 'readIndex', 'ready'] as const),
+    kind: 'propose' | 'query' | 'readIndex' | 'ready' = drawOne(this.random, [
+      'propose',
+      'propose',
+      'query',
+      'readIndex',
+      'ready',
+    ] as const),
   ): void {
     const { ring, group, pending } = this.on(id);
     const name = `${kind} ${this.newName()} on ${id}`;

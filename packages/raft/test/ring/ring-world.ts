@@ -1,6 +1,7 @@
 import { World } from '@ds/sim';
 import { onTestFinished } from 'vitest';
-import { openRing, type Ring, type RingOptions } from '../../src/ring/open-ring.ts';
+import type { Ring } from '../../src/interfaces/ring.ts';
+import { openRing, type RingOptions } from '../../src/ring/open-ring.ts';
 
 interface RingWorld {
   readonly world: World;

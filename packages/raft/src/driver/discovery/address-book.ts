@@ -8,7 +8,7 @@
  */
 import type { NodeId } from '@ds/transport';
 import { type Configuration, memberInfo, membersOf } from '../../configuration/configuration.ts';
-import type { RaftTransport } from '../../node/node.ts';
+import type { RaftTransport } from '../../interfaces/node.ts';
 import { DialledPeers, type DiallingGroup } from './dialled-peers.ts';
 
 export interface AddressBookOptions {

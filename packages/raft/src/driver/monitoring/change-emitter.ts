@@ -5,7 +5,7 @@ import { Listeners, type Unsubscribe } from '@ds/transport';
 import type { Configuration } from '../../configuration/configuration.ts';
 import type { RaftCore } from '../../core/core.ts';
 import { diagnostics } from '../../diagnostics.ts';
-import type { RaftRole, RaftStatus } from '../../node/node.ts';
+import type { RaftRole, RaftStatus } from '../../interfaces/node.ts';
 
 interface Seen {
   readonly role: RaftRole;

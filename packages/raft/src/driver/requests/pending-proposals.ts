@@ -10,9 +10,9 @@
 import { offAbort, onAbort } from '@ds/internal';
 import type { Proposal, Proposed } from '../../core/events.ts';
 import { RaftError } from '../../errors.ts';
+import type { ApplyResult } from '../../interfaces/state-machine.ts';
 import type { LogEntry } from '../../log/entry.ts';
 import { refusalFields } from '../../refusal.ts';
-import type { ApplyResult } from '../../state-machine/state-machine.ts';
 
 export interface PendingProposal extends Proposal {
   resolve(result: Uint8Array): void;

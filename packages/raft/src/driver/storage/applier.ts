@@ -9,10 +9,10 @@
 import { sleep } from '@ds/clock';
 import type { Apply, RaftEvent } from '../../core/events.ts';
 import { diagnostics } from '../../diagnostics.ts';
+import type { ApplyResult, StateMachine } from '../../interfaces/state-machine.ts';
 import type { LogEntry } from '../../log/entry.ts';
 import type { LogPosition } from '../../log/raft-log.ts';
-import type { ResolvedOptions } from '../../node/options.ts';
-import type { ApplyResult, StateMachine } from '../../state-machine/state-machine.ts';
+import type { ResolvedOptions } from '../options.ts';
 import type { DiskFullRetry } from './disk-full.ts';
 import { recoverMachine } from './recovery.ts';
 

@@ -13,8 +13,8 @@ import type { Clock } from '@ds/clock';
 import { auxiliary, type Channel, type NodeId } from '@ds/transport';
 import { majority } from '../../configuration/quorum.ts';
 import type { RaftCore } from '../../core/core.ts';
-import type { ResolvedOptions } from '../../node/options.ts';
 import type { OperatorAlerts } from '../monitoring/alerts.ts';
+import type { ResolvedOptions } from '../options.ts';
 
 export interface LowSpaceOptions {
   readonly options: Pick<ResolvedOptions, 'self' | 'log' | 'machine' | 'transport' | 'channelName'>;

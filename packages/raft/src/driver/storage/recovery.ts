@@ -22,9 +22,9 @@ import {
 } from '../../configuration/configuration.ts';
 import { LogView } from '../../core/log-view.ts';
 import { RaftError } from '../../errors.ts';
+import type { StateMachine } from '../../interfaces/state-machine.ts';
 import type { RaftLog } from '../../log/raft-log.ts';
-import type { ResolvedOptions } from '../../node/options.ts';
-import type { StateMachine } from '../../state-machine/state-machine.ts';
+import type { ResolvedOptions } from '../options.ts';
 
 /**
  * Gives a new log its disk id, durably because other members will record it. A founder that

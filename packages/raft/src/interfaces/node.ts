@@ -6,7 +6,7 @@ import type { Configuration, MemberChange } from '../configuration/configuration
 import type { CoreStatus } from '../core/core-status.ts';
 import type { SessionTag } from '../log/entry.ts';
 import type { RaftLog } from '../log/raft-log.ts';
-import type { StateMachine } from '../state-machine/state-machine.ts';
+import type { StateMachine } from './state-machine.ts';
 
 /**
  * Options of {@link openRaftNode}. In the size limits, an entry counts its command plus 48 bytes.

@@ -19,11 +19,11 @@ import { MAX_MEMBERS } from '../configuration/configuration.ts';
 import { MAX_CONFIGURATION_BYTES } from '../configuration/configuration-codec.ts';
 import { MESSAGE_OVERHEAD_BYTES } from '../core/message.ts';
 import { MAX_COUNT } from '../counts.ts';
+import type { RaftNodeOptions } from '../interfaces/node.ts';
+import type { StateMachine } from '../interfaces/state-machine.ts';
 import { ENTRY_OVERHEAD_BYTES } from '../log/entry.ts';
 import type { RaftLog } from '../log/raft-log.ts';
-import type { StateMachine } from '../state-machine/state-machine.ts';
 import { address, clock as clockKind, nodeId, transport } from '../validators.ts';
-import type { RaftNodeOptions } from './node.ts';
 
 type CurrentOptions = Omit<RaftNodeOptions, 'foundAlone' | 'channelName'>;
 

@@ -10,11 +10,11 @@
  */
 import type { Timer } from '@ds/clock';
 import { isResourceExhausted } from '@ds/storage';
-import type { RaftCore } from '../core/core.ts';
-import type { RaftEvent } from '../core/events.ts';
-import { diagnostics } from '../diagnostics.ts';
-import { entryBytes, type LogEntry } from '../log/entry.ts';
-import type { ResolvedOptions } from '../node/options.ts';
+import type { RaftCore } from '../../core/core.ts';
+import type { RaftEvent } from '../../core/events.ts';
+import { diagnostics } from '../../diagnostics.ts';
+import { entryBytes, type LogEntry } from '../../log/entry.ts';
+import type { ResolvedOptions } from '../options.ts';
 
 export interface CompactionOptions {
   readonly options: ResolvedOptions;

@@ -7,8 +7,8 @@
  */
 import { isResourceExhausted } from '@ds/storage';
 import type { NodeId } from '@ds/transport';
-import type { RaftMessage, SnapshotMessage } from '../core/message.ts';
-import type { LogBase, LogPosition, RaftLog, SnapshotStage } from '../log/raft-log.ts';
+import type { RaftMessage, SnapshotMessage } from '../../core/message.ts';
+import type { LogBase, LogPosition, RaftLog, SnapshotStage } from '../../log/raft-log.ts';
 
 export interface SnapshotReceiverOptions {
   readonly log: RaftLog;

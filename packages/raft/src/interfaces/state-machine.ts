@@ -6,7 +6,7 @@
  */
 import type { Clock } from '@ds/clock';
 import type { CommittedEntry } from '../log/entry.ts';
-import type { RaftNode } from '../node/node.ts';
+import type { RaftNode } from './node.ts';
 
 /** The outcome of applying one entry, identical on every member. */
 export type ApplyResult =

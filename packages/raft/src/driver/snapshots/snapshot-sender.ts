@@ -18,12 +18,12 @@
  */
 import type { Timer } from '@ds/clock';
 import type { NodeId } from '@ds/transport';
-import type { Configuration } from '../configuration/configuration.ts';
-import { MAX_CONFIGURATION_BYTES } from '../configuration/configuration-codec.ts';
-import type { RaftEvent } from '../core/events.ts';
-import type { RaftMessage } from '../core/message.ts';
-import type { ResolvedOptions } from '../node/options.ts';
-import type { MachineSnapshot } from '../state-machine/state-machine.ts';
+import type { Configuration } from '../../configuration/configuration.ts';
+import { MAX_CONFIGURATION_BYTES } from '../../configuration/configuration-codec.ts';
+import type { RaftEvent } from '../../core/events.ts';
+import type { RaftMessage } from '../../core/message.ts';
+import type { MachineSnapshot } from '../../interfaces/state-machine.ts';
+import type { ResolvedOptions } from '../options.ts';
 
 interface Chunk {
   readonly offset: number;
