@@ -85,7 +85,7 @@ export function sectionsOf(
   ];
   const packages = [
     take('All packages', ['README.md', 'packages/README.md']),
-    ...foldersIn('packages').map((folder) => {
+    ...inListedOrder(foldersIn('packages'), pages).map((folder) => {
       const { title, items } = take(nameOf(folder), under(folder));
       const main = entries.find((entry) => entry.folder === folder);
       const reference = main ? [{ title: 'API reference', url: main.url }] : [];
@@ -94,14 +94,15 @@ export function sectionsOf(
     ...foldersIn('apps').map((folder) => take(`Demo: ${posix.basename(folder)}`, under(folder))),
   ];
   const upgrading = take('Upgrading', ['UPGRADING.md', ...under('docs/upgrading').toReversed()]);
+  const clusterTutorial = take('Cluster tutorial', under('docs/tutorial'));
   const learn = [
     take('Start', [HOME, 'docs/install.md', 'docs/glossary.md']),
     take('Tutorial', ['docs/compose.md']),
-    take('Cluster tutorial', under('docs/tutorial')),
     take('Concepts', under('docs/concepts')),
     take('Choosing', matching(/^docs\/choosing-/)),
     take('Recipes', under('docs/recipes')),
     take('Guides', [...left.keys()]),
+    clusterTutorial,
     upgrading,
   ];
   const reference = [
@@ -124,6 +125,13 @@ export function sectionsOf(
     ...section('Reference', reference),
     ...section('Contributors', contributors),
   ];
+}
+
+/** The packages' folders as packages/README.md lists them, which puts the nine first. */
+function inListedOrder(folders: readonly string[], pages: readonly MarkdownPage[]): string[] {
+  const text = pages.find(({ file }) => file === 'packages/README.md')?.text ?? '';
+  const rank = (folder: string): number => text.indexOf(`](${posix.basename(folder)})`);
+  return folders.toSorted((a, b) => rank(a) - rank(b));
 }
 
 /** A folder's README, then the pages in the order in which it lists them, then the rest. */
