@@ -47,6 +47,12 @@ const PROBATION = 1;
 const PROTECTED = 2;
 
 const FIRST_WINDOW = 0.02;
+/**
+ * The share of the capacity by which the window may exceed its target if entries have weights. A
+ * heavy entry then displaces rejected entries of the window, instead of entries of the main region,
+ * and a light one pushes no entry into the main region without admission.
+ */
+const WEIGHTED_SLACK = 0.03;
 const PROTECTED_SHARE = 0.4;
 const MARGIN = 0.15;
 /** Entries by which the late return of a rejected key shrinks the window. */
@@ -119,6 +125,8 @@ export class Adaptive<K> extends Policy<K> {
   #capacity = 1;
   /** Target size of the window, in fractional entries. */
   #window = FIRST_WINDOW;
+  /** Entries by which the window may exceed its target. */
+  #slack = 0;
   #requests = 0;
   #agingPeriod = AGING_PERIOD;
 
@@ -220,7 +228,8 @@ export class Adaptive<K> extends Policy<K> {
     this.#hashes[slot] = hash;
     this.#states[slot] = this.#firstState(hash);
     this.#countRequests(1);
-    while (this.#lists.sizes[WINDOW]! > Math.max(1, this.#window)) this.#toProbation(WINDOW);
+    const most = Math.max(1, this.#window) + this.#slack;
+    while (this.#lists.sizes[WINDOW]! > most) this.#toProbation(WINDOW);
   }
 
   /** Writes the mark of an evicted entry. */
@@ -327,6 +336,7 @@ export class Adaptive<K> extends Policy<K> {
     if (capacity === this.#capacity) return;
     this.#window *= capacity / this.#capacity;
     this.#capacity = capacity;
+    if (this.#context.isWeighted) this.#slack = Math.ceil(WEIGHTED_SLACK * capacity);
     this.#lru.resize(capacity);
     this.#tickLength = Math.max(1, (MARGIN * capacity) / MARGIN_TICKS);
     this.#agingPeriod = Math.max(

@@ -41,6 +41,8 @@ export interface PolicyContext {
   capacity(): number;
   /** A 32-bit hash of the whole key that was just looked up. */
   hashOf(key: unknown): number;
+  /** Whether entries have weights, so that an insert may evict none or several. */
+  readonly isWeighted?: boolean;
   /** Returns a number in [0, 1). */
   readonly random: () => number;
 }

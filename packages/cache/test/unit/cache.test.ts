@@ -1,5 +1,7 @@
 import { setImmediate } from 'node:timers/promises';
+import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { POLICY_NAMES } from '../../src/eviction/create.ts';
 import { Cache } from '../../src/index.ts';
 import { Tags } from '../../src/tags.ts';
 import { busyClock, create } from './small-cache.ts';
@@ -166,6 +168,18 @@ describe('an entry', () => {
     expect(cache.status().weight).toBe(2);
     expect(() => cache.set('e', Number.NaN)).toThrow('finite number of at least 0, got NaN');
     expect(() => cache.set('e', -1)).toThrow(RangeError);
+  });
+
+  it.each(POLICY_NAMES)('is stored under %s whenever it fits, also if it grows', (policy) => {
+    const writes = fc.array(fc.tuple(fc.nat(30), fc.nat(100)), { minLength: 100, maxLength: 300 });
+    const isStored = fc.property(writes, (all) => {
+      const cache = new Cache<number, number>({ maxWeight: 10, weigh: (n) => n / 10, policy });
+      return all.every(
+        ([key, value]) =>
+          cache.set(key, value) && cache.get(key) === value && cache.status().weight <= 10,
+      );
+    });
+    fc.assert(isStored, { numRuns: 20 });
   });
 
   it('is removed if its new value cannot be weighed', async () => {
