@@ -41,7 +41,7 @@ export interface ClusterRun {
 }
 
 export interface ClusterRunOptions {
-  /** @default a `ClusterCache` */
+  /** Plants a bug in each node's clock. */
   readonly wrapClock?: ((clock: Clock) => Clock) | undefined;
   /** Forces suspends or view changes in every run. */
   readonly always?: 'sleeps' | 'changes' | undefined;

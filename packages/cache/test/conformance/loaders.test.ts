@@ -131,6 +131,59 @@ describe('ClusterCache', () => {
     expect(owner.get('key')).toBe(cached);
   });
 
+  it('a slow key keeps its extension across expiries, until a load is quick', async () => {
+    const { clock, a, owner, fetchFor, taking } = await startCluster(() => ({ ttlMs: 5_000 }));
+    const cached = [];
+    for (const ms of [1_000, 1_000, 1_000, 1_000, 20, 1_000]) {
+      await fetchFor(250, a, (_, { signal }) => sleep(clock, 10, signal).then(taking(ms, 'whole')));
+      await clock.run(2_000);
+      cached.push(owner.get('key') !== undefined);
+      await clock.run(5_000);
+    }
+    expect(cached).toEqual([false, true, true, true, true, false]);
+  });
+
+  it('an extended load is discarded if a stall lets its own timer fire first', async () => {
+    const { clock, a, owner, fetchFor } = await startCluster(() => ({ loadTimeoutMs: 200 }));
+    const partial: Loader<string, string> = (_, { signal }) =>
+      Promise.allSettled([sleep(clock, 1e9, signal)]).then(() => 'part');
+    await fetchFor(110, owner, partial);
+    await clock.run(10);
+
+    const extended = owner.fetch('key', partial).catch((error) => error.code);
+    await clock.run(10);
+    clock.advance(300);
+    await clock.run(100);
+    expect(await extended).toBe('CACHE_LOAD_TIMEOUT');
+    expect(await fetchFor(100, a, () => 'whole')).toBe('whole');
+  });
+
+  it.each([
+    ['has cancelled', 250],
+    ['has timed out', 31_000],
+  ])('close aborts an extended load whose caller %s', async (_, waitMs) => {
+    const { clock, a, fetchFor } = await startCluster();
+    const signals: AbortSignal[] = [];
+    for (let run = 0; run < 2; run += 1) {
+      await fetchFor(waitMs, a, (_, { signal }) => {
+        signals.push(signal);
+        return Promise.allSettled([sleep(clock, 1e9, signal)]).then(() => 'part');
+      });
+      await clock.run(10);
+    }
+    expect(signals[1]!.aborted).toBe(false);
+    await Promise.all([a.close(), clock.run(10)]);
+    expect(signals[1]!.reason).toMatchObject({ code: 'CACHE_CLOSED' });
+  });
+
+  it('a caller that waits during close still gets its value', async () => {
+    const { clock, a } = await startCluster();
+    const value = a.fetch('key', (_, { signal }) => sleep(clock, 500, signal).then(() => 'whole'));
+    await clock.run(100);
+    await Promise.all([a.close(), clock.run(1_000)]);
+    expect(await value).toBe('whole');
+  });
+
   it('an extended load that has ended is not aborted later', async () => {
     const { a, fetchFor, taking } = await startCluster(() => ({ loadTimeoutMs: 300 }));
     const signals: AbortSignal[] = [];
