@@ -148,8 +148,11 @@ module.exports = { ...require('./base.cjs'), distDir, generateBuildId: () => 'co
   }
 
   await both('buildCleanly');
+  // The dynamic page shows the data that the build fetched, and does not ask the origin again.
+  content.terms = 'changed since the build';
   await both('start');
-  await expectPages('the build', content);
+  await expectPages('the build', { ...content, terms: 'first' });
+  content.terms = 'first';
 
   content.price = '11';
   await both('revalidate');

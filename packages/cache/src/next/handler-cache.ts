@@ -17,7 +17,7 @@ interface HandlerSupport {
 }
 
 export type HandlerCache = HandlerSupport &
-  Pick<TieredCache<unknown>, 'getShared' | 'fetch' | 'set' | 'deleteTag'>;
+  Pick<TieredCache<unknown>, 'getShared' | 'fetch' | 'set' | 'delete' | 'deleteTag'>;
 
 /** Reads a recorded time, or 0. The 0 is stored too, so that the next read stays in memory. */
 export function readTimeMs(cache: HandlerCache, key: string): Promise<number> {

@@ -20,6 +20,8 @@ export interface StoredEntry {
   readonly tags: readonly (readonly [tag: string, sinceMs: number])[];
   /** Whether it is a copy of the build's files. */
   readonly isBuilt?: true;
+  /** Marks data that Next.js caches only for the workers of a build. */
+  readonly isBuildOnly?: true;
 }
 
 export function pack(value: unknown): Packed {

@@ -1,5 +1,5 @@
 /** The pages that a build has prerendered. scripts/test/release runs real builds. */
-import { expect, it, onTestFinished, vi } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { nextCacheHandler } from '../../src/next.ts';
 import { SharedMap } from './shared-map.ts';
 
@@ -116,10 +116,10 @@ it.each([
   expect(fetch).toHaveNthResolvedWith(1, stored);
 });
 
-it('a build and the running servers share no data', async () => {
+it('the data of a build reaches only its own workers and servers', async () => {
   onTestFinished(() => void vi.unstubAllEnvs());
   const cache = new SharedMap();
-  const server = startServer(cache);
+  const server = startServer(cache, { [START]: '500' });
   const visibleTo = async (handler: typeof server) => {
     const keys = ['served', 'cached', 'plain'];
     const entries = await Promise.all(keys.map((key) => handler.get(key, { kind: 'FETCH' })));
@@ -135,6 +135,56 @@ it('a build and the running servers share no data', async () => {
   expect(await visibleTo(startServer(cache, { [START]: undefined }))).toEqual([]);
   const inUncleanDirectory = startServer(cache, {}, { [START]: 1_000 });
   expect(await visibleTo(inUncleanDirectory)).toEqual([]);
+});
+
+describe('a server, given the data of its own build,', () => {
+  const DATA = { kind: 'FETCH' };
+
+  /** An older server has stored the menu, and the build has fetched it again at 3,000 ms. */
+  async function deploy(buildClockAheadMs = 0) {
+    vi.useFakeTimers({ toFake: ['Date'], now: 2_000 });
+    onTestFinished(() => void vi.useRealTimers().unstubAllEnvs());
+    const cache = new SharedMap();
+    const old = startServer(cache);
+    await old.set('menu', { ...DATA, body: 'old' });
+
+    vi.setSystemTime(3_000 + buildClockAheadMs).stubEnv('NEXT_PHASE', 'phase-production-build');
+    const files: Files = { [START]: undefined };
+    const worker = startServer(cache, files);
+    await worker.set('menu', { ...DATA, body: 'built' }, { tags: ['menu'] });
+    await worker.set('plain', DATA, { isImplicitBuildTimeCache: true });
+
+    vi.setSystemTime(4_000).unstubAllEnvs();
+    const server = startServer(cache, files);
+    vi.setSystemTime(5_000);
+    const menu = async () => Object((await server.get('menu', DATA))?.value).body;
+    return { cache, old, server, menu };
+  }
+
+  it('uses it, except what was cached only for the build', async () => {
+    const { server, menu } = await deploy();
+    expect([await menu(), await menu()]).toEqual(['built', 'built']);
+    expect(await server.get('plain', DATA)).toBeNull();
+  });
+
+  it('does not return to it once a newer version is deleted', async () => {
+    const { cache, menu } = await deploy();
+    await menu();
+    await cache.delete('next1:data:menu');
+    expect(await menu()).toBeUndefined();
+  });
+
+  it('prefers newer data', async () => {
+    const { cache, menu } = await deploy();
+    await startServer(cache).set('menu', { ...DATA, body: 'newer' });
+    expect(await menu()).toBe('newer');
+  });
+
+  it.each([0, 60_000])('obeys a revalidation, if the build ran %i ms ahead', async (aheadMs) => {
+    const { old, menu } = await deploy(aheadMs);
+    await old.revalidateTag('menu');
+    expect(await menu()).toBeUndefined();
+  });
 });
 
 it('a server ignores data older than the recorded start of its build', async () => {
