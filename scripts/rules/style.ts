@@ -6,6 +6,9 @@ const UNFINISHED = /\b(TODO|FIXME|XXX|HACK)\b|@ts-nocheck\b|\b(it|test|describe)
 const SIGNAL_ANY = /\bAbortSignal\.any\(/g;
 const TRUTHY_CI = /\bprocess\.env\.CI\b(?!\s+[!=]==\s+'true')/g;
 const DEFAULT_DECODER = /new TextDecoder\(('utf-8')?\)/g;
+const PLANTED_BUG = /\b(mutation[ -]test|mutants?\b|planted\b)/gi;
+/** The sources of packages, except `@ds/sim`, which plants bugs for users, and released names. */
+const PRODUCT = /^packages\/(?!sim\/)[^/]+\/src\/(?!(.*\/)?deprecated\.ts$)/;
 
 export function styleFaults(source: Source): Fault[] {
   const matches = (pattern: RegExp, message: string): Fault[] =>
@@ -18,6 +21,9 @@ export function styleFaults(source: Source): Fault[] {
     ...matches(TRUTHY_CI, "the workflows set it to 'false'; compare it with 'true'"),
     ...(source.file.includes('/src/') && !source.file.endsWith('/either-signal.ts')
       ? matches(SIGNAL_ANY, 'unsafe on Node 20; use eitherSignal')
+      : []),
+    ...(PRODUCT.test(source.file)
+      ? matches(PLANTED_BUG, 'the product has no switch for a test; plant the bug as a patch')
       : []),
     // By default a leading U+FEFF is dropped, so two different keys would decode to one string.
     ...(source.file.includes('/src/') ? matches(DEFAULT_DECODER, 'set `ignoreBOM`') : []),

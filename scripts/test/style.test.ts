@@ -18,6 +18,8 @@ describe('the style rules', () => {
   it.each([
     '// TODO: the rest',
     '// @ts-nocheck',
+    '/** Mutation tests override it. */',
+    '// Only a planted bug passes false.',
     'const leftOut = !process.env.CI;',
     'AbortSignal.any([a, b]);',
     'const decoder = new TextDecoder();',
@@ -30,6 +32,11 @@ describe('the style rules', () => {
     expect(faults('', `packages/raft/src/${name}/log.ts`)).toHaveLength(1);
     expect(faults('', `packages/raft/src/${name}.ts`)).toHaveLength(1);
   });
+
+  it.each(['sim/src/hunt.ts', 'raft/src/deprecated.ts', 'raft/test/planted.ts'])(
+    'accept a mutant in %s',
+    (file) => expect(faults('// a mutant', `packages/${file}`)).toEqual([]),
+  );
 
   it('accept conditional tests and explicit decoders', () => {
     expect(faults(`it.skipIf(absent)('works', () => {});`)).toEqual([]);
