@@ -17,7 +17,7 @@ import {
 } from '@ds/internal';
 import { FallbackLimiter, WHEN_UNAVAILABLE } from '../fallback.ts';
 import type { Decision } from '../limiter.ts';
-import { ScriptRunner } from '../redis/client.ts';
+import { isErrorReply, ScriptRunner } from '../redis/client.ts';
 import {
   REDIS_CLIENT,
   RETRY_MS,
@@ -26,8 +26,8 @@ import {
   UNAVAILABLE,
 } from '../redis/redis-limiter.ts';
 import { ServerHealth } from '../redis/server-health.ts';
-import { sha1 } from '../redis/sha1.ts';
-import { TimeoutGuard } from '../redis/timeout-guard.ts';
+import { sha1 } from '../sha1.ts';
+import { TimeoutGuard } from '../timeout-guard.ts';
 import { decisionOf, HIT_LOG_SCRIPT, HitLog, type HitPolicy, stepOf } from './hit-log.ts';
 
 /**
@@ -131,7 +131,7 @@ function deciderOf(options: NestThrottlerStorageOptions): Decide {
   if (client === undefined) return (key, policy) => local.decide(key, policy);
 
   const { timeoutMs = TIMEOUT_MS, whenUnavailable = 'local' } = options;
-  const guard = new TimeoutGuard(clock, timeoutMs, RETRY_MS);
+  const guard = new TimeoutGuard(clock, timeoutMs, RETRY_MS, isErrorReply);
   const script = new ScriptRunner(client, HIT_LOG_SCRIPT, guard, new ServerHealth(clock));
   const fallback = new FallbackLimiter(
     whenUnavailable,

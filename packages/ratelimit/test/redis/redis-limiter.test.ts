@@ -10,8 +10,8 @@ import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest
 // @boundaries-ignore how tests choose ports is decided once, at the root
 import { freePort } from '../../../../scripts/testing/free-port.ts';
 import { rateLimit } from '../../src/http.ts';
-import { sha1 } from '../../src/redis/sha1.ts';
 import { RedisLimiter, type RedisLimiterOptions } from '../../src/redis.ts';
+import { sha1 } from '../../src/sha1.ts';
 import { POLICY } from '../conformance/bucket-suite.ts';
 import { AGE } from './age.ts';
 import { describeWithRedis, type RedisServer, startRedis } from './server.ts';

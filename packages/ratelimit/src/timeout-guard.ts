@@ -1,18 +1,23 @@
-/** Applies a timeout to Redis calls, and fails fast while the server is marked unavailable. */
+/** Applies a timeout to a server's calls, and fails fast while it is marked unavailable. */
 
 import type { Clock } from '@ds/clock';
 import { setOutageTimer } from '@ds/internal';
-
-/** Matches an error reply, which starts with a code and shows that the server is reachable. */
-const REPLY = /^[A-Z]+ /;
 
 export class TimeoutGuard {
   readonly #clock: Clock;
   readonly #timeoutMs: number;
   readonly #retryMs: number;
+  readonly #isHarmless: (error: unknown) => boolean;
   #outage: { readonly cause: unknown; retryAtMs: number } | undefined;
 
-  constructor(clock: Clock, timeoutMs: number, retryMs: number) {
+  /** @param isHarmless whether an error concerns only its own call, and so starts no outage */
+  constructor(
+    clock: Clock,
+    timeoutMs: number,
+    retryMs: number,
+    isHarmless: (error: unknown) => boolean = () => false,
+  ) {
+    this.#isHarmless = isHarmless;
     this.#clock = clock;
     this.#timeoutMs = timeoutMs;
     this.#retryMs = retryMs;
@@ -37,8 +42,8 @@ export class TimeoutGuard {
       let isInTime = true;
       const timer = setOutageTimer(this.#clock, this.#timeoutMs, () => {
         isInTime = false;
-        const error = new Error(`no answer within ${this.#timeoutMs} ms`);
-        this.#markUnavailable(error);
+        const error = noAnswerError(this.#timeoutMs);
+        this.markUnavailable(error);
         reject(error);
       });
 
@@ -50,16 +55,18 @@ export class TimeoutGuard {
         },
         (error) => {
           timer.cancel();
-          if (isInTime && !REPLY.test(String((error as Error | null)?.message))) {
-            this.#markUnavailable(error);
-          }
+          if (isInTime && !this.#isHarmless(error)) this.markUnavailable(error);
           reject(error);
         },
       );
     });
   }
 
-  #markUnavailable(cause: unknown): void {
+  markUnavailable(cause: unknown): void {
     this.#outage = { cause, retryAtMs: this.#clock.monotonic() + this.#retryMs };
   }
+}
+
+export function noAnswerError(timeoutMs: number): Error {
+  return new Error(`no answer within ${timeoutMs} ms`);
 }

@@ -1,4 +1,4 @@
-/** Portable SHA-1 (RFC 3174), by which Redis identifies scripts. */
+/** Portable SHA-1 (RFC 3174), by which Redis identifies scripts. It also shortens long keys. */
 export function sha1(text: string): string {
   const bytes = new TextEncoder().encode(text);
   const blocks = new DataView(new ArrayBuffer(((bytes.length + 72) >> 6) << 6));
