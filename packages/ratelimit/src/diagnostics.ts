@@ -6,7 +6,7 @@ import { type DiagnosticsChannel, diagnosticsChannel } from '@ds/internal';
 
 /** The component that could not get a decision, and its `name` option. */
 export interface Reporter {
-  readonly source: 'redis' | 'distributed' | 'processes' | 'cluster' | 'http';
+  readonly source: 'redis' | 'postgres' | 'distributed' | 'processes' | 'cluster' | 'http';
   readonly name: string;
 }
 

@@ -14,7 +14,7 @@ type Recipe = (limiter: Limiter, user: string, isValid: boolean) => Promise<bool
 
 const LIMIT = 3;
 const ROUNDS = 4 * LIMIT;
-const SEEDS = Math.ceil(10 * Number(process.env.DS_SEEDS ?? 1));
+const SEED_FACTOR = Number(process.env.DS_SEEDS ?? 1);
 const FIRST_SEED = Number(process.env.DS_FIRST_SEED ?? 1);
 
 function ignoreOutage(error: unknown): void {
@@ -69,10 +69,13 @@ export const STALLS: Record<string, Fault<OutageRig>> = {
 export function testLogins<Rig extends OutageRig>(
   open: (policy: Parameters<Open>[0]) => Promise<Rig>,
   faults: Record<string, Fault<Rig>> = STALLS,
-  { hasBlocks = true }: { hasBlocks?: boolean } = {},
+  { hasBlocks = true, seeds: count = 10 }: { hasBlocks?: boolean; seeds?: number } = {},
 ): void {
   const names = hasBlocks ? Object.keys(RECIPES) : ['decide and refund', 'middleware'];
-  const seeds = Array.from({ length: SEEDS }, (_, nth) => FIRST_SEED + nth);
+  const seeds = Array.from(
+    { length: Math.ceil(count * SEED_FACTOR) },
+    (_, nth) => FIRST_SEED + nth,
+  );
   const runs = Object.keys(faults).flatMap((fault) => seeds.map((seed) => [fault, seed] as const));
 
   it.each(runs)(

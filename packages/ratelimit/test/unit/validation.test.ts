@@ -4,6 +4,7 @@ import { MemoryNetwork } from '@ds/transport/memory';
 import * as distributed from '../../src/distributed.ts';
 import * as ratelimit from '../../src/index.ts';
 import * as nestjs from '../../src/nestjs.ts';
+import * as postgres from '../../src/postgres.ts';
 import * as redis from '../../src/redis.ts';
 
 const key = { args: () => ['a', 1] };
@@ -81,6 +82,35 @@ sweepValidation(redis, {
   RedisLimiter: {
     args: () => [{ limit: 5, per: 'minute', client, timeoutMs: 50, retryMs: 50, name: 'r' }],
     anyKey: ['0.client'],
+    methods: {
+      decide: key,
+      peek: key,
+      refund: key,
+      penalize: key,
+      block: { args: () => ['a', 50] },
+      reset: { args: () => ['a'] },
+      status: none,
+    },
+  },
+});
+
+const found = JSON.stringify({ hasTables: true, mayUse: true });
+/** Answers every statement with one row that has the columns of them all. */
+const connection = {
+  query: async () => ({ rows: [{ pid: '1', found, format: '1', replies: '{1,0,0,0,0,0}' }] }),
+  release() {},
+  on() {},
+  removeListener() {},
+};
+const pool = { connect: async () => connection };
+
+sweepValidation(postgres, {
+  RateLimitError: 'thrown here, and made nowhere else',
+  openPostgresLimiter: {
+    args: () => [
+      { limit: 5, per: 'minute', pool, schema: 's', blockMs: 9, retryMs: 50, name: 'p' },
+    ],
+    anyKey: ['0.pool'],
     methods: {
       decide: key,
       peek: key,

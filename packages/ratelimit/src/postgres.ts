@@ -1,0 +1,9 @@
+export { RateLimitError, type RateLimitErrorCode } from './errors.ts';
+export type { WhenUnavailable } from './fallback.ts';
+export type { PostgresClient, PostgresPool } from './postgres/database.ts';
+export {
+  openPostgresLimiter,
+  type PostgresLimiter,
+  type PostgresLimiterOptions,
+  type PostgresLimiterStatus,
+} from './postgres/open-postgres-limiter.ts';

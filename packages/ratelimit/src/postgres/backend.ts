@@ -1,0 +1,129 @@
+/** Translates the calls of a `RemoteLimiter` to steps on PostgreSQL, and the replies to decisions. */
+import { reasonOf, sqlstateOf } from '@ds/internal/postgres';
+import { MAX_DEBT } from '../algorithms/token-bucket.ts';
+import { blockedDecision } from '../blocklist.ts';
+import { RateLimitError } from '../errors.ts';
+import type { Update } from '../fallback.ts';
+import type { LimiterBackend, RemoteDecision } from '../remote-limiter.ts';
+import type { Delivery } from '../sent-decisions.ts';
+import { sha1 } from '../sha1.ts';
+import type { PostgresAlgorithm } from './algorithms.ts';
+import type { BatchSender } from './batch-sender.ts';
+import type { Reply, Step } from './statements.ts';
+
+export interface PostgresBackendOptions {
+  readonly sender: BatchSender;
+  readonly algorithm: PostgresAlgorithm;
+  readonly name: string;
+  readonly ticksPerMs: number;
+  readonly warn: Warn;
+}
+
+/** Reports the first failure of each kind. */
+export type Warn = (what: string, cause: unknown) => void;
+
+/** An entry of a B-tree index has at most 2,704 bytes, and a key can have 3,072. */
+const MAX_KEY_BYTES = 1_024;
+
+export class PostgresBackend implements LimiterBackend {
+  problem: string | undefined;
+  readonly #options: PostgresBackendOptions;
+  readonly #prefix: string;
+
+  constructor(options: PostgresBackendOptions) {
+    this.#options = options;
+    this.#prefix = `${JSON.stringify(options.name)}:${options.algorithm.tag}:`;
+  }
+
+  async decide(
+    operation: 'decide' | 'peek' | 'reserve' | 'try',
+    key: string,
+    cost: number,
+    delivery?: Delivery,
+  ): Promise<RemoteDecision> {
+    const { algorithm, ticksPerMs } = this.#options;
+    const reply = await this.#send(this.#stepOf(operation, key, cost), delivery);
+    const decision = algorithm.decisionOf(reply, cost, reply.allowed);
+
+    if (reply.blocked > 0) {
+      const blockedMs = reply.blocked / ticksPerMs;
+      return { ...blockedDecision(decision, blockedMs), blockedMs };
+    }
+    const { allowed, remaining, retryAfterMs, resetAfterMs } = decision;
+    const nextQuotaMs = algorithm.waitMs(reply, remaining + 1);
+    return {
+      allowed,
+      remaining,
+      retryAfterMs,
+      resetAfterMs,
+      nextQuotaMs,
+      group: reply.reservation,
+    };
+  }
+
+  tryWrite(key: string, cost: number, delivery?: Delivery): Promise<RemoteDecision> {
+    return this.decide('try', key, cost, delivery);
+  }
+
+  update(
+    operation: Update['operation'] | 'release',
+    key: string,
+    amount: number,
+    delivery?: Delivery,
+  ): Promise<unknown> {
+    return this.#send(this.#stepOf(operation, key, amount), delivery);
+  }
+
+  refundAnyway(key: string, cost: number): void {
+    this.#options.sender.sendAnyway(this.#stepOf('refund', key, cost));
+  }
+
+  async #send(step: Step, delivery: Delivery = { isHeldBack: false }): Promise<Reply> {
+    try {
+      const reply = await this.#options.sender.send(step, delivery);
+      this.problem = undefined;
+      return reply;
+    } catch (cause) {
+      this.problem = reasonOf(cause);
+      this.#options.warn(
+        'a PostgreSQL call failed, so whenUnavailable decides instead of the shared limit',
+        cause,
+      );
+      const message = `PostgreSQL is unreachable or rejected the statement: ${this.problem}`;
+      throw new RateLimitError('RATELIMIT_UNAVAILABLE', message, { cause });
+    }
+  }
+
+  #stepOf(operation: Step['operation'], key: string, amount: number): Step {
+    return { key: this.#storedKey(key), operation, amount: this.#storedAmount(operation, amount) };
+  }
+
+  #storedKey(key: string): string {
+    const text = this.#prefix + key;
+    const bytes = Buffer.from(text);
+    // A hash cannot be taken for a key, which starts with a quotation mark.
+    return (bytes.length > MAX_KEY_BYTES ? Buffer.from(sha1(text)) : bytes).toString('hex');
+  }
+
+  #storedAmount(operation: Step['operation'], amount: number): number {
+    const { algorithm, ticksPerMs } = this.#options;
+    if (operation === 'release') return amount;
+    if (operation === 'block') return ticksOf(amount, ticksPerMs);
+    return amount * algorithm.unit;
+  }
+}
+
+/** Converts the duration of a block. */
+export function ticksOf(durationMs: number, ticksPerMs: number): number {
+  return Math.min(MAX_DEBT, Math.ceil(durationMs * ticksPerMs));
+}
+
+/** An outage fails every call, so only the first error with each SQLSTATE is reported. */
+export function warnOnce(report: (problem: string) => void): Warn {
+  const reported = new Set<string>();
+  return (what, cause) => {
+    const kind = `${what} ${sqlstateOf(cause)}`;
+    if (!reported.has(kind)) report(`${what}: ${reasonOf(cause)}`);
+    reported.add(kind);
+  };
+}

@@ -1,0 +1,187 @@
+/**
+ * A rate limit shared through PostgreSQL: one row for each key, changed by one statement.
+ *
+ * This file assembles the parts. `RemoteLimiter` has the rules for outages, backend.ts translates
+ * its calls, batch-sender.ts sends them, and statements.ts has the SQL that decides.
+ */
+import { systemClock } from '@ds/clock';
+import {
+  callable,
+  checkOptions,
+  type Fields,
+  name,
+  oneOf,
+  positive,
+  problemReporter,
+  required,
+  type SharedPorts,
+  validator,
+} from '@ds/internal';
+import { reasonOf, schemaName } from '@ds/internal/postgres';
+import { RateLimitError } from '../errors.ts';
+import { WHEN_UNAVAILABLE, type WhenUnavailable } from '../fallback.ts';
+import type { AsyncLimiter, Decision } from '../limiter.ts';
+import { BUCKET_FIELDS, type BucketOptions, readPolicy } from '../policy.ts';
+import { RemoteLimiter } from '../remote-limiter.ts';
+import { slidingWindow, tokenBucket } from './algorithms.ts';
+import { PostgresBackend, ticksOf, warnOnce } from './backend.ts';
+import { BatchSender } from './batch-sender.ts';
+import { Database, type PostgresClient, type PostgresPool } from './database.ts';
+import { Statements } from './statements.ts';
+import { Sweeper } from './sweeper.ts';
+import { openTables, type Tables, tablesIn } from './tables.ts';
+
+/** The options of {@link openPostgresLimiter}. `maxKeys` and `clock` apply only within this process. */
+export interface PostgresLimiterOptions extends BucketOptions, SharedPorts {
+  /** A `pg` Pool that connects to the primary, also through a pooler. The caller ends it. */
+  readonly pool: PostgresPool;
+  /**
+   * The schema of the tables, which are created if missing. Any number of limiters can share it.
+   * Lowercase letters, digits and `_`.
+   * @default 'ratelimit'
+   */
+  readonly schema?: string;
+  /** As for `RateLimiter`. @default 'token-bucket' */
+  readonly algorithm?: 'token-bucket' | 'leaky-bucket' | 'gcra' | 'sliding-window';
+  /** As for `RateLimiter`. @default no block */
+  readonly blockMs?: number;
+  /** Limiters share their counts if they have the same name and policy. @default 'default' */
+  readonly name?: string;
+  /** How long a decision waits for a connection, and then for its statement. @default 1_000 */
+  readonly timeoutMs?: number;
+  /** Interval between probes of an unavailable server. @default 1_000 */
+  readonly retryMs?: number;
+  /** The fallback while the server is unavailable. @default 'local' */
+  readonly whenUnavailable?: WhenUnavailable;
+  /** Is told of the first error of each kind. @default console.warn */
+  readonly onProblem?: ((problem: string) => void) | undefined;
+}
+
+/** The result of {@link PostgresLimiter.status}. */
+export interface PostgresLimiterStatus {
+  /** Why the latest call failed, or undefined if it did not. */
+  readonly problem: string | undefined;
+  /** Total cost allowed by the `whenUnavailable` fallback, outside the shared limit. */
+  readonly allowedAlone: number;
+}
+
+/**
+ * The methods of a `RateLimiter`, each of which is one atomic step in the database. It needs no
+ * closing. Except for `decide` and `peek`, calls reject with `RATELIMIT_UNAVAILABLE` during an outage.
+ */
+export interface PostgresLimiter extends AsyncLimiter {
+  /** Consumes `cost` for `key` if it is available, and otherwise consumes nothing. */
+  decide(key: string, cost?: number): Promise<Decision>;
+  /** Like `decide`, but consumes nothing. */
+  peek(key: string, cost?: number): Promise<Decision>;
+  /** Returns cost that was consumed but not used. */
+  refund(key: string, cost?: number): Promise<void>;
+  /** Consumes `cost` even beyond the limit, for example after a failed login. */
+  penalize(key: string, cost?: number): Promise<void>;
+  /** Denies all requests for `key` for the duration, in all processes. Replaces an earlier block. */
+  block(key: string, durationMs: number): Promise<void>;
+  /** Clears the key's usage and any block. */
+  reset(key: string): Promise<void>;
+  /** Returns the state of this process, without sending a statement. */
+  status(): PostgresLimiterStatus;
+}
+
+const POOL = validator<PostgresPool>(
+  'a pg Pool',
+  // A single `Client` also has `connect`.
+  (value) => typeof Object(value).connect === 'function' && !('processID' in Object(value)),
+);
+
+const FIELDS: Fields<PostgresLimiterOptions> = {
+  ...BUCKET_FIELDS,
+  pool: required(POOL),
+  schema: schemaName,
+  algorithm: oneOf('token-bucket', 'leaky-bucket', 'gcra', 'sliding-window'),
+  blockMs: positive,
+  name,
+  timeoutMs: positive,
+  retryMs: positive,
+  whenUnavailable: WHEN_UNAVAILABLE,
+  random: callable,
+  onProblem: callable,
+};
+
+/**
+ * Opens a rate limit that several processes share through PostgreSQL. Limiters share counts and
+ * blocks if they have the same `schema`, `name`, algorithm, limit, period and burst. Changing any of
+ * these starts new counts.
+ *
+ * @throws {RateLimitError} `RATELIMIT_UNAVAILABLE` if the server does not answer, or the tables
+ *   cannot be created or used. The message has any statements that an administrator must run.
+ * @example
+ * ```ts
+ * const limiter = await openPostgresLimiter({ limit: 100, per: 'minute', pool });
+ * const { allowed } = await limiter.decide('user 7');
+ * ```
+ */
+export async function openPostgresLimiter(
+  options: PostgresLimiterOptions,
+): Promise<PostgresLimiter> {
+  const {
+    pool,
+    schema = 'ratelimit',
+    name = 'default',
+    timeoutMs = 1_000,
+    retryMs = 1_000,
+    whenUnavailable = 'local',
+    onProblem,
+    random: _,
+    ...local
+  } = checkOptions('openPostgresLimiter', options, FIELDS);
+  const policy = readPolicy(local, 'openPostgresLimiter');
+  const { clock = systemClock, blockMs = 0 } = local;
+  const { ticksPerMs } = policy;
+  const warn = warnOnce(problemReporter('@ds/ratelimit', onProblem));
+
+  const tables = tablesIn(schema);
+  const database = new Database(pool, clock, timeoutMs);
+  const sweeper = new Sweeper(database, tables, clock, (cause) =>
+    warn('expired counts could not be deleted from PostgreSQL', cause),
+  );
+  await prepare(database, tables, sweeper);
+
+  const algorithm = (local.algorithm === 'sliding-window' ? slidingWindow : tokenBucket)(policy);
+  const statements = new Statements({
+    table: tables.counts,
+    algorithm,
+    ticksPerMs,
+    blockTicks: ticksOf(blockMs, ticksPerMs),
+    lockTimeoutMs: database.lockTimeoutMs,
+  });
+  const sender = new BatchSender({
+    database,
+    tables,
+    statements,
+    sweeper,
+    clock,
+    timeoutMs,
+    retryMs,
+  });
+  const backend = new PostgresBackend({ sender, algorithm, name, ticksPerMs, warn });
+  return new RemoteLimiter(backend, local, whenUnavailable, { source: 'postgres', name });
+}
+
+/** A mistake in the set-up fails here, where no fallback hides it. */
+async function prepare(database: Database, tables: Tables, sweeper: Sweeper): Promise<void> {
+  const setUp = async (client: PostgresClient): Promise<void> => {
+    await database.detectPooler(client);
+    await openTables(client, tables);
+  };
+  const preparing = database.withConnection(async (client) => {
+    await database.unlessSilent(setUp(client));
+    await sweeper.sweep(client);
+  });
+
+  try {
+    // The wait for a connection can hang too.
+    await database.unlessSilent(preparing);
+  } catch (cause) {
+    const message = `the limiter could not be opened on PostgreSQL: ${reasonOf(cause)}`;
+    throw new RateLimitError('RATELIMIT_UNAVAILABLE', message, { cause });
+  }
+}

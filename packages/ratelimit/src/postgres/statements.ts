@@ -1,0 +1,99 @@
+/**
+ * Turns a batch of calls into one statement, and its result into their replies.
+ *
+ * Each write is an `INSERT ... ON CONFLICT DO UPDATE`. It locks a key's row, computes the next state
+ * from the latest committed one, and stores it. So calls are atomic, without a second round trip.
+ *
+ * - Calls are sorted by key. All processes therefore lock rows in one order, and cannot deadlock.
+ * - The clock is read after a row is locked, so the times of a key's calls follow their order.
+ * - `RETURNING` sees only the stored row, so the replies to the calls are stored in it too.
+ * - An upsert always finds its row through the primary key. A cached plan of a join could keep
+ *   scanning a table that was small when it was made.
+ */
+import type { Usage } from './algorithms.ts';
+import { manyDecisions, oneDecision } from './decision-statement.ts';
+import { readCalls, writeCalls } from './general-statement.ts';
+import type { SqlOptions } from './sql.ts';
+
+export interface Step {
+  /** The stored key in hexadecimal, which sorts as its bytes do. */
+  readonly key: string;
+  /** `try` is a `peek` that is always sent as a write; see ../unwritten-keys.ts. */
+  readonly operation:
+    | ('decide' | 'reserve' | 'peek' | 'try')
+    | ('refund' | 'penalize' | 'block' | 'reset' | 'release');
+  /** A cost in the algorithm's unit, the ticks of a block, or the reservation to release. */
+  readonly amount: number;
+}
+
+export interface Reply extends Usage {
+  readonly allowed: boolean;
+  /** The ticks until the key's block ends. Not positive if there is none. */
+  readonly blocked: number;
+  /** After a `reserve`, identifies its reservation. */
+  readonly reservation: number;
+}
+
+export interface Query {
+  readonly text: string;
+  readonly values: unknown[];
+  readonly isWrite: boolean;
+}
+
+export class Statements {
+  readonly #capacity: number;
+  readonly #texts: Readonly<Record<'one' | 'many' | 'write' | 'read', string>>;
+
+  constructor(options: SqlOptions) {
+    this.#capacity = options.algorithm.capacity;
+    this.#texts = {
+      one: oneDecision(options),
+      many: manyDecisions(options),
+      write: writeCalls(options),
+      read: readCalls(options),
+    };
+  }
+
+  /** @param steps sorted by key */
+  queryOf(steps: readonly Step[]): Query {
+    const keys = steps.map(({ key }) => `\\x${key}`);
+    const amounts = steps.map(({ amount }) => amount);
+    const areUsualDecisions = steps.every(
+      ({ key, operation, amount }, at) =>
+        operation === 'decide' && amount <= this.#capacity && key !== steps[at + 1]?.key,
+    );
+    if (areUsualDecisions) {
+      return steps.length === 1
+        ? { text: this.#texts.one, values: [keys[0], amounts[0]], isWrite: true }
+        : { text: this.#texts.many, values: [keys, amounts], isWrite: true };
+    }
+
+    const operations = steps.map(({ operation }) => operation);
+    const isWrite = operations.some((operation) => operation !== 'peek');
+    const text = isWrite ? this.#texts.write : this.#texts.read;
+    return { text, values: [keys, operations, amounts], isWrite };
+  }
+}
+
+/**
+ * Returns the reply to each step.
+ * @param rows one for each key, with the replies to its calls in one array of integers
+ */
+export function parseReplies(steps: readonly Step[], rows: readonly object[]): Reply[] {
+  const numbersByKey = new Map<string, Iterator<number>>();
+  for (const { key = steps[0]!.key, replies } of rows as { key?: string; replies: string }[]) {
+    numbersByKey.set(key, (JSON.parse(`[${replies.slice(1, -1)}]`) as number[]).values());
+  }
+
+  return steps.map(({ key }) => {
+    const numbers = numbersByKey.get(key)!;
+    return {
+      allowed: numbers.next().value === 1,
+      used: numbers.next().value,
+      usedBefore: numbers.next().value,
+      elapsed: numbers.next().value,
+      blocked: numbers.next().value,
+      reservation: numbers.next().value,
+    };
+  });
+}

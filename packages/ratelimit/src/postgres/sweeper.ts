@@ -1,0 +1,85 @@
+/**
+ * Deletes expired rows. An expired row decides like a missing one, so this only saves space.
+ *
+ * An index on the expiry would make every decision write an index entry. Instead, each sweep checks
+ * the next slice of keys, and starts over after the last. The position is stored in the database, so
+ * processes share the work, and one that lives for a single request contributes a slice too.
+ *
+ * No timer runs: a sweep follows the opening of a limiter, or a write. Sweeps check keys twice as
+ * fast as writes can add them, so a table in steady use holds at most about twice its live keys.
+ */
+import type { Clock } from '@ds/clock';
+import { sqlstateOf } from '@ds/internal/postgres';
+import type { Database, PostgresClient } from './database.ts';
+import { NOW_US } from './sql.ts';
+import type { Tables } from './tables.ts';
+
+export const SLICE_KEYS = 500;
+const WRITES_PER_SLICE = SLICE_KEYS / 2;
+/** Lets light traffic clear the rows that a flood has left. */
+const INTERVAL_MS = 10_000;
+const NOW_MS = `(SELECT ${NOW_US} / 1000)`;
+
+export class Sweeper {
+  readonly #statements: string;
+  readonly #database: Database;
+  readonly #clock: Clock;
+  readonly #onFailure: (cause: unknown) => void;
+  #writes = 0;
+  #dueAtMs = Number.NEGATIVE_INFINITY;
+
+  constructor(
+    database: Database,
+    tables: Tables,
+    clock: Clock,
+    onFailure: (cause: unknown) => void,
+  ) {
+    this.#statements = sweepStatements(tables, database.lockTimeoutMs);
+    this.#database = database;
+    this.#onFailure = onFailure;
+    this.#clock = clock;
+  }
+
+  /** Counts calls that may have added a row. Returns whether a sweep is due. */
+  noteWrites(count: number): boolean {
+    this.#writes += count;
+    return this.#writes >= WRITES_PER_SLICE || this.#clock.monotonic() >= this.#dueAtMs;
+  }
+
+  /** An error of the server is only reported. Any other rejects too, because the connection is lost. */
+  async sweep(client: PostgresClient): Promise<void> {
+    this.#writes = Math.max(0, this.#writes - WRITES_PER_SLICE);
+    this.#dueAtMs = this.#clock.monotonic() + INTERVAL_MS;
+    try {
+      await this.#database.unlessSilent(client.query(this.#statements));
+    } catch (cause) {
+      this.#onFailure(cause);
+      if (sqlstateOf(cause) === '') throw cause;
+    }
+  }
+}
+
+/**
+ * One message, and so one transaction. A crash may lose it, so its commit does not wait for the disk.
+ * Sweeps take turns at the position. One skips the rows that a decision has locked, and checks the
+ * expiry of the others again under their lock.
+ */
+function sweepStatements({ counts, state }: Tables, lockTimeoutMs: number): string {
+  return `
+    SET TRANSACTION ISOLATION LEVEL READ COMMITTED;
+    SET LOCAL synchronous_commit = off;
+    SET LOCAL lock_timeout = ${lockTimeoutMs};
+    WITH slice AS (
+      SELECT ctid, key, expires_at_ms FROM ${counts}
+      WHERE key > (SELECT swept_to FROM ${state} FOR UPDATE) ORDER BY key LIMIT ${SLICE_KEYS}
+    ), expired AS (
+      SELECT ctid FROM ${counts}
+      WHERE ctid = ANY (ARRAY(SELECT ctid FROM slice WHERE expires_at_ms <= ${NOW_MS}))
+        AND expires_at_ms <= ${NOW_MS}
+      FOR UPDATE SKIP LOCKED
+    ), deleted AS (
+      DELETE FROM ${counts} WHERE ctid = ANY (ARRAY(SELECT ctid FROM expired))
+    )
+    UPDATE ${state}
+    SET swept_to = coalesce((SELECT key FROM slice ORDER BY key OFFSET ${SLICE_KEYS - 1}), '')`;
+}

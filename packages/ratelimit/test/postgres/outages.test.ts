@@ -1,0 +1,217 @@
+/** The suites of outages, on a server that is frozen, stopped, read-only or full. */
+import { execFileSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { setImmediate } from 'node:timers/promises';
+import { ManualClock } from '@ds/clock/memory';
+import type pg from 'pg';
+import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { openPostgresLimiter, type PostgresLimiterOptions } from '../../src/postgres.ts';
+import { STALLS, testLogins } from '../conformance/login-suite.ts';
+import { PROBE_MS, testBlocksInOutages, testOutages } from '../conformance/outage-suite.ts';
+import { testRejectedWrites } from '../conformance/rejected-writes-suite.ts';
+import { describeWithPostgres, usePostgres } from './server.ts';
+
+const POLICY = { limit: 3, per: 'day' } as const;
+
+interface Fault {
+  begin(): unknown;
+  end(): unknown;
+  /** Whether the server answers nothing meanwhile. */
+  readonly isSilent?: boolean;
+}
+
+describeWithPostgres('outages of PostgreSQL', () => {
+  const database = usePostgres();
+  const { sql } = database;
+  let limiters = 0;
+
+  beforeAll(() =>
+    sql(`CREATE FUNCTION no_space() RETURNS trigger LANGUAGE plpgsql
+      AS $$ BEGIN RAISE disk_full USING MESSAGE = 'No space left on device'; END $$`),
+  );
+
+  /** The postmaster comes first, so that it starts no process meanwhile. */
+  function signalServer(signal: 'SIGSTOP' | 'SIGCONT'): void {
+    const pidFile = join(database.server().folder, 'data', 'postmaster.pid');
+    const postmaster = Number.parseInt(readFileSync(pidFile, 'utf8'), 10);
+    process.kill(postmaster, signal);
+    const children = execFileSync('pgrep', ['-P', String(postmaster)], { encoding: 'utf8' });
+    for (const pid of children.trim().split('\n')) {
+      try {
+        process.kill(Number(pid), signal);
+      } catch (error) {
+        if (Object(error).code !== 'ESRCH') throw error;
+      }
+    }
+  }
+
+  async function setReadOnly(value: 'on' | 'off'): Promise<void> {
+    await sql(`ALTER SYSTEM SET default_transaction_read_only = ${value}`);
+    await sql('SELECT pg_reload_conf()');
+    while ((await sql('SHOW default_transaction_read_only')) !== value);
+  }
+
+  const FAULTS = {
+    frozen: {
+      isSilent: true,
+      begin: () => signalServer('SIGSTOP'),
+      end: () => signalServer('SIGCONT'),
+    },
+    stopped: {
+      begin: () => database.server().halt('SIGINT'),
+      end: () => database.server().resume(),
+    },
+    'read-only': { begin: () => setReadOnly('on'), end: () => setReadOnly('off') },
+    // A trigger raises the error, since a test cannot count on a small file system.
+    full: {
+      begin: () =>
+        sql(`CREATE TRIGGER no_space BEFORE INSERT ON ratelimit.ratelimit_counts
+          FOR EACH ROW EXECUTE FUNCTION no_space()`),
+      end: () => sql('DROP TRIGGER no_space ON ratelimit.ratelimit_counts'),
+    },
+  } satisfies Record<string, Fault>;
+
+  /** Simulated time stands still while the server is answering, or changing its state. */
+  async function open(fault: Fault, options: Omit<PostgresLimiterOptions, 'pool'>, max = 10) {
+    const clock = new ManualClock();
+    const pool = database.pool({ max });
+    const unanswered = new Set<Promise<unknown>>();
+    let isFaulty = false;
+    let changing: Promise<unknown> = Promise.resolve();
+
+    function track<T>(call: () => Promise<T>): Promise<T> {
+      const answer = changing.then(call).finally(() => unanswered.delete(answer));
+      unanswered.add(answer);
+      return answer;
+    }
+    class TrackedClient {
+      readonly #client: pg.PoolClient;
+
+      constructor(client: pg.PoolClient) {
+        this.#client = client;
+        for (const name of ['release', 'on', 'removeListener'] as const) {
+          Object.assign(this, { [name]: client[name].bind(client) });
+        }
+        Object.assign(this, { processID: Object(client).processID });
+      }
+
+      query(text: string, values?: unknown[]) {
+        return track(() => this.#client.query(text, values));
+      }
+    }
+    const tracked = {
+      options: pool.options,
+      on: pool.on.bind(pool),
+      connect: () => track(async () => new TrackedClient(await pool.connect()) as never),
+    };
+
+    async function untilAnswered(): Promise<void> {
+      do {
+        await changing;
+        if (!(isFaulty && fault.isSilent)) await Promise.allSettled(unanswered);
+        await setImmediate();
+      } while (unanswered.size > 0 && !(isFaulty && fault.isSilent));
+    }
+    function change(toFaulty: boolean): Promise<void> {
+      if (isFaulty !== toFaulty) changing = changing.then(toFaulty ? fault.begin : fault.end);
+      isFaulty = toFaulty;
+      return untilAnswered();
+    }
+    onTestFinished(() => change(false));
+
+    const name = `limiter ${++limiters}`;
+    const onProblem = () => {};
+    return {
+      pool,
+      limiter: await openPostgresLimiter({ onProblem, ...options, name, pool: tracked, clock }),
+      stall: () => change(true),
+      resume: () => change(false),
+      async pass(ms: number) {
+        await untilAnswered();
+        await clock.run(ms);
+      },
+      async run<T>(call: Promise<T>): Promise<T> {
+        let isSettled = false;
+        void Promise.allSettled([call]).then(() => (isSettled = true));
+        for (await untilAnswered(); !isSettled; await untilAnswered()) clock.advance(125);
+        return call;
+      },
+    };
+  }
+
+  describe.each(Object.entries(FAULTS))('a server that is %s', (state, fault) => {
+    const openWithFault = (options: Omit<PostgresLimiterOptions, 'pool'>) => open(fault, options);
+    testOutages(openWithFault);
+    testBlocksInOutages(openWithFault);
+
+    if (state === 'frozen') testLogins(openWithFault, STALLS, { seeds: 3 });
+    else {
+      const lasting: (typeof STALLS)[string] = async (rig, logins) => {
+        rig.stall();
+        await logins();
+      };
+      testLogins(openWithFault, { [`is ${state}`]: lasting }, { seeds: 2 });
+    }
+
+    if (state === 'frozen' || state === 'stopped') return;
+    let rig: Awaited<ReturnType<typeof open>>;
+    testRejectedWrites(
+      async (options) => (rig = await openWithFault(options)),
+      () => rig.stall(),
+    );
+  });
+
+  it.each([
+    ['counts the requests that were admitted', 'local', 2],
+    ['does not count those that were turned away', 'deny', 3],
+  ] as const)('a server that answers late %s', async (_, whenUnavailable, remaining) => {
+    const { limiter, run, stall, resume } = await open(FAULTS.frozen, {
+      ...POLICY,
+      whenUnavailable,
+    });
+    await stall();
+    await run(Promise.allSettled([limiter.decide('ada')]));
+    await resume();
+    expect((await run(limiter.peek('ada'))).remaining).toBe(remaining);
+  });
+
+  it.each([
+    [2, 1],
+    [10, 2],
+  ])('a frozen server holds, of %i connections, at most %i', async (max, held) => {
+    const { limiter, pool, run, pass, stall, resume } = await open(FAULTS.frozen, POLICY, max);
+    await stall();
+    let most = 0;
+    for (let round = 0; round < 10; round += 1) {
+      await run(
+        Promise.all(Array.from({ length: 300 }, (_, nth) => limiter.decide(`${round} ${nth}`))),
+      );
+      most = Math.max(most, pool.totalCount - pool.idleCount + pool.waitingCount);
+      await pass(PROBE_MS);
+    }
+    expect(most).toBe(held);
+
+    await resume();
+    await run(limiter.decide('ada'));
+    expect(limiter.status().problem).toBeUndefined();
+  });
+
+  it('a locked row leaves the other keys on the server', async () => {
+    const locker = await database.pool().connect();
+    const lock = {
+      isSilent: true,
+      begin: () => locker.query('BEGIN; SELECT FROM ratelimit.ratelimit_counts FOR UPDATE'),
+      end: () => locker.query('ROLLBACK').finally(() => locker.release()),
+    };
+    const { limiter, run, pass, stall } = await open(lock, { ...POLICY, whenUnavailable: 'deny' });
+    await run(limiter.decide('ada'));
+    await stall();
+    await expect(run(limiter.decide('ada'))).rejects.toThrow('no answer within 1000 ms');
+
+    await pass(1_000);
+    expect((await limiter.decide('bob')).allowed).toBe(true);
+    await expect(limiter.decide('ada')).rejects.toThrow('no answer within 1000 ms');
+    expect((await limiter.decide('bob')).remaining).toBe(1);
+  });
+});
