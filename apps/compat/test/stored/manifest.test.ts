@@ -62,6 +62,10 @@ const SEALED: Record<string, { readonly lines: number; readonly sha256: string }
     lines: 655,
     sha256: '1b82257169e9ba47f35f5134d9ae75adad2edcb867ee15c2f18c8f3c3f65d66a',
   },
+  '0.12.0-pre': {
+    lines: 2,
+    sha256: '8d0ed607b018309dd1eebcb9520fa4e54d2604aba1bf5367802ff1cb23771dc9',
+  },
 };
 
 /** The digest of each packed API report, because a diff does not show what changed in a pack. */
