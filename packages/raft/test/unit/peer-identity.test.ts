@@ -65,12 +65,11 @@ it('a member of another cluster is rejected with an alert, even if the names mat
   const leader = await hosts.leader(...nodes.slice(0, 2));
   const before = leader.status();
   const intruder = await hosts.open('c', ALL, { log });
-  await hosts.until(() => intruder.status().problem !== undefined);
+  await hosts.until(() => intruder.status().messagesRefused > 0);
   await hosts.done(leader.propose(Uint8Array.of(3)));
   expect(leader.status().term).toBe(before.term);
   expect(leader.status().peers.c?.matchIndex).toBe(before.peers.c?.matchIndex);
   expect(intruder.status()).toMatchObject({ problem: expect.stringContaining('another cluster') });
-  expect(intruder.status().messagesRefused).toBeGreaterThan(0);
   expect(intruder.status().commitIndex).toBeLessThan(5);
 });
 
