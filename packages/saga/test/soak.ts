@@ -2,12 +2,13 @@
  * Soak test: `npm run soak -- saga`. Each seed runs three workloads (three random sagas, an endless
  * saga, a choreography) with a crash at each sampled crash point in turn, two workers that
  * share a journal, the requests of simulation/requests.ts, the functions of simulation/functions.ts,
- * and the neighbours of simulation/neighbours.ts. `--scenario requests` and `--scenario neighbours` run
- * only those, which are much cheaper than the rest.
+ * the neighbours of simulation/neighbours.ts, and the traffic of simulation/crowds.ts. `--scenario` runs
+ * only `requests`, `neighbours` or `crowds`, which are much cheaper than the rest.
  */
 import { type SoakOptions, type SoakResult, soak } from '@ds/sim';
 import { runChoreography } from './simulation/choreography.ts';
 import { runCrashes } from './simulation/crashes.ts';
+import { runCrowds } from './simulation/crowds.ts';
 import { runFailover, runTogether } from './simulation/failover.ts';
 import { runFunctions } from './simulation/functions.ts';
 import { runNeighbours } from './simulation/neighbours.ts';
@@ -17,16 +18,18 @@ import { runRounds } from './simulation/rounds.ts';
 /** The soak prefers many different sagas to neighbouring crash points of the same one. */
 const SOAK_STRIDE = 24;
 
-export const scenarios: readonly string[] = ['requests', 'neighbours'];
+export const scenarios: readonly string[] = ['requests', 'neighbours', 'crowds'];
 
 export function run(options: SoakOptions, scenario?: string): Promise<SoakResult> {
   if (scenario === 'requests') return soak(options, (seed) => runRequests(seed));
   if (scenario === 'neighbours') return soak(options, (seed) => runNeighbours(seed));
+  if (scenario === 'crowds') return soak(options, (seed) => runCrowds(seed));
   return soak(options, async (seed) => ({
     ...(await sweep(seed, SOAK_STRIDE)),
     ...(await runRequests(seed)),
     ...prefixed('functions', await runFunctions(seed)),
     ...prefixed('neighbours', await runNeighbours(seed)),
+    ...prefixed('crowds', await runCrowds(seed)),
   }));
 }
 

@@ -1,6 +1,7 @@
 /** The simulations in one module, which a planted bug loads again with its patch. */
 export { runChoreography } from './choreography.ts';
 export { runCrashes } from './crashes.ts';
+export { runCrowds } from './crowds.ts';
 export { runFailover, runTogether } from './failover.ts';
 export { runFunctions } from './functions.ts';
 export { runNeighbours } from './neighbours.ts';

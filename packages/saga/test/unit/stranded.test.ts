@@ -1,4 +1,5 @@
 /** Sagas whose worker crashed during a step, and whose version the next worker lacks. */
+import { openJournal } from '@ds/journal';
 import { expect, it } from 'vitest';
 import { NonRetryableError, saga } from '../../src/index.ts';
 import { errorOf, Fixture } from './fixture.ts';
@@ -57,4 +58,27 @@ it('a refusal after the retry does not hide the interrupted attempt', async () =
   await place.until(restored.retry('o'));
   expect((await errorOf(place.until(restored.result('o')))).code).toBe('SAGA_COMPENSATED');
   expect(undone).toEqual(['charge', 'reserve']);
+});
+
+it('a child whose history does not replay tells its parent when it is abandoned', async () => {
+  const child = saga('child').signal('go');
+  const parent = saga('parent', (ctx) =>
+    ctx.child('c', child, undefined).catch((error) => error.code),
+  );
+  const place = new Fixture({ sagas: [parent, child] });
+  const journal = await openJournal({ store: place.store, clock: place.clock });
+  const sagas = await place.open({ journal });
+  const run = await place.until(sagas.start(parent, 'p'));
+  await place.clock.run(1);
+
+  const records = [
+    { type: 'ended', data: { step: 'unknown' } },
+    { type: 'stranded', data: { reason: 'it does not replay' } },
+  ];
+  await journal.append([{ stream: 'saga:p/c', records }]);
+  await expect(sagas.describe('p/c')).rejects.toMatchObject({ code: 'SAGA_HISTORY_MISMATCH' });
+
+  await place.until(sagas.abandon('p/c'));
+  expect(await place.until(run.result())).toBe('SAGA_ABANDONED');
+  expect(await sagas.list({ state: 'ended' })).toMatchObject([{ id: 'p' }, { id: 'p/c' }]);
 });
