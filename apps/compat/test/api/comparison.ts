@@ -38,6 +38,7 @@ const OPAQUE: ReadonlySet<string> = new Set([
   '@ds/crdt/document Type.bind',
   '@ds/sim SimNode.held',
   '@ds/sim SimNode.life',
+  '@ds/storage-lsm/platform defaultFlusher().flush(2).options',
 ]);
 
 /** Builders, which work only if their package has made them. */
