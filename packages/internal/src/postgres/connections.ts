@@ -51,9 +51,9 @@ export function ignoreIdleErrors(pool: Pool): void {
 /** Takes a connection. One that arrives after `signal` has aborted goes back to the pool. */
 export async function checkOut<C extends Client>(
   pool: Pool<C>,
-  signal: AbortSignal,
+  signal: AbortSignal | undefined,
 ): Promise<Lease<C>> {
-  signal.throwIfAborted();
+  signal?.throwIfAborted();
   const connecting = Promise.resolve(pool.connect());
   const client = await orAborted(connecting, signal).catch((error: unknown) => {
     connecting.then((late) => late.release(), ignore);
@@ -74,7 +74,7 @@ export async function checkOut<C extends Client>(
 /** Runs `work` on a pooled connection, which is closed if `work` fails. */
 export async function withClient<C extends Client, T>(
   pool: Pool<C>,
-  signal: AbortSignal,
+  signal: AbortSignal | undefined,
   work: (client: C) => Promise<T>,
 ): Promise<T> {
   const { client, release } = await checkOut(pool, signal);

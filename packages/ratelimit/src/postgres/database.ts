@@ -37,7 +37,7 @@ type Result = Awaited<ReturnType<PostgresClient['query']>>;
 /** What `pg` has beyond {@link PostgresClient}. */
 interface PreparingClient {
   readonly processID?: number;
-  query(config: { name: string; text: string; values: unknown[] }): Promise<Result>;
+  query(config: { name: string; text: string }, values: unknown[]): Promise<Result>;
 }
 
 /** What the limiters of one pool share. */
@@ -64,7 +64,6 @@ export class Database {
   readonly #pool: PostgresPool;
   readonly #share: PoolShare;
   readonly #clock: Clock;
-  readonly #neverAborted = new AbortController().signal;
   #prepares = false;
   /** Set once a statement has failed because the pool's default isolation level is higher. */
   #needsReadCommitted = false;
@@ -81,7 +80,7 @@ export class Database {
 
   /** Runs `work` on a connection. A failure closes that, since it may lead to a former primary. */
   withConnection<T>(work: (client: PostgresClient) => Promise<T>): Promise<T> {
-    const run = (): Promise<T> => withClient(this.#pool, this.#neverAborted, work);
+    const run = (): Promise<T> => withClient(this.#pool, undefined, work);
     return this.#share.connections.run(run, undefined);
   }
 
@@ -138,7 +137,7 @@ export class Database {
   #send(client: PostgresClient, { text, values, isWrite }: Query): Promise<Result> {
     const name = isWrite && this.#prepares ? this.#nameOf(text) : undefined;
     if (name === undefined) return client.query(text, values);
-    return (client as unknown as PreparingClient).query({ name, text, values });
+    return (client as unknown as PreparingClient).query({ name, text }, values);
   }
 
   /** Returns undefined if the pool has no room for another prepared statement. */

@@ -1,5 +1,6 @@
 /** The suites of outages, on a server that is frozen, stopped, read-only or full. */
 import { execFileSync } from 'node:child_process';
+import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
@@ -197,14 +198,36 @@ describeWithPostgres('outages of PostgreSQL', () => {
     expect(limiter.status().problem).toBeUndefined();
   });
 
-  it('a locked row leaves the other keys on the server', async () => {
+  it('a decision that got no connection in time is never sent', async () => {
+    let occupying: pg.PoolClient;
+    const busy: Fault = {
+      isSilent: true,
+      begin: async () => (occupying = await pool.connect()),
+      end: () => occupying.release(),
+    };
+    const { limiter, pool, run, pass, stall, resume } = await open(busy, POLICY, 1);
+    await stall();
+    await run(limiter.decide('ada'));
+    expect(limiter.status()).toEqual({ problem: 'no answer within 1000 ms', allowedAlone: 1 });
+
+    await resume();
+    await pass(PROBE_MS);
+    expect((await run(limiter.decide('ada'))).remaining).toBe(2);
+  });
+
+  /** Another session locks all rows. */
+  async function lockedRows(): Promise<Fault> {
     const locker = await database.pool().connect();
-    const lock = {
+    return {
       isSilent: true,
       begin: () => locker.query('BEGIN; SELECT FROM ratelimit.ratelimit_counts FOR UPDATE'),
       end: () => locker.query('ROLLBACK').finally(() => locker.release()),
     };
-    const { limiter, run, pass, stall } = await open(lock, { ...POLICY, whenUnavailable: 'deny' });
+  }
+
+  it('a locked row leaves the other keys on the server', async () => {
+    const options = { ...POLICY, whenUnavailable: 'deny' } as const;
+    const { limiter, run, pass, stall } = await open(await lockedRows(), options);
     await run(limiter.decide('ada'));
     await stall();
     await expect(run(limiter.decide('ada'))).rejects.toThrow('no answer within 1000 ms');
@@ -213,5 +236,18 @@ describeWithPostgres('outages of PostgreSQL', () => {
     expect((await limiter.decide('bob')).allowed).toBe(true);
     await expect(limiter.decide('ada')).rejects.toThrow('no answer within 1000 ms');
     expect((await limiter.decide('bob')).remaining).toBe(1);
+  });
+
+  it('the server ends the wait for a locked row, and that decision is not refunded', async () => {
+    const { limiter, pool, run, pass, stall, resume } = await open(await lockedRows(), POLICY);
+    await run(limiter.decide('ada'));
+    await stall();
+    await run(limiter.decide('ada'));
+    await run(limiter.refund('ada'));
+
+    await once(pool, 'remove');
+    await resume();
+    await pass(PROBE_MS);
+    expect((await run(limiter.peek('ada'))).remaining).toBe(2);
   });
 });
