@@ -44,6 +44,11 @@ export function wakeUpStreamOf(saga: string): string {
   return `saga-receipt/wake/${saga}`;
 }
 
+/** The stream of the tickets of the sagas with this name, which have a concurrency limit. */
+export function ticketStreamOf(saga: string): string {
+  return `saga-receipt/tickets/${saga}`;
+}
+
 /** The category of the streams that hold the workers' heartbeats. */
 export const WORKERS = 'saga-program';
 

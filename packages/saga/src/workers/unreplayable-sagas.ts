@@ -6,6 +6,7 @@
  */
 import type { SagaEvent } from '../core/history.ts';
 import { type IndexState, indexStateOf } from '../core/index-entry.ts';
+import { placeAfter } from '../core/place.ts';
 import { RunCore } from '../core/run-core.ts';
 import type { SagaError } from '../definition/errors.ts';
 import { functionOutline } from '../definition/outline.ts';
@@ -63,7 +64,7 @@ export class UnreplayableSagas<Tx> {
     return true;
   }
 
-  /** A core that knows only the start of the current round: the saga's name, run, input and parent. */
+  /** A core that knows only the start of the current round: the saga's name, run, input and parent, and its place. */
   #standIn(id: string, history: readonly RecordedEvent[]): RunCore {
     const started = history
       .map(({ event }) => event)
@@ -72,6 +73,7 @@ export class UnreplayableSagas<Tx> {
     const definition = this.#worker.definitions.find(saga, version);
     const core = new RunCore(definition ?? functionOutline(saga, version), id);
     core.apply(started);
+    for (const { event } of history) core.place = placeAfter(core.place, event);
     return core;
   }
 }

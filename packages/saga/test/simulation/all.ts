@@ -4,6 +4,7 @@ export { runCrashes } from './crashes.ts';
 export { runCrowds } from './crowds.ts';
 export { runFailover, runTogether } from './failover.ts';
 export { runFunctions } from './functions.ts';
+export { runLimits } from './limits.ts';
 export { runNeighbours } from './neighbours.ts';
 export { runRequests } from './requests.ts';
 export { runRounds } from './rounds.ts';

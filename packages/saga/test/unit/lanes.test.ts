@@ -1,4 +1,4 @@
-/** The guide's recipe for one job at a time per key. */
+/** One job at a time per key, as programs do it that were written before `concurrency` existed. */
 import { expect, it } from 'vitest';
 import { type SagaContext, saga } from '../../src/index.ts';
 import { LEASE_MS, sharedJournal } from './shared-journal.ts';

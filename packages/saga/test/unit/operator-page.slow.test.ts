@@ -45,7 +45,21 @@ const subscription = saga('subscription', async (ctx) => {
   await ctx.receive('renewed');
 });
 
+const upload = saga(
+  'upload',
+  { concurrency: { limit: 1, per: 'tenant' } },
+  async (ctx, _: { tenant: string }) => {
+    await ctx.pivot('copy', { run: () => 'copied' });
+    throw new Error('the archive is damaged');
+  },
+);
 let sagas: Sagas;
+
+/** Starts two uploads of a tenant, of which the first parks. */
+async function block(tenant: string): Promise<void> {
+  for (const n of [1, 2]) await sagas.start(upload, `${tenant}-${n}`, { tenant });
+  await expect(sagas.result(`${tenant}-1`)).rejects.toMatchObject({ code: 'SAGA_PARKED' });
+}
 let server: Server;
 let url: string;
 
@@ -55,7 +69,7 @@ const park = async (id: string): Promise<void> => {
 };
 
 beforeAll(async () => {
-  sagas = await openSagas({ store: new MemoryStore(), sagas: [order, subscription] });
+  sagas = await openSagas({ store: new MemoryStore(), sagas: [order, subscription, upload] });
   server = createServer(operatorPage({ sagas, token })).listen(0, '127.0.0.1');
   await new Promise((resolve) => server.on('listening', resolve));
   url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/`;
@@ -175,6 +189,14 @@ describe('the command line', () => {
     await expect(run('retry', 'order-2')).rejects.toThrow(/order-2/);
     await expect(run('retry')).rejects.toThrow(/usage/);
   });
+
+  it('shows which saga holds the place that another waits for', async () => {
+    await block('acme');
+    const shown = 'waits for a place for the key "acme", behind 1\n  held by acme-1 (parked)';
+    expect(await run('show', 'acme-2')).toContain(shown);
+    await run('cancel', 'acme-2');
+    await run('give-up', 'acme-1');
+  });
 });
 
 describe.skipIf(executablePath === undefined)('the page', () => {
@@ -228,6 +250,18 @@ describe.skipIf(executablePath === undefined)('the page', () => {
     expect(await sagas.describe('monthly')).toMatchObject({
       cause: { message: 'the customer left' },
     });
+  });
+
+  it('leads from a waiting saga to the parked one that holds its place', async () => {
+    await block('<b>globex');
+    const page = await browser.newPage({ viewport: { width: 1_000, height: 600 } });
+    await page.goto(`${url}#${token}`);
+    await page.getByRole('button', { name: 'waiting 1' }).click();
+    await page.getByRole('button', { name: '<b>globex-2' }).click();
+    await page.getByText('key <b>globex, behind 1').waitFor();
+    if (process.env.DS_SCREENSHOT) await page.screenshot({ path: process.env.DS_SCREENSHOT });
+    await page.getByRole('button', { name: '<b>globex-1 (parked)' }).click();
+    await expect.poll(() => page.locator('.problem').textContent()).toContain('archive is damaged');
   });
 
   it('counts, pages and searches, and never shows the buttons of another saga', async () => {

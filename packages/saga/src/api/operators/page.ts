@@ -224,8 +224,9 @@ function render({ id, events, status, spans }) {
     ', ' +
     lasted +
     (cause ? '. ' + cause.message : '');
-  const { progress, unreadSignals, refusedSignals, parentId, children } = status;
-  draw('facts', [progress, unreadSignals, refusedSignals, parentId, children], () => facts(status));
+  const { progress, unreadSignals, refusedSignals, parentId, children, waitingForPlace } = status;
+  const shown = [progress, unreadSignals, refusedSignals, parentId, children, waitingForPlace];
+  draw('facts', shown, () => facts(status));
   draw('lanes', [id, last.number, parked], () => lanes(events, spans, status));
   draw('problems', [id, parked], () =>
     parked.map(({ step, error }) =>
@@ -270,12 +271,16 @@ function render({ id, events, status, spans }) {
 }
 
 /** What the timeline does not show: the progress, the inbox, and the related sagas. */
-function facts({ progress, unreadSignals = [], refusedSignals = [], parentId, children = {} }) {
+function facts({ progress, unreadSignals = [], refusedSignals = [], parentId, children = {}, waitingForPlace }) {
   const row = (title, ...content) => el('div', {}, el('strong', { textContent: title + ': ' }), ...content);
   const link = (id) => el('button', { textContent: id, onclick: () => choose(id) });
   const counted = ({ name, count }) => (count > 1 ? count.toLocaleString('en') + ' × ' : '') + name;
   const childIds = Object.values(children);
+  const { key, ahead, holders = [] } = waitingForPlace ?? {};
+  const holder = ({ id, state }) => el('button', { textContent: id + ' (' + STATES[state] + ')', onclick: () => choose(id) });
   return [
+    waitingForPlace && row('Waits for a place', (key ? 'key ' + key + ', ' : '') + 'behind ' + ahead.toLocaleString('en')),
+    holders.length > 0 && row('Places are held by', ...holders.map(holder)),
     progress !== undefined && row('Progress', JSON.stringify(progress)),
     unreadSignals.length > 0 && row('Unread signals', unreadSignals.map(counted).join(', ')),
     ...refusedSignals.map((each) => row('Refused ' + counted(each), each.reason)),

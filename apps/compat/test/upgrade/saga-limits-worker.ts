@@ -1,0 +1,18 @@
+/** A worker process for saga-limits.slow.test.ts. */
+import { setTimeout } from 'node:timers/promises';
+import { saga } from '@ds/saga';
+import { openPostgresSagas } from '@ds/saga/postgres';
+import pg from 'pg';
+
+process.on('disconnect', () => process.exit());
+
+const options = { version: 2, concurrency: { limit: 2, per: 'tenant' } } as const;
+const job = saga('job', options, async (ctx, input: { tenant: string; parks?: boolean }) => {
+  await ctx.pivot('work', { run: () => setTimeout(40) });
+  if (input.parks) throw new Error('after the pivot');
+});
+
+const pool = new pg.Pool({ host: process.argv[2], user: 'postgres' }).on('error', () => {});
+const limits = { leaseMs: 1_500, timeoutMs: 30_000 };
+await openPostgresSagas({ pool, sagas: [job], ...limits, onProblem() {} });
+process.send!('ready');

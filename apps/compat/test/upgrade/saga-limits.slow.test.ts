@@ -1,0 +1,122 @@
+/** Concurrency limits on PostgreSQL, through `kill -9` and a failover, beside a worker of 0.11.0. */
+import { type ChildProcess, fork } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, rmSync, symlinkSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { openPostgresJournal } from '@ds/journal/postgres';
+import pg from 'pg';
+import { expect, it, onTestFinished } from 'vitest';
+// @boundaries-ignore the journal's tests know how to start a server
+import {
+  describeWithPostgres,
+  startPostgres,
+} from '../../../../packages/journal/test/postgres/server.ts';
+// @boundaries-ignore the simulation's model judges real histories too
+import { LimitModel } from '../../../../packages/saga/test/simulation/limit-model.ts';
+import { ROOT } from '../api/releases.ts';
+import { bundle, extractRelease, hasRelease } from './bundle.ts';
+import * as current from './postgres-sagas.ts';
+
+const RELEASE = '0.11.0';
+const JOB = { name: 'job', version: 2 };
+const PATIENT = { timeout: 90_000, interval: 50 };
+
+describeWithPostgres('concurrency limits on PostgreSQL', () => {
+  it.skipIf(!hasRelease(RELEASE) && process.env.CI !== 'true')(
+    `hold through kill -9, a failover and a worker of ${RELEASE}`,
+    { timeout: 300_000 },
+    async () => {
+      const work = mkdtempSync(join(tmpdir(), 'ds-saga-limits-'));
+      onTestFinished(() => rmSync(work, { recursive: true, force: true }));
+      const [library, program] = [join(work, 'old.mjs'), join(work, 'worker.mjs')];
+      extractRelease(RELEASE, join(work, RELEASE));
+      await bundle(join(import.meta.dirname, 'postgres-sagas.ts'), join(work, RELEASE), library);
+      await bundle(join(import.meta.dirname, 'saga-limits-worker.ts'), ROOT, program);
+      const previous: typeof current = await import(pathToFileURL(library).href);
+
+      // The link stands for the name that an operator points at the primary.
+      const server = await startPostgres();
+      onTestFinished(() => server.stop());
+      const standby = await server.startReplica();
+      const host = join(work, 'primary');
+      symlinkSync(server.folder, host);
+      const pool = new pg.Pool({ host, user: 'postgres', max: 20 }).on('error', () => {});
+      onTestFinished(() => pool.end());
+      await pool.query("ALTER SYSTEM SET synchronous_standby_names = '*'");
+      await pool.query('SELECT pg_reload_conf()');
+
+      const workers: ChildProcess[] = [];
+      onTestFinished(() => {
+        for (const worker of workers) worker.kill('SIGKILL');
+      });
+      const launch = async (slot: number): Promise<void> => {
+        workers[slot] = fork(program, [host], { execArgv: [] });
+        await once(workers[slot], 'message');
+      };
+      for (const slot of [0, 1]) await launch(slot);
+
+      const options = { pool, leaseMs: 1_500, timeoutMs: 30_000, onProblem() {} };
+      await using client = await current.openPostgresSagas({ ...options, sagas: [] });
+      const unlimited = previous.saga('job', () => 'unlimited');
+      await using old = await previous.openPostgresSagas({ ...options, sagas: [unlimited] });
+      const stateOf = async (id: string) => (await client.describe(id)).state;
+
+      const ids: string[] = [];
+      /** Starts jobs, and returns when the first has ended and most others wait. */
+      const load = async (): Promise<void> => {
+        const first = `new-${ids.length}`;
+        for (let n = 0; n < 16; n += 1) {
+          const [sagas, name] = n % 4 === 3 ? [old, 'old'] : [client, 'new'];
+          ids.push(`${name}-${ids.length}`);
+          await sagas.startByName(JOB, ids.at(-1)!, { tenant: `t${n % 3}` });
+        }
+        await expect.poll(() => stateOf(first), PATIENT).toBe('ended');
+      };
+      const kill = async (slot: number): Promise<void> => {
+        workers[slot]!.kill('SIGKILL');
+        await once(workers[slot]!, 'exit');
+        await launch(slot);
+      };
+
+      // The old worker abandons both holders of a key, and cancels one that waits.
+      for (const id of ['p1', 'p2', 'w1', 'w2']) {
+        await client.startByName(JOB, id, { tenant: 'parked', parks: id[0] === 'p' });
+      }
+      for (const id of ['p1', 'p2']) await expect.poll(() => stateOf(id), PATIENT).toBe('parked');
+      await load();
+      await kill(0);
+      await old.cancel('w1');
+      for (const id of ['p1', 'p2']) await old.abandon(id);
+
+      await load();
+      await server.halt('SIGQUIT');
+      const promoter = new pg.Pool({ host: standby.folder, user: 'postgres' });
+      await promoter.query('SELECT pg_promote()').finally(() => promoter.end());
+      rmSync(host);
+      symlinkSync(standby.folder, host);
+
+      await load();
+      await kill(1);
+      for (const id of [...ids, 'w1', 'w2']) {
+        await expect.poll(() => stateOf(id), PATIENT).toBe('ended');
+      }
+
+      // A start of 0.11.0 takes its place in the order when a new worker gives it a ticket.
+      const model = new LimitModel({ job: 2 });
+      const lateStarts = new Map<string, { type: string; data?: unknown }>();
+      await using journal = await openPostgresJournal({ pool, schema: 'saga' });
+      for await (const page of journal.read()) {
+        for (const record of page.filter(({ stream }) => stream.startsWith('saga:'))) {
+          const id = record.stream.slice('saga:'.length);
+          const hasTicket = record.type === 'queued' && 'concurrencyKey' in Object(record.data);
+          if (record.type === 'started' && id.startsWith('old')) lateStarts.set(id, record);
+          else model.observe(id, (hasTicket && lateStarts.get(id)) || record);
+        }
+      }
+      expect(model.faults).toEqual([]);
+      expect(model.counts).toEqual({ finished: 49, abandoned: 2, 'ended while waiting': 1 });
+    },
+  );
+});

@@ -1,0 +1,15 @@
+import { simulation } from '@ds/sim/vitest';
+import { expect } from 'vitest';
+import { type LimitsRun, runLimits } from './limits.ts';
+
+simulation(
+  'no limit is exceeded, no place leaks, and sagas begin in order',
+  { seeds: 200, minSeeds: 21, evidence },
+  (seed) => runLimits(seed),
+);
+
+function evidence(runs: readonly LimitsRun[]): void {
+  const ends = ['finished', 'abandoned', 'ended while waiting'];
+  const wanted = [...ends, 'rounds', 'crashes', 'pauses', 'copies', 'holders described'];
+  expect(runs.flatMap(Object.keys)).toEqual(expect.arrayContaining(wanted));
+}
