@@ -122,10 +122,10 @@ function ask(child: ChildProcess, command: Command): Promise<Sample> {
   return replyOf(child);
 }
 
-function replyOf(child: ChildProcess): Promise<Sample> {
+export function replyOf<Reply>(child: ChildProcess): Promise<Reply> {
   return new Promise((resolve, reject) => {
     const onExit = (code: number): void => reject(new Error(`a process has ended with ${code}`));
-    child.once('exit', onExit).once('message', (reply: Sample) => {
+    child.once('exit', onExit).once('message', (reply: Reply) => {
       child.off('exit', onExit);
       resolve(reply);
     });

@@ -1,0 +1,107 @@
+/** Starts a contender's program as two workers and a web process, and measures them together. */
+import { type ChildProcess, fork } from 'node:child_process';
+import { once } from 'node:events';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { RoundReport } from '../bench.ts';
+import { isSelected } from '../contender.ts';
+import { inFolder } from '../folder.ts';
+import { startPostgres } from '../saga/postgres.ts';
+import { replyOf } from '../saga-orders/deployments.ts';
+import { BLOCKED, type Command, type OpenQueue, type Sample, serve } from './process.ts';
+
+export const ROWS = {
+  rate: 'jobs, 120 enqueued at once',
+  queries: 'queries per job',
+  idleQueries: 'idle queries',
+  backlogQueries: 'idle queries behind a backlog of 10,000',
+  backlogHeap: "a worker's heap for a backlog of 10,000",
+} as const;
+
+const TENANTS = ['acme', 'globex', 'initech'];
+const BATCH = 120;
+const BACKLOG = 10_000;
+/** A multiple of our heartbeat interval. */
+const IDLE_MS = 10_000;
+
+/** @param hasBacklogRows they take half a minute, and only our library has a target for them */
+export async function runDeployment(
+  about: Omit<RoundReport, 'figures'>,
+  open: OpenQueue,
+  hasBacklogRows = false,
+): Promise<void> {
+  const isForked = process.send !== undefined;
+  if (isForked) return serve(open);
+
+  const figures = await inFolder(async (folder) => {
+    const postgres = await startPostgres(folder);
+    const url = postgres.url.replace('/bench?', '/postgres?');
+    const processes: ChildProcess[] = [];
+    try {
+      for (const role of ['worker', 'worker', 'web']) {
+        const execArgv = ['--no-deprecation', '--expose-gc'];
+        processes.push(fork(process.argv[1]!, [role, url], { execArgv }));
+        await replyOf(processes.at(-1)!);
+      }
+      const isWanted = hasBacklogRows && isSelected(ROWS.backlogQueries, ROWS.backlogHeap);
+      return { ...(await jobRows(processes)), ...(isWanted && (await backlogRows(processes))) };
+    } finally {
+      const running = processes.filter(({ connected }) => connected);
+      const exits = running.map((each) => once(each, 'exit'));
+      for (const each of running) each.disconnect();
+      await Promise.all(exits);
+      await postgres.stop();
+    }
+  });
+  console.log(JSON.stringify({ ...about, figures } satisfies RoundReport));
+}
+
+/** The first batch warms up. A batch ends when its last step has run. */
+async function jobRows(processes: readonly ChildProcess[]): Promise<Record<string, number>> {
+  const runBatch = async (): Promise<void> => {
+    const { steps } = await total(processes);
+    await ask(processes.at(-1)!, { do: 'enqueue', count: BATCH, tenants: TENANTS });
+    while ((await total(processes)).steps < steps + BATCH) await sleep(10);
+  };
+  await runBatch();
+
+  const [before, startMs] = [await total(processes), performance.now()];
+  await runBatch();
+  await runBatch();
+  const [after, endMs] = [await total(processes), performance.now()];
+  return {
+    [ROWS.rate]: (2 * BATCH * 1_000) / (endMs - startMs),
+    [ROWS.queries]: (after.queries - before.queries) / (2 * BATCH),
+  };
+}
+
+async function backlogRows(processes: readonly ChildProcess[]): Promise<Record<string, number>> {
+  const idle = async (): Promise<{ rate: number; heapBytes: number }> => {
+    await sleep(3_000);
+    const before = await total(processes);
+    await sleep(IDLE_MS);
+    const rate = (((await total(processes)).queries - before.queries) * 1_000) / IDLE_MS;
+    return { rate, heapBytes: (await ask(processes[0]!, { do: 'collect' })).heapBytes };
+  };
+
+  const without = await idle();
+  for (let count = 0; count < BACKLOG; count += 500) {
+    await ask(processes.at(-1)!, { do: 'enqueue', count: 500, tenants: [BLOCKED] });
+  }
+  const behind = await idle();
+  return {
+    [ROWS.idleQueries]: without.rate,
+    [ROWS.backlogQueries]: behind.rate,
+    [ROWS.backlogHeap]: (behind.heapBytes - without.heapBytes) / 1e6,
+  };
+}
+
+async function total(processes: readonly ChildProcess[]): Promise<Omit<Sample, 'heapBytes'>> {
+  const samples = await Promise.all(processes.map((each) => ask(each, { do: 'sample' })));
+  const sum = (name: keyof Sample): number => samples.reduce((all, each) => all + each[name], 0);
+  return { steps: sum('steps'), queries: sum('queries') };
+}
+
+function ask(child: ChildProcess, command: Command): Promise<Sample> {
+  child.send(command);
+  return replyOf(child);
+}

@@ -1,0 +1,52 @@
+/** One process of the deployment. It enqueues jobs and reports its counters when its parent asks. */
+import { countQueries } from '../saga/costs.ts';
+
+export interface Queue {
+  enqueue(id: string, tenant: string): Promise<unknown>;
+}
+
+/** A `web` process lacks the job's code. */
+export type OpenQueue = (role: 'web' | 'worker', url: string) => Promise<Queue>;
+
+export type Command =
+  | { readonly do: 'enqueue'; readonly count: number; readonly tenants: readonly string[] }
+  | { readonly do: 'sample' | 'collect' };
+
+/** The reply to every command. */
+export interface Sample {
+  readonly steps: number;
+  readonly queries: number;
+  readonly heapBytes: number;
+}
+
+export const LIMIT = 2;
+/** The jobs of this tenant wait for a signal that never comes. */
+export const BLOCKED = 'blocked';
+
+let steps = 0;
+
+/** The job's only step. */
+export async function work(): Promise<void> {
+  steps += 1;
+}
+
+export async function serve(open: OpenQueue): Promise<void> {
+  process.on('disconnect', () => process.exit());
+  const [role, url] = process.argv.slice(2) as ['web' | 'worker', string];
+  const queries = await countQueries();
+  const queue = await open(role, url);
+
+  let jobs = 0;
+  process.on('message', async (command: Command) => {
+    if (command.do === 'enqueue') {
+      const { count: length, tenants } = command;
+      const enqueue = (): Promise<unknown> =>
+        queue.enqueue(`job-${++jobs}`, tenants[jobs % tenants.length]!);
+      await Promise.all(Array.from({ length }, enqueue));
+    }
+    if (command.do === 'collect') globalThis.gc!();
+    const heapBytes = process.memoryUsage().heapUsed;
+    process.send!({ steps, queries: queries(), heapBytes } satisfies Sample);
+  });
+  process.send!('ready');
+}
