@@ -3,6 +3,7 @@
  * sorted, so equal values have one encoding.
  */
 
+import { equalBytes } from '@ds/internal';
 import { malformed } from '../errors.ts';
 import { ByteReader, ByteWriter } from './bytes.ts';
 import { type Key, readScalar, readString, writeKey, writeString } from './keys.ts';
@@ -70,6 +71,20 @@ export function plainCopy(value: Plain): Plain {
   const writer = new ByteWriter();
   writePlain(writer, value);
   return frozen(readPlain(new ByteReader(writer.view())));
+}
+
+/** Whether `given` is a copy of `value`, with its keys in any order. */
+export function isCopyOf(value: Plain, given: unknown): boolean {
+  if (value === given || typeof value !== 'object' || value === null) return value === given;
+  const { toString: kindOf } = Object.prototype;
+  if (kindOf.call(value) !== kindOf.call(given)) return false;
+  if (value instanceof Uint8Array) return equalBytes(value, given as Uint8Array);
+
+  const parts = Object.entries(value);
+  return (
+    parts.length === Object.keys(given as object).length &&
+    parts.every(([key, part]) => isCopyOf(part, (given as Record<string, unknown>)[key]))
+  );
 }
 
 /** Deeply freezes `value` in place, except for bytes. */

@@ -3,9 +3,10 @@ import { anyArray, argument } from '@ds/internal';
 import type { Transaction } from '../changes/transaction.ts';
 import type { Container, Item, Placement } from '../state/contents.ts';
 import type { State } from '../state/state.ts';
+import { assignItems } from './assign-items.ts';
 import { reuseIfEqual, withMiddle } from './frozen-arrays.ts';
-import { isWhole, matchCopies } from './match-copies.ts';
 import {
+  assignPart,
   bind,
   type DraftOf,
   type Field,
@@ -125,62 +126,20 @@ export class ListField implements Field {
     });
   }
 
-  /**
-   * Diffs an assigned array against the list, as after drag and drop. Recreating every item instead
-   * would duplicate the list when two replicas assign concurrently.
-   */
   assign(transaction: Transaction, item: Item, value: unknown): void {
     const values = argument(this.key.slice(1) || 'an item', value, anyArray);
     const { state } = transaction;
-    const shown = this.read(state, item, undefined) as readonly unknown[];
     const list = state.container(item, this.key) as Container;
-    const there = list ? state.itemsOf(list) : [];
-
-    // Match an object to the item that it was read from, and a primitive to an equal item.
-    const nameOf = (each: unknown): unknown => state.shownAs(each as object) ?? each;
-    const named = new Map<unknown, Item[]>();
-    there.forEach((each, index) => {
-      const name = nameOf(shown[index]);
-      const same = named.get(name);
-      if (same) same.push(each);
-      else named.set(name, [each]);
-    });
-    const wanted = values.map((each) => named.get(nameOf(each))?.shift());
-    const kept = new Set(wanted);
-
-    // Match the remaining objects to the items that they are edited copies of.
-    const copies = [...values.keys()].filter(
-      (index) => !wanted[index] && typeof values[index] === 'object',
-    );
-    const originals = [...there.keys()].filter((index) => !kept.has(there[index]));
-    for (const [copy, original] of matchCopies(values, copies, shown, originals)) {
-      const each = there[original] as Item;
-      kept.add((wanted[copy] = each));
-      this.items().assign(transaction, each, values[copy]);
-    }
-
-    there.forEach((each, index) => {
-      if (kept.has(each)) return;
-      // Treat a new object at the same index as an edit, as produced by `todos.map(...)`.
-      const isChanged = there.length === values.length && wanted[index] === undefined;
-      if (isChanged && isWhole(values[index], shown[index])) {
-        this.items().assign(transaction, (wanted[index] = each), values[index]);
-      } else transaction.remove(each);
-    });
-
-    // Insert the new items, and move the others into place.
     const draft = new Draft(transaction, item, this);
-    wanted.forEach((each, index) => {
-      if (each === undefined) {
-        this.insert(transaction, item, index, [values[index]]);
-        return;
-      }
-      const other = state.itemAt(list, index);
-      if (other === each) return;
-      // Either of two moves gives this order. Choose the one that moves the dragged item.
-      if (state.itemAt(list, index + 1) !== each) {
-        draft.move(state.elements.indexOf(list.head, (each.place as Placement).event), index);
-      } else draft.move(index, Math.min(wanted.indexOf(other), draft.length - 1));
+    assignItems<Item>(state, values, {
+      shown: this.read(state, item, undefined) as readonly unknown[],
+      items: list ? state.itemsOf(list) : [],
+      indexOf: ({ place }) => state.elements.indexOf(list.head, (place as Placement).event),
+      itemAt: (index) => state.itemAt(list, index),
+      edit: (each, given) => assignPart(transaction, each, this.items(), given),
+      remove: (each) => transaction.remove(each),
+      insert: (index, given) => this.insert(transaction, item, index, [given]),
+      move: (from, to) => draft.move(from, to),
     });
   }
 }

@@ -9,6 +9,7 @@ import type { State } from '../state/state.ts';
 import { reuseIfEqual } from './frozen-arrays.ts';
 import { readItem } from './list.ts';
 import {
+  assignPart,
   bind,
   type DraftOf,
   type Field,
@@ -121,7 +122,19 @@ export class MapField implements Field {
     const given = argument(this.key.slice(1) || 'an item', value, record);
     const draft = new Draft(transaction, item, this);
     for (const key of draft.keys()) if (!Object.hasOwn(given, key)) draft.delete(key);
-    for (const [key, entry] of Object.entries(given)) draft.set(key, entry);
+
+    const { state } = transaction;
+    const { graph } = state.commits;
+    for (const [key, part] of Object.entries(given)) {
+      const [entry] = this.step(state, item, key);
+      if (entry === undefined) draft.set(key, part);
+      else if (readItem(state, entry, this.entries) !== part) {
+        const events = graph.length;
+        assignPart(transaction, entry, this.entries, part);
+        // Inserting the entry again may override a concurrent deletion, so only an edit does it.
+        if (graph.length > events) transaction.enter(item, this.key, key);
+      }
+    }
   }
 }
 
@@ -253,6 +266,6 @@ class SetField implements Field {
     const draft = this.draft(transaction, item);
     const there = keysOf(transaction.state.container(item, this.#key));
     for (const each of there) if (!given.includes(each)) draft.delete(each);
-    for (const each of given) draft.add(each);
+    for (const each of given) if (!draft.has(each)) draft.add(each);
   }
 }

@@ -1,7 +1,7 @@
 /** Register and counter fields. Each type resolves concurrent writes differently. */
 import { argument, finite, type Validator, validator } from '@ds/internal';
 import type { Plain } from '../../encoding/plain.ts';
-import { plainCopy } from '../../encoding/plain.ts';
+import { isCopyOf, plainCopy } from '../../encoding/plain.ts';
 import { plain } from '../../state-based/validators.ts';
 import type { Transaction } from '../changes/transaction.ts';
 import { all, type Item, latest, type Write } from '../state/contents.ts';
@@ -18,7 +18,7 @@ export function lww<T>(initial: T): Type<T, T, T> {
   return {
     bind: (name) => {
       const key = `r${name}`;
-      const read = (state: State, item: Item): unknown => {
+      const read = (state: State, item: Item): Plain => {
         const writes = state.writes(item, key);
         const newest = latest(writes);
         if (newest === undefined) return start;
@@ -32,6 +32,8 @@ export function lww<T>(initial: T): Type<T, T, T> {
         draft: ({ state }, item) => read(state, item),
         assign: (transaction, item, value) =>
           transaction.write(item, key, plainCopy(argument(name || 'an item', value, accepted))),
+        holds: (state, item, value) =>
+          isSettled(state, item, key) && isCopyOf(read(state, item), value),
       };
     },
   };
@@ -80,6 +82,7 @@ export function counter(initial = 0): Type<number, CounterDraft, number> {
       return {
         read,
         assign,
+        holds: (state, item, value) => isSettled(state, item, key) && read(state, item) === value,
         draft: (transaction, item): CounterDraft =>
           strict({
             get value() {
@@ -138,15 +141,19 @@ export function multiValue<T>(initial: T): Type<readonly T[], MultiValueDraft<T>
         });
       };
 
+      const valuesIn = (value: unknown): readonly unknown[] => {
+        const isList =
+          Array.isArray(value) &&
+          value.length > 0 &&
+          (valueLists.has(value) || !accepted.accepts(value));
+        return isList ? value : [value];
+      };
+
       return {
         read,
-        assign(transaction, item, value) {
-          const isList =
-            Array.isArray(value) &&
-            value.length > 0 &&
-            (valueLists.has(value) || !accepted.accepts(value));
-          write(transaction, item, isList ? value : [value]);
-        },
+        assign: (transaction, item, value) => write(transaction, item, valuesIn(value)),
+        holds: (state, item, value) =>
+          isSettled(state, item, key) && isCopyOf(read(state, item, undefined), valuesIn(value)),
         draft: (transaction, item): MultiValueDraft<T> =>
           strict({
             get values() {
@@ -157,6 +164,14 @@ export function multiValue<T>(initial: T): Type<readonly T[], MultiValueDraft<T>
       };
     },
   };
+}
+
+/**
+ * Whether a register's value was written or shown. If neither, as in a new item, an assignment
+ * stores even the initial value, which a later schema may change.
+ */
+function isSettled(state: State, item: Item, key: string): boolean {
+  return item.type !== undefined || latest(state.writes(item, key)) !== undefined;
 }
 
 function isValue({ isAddition, value }: Write, { accepts }: Validator): boolean {

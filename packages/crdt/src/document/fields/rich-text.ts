@@ -11,7 +11,7 @@
  * Rich Text Editing", 2022.
  */
 import { argument, oneOf, type Validator, validator } from '@ds/internal';
-import { type Plain, plainCopy } from '../../encoding/plain.ts';
+import { isCopyOf, type Plain, plainCopy } from '../../encoding/plain.ts';
 import { plain } from '../../state-based/validators.ts';
 import type { Transaction } from '../changes/transaction.ts';
 import { NONE } from '../history/operation.ts';
@@ -101,12 +101,7 @@ class RichTextField extends TextField {
     // An item from a list with another schema may have been read as a plain text.
     if (typeof old !== 'object') text.invalidate();
     if (!text.isFresh) text.cache(this.#reread(state, text));
-    const spans = text.value as readonly Span[];
-    // An assignment passes its spans as `before`, to find out whether they are unchanged.
-    const given = before === old ? undefined : (before as readonly Span[] | undefined);
-    const isSame =
-      given?.length === spans.length && spans.every((span, nth) => isSameSpan(given[nth], span));
-    return isSame ? given : spans;
+    return text.value;
   }
 
   override textOf(state: State, item: Item): string {
@@ -167,29 +162,49 @@ class RichTextField extends TextField {
   }
 
   override assign(transaction: Transaction, item: Item, value: unknown): void {
-    const draft = new Draft(transaction, item, this);
-    if (typeof value === 'string') {
-      draft.set(value);
-      return;
-    }
-    const spans = argument(this.key.slice(1) || 'an item', value, spansKind);
-    const before = this.read(transaction.state, item, undefined) as readonly Span[];
-    draft.set(spans.map(({ text }) => text).join(''));
-    for (const name of new Set(before.flatMap(({ marks }) => Object.keys(marks)))) {
-      draft.mark(0, draft.length, name, null);
-    }
-
-    let position = 0;
-    for (const { text, marks } of spans) {
-      for (const [name, mark] of Object.entries(marks)) {
-        draft.mark(position, text.length, name, mark as Plain);
-      }
-      position += text.length;
-    }
+    const read = (): readonly Span[] => this.read(transaction.state, item, undefined) as Span[];
+    assignRichText(new Draft(transaction, item, this), read, this.key.slice(1) || 'an item', value);
   }
 
   override draft(transaction: Transaction, item: Item): TextDraft {
     return strict(new Draft(transaction, item, this));
+  }
+}
+
+/**
+ * Assigns a string or spans. It writes only the characters and the marks that differ, so that
+ * concurrent formatting of the rest is preserved.
+ * @param read returns the draft's current spans
+ */
+export function assignRichText(
+  draft: RichTextDraft<string>,
+  read: () => readonly Span[],
+  what: string,
+  value: unknown,
+): void {
+  if (typeof value === 'string') {
+    draft.set(value);
+    return;
+  }
+  const spans = argument(what, value, spansKind);
+  draft.set(spans.map(({ text }) => text).join(''));
+
+  // Walk both lists of spans, and compare their marks wherever two overlap.
+  const current = read();
+  let nth = -1;
+  let currentEnd = 0;
+  let position = 0;
+  for (const { text, marks } of spans) {
+    for (const end = position + text.length; position < end; ) {
+      if (position === currentEnd) currentEnd += (current[++nth] as Span).text.length;
+      const old = (current[nth] as Span).marks;
+      const count = Math.min(end, currentEnd) - position;
+      const removals = Object.fromEntries(Object.keys(old).map((name) => [name, null]));
+      for (const [name, mark] of Object.entries({ ...removals, ...marks })) {
+        if (!isCopyOf(old[name] ?? null, mark)) draft.mark(position, count, name, mark as Plain);
+      }
+      position += count;
+    }
   }
 }
 

@@ -30,7 +30,10 @@ export interface Field {
   /** Returns the plain value, reusing the unchanged parts of the previous value `before`. */
   read(state: State, item: Item, before: unknown): unknown;
   draft(transaction: Transaction, item: Item): unknown;
+  /** A register always writes. Any other field writes only the parts that differ. */
   assign(transaction: Transaction, item: Item, value: unknown): void;
+  /** Of a register: whether assigning `value` would leave it as it is. */
+  holds?(state: State, item: Item, value: unknown): boolean;
   /** Finds the field at one step of a path, and the item that has it, without reading anything. */
   step?(state: State, item: Item, key: string): readonly [Item | undefined, Field | undefined];
 }
@@ -95,6 +98,24 @@ export function isRecord(value: unknown): boolean {
   return Object.prototype.toString.call(value) === '[object Object]';
 }
 
+/**
+ * Assigns one part of an object, map or array, unless it is unchanged. Writing the title in
+ * `{ ...todo, done: true }` would override a concurrent edit of it.
+ */
+export function assignPart(
+  transaction: Transaction,
+  item: Item,
+  field: Field,
+  value: unknown,
+): void {
+  const { state } = transaction;
+  // For a field other than a register, the test only saves the work of comparing its parts.
+  const isUnchanged = field.holds
+    ? field.holds(state, item, value)
+    : item.type && field.read(state, item, undefined) === value;
+  if (!isUnchanged) field.assign(transaction, item, value);
+}
+
 /** A group of named fields. */
 class Fields implements Field {
   readonly #name: string;
@@ -132,13 +153,7 @@ class Fields implements Field {
   assign(transaction: Transaction, item: Item, value: unknown): void {
     const given = argument(this.#name || 'an item', value, record);
     for (const [name, part] of Object.entries(given)) {
-      if (part === undefined) continue;
-      const field = this.field(name);
-      // Skip unchanged fields, so that `{ ...todo, done: true }` preserves concurrent edits of the
-      // title.
-      const before = Array.isArray(part) ? part : undefined;
-      const isShown = item.type && field.read(transaction.state, item, before) === part;
-      if (!isShown) field.assign(transaction, item, part);
+      if (part !== undefined) assignPart(transaction, item, this.field(name), part);
     }
   }
 

@@ -37,7 +37,7 @@ export function readAt(state: State, schema: Field, path: Path): unknown {
   // Most fields return one object until they change, and are read without their siblings. The others,
   // such as a group of fields, keep their identity only as a part of their item's value.
   if (depth > itemDepth && !item.isFresh) {
-    // This marks the item as read, so that an assignment skips its unchanged fields.
+    // This marks the item as read, so that an assignment skips its initial values too.
     item.type = itemField;
     const before = path.slice(itemDepth, depth).reduce(partOf, item.value);
     const value = field.read(state, item, before);
