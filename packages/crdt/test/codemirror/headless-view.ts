@@ -1,19 +1,42 @@
 import { EditorState, type Extension, type TransactionSpec } from '@codemirror/state';
-import { EditorView, ViewPlugin, type ViewUpdate } from '@codemirror/view';
+import {
+  EditorView,
+  keymap,
+  type PluginValue,
+  ViewPlugin,
+  type ViewUpdate,
+} from '@codemirror/view';
 
 /** Runs the extension of `sharedText` without a DOM. */
 export class HeadlessView {
   state: EditorState;
-  readonly #binding: unknown;
+  readonly #plugin: { create(view: unknown): PluginValue };
+  #binding: PluginValue | undefined;
 
   constructor(extensions: Extension) {
     this.state = EditorState.create({ extensions });
-    const plugin = (extensions as unknown[]).find((each) => each instanceof ViewPlugin);
-    this.#binding = (plugin as unknown as { create(view: unknown): unknown }).create(this);
+    this.#plugin = (extensions as unknown[]).find((each) => each instanceof ViewPlugin) as never;
+    this.show();
   }
 
   plugin(): unknown {
     return this.#binding;
+  }
+
+  /** Does what `setState` does to the previous state of a view. */
+  hide(): void {
+    this.#binding?.destroy?.();
+    this.#binding = undefined;
+  }
+
+  /** Does what `setState` does to the next state. */
+  show(): void {
+    this.#binding = this.#plugin.create(this);
+  }
+
+  press(key: string): void {
+    const bindings = this.state.facet(keymap).flat();
+    bindings.find((each) => each.key === key)?.run?.(this as unknown as EditorView);
   }
 
   dispatch(spec: TransactionSpec): void {

@@ -1,6 +1,10 @@
 import { seededRandom } from '@ds/sim';
 import { expect, it } from 'vitest';
-import { TextBinding, type TextEdit } from '../../src/document/bindings/text-binding.ts';
+import {
+  TextBinding,
+  type TextEdit,
+  textFieldAt,
+} from '../../src/document/bindings/text-binding.ts';
 import { Document, list, text } from '../../src/document.ts';
 
 const schema = { notes: list({ note: text() }) };
@@ -22,10 +26,8 @@ it('an editor that applies the reported edits mirrors the text through edits and
     const documents = [1, 2].map((replica) => new Document({ replica, schema }));
     const [one, two] = documents as [Document<typeof schema>, Document<typeof schema>];
     two.apply(one.change(({ notes }) => notes.push({ note: 'a text' }, { note: 'another' })));
-    const bound = [
-      new TextBinding(one, ['notes', 0, 'note']),
-      new TextBinding(two, ['notes', 0, 'note']),
-    ];
+    const fields = documents.map((each) => textFieldAt(each, ['notes', 0, 'note']));
+    const bound = documents.map((each, nth) => new TextBinding(each, fields[nth]!));
     const shown = bound.map((each) => `${each}`);
     bound.forEach((each, nth) => {
       each.takeEdits();
@@ -40,7 +42,7 @@ it('an editor that applies the reported edits mirrors the text through edits and
       const from = below(length + 1);
       const to = from + below(Math.min(4, length - from + 1));
       const choice = random();
-      if (choice < 0.5 && editor.isEditable) {
+      if (choice < 0.5 && fields[nth]!.isEditable) {
         const edits = [{ from, to, insert: 'xyz'.slice(below(4)) }];
         shown[nth] = applied(shown[nth] as string, edits);
         editor.edit(edits, false);

@@ -1,26 +1,28 @@
 /** A handle that tracks a `content()` field across moves of its item and snapshot replacement. */
 import type { Schema } from 'prosemirror-model';
-import { ANY_STEP, type Document, partsOf } from '../../document/api/document.ts';
+import { type Document, partsOf } from '../../document/api/document.ts';
 import type { DocumentSchema } from '../../document/api/options.ts';
 import { FieldBinding } from '../../document/bindings/field-binding.ts';
 import { resolvePath } from '../../document/bindings/field-path.ts';
-import { fieldScope, type UndoScope } from '../../document/bindings/field-scope.ts';
-import type { StepFilter } from '../../document/changes/undo-stack.ts';
+import {
+  type StepFilters,
+  stepFilters,
+  type UndoScope,
+} from '../../document/bindings/field-scope.ts';
 import { namesOf, type Path } from '../../document/state/document-change.ts';
 import { type Content, ContentField, contentOf } from './content.ts';
 import { firstBlocks, isNew } from './initial-blocks.ts';
 
 export class BoundContent {
   readonly document: Document<DocumentSchema>;
-  /** Selects the steps that the editor's undo reverts. */
-  readonly undoable: StepFilter;
+  readonly revertible: StepFilters;
   readonly #field: FieldBinding;
 
   constructor(document: Document<DocumentSchema>, path: Path, undoScope: UndoScope = 'field') {
     const { field, tail } = resolvePath(partsOf(document), path);
     this.document = document;
     this.#field = new FieldBinding(document, tail);
-    this.undoable = undoScope === 'field' ? fieldScope(document, this.#field) : ANY_STEP;
+    this.revertible = stepFilters(document, this.#field, undoScope);
     if (this.content === undefined && !(field instanceof ContentField)) {
       throw new RangeError(`${path.join('.')} is not a content() field`);
     }
