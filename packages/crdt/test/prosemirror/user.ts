@@ -68,8 +68,14 @@ export class HeadlessEditor {
     return this.isFocused;
   }
 
-  recreatePluginView(): void {
+  /** Does what a view does to its state when it is given another with other plugins. */
+  hide(): void {
     this.#bound?.destroy?.();
+    this.#bound = undefined;
+  }
+
+  recreatePluginView(): void {
+    this.hide();
     this.#bound = this.state.plugins[0]?.spec.view?.(this.view);
   }
 

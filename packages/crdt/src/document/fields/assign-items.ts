@@ -11,6 +11,7 @@ export interface AssignableList<Id> {
   readonly items: readonly Id[];
   /** Their values. */
   readonly shown: readonly unknown[];
+  length(): number;
   indexOf(item: Id): number;
   itemAt(index: number): Id | undefined;
   edit(item: Id, value: unknown): void;
@@ -53,29 +54,24 @@ export function assignItems<Id>(
     list.edit(each, values[copy]);
   }
 
-  let length = items.length;
   items.forEach((each, index) => {
     if (kept.has(each)) return;
     // Treat a new object at the same index as an edit, as produced by `todos.map(...)`.
     if (keepsLength && wanted[index] === undefined && isWhole(values[index], shown[index])) {
       list.edit((wanted[index] = each), values[index]);
-      return;
-    }
-    list.remove(each);
-    length -= 1;
+    } else list.remove(each);
   });
 
   // Insert the new items, and move the others into place.
   wanted.forEach((each, index) => {
     if (each === undefined) {
       list.insert(index, values[index]);
-      length += 1;
       return;
     }
     const from = list.indexOf(each);
     // If the item is one place further on, the one before it was dragged away, and should move.
     if (from === index + 1) {
-      list.move(index, Math.min(wanted.indexOf(list.itemAt(index)), length - 1));
+      list.move(index, Math.min(wanted.indexOf(list.itemAt(index)), list.length() - 1));
     } else if (from !== index) list.move(from, index);
   });
 }

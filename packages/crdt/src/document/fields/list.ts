@@ -134,6 +134,7 @@ export class ListField implements Field {
     assignItems<Item>(state, values, {
       shown: this.read(state, item, undefined) as readonly unknown[],
       items: list ? state.itemsOf(list) : [],
+      length: () => draft.length,
       indexOf: ({ place }) => state.elements.indexOf(list.head, (place as Placement).event),
       itemAt: (index) => state.itemAt(list, index),
       edit: (each, given) => assignPart(transaction, each, this.items(), given),

@@ -12,11 +12,16 @@ export interface BlockData {
 
 /** A block. A leaf has a `line`, and a container has `children`. */
 export interface Entry {
+  /** Unique to this block (block-identities.ts). Undefined only for the root. */
+  readonly identity: Item | undefined;
+  /** Holds the type, attributes and parent. Concurrent edits may have deleted or shared it. */
   readonly record: Item | undefined;
   readonly data: BlockData;
   readonly parent: Entry | undefined;
   readonly children: Entry[];
   line: Line | undefined;
+  /** Of a container that was once a leaf, as those of drafts were: the delimiters that it had. */
+  delimiters: readonly Address[];
   /** Increases when the block's text or children change. */
   revision: number;
 }
@@ -47,12 +52,26 @@ export function linesOf({ line, children }: Entry): Line[] {
   return line ? [line] : children.flatMap(linesOf);
 }
 
+/** Returns a block and its descendants, in document order. */
+export function descendantsOf(entry: Entry): Entry[] {
+  return [entry, ...entry.children.flatMap(descendantsOf)];
+}
+
+/** Returns a block and the blocks around it, up to the root. */
+export function ancestryOf(entry: Entry): Entry[] {
+  return entry.parent ? [entry, ...ancestryOf(entry.parent)] : [entry];
+}
+
+const NO_DELIMITERS: readonly Address[] = [];
+
 export function entryOf(
   record: Item | undefined,
   data: BlockData,
   parent: Entry | undefined,
+  identity: Item | undefined = record,
 ): Entry {
-  return { record, data, parent, children: [], line: undefined, revision: 0 };
+  const delimiters = NO_DELIMITERS;
+  return { identity, record, data, parent, children: [], line: undefined, delimiters, revision: 0 };
 }
 
 /** Removes the move mark from a new span, and returns its value. */

@@ -1,45 +1,77 @@
 /** The text of a leaf in the tree of blocks, which drafts edit until an editor restructures it. */
-import type { RichTextDraft } from '../../document/fields/rich-text.ts';
-import type { Type } from '../../document/fields/schema.ts';
+import {
+  assignRichText,
+  type MarkExpansion,
+  type RichTextDraft,
+  richText,
+} from '../../document/fields/rich-text.ts';
+import type { Field, Type } from '../../document/fields/schema.ts';
+import type { Span } from '../../document/fields/spans.ts';
 import { strict } from '../../document/fields/strict-draft.ts';
-import { STRUCTURE } from './sequence.ts';
+import type { Item } from '../../document/state/contents.ts';
+import type { State } from '../../document/state/state.ts';
+import type { Plain } from '../../encoding/plain.ts';
+import { appendSpan, placeMarks, STRUCTURE, splitByMarks, TEXT_KEY } from './sequence.ts';
 
-type AnyType = Type<unknown, unknown, unknown>;
+/** A rich text that stores block delimiters as U+FFFD. They would otherwise split the block. */
+export function leafText(
+  marks: Readonly<Record<string, MarkExpansion>>,
+): Type<unknown, unknown, unknown> {
+  const names = Object.keys(marks);
+  const spansOf = (state: State, item: Item): readonly Span[] => {
+    const text = state.container(item, TEXT_KEY);
+    const stored = text ? splitByMarks(state.textOf(text), 0, placeMarks(state, text)) : [];
+    return shownSpans(stored, names);
+  };
 
-/** Makes a rich text store block delimiters as U+FFFD. They would otherwise split the block. */
-export function withoutDelimiters(type: AnyType): AnyType {
   return {
     bind(name, depth) {
-      const field = type.bind(name, depth);
+      const field = richText(marks).bind(name, depth);
+      const draftOf: Field['draft'] = (transaction, item) =>
+        withoutDelimiters(field.draft(transaction, item) as RichTextDraft<string>);
       return {
-        read: (state, item, before) => field.read(state, item, before),
-
-        draft(transaction, item): RichTextDraft<string> {
-          const draft = field.draft(transaction, item) as RichTextDraft<string>;
-          return strict<RichTextDraft<string>>({
-            get length() {
-              return draft.length;
-            },
-            toString: () => draft.toString(),
-            insert: (position, text) => draft.insert(position, replaced(text)),
-            delete: (...given) => draft.delete(...given),
-            set: (text) => draft.set(replaced(text)),
-            mark: (...given) => draft.mark(...given),
-          });
-        },
-
+        // A leaf may hold most of a document, and the layout reads only the part that changed. So
+        // the item's value has the spans only as JSON, by which match-copies.ts recognizes a block.
+        read: (state, item, before) => before ?? { toJSON: () => spansOf(state, item) },
+        draft: draftOf,
         assign(transaction, item, value) {
-          const given = Array.isArray(value)
-            ? value.map((span) => ({ ...span, text: replaced(span?.text) }))
-            : replaced(value);
-          field.assign(transaction, item, given);
+          const draft = draftOf(transaction, item) as RichTextDraft<string>;
+          assignRichText(draft, () => spansOf(transaction.state, item), name, value);
         },
       };
     },
   };
 }
 
+/** Keeps the marks `names`, as `value` does. Of overlapping marks of one type, keeps the last. */
+export function shownSpans(stored: readonly Span[], names: readonly string[]): readonly Span[] {
+  const spans: Span[] = [];
+  for (const span of stored) {
+    const marks: Record<string, Plain> = {};
+    for (const name of names) {
+      const keys = Object.keys(span.marks).filter((key) => `${key} `.startsWith(`${name} `));
+      const key = keys.sort().at(-1);
+      if (key !== undefined) marks[name] = span.marks[key] as Plain;
+    }
+    appendSpan(spans, { text: span.text, marks: Object.freeze(marks) });
+  }
+  return Object.freeze(spans.map((span) => Object.freeze(span)));
+}
+
+function withoutDelimiters(draft: RichTextDraft<string>): RichTextDraft<string> {
+  return strict<RichTextDraft<string>>({
+    get length() {
+      return draft.length;
+    },
+    toString: () => draft.toString(),
+    insert: (position, text) => draft.insert(position, replaced(text)),
+    delete: (...given) => draft.delete(...given),
+    set: (text) => draft.set(replaced(text)),
+    mark: (...given) => draft.mark(...given),
+  });
+}
+
 /** Leaves anything but a string as it is, for the field to reject. */
-function replaced<Given>(text: Given): Given {
-  return typeof text === 'string' ? (text.replace(STRUCTURE, '\uFFFD') as Given) : text;
+function replaced(text: string): string {
+  return typeof text === 'string' ? text.replace(STRUCTURE, '\uFFFD') : text;
 }

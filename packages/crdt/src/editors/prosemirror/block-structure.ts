@@ -1,0 +1,263 @@
+/**
+ * Inserts, deletes and moves the blocks of a sequence (sequence.ts), and changes no other block.
+ *
+ * A leaf is normally a record and a line with both delimiters, and a container is a record that its
+ * children name. The place of such a block does not depend on its neighbours. Concurrent edits can
+ * leave blocks whose place does:
+ *
+ * - A line without a record is a sibling of the line before it.
+ * - A line without a closing delimiter takes in any text that follows it.
+ * - Two blocks with one record become one as soon as they are adjacent.
+ * - A block whose record names a leaf with text as its parent is shown after that leaf.
+ * - A container's own delimiters become a blank block once they are apart from its children.
+ *
+ * An edit therefore first *pins* the blocks at the *gaps* that it opens or closes: it stores what
+ * they lack. Gap n lies before line n. Pinning changes nothing that `value` shows, so the indexes of
+ * lines stay valid, but it reparses the field, so entries do not. Blocks are passed by their
+ * identity (block-identities.ts), and the top level as undefined.
+ *
+ * Other blocks are left as they are, because two replicas that both give a line a record create a
+ * blank block.
+ *
+ * Cost: one parse of the field, and another for each block that is pinned.
+ */
+import type { Item } from '../../document/state/contents.ts';
+import { ancestryOf, descendantsOf, type Entry, type Line, linesOf } from './block-tree.ts';
+import type { Layout } from './layout.ts';
+import { type Address, CLOSE } from './sequence.ts';
+import type { SequenceWriter } from './sequence-writer.ts';
+
+export class BlockStructure {
+  readonly #writer: SequenceWriter;
+  /** The type that `value` shows for a block without a record. */
+  readonly #textType: string;
+
+  constructor(writer: SequenceWriter, textType: string) {
+    this.#writer = writer;
+    this.#textType = textType;
+  }
+
+  find(block: Item | undefined): Entry | undefined {
+    const { root, identities, entries } = this.#layout;
+    return block ? identities.find(block, entries) : root;
+  }
+
+  entryOf(block: Item | undefined): Entry {
+    const entry = this.find(block);
+    if (entry === undefined) throw new RangeError('the block was deleted');
+    return entry;
+  }
+
+  /** Returns a record that only this block has, and creates it if necessary. */
+  recordOf(block: Item): Item {
+    const { identities } = this.#writer.layout;
+    if (identities.isOwnRecord(block)) return block;
+    const entry = this.entryOf(block);
+    if (entry.record === undefined) this.#recordLine(entry.line as Line);
+    else if (identities.isShared(entry.record)) this.#separateAll();
+    return this.entryOf(block).record as Item;
+  }
+
+  /** Returns the line of a leaf, with both delimiters. Undefined for a container. */
+  lineOf(block: Item): Line | undefined {
+    const { line } = this.entryOf(block);
+    if (line === undefined || (line.open && line.close)) return line;
+    this.#close(line);
+    this.recordOf(block);
+    return this.entryOf(block).line;
+  }
+
+  /** Inserts blank leaves among the children of `parent`, and returns their records. */
+  insert(parent: Item | undefined, index: number, count: number): Item[] {
+    if (count === 0) return [];
+    const writer = this.#writer;
+    const gap = this.#gapAt(parent, index);
+    this.#separateAround(gap, gap);
+    this.#pinBefore(gap);
+    const container = parent && this.recordOf(parent);
+    this.#pinAfter(gap, this.entryOf(parent));
+
+    let after = this.#addressOf(gap);
+    return Array.from({ length: count }, () => {
+      const { record, open } = writer.open(after);
+      after = writer.insert(open, CLOSE);
+      if (container) writer.setParent(record, container);
+      return record;
+    });
+  }
+
+  delete(parent: Item | undefined, index: number, count: number): void {
+    const writer = this.#writer;
+    const start = this.#gapAt(parent, index);
+    const end = this.#gapAt(parent, index + count);
+    const isEmptied = parent !== undefined && count === this.entryOf(parent).children.length;
+    this.#separateAround(start, end);
+    this.#pinBefore(start);
+    const previous = isEmptied ? this.entryOf(parent) : this.#layout.lines[start - 1]?.entry;
+    this.#pinAfter(end, previous?.parent ?? this.#layout.root);
+
+    const blocks = this.entryOf(parent).children.slice(index, index + count);
+    const lines = blocks.flatMap(linesOf);
+    const addresses = lines.flatMap((line) => this.#addressesOf(line));
+    const strays = this.#vacate(blocks, start);
+    writer.erase([...strays, ...addresses]);
+    for (const { entry } of lines) writer.removeRecord(entry.record);
+  }
+
+  /** Moves a block in front of the child of `parent` that is at `index` now. */
+  move(block: Item, parent: Item | undefined, index: number): void {
+    const writer = this.#writer;
+    const target = this.#gapAt(parent, index);
+    const start = this.#gapAt(block, 0) - (this.entryOf(block).line ? 1 : 0);
+    const end = start + linesOf(this.entryOf(block)).length;
+    this.#separateAround(start, end);
+    this.#separateAround(target, target);
+    for (const gap of [start, end, target]) this.#pinBefore(gap);
+    for (const gap of [start, end, target]) this.#pinAfter(gap);
+    const container = parent && this.recordOf(parent);
+
+    const entry = this.entryOf(block);
+    const changesParent = entry.parent !== this.entryOf(parent);
+    const lines = linesOf(entry).map((line) => this.#addressesOf(line));
+    let after = this.#addressOf(target);
+    const strays = this.#vacate([entry], start);
+    for (const addresses of lines) after = writer.move(addresses, after);
+    writer.erase(strays);
+    if (changesParent) writer.setParent(entry.record as Item, container);
+  }
+
+  get #layout(): Layout {
+    this.#writer.transaction.check();
+    return this.#writer.layout.update();
+  }
+
+  /** Returns the gap before a child of `parent`. The first child of a leaf goes after its line. */
+  #gapAt(parent: Item | undefined, index: number): number {
+    const { lines } = this.#layout;
+    const entry = this.entryOf(parent);
+    const previous = entry.children[index - 1] ?? (entry.line && entry);
+    if (previous) return lines.indexOf(linesOf(previous).at(-1) as Line) + 1;
+    return parent ? lines.indexOf(linesOf(entry)[0] as Line) : 0;
+  }
+
+  /** Returns the address after which blocks are inserted into a gap. */
+  #addressOf(gap: number): Address {
+    const { lines, start } = this.#layout;
+    return lines[gap - 1]?.after ?? start;
+  }
+
+  #addressesOf(line: Line): Address[] {
+    const all = [line.open, ...this.#writer.charactersOf(line), line.close];
+    return all.filter((each) => each !== undefined);
+  }
+
+  /**
+   * Prepares the removal of adjacent siblings, which start at `gap`. Returns the delimiters that
+   * would be left behind without a purpose, for the caller to erase.
+   */
+  #vacate(blocks: readonly Entry[], gap: number): Address[] {
+    const strays = [
+      ...blocks.flatMap(linesOf).flatMap((line) => line.strays),
+      ...blocks.flatMap(descendantsOf).flatMap((each) => each.delimiters),
+    ];
+    const parent = blocks[0]?.parent as Entry;
+    if (parent.identity === undefined || blocks.length < parent.children.length) return strays;
+
+    // The parent stays, as a blank leaf. That takes delimiters, which only a new record can get.
+    if (parent.delimiters.length < 2) {
+      const { record, open } = this.#writer.open(this.#addressOf(gap));
+      this.#writer.insert(open, CLOSE);
+      this.#adopt(parent, record, parent.parent?.record);
+      return [...strays, ...parent.delimiters];
+    }
+    const kept = ancestryOf(parent).flatMap((each) => each.delimiters);
+    return strays.filter((each) => !kept.includes(each));
+  }
+
+  /** Makes the blocks that end at a gap independent of what follows them. */
+  #pinBefore(gap: number): void {
+    const line = this.#layout.lines[gap - 1];
+    if (line === undefined) return;
+    const trailing = ancestryOf(line.entry).flatMap((entry) => {
+      const [open] = entry.delimiters;
+      const isTrailing = open && !linesOf(entry).some(({ strays }) => strays.includes(open));
+      return isTrailing ? entry.delimiters : [];
+    });
+    this.#close(line);
+    this.#writer.erase(trailing);
+  }
+
+  /**
+   * Makes the line after a gap independent of what precedes it.
+   * @param parent that of the line which will precede it, if known. Its sibling needs no record.
+   */
+  #pinAfter(gap: number, parent?: Entry): void {
+    const line = this.#layout.lines[gap];
+    if (line && !line.entry.record && line.entry.parent !== parent) this.#recordLine(line);
+  }
+
+  #close({ close, after }: Line): void {
+    if (close === undefined) this.#writer.insert(after, CLOSE);
+  }
+
+  /** Gives a line that has no record its own. */
+  #recordLine(line: Line): void {
+    const { entry } = line;
+    const after = this.#addressOf(this.#layout.lines.indexOf(line));
+    this.#adopt(entry, this.#reopen(line, after), entry.parent?.record);
+  }
+
+  /** Replaces the opening delimiter of a line, and returns the record of the new one. */
+  #reopen({ open, strays }: Line, after: Address): Item {
+    const { record } = this.#writer.open(after);
+    this.#writer.erase(open ? [...strays, open] : strays);
+    return record;
+  }
+
+  /** Makes a new record describe a block, and stand for it from now on. */
+  #adopt({ identity, record: old, data }: Entry, record: Item, parent: Item | undefined): void {
+    const writer = this.#writer;
+    const type = old ? data.type : this.#textType;
+    Object.assign(writer.draftOf(record), { type, attrs: data.attrs });
+    if (parent) writer.setParent(record, parent);
+    writer.layout.identities.replace(identity as Item, record);
+  }
+
+  /** Calls {@link #separateAll} if a block between or next to the gaps needs it. */
+  #separateAround(start: number, end: number): void {
+    const { lines, identities } = this.#layout;
+    const isEntangled = (entry: Entry): boolean =>
+      entry.record !== undefined && (identities.isShared(entry.record) || this.#isAstray(entry));
+    const near = lines.slice(Math.max(start - 1, 0), end + 1);
+    if (near.some(({ entry }) => ancestryOf(entry).some(isEntangled))) this.#separateAll();
+  }
+
+  /** Whether a block is shown under another parent than its record names. */
+  #isAstray({ record, parent }: Entry): boolean {
+    return this.#writer.layout.ancestorsOf(record as Item).at(-1) !== parent?.record;
+  }
+
+  /** Leaves each shared record to its first block, and makes all records name the parent shown. */
+  #separateAll(): void {
+    const writer = this.#writer;
+    const { root, lines, start } = this.#layout;
+    const blocks = root.children.flatMap(descendantsOf).filter(({ record }) => record);
+    const astray = new Set(blocks.filter((entry) => this.#isAstray(entry)));
+
+    // Parents come before their children.
+    const renewed = new Map<Entry | undefined, Item>();
+    for (const entry of blocks) {
+      const { identity, record, line } = entry;
+      const parent = renewed.get(entry.parent) ?? entry.parent?.record;
+      if (identity !== record) {
+        const after = (line && lines[lines.indexOf(line) - 1]?.after) ?? start;
+        const own = line ? this.#reopen(line, after) : writer.createRecord();
+        this.#adopt(entry, own, parent);
+        renewed.set(entry, own);
+      } else if (astray.has(entry) || renewed.has(entry.parent)) {
+        writer.setParent(record as Item, parent);
+      }
+    }
+    writer.erase([...renewed.keys()].flatMap((entry) => entry?.delimiters ?? []));
+  }
+}

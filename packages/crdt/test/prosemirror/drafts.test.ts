@@ -1,0 +1,111 @@
+/** A draft of restructured content changes only the blocks that it names. */
+import type { Node } from 'prosemirror-model';
+import { expect, it } from 'vitest';
+import type { GivenBlock } from '../../src/prosemirror.ts';
+import { p, schema, start, sync, User } from './user.ts';
+
+const quote = (...children: readonly Node[]): Node => schema.node('quote', null, children);
+const quoted = (text: string): GivenBlock => ({ type: 'quote', children: [{ type: 'p', text }] });
+
+/** The middle block has no record: Ann deleted it while Ben typed in it. */
+async function withSurvivor(): Promise<[User, User]> {
+  const [ann, ben] = await start([p('a'), p('b'), p('c')]);
+  ann.edit((tr) => tr.delete(3, 6));
+  ben.edit((tr) => tr.insertText('X', 5));
+  sync(ann, ben);
+  return [ann, ben];
+}
+
+it('text that survived a deletion stays beside an inserted container', async () => {
+  const [ann] = await withSurvivor();
+  const survivor = ann.document.value.body[1]!;
+  ann.document.change(({ body }) => {
+    body.insert(1, quoted('q'));
+    body.at(survivor).text.insert(0, '!');
+  });
+  expect(ann.shown).toBe('p("a") quote(p("q")) p("!X") p("c")');
+});
+
+it('reading such text writes nothing, and neither does assigning a copy of it', async () => {
+  const [{ document }] = await withSurvivor();
+  const { edits, value } = document;
+  document.change((draft) => {
+    const read = [...draft.body].map(({ type, attrs, text }) => `${type} ${attrs.size} ${text}`);
+    expect(read).toEqual(['p 0 a', 'p 0 X', 'p 0 c']);
+    Object.assign(draft, structuredClone(value));
+  });
+  expect(document.edits).toBe(edits);
+});
+
+it('two users who insert a paragraph before such text add no blank one', async () => {
+  const users = await withSurvivor();
+  for (const { document } of users) {
+    document.change(({ body }) => body.insert(1, { type: 'p', text: 'n' }));
+  }
+  sync(...users);
+  expect(users[0].shown).toBe('p("a") p("n") p("n") p("X") p("c")');
+});
+
+it('the halves of a split container are separate blocks', async () => {
+  const [ann, ben] = await start([p('a'), quote(p('b'))]);
+  ann.document.change(({ body }) => body.push({ type: 'p', text: 'c' }));
+  ben.document.change(({ body }) => body.at(1).children.push({ type: 'p', text: 'd' }));
+  sync(ann, ben);
+  const { document } = ann;
+  const halves = document.value.body.filter(({ type }) => type === 'quote');
+  expect(new Set(halves.map((half) => document.keyOf(half))).size).toBe(2);
+
+  document.change(({ body }) => body.at(halves[1]!).attrs.set('half', 2));
+  const quotes = document.value.body.filter(({ type }) => type === 'quote');
+  expect(quotes.map(({ attrs }) => attrs)).toEqual([{}, { half: 2 }]);
+});
+
+it('a container stays when its last child is deleted or moved out', async () => {
+  const [ann] = await start([p('a'), quote(p('b')), quote(p('c'))]);
+  const moved = ann.document.value.body[2]!.children[0]!;
+  ann.document.change(({ body }) => {
+    const { children } = body.at(1);
+    children.delete(0);
+    children.push({ type: 'p', text: 'n' });
+    body.move(moved, 0);
+  });
+  expect(ann.shown).toBe('p("c") p("a") quote(p("n")) quote(p)');
+});
+
+it("an editor that joins a draft's containers leaves no blank one", async () => {
+  const [ann] = await start([p('a'), p('b')]);
+  ann.document.change(({ body }) => body.push(quoted('c'), quoted('d')));
+  ann.edit((tr) => tr.join(11));
+  expect(ann.shown).toBe('p("a") p("b") quote(p("c"), p("d"))');
+});
+
+it.each(['drafts', 'an editor'])(
+  'restoring a version of content from %s keeps concurrent edits of its unchanged blocks',
+  async (author) => {
+    const [ann, ben] =
+      author === 'drafts' ? [new User(1), new User(2)] : await start([p('a'), p('b')]);
+    await Promise.resolve();
+    const { document } = ann;
+    if (author === 'drafts') {
+      document.change(({ body }) => body.push({ type: 'p', text: 'a' }, { type: 'p', text: 'b' }));
+    }
+    const version = document.version();
+    document.change(({ body }) => body.insert(0, quoted('q')));
+    sync(ann, ben);
+
+    document.change((draft) => Object.assign(draft, document.at(version)));
+    ben.edit((tr) => tr.insertText('!', tr.doc.content.size - 1));
+    sync(ann, ben);
+    expect(ann.shown).toBe('p("a") p("b!")');
+  },
+);
+
+it('a paragraph can be assigned over a container, and a container over a paragraph', async () => {
+  const [ann] = await start([p('a'), quote(p('b'))]);
+  const [first, second] = structuredClone(ann.document.value.body) as never[];
+  ann.document.change(({ body }) => {
+    body.set(0, second!);
+    body.set(1, first!);
+  });
+  expect(ann.shown).toBe('quote(p("b")) p("a")');
+});
