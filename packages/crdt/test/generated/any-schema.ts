@@ -1,14 +1,14 @@
 /**
  * Runs a generated schema (shapes.ts) through the calls that take a document or a path. Two replicas
  * take random steps, and a room that prunes then hosts the result. A local edit must match the plain
- * model, and a replica must always equal a freshly loaded copy.
+ * model, a replica must always equal a freshly loaded copy, and no word may be lost (ledger.ts).
+ * Concurrent assignments (assignments.ts) and editors in tabs (tabs.ts) follow the random steps.
  */
 import { deepStrictEqual, ok, strictEqual, throws } from 'node:assert';
 import { ManualClock } from '@ds/clock/memory';
 import { messageOf } from '@ds/internal';
 import { MemoryStore } from '@ds/storage/memory';
 import { MemoryNetwork } from '@ds/transport/memory';
-import { sharedText } from '../../src/codemirror.ts';
 import { BASE } from '../../src/document/history/commits.ts';
 import {
   anchorAt,
@@ -19,24 +19,36 @@ import {
   positionOf,
   pruning,
 } from '../../src/document.ts';
-import { type Block, exportContent, sharedContent } from '../../src/prosemirror.ts';
 import { joinRoom, Rooms } from '../../src/rooms.ts';
-import { HeadlessView } from '../codemirror/headless-view.ts';
 import { unreportedChange } from '../document/unreported-change.ts';
-import { schema as editorSchema, HeadlessEditor } from '../prosemirror/user.ts';
+import { type Program, raceAssignment } from './assignments.ts';
+import { type Cells, cellsOf, changedCells, deletedEntriesOf } from './cells.ts';
 import { Choices } from './choices.ts';
+import { Ledger } from './ledger.ts';
 import { pruneAll, syncAll } from './replicas.ts';
-import { documentShape, listDraftAt, type Place, textOf } from './shapes.ts';
+import { documentShape, listDraftAt, type Place, partAt, textOf } from './shapes.ts';
+import { openEditor, switchTabs } from './tabs.ts';
 
 type AnyDocument = Document<DocumentSchema>;
 type Step = (document: AnyDocument, other: AnyDocument) => unknown;
 
 export type SchemaCoverage = Record<
-  'edits' | 'moves' | 'anchors' | 'editors' | 'earlyEditors' | 'prunes' | 'roomPrunes',
+  | 'edits'
+  | 'moves'
+  | 'anchors'
+  | 'editors'
+  | 'earlyEditors'
+  | 'prunes'
+  | 'roomPrunes'
+  | 'assignments'
+  | 'movedTabs'
+  | 'removedTabs',
   number
 >;
 
 const STEPS = 40;
+const ASSIGNMENTS = 4;
+const STEPS_THAT_MERGE = ['merge', 'prune', 'history'];
 const PRUNE_AFTER_MS = 60_000;
 
 export async function runSchema(seed: number): Promise<SchemaCoverage> {
@@ -58,6 +70,9 @@ class SchemaProgram {
     earlyEditors: 0,
     prunes: 0,
     roomPrunes: 0,
+    assignments: 0,
+    movedTabs: 0,
+    removedTabs: 0,
   };
   readonly shape: ReturnType<typeof documentShape>;
   step = '';
@@ -66,6 +81,8 @@ class SchemaProgram {
   readonly #documents: AnyDocument[];
   /** Earlier versions with their values, since the history was last pruned. */
   #past: { version: ReturnType<AnyDocument['version']>; value: unknown }[] = [];
+
+  readonly #ledger: Ledger = new Ledger();
 
   #hasUndone = false;
 
@@ -83,15 +100,52 @@ class SchemaProgram {
       const [document, other] = choose.oneIn(2) ? this.#documents : this.#documents.toReversed();
       const name = choose.oneIn(3) ? 'edit' : choose.of(Object.keys(this.#steps));
       this.step = `step ${count} (${name})`;
+      const before = cellsOf(document!);
       await this.#steps[name]!(document!, other!);
+      if (!STEPS_THAT_MERGE.includes(name)) this.#record(before, cellsOf(document!));
       if (choose.oneIn(4)) deepStrictEqual(this.#open(document).value, document!.value);
     }
 
     this.step = 'the last merge';
     syncAll(this.#documents);
     deepStrictEqual(this.#documents[0]!.value, this.#documents[1]!.value);
+    this.#ledger.delete(deletedEntriesOf(this.#documents[0]!));
+    this.#ledger.check([...cellsOf(this.#documents[0]!).keys()]);
+
+    await this.#assignAndSwitchTabs();
     this.step = 'the room';
     await this.#host();
+  }
+
+  /** Enters a local change in the ledger. */
+  #record(before: Cells, after: Cells): void {
+    const changed = [...changedCells(before, after)];
+    this.#ledger.delete(
+      changed.filter((name) => !after.has(name) || before.get(name)?.kind === 'container'),
+    );
+    for (const [name, { kind, at }] of after) {
+      if (kind === 'word') this.#ledger.write(name, at.containers);
+    }
+  }
+
+  async #assignAndSwitchTabs(): Promise<void> {
+    const [mine, theirs] = this.#documents as [AnyDocument, AnyDocument];
+    const program: Program = {
+      choose: this.#choose,
+      shape: this.shape,
+      open: (source) => this.#open(source),
+      edit: (document) => this.#edit(document),
+    };
+
+    this.step = 'the assignments';
+    for (let count = 0; count < ASSIGNMENTS; count += 1) {
+      if (raceAssignment(program, mine, theirs)) this.covered.assignments += 1;
+    }
+
+    this.step = 'the tabs';
+    const { moved, removed } = await switchTabs(program, mine, theirs);
+    this.covered.movedTabs += moved;
+    this.covered.removedTabs += removed;
   }
 
   readonly #steps: Readonly<Record<string, Step>> = {
@@ -299,25 +353,6 @@ class SchemaProgram {
   }
 }
 
-function openEditor(document: AnyDocument, { kind, path }: Place) {
-  if (kind === 'text') {
-    const view = new HeadlessView(sharedText(document, path));
-    return {
-      type: (insert: string) => view.dispatch({ changes: { from: 0, insert } }),
-      shown: () => view.state.sliceDoc(),
-      storedIn: (other: AnyDocument) => textOf(other.valueAt(path)),
-    };
-  }
-  const editor = new HeadlessEditor(editorSchema, [sharedContent(document, path)]);
-  return {
-    type: (text: string) => editor.edit((tr) => tr.insertText(text, 1).split(3)),
-    shown: () => editor.state.doc.textContent,
-    storedIn: (other: AnyDocument) =>
-      editorSchema.nodeFromJSON(exportContent(other.valueAt(path) as Block[], editorSchema))
-        .textContent,
-  };
-}
-
 /** Returns `value` without the map entries that `model` lacks. */
 function withKeysOf(model: unknown, value: unknown): unknown {
   if (!(model instanceof Object && value instanceof Object)) return value;
@@ -325,10 +360,6 @@ function withKeysOf(model: unknown, value: unknown): unknown {
     withKeysOf(partAt(model, [key]), partAt(value, [key]));
   if (Array.isArray(value)) return value.map((_, index) => part(index));
   return Object.fromEntries(Object.keys(model).map((key) => [key, part(key)]));
-}
-
-function partAt(value: unknown, path: Path): unknown {
-  return path.reduce((part, step) => (part as Record<string, unknown> | undefined)?.[step], value);
 }
 
 /** The outermost paths that a listener gets must exist, and together cover the change. */

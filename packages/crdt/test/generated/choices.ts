@@ -1,5 +1,7 @@
 import { drawInteger, drawOne, type Random, seededRandom } from '@ds/sim';
 
+const FIRST_IDEOGRAPH = 0x4e00;
+
 /** The seeded choices of one generated program. */
 export class Choices {
   readonly random: Random;
@@ -31,7 +33,15 @@ export class Choices {
     return ++this.#serial;
   }
 
+  /** A few characters, of which no other word has the last, so that it survives any split. */
   word(): string {
-    return this.of(['a', 'bc', 'é', 'def ']) + this.serial();
+    const start = this.of(['a', 'bc', 'é', 'def ']);
+    const serial = this.serial();
+    return `${start}${serial}`.slice(0, -1) + String.fromCharCode(FIRST_IDEOGRAPH + serial);
   }
+}
+
+/** Returns the unique character of each word in a text. */
+export function wordsIn(text: string): string[] {
+  return text.match(/\p{Ideographic}/gu) ?? [];
 }

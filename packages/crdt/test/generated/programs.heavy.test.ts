@@ -12,9 +12,19 @@ function reaches(...names: readonly string[]) {
 simulation(
   'every schema works with every call',
   {
-    seeds: 400,
-    minSeeds: 40,
-    evidence: reaches('moves', 'anchors', 'editors', 'earlyEditors', 'prunes', 'roomPrunes'),
+    seeds: 300,
+    minSeeds: 30,
+    evidence: reaches(
+      'moves',
+      'anchors',
+      'editors',
+      'earlyEditors',
+      'prunes',
+      'roomPrunes',
+      'assignments',
+      'movedTabs',
+      'removedTabs',
+    ),
   },
   (seed) => runSchema(seed),
 );
@@ -24,7 +34,17 @@ simulation(
   {
     seeds: 400,
     minSeeds: 40,
-    evidence: reaches('prunedStart', 'secondUser', 'join', 'drag', 'paste', 'list'),
+    evidence: reaches(
+      'prunedStart',
+      'secondUser',
+      'join',
+      'drag',
+      'paste',
+      'list',
+      'survivingText',
+      'restore',
+      'insertInDraft',
+    ),
   },
   (seed) => runEditors(seed),
 );

@@ -69,6 +69,10 @@ export function listDraftAt(root: unknown, path: Path): AnyListDraft {
   return path.reduce(step, root) as AnyListDraft;
 }
 
+export function partAt(value: unknown, path: Path): unknown {
+  return path.reduce((part, step) => (part as Fields | undefined)?.[step], value);
+}
+
 /** Edits a part of a container through its draft, or assigns it. */
 function editPart(
   choose: Choices,

@@ -1,7 +1,7 @@
 /** A draft of restructured content changes only the blocks that it names. */
 import type { Node } from 'prosemirror-model';
 import { expect, it } from 'vitest';
-import type { GivenBlock } from '../../src/prosemirror.ts';
+import type { GivenBlock } from '../../src/editors/prosemirror/content.ts';
 import { p, schema, start, sync, User } from './user.ts';
 
 const quote = (...children: readonly Node[]): Node => schema.node('quote', null, children);

@@ -1,0 +1,28 @@
+/** Checks that nothing is lost: replicas can agree on a result that lacks somebody's work. */
+import { deepStrictEqual } from 'node:assert';
+
+export class Ledger {
+  /** Each word that a user has written, with the containers in which it has been. */
+  readonly #written: Map<string, Set<string>> = new Map();
+  readonly #deleted: Set<string> = new Set();
+
+  write(word: string, containers: readonly string[] = []): void {
+    this.#written.set(word, new Set([...(this.#written.get(word) ?? []), ...containers]));
+  }
+
+  /** Records that a command has deleted words or containers. */
+  delete(names: Iterable<string>): void {
+    for (const name of names) this.#deleted.add(name);
+  }
+
+  /** Each word must appear exactly once, unless a command deleted it or its container. */
+  check(words: readonly string[]): void {
+    const wrong = [...this.#written]
+      .filter(
+        ([word, containers]) => ![word, ...containers].some((name) => this.#deleted.has(name)),
+      )
+      .map(([word]) => ({ word, count: words.filter((each) => each === word).length }))
+      .filter(({ count }) => count !== 1);
+    deepStrictEqual(wrong, [], `words were lost or repeated: ${JSON.stringify(wrong)}`);
+  }
+}
