@@ -5,7 +5,7 @@
 import { deepStrictEqual, strictEqual } from 'node:assert';
 import { isDeepStrictEqual } from 'node:util';
 import type { Document, DocumentSchema, Path } from '../../src/document.ts';
-import { type Cells, cellAt, cellsOf, changedCells } from './cells.ts';
+import { type Cells, cellAt, cellsOf, changedCells, deletedEntriesOf } from './cells.ts';
 import type { Choices } from './choices.ts';
 import { syncAll } from './replicas.ts';
 import { type documentShape, partAt } from './shapes.ts';
@@ -84,10 +84,11 @@ export function raceAssignment(program: Program, mine: AnyDocument, theirs: AnyD
 
   choose.several(1, 3, () => program.edit(theirs));
   const edited = cellsOf(theirs);
+  const deleted = deletedEntriesOf(theirs);
   syncAll([mine, theirs]);
   const merged = cellsOf(mine);
 
-  const isContested = contestedBy(assignment, { value, cells: base }, edited);
+  const isContested = contestedBy(assignment, { value, cells: base }, { edited, deleted });
   const checked = [...changedCells(base, edited)].filter((name) => !isContested(name));
   for (const name of checked) {
     const cell = edited.get(name) ?? base.get(name)!;
@@ -103,21 +104,26 @@ export function raceAssignment(program: Program, mine: AnyDocument, theirs: AnyD
 function contestedBy(
   { intended, reordered }: Assignment,
   before: { value: unknown; cells: Cells },
-  edited: Cells,
+  { edited, deleted }: { edited: Cells; deleted: readonly string[] },
 ): (name: string) => boolean {
   const base = before.cells;
   const assigned = changedCells(base, intended);
-  const around = new Set(reordered ? base.get(cellAt(base, reordered))!.at.containers : []);
+  const around = new Set<string>();
   for (const name of [...assigned]) {
     const { containers, path } = (base.get(name) ?? intended.get(name)!).at;
     for (const container of containers) around.add(container);
     // A copy of an array cannot tell which of two equal items is meant.
     if (base.has(name) && hasTwin(before.value, path)) assigned.add(containers.at(-1)!);
   }
+  if (reordered) {
+    const list = cellAt(base, reordered);
+    for (const name of [list, ...base.get(list)!.at.containers]) around.add(name);
+    assigned.add(`${list}/text`);
+  }
 
   // An edit inside a map entry may keep the entry that the other replica has deleted.
   const isContested = (name: string): boolean =>
-    assigned.has(name) || (around.has(name) && !edited.has(name));
+    assigned.has(name) || (around.has(name) && (!edited.has(name) || deleted.includes(name)));
   return (name) => {
     const containers = [base, edited].flatMap((cells) => cells.get(name)?.at.containers ?? []);
     return around.has(name) || [name, ...containers].some(isContested);

@@ -3,7 +3,7 @@
  * item instead would lose concurrent edits, and duplicate the list when two replicas assign.
  */
 import type { State } from '../state/state.ts';
-import { isWhole, matchCopies } from './match-copies.ts';
+import { matchCopies } from './match-copies.ts';
 
 /** The edits of a list that an assignment needs. `Id` identifies an item while others move. */
 export interface AssignableList<Id> {
@@ -11,6 +11,8 @@ export interface AssignableList<Id> {
   readonly items: readonly Id[];
   /** Their values. */
   readonly shown: readonly unknown[];
+  /** Whether an item is a group of fields, in which an omitted field keeps its value. */
+  readonly hasFields: boolean;
   length(): number;
   indexOf(item: Id): number;
   itemAt(index: number): Id | undefined;
@@ -27,6 +29,9 @@ export function assignItems<Id>(
 ): void {
   const { items, shown } = list;
   const keepsLength = items.length === values.length;
+  // Only then does editing the item make it equal to the given value.
+  const isWhole = (given: unknown, old: unknown): boolean =>
+    !list.hasFields || Object.keys(old as object).every((name) => name in Object(given));
 
   // Match an object to the item that it was read from, and a primitive to an equal item: if
   // possible, to the one at its own index.
@@ -48,7 +53,7 @@ export function assignItems<Id>(
     (index) => !wanted[index] && typeof values[index] === 'object',
   );
   const originals = [...items.keys()].filter((index) => !kept.has(items[index]));
-  for (const [copy, original] of matchCopies(values, copies, shown, originals)) {
+  for (const [copy, original] of matchCopies(values, copies, shown, originals, isWhole)) {
     const each = items[original] as Id;
     kept.add((wanted[copy] = each));
     list.edit(each, values[copy]);

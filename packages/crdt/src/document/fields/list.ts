@@ -10,6 +10,7 @@ import {
   bind,
   type DraftOf,
   type Field,
+  Fields,
   type GivenOf,
   type Schema,
   type Type,
@@ -134,6 +135,7 @@ export class ListField implements Field {
     assignItems<Item>(state, values, {
       shown: this.read(state, item, undefined) as readonly unknown[],
       items: list ? state.itemsOf(list) : [],
+      hasFields: this.items() instanceof Fields,
       length: () => draft.length,
       indexOf: ({ place }) => state.elements.indexOf(list.head, (place as Placement).event),
       itemAt: (index) => state.itemAt(list, index),

@@ -26,7 +26,7 @@ import {
 import type { State } from '../state/state.ts';
 import { reuseIfEqual, withMiddle } from './frozen-arrays.ts';
 import { isRecord, type Type } from './schema.ts';
-import { isEqual, isSameSpan, type MarkedRange, type Span, spansOf } from './spans.ts';
+import { isSameSpan, type MarkedRange, type Span, spansOf } from './spans.ts';
 import { strict, upTo } from './strict-draft.ts';
 import { PlainTextDraft, type TextDraft, TextField } from './text-field.ts';
 
@@ -253,7 +253,7 @@ class Draft extends PlainTextDraft implements RichTextDraft<string> {
       if (markStart <= end && end < markEnd) following.set(name, value);
     }
     for (const [name, value] of inside) {
-      if (value !== null && !isEqual(value, following.get(name))) {
+      if (value !== null && !isCopyOf(value, following.get(name))) {
         this.mark(position, text.length, name, null);
       }
     }

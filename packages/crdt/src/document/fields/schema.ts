@@ -117,7 +117,7 @@ export function assignPart(
 }
 
 /** A group of named fields. */
-class Fields implements Field {
+export class Fields implements Field {
   readonly #name: string;
   readonly #fields: ReadonlyMap<string, Field>;
 

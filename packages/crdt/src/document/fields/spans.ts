@@ -7,7 +7,7 @@
  * Cost: O(m log m) for m marks, however they overlap, plus the size of the result.
  */
 import { countWhile } from '@ds/internal';
-import type { Plain } from '../../encoding/plain.ts';
+import { isCopyOf, type Plain } from '../../encoding/plain.ts';
 import type { Mark } from '../state/contents.ts';
 
 /** A run of characters with the same marks. */
@@ -39,7 +39,7 @@ export function spansOf(
   winnersBetween(borders, marks).forEach((values, index) => {
     // In V8 a slice keeps all of `content` alive. Slicing a concatenation makes a copy.
     const text = ` ${content.slice(borders[index], borders[index + 1])}`.slice(1);
-    const joined = index > 0 && hasMarks(spans.at(-1) as Span, values) && spans.pop();
+    const joined = index > 0 && isCopyOf(values, spans.at(-1)?.marks) && spans.pop();
     const span = joined
       ? { text: joined.text + text, marks: joined.marks }
       : { text, marks: Object.freeze(inSchemaOrder(values, declared)) };
@@ -90,18 +90,6 @@ function inSchemaOrder(values: MarkValues, declared: readonly string[]): MarkVal
   return Object.fromEntries(ordered.map((name) => [name, values[name] as Plain]));
 }
 
-function hasMarks({ marks }: Span, values: MarkValues): boolean {
-  const names = Object.keys(values);
-  return (
-    Object.keys(marks).length === names.length &&
-    names.every((name) => isEqual(marks[name], values[name]))
-  );
-}
-
 export function isSameSpan(a: Span | undefined, b: Span): boolean {
-  return a?.text === b.text && isEqual(a.marks, b.marks);
-}
-
-export function isEqual(a: unknown, b: unknown): boolean {
-  return a === b || JSON.stringify(a ?? null) === JSON.stringify(b ?? null);
+  return a?.text === b.text && isCopyOf(a.marks as MarkValues, b.marks);
 }
