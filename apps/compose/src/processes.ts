@@ -59,11 +59,11 @@ export class Processes implements Deployment {
     signal.addEventListener('abort', () => this.#failed.abort(signal.reason), { once: true });
   }
 
-  async start(self: string, { init = false } = {}): Promise<void> {
+  async start(self: string, options?: { readonly init?: boolean }): Promise<void> {
     this.#network ??= this.#openNetwork();
     const network = networkOf(self, await this.#network);
     this.#ended.throwIfAborted();
-    const child = this.#fork(init ? ['--init'] : []);
+    const child = this.#fork(options?.init ? ['--init'] : []);
     this.#children.set(self, child);
     child.on('message', (reply: Reply) => this.#waiting.get(reply.id)?.(reply));
     child.on('error', (error) => this.#failed.abort(error));

@@ -13,11 +13,11 @@ export class Simulated implements Deployment {
     this.#onProblem = onProblem;
   }
 
-  async start(id: string, { init = false } = {}): Promise<void> {
+  async start(id: string, options?: { readonly init?: boolean }): Promise<void> {
     const world = this.#world;
     const onProblem = this.#onProblem;
     const open = (host: NodeEnvironment): Promise<ShopNode> =>
-      openNode({ ...host, directory: 'data', bootstrap: init, onProblem });
+      openNode({ ...host, directory: 'data', bootstrap: options?.init ?? false, onProblem });
     if (world.nodes.some((node) => node.id === id)) world.restart(id, open);
     else world.addNode(id, open);
     while (world.node(id).state !== 'running') await this.sleep(50);
