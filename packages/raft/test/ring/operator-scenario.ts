@@ -6,7 +6,7 @@
  * must stay out, and every call must end.
  */
 import { drawOne } from '@ds/sim';
-import { backupRaftMember, restoreRaftBackup } from '../../src/index.ts';
+import { backupRaftMember, type MemberChange, restoreRaftBackup } from '../../src/index.ts';
 import { collect, runOn } from '../simulation/backup-scenario.ts';
 import { OperatorWorld } from './operator-world.ts';
 
@@ -45,6 +45,7 @@ class Operator {
 
   possibleActions(): Action[] {
     const { length } = this.#nodes;
+    if (!this.#place.followsRing) return [length > 1 ? 'remove' : 'join'];
     const conditions: Record<Action, boolean> = {
       join: length < 5,
       cancelJoin: true,
@@ -74,13 +75,14 @@ class Operator {
     place.provision(id);
     place.start(id);
     await place.complete('ready', [id], ({ ring }) => ring.ready());
+    await this.#changeByHand({ type: 'voter', id }, this.#nodes);
     place.healthy.add(id);
   }
 
   async cancelJoin(): Promise<void> {
     const place = this.#place;
     const id = place.newName();
-    // The ring can remove only a disk that it has heard of, so it must hear of this one.
+    // The ring can remove only a disk that it has heard of.
     place.mayDisturb = (each) => each !== id;
     place.provision(id);
     place.start(id);
@@ -95,6 +97,7 @@ class Operator {
     const leader = callers.filter(place.isUp).find((id) => this.#leads(id));
     const id = (place.random() < 0.5 && leader) || drawOne(place.random, callers);
     place.healthy.delete(id);
+    place.retired.add(id);
 
     // Queries are in flight at each moment of the removal.
     const query = (left: number): void => {
@@ -102,6 +105,7 @@ class Operator {
       if (left > 0) place.world.after(2, () => query(left - 1));
     };
     if (id === leader) query(400);
+    await this.#changeByHand({ type: 'remove', id }, callers);
     await this.#retire(id, callers);
   }
 
@@ -159,6 +163,19 @@ class Operator {
     }
     await place.until('the check is over', () => true);
     place.mayDisturb = () => true;
+  }
+
+  /** Changes a group that follows no ring, and repeats that on each new leader. */
+  async #changeByHand(change: MemberChange, members: readonly string[]): Promise<void> {
+    const place = this.#place;
+    const leaders = () => members.filter((id) => place.isUp(id) && this.#leads(id));
+    for (let isDone = place.followsRing; !isDone; await place.world.runFor(100)) {
+      await place.until('the group has a leader', () => leaders().length > 0);
+      const [{ status }] = await place.complete('changeMembers', leaders(), ({ group }) =>
+        Promise.allSettled([group.node.changeMembers([change])]),
+      );
+      isDone = status === 'fulfilled';
+    }
   }
 
   #leads(id: string): boolean {

@@ -31,6 +31,10 @@ export class OperatorWorld {
   readonly hosts: Map<string, Host> = new Map();
   /** The hosts that the operator counts as the ring. Their calls must succeed. */
   readonly healthy: Set<string> = new Set();
+  /** The hosts that are removed with their data. They must still pass proposals and queries on. */
+  readonly retired: Set<string> = new Set();
+  /** If false, the operator changes the group's members with `changeMembers`. */
+  readonly followsRing: boolean;
   /** The hosts that the supervisor keeps running. */
   readonly supervised: Set<string> = new Set();
   /** The acknowledged commands, by their position in the state. */
@@ -48,6 +52,7 @@ export class OperatorWorld {
   constructor(seed: number) {
     this.world = new World({ seed, wallMs: Date.UTC(2027, 0) });
     this.random = this.world.fork('operator');
+    this.followsRing = seed % 5 !== 0;
     this.#rule = seed % 3 === 0 ? { apply: add } : { execute: add };
     this.#call();
     this.#disturb();
@@ -121,7 +126,9 @@ export class OperatorWorld {
     });
     const group = await openRaftMember({
       ...common,
-      ring,
+      ...(this.followsRing
+        ? { ring }
+        : { members: this.founders.includes(self) ? this.founders : [] }),
       name: 'orders',
       directory: host.groupDirectory,
       bootstrap: host.foundsGroup,
@@ -164,7 +171,8 @@ export class OperatorWorld {
         const { ids } = await group.query();
         if (ids[last] !== lastCommand) this.violate(`${name} lacks '${lastCommand}'`);
       },
-      readIndex: () => group.readIndex(),
+      // Without a ring, a removed member's readIndex waits until it is added again.
+      readIndex: async () => this.followsRing && group.readIndex(),
       ready: () => ring.ready(),
     };
 
@@ -172,7 +180,8 @@ export class OperatorWorld {
     const wasHealthy = this.healthy.has(id);
     void calls[kind]()
       .catch((error) => {
-        const isExcused = !wasHealthy || !this.healthy.has(id);
+        const isPassedOn = this.retired.has(id) && (kind === 'propose' || kind === 'query');
+        const isExcused = !isPassedOn && (!wasHealthy || !this.healthy.has(id));
         if (!isExcused || !/^RAFT_/.test(error.code)) this.violate(`${name} failed: ${error}`);
       })
       .finally(() => pending.delete(name));
