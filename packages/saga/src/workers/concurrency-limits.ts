@@ -92,8 +92,10 @@ export class ConcurrencyLimits<Tx> {
 
         for await (const changed of tickets.follow(signal)) {
           void this.#serve(tickets, new Set(changed.map(({ key }) => key)));
-          // Otherwise all workers would trim at the same moment.
-          if (changed[0] && this.#isResponsibleFor(tickets, changed[0])) this.#trim(tickets);
+          // Otherwise all workers would trim at the same moment. A page changes nothing if it has only
+          // the ends that this worker has appended itself.
+          const [ticket] = changed;
+          if (ticket === undefined || this.#isResponsibleFor(tickets, ticket)) this.#trim(tickets);
         }
       } catch (error) {
         // Another worker may have trimmed records that this one had not read.
