@@ -1,12 +1,20 @@
 /**
- * The service's part in `apply`: what the members do together to keep the outcomes that callers got.
+ * Protects the outcomes that callers have received in a group that uses `apply`.
  *
- * - divergence-guard.ts compares the states, and says whether this member may use its own.
+ * Every member runs `apply` itself, so equal logs give equal states only if that code is the same
+ * everywhere and deterministic. The leader's state counts, because the leader has answered the callers.
+ * This file is the interface that member-service.ts uses to three parts:
+ *
+ * - divergence-guard.ts compares checksums of the states, and says whether this member may use its own.
  * - handover.ts passes a leader's state on before it gives up leadership.
- * - move-to-execute.ts ends the use of `apply`.
+ * - move-to-execute.ts switches the group to `execute`, under which states cannot diverge.
  *
- * This file joins them, and proposes the commands. During a deploy, it answers a command only after
- * the followers with other code have been told its outcome (the guard's rule 5).
+ * Members describe their code and state to each other in *reports* (peers/peer-protocol.ts).
+ *
+ * This file also proposes the commands. During a rolling deploy, some followers run other code than the
+ * leader. Before it answers a command, the leader *announces* its checksum to them, so that none can
+ * later lead with other outcomes unnoticed (the guard's rule 5). A silent follower delays the answer,
+ * but does not prevent it.
  */
 import { orAborted, type Waiters } from '@ds/internal';
 import type { NodeId } from '@ds/transport';
@@ -21,7 +29,7 @@ import { Handover } from './handover.ts';
 import { type LeaderRole, type MoveParts, MoveToExecute } from './move-to-execute.ts';
 
 export interface ApplyProtocolParts extends GuardParts, MoveParts {
-  /** Checked whenever the role, the standing or the state has changed. */
+  /** Calls that wait for a change of the role, of the state, or of whether the state is usable. */
   readonly changed: Waiters;
   /** Throws if this member has been removed, so that no leader will confirm its state. */
   readonly checkCurrent: () => void;
@@ -88,7 +96,10 @@ export class ApplyProtocol {
       : RaftNodeHandle.append(node, command, options);
   }
 
-  /** Proposes a command during a deploy, or before the move to `execute`. */
+  /**
+   * Proposes a command whose end matters to the protocol: the move to `execute` waits until none is in
+   * flight, and during a deploy its outcome is announced before the caller gets it.
+   */
   async #proposeCounted(command: Uint8Array, { tag }: ProposeOptions): Promise<Uint8Array> {
     const { node, onChange } = this.#parts;
     this.#commandsInFlight += 1;
@@ -102,7 +113,10 @@ export class ApplyProtocol {
     }
   }
 
-  /** If this leader is killed after its answer, followers with other code know what it has answered. */
+  /**
+   * Sends the current checksum to the followers with other code, and waits for them for at most two
+   * heartbeats. If this leader then dies, its successor can detect that it computes other outcomes.
+   */
   #announce(): Promise<void> {
     const { machine, peers, clock, heartbeatIntervalMs } = this.#parts;
     this.#nextAnnouncement ??= Promise.resolve().then(() => {
@@ -129,7 +143,10 @@ export class ApplyProtocol {
     return this.#guard.isConfirmed();
   }
 
-  /** Waits for a verdict on the state as it is now. Resolves with whether it may be used. */
+  /**
+   * Waits until the state as of this call is confirmed or found unusable, and resolves with whether it
+   * may be used. It may not if it was replaced meanwhile, which a new `lineage` object shows.
+   */
   async confirm(options: ReadOptions | undefined): Promise<boolean> {
     const { machine, node, checkCurrent } = this.#parts;
     const guard = this.#guard;
@@ -175,12 +192,16 @@ export class ApplyProtocol {
 
   serveCheck({ index, report }: Request<'check'>): Checked {
     const checked = this.#guard.checked(index);
-    // The peer takes over this checksum, after which only a digest can show a difference.
+    // A peer whose state dates from 0.7.0 has no checksum of it, and adopts this one unverified. Only
+    // a hash of the whole state (a digest) can then show a difference, so the leader must log one.
     if (report.hasPartialChecksum && checked.sum !== null) this.#move.hasMetPartialChecksum = true;
     return checked;
   }
 
-  /** Compares this state with the leader's, and copies that if this is the last chance. */
+  /**
+   * Compares this state with the leader's, at the leader's request. With `isLast` the leader is about to
+   * close, so a member that differs copies its state immediately.
+   */
   async serveCompare(
     from: NodeId,
     request: Request<'compare'>,
@@ -190,7 +211,7 @@ export class ApplyProtocol {
     if (this.#guard.mustAgreeWith(from)) this.#guard.noteAnnounced(request.acknowledged);
 
     await RaftNodeHandle.read(this.#parts.node, { signal });
-    // A copy in progress may be of an earlier state, so there may be two.
+    // A copy that is already in progress may be of an earlier state, so a second may be needed.
     for (let copies = 0; copies < 2; copies += 1) {
       if ((await this.confirm({ signal })) || !request.isLast) break;
       await this.#guard.repair(true);
