@@ -4,10 +4,13 @@
  *   A saga begins once fewer than `limit` of those started before it, with its name and key, are
  *   unfinished.
  *
- * Earlier sagas can only end, so once that is true, it stays true. A worker can therefore decide it from
- * its own copy of the tickets (store/tickets.ts), however outdated, and needs no lock or counter. It
- * records the decision in the saga's history (core/place.ts). After a crash, the heir comes to the same
- * decision.
+ * Each start appends a *ticket* to one stream per name, and each end cancels it (store/tickets.ts). So
+ * that stream lists the unfinished sagas in the order of their starts.
+ *
+ * Earlier sagas can only end, so once the condition is true, it stays true. A worker can therefore decide
+ * it from its own copy of the tickets, however outdated, and needs no lock or counter. It then *admits*
+ * the saga, by recording that in its history (core/place.ts). After a crash, the worker that takes over
+ * comes to the same decision.
  *
  * Cost: one following read for each limited name. A waiting saga costs a ticket in memory, and no query.
  */
@@ -54,7 +57,7 @@ export class ConcurrencyLimits<Tx> {
     const { name, peers } = this.#worker.ownership;
     const view = JSON.stringify([name, peers.map((peer) => peer.name)]);
     for (const tickets of this.#tickets.values()) {
-      if (view !== this.#view) this.#doubtHolders(tickets);
+      if (view !== this.#view) this.#recheckAdmitted(tickets);
       void this.#serve(tickets, tickets.keys());
     }
     this.#view = view;
@@ -66,7 +69,10 @@ export class ConcurrencyLimits<Tx> {
     if (tickets?.end(core).length) void this.#serve(tickets, [core.place!.key]);
   }
 
-  /** A process of 0.11.0 that abandons a saga does not end its ticket, but notifies its owner. */
+  /**
+   * Another process has appended to the history of a saga. If that was 0.11.0 abandoning it, the ticket
+   * was not ended, and would block its key forever. `#admit` checks for that, and ends the ticket.
+   */
   onHistoryAppend(id: string): void {
     for (const tickets of this.#tickets.values()) {
       const ticket = tickets.of(id);
@@ -112,19 +118,25 @@ export class ConcurrencyLimits<Tx> {
     this.#trims.add(trim);
   }
 
-  /** The rule. */
+  /** The rule of the header: the oldest `limit` tickets of a key. Their sagas may have begun already. */
   #mayBegin(tickets: Tickets<Tx>, key: string): Ticket[] {
     return tickets.first(key, this.#limits.get(tickets.saga) ?? 0);
   }
 
-  /** Any worker could admit a saga. This only spares the others the work. */
+  /**
+   * True unless another live worker owns the ticket's saga. Any worker could safely admit it, so this
+   * only avoids duplicate work.
+   */
   #isResponsibleFor({ saga: name }: Tickets<Tx>, { owner, version }: Ticket): boolean {
     const saga = { owner, definition: { name, version } };
     return this.#worker.ownership.currentOwnerOf(saga) === undefined;
   }
 
-  /** A worker that has gone may have missed the notification that `onHistoryAppend` needs. */
-  #doubtHolders(tickets: Tickets<Tx>): void {
+  /**
+   * Makes `#serve` check again the admitted sagas that others wait behind. One may have been abandoned
+   * without ending its ticket (see `onHistoryAppend`), and the worker that was notified may have died.
+   */
+  #recheckAdmitted(tickets: Tickets<Tx>): void {
     for (const key of tickets.keys()) {
       const holders = this.#mayBegin(tickets, key);
       if (holders.length === tickets.countOf(key)) continue;
@@ -148,13 +160,14 @@ export class ConcurrencyLimits<Tx> {
     await Promise.all(Array.from({ length }, work));
   }
 
-  /** Gives a ticket's saga its place, or ends a ticket that has outlived its saga. Never rejects. */
+  /** Records that a ticket's saga is admitted, or ends a ticket that has outlived its saga. Never rejects. */
   async #admit(tickets: Tickets<Tx>, ticket: Ticket): Promise<void> {
     const { histories } = this.#worker;
     while (!this.#worker.isClosing) {
       try {
         if (await this.#tryToAdmit(ticket)) return;
         // The saga in memory may be outdated, so only the stored history proves an end.
+        // If it shows none, a later `#serve` tries again.
         if (!(await this.#hasEnded(ticket))) return void this.#served.delete(ticket);
         if (tickets.of(ticket.id) !== ticket) return;
         await histories.journal.append([ticketEndWrite(tickets.saga, ticket)]);
@@ -166,7 +179,7 @@ export class ConcurrencyLimits<Tx> {
     }
   }
 
-  /** Returns whether the ticket's run is unfinished, and now has its place. */
+  /** Returns whether the ticket's run is unfinished, and is now admitted. Repeating it is harmless. */
   async #tryToAdmit(ticket: Ticket): Promise<boolean> {
     const { ownership } = this.#worker;
     let isUnfinished = false;

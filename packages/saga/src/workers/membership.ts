@@ -1,8 +1,11 @@
 /**
- * Ownership among workers that share a journal. Each worker has a stream, and follows those of all.
+ * Ownership among workers that share a journal. Each worker appends heartbeats to its own stream, and
+ * follows the streams of all. When one falls silent or leaves, another takes over its sagas and becomes
+ * its *heir*. The takeover is a conditional append to the silent worker's stream, so only one succeeds.
  *
  * The rule: who is alive, and who is responsible for whose sagas, follows from these streams alone. This
- * file reads them into a view (worker-liveness.ts), and answers from it. Others write them:
+ * file reads them into a view (worker-liveness.ts), and answers the questions of `Ownership`
+ * (run/ownership.ts) from it. Other files write the streams:
  *
  *     heartbeats.ts            this worker's own records, and its lease
  *     heir.ts                  the takeover from a dead worker
@@ -47,8 +50,9 @@ const PATIENT_HEARTBEATS = 30;
 
 export class Membership<Tx> implements Ownership {
   readonly #options: MembershipOptions<Tx>;
-  /** The first ends the reads and the housekeeping, the second the wait for this worker's appends. */
+  /** Aborted when `close` begins. It ends the reads and the housekeeping. */
   readonly #closing = new AbortController();
+  /** Aborted when `close` ends. It ends the wait for this worker's appends. */
   readonly #closed = new AbortController();
   readonly #heartbeats: Heartbeats<Tx>;
   readonly #housekeeping: WorkerHousekeeping<Tx>;
@@ -101,8 +105,10 @@ export class Membership<Tx> implements Ownership {
     return this.#members.isLongGone(owner ?? '');
   }
 
+  /** Whether `owner` records `admitted` before it starts a queued step. Workers of 0.3.0 do not. */
   admits(owner: string): boolean {
-    // A deleted worker starts no step at all, so its heir must not count one as interrupted.
+    // An owner whose stream was deleted starts no step at all. It counts as admitting, so that its new
+    // steps are recorded as queued, and its heir does not count them as interrupted.
     const isUnknown = !owner.startsWith(QUEUE) && this.#members.isUnknown(owner);
     return isUnknown || this.#members.admits(owner);
   }
@@ -116,7 +122,10 @@ export class Membership<Tx> implements Ownership {
     return Math.max(0, ...others.map((each) => each ?? DEFAULT_RETENTION_MS));
   }
 
-  /** The queue is recorded as a worker that had this one definition and has left. */
+  /**
+   * Returns a nominal owner for sagas that no live worker can run. It is recorded as a worker that had
+   * this one definition and has left, so the next worker with that definition takes its sagas over.
+   */
   async queueFor(saga: string): Promise<string> {
     const name = QUEUE + saga;
     const records = [
@@ -127,6 +136,7 @@ export class Membership<Tx> implements Ownership {
     return name;
   }
 
+  /** The *other* worker that is responsible for a saga. Undefined if this worker is, or no live one. */
   currentOwnerOf({ owner, definition }: Owned): string | undefined {
     // After a rejoin the view is empty until it has caught up, which proves nobody dead.
     const current = this.#members.hasJoined
@@ -143,6 +153,7 @@ export class Membership<Tx> implements Ownership {
     return { stream: workerStreamOf(current), expectedVersion: 'exists', records };
   }
 
+  /** Until when `owner` may have run steps: its last heartbeat, or now if that is not known. */
   ranUntilMs(owner: string | undefined): number {
     if (owner !== undefined && this.#members.isIdle(owner)) return NOTHING_INTERRUPTED;
     return this.#members.heardAtMs(owner!) ?? Math.floor(this.#options.clock.now());
@@ -166,8 +177,10 @@ export class Membership<Tx> implements Ownership {
       await shutdown.wait(this.#heartbeats.leave(isCutOff).catch(onError));
 
     await shutdown.wait(this.#housekeeping.idle());
-    const hasUnprunedHeritage = this.#heartbeats.count === 0 && this.#takeoverPosition > 0;
-    if (hasUnprunedHeritage && !shutdown.givenUp.aborted) {
+    // Heartbeats trigger the pruning of inherited streams. A worker that closes before its first one,
+    // as a cron job does, must prune now, or those streams would accumulate.
+    const hasUnprunedTakeover = this.#heartbeats.count === 0 && this.#takeoverPosition > 0;
+    if (hasUnprunedTakeover && !shutdown.givenUp.aborted) {
       await shutdown.wait(this.#pruneAtClose(shutdown).catch(onError));
     }
     this.#closed.abort();
@@ -234,6 +247,7 @@ export class Membership<Tx> implements Ownership {
     for await (const page of journal.read({ category: WORKERS, follow: true, signal })) {
       for (const record of page) this.#applyRecord(members, record);
       const position = page.at(-1)?.position ?? 0;
+      // The new view is still behind the one in use.
       if (position < this.#position) continue;
       this.#members = members;
       this.#position = position;
@@ -241,6 +255,7 @@ export class Membership<Tx> implements Ownership {
       if (members.hasJoined) onJoined();
       if (members.isDisplaced) return;
       if (!members.hasJoined) continue;
+      // Reading its own heartbeat renews the lease: this worker has then seen any earlier takeover.
       const hasOwnHeartbeat = page.some((record) => this.#isOwnHeartbeat(record));
       if (hasOwnHeartbeat && this.#heartbeats.renew()) this.#options.onChange();
       this.#notifyChange();

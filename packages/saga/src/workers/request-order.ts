@@ -1,16 +1,22 @@
 /**
- * Keeps the committed requests of each saga in order (requests.ts).
+ * Keeps the committed requests of each saga in order. A request is a start or a signal that was
+ * committed with a caller's transaction (requests.ts). To *decide* it is to apply or refuse it.
  *
- * Each store relays its own requests, so a signal can arrive before a start that was committed earlier
- * in another store. The rule: a signal that finds no running saga is *held* (store/held-requests.ts)
- * until no earlier start can arrive, and the later requests for that saga wait behind it. No other saga
- * waits.
+ * Each store relays its own requests to the journal, so a signal can arrive before a start that was
+ * committed earlier in another store. The rule: a signal that finds no running saga is *held*
+ * (store/held-requests.ts) until no earlier start can arrive, and the later requests for that saga wait
+ * behind it. No other saga waits.
  *
  * 1. A start that may have been committed before the held requests is applied first, and they follow.
  * 2. Otherwise the worker waits until all stores have relayed what they had committed, and until it
  *    has handled those requests. No earlier start can arrive after that, so the signal is refused.
  * 3. While a store is unavailable, that wait lasts up to an hour. But a start must not depend on a
  *    store that it does not use, so the signals that it waits behind are refused after the first try.
+ *
+ * All workers do this concurrently. A saga's requests belong to one *lane*, and each decision or hold is
+ * appended atomically with the lane's next *receipt*, at an expected version (store/request-receipts.ts).
+ * So only one worker's append succeeds. A step given to `Lanes.run` returns the position in the receipt
+ * that it has appended, or undefined if it has appended none.
  */
 import { type Clock, sleep } from '@ds/clock';
 import { backoffMs, untilRelayed } from '@ds/internal';
@@ -42,7 +48,8 @@ export interface Reading {
 
 /** A store that has been unavailable for this long no longer holds a signal back. */
 const MAX_HOLD_MS = 3_600_000;
-const NONE_DUE: ReadonlySet<number> = new Set();
+/** For `#decideHeld`: every signal that finds no running saga stays held. */
+const NONE_EXPIRED: ReadonlySet<number> = new Set();
 
 export class RequestOrder<Tx> {
   readonly #options: RequestOrderOptions<Tx>;
@@ -69,14 +76,14 @@ export class RequestOrder<Tx> {
 
     // Step 1: the held requests follow the start.
     const { id, start } = Object(record.data);
-    if (start) await this.#decideHeld(id, NONE_DUE);
+    if (start) await this.#decideHeld(id, NONE_EXPIRED);
   }
 
   /** Waits until the requests of a saga up to a position are decided, or held for lack of a saga. */
   async untilDecided(id: string, position: number): Promise<void> {
     await this.#lanes.untilHandled(laneOf(id), position);
     await this.#held.refresh();
-    await this.#decideHeld(id, NONE_DUE);
+    await this.#decideHeld(id, NONE_EXPIRED);
   }
 
   /** The requests that any worker has held by now. */
@@ -118,9 +125,9 @@ export class RequestOrder<Tx> {
 
   /**
    * Decides the held requests of one saga in order, until a signal finds no running saga.
-   * @param due the positions of those that must be decided even then
+   * @param expired the positions of those whose hold has ended. Such a signal is refused instead.
    */
-  async #decideHeld(id: string, due: ReadonlySet<number>): Promise<void> {
+  async #decideHeld(id: string, expired: ReadonlySet<number>): Promise<void> {
     for (let isWaiting = false; !isWaiting && this.#held.of(id).length > 0; ) {
       await this.#lanes.run(laneOf(id), async (lane) => {
         const [held] = this.#held.of(id);
@@ -129,7 +136,8 @@ export class RequestOrder<Tx> {
         // The lane has passed this request already, so its receipt repeats the lane's position.
         const { position } = lane;
         const next = { request: held.request, lane, position, others: [this.#held.release(held)] };
-        const miss = await decideRequest(this.#options, next, { mayWait: !due.has(held.position) });
+        const mayWait = !expired.has(held.position);
+        const miss = await decideRequest(this.#options, next, { mayWait });
         isWaiting = miss !== undefined;
         if (isWaiting) return undefined;
         await this.#held.refresh();
@@ -150,20 +158,22 @@ export class RequestOrder<Tx> {
     this.#releasing = undefined;
   }
 
+  /** One round of steps 2 and 3. It ends only holds that began before it asked the stores to relay. */
   async #release(): Promise<void> {
     const { journal, clock } = this.#options;
     const { closing } = this.#reading;
     const held = await this.held();
 
+    // Wait until every request that is committed by now is in the journal, and has been handled.
     const [relaying] = await Promise.allSettled([untilRelayed(journal, undefined, closing)]);
     const last = await lastRequestPosition(journal);
     for (let round = 0; this.#reading.position() < last; round += 1) {
       await sleep(clock, backoffMs(round, 5, 250), closing);
     }
-    const due = relaying.status === 'fulfilled' ? held : this.#dueDespiteOutage(held);
-    const positions = new Set(due.map(({ position }) => position));
+    const expired = relaying.status === 'fulfilled' ? held : this.#expiredDespiteOutage(held);
+    const positions = new Set(expired.map(({ position }) => position));
 
-    // A direct call may have started a saga, so those that are not due are tried too.
+    // A direct call may have started a saga, so those whose hold has not ended are tried too.
     const ids = new Set(held.map(({ request }) => request.id));
     const decisions = Array.from(ids, (id) => this.#decideHeld(id, positions));
     // The first failure is thrown only when all have stopped, so that no retry overlaps them.
@@ -175,7 +185,7 @@ export class RequestOrder<Tx> {
   }
 
   /** Step 3: those that have waited for too long, or that a start waits behind. */
-  #dueDespiteOutage(held: readonly HeldRequest[]): readonly HeldRequest[] {
+  #expiredDespiteOutage(held: readonly HeldRequest[]): readonly HeldRequest[] {
     const lastStarts = new Map<string, number>();
     for (const { request, position } of this.#held.all) {
       if (request.start) lastStarts.set(request.id, position);
