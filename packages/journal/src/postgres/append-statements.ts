@@ -1,9 +1,20 @@
 /**
- * The SQL of an append in one statement (direct-append.ts), in its two forms.
+ * The SQL of an append in one statement (direct-append.ts). It has two forms: *exact*, if the new
+ * records' versions are known in advance, and *relative* otherwise.
  *
- * A statement's snapshot predates the append lock that it takes, which is the lock on the row of
- * `state`. So it may miss commits. The rule: it writes only if what it has checked in its snapshot
- * still holds under that lock. Otherwise it returns no row, or raises an error that undoes it.
+ * The table `state` has one row, with the journal's last position. Every append updates it, so the lock
+ * on that row, the *append lock*, serializes the appends. But a statement takes its snapshot before that
+ * lock, so it may miss commits. The rule: it writes only if what it has checked in its snapshot still
+ * holds under the lock. Otherwise it returns no row, or raises an error that undoes it.
+ *
+ * Both forms check that:
+ * - each stream has its expected version;
+ * - no stream already has a record with one of the new ids;
+ * - no failover has lost records: the server has not restarted or changed since `verifiedRun`, and still
+ *   has `seenPosition` (rollback-detection.ts).
+ *
+ * `$('name')` gives the placeholder of a parameter from append-parameters.ts. A record's position is
+ * `base + place`: the journal's position before the append, plus the record's offset in the append.
  */
 import { runOf } from '@ds/internal/postgres';
 import type { WithStatements } from '../journal.ts';
@@ -11,7 +22,7 @@ import { type ParameterName, Placeholders } from './append-parameters.ts';
 import { SETTINGS, unquoted } from './client.ts';
 import { isBloated, stateRow, storeStreamEnds, streamRow } from './row-versions.ts';
 
-/** The statements of all appends of a group. */
+/** The callers' own SQL (the option `with`), for all appends of a group commit. */
 export type ExtraStatements = Pick<WithStatements, 'texts' | 'values'>;
 
 export type StatementForm =
@@ -34,18 +45,23 @@ export interface Statement {
 
 /** The columns of a record that both forms store as they are. */
 const CONTENT = ['categories', 'types', 'data', 'bytes', 'metadata', 'ids'] as const;
-/** SQL cannot raise an error, so this text is cast to a number. It appears in the server's log. */
+/**
+ * Plain SQL has no RAISE, so a statement aborts itself by casting this text to a number. The text then
+ * appears in the server's log.
+ */
 const LOST_RACE = '@ds/journal: another append was faster; this is harmless';
 
 /**
  * The *exact* form requires a numeric expected version for every write.
  *
  * 1. `ended` checks the versions and ids in its snapshot, and takes the lock.
- * 2. If it had to wait, PostgreSQL evaluates its condition again. Every append and deletion changes the
- *    journal's position, so the checks still hold if that is the position of the snapshot. Otherwise it
- *    reads its streams' rows with `FOR UPDATE`, which sees past the snapshot. That happens only here, so
- *    no stream is locked before `state`. A stream that has the same version has the same ids. A new
- *    stream has no row to read, so its check then fails.
+ * 2. If another transaction has updated `state` since the snapshot, PostgreSQL locks the newest version
+ *    of that row, and evaluates the WHERE clause again for it. There are two cases:
+ *    - The position is still that of the snapshot. Every append and deletion changes it, so the checks
+ *      still hold.
+ *    - It has changed. The statement rereads its streams' versions with `FOR UPDATE`, which sees past the
+ *      snapshot. An unchanged version implies unchanged ids. A new stream has no row to reread, so its
+ *      check fails. Only this case locks streams, so none is locked before `state`.
  * 3. The other queries select from `ended`, and so write nothing if that has no row.
  *
  * In both forms, the ids are looked up in a scalar subquery, which uses the index even if the table has
@@ -84,16 +100,18 @@ function exactStatement(shape: StatementShape): Statement {
 }
 
 /**
- * The *relative* form costs the server more, and counts versions from the ends of the streams.
+ * The *relative* form also serves writes without a numeric expected version, and appends with a `with`.
+ * It costs the server more, because the new versions are counted from each stream's current end.
  *
  * 1. `checked` checks the versions and ids in its snapshot.
- * 2. `with_0`, `with_1` and so on are the statements of a `with`. As in a transaction, they take their
- *    locks before the append lock. In the other order, the two kinds of append would deadlock.
- * 3. `ended` takes the append lock. If nothing has been changed yet, it rereads rows like the exact form.
+ * 2. `with_0`, `with_1` and so on are the callers' statements. They take their locks before the append
+ *    lock, as they do in an append by transaction. In the other order, the two would deadlock.
+ * 3. `ended` takes the append lock. Without callers' statements nothing has been written yet, so it
+ *    rereads the versions like the exact form, and can give up without an error.
  * 4. `stored` moves the ends of the streams with an upsert, which also sees past the snapshot, and
  *    `added` inserts the records.
  * 5. If those ends or a duplicate id show that it has lost a race, an error undoes it all. So does a
- *    missing `base`: the statements of the `with` have then run, but the row of `state` was not found.
+ *    missing `base`: the callers' statements have then run, but the row of `state` was not found.
  */
 function relativeStatement(shape: StatementShape, extra: ExtraStatements | undefined): Statement {
   const { schema, statePage } = shape;
@@ -147,7 +165,7 @@ function relativeStatement(shape: StatementShape, extra: ExtraStatements | undef
   return { text, parameters: placeholders.used };
 }
 
-/** Whether a stream's version contradicts the columns `lowest` and `is_exact`. */
+/** Whether a stream's version is not the expected one: `lowest` if `is_exact`, or else at least that. */
 function isUnexpected(version: string): string {
   return `CASE WHEN is_exact THEN ${version} <> lowest ELSE lowest > 0 AND ${version} < lowest END`;
 }
@@ -168,7 +186,10 @@ function streamEnds(shape: StatementShape, columns: string): string {
     FROM ended, unnest(${columns}) AS n (stream, first, version, place) ${limit}`;
 }
 
-/** By journal, or by kind of `with`. It saves building and hashing a long text for each append. */
+/**
+ * Caches the statements, which saves building and hashing a long text for each append. The key is the
+ * function that builds the callers' statements, or the journal if there are none.
+ */
 const known = new WeakMap<object, Map<string, Statement>>();
 
 export function statementOf(journal: object, shape: StatementShape, how: StatementForm): Statement {
