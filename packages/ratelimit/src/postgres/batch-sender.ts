@@ -5,8 +5,11 @@
  * that arrive while the connections are busy share the next statement and its commit.
  *
  * The timeout applies to each wait for a connection and to each statement, so a burst queues for as
- * long as the server answers. Any failure starts an outage, and holds back the waiting calls. A
- * statement that has timed out keeps its connection for a while, because it may still commit.
+ * long as the server answers. Any failure starts an *outage*, during which calls are *held back*: rejected
+ * without being sent. One call per `retryMs` first probes the server, and any answer ends the outage.
+ *
+ * A statement that has timed out may still commit. So it keeps its connection for a while, and new calls
+ * for its keys are held back until it ends, so that none overtakes it.
  */
 import type { Clock } from '@ds/clock';
 import { setOutageTimer } from '@ds/internal';
@@ -30,7 +33,7 @@ export interface BatchSenderOptions {
 }
 
 interface Call extends Step {
-  /** Absent for a call that an outage does not reject. */
+  /** Absent for a refund from `sendAnyway`: nobody waits for it, and it stays queued in an outage. */
   readonly caller?: {
     readonly delivery: Delivery;
     resolve(reply: Reply): void;
@@ -44,7 +47,7 @@ export class BatchSender {
   readonly #queue = new CallQueue<Call>();
   /** The keys of the statements that have timed out and are still running, and why they failed. */
   readonly #overdueKeys = new Map<string, unknown>();
-  /** Identifies the wait for a connection that the ready calls rely on. */
+  /** The timer of the current wait for a connection. A wait that has timed out no longer matches it. */
   #connecting: object | undefined;
   #probing: Promise<unknown> | undefined;
 
@@ -53,6 +56,7 @@ export class BatchSender {
     this.#guard = new TimeoutGuard(options.clock, options.timeoutMs, options.retryMs);
   }
 
+  /** Queues a call. If it rejects, `delivery` says whether the server may still apply it. */
   async send(step: Step, delivery: Delivery): Promise<Reply> {
     try {
       if (this.#guard.isUnavailable) await this.#probe();
@@ -69,8 +73,9 @@ export class BatchSender {
   }
 
   /**
-   * Sends a step once, as soon as the server answers again. A frozen server runs the statements of
-   * different connections in any order, so a refund sent earlier could overtake its decision.
+   * Queues a refund that an outage must not drop (sent-decisions.ts). It is sent once, when the server
+   * answers again. It must not be sent sooner: a frozen server resumes its connections in any order, so
+   * the refund could overtake the decision that it undoes.
    */
   sendAnyway(step: Step): void {
     this.#queue.add(step);
@@ -78,8 +83,10 @@ export class BatchSender {
   }
 
   /**
-   * Throws while the outage lasts. A probe changes nothing, since a frozen server would apply it late.
-   * It takes the table lock that a write needs, whose wait the write's own statement cannot limit.
+   * Tests whether the outage has ended, and throws if not. The probe writes nothing, because a frozen
+   * server would apply that late. It does take the table lock that a write needs, so that a locked table
+   * counts as an outage. A write would wait for that lock without limit, because it sets its
+   * `lock_timeout` only once it runs.
    */
   async #probe(): Promise<void> {
     const { database, tables } = this.#options;
@@ -118,7 +125,8 @@ export class BatchSender {
       this.#holdBackWaitingCalls(cause);
     };
 
-    // A failure after the wait has reached the batch's callers, or the sweeper has reported it.
+    // `giveUp` handles only a failure to connect, and ignores later ones. Those are already reported:
+    // `#sendBatch` has rejected the batch's calls, or the sweeper has warned.
     await database
       .withConnection(async (client) => {
         endWait();
@@ -148,7 +156,8 @@ export class BatchSender {
       if (!this.#guard.isUnavailable) this.#connectIfNeeded();
     }
 
-    // On this connection, because the application may end the pool as soon as it has its answer.
+    // The sweep of expired rows reuses this connection, because the application may end the pool as
+    // soon as it has its answer.
     if (query.isWrite && sweeper.noteWrites(batch.length)) await sweeper.sweep(client);
   }
 
@@ -164,7 +173,11 @@ export class BatchSender {
     }
   }
 
-  /** Rejects if the statement fails. It has then counted nothing, and so is owed no refunds. */
+  /**
+   * Waits for the end of a statement whose callers have been rejected. If the server reports an error,
+   * it has counted nothing, so the queued refunds for the batch's keys are dropped. Any failure is
+   * rethrown, which closes the connection.
+   */
   async #awaitLateAnswer(batch: readonly Call[], answer: Promise<Reply[]>): Promise<void> {
     try {
       await this.#options.database.unlessSilent(answer);
@@ -184,8 +197,9 @@ export class BatchSender {
 }
 
 /**
- * Whether the server has answered with an error. It has then almost certainly rolled back. In doubt
- * it keeps its count, because a refund of cost that it never counted would cancel an earlier request.
+ * Whether the server has answered with an error. The statement has then almost certainly rolled back, so
+ * it is not refunded. That errs on the safe side: a refund of cost that was never counted would cancel
+ * an earlier request.
  */
 function isRejection(cause: unknown): boolean {
   return sqlstateOf(cause) !== '';
