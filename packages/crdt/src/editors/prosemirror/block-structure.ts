@@ -1,20 +1,30 @@
 /**
  * Inserts, deletes and moves the blocks of a sequence (sequence.ts), and changes no other block.
  *
+ * The text of all blocks is one sequence of characters, which layout.ts parses into a tree:
+ *
+ * - A *record* is a CRDT item with a block's type, its attributes and the record of its parent.
+ * - A *line* is the text of a leaf block, between an opening and a closing *delimiter* character.
+ *   The opening delimiter identifies the leaf's record.
+ * - An *entry* is a block of the parsed tree (block-tree.ts).
+ *
  * A leaf is normally a record and a line with both delimiters, and a container is a record that its
- * children name. The place of such a block does not depend on its neighbours. Concurrent edits can
- * leave blocks whose place does:
+ * children name as their parent. The place of such a block does not depend on its neighbours.
+ * Concurrent edits can leave blocks whose place does:
  *
  * - A line without a record is a sibling of the line before it.
  * - A line without a closing delimiter takes in any text that follows it.
  * - Two blocks with one record become one as soon as they are adjacent.
  * - A block whose record names a leaf with text as its parent is shown after that leaf.
- * - A container's own delimiters become a blank block once they are apart from its children.
+ * - A container that was once a leaf still has its delimiters. They become a blank block once they
+ *   are apart from its children.
  *
- * An edit therefore first *pins* the blocks at the *gaps* that it opens or closes: it stores what
- * they lack. Gap n lies before line n. Pinning changes nothing that `value` shows, so the indexes of
- * lines stay valid, but it reparses the field, so entries do not. Blocks are passed by their
- * identity (block-identities.ts), and the top level as undefined.
+ * An edit changes which lines are neighbours at some *gaps*; gap n lies before line n. So it first
+ * *pins* the blocks at those gaps: it writes the record, delimiter or parent that they lack.
+ *
+ * Pinning changes nothing that `value` shows, so the indexes of lines stay valid. But it reparses the
+ * field, so entries must be looked up again. Blocks are therefore passed by their identity
+ * (block-identities.ts), and the top level as undefined.
  *
  * Other blocks are left as they are, because two replicas that both give a line a record create a
  * blank block.
@@ -86,6 +96,7 @@ export class BlockStructure {
     });
   }
 
+  /** Deletes `count` children of `parent`. A container that loses all becomes a blank leaf. */
   delete(parent: Item | undefined, index: number, count: number): void {
     const writer = this.#writer;
     const start = this.#gapAt(parent, index);
@@ -178,6 +189,8 @@ export class BlockStructure {
   #pinBefore(gap: number): void {
     const line = this.#layout.lines[gap - 1];
     if (line === undefined) return;
+    // A container's delimiters that precede one of its lines are among that line's strays. Others
+    // follow its last child, and would become a blank block if a line were put before them.
     const trailing = ancestryOf(line.entry).flatMap((entry) => {
       const [open] = entry.delimiters;
       const isTrailing = open && !linesOf(entry).some(({ strays }) => strays.includes(open));
@@ -189,7 +202,8 @@ export class BlockStructure {
 
   /**
    * Makes the line after a gap independent of what precedes it.
-   * @param parent that of the line which will precede it, if known. Its sibling needs no record.
+   * @param parent the parent of the line that will precede it, if known. If both lines have that
+   *   parent, this one stays in place without a record.
    */
   #pinAfter(gap: number, parent?: Entry): void {
     const line = this.#layout.lines[gap];
@@ -223,7 +237,7 @@ export class BlockStructure {
     writer.layout.identities.replace(identity as Item, record);
   }
 
-  /** Calls {@link #separateAll} if a block between or next to the gaps needs it. */
+  /** Calls {@link #separateAll} if a block between or next to the gaps shares a record or is astray. */
   #separateAround(start: number, end: number): void {
     const { lines, identities } = this.#layout;
     const isEntangled = (entry: Entry): boolean =>
@@ -237,7 +251,10 @@ export class BlockStructure {
     return this.#writer.layout.ancestorsOf(record as Item).at(-1) !== parent?.record;
   }
 
-  /** Leaves each shared record to its first block, and makes all records name the parent shown. */
+  /**
+   * Ends all sharing of records: the first block keeps a shared one, and the others get new ones. It
+   * also makes every record name the parent under which its block is shown.
+   */
   #separateAll(): void {
     const writer = this.#writer;
     const { root, lines, start } = this.#layout;
