@@ -173,8 +173,12 @@ export class ConcurrencyLimits<Tx> {
         await histories.journal.append([ticketEndWrite(tickets.saga, ticket)]);
         return;
       } catch (error) {
-        if (isTransient(error)) await histories.pause(error);
-        else return histories.recordError(error);
+        if (!isTransient(error)) {
+          // The next heartbeat, or new code, tries again.
+          this.#served.delete(ticket);
+          return histories.recordError(error);
+        }
+        await histories.pause(error);
       }
     }
   }
