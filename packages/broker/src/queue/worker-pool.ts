@@ -43,11 +43,11 @@ export class WorkerPool {
   }
 
   get isWorking(): boolean {
-    return [...this.workers].some((each) => !each.isClosing || each.runs.size > 0);
+    return [...this.workers].some((each) => each.takesJobs || each.runs.size > 0);
   }
 
   get hasFreeSlots(): boolean {
-    return [...this.workers].some((each) => !each.isClosing && each.runs.size < each.concurrency);
+    return [...this.workers].some((each) => each.takesJobs && each.runs.size < each.concurrency);
   }
 
   get concurrency(): number {
@@ -89,13 +89,13 @@ export class WorkerPool {
   }
 
   /**
-   * Whether the next commit must not be postponed until `atMs`: a worker is closing, a lease waits
+   * Whether the next commit must not be postponed until `atMs`: a worker has stopped, a lease waits
    * to be extended, or a finished job's lease would have less than a quarter of its time left.
    */
   cannotWaitUntil(atMs: number): boolean {
     const limitMs = atMs + this.#policy.leaseMs / 4;
-    for (const { isClosing, runs } of this.workers) {
-      if (isClosing) return true;
+    for (const { takesJobs, runs } of this.workers) {
+      if (!takesJobs) return true;
       for (const run of runs) if (run.outcome && run.deadlineMs < limitMs) return true;
     }
     return Number.isFinite(this.updates.deadlineMs);
@@ -119,7 +119,7 @@ export class WorkerPool {
           free += 1;
         } else if (run.grant.isSuspect) runsSuspect = true;
       }
-      if (worker.isClosing) continue;
+      if (!worker.takesJobs) continue;
       for (; free > 0 && slots.length < BATCH_JOBS; free -= 1) slots.push(worker);
     }
     const timedOut: Grant[] = [];

@@ -115,6 +115,8 @@ export class Worker {
   readonly concurrency: number;
   readonly runs: Set<Run> = new Set();
   isClosing = false;
+  /** Like a closing worker, a suspended one starts no job. But it stays, and can be resumed. */
+  isSuspended = false;
   /** A moving average of the handler's duration. */
   handlerMs: number | undefined;
   readonly #handler: FullJobHandler;
@@ -149,6 +151,10 @@ export class Worker {
     });
     // The failure also goes to `onError`, so awaiting `done` is optional.
     this.done.catch(() => {});
+  }
+
+  get takesJobs(): boolean {
+    return !this.isClosing && !this.isSuspended;
   }
 
   /** Takes a committed lease. The handler starts in a microtask. */
@@ -272,9 +278,13 @@ export class Worker {
     invokeSafely('@ds/broker: onError', notify, error);
   }
 
-  /** Aborts all running handlers and returns their jobs to the queue. */
   interrupt(reason: unknown): void {
     this.isClosing = true;
+    this.releaseJobs(reason);
+  }
+
+  /** Aborts all running handlers and returns their jobs to the queue. */
+  releaseJobs(reason: unknown): void {
     for (const run of this.runs) {
       if (run.outcome) continue;
       run.outcome = RELEASE;
@@ -311,8 +321,8 @@ export class Worker {
     await undefined;
     if (run.abortReason !== undefined) return;
     const startMs = this.#host.clock.monotonic();
-    if (this.isClosing || run.cancelReason !== undefined || startMs >= run.deadlineMs) {
-      // The handler must not start: the worker is closing, the job was cancelled, or its lease is
+    if (!this.takesJobs || run.cancelReason !== undefined || startMs >= run.deadlineMs) {
+      // The handler must not start: the worker has stopped, the job was cancelled, or its lease is
       // already over, as when an earlier handler blocked the thread. Release the job without using
       // up an attempt.
       this.#submit(run, RELEASE);

@@ -73,3 +73,33 @@ it.each(['broker', 'sibling'] as const)(
     expect(started.slice(0, 2)).toEqual([1, 2]);
   },
 );
+
+it.each([
+  ['before', 2_000],
+  ['after', 500],
+])('a consumer gets its job done if it calls waitFor %s the close', async (_, closeAtMs) => {
+  const clock = new ManualClock();
+  const journal = await openJournal({ store: new MemoryStore(), clock });
+  const broker = await openBroker({ journal, clock });
+  const queue = await broker.queue('invoices', { retentionMs: 60_000 });
+  let runs = 0;
+  queue.work(async (_, { signal }) => {
+    runs += 1;
+    await sleep(clock, 2_000, signal);
+    return 'pdf';
+  });
+
+  const orders = await broker.topic('orders');
+  await orders.publish({ value: 1 });
+  const mailed: unknown[] = [];
+  orders.consume('mailers', async () => {
+    await sleep(clock, 1_000);
+    mailed.push((await queue.waitFor(await queue.add(1)))?.result);
+  });
+  await clock.run(closeAtMs);
+
+  const closed = broker.close({ signal: new AbortController().signal });
+  await clock.run(5_000);
+  expect({ mailed, runs }).toEqual({ mailed: ['pdf'], runs: 1 });
+  await closed;
+});
