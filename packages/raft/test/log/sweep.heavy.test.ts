@@ -50,13 +50,13 @@ function expectCoverage(runs: readonly SweepCoverage[]): void {
 
 /** A seed that exposes each bug. `npm run planted` searches from 1. */
 const KNOWN: Readonly<Record<string, number>> = {
-  'a segment is deleted before its successor is durable': 132,
+  'a segment is deleted before its successor is durable': 195,
   'a segment is deleted while its entries are in use': 1,
   'a corrupt log is truncated like a torn one': 1,
   'a torn log is reported as corrupt': 2,
-  'the page cache is trusted after a failed sync': 120,
+  'the page cache is trusted after a failed sync': 126,
   'the names of segments are not synced': 1,
-  'a torn tail is not zeroed before the next write': 1850,
+  'a torn tail is not zeroed before the next write': 2024,
   'a log sync is reported before it completes': 1,
 };
 
