@@ -60,6 +60,22 @@ it('the halves of a split container are separate blocks', async () => {
   expect(quotes.map(({ attrs }) => attrs)).toEqual([{}, { half: 2 }]);
 });
 
+it('both halves of a split container read its attributes, and delete only their own', async () => {
+  const [ann, ben] = await start([p('a'), quote(p('b'))]);
+  ann.document.change(({ body }) => body.at(1).attrs.set('cite', 'x'));
+  ann.document.change(({ body }) => body.push({ type: 'p', text: 'c' }));
+  ben.document.change(({ body }) => body.at(1).children.push({ type: 'p', text: 'd' }));
+  sync(ann, ben);
+
+  ann.document.change(({ body }) => {
+    const { attrs } = body.at(3);
+    expect([attrs.size, attrs.get('cite')]).toEqual([1, 'x']);
+    attrs.delete('cite');
+  });
+  const quotes = ann.document.value.body.filter(({ type }) => type === 'quote');
+  expect(quotes.map(({ attrs }) => attrs)).toEqual([{ cite: 'x' }, {}]);
+});
+
 it('a container stays when its last child is deleted or moved out', async () => {
   const [ann] = await start([p('a'), quote(p('b')), quote(p('c'))]);
   const moved = ann.document.value.body[2]!.children[0]!;
