@@ -163,7 +163,8 @@ class RichTextField extends TextField {
 
   override assign(transaction: Transaction, item: Item, value: unknown): void {
     const read = (): readonly Span[] => this.read(transaction.state, item, undefined) as Span[];
-    assignRichText(new Draft(transaction, item, this), read, this.key.slice(1) || 'an item', value);
+    const draft = new Draft(transaction, item, this);
+    assignRichText(draft, this.expansion, read, this.key.slice(1) || 'an item', value);
   }
 
   override draft(transaction: Transaction, item: Item): TextDraft {
@@ -173,11 +174,13 @@ class RichTextField extends TextField {
 
 /**
  * Assigns a string or spans. It writes only the characters and the marks that differ, so that
- * concurrent formatting of the rest is preserved.
+ * concurrent formatting of the rest is preserved. A mark that does not expand, such as a link, is
+ * written over its whole span: text that is typed between two parts would belong to neither.
  * @param read returns the draft's current spans
  */
 export function assignRichText(
   draft: RichTextDraft<string>,
+  expansion: ReadonlyMap<string, MarkExpansion>,
   read: () => readonly Span[],
   what: string,
   value: unknown,
@@ -195,13 +198,17 @@ export function assignRichText(
   let currentEnd = 0;
   let position = 0;
   for (const { text, marks } of spans) {
-    for (const end = position + text.length; position < end; ) {
+    const start = position;
+    for (const end = start + text.length; position < end; ) {
       if (position === currentEnd) currentEnd += (current[++nth] as Span).text.length;
       const old = (current[nth] as Span).marks;
       const count = Math.min(end, currentEnd) - position;
-      const removals = Object.fromEntries(Object.keys(old).map((name) => [name, null]));
-      for (const [name, mark] of Object.entries({ ...removals, ...marks })) {
-        if (!isCopyOf(old[name] ?? null, mark)) draft.mark(position, count, name, mark as Plain);
+      for (const name of Object.keys({ ...old, ...marks })) {
+        const mark = (Object.hasOwn(marks, name) ? marks[name] : null) as Plain;
+        if (isCopyOf(old[name] ?? null, mark)) continue;
+        const isLink = mark !== null && expansionOf(expansion, name) === 'none';
+        if (isLink) draft.mark(start, text.length, name, mark);
+        else draft.mark(position, count, name, mark);
       }
       position += count;
     }

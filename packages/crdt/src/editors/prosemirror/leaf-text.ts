@@ -18,6 +18,7 @@ export function leafText(
   marks: Readonly<Record<string, MarkExpansion>>,
 ): Type<unknown, unknown, unknown> {
   const names = Object.keys(marks);
+  const expansions = new Map(Object.entries(marks));
   const spansOf = (state: State, item: Item): readonly Span[] => {
     const text = state.container(item, TEXT_KEY);
     const stored = text ? splitByMarks(state.textOf(text), 0, placeMarks(state, text)) : [];
@@ -36,7 +37,7 @@ export function leafText(
         draft: draftOf,
         assign(transaction, item, value) {
           const draft = draftOf(transaction, item) as RichTextDraft<string>;
-          assignRichText(draft, () => spansOf(transaction.state, item), name, value);
+          assignRichText(draft, expansions, () => spansOf(transaction.state, item), name, value);
         },
       };
     },
