@@ -3,7 +3,7 @@
  * item instead would lose concurrent edits, and duplicate the list when two replicas assign.
  */
 import type { State } from '../state/state.ts';
-import { matchCopies } from './match-copies.ts';
+import { isWhole, matchCopies } from './match-copies.ts';
 
 /** The edits of a list that an assignment needs. `Id` identifies an item while others move. */
 export interface AssignableList<Id> {
@@ -29,9 +29,6 @@ export function assignItems<Id>(
 ): void {
   const { items, shown } = list;
   const keepsLength = items.length === values.length;
-  // Only then does editing the item make it equal to the given value.
-  const isWhole = (given: unknown, old: unknown): boolean =>
-    !list.hasFields || Object.keys(old as object).every((name) => name in Object(given));
 
   // Match an object to the item that it was read from, and a primitive to an equal item: if
   // possible, to the one at its own index.
@@ -53,7 +50,7 @@ export function assignItems<Id>(
     (index) => !wanted[index] && typeof values[index] === 'object',
   );
   const originals = [...items.keys()].filter((index) => !kept.has(items[index]));
-  for (const [copy, original] of matchCopies(values, copies, shown, originals, isWhole)) {
+  for (const [copy, original] of matchCopies(values, copies, shown, originals)) {
     const each = items[original] as Id;
     kept.add((wanted[copy] = each));
     list.edit(each, values[copy]);
@@ -62,7 +59,8 @@ export function assignItems<Id>(
   items.forEach((each, index) => {
     if (kept.has(each)) return;
     // Treat a new object at the same index as an edit, as produced by `todos.map(...)`.
-    if (keepsLength && wanted[index] === undefined && isWhole(values[index], shown[index])) {
+    const isChanged = keepsLength && wanted[index] === undefined;
+    if (isChanged && (!list.hasFields || isWhole(values[index], shown[index]))) {
       list.edit((wanted[index] = each), values[index]);
     } else list.remove(each);
   });

@@ -25,7 +25,6 @@ export function matchCopies(
   copies: readonly number[],
   shown: readonly unknown[],
   originals: readonly number[],
-  canReplace: (given: unknown, shown: unknown) => boolean,
 ): Map<number, number> {
   const matches = new Map<number, number>();
   if (copies.length === 0 || originals.length === 0) return matches;
@@ -49,7 +48,7 @@ export function matchCopies(
         // Drops the items that are not free. With `mustBeUnique` they stay, to count as duplicates.
         while (!mustBeUnique && group.length > 0 && !free.has(group.at(-1) as number)) group.pop();
         const original = isInPlace ? copy : (group.at(-1) ?? -1);
-        const isMatch = keys[original] === key && canReplace(given[copy], shown[original]);
+        const isMatch = keys[original] === key && isWhole(given[copy], shown[original]);
         if (isMatch && free.delete(original)) matches.set(copy, original);
       }
     }
@@ -75,4 +74,9 @@ const EMPTY = ['[""]', '[[]]', '[{}]', '[null]'];
 function keyOf(value: unknown, names?: readonly string[]): string {
   const parts = names?.map((name) => (value as Fields | undefined)?.[name]) ?? [value];
   return JSON.stringify(parts);
+}
+
+/** Whether `given` has every field of `shown`. An omitted field would keep its old value. */
+export function isWhole(given: unknown, shown: unknown): boolean {
+  return !isRecord(shown) || Object.keys(shown as object).every((name) => name in Object(given));
 }
