@@ -18,6 +18,8 @@ export interface CommittedMembersOptions {
   readonly clock: Clock;
   /** Gets the members that can take this node's calls, while it cannot itself. */
   readonly onOutside: (members: readonly NodeId[]) => void;
+  /** Whether the group is a ring's own. */
+  readonly isOfRing: boolean;
 }
 
 /** How many peers that are not known as members are asked at a time. Most may be clients. */
@@ -100,10 +102,24 @@ export class CommittedMembers {
     return new Promise((resolve, reject) => {
       const asking = ids.map(async (id) => {
         const response = await this.#options.peers.ask(id, { kind: 'members' });
-        if (response?.kind === 'members') resolve(response.members);
+        if (response?.kind !== 'members' || this.#isOtherRing(response.group)) return;
+        resolve(response.members);
       });
       Promise.all(asking).then(() => resolve(undefined), reject);
     });
+  }
+
+  /**
+   * A node believes only its own ring. A second one, of founders that have lost their disks, does not list
+   * it either, and the node would take that for its removal while it has the last copy of the data.
+   *
+   * A group that follows a ring believes any answer, so that a node with a copy from before a restore can
+   * still tell when a removal has ended.
+   */
+  #isOtherRing(group: number | undefined): boolean {
+    const { node, isOfRing } = this.#options;
+    const own = node.core.configuration.group;
+    return isOfRing && own > 0 && group !== undefined && group !== own;
   }
 }
 

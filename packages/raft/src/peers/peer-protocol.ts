@@ -112,7 +112,8 @@ export type PeerResponse =
   | Identity
   | SnapshotPart
   | { readonly kind: 'answer'; readonly answer: Uint8Array }
-  | { readonly kind: 'members'; readonly members: readonly string[] }
+  /** `group` is the id of the peer's group. 0.11.0 does not send it. */
+  | { readonly kind: 'members'; readonly members: readonly string[]; readonly group?: number }
   /** The user's `query` has thrown. */
   | { readonly kind: 'threw'; readonly reason: string }
   | { readonly kind: 'unable' };
@@ -199,7 +200,7 @@ export function decodePeerResponse(plain: unknown): PeerResponse {
     Array.isArray(members) &&
     members.every((each) => typeof each === 'string')
   ) {
-    return { kind, members };
+    return { kind, members, ...(isCount(group) && { group }) };
   }
   if (kind === 'threw' && typeof reason === 'string') return { kind, reason };
   if (kind === 'ready' && (state === 'object' || state === 'store')) {
