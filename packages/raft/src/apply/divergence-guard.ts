@@ -41,6 +41,8 @@ export interface GuardParts extends RepairParts {
   readonly heartbeatIntervalMs: number;
   /** Aborted when the member closes. */
   readonly signal: AbortSignal;
+  /** The members that were last seen on a wrong disk, or in another cluster. */
+  readonly mismatchedMembers: () => readonly NodeId[];
   /** Called when `state` may have changed. */
   readonly onChange: () => void;
   /** Stops the node. */
@@ -355,6 +357,8 @@ export class DivergenceGuard {
       await within(clock, 2 * heartbeatIntervalMs, Promise.all(asking));
       if (isOver()) return;
 
+      // A member on another disk or in another cluster lacks this group's state, and never catches up.
+      for (const peer of this.#parts.mismatchedMembers()) answers.delete(peer);
       const best = this.#bestOf(answers);
       if (best === node.self) break;
       if (best !== undefined) {

@@ -78,6 +78,7 @@ function group(...ids: string[]) {
           isOpen: alerts.has.bind(alerts),
         },
         acceptsNewOutcomes: options.accepts === true,
+        mismatchedMembers: () => [],
         onChange() {},
         fail: (cause: unknown) => failures.push(cause),
       } as never);

@@ -1,4 +1,4 @@
-/** What the nodes of a ring tell the operator after disks were lost. Wrong advice could cost the data. */
+/** A ring after disks were lost: what it tells the operator, where wrong advice could cost the data. */
 import { expect, it, onTestFinished } from 'vitest';
 import { followingWorld } from './following-world.ts';
 
@@ -47,4 +47,20 @@ it('a new group says that it waits for its ring', async () => {
   start('a', { options: { members: ['a'] } });
   await world.runFor(12_000);
   expect(on('a').group.status().problem).toContain('waits for its ring');
+});
+
+it('a wiped node that keeps running does not hold up a new leader', async () => {
+  const { world, start, on, settle } = worldOf(['a', 'b', 'c']);
+  const program = { groups: ['applied' as const] };
+  for (const id of 'abc') start(id, program);
+  await world.runFor(3_000);
+  await settle(on('a').group.propose('before'));
+  world.crash('a', { disk: 'lost' });
+  for (const id of 'abc') start(id, program);
+  await world.runFor(100);
+
+  const startedMs = world.now;
+  await settle(on('b').group.propose('after'));
+  await settle(on('b').ring.remove('a'));
+  expect(world.now - startedMs).toBeLessThan(5_000);
 });
