@@ -13,13 +13,12 @@ export interface AssignableList<Id> {
   readonly shown: readonly unknown[];
   /** Whether an item is a group of fields, in which an omitted field keeps its value. */
   readonly hasFields: boolean;
-  length(): number;
+  readonly draft: { readonly length: number; move(from: number, to: number): void };
   indexOf(item: Id): number;
   itemAt(index: number): Id | undefined;
   edit(item: Id, value: unknown): void;
   remove(item: Id): void;
   insert(index: number, value: unknown): void;
-  move(from: number, to: number): void;
 }
 
 export function assignItems<Id>(
@@ -74,7 +73,7 @@ export function assignItems<Id>(
     const from = list.indexOf(each);
     // If the item is one place further on, the one before it was dragged away, and should move.
     if (from === index + 1) {
-      list.move(index, Math.min(wanted.indexOf(list.itemAt(index)), list.length() - 1));
-    } else if (from !== index) list.move(from, index);
+      list.draft.move(index, Math.min(wanted.indexOf(list.itemAt(index)), list.draft.length - 1));
+    } else if (from !== index) list.draft.move(from, index);
   });
 }

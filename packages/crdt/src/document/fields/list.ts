@@ -131,18 +131,16 @@ export class ListField implements Field {
     const values = argument(this.key.slice(1) || 'an item', value, anyArray);
     const { state } = transaction;
     const list = state.container(item, this.key) as Container;
-    const draft = new Draft(transaction, item, this);
     assignItems<Item>(state, values, {
       shown: this.read(state, item, undefined) as readonly unknown[],
       items: list ? state.itemsOf(list) : [],
       hasFields: this.items() instanceof Fields,
-      length: () => draft.length,
+      draft: new Draft(transaction, item, this),
       indexOf: ({ place }) => state.elements.indexOf(list.head, (place as Placement).event),
       itemAt: (index) => state.itemAt(list, index),
       edit: (each, given) => assignPart(transaction, each, this.items(), given),
       remove: (each) => transaction.remove(each),
       insert: (index, given) => this.insert(transaction, item, index, [given]),
-      move: (from, to) => draft.move(from, to),
     });
   }
 }

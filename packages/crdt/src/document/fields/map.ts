@@ -124,15 +124,14 @@ export class MapField implements Field {
     for (const key of draft.keys()) if (!Object.hasOwn(given, key)) draft.delete(key);
 
     const { state } = transaction;
-    const { graph } = state.commits;
     for (const [key, part] of Object.entries(given)) {
       const [entry] = this.step(state, item, key);
       if (entry === undefined) draft.set(key, part);
       else if (readItem(state, entry, this.entries) !== part) {
-        const events = graph.length;
+        const events = state.commits.graph.length;
         assignPart(transaction, entry, this.entries, part);
         // Inserting the entry again may override a concurrent deletion, so only an edit does it.
-        if (graph.length > events) transaction.enter(item, this.key, key);
+        if (state.commits.graph.length > events) transaction.enter(item, this.key, key);
       }
     }
   }
