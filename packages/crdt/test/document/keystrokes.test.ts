@@ -113,7 +113,8 @@ it('a long paste with an invalid byte is rejected', () => {
 
 it('the value of a long text follows its edits, also while it shrinks to a short one', () => {
   const below = dice(1);
-  let expected = Array.from({ length: 7_500 }, (_, number) => `${number} `).join('');
+  let expected = Array.from({ length: 13_000 }, (_, number) => `${number} `).join('');
+  expect(expected.length).toBeGreaterThan(2 ** 16);
   const document = new Document({ replica: 1, schema });
   document.change(({ note }) => note.insert(0, expected));
 
@@ -128,5 +129,5 @@ it('the value of a long text follows its edits, also while it shrinks to a short
     expected = expected.slice(0, at) + inserted + expected.slice(at + deleted);
     if (below(4) > 0) expect(document.value.note === expected, `after edit ${edit}`).toBe(true);
   }
-  expect(expected.length).toBeLessThan(2 ** 15);
+  expect(expected.length).toBeLessThan(2 ** 16);
 });
