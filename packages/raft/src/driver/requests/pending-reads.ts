@@ -11,7 +11,12 @@ import type { RaftError } from '../../errors.ts';
 interface Waiter {
   resolve(index: number): void;
   reject(reason: unknown): void;
+  /** Whether the read ends with `DEPOSED` when this node stops leading. */
+  readonly whileLeading?: boolean;
 }
+
+/** In place of a read index. */
+export const DEPOSED = -1;
 
 /** Reached only while no leader responds. */
 const MAX_IN_FLIGHT = 1_024;
@@ -25,6 +30,7 @@ export class PendingReads {
   #confirmedMs = Number.NEGATIVE_INFINITY;
   #id = 0;
   #size = 0;
+  #hasLeaderReads = false;
 
   get size(): number {
     return this.#size;
@@ -44,11 +50,13 @@ export class PendingReads {
     return this.#gathered.size > 0 && this.#inFlight.size < MAX_IN_FLIGHT;
   }
 
-  add({ resolve, reject }: Waiter, signal: AbortSignal | undefined): void {
+  add(given: Waiter, signal: AbortSignal | undefined): void {
+    const { resolve, reject, whileLeading = false } = given;
     const group = this.#gathered;
     this.#size += 1;
+    this.#hasLeaderReads ||= whileLeading;
     if (signal === undefined) {
-      group.add({ resolve, reject });
+      group.add(given);
       return;
     }
     const abort = (): void => {
@@ -65,6 +73,7 @@ export class PendingReads {
         offAbort(signal, abort);
         reject(reason);
       },
+      whileLeading,
     };
     onAbort(signal, abort);
     group.add(waiter);
@@ -88,9 +97,25 @@ export class PendingReads {
     for (const waiter of waiters) waiter.resolve(index);
   }
 
+  /** Call it whenever this node does not lead. If it has been removed, no leader would answer them. */
+  releaseLeaderReads(): void {
+    if (!this.#hasLeaderReads) return;
+    this.#hasLeaderReads = false;
+    for (const waiters of this.#groups) {
+      for (const waiter of [...waiters].filter(({ whileLeading }) => whileLeading)) {
+        waiters.delete(waiter);
+        this.#size -= 1;
+        waiter.resolve(DEPOSED);
+      }
+    }
+  }
+
+  get #groups(): Set<Waiter>[] {
+    return [this.#gathered, ...[...this.#inFlight.values()].map(({ waiters }) => waiters)];
+  }
+
   rejectAll(reason: RaftError): void {
-    const asked = [...this.#inFlight.values()].map(({ waiters }) => waiters);
-    for (const waiters of [this.#gathered, ...asked]) {
+    for (const waiters of this.#groups) {
       for (const waiter of waiters) waiter.reject(reason);
     }
     this.#gathered = new Set();
