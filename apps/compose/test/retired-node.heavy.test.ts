@@ -7,7 +7,7 @@ it.each(NODES)('the sagas of %s continue elsewhere if it retires and keeps runni
   onTestFinished(() => nodes.close());
   const other = NODES.find((each) => each !== id)!;
 
-  await nodes.run(Promise.all(NODES.map((each) => nodes.start(each))));
+  await nodes.run(Promise.all(NODES.map((each) => nodes.start(each, { init: true }))));
   await nodes.run(nodes.shop(id).placeNextOrder());
   const [placed] = await nodes.run(nodes.shop(other).latestOrders());
   await nodes.run(nodes.shop(other).retire(id));
