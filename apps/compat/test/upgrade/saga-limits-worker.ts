@@ -1,6 +1,6 @@
 /** A worker process for saga-limits.slow.test.ts. */
 import { setTimeout } from 'node:timers/promises';
-import { saga } from '@ds/saga';
+import { NonRetryableError, saga } from '@ds/saga';
 import { openPostgresSagas } from '@ds/saga/postgres';
 import pg from 'pg';
 
@@ -9,7 +9,9 @@ process.on('disconnect', () => process.exit());
 const options = { version: 2, concurrency: { limit: 2, per: 'tenant' } } as const;
 const job = saga('job', options, async (ctx, input: { tenant: string; parks?: boolean }) => {
   await ctx.pivot('work', { run: () => setTimeout(40) });
-  if (input.parks) throw new Error('after the pivot');
+  // A failed step stays parked. A new worker would retry a function that has thrown.
+  if (input.parks)
+    await ctx.step('fail', { run: () => Promise.reject(new NonRetryableError('refused')) });
 });
 
 const pool = new pg.Pool({ host: process.argv[2], user: 'postgres' }).on('error', () => {});
