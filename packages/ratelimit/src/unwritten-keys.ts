@@ -6,7 +6,7 @@
  * login that calls `peek`, and `penalize` after a wrong password, would check every password. The
  * success of another key proves nothing: it may be on another shard, or may need no new space.
  *
- * Such a login writes nothing while its `peek` fails, so the key would stay here for good. The `peek`
+ * Such a login writes nothing while its `peek` fails, so the key would never be removed. The `peek`
  * of a key that is here is therefore sent as a *trial write*, which stores the key's state unchanged.
  * It fails for as long as a penalty would, and its success removes the key.
  */

@@ -1,4 +1,4 @@
-/** Checks that nothing is lost: replicas can agree on a result that lacks somebody's work. */
+/** Checks that nothing is lost: replicas can agree on a result that lacks one replica's edits. */
 import { deepStrictEqual } from 'node:assert';
 
 export class Ledger {

@@ -23,7 +23,7 @@ export interface CommittedMembersOptions {
 }
 
 /** How many peers that are not known as members are asked at a time. Most may be clients. */
-const MAX_STRANGERS = 32;
+const MAX_OTHER_PEERS = 32;
 
 export class CommittedMembers {
   readonly #options: CommittedMembersOptions;
@@ -78,7 +78,7 @@ export class CommittedMembers {
   }
 
   /**
-   * The likeliest member, or after a failure all likely ones and some strangers, because the members that
+   * The likeliest member, or after a failure all likely ones and some other peers, because the members that
    * this node knows may all have left.
    */
   #choosePeers(): NodeId[] {
@@ -91,10 +91,10 @@ export class CommittedMembers {
     const likely = this.likelyMembers.filter(mayAnswer);
     if (this.#failures === 0 && likely.length > 0) return likely.slice(0, 1);
 
-    const strangers = [...transport.peers()].filter((id) => !likely.includes(id) && mayAnswer(id));
-    const pages = Math.max(1, Math.ceil(strangers.length / MAX_STRANGERS));
-    const first = (this.#failures % pages) * MAX_STRANGERS;
-    return [...likely, ...strangers.slice(first, first + MAX_STRANGERS)];
+    const otherPeers = [...transport.peers()].filter((id) => !likely.includes(id) && mayAnswer(id));
+    const pages = Math.max(1, Math.ceil(otherPeers.length / MAX_OTHER_PEERS));
+    const first = (this.#failures % pages) * MAX_OTHER_PEERS;
+    return [...likely, ...otherPeers.slice(first, first + MAX_OTHER_PEERS)];
   }
 
   /** Resolves with the first answer, so that a silent peer delays only a failure. */

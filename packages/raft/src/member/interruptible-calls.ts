@@ -6,7 +6,7 @@ type Resolve<T> = (outcome: T | Promise<T>) => void;
 export class InterruptibleCalls<T> {
   readonly #pending = new InFlightMap<Resolve<T>, Resolve<T>>();
 
-  /** Settles like `call`, unless it is interrupted first. The call itself then goes on unobserved. */
+  /** Settles like `call`, unless it is interrupted first. The call itself is not cancelled. */
   run(call: Promise<T>): Promise<T> {
     return new Promise((resolve, reject) => {
       this.#pending.set(resolve, resolve);

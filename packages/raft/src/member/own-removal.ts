@@ -84,7 +84,7 @@ export class OwnRemoval {
     }
     if (this.#isFinal) this.#endCalls();
 
-    // Under a ring the reads go on, because they also tell where to pass calls.
+    // Under a ring the reads continue, because they also tell where to pass calls.
     const { leader, pendingReads } = node.status();
     // The health monitor reports a member without a leader, but a learner never forgets its leader.
     const isReported = leader === undefined || alerts.isOpen(ALERT);

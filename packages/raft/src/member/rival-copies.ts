@@ -79,7 +79,7 @@ function rivalsMessage(self: NodeId, rivals: string): string {
   return (
     `a backup was restored on ${rivals} too, so the copy on '${self}' takes no members until those ` +
     `have started with empty directories. Keep one copy, which must be the one with a leader if there ` +
-    `is one. If a host is gone for good, empty the directory of '${self}' and restore it again. ` +
+    `is one. If a host is permanently lost, empty the directory of '${self}' and restore it again. ` +
     RESTORE_PROCEDURE
   );
 }

@@ -14,7 +14,7 @@ import type { LogBase, LogWrite } from '../../src/log/raft-log.ts';
 import { KeyValueMachine } from '../../src/state-machine/kv-state-machine.ts';
 import { applyCommand } from '../simulation/kv-service.ts';
 
-/** A planted bug of the driver, which a simulated member stands in for. */
+/** A planted bug of the driver, which a simulated member emulates. */
 export interface Planted {
   /** Alters each write before it reaches the log. */
   readonly alterWrite?: (write: SequencedWrite) => SequencedWrite;

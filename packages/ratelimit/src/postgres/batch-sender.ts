@@ -33,7 +33,7 @@ export interface BatchSenderOptions {
 }
 
 interface Call extends Step {
-  /** Absent for a refund from `sendAnyway`: nobody waits for it, and it stays queued in an outage. */
+  /** Absent for a refund from `sendAnyway`: it has no waiting caller, and stays queued in an outage. */
   readonly caller?: {
     readonly delivery: Delivery;
     resolve(reply: Reply): void;
