@@ -18,6 +18,10 @@ simulation(
   (seed) => runFounders(seed),
 );
 
+it('a command waits on if its leader becomes ready and at once prepares again', async () => {
+  expect((await runFounders(987_954_673)).acknowledged).toBeGreaterThan(25);
+});
+
 it('a removal that does not wait for the groups is caught', async () => {
   const planted = vi.spyOn(FollowingGroup.prototype, 'hasReleased').mockResolvedValue(true);
   onTestFinished(() => planted.mockRestore());
