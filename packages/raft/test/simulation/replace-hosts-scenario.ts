@@ -25,7 +25,7 @@ export interface Replacement {
     | 'killed';
   /** The links between the old and the new hosts. With it, the state is large, and its snapshot is timed. */
   readonly kilobitsPerSecond?: number;
-  /** Which of the remedies of `RAFT_DIVERGED` the operator needs. */
+  /** Which remedy the operator applies if calls fail with `RAFT_DIVERGED`. */
   readonly remedy?: 'add the leader again' | 'accept new outcomes';
 }
 
@@ -59,17 +59,25 @@ function sell(shop: Shop, command: Command, price: number): number {
 const oldCode = (shop: Shop, command: Command) => sell(shop, command, 10);
 const newCode = (shop: Shop, command: Command) => sell(shop, command, 12);
 
-/** `slowdown` is the longest time of a snapshot, relative to its size divided by the bandwidth. */
+export interface ReplacementCounts {
+  readonly orders: number;
+  /** The longest time of a snapshot, relative to its size divided by the bandwidth. */
+  readonly slowdown: number;
+  /** 1 if the new hosts refused to serve, so that the operator applied the remedy. */
+  readonly remedies: number;
+}
+
 export async function runReplacement(
   seed: number,
   { form, exit, kilobitsPerSecond, remedy }: Replacement,
-): Promise<{ orders: number; slowdown: number }> {
+): Promise<ReplacementCounts> {
   const random = seededRandom(seed, 'replace hosts');
   const world = new World({ seed });
   const open = new Map<string, LocalRaftMember<Command, number, void, Prices>>();
   const told: Prices = {};
   let orders = 0;
   let slowdown = 0;
+  let remedies = 0;
 
   const release =
     (acceptNewOutcomes = false) =>
@@ -173,7 +181,12 @@ export async function runReplacement(
     await stop(id);
   };
   const recover = async (lastLeader: string) => {
-    await assert.rejects(settle(open.get('x')!.query()), /add it again.*acceptNewOutcomes/);
+    const [answer] = await Promise.allSettled([settle(open.get('x')!.query())]);
+    // In rare runs, a new host has copied the leader's last state just before the kill.
+    if (answer.status === 'fulfilled') return;
+    assert.match(String(answer.reason), /add it again.*acceptNewOutcomes/);
+
+    remedies += 1;
     if (remedy === 'add the leader again') {
       world.restart(lastLeader, release());
       // A member that is added before it has connected gets a snapshot, which replaces its state.
@@ -214,11 +227,11 @@ export async function runReplacement(
       const prices = await settle(open.get(id)!.query());
       for (const [order, price] of acknowledged) {
         assert.ok(order in prices, `the acknowledged order ${order} is lost`);
-        if (remedy === 'accept new outcomes') continue;
+        if (remedies > 0 && remedy === 'accept new outcomes') continue;
         assert.equal(prices[order], price, `the acknowledged price of ${order} has changed`);
       }
     }
-    return { orders, slowdown };
+    return { orders, slowdown, remedies };
   } finally {
     for (const { id } of world.nodes) world.crash(id);
     await world.close();
