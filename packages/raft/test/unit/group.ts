@@ -13,6 +13,23 @@ import type { HardState, TermRun } from '../../src/log/raft-log.ts';
 
 export const ELECTION_MS = 100;
 
+export const SETTINGS: Omit<CoreOptions, 'self' | 'recovered'> = {
+  appliedIndex: 0,
+  nowMs: 0,
+  random: 0,
+  incarnation: 0,
+  electionTimeoutMs: ELECTION_MS,
+  heartbeatIntervalMs: 10,
+  electionPriority: 1,
+  leaseReads: false,
+  maxClockDrift: 0.1,
+  maxBatchBytes: 10_000,
+  maxInFlightMessages: 8,
+  maxInFlightBytes: 100_000,
+  maxUncommittedBytes: 1_000,
+  maxCacheBytes: 100_000,
+};
+
 export interface Envelope {
   readonly from: string;
   readonly to: string;
@@ -54,20 +71,7 @@ export class Member {
         terms: runs,
         configurations: [{ index: 0, configuration: initialConfiguration(voters) }],
       },
-      appliedIndex: 0,
-      nowMs: 0,
-      random: 0,
-      incarnation: 0,
-      electionTimeoutMs: ELECTION_MS,
-      heartbeatIntervalMs: 10,
-      electionPriority: 1,
-      leaseReads: false,
-      maxClockDrift: 0.1,
-      maxBatchBytes: 10_000,
-      maxInFlightMessages: 8,
-      maxInFlightBytes: 100_000,
-      maxUncommittedBytes: 1_000,
-      maxCacheBytes: 100_000,
+      ...SETTINGS,
       ...settings,
     });
   }
