@@ -34,6 +34,11 @@ describe('a follower', () => {
     expect(a.effects('apply')).toMatchObject([{ entries: [at(2, 2)] }]);
   });
 
+  it('replaces exactly the entries from the first conflict on', () => {
+    const a = new LoneCore({ terms: [1, 1, 2] }).receive('b', append(3, at(1, 1), [1, 1]));
+    expect(a.effects('write')).toMatchObject([{ entries: [at(3, 1)] }]);
+  });
+
   it('does not count a write that completes after its entries were replaced in memory', () => {
     const a = new LoneCore({ term: 2 });
     const { core } = a;
@@ -83,6 +88,7 @@ describe('a follower with a compacted log', () => {
     append(3, at(1, 1), [1, 1]),
     append(3, at(1, 1), [1, 3, 3]),
     append(3, at(0, 0), [1, 3]),
+    append(3, at(1, 1), [3]),
     append(3, at(2, 3), []),
   ])('refuses entries that cannot lead to its base (%#)', (message) => {
     const a = compacted().receive('b', message);
@@ -131,6 +137,21 @@ describe('a leader', () => {
     expect(a.sent('heartbeat')).toMatchObject([
       { to: 'b', commitIndex: 2 },
       { to: 'c', commitIndex: 0 },
+    ]);
+  });
+
+  it('sends followers that are at different indexes their own entries', () => {
+    const a = new LoneCore({ settings: { maxInFlightMessages: 1 } }).lead();
+    a.propose().acknowledgeAll('b').propose().propose();
+    for (const [from, index] of [
+      ['b', 3],
+      ['c', 2],
+    ] as const) {
+      a.core.step({ kind: 'message', from, message: acknowledgement(1, at(index, 1)), nowMs: 200 });
+    }
+    expect(a.tick(0).sent('append')).toMatchObject([
+      { to: 'b', previousIndex: 3 },
+      { to: 'c', previousIndex: 2 },
     ]);
   });
 

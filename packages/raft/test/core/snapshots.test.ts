@@ -136,7 +136,10 @@ describe('a follower that has committed the terms 2, 2 (compacted), 3, 3', () =>
   });
 
   it('checks the history again if it has committed more since', () => {
-    const a = committed().receive('b', heartbeat(9, 0, history(at(4, 3), at(20, 9))));
+    const a = committed();
+    for (const positions of [[], history(at(4, 3), at(20, 9)), []]) {
+      a.receive('b', heartbeat(9, 0, positions));
+    }
     expect(takes(a.receive('b', append(9, at(4, 3), [3], 5)), 'b', 9)).toBe(false);
   });
 
@@ -157,7 +160,7 @@ describe('a follower that has committed the terms 2, 2 (compacted), 3, 3', () =>
     const a = committed()
       .receive('b', heartbeat(10, 0, leaders))
       .step(staged(base));
-    expect(storedHistory(a)).toEqual(history(...expected));
+    expect(a.stored?.holdings).toEqual([leaders[0], ...history(...expected)]);
   });
 });
 
@@ -165,6 +168,7 @@ describe('the term history', () => {
   const TERMS = [1, 1, 2, 2, 3, 3];
   const compacting = (terms: readonly number[], ...peers: LogPosition[]) => {
     const holdings = peers.map((position, nth) => watermark('bc'[nth]!, position));
+    holdings.unshift(watermark('a', at(1, 1)));
     return new LoneCore({ terms, holdings, settings: { appliedIndex: terms.length } });
   };
 
@@ -179,6 +183,11 @@ describe('the term history', () => {
       for (const index of steps) a.step(compaction(index));
       expect(storedHistory(a)).toEqual(history(...expected));
     }
+  });
+
+  it('begins at the base of a log that has none', () => {
+    const a = new LoneCore({ base: at(3, 2), terms: [2, 3], settings: { appliedIndex: 5 } });
+    expect(storedHistory(a.step(compaction(5)))).toEqual(history(at(3, 2), at(4, 2), at(5, 3)));
   });
 
   it('keeps its oldest terms when it is full, and has no gap afterwards', () => {

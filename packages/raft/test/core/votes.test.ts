@@ -41,7 +41,8 @@ describe('a voter', () => {
   it('grants nothing in an older term, and tells the current one', () => {
     const a = new LoneCore({ term: 5 });
     for (const request of [vote(4, at(0, 0)), preVote(4, at(0, 0)), preVote(5, at(0, 0))]) {
-      expect(a.receive('b', request).sent()).toMatchObject([{ term: 5, granted: false }]);
+      const refusal = { kind: `${request.kind}-response`, term: 5, granted: false };
+      expect(a.receive('b', request).sent()).toMatchObject([refusal]);
     }
     expect(a.core.status().votedFor).toBeUndefined();
   });
