@@ -16,12 +16,13 @@ export class PresenceServer {
   readonly #publish: (people: ReadonlyMap<string, Presence>) => void;
   /** The users on other servers. A local user of the same name takes precedence. */
   #remote: ReadonlyMap<string, Presence> = new Map();
-  #number = 0;
+  /** The number of the latest broadcast. */
+  #number: number;
   #timer: SharedTimer | undefined;
 
   /** @param publish receives this server's own users whenever they change */
   constructor(
-    clock: Pick<Clock, 'setTimer'>,
+    { clock, random }: { readonly clock: Pick<Clock, 'setTimer'>; readonly random: () => number },
     members: () => Iterable<string>,
     send: (to: string, message: PresenceMessage) => void,
     publish: (people: ReadonlyMap<string, Presence>) => void,
@@ -30,6 +31,7 @@ export class PresenceServer {
     this.#clock = clock;
     this.#members = members;
     this.#send = send;
+    this.#number = Math.floor(random() * 2 ** 30);
   }
 
   /** Handles a member's heartbeat. `seen` is the number of the last broadcast that it received. */
@@ -40,8 +42,8 @@ export class PresenceServer {
       this.#people.set(member, presence);
       if (before === undefined || !isSame(before, presence)) this.#changeOwn(member);
     }
-    const isNew = before === undefined && this.#people.has(member);
-    if (seen === this.#number && !isNew) return;
+
+    if (seen === this.#number) return;
     const all = new Map([...this.#remote, ...this.#people]);
     const people = [...all].map(([id, each]) => ({ id, presence: each }));
     this.#send(member, { kind: 'people', people, number: this.#number, isAll: true });

@@ -1,4 +1,5 @@
 import { ManualClock } from '@ds/clock/memory';
+import { seededRandom } from '@ds/sim';
 import { expect, it } from 'vitest';
 import { BATCH_MS } from '../../src/rooms/presence.ts';
 import { PresenceClient } from '../../src/rooms/presence-client.ts';
@@ -6,16 +7,18 @@ import { PresenceServer } from '../../src/rooms/presence-server.ts';
 
 const HEARTBEAT_MS = 10_000;
 
-it.each([1, 4])(
-  'a client sees the users of a restarted server that has made %i broadcasts',
-  (count) => {
+it.each([1, 3, 4].flatMap((count) => [0, 1].map((lost) => [count, lost])))(
+  'a client sees the users of a restarted server that has made %i broadcasts, if %i lists are lost',
+  (count, lost) => {
     const clock = new ManualClock();
+    const random = seededRandom(count, 'servers');
+    let toLose = 0;
     const start = (other: string, broadcasts: number) => {
       let members: string[] = [];
       const started = new PresenceServer(
-        clock,
+        { clock, random },
         () => members,
-        (to, message) => to === 'self' && client.receive(message as never),
+        (to, message) => to === 'self' && toLose-- <= 0 && client.receive(message as never),
         () => {},
       );
       for (let x = 0; x < broadcasts; x += 1) {
@@ -37,7 +40,8 @@ it.each([1, 4])(
     client.begin();
     clock.advance(BATCH_MS);
     server = start('after', count);
-    clock.advance(HEARTBEAT_MS);
+    toLose = lost;
+    for (let beat = 0; beat <= lost; beat += 1) clock.advance(HEARTBEAT_MS);
     expect(client.others.map(({ id }) => id)).toEqual(['after']);
   },
 );

@@ -1,5 +1,5 @@
 import { simulation } from '@ds/sim/vitest';
-import { expect } from 'vitest';
+import { expect, it } from 'vitest';
 import { type JournalRoomsRun, runJournalRooms } from './journal-rooms.ts';
 
 simulation(
@@ -17,3 +17,7 @@ simulation(
   },
   (seed) => runJournalRooms(seed),
 );
+
+it('a client sees all users although the first list of its restarted server was lost', async () => {
+  expect((await runJournalRooms(306_898_167)).kills).toBeGreaterThan(0);
+});
