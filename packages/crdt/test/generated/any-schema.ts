@@ -125,6 +125,7 @@ class SchemaProgram {
     );
     for (const [name, { kind, at }] of after) {
       if (kind === 'word') this.#ledger.write(name, at.containers);
+      else if (kind === 'container') this.#ledger.place(name, at.containers);
     }
   }
 

@@ -115,6 +115,11 @@ function contestedBy(
     // A copy of an array cannot tell which of two equal items is meant.
     if (base.has(name) && hasTwin(before.value, path)) assigned.add(containers.at(-1)!);
   }
+  // A move within a list changes no cell, but is an edit of all that contains the list.
+  for (const [name, { at }] of base) {
+    const isMoved = intended.has(name) && intended.get(name)!.at.path.at(-1) !== at.path.at(-1);
+    if (isMoved) for (const container of at.containers) around.add(container);
+  }
   if (reordered) {
     const list = cellAt(base, reordered);
     for (const name of [list, ...base.get(list)!.at.containers]) around.add(name);

@@ -53,6 +53,8 @@ it.each([
   ['an empty content field has a key in its list', 281],
   ['a join that was taken back reports no internal field', 1528],
   ['a block that lost its record keeps its type in a draft', 2054],
+  ['an item that is moved into a removed one takes concurrent edits with it', 306_898_075],
+  ['a restored order is an edit that may keep a deleted map entry', 306_898_390],
 ])('%s', async (_, seed) => {
   expect((await runSchema(seed)).edits).toBeGreaterThan(0);
 });
