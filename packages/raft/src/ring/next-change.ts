@@ -21,7 +21,7 @@ export function nextChange(
   { self, members, configuration, peers }: RaftStatus,
   { nodes, down, retired, caughtUpIndex }: Target,
 ): MemberChange[] {
-  const { voters, learners } = configuration;
+  const { voters, learners, votersNext } = configuration;
   const responds = (id: NodeId): boolean => id === self || peers[id]?.active === true;
   const leaving = voters.filter((id) => retired.includes(id));
 
@@ -45,6 +45,10 @@ export function nextChange(
     memberInfo(configuration, id).disk > 0;
   const ready = successors.find(hasCaughtUp);
   if (ready !== undefined && staying.length < MAX_VOTERS) {
+    // An interrupted promotion resumes by itself, and could then add a voter too many.
+    const interrupted = votersNext.filter((id) => id !== ready);
+    if (interrupted.length > 0) return interrupted.map((id) => ({ type: 'learner', id }));
+
     // A voter that is down or leaving first gives up its place.
     if (voters.length < MAX_VOTERS) return [{ type: 'voter', id: ready }];
     const absent = voters.find(isDown);

@@ -18,8 +18,11 @@ simulation(
   (seed) => runFounders(seed),
 );
 
-it('a command waits on if its leader becomes ready and at once prepares again', async () => {
-  expect((await runFounders(987_954_673)).acknowledged).toBeGreaterThan(25);
+it.each([
+  ['a command keeps waiting if its leader becomes ready and then prepares again', 987_954_673],
+  ['a promotion that a crash has interrupted adds no sixth voter later', 180_967_039],
+])('%s', async (_, seed) => {
+  expect((await runFounders(seed)).acknowledged).toBeGreaterThan(25);
 });
 
 it('a removal that does not wait for the groups is caught', async () => {
