@@ -1,6 +1,13 @@
 import type { SimDisk } from '@ds/sim';
 import { crc32, type FileSystem } from '@ds/storage';
-import { FILE_HEADER_BYTES, RECORD_HEADER_BYTES, readWholeFile, setU32 } from '@ds/storage/engine';
+import {
+  encodeFileHeader,
+  FILE_HEADER_BYTES,
+  fileName,
+  RECORD_HEADER_BYTES,
+  readWholeFile,
+  setU32,
+} from '@ds/storage/engine';
 import { describe, expect, it } from 'vitest';
 // @boundaries-ignore one suite for all engines of the repository
 import {
@@ -10,6 +17,7 @@ import {
   newDisk,
   put,
 } from '../../../sim/test/engine-suites/recovery.ts';
+import { LOG_FORMAT } from '../../src/file-names.ts';
 import { openBtreeForest, openBtreeStore } from '../../src/index.ts';
 import { META_SLOT_BYTES } from '../../src/pages/tree-file.ts';
 import { emptyMeta } from '../../src/persistence/data-file.ts';
@@ -104,6 +112,28 @@ it('a recovery removes the log that it has replayed, and ignores it if it return
   write(disk.fileSystem(), oldLog, 0, bytes);
   await using store = await open(disk.fileSystem());
   expect(idsIn(store)).toEqual(ids);
+});
+
+it('a recovery on a full disk keeps only the replayed log, and a checkpoint can follow', async () => {
+  const { disk, ids } = await killedStore(open);
+  const logs = logsOn(disk.fileSystem());
+  // A power loss can leave a segment that does not continue its predecessor.
+  const { storeId } = metaOn(disk.fileSystem());
+  const header = encodeFileHeader({ format: LOG_FORMAT, number: 50, firstSequence: 99, storeId });
+  write(disk.fileSystem(), `d/${fileName(LOG_FORMAT, 50)}`, 0, header);
+  const newLog = fileName(LOG_FORMAT, 51);
+  disk.onCall(({ operation, path }) =>
+    operation === 'write' && path.endsWith(newLog) ? 'full' : 'ok',
+  );
+  const store = await open(disk.fileSystem());
+  expect(logsOn(disk.fileSystem())).toEqual(logs);
+
+  disk.onCall(undefined);
+  await store.checkpoint();
+  await put(store, 9);
+  disk.crash('none');
+  await using again = await open(disk.fileSystem());
+  expect(idsIn(again)).toEqual([...ids, 9]);
 });
 
 it("a file that only has the name of a store's is neither overwritten nor removed", async () => {
