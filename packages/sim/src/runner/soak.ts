@@ -44,7 +44,10 @@ export async function soak(
     } catch (error) {
       failed.push({ seed, message: messageOf(error) });
     }
-    if (done % 10 === 0) progress(`${done} of ${seeds} seeds, ${failed.length} failed`);
+
+    // A long soak names its last failure, so that it can be replayed before the soak has ended.
+    const last = failed.length > 0 ? `, last seed ${failed.at(-1)!.seed}` : '';
+    if (done % 10 === 0) progress(`${done} of ${seeds} seeds, ${failed.length} failed${last}`);
   }
   return { seeds: done, failed, coverage };
 }

@@ -19,6 +19,16 @@ describe('a soak', () => {
     expect(words).toEqual(['0 of 4 seeds, 0 failed']);
   });
 
+  it('names its last failed seed in its progress', async () => {
+    const words: string[] = [];
+    const progress = (text: string): number => words.push(text);
+    await soak({ ...options, seeds: 11, progress }, async (seed) => {
+      if (seed === 6 || seed === 8) throw new Error('broken');
+      return {};
+    });
+    expect(words.at(-1)).toBe('10 of 11 seeds, 2 failed, last seed 8');
+  });
+
   it('that is aborted returns its results so far', async () => {
     const controller = new AbortController();
     const { seeds, coverage } = await soak(
