@@ -32,7 +32,14 @@
  * Cost: one parse of the field, and another for each block that is pinned.
  */
 import type { Item } from '../../document/state/contents.ts';
-import { ancestryOf, descendantsOf, type Entry, type Line, linesOf } from './block-tree.ts';
+import {
+  ancestryOf,
+  descendantsOf,
+  type Entry,
+  type Line,
+  linesOf,
+  trailingDelimiters,
+} from './block-tree.ts';
 import type { Layout } from './layout.ts';
 import { type Address, CLOSE } from './sequence.ts';
 import type { SequenceWriter } from './sequence-writer.ts';
@@ -189,13 +196,7 @@ export class BlockStructure {
   #pinBefore(gap: number): void {
     const line = this.#layout.lines[gap - 1];
     if (line === undefined) return;
-    // A container's delimiters that precede one of its lines are among that line's strays. Others
-    // follow its last child, and would become a blank block if a line were put before them.
-    const trailing = ancestryOf(line.entry).flatMap((entry) => {
-      const [open] = entry.delimiters;
-      const isTrailing = open && !linesOf(entry).some(({ strays }) => strays.includes(open));
-      return isTrailing ? entry.delimiters : [];
-    });
+    const trailing = trailingDelimiters(line);
     this.#close(line);
     this.#writer.erase(trailing);
   }

@@ -80,3 +80,15 @@ export function takeSlot({ marks }: Span): Plain | undefined {
   if (slot !== undefined) delete (marks as Record<string, Plain>)[MOVE_MARK];
   return slot;
 }
+
+/**
+ * The delimiters that follow the last child of a container around `line`. They would become a blank
+ * block if a line were put before them. Those that precede a line are among its strays instead.
+ */
+export function trailingDelimiters(line: Line): Address[] {
+  return ancestryOf(line.entry).flatMap((entry) => {
+    const [open] = entry.delimiters;
+    const isTrailing = open && !linesOf(entry).some(({ strays }) => strays.includes(open));
+    return isTrailing ? entry.delimiters : [];
+  });
+}
