@@ -88,7 +88,12 @@ export function raceAssignment(program: Program, mine: AnyDocument, theirs: AnyD
   syncAll([mine, theirs]);
   const merged = cellsOf(mine);
 
-  const isContested = contestedBy(assignment, { value, cells: base }, { edited, deleted });
+  const isCopy = kind === 'restored' || fields !== assignment.fields;
+  const isContested = contestedBy(
+    { ...assignment, isCopy },
+    { value, cells: base },
+    { edited, deleted },
+  );
   const checked = [...changedCells(base, edited)].filter((name) => !isContested(name));
   for (const name of checked) {
     const cell = edited.get(name) ?? base.get(name)!;
@@ -102,7 +107,7 @@ export function raceAssignment(program: Program, mine: AnyDocument, theirs: AnyD
 
 /** Returns a test of whether the assignment was meant to change a cell, or one around or inside it. */
 function contestedBy(
-  { intended, reordered }: Assignment,
+  { intended, reordered, isCopy }: Assignment & { isCopy: boolean },
   before: { value: unknown; cells: Cells },
   { edited, deleted }: { edited: Cells; deleted: readonly string[] },
 ): (name: string) => boolean {
@@ -114,6 +119,11 @@ function contestedBy(
     for (const container of containers) around.add(container);
     // A copy of an array cannot tell which of two equal items is meant.
     if (base.has(name) && hasTwin(before.value, path)) assigned.add(containers.at(-1)!);
+  }
+  // Nor can it be relied on to identify an edited item, once the length of its list has changed.
+  const resized = resizedLists(base, intended);
+  for (const name of around) {
+    if (isCopy && resized.has(base.get(name)?.at.containers.at(-1))) assigned.add(name);
   }
   // A move within a list changes no cell, but is an edit of all that contains the list.
   for (const [name, { at }] of base) {
@@ -133,6 +143,16 @@ function contestedBy(
     const containers = [base, edited].flatMap((cells) => cells.get(name)?.at.containers ?? []);
     return around.has(name) || [name, ...containers].some(isContested);
   };
+}
+
+function resizedLists(before: Cells, after: Cells): Set<string | undefined> {
+  const lists = new Set<string | undefined>();
+  for (const name of changedCells(before, after)) {
+    if (before.has(name) && after.has(name)) continue;
+    const { kind, at } = before.get(name) ?? after.get(name)!;
+    if (kind !== 'word' && typeof at.path.at(-1) === 'number') lists.add(at.containers.at(-1));
+  }
+  return lists;
 }
 
 function hasTwin(value: unknown, path: Path): boolean {

@@ -55,6 +55,11 @@ it.each([
   ['a block that lost its record keeps its type in a draft', 2054],
   ['an item that is moved into a removed one takes concurrent edits with it', 306_898_075],
   ['a restored order is an edit that may keep a deleted map entry', 306_898_390],
+  ['an edited copy may become a new item if its list changes its length', 49_485_284],
 ])('%s', async (_, seed) => {
   expect((await runSchema(seed)).edits).toBeGreaterThan(0);
+});
+
+it('deleting the block between a list and its trailing delimiters adds no blank list', async () => {
+  expect((await runEditors(49_485_183)).survivingText).toBeGreaterThan(1);
 });
