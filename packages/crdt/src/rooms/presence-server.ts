@@ -16,7 +16,7 @@ export class PresenceServer {
   readonly #publish: (people: ReadonlyMap<string, Presence>) => void;
   /** The users on other servers. A local user of the same name takes precedence. */
   #remote: ReadonlyMap<string, Presence> = new Map();
-  /** The number of the latest broadcast. */
+  /** The number of the latest broadcast. It begins at random; see presence.ts. */
   #number: number;
   #timer: SharedTimer | undefined;
 
@@ -43,7 +43,8 @@ export class PresenceServer {
       if (before === undefined || !isSame(before, presence)) this.#changeOwn(member);
     }
 
-    if (seen === this.#number) return;
+    const isNew = before === undefined && this.#people.has(member);
+    if (seen === this.#number && !isNew) return;
     const all = new Map([...this.#remote, ...this.#people]);
     const people = [...all].map(([id, each]) => ({ id, presence: each }));
     this.#send(member, { kind: 'people', people, number: this.#number, isAll: true });

@@ -5,9 +5,9 @@
  * The server numbers its broadcasts. A lost one is detected by the client from a gap, or by the
  * server from the client's next heartbeat. The server then sends the full list.
  *
- * A client may not notice that its server has restarted. So the numbers begin at a random one, and a
- * client accepts a full list with any number. If that list was merely delayed, the client reports its
- * number, and so gets the current one.
+ * A client may not notice that its server has restarted. So the server sends the full list to each user
+ * that is new to it, and a client accepts one with any number. If that list was lost or merely delayed,
+ * the client's next heartbeat has the wrong number, because each server begins at a random one.
  */
 import { malformed } from '../errors.ts';
 

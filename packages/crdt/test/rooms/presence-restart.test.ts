@@ -45,3 +45,16 @@ it.each([1, 3, 4].flatMap((count) => [0, 1].map((lost) => [count, lost])))(
     expect(client.others.map(({ id }) => id)).toEqual(['after']);
   },
 );
+
+it('a new user gets the full list even if a restarted server repeats its numbers', () => {
+  const sent: unknown[] = [];
+  const ports = { clock: new ManualClock(), random: () => 0 };
+  const server = new PresenceServer(
+    ports,
+    () => [],
+    (_, message) => sent.push(message),
+    () => {},
+  );
+  server.here('self', { x: 0 }, 0);
+  expect(sent).toMatchObject([{ isAll: true, number: 0 }]);
+});
