@@ -45,7 +45,8 @@ export function nextChange(
     memberInfo(configuration, id).disk > 0;
   const ready = successors.find(hasCaughtUp);
   if (ready !== undefined && staying.length < MAX_VOTERS) {
-    // An interrupted promotion resumes by itself, and could then add a voter too many.
+    // The leader completes an interrupted promotion once that learner has caught up, which could add
+    // a voter too many. Making it a plain learner cancels the promotion.
     const interrupted = votersNext.filter((id) => id !== ready);
     if (interrupted.length > 0) return interrupted.map((id) => ({ type: 'learner', id }));
 

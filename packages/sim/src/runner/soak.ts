@@ -46,7 +46,7 @@ export async function soak(
     }
 
     // A long soak names its last failure, so that it can be replayed before the soak has ended.
-    const last = failed.length > 0 ? `, last seed ${failed.at(-1)!.seed}` : '';
+    const last = failed.length > 0 ? `, most recently seed ${failed.at(-1)!.seed}` : '';
     if (done % 10 === 0) progress(`${done} of ${seeds} seeds, ${failed.length} failed${last}`);
   }
   return { seeds: done, failed, coverage };

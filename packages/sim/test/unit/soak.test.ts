@@ -26,7 +26,7 @@ describe('a soak', () => {
       if (seed === 6 || seed === 8) throw new Error('broken');
       return {};
     });
-    expect(words.at(-1)).toBe('10 of 11 seeds, 2 failed, last seed 8');
+    expect(words.at(-1)).toBe('10 of 11 seeds, 2 failed, most recently seed 8');
   });
 
   it('that is aborted returns its results so far', async () => {
