@@ -20,8 +20,8 @@ export interface StoredEntry {
   readonly tags: readonly (readonly [tag: string, sinceMs: number])[];
   /** Whether it is a copy of the build's files. */
   readonly isBuilt?: true;
-  /** Marks data that Next.js caches only for the workers of a build. */
-  readonly isBuildOnly?: true;
+  /** Marks a build's data that its servers may use. A build of 0.11.0 marks none. */
+  readonly isForServers?: true;
 }
 
 export function pack(value: unknown): Packed {

@@ -167,6 +167,15 @@ describe('a server, given the data of its own build,', () => {
     expect(await server.get('plain', DATA)).toBeNull();
   });
 
+  it('ignores what a build of 0.11.0 has stored, which may be only for that build', async () => {
+    const { cache, menu } = await deploy();
+    const key = 'next1:build-data:3000:menu';
+    const { isForServers, ...unmarked } = Object(await cache.getShared(key));
+    expect(isForServers).toBe(true);
+    await cache.set(key, unmarked, { tags: [] });
+    expect(await menu()).toBeUndefined();
+  });
+
   it('does not return to it once a newer version is deleted', async () => {
     const { cache, menu } = await deploy();
     await menu();
