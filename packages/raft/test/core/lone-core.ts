@@ -57,12 +57,12 @@ export class LoneCore {
   }
 
   /** The values of one kind of effect, from the latest call. */
-  effects<Kind extends keyof Ready>(kind: Kind) {
-    return this.#effects.flatMap((ready) => ready[kind] || []);
+  effects(kind: keyof Ready): unknown[] {
+    return this.#effects.flatMap((ready): unknown => ready[kind] || []);
   }
 
   /** The messages of the latest call. */
-  sent(kind?: RaftMessage['kind']) {
+  sent(kind?: RaftMessage['kind']): (RaftMessage & { readonly to: string })[] {
     return this.#effects
       .flatMap(({ messages }) => messages.map(({ to, message }) => ({ to, ...message })))
       .filter((message) => kind === undefined || message.kind === kind);

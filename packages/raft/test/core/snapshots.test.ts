@@ -208,8 +208,8 @@ describe('the term history', () => {
     const historySent = () =>
       a
         .tick(10)
-        .effects('messages')
-        .flatMap(({ message }) =>
+        .sent()
+        .flatMap((message) =>
           message.kind === 'heartbeat' ? [message.watermarks.filter(isTermHistory)] : [],
         );
     a.propose();
