@@ -194,7 +194,7 @@ describe('a node stops', () => {
     expect(() => a.step({ kind: 'persisted', ...write })).toThrow(FAILED);
   });
 
-  it('when it is told to compact entries that it has not applied', () => {
+  it('when a compaction includes entries that it has not applied', () => {
     const a = new LoneCore({ terms: [1] });
     expect(() => a.step({ kind: 'compact', index: 1, tailEntries: 0 })).toThrow(FAILED);
   });

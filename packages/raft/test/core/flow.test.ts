@@ -102,7 +102,7 @@ describe('a voter that no quorum needs', () => {
     expect(a.tick(1).sent()).toMatchObject([{ to: 'c', entries: [at(3, 1), at(4, 1)] }]);
   });
 
-  it('gets the entries at once for its read, for a transfer, and for a backlog', () => {
+  it('gets the entries immediately for its read, for a transfer, and for a backlog', () => {
     const behind = () => deferring({ maxUncommittedBytes: 1e6 }).propose();
     expect(recipients(behind().receive('c', { kind: 'read', term: 1, context: 1 }))).toBe('c');
     expect(recipients(behind().step({ kind: 'transfer', to: 'c' }))).toBe('c');

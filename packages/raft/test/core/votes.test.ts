@@ -93,7 +93,7 @@ describe('a candidate', () => {
     expect(a.receive('b', voteResponse('vote-response', 5, at(0, 0))).core.role).toBe('candidate');
   });
 
-  it('withdraws its unsent requests when it hears from the leader of its term', () => {
+  it('withdraws its unsent requests when it receives a heartbeat of its term', () => {
     const a = new LoneCore();
     a.hasSlowDisk = true;
     a.campaign().receive('b', heartbeat(1));

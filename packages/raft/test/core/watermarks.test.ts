@@ -18,7 +18,7 @@ describe('a follower', () => {
   const known = [watermark('b', at(2, 1)), watermark('c', at(1, 1))];
   const informed = () => new LoneCore({ terms: [1, 1] }).receive('b', heartbeat(1, 0, known));
 
-  it('stores the watermarks with its next write, or when it is told to', () => {
+  it('stores the watermarks with its next write, or on the event save-watermarks', () => {
     expect(informed().stored).toBeUndefined();
     expect(informed().receive('b', append(1, at(2, 1), [1])).stored?.holdings).toEqual(known);
 
