@@ -2,7 +2,7 @@
  * Every component on PostgreSQL (the rows), in every outage (the columns), on a pool with default options.
  *
  * In each cell, every call ends, and its error names the true cause. Nothing acknowledged is lost, the
- * sessions stay within their stated number, and the component works again by itself once the fault ends.
+ * sessions stay within their stated number, and the component recovers once the fault ends.
  * Only the start of a saga waits for the end of the fault, and `status()` names the cause meanwhile.
  * A component that must refuse gives no advice that destroys data.
  *

@@ -34,7 +34,7 @@
  * **States that release 0.7.0 has written** need two more rules:
  *
  * - They have no checksum, so the leader logs a digest effect to compare them. That effect has the id
- *   `NO_EFFECT` and does not become the head, so the group goes on running commands.
+ *   `NO_EFFECT` and does not become the head, so the group keeps running commands.
  * - They may lack effects, because 0.7.0 counts an effect as applied without making its changes.
  *   `pauseForSkippedEffects` checks for that wherever a state arrives, from the disk or in a snapshot.
  *   `resume` never goes back before `appliedIndex`, so only another state ends that pause.

@@ -2,7 +2,7 @@
  * Finds the answer to a query, in this member's state or in another's.
  *
  * It asks `routeOf` (query-rules.ts) for a route, and makes one attempt on it. An attempt gives the answer,
- * or the reason why it has none, and the query is then routed anew.
+ * or the reason why it has none, and the query is then routed again.
  */
 import { type Clock, sleep } from '@ds/clock';
 import { checkOptions } from '@ds/internal';

@@ -6,7 +6,7 @@
  * only from a state that is `ready`. So a wrong guess about a stall or a removal costs only time.
  */
 
-/** Why an attempt has given no answer. The query is then routed anew. */
+/** Why an attempt has given no answer. The query is then routed again. */
 export type NoAnswer =
   /** This member cannot answer from its own state, so another must. */
   | 'ask-others'

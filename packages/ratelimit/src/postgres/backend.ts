@@ -13,7 +13,7 @@ import type { Reply, Step } from './statements.ts';
 
 export interface PostgresBackendOptions {
   readonly sender: BatchSender;
-  /** Has outages of its own, and so goes on reading while the server rejects the sender's writes. */
+  /** Has outages of its own, and so keeps reading while the server rejects the sender's writes. */
   readonly reader: BatchSender;
   readonly algorithm: PostgresAlgorithm;
   readonly name: string;

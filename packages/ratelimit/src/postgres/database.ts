@@ -114,7 +114,7 @@ export class Database {
   }
 
   /**
-   * Calls `onTimeout` after `timeoutMs`, but lets the wait go on for a while. A slow server then still
+   * Calls `onTimeout` after `timeoutMs`, but lets the wait continue for a while. A slow server then still
    * gets its counts, and a frozen one is not sent more and more connections.
    */
   outlasting(onTimeout: (cause: Error) => void): OnOverdue {

@@ -75,7 +75,7 @@ function isRunningHere<Tx>({ isOwn, core }: LoadedSaga<Tx>): boolean {
 
 /**
  * What a run does after a failed read or append. Its core may have events that were not stored, so it
- * can only go on from a new read of the history.
+ * can only continue from a new read of the history.
  * @param version that of the history before the failure
  */
 export function recoveryFrom(error: unknown, version: number): 'reload' | 'pause' | 'stop' {

@@ -279,7 +279,7 @@ export class RunDriver<Tx> {
     if (quarantineLimit === undefined) this.#quarantine.leave(run);
     const hasWork = due.length > 0 || hasTurn;
 
-    // The barrier holds back only the timeout, so the steps of parallel branches go on.
+    // The barrier holds back only the timeout, so the steps of parallel branches continue.
     if (awaitsRequests && !this.isClosing) {
       this.timeouts!.hold(run.id);
       if (!hasWork && this.timeouts!.size <= MAX_LOADED_AT_BARRIER) {

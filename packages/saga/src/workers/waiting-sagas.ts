@@ -30,7 +30,7 @@ export class WaitingSagas<Tx> {
    * Admits a saga whose turn has come, and makes this worker its owner in the same append. Nothing of a
    * waiting saga runs, and the append expects the history's version, so the saga has one owner.
    * A child whose parent has been stopped is cancelled instead.
-   * @param mayBegin asked just before the append. If it returns false, the saga goes on waiting.
+   * @param mayBegin asked just before the append. If it returns false, the saga keeps waiting.
    */
   async admit(ticket: Ticket, mayBegin: () => boolean): Promise<TicketState> {
     const admission = (core: RunCore): readonly SagaEvent[] => {
@@ -70,7 +70,7 @@ export class WaitingSagas<Tx> {
 
   /**
    * Ends the ticket if its saga has ended, and returns whether that has. A process of 0.11.0 abandons a
-   * saga without ending its ticket, which would then block its queue for ever.
+   * saga without ending its ticket, which would then block its queue forever.
    */
   async endIfFinished(tickets: Tickets<Tx>, ticket: Ticket): Promise<boolean> {
     if (!(await this.#hasEnded(ticket))) return false;

@@ -182,7 +182,7 @@ describe.each(KINDS)('on a journal that is %s,', (kind) => {
     expect(rounds).toEqual(['a2', 'b2', 'c2']);
   });
 
-  it('a backlog goes on by itself after a script that had only other definitions', async () => {
+  it('a backlog continues automatically after a script that had only other definitions', async () => {
     const { open, until, clock } = await deployment(kind);
     const { rounds, first } = syncs();
     const before = await open([first]);

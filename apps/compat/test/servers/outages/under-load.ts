@@ -159,7 +159,7 @@ export async function underLoad(site: Site, fault?: Fault): Promise<Findings> {
     await fault?.begin();
     if (fault) await endure(fault).finally(fault.end);
     else for (const load of loads.values()) for (let call = 0; call < BURST; call += 1) load.call();
-    await check('it does not go on working', (load) => load.progresses());
+    await check('it does not keep working', (load) => load.progresses());
   } finally {
     for (const load of loads.values()) load.stop();
   }
