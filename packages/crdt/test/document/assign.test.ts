@@ -1,5 +1,6 @@
 /** `Document.assign`. The generated tests compare it with the drafts (reducer-twins.ts). */
 import { describe, expect, it, vi } from 'vitest';
+import type { Reducer } from '../../src/document/api/options.ts';
 import { State } from '../../src/document/state/state.ts';
 import {
   counter,
@@ -157,10 +158,19 @@ describe('an item that changes lists is moved', () => {
   });
 
   it('if it is a string, so that two drags leave one', () => {
-    const { ann, ben, merged } = pair({ a: list(''), b: list(''), c: list('') }, { a: ['x'] });
-    ann.assign(() => ({ a: ['new'], b: ['x'] }));
+    const ids = list('');
+    const { ann, ben, merged } = pair({ a: ids, b: ids, c: ids }, { a: ['x'] });
+    ann.assign(() => ({ a: [], b: ['x'] }));
     ben.assign(() => ({ a: [], c: ['x'] }));
-    expect(Object.values(merged()).flat().sort()).toEqual(['new', 'x']);
+    expect(Object.values(merged()).flat()).toEqual(['x']);
+  });
+
+  it('out of a removed item into a new one, if it is the object from the state', () => {
+    const schema = { lanes: map({ cards: list(card) }) };
+    const { ann, ben, merged } = pair(schema, { lanes: { old: { cards: [{ id: 'x' }] } } });
+    ben.change(({ lanes }) => lanes.get('old')?.cards.set(0, { notes: 'typed' }));
+    ann.assign(({ lanes }) => ({ lanes: { renamed: lanes.old! } }));
+    expect(brief(merged().lanes.renamed!.cards)).toEqual(['x:typed']);
   });
 
   it('but is copied if the lists have different schema objects', () => {
@@ -168,6 +178,58 @@ describe('an item that changes lists is moved', () => {
     const { ann } = pair(schema, { todo: [{ id: 'x', notes: 'old' }] });
     ann.assign(() => ({ todo: [], done: [{ id: 'x' }] }));
     expect(brief(ann.value.done)).toEqual(['x:']);
+  });
+});
+
+describe('an equal value is not taken for a moved item', () => {
+  const post = { id: '', tags: list(''), lines: list({ id: 0, says: '' }) };
+  const newPost = (id: string) => ({ id, tags: ['news'], lines: [{ id: 1, says: id }] });
+
+  it('if a new item repeats the strings and ids inside a removed one', () => {
+    const { ann, ben, merged } = pair({ feed: list(post) }, { feed: [newPost('old')] });
+    ann.assign(() => ({ feed: [newPost('a')] }));
+    ben.assign(() => ({ feed: [newPost('b')] }));
+    expect(merged().feed).toEqual([newPost('a'), newPost('b')]);
+  });
+
+  it('if a new map entry does', () => {
+    const { ann, ben, merged } = pair({ feed: map(post) }, { feed: { old: newPost('old') } });
+    ann.assign(() => ({ feed: { a: newPost('a') } }));
+    ben.assign(() => ({ feed: { b: newPost('b') } }));
+    expect(merged().feed).toEqual({ a: newPost('a'), b: newPost('b') });
+  });
+
+  it('if it is a string in an unrelated list', () => {
+    const { ann, ben, merged } = pair({ invited: list(''), paid: list('') }, { invited: ['Kim'] });
+    ann.assign(() => ({ invited: [], paid: ['Kim'] }));
+    ben.assign(() => ({ invited: [] }));
+    expect(merged().paid).toEqual(['Kim']);
+  });
+
+  it('if it is the empty string', () => {
+    const inputs = list('');
+    const { ann, ben, merged } = pair({ a: inputs, b: inputs }, { a: [''] });
+    ann.assign(() => ({ a: [], b: [''] }));
+    ben.assign(() => ({ a: ['typed'] }));
+    expect(merged().b).toEqual(['']);
+  });
+
+  it('if it overwrites a cell of a grid', () => {
+    const days = (...names: string[]) => ({
+      days: names.map((name, id) => ({ id, slots: [name] })),
+    });
+    const schema = { days: list({ id: 0, slots: list('') }) };
+    const { ann, ben, merged } = pair(schema, days('Kim', 'free', 'free'));
+    ann.assign(() => days('free', 'Kim', 'free'));
+    ben.assign(() => days('free', 'free', 'Kim'));
+    expect(merged()).toEqual(days('free', 'Kim', 'Kim'));
+  });
+
+  it('if it has no id yet, and resembles a removed item that has one', () => {
+    const { ann, ben, merged } = pair(lists, { todo: [{ id: 'x', title: 'Ann' }] });
+    ann.assign(() => ({ todo: [{ id: '', title: 'Ann', notes: 'a' }] }));
+    ben.assign(() => ({ todo: [{ id: '', title: 'Ann', notes: 'b' }] }));
+    expect(brief(merged().todo)).toEqual([':a', ':b']);
   });
 });
 
@@ -206,6 +268,30 @@ it('a counter receives the difference, also in a map entry that two replicas cre
   for (const each of [ann, ben])
     each.assign(({ total }) => ({ total: total + 1, cart: { apple: 1 } }));
   expect(merged()).toEqual({ total: 7, cart: { apple: 2 } });
+});
+
+describe('counters do not double when two replicas both', () => {
+  const counts = { title: '', votes: counter(), reactions: map(counter()) };
+  const schema = { done: map(counts), open: map(counts), inbox: list(counts) };
+  const milk = { title: 'Milk', votes: 5, reactions: { like: 2 } };
+
+  it.each<[string, Reducer<typeof schema>]>([
+    ['move an entry to another map', ({ open }) => ({ open: {}, done: { a: open.a! } })],
+    ['move a copy of it', ({ open }) => ({ open: {}, done: structuredClone(open) })],
+    ['rename its key', ({ open }) => ({ open: { b: open.a! } })],
+    ['make an entry of a list item', ({ inbox }) => ({ open: {}, done: { b: inbox[0]! } })],
+  ])('%s', (_, reduce) => {
+    const { ann, ben, merged } = pair(schema, { open: { a: milk }, inbox: [milk] });
+    for (const each of [ann, ben]) each.assign(reduce);
+    expect(Object.values({ ...merged().open, ...merged().done })).toEqual([milk]);
+  });
+});
+
+it('counts add up in a new map entry that displaces another', () => {
+  const schema = { days: map({ visits: counter() }) };
+  const { ann, ben, merged } = pair(schema, { days: { mon: { visits: 1 } } });
+  for (const each of [ann, ben]) each.assign(() => ({ days: { tue: { visits: 1 } } }));
+  expect(merged().days).toEqual({ tue: { visits: 2 } });
 });
 
 describe('assign is one transaction', () => {

@@ -9,7 +9,7 @@ const TWINS = new URL('./reducer-twins.ts', import.meta.url);
 const PATCHES: Readonly<Record<string, Edit>> = {
   'assign writes an item with a new id over a removed one': {
     file: `${FIELDS}/match-copies.ts`,
-    find: 'return givenId === shownId;',
+    find: 'return idOf(given) === shownId;',
     replace: 'return true;',
   },
   'assign recreates an item that changes lists': {
@@ -19,8 +19,8 @@ const PATCHES: Readonly<Record<string, Edit>> = {
   },
   'assign resets a counter': {
     file: `${FIELDS}/registers.ts`,
-    find: 'if (isNewListItem) return',
-    replace: 'if (value !== read(state, item)) return',
+    find: "transaction.add(item, key, argument('the difference', amount, finite))",
+    replace: 'assign(transaction, item, value)',
   },
 };
 

@@ -4,6 +4,10 @@
  *
  * A list claims an item by one of its *names*: the object that was read from it, its id, or the
  * string that it is. Only lists with the same item schema share names.
+ *
+ * A new item often repeats the ids and strings inside the one that it displaces, as the posts of a
+ * capped feed repeat their tags. So a list in a new item claims from inside a departed item only by
+ * the object. Otherwise two replicas would move one tag into two new posts, and one would lack it.
  */
 import type { Item } from '../state/contents.ts';
 import type { State } from '../state/state.ts';
@@ -72,8 +76,12 @@ export class Departures {
   claim(list: EditableList, value: unknown): Item | undefined {
     this.#openAll();
     const item = this.#namesOf(list, value).find((name) => this.#isClaimable(name))?.item;
-    if (item) this.keep(item);
-    return item ?? undefined;
+    if (!item) return undefined;
+
+    const isSameObject = this.#state.shownAs(value as object) === item;
+    if (list.isInNewItem && !this.#departed.has(item) && !isSameObject) return undefined;
+    this.keep(item);
+    return item;
   }
 
   removeUnclaimed(): void {
@@ -124,7 +132,7 @@ export class Departures {
     const keys =
       typeof value === 'string' ? [value] : [this.#state.shownAs(value as object), idOf(value)];
     return keys
-      .filter((key) => key !== undefined)
+      .filter((key) => key !== undefined && key !== '')
       .map((key) => {
         if (!names.has(key)) names.set(key, {});
         return names.get(key) as Name;

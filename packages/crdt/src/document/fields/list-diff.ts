@@ -62,17 +62,20 @@ export class ListDiff {
     return this.#matches.get(index);
   }
 
-  /** Matches the objects that were read from an item, equal primitives, and then equal ids. */
+  /** Matches objects read from an item, equal primitives, equal ids, and then overwritten cells. */
   matchByIdentity(state: State): void {
     const { before, after } = this;
+    const matchInPlace = (fits: (index: number) => boolean): void => {
+      if (before.length !== after.length) return;
+      for (const index of this.changed) if (fits(index)) this.#match(index, index);
+    };
+
     // Among equal primitives, prefer the one at the same index.
-    if (before.length === after.length) {
-      for (const index of this.changed) {
-        if (before[index] === after[index]) this.#match(index, index);
-      }
-    }
+    matchInPlace((index) => before[index] === after[index]);
     this.#matchByKey((value) => state.shownAs(value as object) ?? value, { mustBeUnique: false });
     this.#matchByKey(idOf, { mustBeUnique: true });
+    // An overwritten cell must stay in its row, even if another row gains the string that it held.
+    matchInPlace((index) => typeof after[index] !== 'object');
   }
 
   /** Matches some arrivals to the departures that they are edited copies of. */
@@ -86,14 +89,13 @@ export class ListDiff {
       return before.length === after.length && mayBeCopy(value, old, list.hasFields);
     };
 
-    // `matchCopies` serializes the whole list, so it gets only the arrivals that leave a choice. An
-    // arrival with an id has none, unless a departure has the same id or no id.
+    // `matchCopies` serializes the whole list, so it gets only the arrivals that leave a choice.
+    // That takes a departure with the same id, or with none.
     const ids = new Set(departures.map((index) => idOf(before[index])));
     const isSingleEdit = arrivals.length === 1 && departures.length === 1;
     const copies = arrivals.filter((index) => {
       if (typeof after[index] !== 'object' || (isSingleEdit && fitsInPlace(index))) return false;
-      const id = idOf(after[index]);
-      return id === undefined || ids.has(id) || ids.has(undefined);
+      return ids.has(idOf(after[index])) || ids.has(undefined);
     });
     const fits = (index: number, oldIndex: number): boolean =>
       mayBeCopy(after[index], before[oldIndex]);

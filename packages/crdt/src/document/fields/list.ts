@@ -1,7 +1,8 @@
 /** The list field, whose items can be moved concurrently with edits and other moves. */
 import { anyArray, argument } from '@ds/internal';
+import { isCopyOf, type Plain } from '../../encoding/plain.ts';
 import type { Transaction } from '../changes/transaction.ts';
-import type { Container, Item, Placement } from '../state/contents.ts';
+import { ABSENT, type Container, type Item, type Placement } from '../state/contents.ts';
 import type { State } from '../state/state.ts';
 import { assignItems } from './assign-items.ts';
 import { reuseIfEqual, withMiddle } from './frozen-arrays.ts';
@@ -57,10 +58,12 @@ export function list<S extends Schema>(
   ListDraft<ValueOf<S>, DraftOf<S>, GivenOf<S>>,
   readonly GivenOf<S>[]
 > {
+  // Unrelated lists have the same shorthand, such as '', so that cannot say which belong together.
+  const itemSchema = typeof items === 'object' ? items : Symbol();
   return {
     bind(name, depth) {
       const item = bindItem(items, depth + 1);
-      return new ListField(`l${name}`, () => item, items);
+      return new ListField(`l${name}`, () => item, itemSchema);
     },
   };
 }
@@ -143,11 +146,21 @@ export class ListField implements Field {
       indexOf: (each) => indexInList(state, each),
       itemAt: (index) => state.itemAt(list, index),
       edit: (each, given) => assignPart(transaction, each, this.items(), given),
+      overwrite: (each, given) => this.#overwrite(transaction, each, given as object),
       remove(removed) {
         for (const each of removed) transaction.remove(each);
       },
       insert: (index, given) => this.insert(transaction, item, index, given),
     });
+  }
+
+  #overwrite(transaction: Transaction, item: Item, value: object): boolean {
+    const { state } = transaction;
+    const field = this.items();
+    const initial = field instanceof Fields ? field.read(state, ABSENT, undefined) : {};
+    const whole = { ...(initial as object), ...value };
+    assignPart(transaction, item, field, whole);
+    return isCopyOf(readItem(state, item, field) as Plain, whole);
   }
 
   reconcile(reconciler: Reconciler, item: Item, value: unknown): void {
@@ -169,6 +182,8 @@ export class ListField implements Field {
 
     return {
       itemSchema: this.#itemSchema,
+      // Every older item has been read, as part of the state that the reducer was given.
+      isInNewItem: owner.type === undefined,
       hasFields: items instanceof Fields,
       read: () => this.read(state, owner, undefined) as readonly unknown[],
       itemsAt(start, count) {

@@ -146,6 +146,7 @@ export class MapField implements Field {
     for (const { key, item: entry } of membersOf(state.container(item, this.key))) {
       if (Object.hasOwn(given, key as string) && given[key as string] !== undefined) continue;
       reconciler.transaction.leave(item, this.key, key);
+      reconciler.removedKeys.add(key);
       reconciler.departures.addEntry(entry as Item, () => this.#listsIn(reconciler, entry as Item));
     }
     for (const key of Object.keys(given)) {
@@ -164,8 +165,11 @@ export class MapField implements Field {
     const { entries } = this;
     let [entry] = this.step(transaction.state, item, key);
     const isPlain = entries.holds !== undefined && entries.reconcile === undefined;
-    if (entry === undefined || (isPlain && !entries.holds?.(transaction.state, entry, value))) {
+    if (entry === undefined) {
       entry = transaction.enter(item, this.key, argument('a key', key, keyKind));
+      reconciler.newEntries.set(entry, value);
+    } else if (isPlain && !entries.holds?.(transaction.state, entry, value)) {
+      entry = transaction.enter(item, this.key, key);
     }
     reconciler.reconcile(entries, entry, value);
   }

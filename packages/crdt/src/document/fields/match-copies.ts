@@ -20,14 +20,15 @@ type Fields = Readonly<Record<string, unknown>>;
 /**
  * Matches the indexes `copies` of `given` to the indexes `originals` of `shown`. Returns the
  * original of each recognized copy.
- * @param fits whether the copy at one index may be matched to the original at another
+ * @param fits whether the copy at one index may be matched to the original at another. In steps 1
+ *   and 4, `uniqueField` names the field by which the copy was recognized.
  */
 export function matchCopies(
   given: readonly unknown[],
   copies: readonly number[],
   shown: readonly unknown[],
   originals: readonly number[],
-  fits: (copy: number, original: number) => boolean,
+  fits: (copy: number, original: number, uniqueField: string | undefined) => boolean,
 ): Map<number, number> {
   const matches = new Map<number, number>();
   if (copies.length === 0 || originals.length === 0) return matches;
@@ -35,6 +36,7 @@ export function matchCopies(
   // One step: pairs unmatched copies with free originals that are equal in the fields `names`, or
   // as a whole if that is undefined. `mustBeUnique` skips empty values, and those of several items.
   const match = (names: readonly string[] | undefined, mustBeUnique: boolean): void => {
+    const uniqueField = mustBeUnique ? names?.[0] : undefined;
     const keys = shown.map((value) => keyOf(value, names));
     // The indexes of `shown` by key, descending, so that `at(-1)` is the earliest item.
     const groups = new Map<string, number[]>();
@@ -51,7 +53,7 @@ export function matchCopies(
         // Drops the items that are not free. With `mustBeUnique` they stay, to count as duplicates.
         while (!mustBeUnique && group.length > 0 && !free.has(group.at(-1) as number)) group.pop();
         const original = isInPlace ? copy : (group.at(-1) ?? -1);
-        const isMatch = keys[original] === key && fits(copy, original);
+        const isMatch = keys[original] === key && fits(copy, original, uniqueField);
         if (isMatch && free.delete(original)) matches.set(copy, original);
       }
     }
@@ -86,13 +88,12 @@ export function idOf(value: unknown): string | number | undefined {
 }
 
 /**
- * Whether `given` may be an edited copy of `shown`. If both have an id, the ids alone decide.
- * @param needsAllFields whether a copy without an id must have every field
+ * Whether `given` may be an edited copy of `shown`. If `shown` has an id, that alone decides.
+ * @param needsAllFields whether a copy of an item without an id must have every field
  */
 export function mayBeCopy(given: unknown, shown: unknown, needsAllFields = true): boolean {
-  const givenId = idOf(given);
   const shownId = idOf(shown);
-  if (givenId !== undefined && shownId !== undefined) return givenId === shownId;
+  if (shownId !== undefined) return idOf(given) === shownId;
   return !needsAllFields || isWhole(given, shown);
 }
 

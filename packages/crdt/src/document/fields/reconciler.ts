@@ -26,6 +26,8 @@ import { assignPart, type Field } from './schema.ts';
 export interface EditableList {
   /** Items move only between lists for which this is the same. */
   readonly itemSchema: unknown;
+  /** Whether this change has created the list item or map entry that owns the list. */
+  readonly isInNewItem?: boolean;
   /** Whether an item is a group of fields, in which an omitted field keeps its value. */
   readonly hasFields: boolean;
   /** Returns the current values of the items. */
@@ -45,6 +47,9 @@ export interface EditableList {
 export class Reconciler {
   readonly transaction: Transaction;
   readonly departures: Departures;
+  /** The map entries that this change has created, with their values, and the keys it has removed. */
+  readonly newEntries: Map<Item, unknown> = new Map();
+  readonly removedKeys: Set<unknown> = new Set();
   /** The changed lists, each after the list that contains its owner. */
   readonly #diffs: ListDiff[] = [];
   /** How many of `#diffs` have been through step 2. */
@@ -92,6 +97,20 @@ export class Reconciler {
   /** Runs `edit` after step 4, and after the edits that were deferred earlier. */
   defer(edit: () => void): void {
     this.#deferred.push(edit);
+  }
+
+  /**
+   * Whether a new map entry, or a new entry around it, holds data from elsewhere in the document: an
+   * object that was read from it, or whose key has left another map. Call it in a deferred edit.
+   */
+  isCarriedOver(entry: Item | undefined): boolean {
+    if (!entry || !this.newEntries.has(entry)) return false;
+    const value = this.newEntries.get(entry);
+    return (
+      (typeof value === 'object' && this.removedKeys.has(entry.key)) ||
+      this.transaction.state.wasShown(value as object) ||
+      this.isCarriedOver(entry.container?.item)
+    );
   }
 
   /** Runs step 2 for the lists that have not had it. */

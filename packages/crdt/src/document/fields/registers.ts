@@ -79,18 +79,27 @@ export function counter(initial = 0): Type<number, CounterDraft, number> {
         sumOf(all(state.writes(item, key)), initial);
       const assign: Field['assign'] = (transaction, item, value) =>
         transaction.write(item, key, argument(name || 'an item', value, finite));
+      const addDifference: Field['assign'] = (transaction, item, value) => {
+        const amount = argument(name || 'an item', value, finite) - read(transaction.state, item);
+        if (amount !== 0) transaction.add(item, key, argument('the difference', amount, finite));
+      };
       return {
         read,
         assign,
         holds: (state, item, value) => isSettled(state, item, key) && read(state, item) === value,
-        reconcile({ transaction }, item, value) {
-          const { state } = transaction;
-          // A new list item is given its start value. A new map entry is not, because another replica
-          // may create the same entry and add to it.
-          const isNewListItem = item.places !== undefined && !isSettled(state, item, key);
-          if (isNewListItem) return assign(transaction, item, value);
-          const amount = argument(name || 'an item', value, finite) - read(state, item);
-          if (amount !== 0) transaction.add(item, key, argument('the difference', amount, finite));
+        reconcile(reconciler, item, value) {
+          const { transaction } = reconciler;
+          const isNew = !isSettled(transaction.state, item, key);
+          if (!isNew) return addDifference(transaction, item, value);
+          if (item.places !== undefined) return assign(transaction, item, value);
+
+          // Unlike a list item, a map entry merges with one that another replica creates. Two users
+          // who each put an apple into a cart have added two, but two who each file the same card
+          // under `done` have not doubled its votes.
+          reconciler.defer(() => {
+            const write = reconciler.isCarriedOver(item) ? assign : addDifference;
+            write(transaction, item, value);
+          });
         },
         draft: (transaction, item): CounterDraft =>
           strict({

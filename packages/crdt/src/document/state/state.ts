@@ -124,6 +124,11 @@ export class State {
     this.#shown.set(value, other === undefined || other === item ? item : null);
   }
 
+  /** Whether `value` was read from a list item or a map entry. */
+  wasShown(value: object): boolean {
+    return this.#shown.has(value);
+  }
+
   /**
    * Returns the list item that `value` was read from, or undefined if it is unknown or ambiguous.
    */
