@@ -9,7 +9,7 @@ import type { Ticket, Tickets } from '../store/tickets.ts';
 export interface WaitingForPlace {
   /** The value of the field `per` as text, or empty without that option. */
   readonly key: string;
-  /** How many sagas with its name, `per` and key were started before it, and are unfinished. */
+  /** How many sagas with its name and key were started before it, and are unfinished. */
   readonly ahead: number;
   /** The oldest of those that have a place, at most 20. A parked one keeps its place until it ends. */
   readonly holders: readonly { readonly id: string; readonly state: State }[];

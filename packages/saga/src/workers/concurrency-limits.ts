@@ -5,7 +5,8 @@
  *   then begins on any worker that has its code and a free slot.
  *
  * Each start appends a *ticket* to one stream per name, and each end cancels it (store/tickets.ts). The
- * tickets with the same `per` and key form a *queue*, in the order of their starts.
+ * tickets with the same key form a *queue*, in the order of their starts. Each saga is judged by the
+ * `limit` of its own version, so a higher one under a new `per` does not loosen an older backlog's.
  *
  * Earlier sagas can only end, so once a turn has come, that stays true. A worker can therefore decide
  * it from its own copy of the tickets, however outdated, and needs no lock or counter. It then *admits*
@@ -213,11 +214,15 @@ export class ConcurrencyLimits<Tx> {
 
   /** Applies the rule of the header to one queue. */
   #examine(tickets: Tickets<Tx>, queue: Queue): void {
+    const limits = this.#limits.get(tickets.saga);
+    const highest = Math.max(1, ...(limits?.values() ?? []));
     let position = 0;
     for (const ticket of queue) {
-      // Without the code the limit is unknown, but it is at least 1.
-      const limit = this.#limits.get(tickets.saga)?.get(tickets.perOf(ticket)) ?? 1;
-      if (position++ >= limit) return;
+      const ahead = position++;
+      if (ahead >= highest) return;
+      // The limit of a version that this worker lacks is unknown, but it never admits such a saga.
+      const limit = limits?.get(ticket.version) ?? highest;
+      if (ahead >= limit) continue;
 
       if (ticket.hasBegun) {
         const isAwaited = queue.size > limit && !this.#checked.has(ticket);

@@ -66,7 +66,7 @@ export class TicketReader<Tx> {
   #copyForDescribe(name: string): Promise<Tickets<Tx>> {
     let copy = this.#described.get(name);
     if (copy === undefined) {
-      copy = Tickets.read(this.#histories, name);
+      copy = Tickets.read(this.#histories.journal, name);
       this.#described.set(name, copy);
       // Its callers get the error, and the next call reads again.
       copy.catch(() => this.#described.delete(name));
@@ -78,7 +78,7 @@ export class TicketReader<Tx> {
     const { signal } = this.#closing;
     while (!signal.aborted) {
       try {
-        const tickets = await Tickets.read(this.#histories, name, signal);
+        const tickets = await Tickets.read(this.#histories.journal, name, signal);
         this.#followed.set(name, tickets);
         this.#listener.onRead(tickets);
 

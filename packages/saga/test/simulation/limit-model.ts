@@ -16,7 +16,9 @@ export interface ModelRun {
   readonly version: number;
   /** Undefined if its version has no limit, or its input has no key. */
   readonly queue: ModelRun[] | undefined;
-  readonly limit: Limit | undefined;
+  readonly key: string | undefined;
+  /** That of its current round. */
+  limit: Limit | undefined;
   /** The round of its parent. */
   readonly parent: string | undefined;
   isAdmitted: boolean;
@@ -35,7 +37,7 @@ export class LimitModel {
   readonly runs: Map<string, ModelRun> = new Map();
   readonly faults: string[] = [];
   readonly counts: Record<string, number> = {};
-  /** By name, `per` and key, in the order of the starts. */
+  /** By name and key, in the order of the starts. */
   readonly #queues = new Map<string, ModelRun[]>();
   /** The current round of each id, and the rounds that were stopped. */
   readonly #rounds = new Map<string, string>();
@@ -72,9 +74,7 @@ export class LimitModel {
   /** The runs that may begin, and have not. */
   get overdue(): ModelRun[] {
     const waits = ({ hasBegun, isStopped }: ModelRun) => !hasBegun && !isStopped;
-    return [...this.#queues.values()].flatMap((queue) =>
-      queue.slice(0, queue[0]?.limit?.limit).filter(waits),
-    );
+    return [...this.#queues.values()].flat().filter((run) => waits(run) && hasTurn(run));
   }
 
   /** The children of abandoned parents that nobody has cancelled. */
@@ -86,20 +86,26 @@ export class LimitModel {
     const { saga, version, input, firstInput, round = 1 } = fields;
     this.#rounds.set(id, `${id} ${round}`);
     const limit = this.#limitOf(saga, version);
+    const key = limit && (limit.per === undefined ? '' : input[limit.per]);
     const before = this.runs.get(id);
     if (firstInput !== undefined && before) {
       this.count('rounds');
       if (limit ? before.limit && before.limit.per === limit.per : !before.limit) return;
+      if (key === before.key) {
+        this.count('rounds with their key in another field');
+        before.limit = limit;
+        return;
+      }
       this.count('rounds in another queue');
       this.#leave(before);
     }
 
-    const key = limit?.per === undefined ? '' : input[limit.per];
-    const name = JSON.stringify([saga, limit?.per, key]);
-    const queue = limit && key !== undefined ? (this.#queues.get(name) ?? []) : undefined;
+    const name = JSON.stringify([saga, key]);
+    const queue = key === undefined ? undefined : (this.#queues.get(name) ?? []);
+    if (queue?.some((other) => other.limit?.per !== limit?.per)) this.count('mixed queues');
     const parent = fields.parent && `${fields.parent.id} ${fields.parent.keyRound}`;
     const run: ModelRun = {
-      ...{ id, saga, version, queue, limit, parent },
+      ...{ id, saga, version, queue, key, limit, parent },
       ...{ isAdmitted: false, hasBegun: false, isStopped: false, mustBeCancelled: false },
       forbiddenBy: queue && this.#stoppedRounds.get(parent),
     };

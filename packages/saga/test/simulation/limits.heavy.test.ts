@@ -12,6 +12,15 @@ function evidence(runs: readonly LimitsRun[]): void {
   const ends = ['finished', 'abandoned', 'ended while waiting'];
   const workers = ['crashes', 'pauses', 'closing workers', 'full workers'];
   const changes = ['rounds', 'rounds in another queue', 'waiting children stopped', 'moves'];
-  const wanted = [...ends, ...workers, ...changes, 'copies', 'marks', 'holders described'];
+  const renames = ['mixed queues', 'rounds with their key in another field'];
+  const wanted = [
+    ...ends,
+    ...workers,
+    ...changes,
+    ...renames,
+    'copies',
+    'marks',
+    'holders described',
+  ];
   expect(runs.flatMap(Object.keys)).toEqual(expect.arrayContaining(wanted));
 }

@@ -1,7 +1,7 @@
 /**
  * Generated sagas with concurrency limits, on an embedded or a shared journal. Workers crash, pause, close
- * slowly, fill their slots and lose replies, and a deploy changes `per`. An operator signals, cancels,
- * retries and abandons meanwhile. Against limit-model.ts:
+ * slowly, fill their slots and lose replies, and a deploy changes `per` or only renames its field. An
+ * operator signals, cancels, retries and abandons meanwhile. Against limit-model.ts:
  *
  *  - a saga begins only behind fewer than `limit` unfinished ones, which gives the limit and the order;
  *  - no child begins whose turn comes after its parent was stopped, and all children are cancelled;
@@ -32,6 +32,8 @@ type Operation = (typeof OPERATIONS)[number];
 
 interface Job {
   readonly tenant: string;
+  /** The tenant of the first round, under the name that version 2 may give that field. */
+  readonly customer?: string;
   readonly account?: string;
   readonly rounds: readonly (readonly Operation[])[];
 }
@@ -92,7 +94,8 @@ class LimitsSimulation {
     const limit = 1 + this.#below(3);
     this.#nextLimit = drawOne(this.#random, [
       { limit, per: 'account' },
-      { limit, per: 'account' },
+      { limit, per: 'customer' },
+      { limit, per: 'customer' },
       { limit },
       undefined,
     ]);
@@ -164,13 +167,13 @@ class LimitsSimulation {
     }
     const nextPlaces = (this.#isDeployed && this.#nextLimit?.limit) || 0;
     for (let n = 0; nextPlaces > 0 && n <= nextPlaces; n += 1) {
-      const job = { tenant: 'any', account: 'a', rounds: [['receive']] };
+      const job = { tenant: 'any', customer: 'a', account: 'a', rounds: [['receive']] };
       this.#call((sagas) => sagas.startByName('job', `last-next-${n}`, job));
     }
     await this.#watch(2 * LEASE_MS);
-    const begun = [...model.runs.values()].filter(({ hasBegun }) => hasBegun).length;
-    if (begun !== tenants.length * this.#limits.job + nextPlaces)
-      model.faults.push('a place has leaked');
+    const started = tenants.length * (this.#limits.job + 1) + (nextPlaces && nextPlaces + 1);
+    if (model.runs.size !== started) model.faults.push('a start has failed in the calm');
+    if (model.overdue.length > 0) model.faults.push('a place has leaked');
   }
 
   async #drain(): Promise<void> {
@@ -191,7 +194,8 @@ class LimitsSimulation {
     );
     // Some accounts have the names of tenants, and some inputs have none.
     const account = random() < 0.9 && { account: drawOne(random, ['a', 'b']) };
-    const input: Job = { tenant: drawOne(random, this.#tenants), ...account, rounds };
+    const tenant = drawOne(random, this.#tenants);
+    const input: Job = { tenant, customer: tenant, ...account, rounds };
     const id = `j${random() < 0.25 ? this.#below(3) : n}`;
 
     // An unread signal starts the next run in the append that ends this one.

@@ -10,6 +10,7 @@ const MINUTE = 60_000;
 interface Job {
   readonly tenant: string;
   readonly account?: string;
+  readonly customer?: string;
 }
 
 describe.each(KINDS)('on a journal that is %s,', (kind) => {
@@ -104,7 +105,8 @@ describe.each(KINDS)('on a journal that is %s,', (kind) => {
   it.each([
     ['the same per', { limit: 1, per: 'tenant' }, ['a1', 'a2', 'x2']],
     ['a higher limit', { limit: 2, per: 'tenant' }, ['a1', 'a2', 'b1', 'x2']],
-    ['another per', { limit: 1, per: 'account' }, ['a1', 'b1', 'x2']],
+    ['another per and key', { limit: 1, per: 'account' }, ['a1', 'b1', 'x2']],
+    ['another per and the same key', { limit: 1, per: 'customer' }, ['a1', 'a2', 'x2']],
     ['no per', { limit: 1 }, ['a1', 'b1', 'x2']],
     ['no limit', undefined, ['a1', 'a2', 'b1', 'x2']],
   ] as const)(
@@ -113,13 +115,27 @@ describe.each(KINDS)('on a journal that is %s,', (kind) => {
       const { open, until, clock } = await deployment(kind);
       const { rounds, version, first } = syncs();
       const worker = await open([first, version(2, limit)]);
-      for (const id of 'ab') await until(worker.start(first, id, { tenant: 't', account: 't' }));
-      await until(worker.startByName('sync', 'x', { tenant: 'other', account: 't' }));
+      const inputOf = (tenant: string) => ({ tenant, customer: tenant, account: 'shared' });
+      for (const id of 'ab') await until(worker.start(first, id, inputOf('t')));
+      await until(worker.startByName('sync', 'x', inputOf('other')));
       await until(worker.signal('a', 'next'));
       await clock.run(1_000);
       expect(rounds.sort()).toEqual(expected);
     },
   );
+
+  it.each([
+    [1, ['a1']],
+    [3, ['a1', 'c2']],
+  ])('equal keys share a queue under a renamed per with a limit of %i', async (limit, expected) => {
+    const { open, until, clock } = await deployment(kind);
+    const { rounds, version, first } = syncs();
+    const worker = await open([first, version(2, { limit, per: 'customer' })]);
+    for (const id of 'ab') await until(worker.start(first, id, { tenant: 't' }));
+    for (const id of 'cd') await until(worker.startByName('sync', id, { customer: 't' }));
+    await clock.run(MINUTE);
+    expect(rounds).toEqual(expected);
+  });
 
   it('a round without its new key parks, and continues under a version that fits', async () => {
     const { open, until, clock } = await deployment(kind);
