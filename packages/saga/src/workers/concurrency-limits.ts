@@ -337,10 +337,10 @@ export class ConcurrencyLimits<Tx> {
 
   /** After a rollback, sagas may wait under a limit that none of this worker's versions has. */
   async #followRemovedLimits(): Promise<void> {
-    const { definitions, histories, isShared } = this.#worker;
+    const { definitions, histories } = this.#worker;
     for (const name of await definitions.storedNamesWithLimit(histories.journal)) {
-      // Another name belongs to another service that shares the journal.
-      if (!isShared || definitions.hasName(name)) this.#reader.follow(name);
+      // Another name belongs to another service, or to the application whose store a script has opened.
+      if (definitions.hasName(name)) this.#reader.follow(name);
     }
   }
 

@@ -216,6 +216,24 @@ describe.each(KINDS)('on a journal that is %s,', (kind) => {
     expect(rounds).toEqual(['a1', 'b1', 'c1']);
   });
 
+  it('a script with other definitions parks no saga whose turn came during a clean close', async () => {
+    const { open, until, clock, sleep } = await deployment(kind);
+    const job = saga('job', PER_TENANT, (ctx, _: Job) =>
+      ctx.step('copy', { run: () => sleep(1_000) }),
+    );
+    const before = await open([job]);
+    for (const id of 'abc') await until(before.start(job, id, { tenant: 't' }));
+    await until(before.close());
+
+    const script = await open([saga('report', () => 'done')]);
+    await clock.run(1_000);
+    await until(script.close());
+
+    const after = await open([job]);
+    await clock.run(MINUTE);
+    expect(await until(after.list({ state: 'ended' }))).toHaveLength(3);
+  });
+
   it('a worker admits no child once it has closed during the read of the parent', async () => {
     const { open, until, clock, journal, sleep } = await deployment(kind);
     const { code, campaign } = campaigns(2, {});
