@@ -30,7 +30,8 @@ import type { Queue, Ticket, Tickets } from '../store/tickets.ts';
 import { MARK_DELAY_MS, TicketMarks } from './ticket-marks.ts';
 import { TicketReader } from './ticket-reader.ts';
 import { WaitingSagas } from './waiting-sagas.ts';
-import { canRun, type Worker } from './worker.ts';
+import { isCodeLost } from './whole-saga-parking.ts';
+import type { Worker } from './worker.ts';
 
 /** Thousands of concurrent reads would delay the heartbeat. */
 const MAX_CONCURRENT_TASKS = 32;
@@ -231,7 +232,8 @@ export class ConcurrencyLimits<Tx> {
           this.#checkHolder(tickets, ticket);
       } else if (!this.#seenDue.has(ticket) && this.#hasCode(tickets, ticket)) {
         this.#addDue({ tickets, ticket, sinceMs: this.#worker.clock.monotonic() });
-      } else if (!canRun(this.#worker, definitionOf({ tickets, ticket }))) {
+      } else if (!this.#worker.isShared && !this.#hasCode(tickets, ticket)) {
+        // With a shared journal, `#parkBacklogWithoutCode` does this.
         this.#park(ticket);
       }
     }
@@ -320,7 +322,7 @@ export class ConcurrencyLimits<Tx> {
    */
   #parkBacklogWithoutCode(tickets: Tickets<Tx>): void {
     for (const version of tickets.versions()) {
-      if (canRun(this.#worker, { name: tickets.saga, version })) continue;
+      if (!isCodeLost(this.#worker, { name: tickets.saga, version })) continue;
       for (const ticket of tickets.ofVersion(version)) this.#park(ticket);
     }
   }

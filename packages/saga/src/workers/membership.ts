@@ -106,6 +106,10 @@ export class Membership<Tx> implements Ownership {
     return this.#members.isLongGone(owner ?? '');
   }
 
+  isCodeLongGone(saga: string): boolean {
+    return this.#members.isCodeLongGone(saga);
+  }
+
   /** Whether `owner` records `admitted` before it starts a queued step. Workers of 0.3.0 do not. */
   admits(owner: string): boolean {
     // An owner whose stream was deleted starts no step at all. It counts as admitting, so that its new

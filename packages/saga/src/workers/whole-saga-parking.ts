@@ -6,13 +6,25 @@
  */
 import type { SagaEvent } from '../core/history.ts';
 import type { RunCore } from '../core/run-core.ts';
+import { titleOf } from '../definition/outline.ts';
+import type { Definition } from '../definition/steps.ts';
 import { canRun, type Worker } from './worker.ts';
+
+/** Whether no worker has the definition, and none that had it may only be restarting. */
+export function isCodeLost<Tx>(
+  worker: Worker<Tx>,
+  definition: Pick<Definition, 'name' | 'version'>,
+): boolean {
+  if (canRun(worker, definition)) return false;
+  // An embedded store has no other workers.
+  return worker.ownership.isCodeLongGone?.(titleOf(definition)) ?? true;
+}
 
 /** Returns the event that parks a due saga whose version no worker has, or else none. */
 export function parkingForMissingCode<Tx>(worker: Worker<Tx>, core: RunCore): SagaEvent[] {
   const { id, definition, owner, ending, parkedAsWhole } = core;
   const { name, version, isOutline } = definition;
-  if (!isOutline || ending || parkedAsWhole || canRun(worker, definition)) return [];
+  if (!isOutline || ending || parkedAsWhole || !isCodeLost(worker, definition)) return [];
   // The saga belongs to another service that shares the journal.
   if (worker.isShared && !worker.definitions.hasName(name)) return [];
   // Its owner may only be restarting.

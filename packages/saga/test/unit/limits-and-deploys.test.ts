@@ -290,6 +290,24 @@ it("only a client's first describe reads all tickets", async () => {
   expect(counts.recordsRead).toBeLessThan(20);
 });
 
+it('short restarts of the only worker with a version park none of its waiting sagas', async () => {
+  const { open, until, clock } = await deployment('shared');
+  const jobOf = (version: number) =>
+    saga('job', { version, ...PER_TENANT }, (ctx, _: Job) => ctx.receive('go'));
+  const [first, second] = [jobOf(1), jobOf(2)];
+  const staying = await open([first]);
+  let restarting = await open([first, second]);
+  for (const id of 'ab') await until(restarting.start(second, id, { tenant: 't' }));
+
+  for (let restarts = 0; restarts < 2; restarts += 1) {
+    await clock.run(2 * MINUTE);
+    await until(restarting.close());
+    await clock.run(10_000);
+    expect(await until(staying.list({ state: 'parked' }))).toEqual([]);
+    restarting = await open([first, second]);
+  }
+});
+
 it('a saga whose owner is closing gets its signal, and continues on another worker', async () => {
   const { open, until, clock, sleep } = await deployment('shared');
   const job = saga('job', PER_TENANT, async (ctx, _: Job) => {
