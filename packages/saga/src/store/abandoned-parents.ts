@@ -8,7 +8,7 @@
 import type { StreamWrite } from '@ds/journal';
 import type { RunCore } from '../core/run-core.ts';
 import { SagaError } from '../definition/errors.ts';
-import type { HistoryStore } from './history-store.ts';
+import { type HistoryStore, isTransient } from './history-store.ts';
 import { isRemoved } from './journal-errors.ts';
 
 const ABANDONED = 'saga-receipt/abandoned';
@@ -48,7 +48,7 @@ export class AbandonedParents<Tx> {
   readonly #histories: HistoryStore<Tx>;
   readonly #cancelChildren: (parent: AbandonedParent) => Promise<void>;
   #sweeping: Promise<void> | undefined;
-  /** Whether a sweep has been asked for and has not begun, or the last one has failed. */
+  /** Whether a sweep has been asked for and has not begun, or must be repeated. */
   #isSweepDue = false;
   #isClosed = false;
 
@@ -61,14 +61,10 @@ export class AbandonedParents<Tx> {
     this.#cancelChildren = cancelChildren;
   }
 
-  /** Cancels the children of every listed parent, in the background. */
+  /** Cancels the children of every listed parent, in the background. It outlasts an outage. */
   sweep(): void {
     this.#isSweepDue = true;
-    this.repeatFailedSweep();
-  }
-
-  repeatFailedSweep(): void {
-    if (this.#isSweepDue && !this.#isClosed) this.#sweeping ??= this.#sweepWhileDue();
+    if (!this.#isClosed) this.#sweeping ??= this.#sweepWhileDue();
   }
 
   async close(): Promise<void> {
@@ -82,11 +78,16 @@ export class AbandonedParents<Tx> {
       try {
         await this.#sweepOnce();
       } catch (error) {
-        this.#isSweepDue = true;
-        // Another process has removed the records that it has dealt with.
-        if (isRemoved(error)) continue;
-        if (!this.#isClosed) this.#histories.recordError(error);
-        break;
+        if (this.#isClosed) break;
+        if (isRemoved(error)) {
+          // Another process has removed the records that it has dealt with.
+          this.#isSweepDue = true;
+        } else if (isTransient(error)) {
+          this.#isSweepDue = true;
+          await this.#histories.pause(error);
+        } else {
+          this.#histories.recordError(error);
+        }
       }
     }
     this.#sweeping = undefined;

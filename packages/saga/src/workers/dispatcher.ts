@@ -86,9 +86,12 @@ export class Dispatcher<Tx> {
 
   /** Cancels the children of a saga that this process has abandoned. */
   async cancelChildren(parent: AbandonedParent): Promise<void> {
-    await this.children.cancelAll(parent);
-    // This removes the parent's record.
-    this.abandoned.sweep();
+    try {
+      await this.children.cancelAll(parent);
+    } finally {
+      // This removes the parent's record. After a failure, it first cancels the remaining children.
+      this.abandoned.sweep();
+    }
   }
 
   /** Chooses the owner of a new saga whose definition this worker lacks. */

@@ -80,9 +80,8 @@ export class WorkDiscovery<Tx> {
     const { limits, abandoned, stealing } = this.#sources;
     limits.onHeartbeat({ haveWorkersChanged: hasChanged });
 
-    // Only a process that has ended can have left an `abandon` unfinished.
+    // A live process finishes its own `abandon`, so only one that has ended can have left one unfinished.
     if (hasNewCode || ownership.departures !== this.#lastDepartures) abandoned.sweep();
-    else abandoned.repeatFailedSweep();
     this.#lastDepartures = ownership.departures;
 
     if (!isShared) return;

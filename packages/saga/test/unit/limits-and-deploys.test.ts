@@ -1,5 +1,6 @@
 /** Where a concurrency limit meets a stopped parent, a deploy or a restart. */
 import { readFileSync } from 'node:fs';
+import { JournalError } from '@ds/journal';
 import { describe, expect, it } from 'vitest';
 import { type SagaContext, type Sagas, saga } from '../../src/index.ts';
 import { deployment, KINDS } from './limit-deployment.ts';
@@ -85,6 +86,36 @@ describe.each(KINDS)('on a journal that is %s,', (kind) => {
     for await (const page of journal.read({ stream: 'saga-receipt/abandoned' })) {
       expect(page.map(({ type }) => type)).not.toContain('abandoned');
     }
+  });
+
+  it('an abandon that an outage interrupts cancels the children once the journal is back', async () => {
+    const { open, until, clock, journal } = await deployment(kind);
+    const { code, campaign } = campaigns(6, { isPaid: true, isLimited: false });
+    const worker = await open(code);
+    await until(worker.start(campaign, 'c'));
+    const caller = kind === 'shared' ? await open([]) : worker;
+    await clock.run(1_000);
+
+    let downUntilMs = 0;
+    const checkUp = (): void => {
+      if (clock.now() < downUntilMs) throw new JournalError('JOURNAL_FAILED', 'refused');
+    };
+    const read = journal.read.bind(journal);
+    journal.read = async function* (options) {
+      checkUp();
+      yield* read(options);
+    };
+    const append = journal.append.bind(journal);
+    journal.append = async (writes, options) => {
+      checkUp();
+      const appended = await append(writes, options);
+      if (writes.some(({ records }) => records.some(({ type }) => type === 'abandoned')))
+        downUntilMs = clock.now() + 3_000;
+      return appended;
+    };
+    await expect(until(caller.abandon('c'))).rejects.toMatchObject({ code: 'JOURNAL_FAILED' });
+    await clock.run(MINUTE);
+    expect(await until(worker.list({ state: 'ended' }))).toHaveLength(7);
   });
 
   /** Each round notes its version and waits for a signal. */
@@ -223,6 +254,7 @@ describe.each(KINDS)('on a journal that is %s,', (kind) => {
     );
     const before = await open([job]);
     for (const id of 'abc') await until(before.start(job, id, { tenant: 't' }));
+    await clock.run(500);
     await until(before.close());
 
     const script = await open([saga('report', () => 'done')]);
