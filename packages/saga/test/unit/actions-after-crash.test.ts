@@ -47,3 +47,25 @@ describe.each([
     },
   );
 });
+
+it.each([
+  ['is closing', 1],
+  ['has crashed', 2],
+])("a client's retry of a stuck step whose owner %s leads to %i calls", async (how, expected) => {
+  const { open, until, clock, crash, sleep } = await deployment('shared');
+  let calls = 0;
+  const run = () => sleep(++calls === 1 ? 600_000 : 0);
+  const job = saga('job', (ctx) =>
+    ctx.step('upload', { run, timeoutMs: 10_000, retry: { attempts: 1 } }),
+  );
+  const [owner, , client] = [await open([job]), await open([job]), await open([])];
+  await until(owner.start(job, 'j'));
+  await clock.run(25_000);
+  if (how === 'is closing') void owner.close({ graceMs: 600_000 });
+  else await crash(owner);
+  await clock.run(30_000);
+
+  await until(client.retry('j'));
+  await clock.run(30_000);
+  expect(calls).toBe(expected);
+});
