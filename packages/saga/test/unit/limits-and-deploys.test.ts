@@ -168,13 +168,16 @@ describe.each(KINDS)('on a journal that is %s,', (kind) => {
     expect(rounds).toEqual(expected);
   });
 
-  it('a round without its new key parks, and continues under a version that fits', async () => {
+  it('a round without its new key parks, refuses a skip, and continues under a version that fits', async () => {
     const { open, until, clock } = await deployment(kind);
     const { rounds, version, first } = syncs();
     const worker = await open([first, version(2, { limit: 1, per: 'account' })]);
     await until(worker.start(first, 'a', { tenant: 't' }));
     await until(worker.signal('a', 'next'));
     await expect(until(worker.result('a'))).rejects.toThrow("limit per 'account'");
+    await expect(until(worker.skip('a', 'continue as new'))).rejects.toMatchObject({
+      code: 'SAGA_NOT_POSSIBLE',
+    });
     await until(worker.close());
 
     await until((await open([first, version(3, PER_TENANT.concurrency)])).retry('a'));
