@@ -35,6 +35,13 @@ const WRAPPERS = {
     }),
     needsTransactions: false,
   },
+  'inherits the options': {
+    extend: (inner: Wrapped) => ({
+      append: (...[writes, options]: Parameters<Wrapped['append']>) =>
+        inner.append(writes, options && Object.create(options)),
+    }),
+    needsTransactions: false,
+  },
   'refuses the option': {
     extend: () => ({ supportsOneStatement: false }),
     needsTransactions: true,
@@ -77,5 +84,6 @@ describeWithPostgres('a wrapper of the journal', () => {
     transactions = 0;
     for (let n = 0; n < 20; n += 1) await (await sagas.start(mail, `mail-${n}`)).result();
     expect(transactions >= 20).toBe(needsTransactions);
+    expect(await sagas.list({ state: 'ended' })).toHaveLength(21);
   });
 });
