@@ -1,21 +1,14 @@
-/** Starts a contender's program as two workers and a web process, and measures them together. */
+/** Starts a contender's program as workers and a web process, and measures them together. */
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { RoundReport } from '../bench.ts';
-import { isSelected } from '../contender.ts';
 import { inFolder } from '../folder.ts';
 import { startPostgres } from '../saga/postgres.ts';
 import { replyOf } from '../saga-orders/deployments.ts';
 import { BLOCKED, type Command, type OpenQueue, type Sample, serve } from './process.ts';
 
-export const ROWS = {
-  rate: 'jobs, 120 enqueued at once',
-  queries: 'queries per job',
-  idleQueries: 'idle queries',
-  backlogQueries: 'idle queries behind a backlog of 10,000',
-  backlogHeap: "a worker's heap for a backlog of 10,000",
-} as const;
+export const ROWS = { rate: 'jobs, 120 enqueued at once', queries: 'queries per job' } as const;
 
 const TENANTS = ['acme', 'globex', 'initech'];
 const BATCH = 120;
@@ -23,27 +16,41 @@ const BACKLOG = 10_000;
 /** A multiple of our heartbeat interval. */
 const IDLE_MS = 10_000;
 
-/** @param hasBacklogRows they take half a minute, and only our library has a target for them */
+/** Prints one round's report, or with `--costs` the figures that have no peer. */
 export async function runDeployment(
   about: Omit<RoundReport, 'figures'>,
   open: OpenQueue,
-  hasBacklogRows = false,
 ): Promise<void> {
   const isForked = process.send !== undefined;
   if (isForked) return serve(open);
 
-  const figures = await inFolder(async (folder) => {
+  if (process.argv.includes('--costs')) {
+    const backlog = await measureOn({ workers: 2, stepMs: 0 }, backlogRows);
+    const slow = await measureOn({ workers: 5, stepMs: 400 }, jobRows);
+    const name = 'queries per job, with five workers and steps of 400 ms';
+    console.log(JSON.stringify({ ...backlog, [name]: slow[ROWS.queries] }));
+  } else {
+    const figures = await measureOn({ workers: 2, stepMs: 0 }, jobRows);
+    console.log(JSON.stringify({ ...about, figures } satisfies RoundReport));
+  }
+}
+
+/** @param measure gets the workers, followed by the web process */
+function measureOn(
+  { workers, stepMs }: { workers: number; stepMs: number },
+  measure: (processes: readonly ChildProcess[]) => Promise<Record<string, number>>,
+): Promise<Record<string, number>> {
+  return inFolder(async (folder) => {
     const postgres = await startPostgres(folder);
     const url = postgres.url.replace('/bench?', '/postgres?');
     const processes: ChildProcess[] = [];
     try {
-      for (const role of ['worker', 'worker', 'web']) {
+      for (const role of [...Array<string>(workers).fill('worker'), 'web']) {
         const execArgv = ['--no-deprecation', '--expose-gc'];
-        processes.push(fork(process.argv[1]!, [role, url], { execArgv }));
+        processes.push(fork(process.argv[1]!, [role, url, String(stepMs)], { execArgv }));
         await replyOf(processes.at(-1)!);
       }
-      const isWanted = hasBacklogRows && isSelected(ROWS.backlogQueries, ROWS.backlogHeap);
-      return { ...(await jobRows(processes)), ...(isWanted && (await backlogRows(processes))) };
+      return await measure(processes);
     } finally {
       const running = processes.filter(({ connected }) => connected);
       const exits = running.map((each) => once(each, 'exit'));
@@ -52,7 +59,6 @@ export async function runDeployment(
       await postgres.stop();
     }
   });
-  console.log(JSON.stringify({ ...about, figures } satisfies RoundReport));
 }
 
 /** The first batch warms up. A batch ends when its last step has run. */
@@ -89,9 +95,9 @@ async function backlogRows(processes: readonly ChildProcess[]): Promise<Record<s
   }
   const behind = await idle();
   return {
-    [ROWS.idleQueries]: without.rate,
-    [ROWS.backlogQueries]: behind.rate,
-    [ROWS.backlogHeap]: (behind.heapBytes - without.heapBytes) / 1e6,
+    'idle queries per second': without.rate,
+    'idle queries per second, behind a backlog of 10,000': behind.rate,
+    "MB of a worker's heap for that backlog": (behind.heapBytes - without.heapBytes) / 1e6,
   };
 }
 

@@ -20,4 +20,4 @@ const open: OpenQueue = async (role, connectionString) => {
 };
 
 const about = { name: '@ds/saga', version: ownVersion('@ds/saga'), configuration: 'defaults' };
-await runDeployment(about, open, true);
+await runDeployment(about, open);

@@ -1,4 +1,5 @@
 /** One process of the deployment. It enqueues jobs and reports its counters when its parent asks. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { countQueries } from '../saga/costs.ts';
 
 export interface Queue {
@@ -24,15 +25,18 @@ export const LIMIT = 2;
 export const BLOCKED = 'blocked';
 
 let steps = 0;
+let stepMs = 0;
 
 /** The job's only step. */
 export async function work(): Promise<void> {
+  if (stepMs > 0) await sleep(stepMs);
   steps += 1;
 }
 
 export async function serve(open: OpenQueue): Promise<void> {
   process.on('disconnect', () => process.exit());
-  const [role, url] = process.argv.slice(2) as ['web' | 'worker', string];
+  const [role, url, duration] = process.argv.slice(2) as ['web' | 'worker', string, string];
+  stepMs = Number(duration);
   const queries = await countQueries();
   const queue = await open(role, url);
 
