@@ -3,7 +3,11 @@ export type { ClientRequest, ClientResponse } from './clients/client-protocol.ts
 export type { Interceptor } from './clients/serve-clients.ts';
 /** @private */
 export { encodeResult } from './coordination/results.ts';
-export { type RestoreReplicaOptions, restoreReplica } from './node/restored-directory.ts';
+export {
+  checkNewMembers,
+  type RestoreReplicaOptions,
+  restoreReplica,
+} from './node/restored-directory.ts';
 export {
   isNotAppended,
   LeaderRouter,

@@ -7,6 +7,7 @@
  * Unlike `forceNewCluster`, a restore names no predecessor in the configuration, because that would let
  * a clone stop the original.
  */
+import { argument } from '@ds/internal';
 import { type FileSystem, openDirectory } from '@ds/storage';
 import type { NodeId } from '@ds/transport';
 import {
@@ -21,6 +22,7 @@ import type { RaftNodeOptions } from '../interfaces/node.ts';
 import { openRaftLog } from '../log/open-log.ts';
 import type { LogBase, LogPosition, RaftLog } from '../log/raft-log.ts';
 import { checkIdentity } from '../log/segment-format.ts';
+import { nodeId } from '../validators.ts';
 import { Markers, type NodeDirectory, namesIn, ORIGIN_MARKER, RESTORE_MARKER } from './markers.ts';
 
 /**
@@ -35,7 +37,7 @@ export interface RestoreReplicaOptions extends NodeDirectory, LogPosition {
   /** The id of the group that was backed up, if the backup names it. */
   readonly originalGroup?: number | undefined;
   readonly random?: (() => number) | undefined;
-  /** Writes the state as of `base`. It may append entries in the term of `base`. */
+  /** Writes the state as of `base`. It must append no entries, which the first leader might lack. */
   fill(log: RaftLog, base: LogBase): Promise<void>;
 }
 
@@ -84,7 +86,12 @@ export async function restoreReplica(options: RestoreReplicaOptions): Promise<vo
   await markers.set(RESTORE_MARKER, false);
 }
 
+/**
+ * Refuses the voters of a restore if no node could be opened with them.
+ * @private
+ */
 export function checkNewMembers(who: string, self: NodeId, members: readonly NodeId[]): void {
+  for (const id of members) argument(`${who}: each of the members`, id, nodeId);
   if (!members.includes(self)) {
     throw new TypeError(`${who}: members must include '${self}', got [${members.join(', ')}]`);
   }
@@ -116,11 +123,18 @@ export function isRestoredCopy(configuration: Configuration, id: NodeId): boolea
 
 /** Whether `log` is that of a restore on this host, and has had no leader since. */
 export function isUnusedCopy({ log, self }: Pick<RaftNodeOptions, 'log' | 'self'>): boolean {
-  const { configurations, base, terms } = log.recovered();
+  const { configurations, base, terms, hardState } = log.recovered();
   const latest = configurations.at(-1)?.configuration;
-  // Every leader appends an entry in a new term, and may then acknowledge writes.
-  const hasHadLeader = terms.some(({ term }) => term > base.term);
-  return latest !== undefined && isRestoredCopy(latest, self) && !hasHadLeader;
+  if (latest === undefined || !isRestoredCopy(latest, self)) return false;
+
+  const hasHadLeader =
+    // Every leader appends an entry in a new term, and may then acknowledge writes.
+    terms.some(({ term }) => term > base.term) ||
+    // Compaction discards that entry, but keeps the peers' watermarks or the terms that they lack.
+    (hardState.holdings ?? []).length > 0 ||
+    // A sole voter may have no peers. Its own vote has elected it.
+    (latest.voters.length === 1 && hardState.votedFor !== undefined);
+  return !hasHadLeader;
 }
 
 /**
