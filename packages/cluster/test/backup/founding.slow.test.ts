@@ -5,9 +5,13 @@ import { writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { openCoordinationMachine } from '@ds/raft/coordination';
+import { openLsmStore } from '@ds/storage-lsm';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { backupStores, restoreStores } from '../../src/admin.ts';
 import { type MemberHandle, openCluster, restoreCluster } from '../../src/index.ts';
+import { memberFileSystem } from '../../src/member/files/member-file-system.ts';
+import { AUTHORITIES, OBJECTS, RECORDS } from '../../src/stores/keys-and-channels.ts';
 import { freeAddress } from '../free-address.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'ds-founding-'));
@@ -28,6 +32,7 @@ beforeAll(async () => {
   await using cluster = await openCluster({ name: 'shop', directory: join(root, 'original') });
   await cluster.put('colour', 'green');
   await (await cluster.store(...ORDERS)).put('7', 'paid');
+  await (await cluster.objects('files')).put('invoice', 'paid');
   for await (const chunk of backupStores(cluster)) backup.push(chunk);
   await writeFile(file, backup);
 }, 120_000);
@@ -113,6 +118,36 @@ it("the manual's restore brings back the keys and the stores", PATIENT, async ()
   expect(await b.stores.list()).toEqual([]);
   await restoreStores(b, { read: () => backup });
   expect((await (await c.store(...ORDERS)).get('7'))?.value).toBe('paid');
+});
+
+it('the snapshot that the other voters copy lists no store and no object', PATIENT, async () => {
+  const { members, identity } = await site('snapshot');
+  await restoreCluster({ ...identity('a'), file, members });
+
+  const { directory } = identity('a');
+  const fileSystem = memberFileSystem(directory);
+  await using store = await openLsmStore({ fileSystem, directory: `${directory}/store` });
+  const machine = await openCoordinationMachine({ store });
+  expect([...machine.entries()]).not.toEqual([]);
+  for (const prefix of [RECORDS, AUTHORITIES, OBJECTS]) {
+    expect([...machine.entries(prefix)].length, prefix).toBe(0);
+  }
+  await machine.close();
+});
+
+it('a restore with an invalid member creates nothing', PATIENT, async () => {
+  const options = (await site('invalid')).identity('a');
+  const env = { ...process.env, DS_CLUSTER_NAME: 'shop', DS_CLUSTER_DIRECTORY: options.directory };
+  const args = [...COMMAND, 'restore-state', file, '--members', 'a,b,c,'];
+  await expect(promisify(execFile)(process.execPath, args, { env })).rejects.toMatchObject({
+    code: 2,
+    stderr: expect.stringContaining('must be a node id'),
+  });
+
+  for (const members of [['a', 'b'.repeat(129)], { a: 'ws://a', '': 'ws://b' }]) {
+    await expect(restoreCluster({ ...options, file, members })).rejects.toThrow('members must be');
+  }
+  expect(existsSync(options.directory)).toBe(false);
 });
 
 it('a backup names its own group, also that of a restored cluster', PATIENT, async () => {

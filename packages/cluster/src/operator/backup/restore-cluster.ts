@@ -5,8 +5,8 @@
  * 2. Let Raft's `restoreReplica` create a log that starts at the snapshot, with a new group id. It
  *    marks the directory until step 4 has ended, so that a member refuses an interrupted restore.
  * 3. Load the snapshot into the store.
- * 4. Append entries that delete the catalog of stores and the records of objects, whose data the
- *    backup does not have. A listed object would be unreadable, and `rclone sync` would skip it.
+ * 4. Delete the catalog of stores and the records of objects from that store, because the backup
+ *    does not have their data. A listed object would be unreadable, and `rclone sync` would skip it.
  */
 import {
   anything,
@@ -19,9 +19,13 @@ import {
   required,
   validator,
 } from '@ds/internal';
-import type { LogBase, RaftLog } from '@ds/raft';
-import { encodeCommand, openCoordinationMachine } from '@ds/raft/coordination';
-import { restoreReplica } from '@ds/raft/server';
+import type { LogBase } from '@ds/raft';
+import {
+  type CoordinationMachine,
+  encodeCommand,
+  openCoordinationMachine,
+} from '@ds/raft/coordination';
+import { checkNewMembers, restoreReplica } from '@ds/raft/server';
 import { type File, type FileSystem, StorageError } from '@ds/storage';
 import { openLsmStore } from '@ds/storage-lsm';
 import { memberFileSystem } from '../../member/files/member-file-system.ts';
@@ -128,11 +132,7 @@ export async function restoreClusterFrom(
 ): Promise<RestoreClusterResult> {
   const { name: clusterId, directory, self = 'a', skipVersions = 1_000_000_000 } = options;
   const members = options.members && namesOf(options.members);
-  if (members && !members.includes(self)) {
-    throw new TypeError(
-      `restoreCluster: members must include '${self}', got [${members.join(', ')}]`,
-    );
-  }
+  if (members) checkNewMembers('restoreCluster', self, members);
   checkVacant(fileSystem, directory);
 
   const state = (): Bytes => stateOf(unseal(read(), options.encryptionKey));
@@ -150,11 +150,8 @@ export async function restoreClusterFrom(
     term,
     originalGroup: group,
     random,
-    async fill(log, base) {
-      const chunks = readBackup(state(), options.file);
-      const catalogKeys = await loadStore(fileSystem, `${directory}/store`, base, chunks);
-      await appendDeletions(log, base, catalogKeys);
-    },
+    fill: (_log, base) =>
+      loadStore(fileSystem, `${directory}/store`, base, readBackup(state(), options.file)),
   });
   return { keptVersion: index };
 }
@@ -192,41 +189,42 @@ async function* stateOf(backup: Bytes): AsyncGenerator<Uint8Array> {
   }
 }
 
-async function appendDeletions(
-  log: RaftLog,
-  base: LogBase,
-  keys: readonly Uint8Array[],
-): Promise<void> {
-  for (let at = 0; at < keys.length; at += DELETIONS_PER_WRITE) {
-    const entries = keys.slice(at, at + DELETIONS_PER_WRITE).map((key, i) => ({
-      index: base.index + 1 + at + i,
-      term: base.term,
-      kind: 'command' as const,
-      command: encodeCommand({ kind: 'delete', key }),
-    }));
-    log.write({ entries });
-    await log.sync();
-  }
-}
-
-/** Returns the keys of the catalog of stores, and of the records of objects. */
 async function loadStore(
   fileSystem: FileSystem,
   directory: string,
   base: LogBase,
   chunks: AsyncIterable<Uint8Array>,
-): Promise<Uint8Array[]> {
+): Promise<void> {
   const store = await openLsmStore({ fileSystem, directory });
   try {
     const machine = await openCoordinationMachine({ store });
     await machine.restore(base, chunks);
-    const catalog = [RECORDS, AUTHORITIES, OBJECTS].flatMap((prefix) =>
-      Array.from(machine.entries(prefix), ([key]) => key),
-    );
+    await deleteCatalog(machine, base);
     await machine.close();
-    return catalog;
   } finally {
     await store.close();
+  }
+}
+
+/**
+ * The deletions are applied at the position of the snapshot, and so are part of it. As entries after it
+ * they would be uncommitted, and the other voters could elect a leader that lacks them.
+ */
+async function deleteCatalog(
+  machine: CoordinationMachine,
+  { index, term }: LogBase,
+): Promise<void> {
+  const keys = [RECORDS, AUTHORITIES, OBJECTS].flatMap((prefix) =>
+    Array.from(machine.entries(prefix), ([key]) => key),
+  );
+  for (let at = 0; at < keys.length; at += DELETIONS_PER_WRITE) {
+    const deletions = keys.slice(at, at + DELETIONS_PER_WRITE).map((key) => ({
+      index,
+      term,
+      kind: 'command' as const,
+      command: encodeCommand({ kind: 'delete', key }),
+    }));
+    await machine.apply(deletions);
   }
 }
 
