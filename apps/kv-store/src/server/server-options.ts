@@ -47,7 +47,7 @@ const FLAGS = {
     'another node, such as n2=ws://10.0.0.2:7201. With --join, one member is enough; without it, list all other initial members of a new cluster',
   '--address <url>': 'the address advertised to other nodes, if it differs from --listen',
   '--force-new-cluster':
-    'after the permanent loss of a majority: make this node the only member, then exit. May lose acknowledged writes. Restart the node without the flag',
+    'after the permanent loss of a majority, unless a voter is in another cluster: make this node the only member, then exit. May lose acknowledged writes. Restart the node without the flag',
   '--binary <host:port>': 'listener for WebSocket clients (requires --token-file)',
   '--token-file <file>':
     'require a token from all clients: one NAME SECRET per line, each secret at least 16 bytes. Without it, any client of --http has full access',
