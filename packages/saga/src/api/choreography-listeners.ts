@@ -10,7 +10,7 @@ import { follow, type Journal, type JournalRecord } from '@ds/journal';
 import type { SagaEvent } from '../core/history.ts';
 import { SagaError, type SagaErrorCode } from '../definition/errors.ts';
 import type { Definition } from '../definition/steps.ts';
-import { RETRY_MS } from '../store/constants.ts';
+import { NO_LONGER_NEEDED, RETRY_MS } from '../store/constants.ts';
 import { isConflict } from '../store/journal-errors.ts';
 import type { ChoreographyDefinition, Service } from './choreography/choreography.ts';
 import { COMPLETED, EVENTS, Events, heardBy, UNDONE } from './choreography/events.ts';
@@ -71,7 +71,7 @@ export class Listeners<Tx> {
   }
 
   async close(): Promise<void> {
-    this.#closing.abort();
+    this.#closing.abort(NO_LONGER_NEEDED);
     await Promise.all(this.#following);
   }
 

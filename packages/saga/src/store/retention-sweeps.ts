@@ -7,7 +7,7 @@
  */
 import { type Clock, sleep } from '@ds/clock';
 import type { Shutdown } from '@ds/internal';
-import { MAX_SKEW_MS } from './constants.ts';
+import { MAX_SKEW_MS, NO_LONGER_NEEDED } from './constants.ts';
 import type { HistoryStore } from './history-store.ts';
 import type { Entry, RunIndex } from './run-index.ts';
 import { type Sweeper, sweepUntil } from './sweep.ts';
@@ -100,7 +100,7 @@ export class RetentionSweeps<Tx> {
   /** Resolves when the batch in progress has finished, or `shutdown` has stopped it. */
   async close(): Promise<void> {
     this.sweepInherited();
-    this.#closing.abort();
+    this.#closing.abort(NO_LONGER_NEEDED);
     await this.#running;
   }
 

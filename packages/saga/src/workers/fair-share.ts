@@ -10,6 +10,7 @@
  * The queues are only hints. A saga that they lack is still found by the scan (due-scanner.ts).
  */
 import { type Clock, sleep } from '@ds/clock';
+import { NO_LONGER_NEEDED } from '../store/constants.ts';
 import type { Entry } from '../store/run-index.ts';
 
 export interface FairShareOptions {
@@ -97,7 +98,7 @@ export class FairShare {
   }
 
   async close(): Promise<void> {
-    this.#closing.abort();
+    this.#closing.abort(NO_LONGER_NEEDED);
     await this.#reading;
   }
 

@@ -20,7 +20,7 @@ import type { JournalRecord, StreamWrite } from '@ds/journal';
 import { NOTHING_INTERRUPTED } from '../core/history.ts';
 import { titleOf } from '../definition/outline.ts';
 import type { Owned, Ownership } from '../run/ownership.ts';
-import { DEFAULT_RETENTION_MS, RETRY_MS } from '../store/constants.ts';
+import { DEFAULT_RETENTION_MS, NO_LONGER_NEEDED, RETRY_MS } from '../store/constants.ts';
 import { isRemoved } from '../store/journal-errors.ts';
 import { WORKERS, workerStreamOf } from '../store/stream-names.ts';
 import { inheritOrphans } from './dead-workers.ts';
@@ -174,7 +174,7 @@ export class Membership<Tx> implements Ownership {
 
   async close(isCutOff: boolean, shutdown: Shutdown): Promise<void> {
     const { onError } = this.#options;
-    this.#closing.abort();
+    this.#closing.abort(NO_LONGER_NEEDED);
     this.#heartbeats.stop();
     await shutdown.wait(this.#following);
     // Best effort: without this record, the others wait for the lease to expire.
@@ -188,7 +188,7 @@ export class Membership<Tx> implements Ownership {
     if (hasUnprunedTakeover && !shutdown.givenUp.aborted) {
       await shutdown.wait(this.#pruneAtClose(shutdown).catch(onError));
     }
-    this.#closed.abort();
+    this.#closed.abort(NO_LONGER_NEEDED);
   }
 
   /** A worker prunes only those that its view shows as inherited, so it first reads its own takeover. */

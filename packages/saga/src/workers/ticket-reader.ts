@@ -3,6 +3,8 @@
  * streams of its own sagas. Any other stream is read when `describe` first needs it, and later calls
  * read only what has been added since.
  */
+
+import { NO_LONGER_NEEDED } from '../store/constants.ts';
 import type { HistoryStore } from '../store/history-store.ts';
 import { isRemoved } from '../store/journal-errors.ts';
 import { type Ticket, Tickets } from '../store/tickets.ts';
@@ -57,7 +59,7 @@ export class TicketReader<Tx> {
   }
 
   async close(): Promise<void> {
-    this.#closing.abort();
+    this.#closing.abort(NO_LONGER_NEEDED);
     this.#described.clear();
     await Promise.all(this.#loops.values());
   }
