@@ -1,10 +1,11 @@
 /** Deleting and assigning blocks, in content that a draft began and in content from an editor. */
+import { Fragment, Slice } from 'prosemirror-model';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { Document, list, pruning } from '../../src/document.ts';
 import { BlockIdentities } from '../../src/editors/prosemirror/block-identities.ts';
 import type { Block } from '../../src/editors/prosemirror/content.ts';
-import { content } from '../../src/prosemirror.ts';
-import { p, schema, start, sync, User } from './user.ts';
+import { content, importContent, sharedContent } from '../../src/prosemirror.ts';
+import { type Edit, HeadlessEditor, p, schema, start, sync, User } from './user.ts';
 
 async function fromDraft(texts: readonly string[]): Promise<[User, User]> {
   const users: [User, User] = [new User(1), new User(2)];
@@ -168,16 +169,135 @@ it("undo restores a deleted block's attributes, and pruning drops them", () => {
   expect(document.save().length).toBeLessThan(1000);
 });
 
-it('a deleted block can be neither read nor moved', async () => {
+it('a deleted block keeps its text, and cannot be moved', async () => {
   const [{ document }] = await fromDraft(['a', 'b']);
   const first = document.value.body[0]!;
   document.change(({ body }) => {
     const block = body.at(0);
     body.delete(0);
     expect(body.indexOf(first)).toBe(-1);
-    expect(() => `${block.text}`).toThrow('the block was deleted');
+    expect(`${block.text}`).toBe('a');
     expect(() => body.move(first, 0)).toThrow('not in this list');
   });
+});
+
+describe('in content that only drafts have edited', () => {
+  it('a block survives the deletion of the container that it concurrently leaves', async () => {
+    const [ann, ben] = await fromDraft([]);
+    const children = ['a', 'b'].map((text) => ({ type: 'p', text }));
+    ann.document.change(({ body }) => body.push({ type: 'quote', children }));
+    sync(ann, ben);
+    ann.document.change(({ body }) => body.delete(0));
+    ben.document.change(({ body }) => body.move(ben.document.value.body[0]!.children[1]!, 1));
+    sync(ann, ben);
+    expect(ann.shown).toBe('p("b")');
+  });
+
+  it('a deletion wins over a concurrent edit of the block', async () => {
+    const [ann, ben] = await fromDraft(['a', 'b']);
+    ann.document.change(({ body }) => body.delete(0));
+    ben.document.change(({ body }) => body.at(0).text.insert(1, '!'));
+    sync(ann, ben);
+    expect(ann.shown).toBe('p("b")');
+  });
+
+  it("a block is gone once its creation and a colleague's deletion are undone", async () => {
+    const [ann, ben] = await fromDraft(['a']);
+    ben.document.apply(ann.document.change(({ body }) => body.push({ type: 'p', text: 'b' })));
+    ann.document.apply(ben.document.change(({ body }) => body.delete(1)));
+    for (const { document } of [ann, ben]) document.undo();
+    sync(ann, ben);
+    expect(ann.shown).toBe('p("a")');
+  });
+
+  it('pruning drops the deleted blocks', () => {
+    const document = new Document({ replica: 1, schema: { body: content(schema) }, pruning });
+    document.change(({ body }) => body.push(...Array(1000).fill({ text: 'a' })));
+    document.change(({ body }) => body.delete(1, 999));
+    document.clearUndo();
+    document.prune(new Map());
+    expect(document.save().length).toBeLessThan(200);
+  });
+
+  it('a change after a deletion reports the path of its block', async () => {
+    const [{ document }] = await fromDraft(['a', 'b']);
+    document.change(({ body }) => body.delete(0));
+    const paths: unknown[] = [];
+    document.onChange((change) => paths.push(...change.paths));
+    document.change(({ body }) => body.at(0).text.insert(0, '!'));
+    expect(paths).toEqual([['body', 0, 'text']]);
+  });
+});
+
+describe('a paragraph that an editor adds after a block from a draft', () => {
+  it.each<[string, Edit]>([
+    ['Enter at the end of that block', (tr) => tr.split(2).insertText('new', 4)],
+    ['Enter at the start of the next', (tr) => tr.split(4).insertText('new', 4)],
+    ['an insertion', (tr) => tr.insert(3, p('new'))],
+    ['a paste', (tr) => tr.replace(2, 2, new Slice(Fragment.from([p(), p('new')]), 1, 1))],
+  ])('outlives that block, if it comes from %s', async (_, add) => {
+    const [ann, ben] = await fromDraft(['a', 'b']);
+    // The content stops being a tree, unknown to Ann.
+    ben.edit((tr) => tr.insert(6, p('end')));
+    ben.edit(add);
+    ann.document.change(({ body }) => body.delete(0));
+    sync(ann, ben);
+    expect(ann.shown).toBe('p("new") p("b") p("end")');
+  });
+
+  it('keeps what a colleague types in it while it is undone', async () => {
+    const [ann, ben] = await fromDraft(['a']);
+    ben.edit((tr) => tr.split(2));
+    sync(ann, ben);
+    ann.edit((tr) => tr.insertText('typed', 4));
+    ben.undo();
+    sync(ann, ben);
+    expect(ben.shown).toBe('p("a") p("typed")');
+  });
+
+  it('does not keep its card alive once it is undone', async () => {
+    const document = new Document({
+      replica: 1,
+      schema: { cards: list({ body: content(schema) }) },
+    });
+    document.change(({ cards }) => cards.push({ body: [{ type: 'p', text: 'a' }] }));
+    const editor = new HeadlessEditor(schema, [sharedContent(document, ['cards', 0, 'body'])]);
+    await Promise.resolve();
+    editor.edit((tr) => tr.split(2));
+    document.undo();
+    document.undo();
+    expect(document.value.cards).toEqual([]);
+  });
+
+  it('leaves typing in that block without a parse, once Backspace has removed it', async () => {
+    const [ann] = await fromDraft(['a']);
+    ann.edit((tr) => tr.split(2));
+    ann.edit((tr) => tr.join(3));
+    const parses = vi.spyOn(BlockIdentities.prototype, 'reset');
+    ann.edit((tr) => tr.insertText('!', 2));
+    expect(parses).not.toHaveBeenCalled();
+  });
+});
+
+it('a draft keeps concurrent typing even after its first deletion has restored the tree', async () => {
+  const [ann, ben] = await fromDraft(['a', 'b']);
+  ben.edit((tr) => tr.insert(0, p('first')));
+  sync(ann, ben);
+  ben.edit((tr) => tr.insertText('typed', 9));
+  ann.document.change(({ body }) => {
+    body.delete(0);
+    body.delete(0);
+  });
+  sync(ann, ben);
+  expect(ann.shown).toBe('p("typed") p("b")');
+});
+
+it('move refuses an imported block of another field, whose text would stay behind', () => {
+  const body = content(schema);
+  const document = new Document({ replica: 1, schema: { inbox: body, archive: body } });
+  document.change(({ inbox }) => importContent(inbox, schema.node('doc', null, p('a')).toJSON()));
+  const move = () => document.change(({ archive }) => archive.move(document.value.inbox[0]!, 0));
+  expect(move).toThrow('not in this list');
 });
 
 it('a block moves between two fields after deletions in both', () => {

@@ -104,14 +104,18 @@ describe.each([
 });
 
 describe('undo', () => {
-  it('of a split keeps the text that another user typed in the new block', async () => {
-    const [ann, ben] = await start([p('a')]);
+  it.each([
+    ['ac', 'p("abc")'],
+    // Enter at the end of a leaf of the stored tree adds a block, instead of splitting that leaf.
+    ['a', 'p("a") p("b")'],
+  ])('of a split of %s keeps what another user typed in the new block', async (text, expected) => {
+    const [ann, ben] = await start([p(text)]);
     ann.edit((tr) => tr.split(2));
     sync(ann, ben);
     ben.edit((tr) => tr.insertText('b', 4));
     sync(ann, ben);
     ann.undo();
-    expect(ann.shown).toBe('p("ab")');
+    expect(ann.shown).toBe(expected);
   });
 
   it('skips a transaction with addToHistory: false', async () => {

@@ -5,6 +5,9 @@
  * holds work from outside the step, and so do its ancestors. It keeps the register values that it
  * was created with, such as its name. The rest of the step is reverted.
  *
+ * A *holder* is an invisible item that only stores other content. It always stays, because others may
+ * be writing in it concurrently. While it is empty, it keeps no other item.
+ *
  * The decision is local: other replicas receive ordinary reverts of the remaining events.
  *
  * Cost: O(operations of the step), plus the direct content of the items that it created.
@@ -14,6 +17,9 @@ import { ENTER, INSERT, WRITE } from '../history/operation.ts';
 import { all, type Container, type Item, type Revertible } from '../state/contents.ts';
 import type { State } from '../state/state.ts';
 import type { OwnEvents, Step } from './undo-stack.ts';
+
+/** The key of the register that marks a holder. No schema can name it. */
+export const HOLDER = 'r// holder';
 
 /** Returns `step` without the events that create items which others have filled. */
 export function revertibleOf(step: Step, state: State, commits: Commits, replica: number): Step {
@@ -31,15 +37,18 @@ export function revertibleOf(step: Step, state: State, commits: Commits, replica
     if (head < 0) return found;
     state.elements.each(head, (element, count) => {
       for (let event = element; !found && event < element + count; event += 1) {
-        found = !isInStep(event);
+        found = !isInStep(event) && !isEmptyHolder(state.itemOf(event));
       }
     });
     return found;
   };
+  const isEmptyHolder = (item: Item | undefined): boolean =>
+    !!item && !!state.writes(item, HOLDER) && !state.fieldsOf(item).containers.some(isFilled);
 
   const created = creationsOf(step, state, commits, replica);
   const kept = new Set<number>();
   for (const [start, creation] of created) {
+    if (isEmptyHolder(start)) for (const event of creation) kept.add(event);
     const { writes, containers } = state.fieldsOf(start);
     if (!writes.some(stays) && !containers.some(isFilled)) continue;
     let item = start;

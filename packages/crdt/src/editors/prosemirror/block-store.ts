@@ -7,13 +7,11 @@
  * in that sequence, and block-text.ts edits their text.
  *
  * Content that only drafts have built is also an ordinary tree of list items. While it is, the store
- * edits that tree directly, which needs no parse. A deleted block's item stays in the tree
- * (tree-blocks.ts), so the tree cannot show a container that has only such items. An edit that would
- * leave one is made in the sequence, after which the content is no longer a tree.
+ * edits that tree directly, which needs no parse.
  */
 import { anyArray, argument } from '@ds/internal';
 import type { Transaction } from '../../document/changes/transaction.ts';
-import { type ListField, readItem } from '../../document/fields/list.ts';
+import { indexInList, type ListField, readItem } from '../../document/fields/list.ts';
 import { assignRichText, type RichTextDraft } from '../../document/fields/rich-text.ts';
 import { record as anObject, type Field } from '../../document/fields/schema.ts';
 import { strict } from '../../document/fields/strict-draft.ts';
@@ -25,9 +23,8 @@ import { BlockText } from './block-text.ts';
 import { ancestryOf, type Entry } from './block-tree.ts';
 import type { Block, BlockDraft, Content, GivenBlock } from './content.ts';
 import { leafSpans } from './leaf-text.ts';
-import { recordsKey } from './sequence.ts';
+import { isRecord } from './sequence.ts';
 import { SequenceWriter } from './sequence-writer.ts';
-import type { TreeBlocks } from './tree-blocks.ts';
 
 /** Identifies a block, wherever it moves. It is the block's identity in block-identities.ts. */
 export type BlockId = Item;
@@ -42,6 +39,7 @@ export class BlockStore {
   readonly #structure: BlockStructure;
   /** The field type of one block in the tree, which is also that of a record. */
   readonly #blockField: Field;
+  readonly #beganAsTree: boolean;
 
   constructor(content: Content, transaction: Transaction) {
     this.state = transaction.state;
@@ -49,6 +47,7 @@ export class BlockStore {
     this.#writer = new SequenceWriter(content.layout, transaction);
     this.#structure = new BlockStructure(this.#writer, content.textType);
     this.#blockField = (content.layout.fields.tree as ListField).items();
+    this.#beganAsTree = content.layout.isTree;
   }
 
   /** Returns the id of an object that `value` has returned at any time. */
@@ -58,17 +57,16 @@ export class BlockStore {
 
   /** Returns the id that a block has now, if it exists. An edit may have replaced the given one. */
   currentIdOf(id: BlockId): BlockId | undefined {
-    if (!this.#treeWith(id)) return this.#structure.find(id)?.identity;
+    if (!this.#isTree) return this.#structure.find(id)?.identity;
     // An item of any other list has been read with another field type.
     const isBlock = id.type === undefined || id.type === this.#blockField;
     // A record belongs to another field, in whose sequence its text would stay behind.
-    const isRecord = id.place?.list.key === recordsKey(this.#content.layout.fields);
-    return isBlock && id.place && !isRecord ? id : undefined;
+    return isBlock && id.place && !isRecord(id) ? id : undefined;
   }
 
   /** Whether `inner` is the block `outer`, or lies in it at any depth. */
   contains(outer: BlockId, inner: ParentId): boolean {
-    if (!this.#treeWith(inner)) {
+    if (!this.#isTree) {
       return ancestryOf(this.#structure.entryOf(inner)).includes(this.#structure.entryOf(outer));
     }
     let each = inner;
@@ -77,14 +75,13 @@ export class BlockStore {
   }
 
   countChildren(parent: ParentId): number {
-    return this.#treeWith(parent)?.count(this.#treeList(parent)) ?? this.#entriesIn(parent).length;
+    if (!this.#isTree) return this.#entriesIn(parent).length;
+    return this.#treeList(parent)?.length ?? 0;
   }
 
   childAt(parent: ParentId, index: number): BlockId {
-    const tree = this.#treeWith(parent);
-    if (!tree) return this.#entriesIn(parent)[index]?.identity as BlockId;
-    const list = this.#treeList(parent) as Container;
-    return this.state.itemAt(list, tree.storedIndex(list, index));
+    if (!this.#isTree) return this.#entriesIn(parent)[index]?.identity as BlockId;
+    return this.state.itemAt(this.#treeList(parent) as Container, index);
   }
 
   childIds(parent: ParentId, start: number, length: number): BlockId[] {
@@ -93,10 +90,9 @@ export class BlockStore {
 
   /** Returns the index of a block among the children of `parent`, or -1 if it is not one of them. */
   indexOf(parent: ParentId, id: BlockId): number {
-    const tree = this.#treeWith(parent);
-    if (!tree) return this.#entriesIn(parent).indexOf(this.#structure.find(id) as Entry);
+    if (!this.#isTree) return this.#entriesIn(parent).indexOf(this.#structure.find(id) as Entry);
     const isChild = id.place !== undefined && id.place.list === this.#treeList(parent);
-    return isChild && !tree.isDeleted(id) ? tree.indexOf(id) : -1;
+    return isChild ? indexInList(this.state, id) : -1;
   }
 
   /** Returns the children of `parent` as `value` shows them. */
@@ -110,7 +106,7 @@ export class BlockStore {
    * parse for each container of the tree that a transaction assigns.
    */
   childrenToCompare(parent: ParentId): Block[] {
-    if (parent === undefined || !this.#treeWith(parent)) return this.readChildren(parent);
+    if (parent === undefined || !this.#isTree) return this.readChildren(parent);
     const markNames = [...this.#content.expansions.keys()];
     return this.childIds(parent, 0, this.countChildren(parent)).map((id) => {
       const { type, attrs } = readItem(this.state, id, this.#blockField) as Block;
@@ -124,10 +120,9 @@ export class BlockStore {
   /** Inserts new blocks, with all that they contain. */
   insert(parent: ParentId, index: number, blocks: readonly GivenBlock[]): void {
     const { transaction } = this.#writer;
-    const tree = this.#treeWith(parent);
-    if (tree) {
+    if (this.#isTree) {
       const [item, field] = this.#treeFieldOf(parent);
-      field.insert(transaction, item, tree.storedIndex(this.#treeList(parent), index), blocks);
+      field.insert(transaction, item, index, blocks);
       return;
     }
 
@@ -149,25 +144,20 @@ export class BlockStore {
 
   /** Moves a block in front of the child of `parent` that is at `index` now. */
   move(id: BlockId, parent: ParentId, index: number): void {
-    const tree = this.#treeWith(parent);
-    const source = id.container;
-    const leavesOnlyDeleted = source && source.length > 1 && tree?.count(source) === 1;
-    // The sequence cannot take a block from another field.
-    if (!tree || (leavesOnlyDeleted && this.#structure.find(id)?.parent?.identity)) {
+    if (!this.#isTree) {
       this.#structure.move(id, parent, index);
       this.#noticeEndOfTree();
       return;
     }
     const [item, { key }] = this.#treeFieldOf(parent);
-    this.#writer.transaction.move(id, item, key, tree.storedIndex(this.#treeList(parent), index));
+    this.#writer.transaction.move(id, item, key, index);
   }
 
   /** Deletes some children of `parent`, with at most one parse for all of them. */
   delete(parent: ParentId, ids: readonly BlockId[]): void {
     if (ids.length === 0) return;
-    const tree = this.#treeWith(parent);
-    if (tree && (parent === undefined || ids.length < this.countChildren(parent))) {
-      for (const id of ids) tree.delete(this.#writer, id);
+    if (this.#isTree) {
+      for (const id of ids) this.#writer.transaction.remove(id);
       return;
     }
     const indexes = ids.map((id) => this.indexOf(parent, id)).sort((a, b) => a - b);
@@ -203,7 +193,7 @@ export class BlockStore {
   }
 
   textOf(id: BlockId): RichTextDraft<string> {
-    if (this.#treeWith(id)) return this.#writer.draftOf(id).text;
+    if (this.#isTree) return this.#writer.draftOf(id).text;
     const { expansions } = this.#content;
     const context = { writer: this.#writer, structure: this.#structure, expansions };
     return strict(new BlockText(context, id));
@@ -212,18 +202,18 @@ export class BlockStore {
   /** Assigns a string or spans, and writes only what differs. */
   assignText(id: BlockId, text: unknown): void {
     const { expansions } = this.#content;
-    if (this.#treeWith(id)) Object.assign(this.#writer.draftOf(id), { text });
+    if (this.#isTree) Object.assign(this.#writer.draftOf(id), { text });
     else assignRichText(this.textOf(id), expansions, () => this.#read(id).text, 'text', text);
   }
 
   /**
-   * Returns the tree if it is the content, and the block is not deleted. The last parse is recent
-   * enough, because the edits of the tree keep it a tree.
+   * Whether to edit the tree. The last parse is recent enough to tell, because the edits of the tree
+   * keep it a tree. A store does not return to a tree that its own deletions restore: an editor has
+   * been at work there, and removing an item would hide what it is typing.
    */
-  #treeWith(id: ParentId): TreeBlocks | undefined {
+  get #isTree(): boolean {
     this.#writer.transaction.check();
-    const tree = this.#content.layout.treeBlocks;
-    return id && tree?.isDeleted(id) ? undefined : tree;
+    return this.#beganAsTree && this.#content.layout.isTree;
   }
 
   /**
@@ -232,7 +222,7 @@ export class BlockStore {
    */
   #noticeEndOfTree(): void {
     const { layout } = this.#content;
-    if (layout.treeBlocks) layout.update();
+    if (layout.isTree) layout.update();
   }
 
   /** Returns the list field of the tree that has the children of `parent`, after its owner. */

@@ -281,7 +281,7 @@ export class LayoutPatcher {
   /** Inserts new lines directly before `neighbour` (`offset` 0) or after it (1). */
   #add(blocks: readonly Block[], neighbour: Line, offset: 0 | 1): Line[] | undefined {
     const layout = this.#layout;
-    if (layout.treeBlocks) return undefined;
+    if (layout.isTree) return undefined;
     const text = textIn(this.#state, (neighbour.open as Address).strand) as Container;
     const stored = this.#contiguous.get(text) ?? [];
     const shownAt = layout.lines.indexOf(neighbour);

@@ -165,3 +165,8 @@ export function isEqual(a: unknown, b: unknown): boolean {
 export function recordsKey({ name }: { readonly name: string }): string {
   return `l${name}// blocks`;
 }
+
+/** Whether an item is in the list of records of any field, and so not in a tree. */
+export function isRecord({ place }: Item): boolean {
+  return place?.list.key.endsWith('// blocks') === true;
+}

@@ -148,6 +148,21 @@ function followText(block: FlatBlock): void {
   }
 }
 
+/**
+ * After {@link match}, keeps an old leaf's closing delimiter directly behind the end of its text. Enter
+ * at that end then adds a block after the leaf, where by position alone it would split the leaf.
+ */
+export function keepEnd({ tokens }: FlatBlock): void {
+  const lastRetained = (all: readonly Token[]): Token | undefined =>
+    all.slice(0, -1).findLast(({ twin }) => twin);
+  const end = lastRetained(tokens)?.twin;
+  if (end === undefined || lastRetained(end.block.tokens) !== end) return;
+  const oldClose = tokens.at(-1) as Token;
+  const close = end.block.tokens.at(-1) as Token;
+  for (const { twin } of [oldClose, close]) delete twin?.twin;
+  pair(oldClose, close);
+}
+
 function mapped(retained: readonly Retained[], position: number): number | undefined {
   const range = retained[countWhile(retained, ({ from }) => from <= position) - 1];
   return range && position < range.from + range.length
