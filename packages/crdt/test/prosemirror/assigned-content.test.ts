@@ -292,6 +292,17 @@ it('a draft keeps concurrent typing even after its first deletion has restored t
   expect(ann.shown).toBe('p("typed") p("b")');
 });
 
+it('a block that got text and children concurrently stays when it loses its text', async () => {
+  const [ann, ben] = await fromDraft(['']);
+  ann.document.change(({ body }) => body.at(0).children.push({ type: 'p', text: 'child' }));
+  ben.edit((tr) => tr.insertText('a', 1));
+  sync(ann, ben);
+  const [block, container] = ann.document.value.body;
+  ann.document.change(({ body }) => body.set(0, { text: '' }));
+  const loaded = new User(3, schema, [], ann.document.save());
+  expect(loaded.document.value.body).toEqual([{ ...block, text: [] }, container]);
+});
+
 it('move refuses an imported block of another field, whose text would stay behind', () => {
   const body = content(schema);
   const document = new Document({ replica: 1, schema: { inbox: body, archive: body } });

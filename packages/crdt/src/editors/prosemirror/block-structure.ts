@@ -16,6 +16,7 @@
  * - A line without a closing delimiter takes in any text that follows it.
  * - Two blocks with one record become one as soon as they are adjacent.
  * - A block whose record names a leaf with text as its parent is shown after that leaf.
+ * - A tree item with both text and children has its implicit delimiters only while it has text.
  * - A container that was once a leaf still has its delimiters. They become a blank block once they
  *   are apart from its children.
  *
@@ -41,7 +42,7 @@ import {
   trailingDelimiters,
 } from './block-tree.ts';
 import type { Layout } from './layout.ts';
-import { type Address, CLOSE } from './sequence.ts';
+import { type Address, CLOSE, FIRST, LAST } from './sequence.ts';
 import type { SequenceWriter } from './sequence-writer.ts';
 
 export class BlockStructure {
@@ -82,6 +83,19 @@ export class BlockStructure {
     this.#close(line);
     this.recordOf(block);
     return this.entryOf(block).line;
+  }
+
+  /** Makes sure that a leaf stays when it loses all its text. */
+  pinBlank(block: Item): void {
+    const { open } = this.entryOf(block).line ?? {};
+    if (open?.element !== FIRST) return;
+    if (!this.#layout.state.container(open.strand.item, 'lchildren')?.length) return;
+
+    this.#separateAll();
+    const line = this.entryOf(block).line as Line;
+    this.#recordLine(line);
+    // The edit of the text then closes the line with a stored delimiter.
+    if (line.close?.element === LAST) this.#writer.erase([line.close]);
   }
 
   /** Inserts blank leaves among the children of `parent`, and returns their records. */

@@ -71,7 +71,8 @@ export class BlockText implements RichTextDraft<string> {
 
   #replace(from: number, to: number, text: string): void {
     if (from === to && text === '') return;
-    const { writer } = this.#context;
+    const { writer, structure } = this.#context;
+    if (text === '' && to - from === this.length) structure.pinBlank(this.#block);
     const line = this.#line;
     writer.replaceText(line, from, to, text.replace(STRUCTURE, '\uFFFD'));
     writer.layout.updateLine(line);
