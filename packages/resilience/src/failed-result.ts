@@ -11,13 +11,8 @@ export interface FailedResult {
   readonly result: unknown;
   /** Whether its body was cancelled, so that it is of no use to a caller. */
   isCancelled?: boolean;
-  /** Set by {@link bufferResult}. */
-  buffering?: {
-    /** Reads a clone of the response. */
-    readonly reader: ReadableStreamDefaultReader<Uint8Array>;
-    /** Resolves when the body has ended, failed or reached the limit. */
-    readonly stopped: Promise<void>;
-  };
+  /** The reader of {@link bufferResult}'s clone, until the whole body is in memory. */
+  cloneReader?: ReadableStreamDefaultReader<Uint8Array> | undefined;
 }
 
 /** Error pages are far smaller, and the limit keeps an endless body from filling the memory. */
@@ -46,43 +41,54 @@ export function checkResult<T>(
  * Reads the body of a fetch `Response` into memory, which frees its connection and leaves the body
  * readable. It reads a clone, because the original then queues the same chunks.
  *
- * The clone stays open at the limit. If it were cancelled, an abort of the request would cause an
- * unhandled rejection inside Node's `fetch`.
+ * The unfinished clone is cancelled only together with the original. If it stayed open, cancelling the
+ * original would hang. If it were cancelled alone, an abort of the request would cause an unhandled
+ * rejection inside Node's `fetch`.
  */
 export function bufferResult(failed: FailedResult): void {
-  const response = failed.result as Response;
-  if (unreadBodyOf(failed) === undefined || response.bodyUsed) return;
-  const clone = response.clone?.();
+  const clone = cloneOf(failed);
   const reader = clone?.body?.getReader();
   if (reader === undefined) return;
-  clones.set(response, clone);
+  clones.set(failed.result as Response, clone!);
+  failed.cloneReader = reader;
 
   const readAll = async (): Promise<void> => {
-    for (let bytes = 0; bytes <= MAX_BUFFERED_BYTES; ) {
+    for (let bytes = 0; failed.cloneReader && bytes <= MAX_BUFFERED_BYTES; ) {
       const { done, value } = await reader.read();
-      if (done) return;
-      bytes += value.length;
+      if (done) failed.cloneReader = undefined;
+      else bytes += value.length;
     }
   };
   // The original body fails with the same error, so its reader gets that.
-  failed.buffering = { reader, stopped: readAll().catch(() => {}) };
+  readAll().catch(() => {});
 }
 
-/** Returns the result for the caller, who alone decides whether the rest of its body is read. */
-export function handOverResult({ result, buffering }: FailedResult): unknown {
-  // A body that has already failed holds no connection.
-  buffering?.stopped.then(() => buffering.reader.cancel()).catch(() => {});
-  return result;
+/**
+ * Returns the result for the caller. If its body is still arriving, the caller gets a new clone, which
+ * is then the only reader left.
+ */
+export function handOverResult(failed: FailedResult): unknown {
+  if (failed.cloneReader === undefined) return failed.result;
+  const answer = cloneOf(failed) ?? failed.result;
+  discardResult(failed);
+  return answer;
 }
 
 /** Cancels the unread body of a fetch `Response`, which would otherwise hold its connection. */
 export function discardResult(failed: FailedResult): void {
-  // A body that has already failed holds no connection.
-  failed.buffering?.reader.cancel().catch(() => {});
+  // The clone learns of an abort one microtask late, and cancelling it before that would make the
+  // cancellation inside `fetch` reject. A body that has already failed holds no connection.
+  const { cloneReader } = failed;
+  if (cloneReader) void Promise.resolve().then(() => cloneReader.cancel().catch(() => {}));
   const body = unreadBodyOf(failed);
   if (body === undefined) return;
   failed.isCancelled = true;
   body.cancel().catch(() => {});
+}
+
+function cloneOf(failed: FailedResult): Response | undefined {
+  const response = failed.result as Response;
+  return unreadBodyOf(failed) && !response.bodyUsed ? response.clone?.() : undefined;
 }
 
 function unreadBodyOf({ result }: FailedResult): ReadableStream | undefined {

@@ -1,11 +1,11 @@
 import { once } from 'node:events';
-import { createServer } from 'node:http';
+import { createServer, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { setTimeout as delay } from 'node:timers/promises';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { ManualClock } from '@ds/clock/memory';
-import { expect, it, onTestFinished, vi } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { resilient } from '../../src/index.ts';
 
 setFlagsFromString('--expose-gc');
@@ -28,8 +28,9 @@ async function afterRefusedRetry(response: Response): Promise<Response> {
   return result;
 }
 
-it('causes no unhandled rejection if a call is aborted with a long body unread', async () => {
-  const server = createServer((_, reply) => reply.writeHead(503).write(Buffer.alloc(3_000_000)));
+/** Starts a server that answers with a 503, and watches for unhandled rejections. */
+async function serve(send: (reply: ServerResponse) => void) {
+  const server = createServer((_, reply) => send(reply.writeHead(503)));
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const onUnhandled = vi.fn();
   process.on('unhandledRejection', onUnhandled);
@@ -37,14 +38,66 @@ it('causes no unhandled rejection if a call is aborted with a long body unread',
     process.off('unhandledRejection', onUnhandled);
     server.close().closeAllConnections();
   });
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/`;
+  const freed = new Promise((resolve) =>
+    server.prependListener('request', (_, reply) => reply.on('close', resolve)),
+  );
+  return { url, freed, onUnhandled };
+}
 
-  const abort = new AbortController();
-  const { signal } = abort;
-  const onFailedAttempt = (): void => void setTimeout(() => abort.abort(new Error('stop')), 300);
-  const call = resilient({ ...options, clock: new ManualClock(), onFailedAttempt });
-  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-  await expect(call(() => fetch(url, { signal }), { signal })).rejects.toThrow('stop');
-  await delay(20);
+const BODIES: Record<string, (reply: ServerResponse) => void> = {
+  short: (reply) => reply.end('busy'),
+  long: (reply) => reply.end(Buffer.alloc(3_000_000)),
+  'short and stalled': (reply) => reply.write('busy'),
+  'long and stalled': (reply) => reply.write(Buffer.alloc(3_000_000)),
+};
+
+describe.each(Object.entries(BODIES))('a retried body that is %s', (shape, send) => {
+  it('causes no unhandled rejection if the call is aborted during the wait', async () => {
+    const { url, freed, onUnhandled } = await serve(send);
+    const abort = new AbortController();
+    const { signal } = abort;
+    const onFailedAttempt = (): void => void setTimeout(() => abort.abort(new Error('stop')), 100);
+    const call = resilient({ ...options, clock: new ManualClock(), onFailedAttempt });
+    await expect(call(() => fetch(url, { signal }), { signal })).rejects.toThrow('stop');
+    await Promise.all([freed, delay(20)]);
+    expect(onUnhandled).not.toHaveBeenCalled();
+  });
+
+  it.each(['aborted', 'cancelled', 'read'])('can be %s after a refused retry', async (action) => {
+    const { url, freed, onUnhandled } = await serve(send);
+    const abort = new AbortController();
+    const result = await afterRefusedRetry(await fetch(url, { signal: abort.signal }));
+    expect(result).toMatchObject({ status: 503, url, bodyUsed: false });
+    await delay(100);
+
+    if (action === 'aborted') abort.abort();
+    else if (action === 'cancelled') await result.body!.cancel();
+    else if (shape.endsWith('stalled')) {
+      const text = result.text();
+      abort.abort();
+      await expect(text).rejects.toThrow('aborted');
+    } else expect((await result.text()).length).toBe(shape === 'long' ? 3_000_000 : 4);
+    await Promise.all([freed, delay(20)]);
+    expect(onUnhandled).not.toHaveBeenCalled();
+  });
+});
+
+it.each(['sent', 'refused'])('bears an abort just as the retry is %s', async (retry) => {
+  const { url, onUnhandled } = await serve((reply) => reply.write('busy'));
+  for (let microtasks = 0; microtasks < 6; microtasks += 1) {
+    const [clock, abort] = [new ManualClock(), new AbortController()];
+    const response = await fetch(url, { signal: abort.signal });
+    const call = resilient({ ...options, clock });
+    const result = call(({ attempt }) => (attempt === 1 ? response : new Response()));
+    await clock.run(1);
+    if (retry === 'refused') call.breaker!.open();
+
+    clock.advance(20);
+    for (let passed = 0; passed < microtasks; passed += 1) await undefined;
+    abort.abort();
+    await Promise.all([result, delay(5)]);
+  }
   expect(onUnhandled).not.toHaveBeenCalled();
 });
 
@@ -58,6 +111,7 @@ it('keeps the clone for as long as the caller has the response', async () => {
   const result = await afterRefusedRetry(Object.assign(response, { clone: cloneAndWatch }));
   await delay(0);
   collectGarbage();
+  expect(result).toBe(response);
   expect(clone?.deref()).toBeInstanceOf(Response);
   expect(await result.text()).toBe('busy');
 });
