@@ -31,6 +31,8 @@ export class PostgresBackend implements LimiterBackend {
   problem: string | undefined;
   readonly #options: PostgresBackendOptions;
   readonly #prefix: string;
+  /** Whether the server rejects writes and answers reads. A probe that times out does not disprove it. */
+  #servesOnlyReads = false;
 
   constructor(options: PostgresBackendOptions) {
     this.#options = options;
@@ -46,17 +48,19 @@ export class PostgresBackend implements LimiterBackend {
     const step = this.#stepOf(operation, key, cost);
     const onReply = (reply: Reply): RemoteDecision => {
       this.problem = undefined;
+      this.#servesOnlyReads = false;
       return this.#decisionOf(reply, cost);
     };
     const onFailure = async (cause: unknown): Promise<RemoteDecision> => {
       const error = this.#unavailable(cause);
-      if (!isRejection(cause)) throw error;
+      if (!isRejection(cause) && !(this.#servesOnlyReads && delivery.isHeldBack)) throw error;
 
       // A read-only or full server can still deny a request, but cannot count one that it allows.
       const reply = await this.#options.reader
         .send({ ...step, operation: 'peek' }, { isHeldBack: false })
-        .catch(() => Promise.reject(error));
-      if (reply.allowed && operation !== 'peek') throw error;
+        .catch(() => undefined);
+      this.#servesOnlyReads = reply !== undefined;
+      if (reply === undefined || (reply.allowed && operation !== 'peek')) throw error;
       return { ...this.#decisionOf(reply, cost), isUnwritten: true };
     };
     return this.#options.sender.send(step, delivery).then(onReply, onFailure);

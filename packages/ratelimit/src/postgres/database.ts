@@ -7,8 +7,8 @@
  * - No setting outlives a transaction, and statements are prepared only on direct connections. So a
  *   pooler such as PgBouncer works.
  */
-import type { Clock } from '@ds/clock';
-import { Semaphore, setSilenceTimer, sharedByCopies } from '@ds/internal';
+import type { Clock, Timer } from '@ds/clock';
+import { Semaphore, setOutageTimer, sharedByCopies } from '@ds/internal';
 import {
   type Client,
   type Connection,
@@ -45,12 +45,14 @@ interface PoolState {
   readonly connections: Semaphore;
   /** The names of the prepared statements, by their text. */
   readonly names: Map<string, string>;
-  /** When a limiter last finished its work on a connection. */
-  answeredAtMs?: number;
+  /** How many turns at a connection have ended with the server's answer, which may be an error. */
+  answers: number;
 }
 
 /** One statement commits while the next is computed. More would only make the batches smaller. */
 const MAX_CONNECTIONS = 2;
+/** Callers stay in line while this many turns end per timeout. At a lower rate, the server is slow. */
+const MIN_ANSWERS_PER_TIMEOUT = 10;
 /** Bounds the server's memory per connection, when one pool serves many policies. */
 const MAX_PREPARED = 32;
 const MIN_LOCK_TIMEOUT_MS = 5_000;
@@ -93,20 +95,27 @@ export class Database {
     const state = this.#state;
     const use = { isWrite, onOverdue: onTimeout && this.outlasting(onTimeout) };
     const noteAnswer = (result: T): T => {
-      state.answeredAtMs = clock.monotonic();
+      state.answers += 1;
       return result;
     };
-    const run = (): Promise<T> => withConnection(access, use, work).then(noteAnswer);
+    const noteError = (error: unknown): never => {
+      if (sqlstateOf(error) !== '') state.answers += 1;
+      throw error;
+    };
+    const run = (): Promise<T> => withConnection(access, use, work).then(noteAnswer, noteError);
     if (state.connections.hasRoom(1)) return state.connections.run(run, undefined);
 
-    // While the limiters ahead get their answers, the server is not silent, however long the line is.
+    // A long line that moves quickly is no outage.
     const silence = new AbortController();
-    const timer = setSilenceTimer(
-      clock,
-      timeoutMs,
-      () => state.answeredAtMs ?? Number.NEGATIVE_INFINITY,
-      () => silence.abort(noAnswerError(timeoutMs)),
-    );
+    let timer: Timer;
+    const waitInLine = (): void => {
+      const goal = state.answers + (onTimeout ? MIN_ANSWERS_PER_TIMEOUT : 1);
+      timer = setOutageTimer(clock, timeoutMs, () => {
+        if (state.answers >= goal) waitInLine();
+        else silence.abort(noAnswerError(timeoutMs));
+      });
+    };
+    waitInLine();
     return state.connections.run(() => {
       timer.cancel();
       return run();
@@ -191,7 +200,7 @@ function stateOf(pool: PostgresPool): PoolState {
   let state = states.get(pool);
   if (state === undefined) {
     const permits = Math.max(1, Math.min(MAX_CONNECTIONS, sizeOf(pool) - 1));
-    state = { connections: new Semaphore(permits), names: new Map() };
+    state = { connections: new Semaphore(permits), names: new Map(), answers: 0 };
     states.set(pool, state);
   }
   return state;

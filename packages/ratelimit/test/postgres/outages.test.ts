@@ -1,6 +1,7 @@
 /** The suites of outages, on a server that is frozen, stopped, read-only or full. */
 import { once } from 'node:events';
-import { setImmediate } from 'node:timers/promises';
+import { setImmediate, setTimeout } from 'node:timers/promises';
+import { sleep } from '@ds/clock';
 import { ManualClock } from '@ds/clock/memory';
 import pg from 'pg';
 import { beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
@@ -234,6 +235,79 @@ describeWithPostgres('outages of PostgreSQL', () => {
     await resume();
     await pass(PROBE_MS);
     expect((await run(limiter.decide('ada'))).remaining).toBe(2);
+  });
+
+  /** One limiter per tenant, on a pool whose statements each take `server.delayMs` of simulated time. */
+  async function openTenants(count: number) {
+    const [clock, pool] = [new ManualClock(), database.pool()];
+    const server = { delayMs: 0, unanswered: 0 };
+    async function track<T>(answer: Promise<T>): Promise<T> {
+      server.unanswered += 1;
+      return answer.finally(() => (server.unanswered -= 1));
+    }
+    async function connect() {
+      const client = await track(pool.connect());
+      return {
+        release: client.release,
+        on: client.on.bind(client),
+        removeListener: client.removeListener.bind(client),
+        async query(text: string, values?: unknown[]) {
+          if (server.delayMs > 0) await sleep(clock, server.delayMs);
+          return track(client.query(text, values));
+        },
+      };
+    }
+    const options = { ...POLICY, pool: { connect }, clock, onProblem() {} };
+    const names = Array.from({ length: count }, () => `tenant ${++limiters}`);
+    const tenants = await Promise.all(
+      names.map((name) => openPostgresLimiter({ ...options, name })),
+    );
+
+    async function decideAll() {
+      const startMs = clock.monotonic();
+      let isSettled = false;
+      const calls = Promise.all(tenants.map((each) => each.decide('ada')));
+      void calls.finally(() => (isSettled = true));
+      for (await setImmediate(); !isSettled; await setImmediate()) {
+        if (server.unanswered === 0) clock.advance(50);
+        else await setTimeout(1);
+      }
+      const allowed = (await calls).filter((decision) => decision.allowed).length;
+      return { allowed, tookMs: clock.monotonic() - startMs };
+    }
+    onTestFinished(async () => {
+      server.delayMs = 0;
+      await vi.waitUntil(async () => {
+        await clock.run(100);
+        return pool.totalCount === pool.idleCount;
+      }, 60_000);
+    });
+    return { clock, server, names, decideAll };
+  }
+
+  it.each([400, 900, 1_200])(
+    'limiters do not wait in a long line for statements of %i ms',
+    async (delayMs) => {
+      const { server, decideAll } = await openTenants(20);
+      server.delayMs = delayMs;
+      expect((await decideAll()).tookMs).toBeLessThanOrEqual(2_000);
+    },
+  );
+
+  it('a read-only server denies the blocked keys of a long line of limiters', async () => {
+    const { clock, server, names, decideAll } = await openTenants(24);
+    // Another process blocks the key, so that no tenant knows of it.
+    const elsewhere = { ...POLICY, pool: database.pool() };
+    for (const name of names)
+      await (await openPostgresLimiter({ ...elsewhere, name })).block('ada', 1e9);
+    await FAULTS['read-only'].begin();
+    onTestFinished(FAULTS['read-only'].end);
+    server.delayMs = 150;
+
+    // The first calls find the outage. The second ones send probes, most of which time out in line.
+    expect((await decideAll()).allowed).toBe(0);
+    await clock.run(1_000);
+    expect((await decideAll()).allowed).toBe(0);
   });
 
   /** Another session locks all rows. */
