@@ -3,11 +3,12 @@
  *
  * 1. Every wait for a connection or an answer ends. After a failover or a partition, a connection can go
  *    silent without being closed, and TCP takes minutes to notice.
- * 2. A connection whose wait has ended without an answer is closed, and its session counts against our
- *    share until the server has ended it (share.ts).
+ * 2. A connection whose wait has ended without an answer is closed, and its session is remembered
+ *    until the server has ended it (share.ts).
  */
 import type { TimerSource } from '../concurrency/shared-timer.ts';
 import { offAbort, onAbort, setReplyTimer, setSilenceTimer } from '../index.ts';
+import { STANDBY_IS_SILENT } from './errors.ts';
 import { type Client, ignore, type Pool, processOf, requestClient, sizeOf } from './pool.ts';
 import { reviewShare, type Share, shareOf } from './share.ts';
 
@@ -124,8 +125,8 @@ export class Connection<C extends Client = Client> {
   /** A refused write closes its connection, because a new one may reach a new primary. */
   async #checkShare(): Promise<void> {
     try {
-      const refusal = await this.watch(reviewShare(this.#share, this.client, this.#database));
-      if (refusal !== undefined && this.#use.isWrite) throw new Error(refusal);
+      const mayWrite = await this.watch(reviewShare(this.#share, this.client, this.#database));
+      if (this.#use.isWrite && !mayWrite) throw new Error(STANDBY_IS_SILENT);
     } catch (error) {
       // The review waits for nothing on the server, so its session ends with the socket.
       this.isSilent = false;
@@ -140,8 +141,8 @@ export class Connection<C extends Client = Client> {
     const begunByMs = (this.#takenAtMs + clock.monotonic()) / 2;
     this.#share.abandoned.add({
       owner: this.#database,
-      isWrite: this.#use.isWrite,
       pid: this.backend ?? processOf(this.client),
+      needsStandIn: this.#use.isWrite && this.backend === undefined,
       ageMs: () => clock.monotonic() - begunByMs,
     });
   }

@@ -3,5 +3,5 @@ export * from './connections.ts';
 export * from './errors.ts';
 export * from './failover.ts';
 export * from './pool.ts';
-export { shareOf } from './share.ts';
+export { AS_LOGIN_ROLE, shareOf } from './share.ts';
 export * from './transactions.ts';

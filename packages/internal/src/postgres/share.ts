@@ -1,5 +1,5 @@
 /**
- * A session that we have abandoned counts against our share until the server has ended it.
+ * A commit that we have abandoned counts against our share while it waits for a standby.
  *
  * A server process that waits for a standby or a lock does not notice that its socket was closed. A
  * client that kept replacing such connections would use up `max_connections`. So abandoned sessions are
@@ -7,20 +7,23 @@
  *
  * - A session that the server does not have is forgotten. A new primary has none of its predecessor's.
  * - A session that waits for a lock is cancelled.
- * - Any other counts like a write in flight. A wait for a standby is never cancelled, because that would
- *   make a commit visible that a failover can still lose.
+ * - A session that waits for a standby counts like a write in flight. It is never cancelled, because
+ *   that would make a commit visible that a failover can still lose.
+ * - Any other is only remembered. It ends by itself, and is no evidence that another write would fail.
  *
  * A write is refused while the share is used up. A read never is, since it waits for no standby.
  */
 import { sharedByCopies } from '../index.ts';
-import { isMissingFunction, STANDBY_IS_SILENT } from './errors.ts';
-import type { Client, Pool } from './pool.ts';
+import { isMissingFunction } from './errors.ts';
+import { type Client, type Pool, processOf } from './pool.ts';
+import { integers, lastRows } from './transactions.ts';
 
 interface AbandonedSession {
   /** The component that was using it. */
   readonly owner: object;
-  readonly isWrite: boolean;
   readonly pid: number | undefined;
+  /** Whether it is a write whose `pid` is the one from the handshake, which a pooler makes up. */
+  readonly needsStandIn: boolean;
   /** Its transaction is at least this old. That tells it from a later session with the same id. */
   ageMs(): number;
 }
@@ -39,54 +42,57 @@ export function shareOf(pool: Pool, group: string, size: number): Share {
   return shares.get(pool)!;
 }
 
+/** Precedes a query of `pg_stat_activity`, which hides our own sessions from a role set by `SET ROLE`. */
+export const AS_LOGIN_ROLE = 'SET LOCAL ROLE NONE;';
+
 /**
- * Behind a pooler the process id may be wrong, so any old wait for a standby stands in for a write. A
- * session that waits for its client ends when the server notices the closed socket. The cancellation is
- * in the select list, because the planner could apply a condition before the join.
+ * Returns a row for each of the sessions that the server still has.
+ *
+ * - A session that waits for its client ends when the server notices the closed socket.
+ * - A healthy standby answers within a second.
+ * - Behind a pooler, a commit of the same role and database stands in for a write whose process is
+ *   unknown, unless our commits wait for no standby.
+ * - The cancellation is in the select list, because the planner could apply a condition before the join.
  */
-const FIND_SESSIONS = `
-  SELECT (place - 1)::text AS at, CASE
-    WHEN wait_event = 'SyncRep' THEN 'committing'
-    WHEN wait_event_type = 'Lock' THEN CASE WHEN pg_cancel_backend(found.pid) THEN 'cancelled' END
-    ELSE 'working' END AS state
-  FROM unnest($1::int8[], $2::float8[], $3::bool[]) WITH ORDINALITY AS given (pid, age_ms, is_write, place)
-  JOIN pg_stat_activity AS found ON found.pid = given.pid OR (is_write AND wait_event = 'SyncRep')
-  WHERE xact_start <= clock_timestamp() - age_ms * interval '1 millisecond'
-    AND wait_event_type IS DISTINCT FROM 'Client'`;
+function findSessions(sessions: readonly AbandonedSession[], client: Client): string {
+  return `${AS_LOGIN_ROLE}
+    SELECT (place - 1)::text AS at, CASE
+      WHEN wait_event = 'SyncRep' AND query_start < clock_timestamp() - interval '1 s' THEN 'committing'
+      WHEN wait_event_type = 'Lock' THEN CASE WHEN pg_cancel_backend(found.pid) THEN 'cancelled' END
+      ELSE 'working' END AS state
+    FROM unnest(
+      ${integers(sessions.map(({ pid }) => pid ?? 0))},
+      ${integers(sessions.map((session) => Math.floor(session.ageMs())))},
+      '{${sessions.map(({ needsStandIn }) => needsStandIn)}}'::bool[]
+    ) WITH ORDINALITY AS given (pid, age_ms, needs_stand_in, place)
+    JOIN pg_stat_activity AS found ON found.pid = given.pid OR (
+      needs_stand_in AND pg_backend_pid() <> ${Number(processOf(client) ?? 0)}
+      AND wait_event = 'SyncRep' AND usename = session_user AND datname = current_database()
+      AND current_setting('synchronous_commit') NOT IN ('off', 'local'))
+    WHERE xact_start <= clock_timestamp() - age_ms * interval '1 millisecond'
+      AND wait_event_type IS DISTINCT FROM 'Client'`;
+}
 
 /**
  * Forgets the abandoned sessions that have ended.
- * @returns why a write of `owner` must be refused, if it must
+ * @returns whether `owner` may write
  */
-export async function reviewShare(
-  share: Share,
-  client: Client,
-  owner: object,
-): Promise<string | undefined> {
+export async function reviewShare(share: Share, client: Client, owner: object): Promise<boolean> {
   const sessions = [...share.abandoned];
-  const values = [
-    sessions.map(({ pid }) => pid ?? null),
-    sessions.map((session) => session.ageMs()),
-    sessions.map(({ isWrite }) => isWrite),
-  ];
-  const { rows } = await client.query(FIND_SESSIONS, values).catch((error: unknown) => {
+  const result = await client.query(findSessions(sessions, client)).catch((error: unknown) => {
     // A role that may not ask must still be able to work.
     if (isMissingFunction(error)) return { rows: [] };
     throw error;
   });
+  const rows = lastRows<{ at: string; state: string }>(result);
   const inState = (wanted: string): AbandonedSession[] =>
-    (rows as { at: string; state: string }[])
-      .filter(({ state }) => state === wanted)
-      .map(({ at }) => sessions[Number(at)]!);
+    sessions.filter((_, at) => rows.some((row) => Number(row.at) === at && row.state === wanted));
 
   const committing = inState('committing');
   const remaining = new Set([...committing, ...inState('working')]);
   for (const session of sessions) if (!remaining.has(session)) share.abandoned.delete(session);
 
   // The owner's next write would only wait behind its last one.
-  if (committing.some((session) => session.owner === owner)) return STANDBY_IS_SILENT;
-  if (remaining.size === 0 || remaining.size + share.writesInFlight <= share.size) return undefined;
-  return committing.length > 0
-    ? STANDBY_IS_SILENT
-    : `the server is still running ${remaining.size} statements that have timed out`;
+  if (committing.some((session) => session.owner === owner)) return false;
+  return committing.length === 0 || committing.length + share.writesInFlight <= share.size;
 }

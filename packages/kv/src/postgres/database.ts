@@ -132,11 +132,12 @@ export class Session {
    * one, until TCP notices.
    */
   async begin(timeoutMs: number): Promise<void> {
-    await this.run(`
+    const [begun] = await this.run(`
       BEGIN ISOLATION LEVEL READ COMMITTED;
       SET LOCAL lock_timeout = ${Math.ceil(timeoutMs)};
       SET LOCAL idle_in_transaction_session_timeout = ${Math.ceil(timeoutMs)};
-      SELECT ${durableCommit}, ${peerTimeout(timeoutMs)}`);
+      SELECT pg_backend_pid()::text AS backend, ${durableCommit}, ${peerTimeout(timeoutMs)}`);
+    this.#connection.backend = Number((begun as { backend: string }).backend);
   }
 
   /** @throws {KvError} `KV_REJECTED` if a primary makes transactions read-only by default */

@@ -1,0 +1,157 @@
+/** Writes are refused only on certain evidence: an abandoned commit of ours that waits for a standby. */
+import { ManualClock } from '@ds/clock/memory';
+import { openPostgresJournal } from '@ds/journal/postgres';
+import { openPostgresKv } from '@ds/kv/postgres';
+import { openPostgresLimiter } from '@ds/ratelimit/postgres';
+import pg from 'pg';
+import { beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+// @boundaries-ignore the journal's tests know how to start a server
+import {
+  describeWithPostgres,
+  hasPooler,
+  type PostgresServer,
+  startPostgres,
+} from '../../../../packages/journal/test/postgres/server.ts';
+import { eventually, sql } from './outages/site.ts';
+
+const KEY = Uint8Array.of(1);
+const APPEND = [{ stream: 'orders', records: [{ type: 'placed' }] }];
+const TIMEOUT_MS = 2_000;
+
+vi.setConfig({ testTimeout: 180_000 });
+
+describeWithPostgres('abandoned sessions', () => {
+  let server: PostgresServer;
+  let pooler: pg.PoolConfig;
+  let schemas = 0;
+
+  beforeAll(async () => {
+    server = await startPostgres();
+    await sql(server, 'ALTER SYSTEM SET fsync = off');
+    await sql(server, 'SELECT pg_reload_conf()');
+    if (hasPooler) pooler = { host: await server.startPooler(), port: 6432 };
+    return () => server.stop();
+  }, 120_000);
+
+  function newPool(config?: pg.PoolConfig): pg.Pool {
+    const defaults = { host: server.folder, user: 'postgres', database: 'postgres' };
+    const pool = new pg.Pool({ ...defaults, ...config }).on('error', () => {});
+    onTestFinished(() => void pool.end());
+    return pool;
+  }
+
+  async function untilSessions(count: number, condition: string): Promise<void> {
+    const find = () => sql(server, `SELECT FROM pg_stat_activity WHERE ${condition}`);
+    expect(await eventually(async () => (await find()).length >= count)).toBe(true);
+  }
+
+  async function setStandbyNames(names: string): Promise<void> {
+    await sql(server, `ALTER SYSTEM SET synchronous_standby_names = '${names}'`);
+    await sql(server, 'SELECT pg_reload_conf()');
+  }
+
+  /** Returns once another application's commit has waited for longer than any timeout. */
+  async function stopStandby(): Promise<void> {
+    await setStandbyNames('absent');
+    onTestFinished(() => setStandbyNames(''));
+    const other = newPool({ options: '-c synchronous_commit=on' });
+    // Commits pass until the server has applied the setting.
+    const isWaiting = `wait_event = 'SyncRep'`;
+    await eventually(async () => {
+      other.query(`CREATE TABLE other_${++schemas} ()`).catch(() => {});
+      return (await sql(server, `SELECT FROM pg_stat_activity WHERE ${isWaiting}`)).length;
+    });
+    await untilSessions(1, `${isWaiting} AND query_start < now() - interval '${TIMEOUT_MS} ms'`);
+  }
+
+  /** Returns a function that releases the locks. */
+  async function lock(tables: string): Promise<() => Promise<unknown>> {
+    const locker = await newPool().connect();
+    await locker.query(`BEGIN; LOCK ${tables} IN EXCLUSIVE MODE`);
+    return () => locker.query('ROLLBACK').finally(() => locker.release());
+  }
+
+  it.each(['read', 'write'])('a %s that is still running refuses no write', async (kind) => {
+    const [pool, schema] = [newPool({ max: 1 }), `slow_${++schemas}`];
+    const slow = await openPostgresKv({ pool, schema, timeoutMs: TIMEOUT_MS });
+    const healthy = await openPostgresKv({ pool, schema: `${schema}_neighbour` });
+    const isSleeping = `wait_event = 'PgSleep'`;
+    onTestFinished(async () => {
+      await sql(server, `SELECT pg_cancel_backend(pid) FROM pg_stat_activity WHERE ${isSleeping}`);
+      await Promise.all([slow.close(), healthy.close()]);
+    });
+    const slowReads = `ALTER TABLE ${schema}.state RENAME TO kept;
+      CREATE VIEW ${schema}.state AS SELECT kept.* FROM ${schema}.kept, pg_sleep(600)`;
+    const slowWrites = `ALTER TABLE ${schema}.entries ADD CHECK (pg_sleep(600) IS NOT NULL) NOT VALID`;
+    await sql(server, kind === 'read' ? slowReads : slowWrites);
+
+    const abort = new AbortController();
+    const call = kind === 'read' ? slow.get(KEY, { signal: abort.signal }) : slow.put(KEY, KEY);
+    const outcome = Promise.allSettled([call]);
+    await untilSessions(1, isSleeping);
+    abort.abort();
+    expect(await outcome).toMatchObject([{ status: 'rejected' }]);
+    await healthy.put(KEY, KEY);
+  });
+
+  describe.each(hasPooler ? ['directly', 'through a pooler'] : ['directly'])('%s', (route) => {
+    it("another application's wait for a standby stops no local commit", async () => {
+      await sql(server, 'ALTER ROLE postgres SET synchronous_commit = local');
+      onTestFinished(async () => void (await sql(server, 'ALTER ROLE postgres RESET ALL')));
+      const [schema, clock] = [`local_${++schemas}`, new ManualClock()];
+      const options = { pool: newPool(route === 'directly' ? {} : pooler), timeoutMs: TIMEOUT_MS };
+      const journal = await openPostgresJournal({ ...options, schema });
+      const kv = await openPostgresKv({ ...options, schema: `${schema}_kv` });
+      const policy = { limit: 9, per: 'day', schema: `${schema}_limits`, onProblem() {} } as const;
+      const limiter = await openPostgresLimiter({ ...options, ...policy, clock });
+      await stopStandby();
+
+      const unlock = await lock(
+        `${schema}.state, ${schema}_kv.state, ${schema}_limits.ratelimit_counts`,
+      );
+      const appending = journal.append(APPEND);
+      const deciding = limiter.decide('ada');
+      await expect(kv.put(KEY, KEY)).rejects.toThrow(/timeout|timed out|within/i);
+      await untilSessions(2, `wait_event_type = 'Lock' AND query_start < now() - interval '3 s'`);
+      // The limiter abandons its statement, and then its probe.
+      await clock.run(20_000);
+      await deciding;
+      const probing = limiter.decide('ada');
+      await untilSessions(1, `wait_event_type = 'Lock' AND query LIKE '%LOCK TABLE%'`);
+      await clock.run(20_000);
+      await Promise.all([probing, unlock()]);
+
+      await appending;
+      await kv.put(KEY, KEY);
+      await limiter.penalize('ada');
+      await Promise.all([journal.close(), kv.close()]);
+    });
+  });
+
+  it('a role that was set with SET ROLE sees its commits wait for a standby', async () => {
+    await sql(
+      server,
+      `CREATE ROLE app; GRANT CREATE ON DATABASE postgres TO app;
+      CREATE ROLE rotating LOGIN IN ROLE app; ALTER ROLE rotating SET role = app`,
+    );
+    const options = { pool: newPool({ user: 'rotating' }), schema: 'role', timeoutMs: TIMEOUT_MS };
+    const journal = await openPostgresJournal(options);
+    await stopStandby();
+    await expect(journal.append(APPEND)).rejects.toThrow(/is unknown.*synchronous standby/);
+    await expect(journal.append(APPEND)).rejects.toThrow(
+      /nothing has changed.*synchronous standby/,
+    );
+    await journal.close();
+  });
+
+  it('appends that queue behind a commit which waits for a standby name it', async () => {
+    const open = () =>
+      openPostgresJournal({ pool: newPool(), schema: 'queue', timeoutMs: TIMEOUT_MS });
+    const journals = [await open(), await open(), await open()];
+    await stopStandby();
+    await Promise.all(
+      journals.map((each) => expect(each.append(APPEND)).rejects.toThrow('synchronous standby')),
+    );
+    await Promise.all(journals.map((each) => each.close()));
+  });
+});
