@@ -30,3 +30,13 @@ it('a voter in another cluster is no part of the majority that could replace a m
 it('a node of another cluster that is no voter does not hide the last resort', () => {
   expect(adviceOf(['a', 'b'], 'z')).toContain('force-new-cluster');
 });
+
+it.each([
+  ['is empty', { lastIndex: 0, problems: [] }],
+  ['is an older copy', { lastIndex: 9, problems: [{ kind: 'stale-data', message: 'older' }] }],
+])('a member whose disk %s leaves the last resort to one with data', (_, status) => {
+  const raft = { self: 'c', configuration: { voters: ['a', 'b', 'c'] }, ...status };
+  const advice = lastResortAt(raft as unknown as RaftStatus);
+  expect(advice).not.toContain('force-new-cluster');
+  expect(advice).toContain('at a member that still has its data');
+});
