@@ -91,8 +91,9 @@ export class LimitModel {
     if (firstInput !== undefined && before) {
       this.count('rounds');
       if (limit ? before.limit && before.limit.per === limit.per : !before.limit) return;
-      if (key === before.key) {
-        this.count('rounds with their key in another field');
+      const lacksKey = limit && before.queue && key === undefined;
+      if (lacksKey || key === before.key) {
+        this.count(lacksKey ? 'rounds without a key' : 'rounds with their key in another field');
         before.limit = limit;
         return;
       }

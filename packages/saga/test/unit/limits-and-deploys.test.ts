@@ -168,9 +168,34 @@ describe.each(KINDS)('on a journal that is %s,', (kind) => {
     expect(rounds).toEqual(expected);
   });
 
-  it('a round without its new key parks, refuses a skip, and continues under a version that fits', async () => {
+  it('a round without its new key keeps its place, until a later round has that key', async () => {
     const { open, until, clock } = await deployment(kind);
-    const { rounds, version, first } = syncs();
+    const { rounds, first } = syncs();
+    const second = saga(
+      'sync',
+      { version: 2, concurrency: { limit: 1, per: 'account' } as never },
+      async (ctx, input: Job) => {
+        await ctx.step('poll', { run: () => void rounds.push(`${ctx.sagaId}2`) });
+        await ctx.receive('next');
+        return ctx.continueAsNew({ ...input, account: 'payroll' });
+      },
+    );
+    const worker = await open([first, second]);
+    for (const id of 'ab') await until(worker.start(first, id, { tenant: 't' }));
+    for (const expected of [
+      ['a1', 'a2'],
+      ['a1', 'a2', 'a2', 'b1'],
+    ]) {
+      await until(worker.signal('a', 'next'));
+      await clock.run(1_000);
+      expect(rounds.sort()).toEqual(expected);
+    }
+  });
+
+  it('a round without a key for its first limit parks, refuses a skip, and continues under a version that fits', async () => {
+    const { open, until, clock } = await deployment(kind);
+    const { rounds, version } = syncs();
+    const first = version(1);
     const worker = await open([first, version(2, { limit: 1, per: 'account' })]);
     await until(worker.start(first, 'a', { tenant: 't' }));
     await until(worker.signal('a', 'next'));
@@ -334,8 +359,9 @@ it('short restarts of the only worker with a version park none of its waiting sa
   let restarting = await open([first, second]);
   for (const id of 'ab') await until(restarting.start(second, id, { tenant: 't' }));
 
-  for (let restarts = 0; restarts < 2; restarts += 1) {
-    await clock.run(2 * MINUTE);
+  // One of them spans the heartbeat at which the stream of the stopped worker is deleted.
+  for (const runMs of [20_000, 264_000]) {
+    await clock.run(runMs);
     await until(restarting.close());
     await clock.run(10_000);
     expect(await until(staying.list({ state: 'parked' }))).toEqual([]);
