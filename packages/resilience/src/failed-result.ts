@@ -2,6 +2,7 @@
  * Wraps a result that `retryOnResult` counts as a failure, such as a 503 response. The wrapper is
  * thrown, because the retry loop and the breaker react only to exceptions.
  */
+import { systemClock } from '@ds/clock';
 import { classifyError } from './classify-error.ts';
 
 /** Registered, because `require` and `import` load separate copies of this package. */
@@ -76,10 +77,11 @@ export function handOverResult(failed: FailedResult): unknown {
 
 /** Cancels the unread body of a fetch `Response`, which would otherwise hold its connection. */
 export function discardResult(failed: FailedResult): void {
-  // The clone learns of an abort one microtask late, and cancelling it before that would make the
-  // cancellation inside `fetch` reject. A body that has already failed holds no connection.
+  // An abort takes some microtasks to reach the clone, and cancelling that meanwhile would make the
+  // cancellation inside `fetch` reject. So this waits for the event loop's next turn, whatever the
+  // call's clock is. A body that has already failed holds no connection.
   const { cloneReader } = failed;
-  if (cloneReader) void Promise.resolve().then(() => cloneReader.cancel().catch(() => {}));
+  if (cloneReader) systemClock.setTimer(0, () => void cloneReader.cancel().catch(() => {}));
   const body = unreadBodyOf(failed);
   if (body === undefined) return;
   failed.isCancelled = true;

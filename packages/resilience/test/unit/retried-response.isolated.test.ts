@@ -53,14 +53,19 @@ const BODIES: Record<string, (reply: ServerResponse) => void> = {
 };
 
 describe.each(Object.entries(BODIES))('a retried body that is %s', (shape, send) => {
-  it('causes no unhandled rejection if the call is aborted during the wait', async () => {
+  it.each([0, 3])('bears an abort during the wait, with %i clones of a hook', async (clones) => {
     const { url, freed, onUnhandled } = await serve(send);
     const abort = new AbortController();
     const { signal } = abort;
-    const onFailedAttempt = (): void => void setTimeout(() => abort.abort(new Error('stop')), 100);
+    const reads: Promise<unknown>[] = [];
+    const onFailedAttempt = ({ result }: { result?: unknown }): void => {
+      const read = () => Promise.allSettled([(result as Response).clone().text()]);
+      reads.push(...Array.from({ length: clones }, read));
+      setTimeout(() => abort.abort(new Error('stop')), 100);
+    };
     const call = resilient({ ...options, clock: new ManualClock(), onFailedAttempt });
     await expect(call(() => fetch(url, { signal }), { signal })).rejects.toThrow('stop');
-    await Promise.all([freed, delay(20)]);
+    await Promise.all([freed, ...reads, delay(20)]);
     expect(onUnhandled).not.toHaveBeenCalled();
   });
 
