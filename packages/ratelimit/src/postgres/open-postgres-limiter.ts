@@ -46,7 +46,11 @@ export interface PostgresLimiterOptions extends BucketOptions, SharedPorts {
   readonly blockMs?: number;
   /** Limiters share their counts if they have the same name and policy. @default 'default' */
   readonly name?: string;
-  /** How long a decision waits for a connection, and then for its statement. @default 1_000 */
+  /**
+   * How long a decision waits for a connection, and then for its statement. It waits longer for a
+   * connection while the pool's other limiters are being answered quickly.
+   * @default 1_000
+   */
   readonly timeoutMs?: number;
   /** Interval between probes of an unavailable server. @default 1_000 */
   readonly retryMs?: number;
