@@ -16,6 +16,7 @@ import {
   set,
   text,
   tree,
+  type ValueOf,
 } from '../../src/document.ts';
 
 /** Two replicas with the same content. `merged` syncs them, and returns their value. */
@@ -108,6 +109,14 @@ describe('an item', () => {
     expect(brief(ann.value.rows)).toEqual(['1:n1', '0:n0']);
   });
 
+  it('with a repeated id is recognized by its content', () => {
+    const todo = ['a', 'b'].map((title) => ({ id: 'new', title }));
+    const { ann, ben, merged } = pair(lists, { todo });
+    ben.change(({ todo }) => todo.at(1).notes.insert(0, 'typed'));
+    ann.assign(({ todo }) => ({ todo: structuredClone(todo).slice(1) }));
+    expect(brief(merged().todo)).toEqual(['new:typed']);
+  });
+
   it('without an id is recognized by its content', () => {
     const { ann, ben, merged } = pair(lists, { todo: [{ title: 'a' }, { title: 'b' }] });
     ben.change(({ todo }) => todo.at(0).notes.insert(0, 'typed'));
@@ -181,6 +190,91 @@ describe('an item that changes lists is moved', () => {
   });
 });
 
+describe('the last card of a group moves to a new group', () => {
+  const schema = { groups: map(list(card)), lanes: map({ cards: list(card) }) };
+  const start = { groups: { old: [{ id: 'x' }] }, lanes: { old: { cards: [{ id: 'y' }] } } };
+  const regroup: Reducer<typeof schema> = ({ groups, lanes }) => ({
+    groups: { new: [{ ...groups.old![0], title: 'moved' }] },
+    lanes: { new: { cards: [{ ...lanes.old!.cards[0], title: 'moved' }] } },
+  });
+  const cardsIn = ({ groups, lanes }: ValueOf<typeof schema>) =>
+    brief([...groups.new!, ...lanes.new!.cards]);
+
+  it('with its concurrent edits', () => {
+    const { ann, ben, merged } = pair(schema, start);
+    ann.assign(regroup);
+    ben.change(({ groups, lanes }) => {
+      groups.get('old')?.set(0, { notes: 'typed' });
+      lanes.get('old')?.cards.set(0, { notes: 'typed' });
+    });
+    expect(cardsIn(merged())).toEqual(['x:typed', 'y:typed']);
+  });
+
+  it('once, if two replicas move it', () => {
+    const { ann, ben, merged } = pair(schema, start);
+    for (const each of [ann, ben]) each.assign(regroup);
+    expect(cardsIn(merged())).toEqual(['x:', 'y:']);
+  });
+});
+
+describe('a map entry that moves takes its strings and items along', () => {
+  const lane = { id: '', labels: list(''), cards: list(card) };
+  const schema = { open: map(lane), done: map(lane) };
+
+  it.each<[string, Reducer<typeof schema>]>([
+    ['under its key', ({ open }) => ({ open: {}, done: structuredClone(open) })],
+    ['under a new key', ({ open }) => ({ open: {}, done: { b: structuredClone(open.a!) } })],
+  ])('%s', (_, reduce) => {
+    const start = { open: { a: { id: 'lane', labels: ['red'], cards: [{ id: 'x' }] } } };
+    const { ann, ben, merged } = pair(schema, start);
+    const { a } = ann.value.open;
+    for (const each of [ann, ben]) each.assign(reduce);
+    expect(Object.values(merged().done)).toEqual([a]);
+  });
+});
+
+describe('a queue of strings that advances', () => {
+  const ids = list('');
+  const schema = { waiting: ids, serving: ids, done: ids };
+  const start = { waiting: ['b', 'c'], serving: ['a'] };
+  const advanced = { waiting: ['c'], serving: ['b'], done: ['a'] };
+
+  it.each([
+    ['advances it too', advanced, advanced],
+    ['finishes the first', { serving: [], done: ['a'] }, advanced],
+    ['removes the first', { serving: [] }, { ...advanced, done: [] }],
+    ['removes the next', { waiting: ['c'] }, { ...advanced, serving: [] }],
+  ])('keeps each id once while another replica %s', (_, concurrent, expected) => {
+    const { ann, ben, merged } = pair(schema, start);
+    ann.assign(() => advanced);
+    ben.assign(() => concurrent);
+    expect(merged()).toEqual(expected);
+  });
+
+  it('also in a rotation, in which every list keeps its length', () => {
+    const { ann, ben, merged } = pair(schema, start);
+    ann.assign(() => ({ waiting: ['c', 'a'], serving: ['b'] }));
+    ben.assign(() => ({ serving: [] }));
+    expect(merged()).toEqual({ waiting: ['c'], serving: ['b'], done: [] });
+  });
+});
+
+const numbers = list(0);
+
+it.each([
+  ['numbers', () => numbers, 1, 2],
+  ['strings in unrelated lists', () => list(''), 'a', 'b'],
+])(
+  'a queue of %s keeps the next while another replica removes the first',
+  (_, ids, first, next) => {
+    const schema: DocumentSchema = { waiting: ids(), serving: ids() };
+    const { ann, ben, merged } = pair(schema, { waiting: [next], serving: [first] } as never);
+    ann.assign(() => ({ waiting: [], serving: [next] }) as never);
+    ben.assign(() => ({ serving: [] }) as never);
+    expect(merged().serving).toEqual([next]);
+  },
+);
+
 describe('an equal value is not taken for a moved item', () => {
   const post = { id: '', tags: list(''), lines: list({ id: 0, says: '' }) };
   const newPost = (id: string) => ({ id, tags: ['news'], lines: [{ id: 1, says: id }] });
@@ -223,6 +317,17 @@ describe('an equal value is not taken for a moved item', () => {
     ann.assign(() => days('free', 'Kim', 'free'));
     ben.assign(() => days('free', 'free', 'Kim'));
     expect(merged()).toEqual(days('free', 'Kim', 'Kim'));
+  });
+
+  it('if it overwrites a cell of a grid that also gains a row', () => {
+    const schema = { rows: list({ id: 0, cells: list('') }) };
+    const grid = (...names: string[]) => ({
+      rows: names.map((name, id) => ({ id, cells: [name] })),
+    });
+    const { ann, ben, merged } = pair(schema, grid('free'));
+    ann.assign(() => grid('Kim', 'free'));
+    ben.assign(() => grid('Kim'));
+    expect(merged()).toEqual(grid('Kim', 'free'));
   });
 
   it('if it has no id yet, and resembles a removed item that has one', () => {
@@ -271,14 +376,15 @@ it('a counter receives the difference, also in a map entry that two replicas cre
 });
 
 describe('counters do not double when two replicas both', () => {
-  const counts = { title: '', votes: counter(), reactions: map(counter()) };
+  const counts = { id: '', title: '', votes: counter(), reactions: map(counter()) };
   const schema = { done: map(counts), open: map(counts), inbox: list(counts) };
-  const milk = { title: 'Milk', votes: 5, reactions: { like: 2 } };
+  const milk = { id: 'm', title: 'Milk', votes: 5, reactions: { like: 2 } };
 
   it.each<[string, Reducer<typeof schema>]>([
     ['move an entry to another map', ({ open }) => ({ open: {}, done: { a: open.a! } })],
     ['move a copy of it', ({ open }) => ({ open: {}, done: structuredClone(open) })],
     ['rename its key', ({ open }) => ({ open: { b: open.a! } })],
+    ['rename the key of a copy with its id', ({ open }) => ({ open: { b: { ...open.a } } })],
     ['make an entry of a list item', ({ inbox }) => ({ open: {}, done: { b: inbox[0]! } })],
   ])('%s', (_, reduce) => {
     const { ann, ben, merged } = pair(schema, { open: { a: milk }, inbox: [milk] });
@@ -292,6 +398,14 @@ it('counts add up in a new map entry that displaces another', () => {
   const { ann, ben, merged } = pair(schema, { days: { mon: { visits: 1 } } });
   for (const each of [ann, ben]) each.assign(() => ({ days: { tue: { visits: 1 } } }));
   expect(merged().days).toEqual({ tue: { visits: 2 } });
+});
+
+it('counts add up in a new map entry whose key leaves a map of another schema', () => {
+  const schema = { wishes: map({ note: '' }), cart: map({ quantity: counter() }) };
+  const { ann, ben, merged } = pair(schema, { wishes: { apple: {} } });
+  for (const each of [ann, ben])
+    each.assign(() => ({ wishes: {}, cart: { apple: { quantity: 1 } } }));
+  expect(merged().cart).toEqual({ apple: { quantity: 2 } });
 });
 
 describe('assign is one transaction', () => {

@@ -3,7 +3,7 @@
  * item instead would lose concurrent edits, and duplicate the list when two replicas assign.
  */
 import type { State } from '../state/state.ts';
-import { idOf, isRenamed, isWhole, matchCopies } from './match-copies.ts';
+import { isWhole, matchCopies } from './match-copies.ts';
 
 /** The edits of a list that an assignment needs. `Id` identifies an item while others move. */
 export interface AssignableList<Id> {
@@ -17,11 +17,6 @@ export interface AssignableList<Id> {
   indexOf(item: Id): number;
   itemAt(index: number): Id | undefined;
   edit(item: Id, value: unknown): void;
-  /**
-   * Edits an item, and resets the fields that `value` omits. Returns false if the item may still
-   * differ from a new one with that value, as when a `max()` ignores the reset.
-   */
-  overwrite?(item: Id, value: unknown): boolean;
   // These two take many items, because `content()` parses its field after each call.
   remove(items: readonly Id[]): void;
   insert(index: number, values: readonly unknown[]): void;
@@ -55,19 +50,10 @@ export function assignItems<Id>(
     (index) => !wanted[index] && typeof values[index] === 'object',
   );
   const originals = [...items.keys()].filter((index) => !kept.has(items[index]));
-  const fits = (copy: number, original: number, uniqueField: string | undefined): boolean => {
-    const [value, old] = [values[copy], shown[original]];
-    if (!isWhole(value, old)) return uniqueField === 'id';
-    // An item that keeps its index or its `key` may get a new id together with other changes.
-    if (copy === original || uniqueField === 'key') return true;
-    const [id, oldId] = [idOf(value), idOf(old)];
-    return id === undefined || oldId === undefined || id === oldId || isRenamed(value, old);
-  };
-  for (const [copy, original] of matchCopies(values, copies, shown, originals, fits)) {
+  for (const [copy, original] of matchCopies(values, copies, shown, originals)) {
     const each = items[original] as Id;
-    if (isWhole(values[copy], shown[original])) list.edit(each, values[copy]);
-    else if (!list.overwrite?.(each, values[copy])) continue;
     kept.add((wanted[copy] = each));
+    list.edit(each, values[copy]);
   }
 
   const removed: Id[] = [];

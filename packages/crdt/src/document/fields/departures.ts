@@ -4,14 +4,10 @@
  *
  * A list claims an item by one of its *names*: the object that was read from it, its id, or the
  * string that it is. Only lists with the same item schema share names.
- *
- * A new item often repeats the ids and strings inside the one that it displaces, as the posts of a
- * capped feed repeat their tags. So a list in a new item claims from inside a departed item only by
- * the object. Otherwise two replicas would move one tag into two new posts, and one would lack it.
  */
 import type { Item } from '../state/contents.ts';
 import type { State } from '../state/state.ts';
-import { idOf } from './match-copies.ts';
+import { idOf } from './list-diff.ts';
 import type { EditableList } from './reconciler.ts';
 
 interface Departure {
@@ -79,7 +75,7 @@ export class Departures {
     if (!item) return undefined;
 
     const isSameObject = this.#state.shownAs(value as object) === item;
-    if (list.isInNewItem && !this.#departed.has(item) && !isSameObject) return undefined;
+    if (!this.#departed.has(item) && !isSameObject && list.isNewContent?.(value)) return undefined;
     this.keep(item);
     return item;
   }

@@ -7,9 +7,10 @@
  * Cost: one comparison for each identical item at both ends, and O(n log n) for the n between them.
  */
 import { countWhile } from '@ds/internal';
+import { isCopyOf, type Plain } from '../../encoding/plain.ts';
 import type { Item } from '../state/contents.ts';
 import type { State } from '../state/state.ts';
-import { idOf, isRenamed, matchCopies, mayBeCopy } from './match-copies.ts';
+import { isWhole, matchCopies } from './match-copies.ts';
 import type { EditableList } from './reconciler.ts';
 
 export class ListDiff {
@@ -62,44 +63,42 @@ export class ListDiff {
     return this.#matches.get(index);
   }
 
-  /** Matches objects read from an item, equal primitives, equal ids, and then overwritten cells. */
+  /** Matches the objects that were read from an item, equal primitives, and then equal ids. */
   matchByIdentity(state: State): void {
     const { before, after } = this;
-    const matchInPlace = (fits: (index: number) => boolean): void => {
-      if (before.length !== after.length) return;
-      for (const index of this.changed) if (fits(index)) this.#match(index, index);
-    };
-
     // Among equal primitives, prefer the one at the same index.
-    matchInPlace((index) => before[index] === after[index]);
+    if (before.length === after.length) {
+      for (const index of this.changed) {
+        if (before[index] === after[index]) this.#match(index, index);
+      }
+    }
     this.#matchByKey((value) => state.shownAs(value as object) ?? value, { mustBeUnique: false });
     this.#matchByKey(idOf, { mustBeUnique: true });
-    // An overwritten cell must stay in its row, even if another row gains the string that it held.
-    matchInPlace((index) => typeof after[index] !== 'object');
   }
 
   /** Matches some arrivals to the departures that they are edited copies of. */
   matchByContent(arrivals: readonly number[], departures: readonly number[]): void {
     const { before, after, list } = this;
+    // Another id is another item, so content decides only if the id is missing or repeated.
+    const ids = new Set(arrivals.map((index) => idOf(after[index]))).add(undefined);
+    const isUnidentified = (oldIndex: number): boolean => ids.has(idOf(before[oldIndex]));
+
     const candidates = new Set(departures);
     const fitsInPlace = (index: number): boolean => {
       if (!candidates.has(index)) return false;
       const [value, old] = [after[index], before[index]];
       if (isRenamed(value, old)) return true;
-      return before.length === after.length && mayBeCopy(value, old, list.hasFields);
+      if (before.length !== after.length || !isUnidentified(index)) return false;
+      return !list.hasFields || isWhole(value, old);
     };
 
     // `matchCopies` serializes the whole list, so it gets only the arrivals that leave a choice.
-    // That takes a departure with the same id, or with none.
-    const ids = new Set(departures.map((index) => idOf(before[index])));
     const isSingleEdit = arrivals.length === 1 && departures.length === 1;
-    const copies = arrivals.filter((index) => {
-      if (typeof after[index] !== 'object' || (isSingleEdit && fitsInPlace(index))) return false;
-      return ids.has(idOf(after[index])) || ids.has(undefined);
-    });
-    const fits = (index: number, oldIndex: number): boolean =>
-      mayBeCopy(after[index], before[oldIndex]);
-    for (const [index, oldIndex] of matchCopies(after, copies, before, departures, fits)) {
+    const copies = arrivals.filter(
+      (index) => typeof after[index] === 'object' && !(isSingleEdit && fitsInPlace(index)),
+    );
+    const originals = departures.filter(isUnidentified);
+    for (const [index, oldIndex] of matchCopies(after, copies, before, originals)) {
       this.#match(index, oldIndex);
     }
 
@@ -148,6 +147,18 @@ export class ListDiff {
       this.#matches.set(index, oldIndex);
     }
   }
+}
+
+/** Returns the `id` field of a value, if that is a number or a string other than ''. */
+export function idOf(value: unknown): string | number | undefined {
+  const id = (value as { id?: unknown } | undefined)?.id;
+  return typeof id === 'number' || (typeof id === 'string' && id !== '') ? id : undefined;
+}
+
+/** Whether `given` equals `shown` except for its id, as when a temporary id is replaced. */
+function isRenamed(given: unknown, shown: unknown): boolean {
+  const id = idOf(given);
+  return id !== undefined && isCopyOf({ ...(shown as object), id } as Plain, given);
 }
 
 /** Counts the identical elements at the start of two arrays, and those at the end of the rest. */

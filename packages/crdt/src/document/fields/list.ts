@@ -1,11 +1,11 @@
 /** The list field, whose items can be moved concurrently with edits and other moves. */
 import { anyArray, argument } from '@ds/internal';
-import { isCopyOf, type Plain } from '../../encoding/plain.ts';
 import type { Transaction } from '../changes/transaction.ts';
-import { ABSENT, type Container, type Item, type Placement } from '../state/contents.ts';
+import type { Container, Item, Placement } from '../state/contents.ts';
 import type { State } from '../state/state.ts';
 import { assignItems } from './assign-items.ts';
 import { reuseIfEqual, withMiddle } from './frozen-arrays.ts';
+import { isNewContent } from './new-items.ts';
 import type { EditableList, Reconciler } from './reconciler.ts';
 import {
   assignPart,
@@ -146,21 +146,11 @@ export class ListField implements Field {
       indexOf: (each) => indexInList(state, each),
       itemAt: (index) => state.itemAt(list, index),
       edit: (each, given) => assignPart(transaction, each, this.items(), given),
-      overwrite: (each, given) => this.#overwrite(transaction, each, given as object),
       remove(removed) {
         for (const each of removed) transaction.remove(each);
       },
       insert: (index, given) => this.insert(transaction, item, index, given),
     });
-  }
-
-  #overwrite(transaction: Transaction, item: Item, value: object): boolean {
-    const { state } = transaction;
-    const field = this.items();
-    const initial = field instanceof Fields ? field.read(state, ABSENT, undefined) : {};
-    const whole = { ...(initial as object), ...value };
-    assignPart(transaction, item, field, whole);
-    return isCopyOf(readItem(state, item, field) as Plain, whole);
   }
 
   reconcile(reconciler: Reconciler, item: Item, value: unknown): void {
@@ -183,7 +173,8 @@ export class ListField implements Field {
     return {
       itemSchema: this.#itemSchema,
       // Every older item has been read, as part of the state that the reducer was given.
-      isInNewItem: owner.type === undefined,
+      isNew: !owner.type,
+      isNewContent: (value) => isNewContent(reconciler, owner, value),
       hasFields: items instanceof Fields,
       read: () => this.read(state, owner, undefined) as readonly unknown[],
       itemsAt(start, count) {

@@ -8,6 +8,7 @@ import type { Container, Item, Member } from '../state/contents.ts';
 import type { State } from '../state/state.ts';
 import { reuseIfEqual } from './frozen-arrays.ts';
 import { readItem } from './list.ts';
+import { namesOfEntry } from './new-items.ts';
 import type { EditableList, Reconciler } from './reconciler.ts';
 import {
   assignPart,
@@ -55,7 +56,7 @@ export function map<S extends Schema>(
   return {
     bind(name, depth) {
       entry ??= bind(entries, '', depth + 1);
-      return new MapField(`m${name}`, entry);
+      return new MapField(`m${name}`, entry, entries);
     },
   };
 }
@@ -88,10 +89,13 @@ function keysOf(container: Container | undefined): Key[] {
 export class MapField implements Field {
   readonly key: string;
   readonly entries: Field;
+  /** `Document.assign` recognizes an entry in the maps for which this is the same. */
+  readonly #entrySchema: Schema;
 
-  constructor(key: string, entries: Field) {
+  constructor(key: string, entries: Field, entrySchema: Schema) {
     this.key = key;
     this.entries = entries;
+    this.#entrySchema = entrySchema;
   }
 
   read(state: State, item: Item, before: unknown): unknown {
@@ -146,7 +150,9 @@ export class MapField implements Field {
     for (const { key, item: entry } of membersOf(state.container(item, this.key))) {
       if (Object.hasOwn(given, key as string) && given[key as string] !== undefined) continue;
       reconciler.transaction.leave(item, this.key, key);
-      reconciler.removedKeys.add(key);
+      for (const name of namesOfEntry(entry as Item, before[key as string])) {
+        this.#removedNames(reconciler).add(name);
+      }
       reconciler.departures.addEntry(entry as Item, () => this.#listsIn(reconciler, entry as Item));
     }
     for (const key of Object.keys(given)) {
@@ -167,11 +173,17 @@ export class MapField implements Field {
     const isPlain = entries.holds !== undefined && entries.reconcile === undefined;
     if (entry === undefined) {
       entry = transaction.enter(item, this.key, argument('a key', key, keyKind));
-      reconciler.newEntries.set(entry, value);
+      reconciler.newItems.set(entry, { value, removed: this.#removedNames(reconciler) });
     } else if (isPlain && !entries.holds?.(transaction.state, entry, value)) {
       entry = transaction.enter(item, this.key, key);
     }
     reconciler.reconcile(entries, entry, value);
+  }
+
+  #removedNames({ removedNames }: Reconciler): Set<unknown> {
+    const names = removedNames.get(this.#entrySchema) ?? new Set();
+    removedNames.set(this.#entrySchema, names);
+    return names;
   }
 
   lists(reconciler: Reconciler, item: Item): readonly EditableList[] {

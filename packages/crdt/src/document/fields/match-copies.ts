@@ -8,11 +8,10 @@
  * 4. one descriptive field whose value only one item has.
  *
  * Numbers are usually ranks, which change with the order. They replace steps 3 and 4 only if the
- * descriptive fields of all items are equal. The caller may veto each match, as for different ids.
+ * descriptive fields of all items are equal.
  *
  * Cost: O(size of the list).
  */
-import { isCopyOf, type Plain } from '../../encoding/plain.ts';
 import { isRecord } from './schema.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -20,15 +19,12 @@ type Fields = Readonly<Record<string, unknown>>;
 /**
  * Matches the indexes `copies` of `given` to the indexes `originals` of `shown`. Returns the
  * original of each recognized copy.
- * @param fits whether the copy at one index may be matched to the original at another. In steps 1
- *   and 4, `uniqueField` names the field by which the copy was recognized.
  */
 export function matchCopies(
   given: readonly unknown[],
   copies: readonly number[],
   shown: readonly unknown[],
   originals: readonly number[],
-  fits: (copy: number, original: number, uniqueField: string | undefined) => boolean,
 ): Map<number, number> {
   const matches = new Map<number, number>();
   if (copies.length === 0 || originals.length === 0) return matches;
@@ -36,7 +32,6 @@ export function matchCopies(
   // One step: pairs unmatched copies with free originals that are equal in the fields `names`, or
   // as a whole if that is undefined. `mustBeUnique` skips empty values, and those of several items.
   const match = (names: readonly string[] | undefined, mustBeUnique: boolean): void => {
-    const uniqueField = mustBeUnique ? names?.[0] : undefined;
     const keys = shown.map((value) => keyOf(value, names));
     // The indexes of `shown` by key, descending, so that `at(-1)` is the earliest item.
     const groups = new Map<string, number[]>();
@@ -53,7 +48,7 @@ export function matchCopies(
         // Drops the items that are not free. With `mustBeUnique` they stay, to count as duplicates.
         while (!mustBeUnique && group.length > 0 && !free.has(group.at(-1) as number)) group.pop();
         const original = isInPlace ? copy : (group.at(-1) ?? -1);
-        const isMatch = keys[original] === key && fits(copy, original, uniqueField);
+        const isMatch = keys[original] === key && isWhole(given[copy], shown[original]);
         if (isMatch && free.delete(original)) matches.set(copy, original);
       }
     }
@@ -79,29 +74,6 @@ const EMPTY = ['[""]', '[[]]', '[{}]', '[null]'];
 function keyOf(value: unknown, names?: readonly string[]): string {
   const parts = names?.map((name) => (value as Fields | undefined)?.[name]) ?? [value];
   return JSON.stringify(parts);
-}
-
-/** Returns the `id` field of a value, if that is a number or a string other than ''. */
-export function idOf(value: unknown): string | number | undefined {
-  const id = (value as Fields | undefined)?.id;
-  return typeof id === 'number' || (typeof id === 'string' && id !== '') ? id : undefined;
-}
-
-/**
- * Whether `given` may be an edited copy of `shown`. If `shown` has an id, that alone decides.
- * @param needsAllFields whether a copy of an item without an id must have every field
- */
-export function mayBeCopy(given: unknown, shown: unknown, needsAllFields = true): boolean {
-  const shownId = idOf(shown);
-  if (shownId !== undefined) return idOf(given) === shownId;
-  return !needsAllFields || isWhole(given, shown);
-}
-
-/** Whether `given` equals `shown` except for its id, as when a temporary id is replaced. */
-export function isRenamed(given: unknown, shown: unknown): boolean {
-  const id = idOf(given);
-  if (id === undefined || !isRecord(shown)) return false;
-  return isCopyOf({ ...(shown as Fields), id } as Plain, given);
 }
 
 /** Whether `given` has every field of `shown`. An omitted field would keep its old value. */

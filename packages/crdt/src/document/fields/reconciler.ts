@@ -6,7 +6,7 @@
  * from any list to any other, so lists take more steps:
  *
  * 1. Match each changed list's values to its items by identity (list-diff.ts), and edit those items.
- * 2. Match the remaining values by content, except for those that move between lists.
+ * 2. Match the remaining values by content or by index, except for those that may move between lists.
  * 3. Put each list in order. A value without a match claims an item that has left another list
  *    (departures.ts), or else becomes a new item.
  * 4. Remove the items that have left a list, and that no other list has claimed.
@@ -20,6 +20,7 @@ import type { Transaction } from '../changes/transaction.ts';
 import type { Item } from '../state/contents.ts';
 import { Departures } from './departures.ts';
 import { ListDiff } from './list-diff.ts';
+import type { NewItem } from './new-items.ts';
 import { assignPart, type Field } from './schema.ts';
 
 /** One list of a document, as the reconciler reads and edits it. */
@@ -27,7 +28,9 @@ export interface EditableList {
   /** Items move only between lists for which this is the same. */
   readonly itemSchema: unknown;
   /** Whether this change has created the list item or map entry that owns the list. */
-  readonly isInNewItem?: boolean;
+  readonly isNew?: boolean;
+  /** Whether a value must not be taken out of a removed item by its string or id (new-items.ts). */
+  isNewContent?(value: unknown): boolean;
   /** Whether an item is a group of fields, in which an omitted field keeps its value. */
   readonly hasFields: boolean;
   /** Returns the current values of the items. */
@@ -47,9 +50,12 @@ export interface EditableList {
 export class Reconciler {
   readonly transaction: Transaction;
   readonly departures: Departures;
-  /** The map entries that this change has created, with their values, and the keys it has removed. */
-  readonly newEntries: Map<Item, unknown> = new Map();
-  readonly removedKeys: Set<unknown> = new Set();
+  /** The list items and map entries that this change has created. */
+  readonly newItems: Map<Item, NewItem> = new Map();
+  /** By entry schema: the names of the map entries that this change has removed (new-items.ts). */
+  readonly removedNames: Map<unknown, Set<unknown>> = new Map();
+  /** The item schemas of the existing lists that grow, shrink or shift, and their departing values. */
+  readonly #shifted: Set<unknown> = new Set();
   /** The changed lists, each after the list that contains its owner. */
   readonly #diffs: ListDiff[] = [];
   /** How many of `#diffs` have been through step 2. */
@@ -87,9 +93,15 @@ export class Reconciler {
     this.#diffs.push(diff);
 
     diff.matchByIdentity(this.transaction.state);
-    for (const index of diff.arrivals) this.departures.want(list, values[index]);
-    for (const index of diff.departures) {
+    const { arrivals, departures } = diff;
+    // A list that grows, shrinks or shifts has its arrivals at other indexes than its departures.
+    const isShifted = !list.isNew && arrivals.join() !== departures.join();
+    if (isShifted) this.#shifted.add(list.itemSchema);
+
+    for (const index of arrivals) this.departures.want(list, values[index]);
+    for (const index of departures) {
       this.departures.addItem(list, diff.itemAt(index), before[index]);
+      if (isShifted) this.#shifted.add(before[index]);
     }
     this.#editMatches(diff, diff.changed);
   }
@@ -99,37 +111,33 @@ export class Reconciler {
     this.#deferred.push(edit);
   }
 
-  /**
-   * Whether a new map entry, or a new entry around it, holds data from elsewhere in the document: an
-   * object that was read from it, or whose key has left another map. Call it in a deferred edit.
-   */
-  isCarriedOver(entry: Item | undefined): boolean {
-    if (!entry || !this.newEntries.has(entry)) return false;
-    const value = this.newEntries.get(entry);
-    return (
-      (typeof value === 'object' && this.removedKeys.has(entry.key)) ||
-      this.transaction.state.wasShown(value as object) ||
-      this.isCarriedOver(entry.container?.item)
-    );
-  }
-
   /** Runs step 2 for the lists that have not had it. */
   #matchAllByContent(): void {
     const { state } = this.transaction;
     while (this.#matchedDiffs < this.#diffs.length) {
       const diff = this.#diffs[this.#matchedDiffs++] as ListDiff;
       const { list, before, after } = diff;
-      const isMoving = (value: unknown): boolean => this.departures.isMoving(list, value);
 
       // An object that was read from an item stands for that item, and is no copy of another.
       const arrivals = diff.arrivals.filter(
-        (index) => !state.shownAs(after[index] as object) && !isMoving(after[index]),
+        (index) => !state.shownAs(after[index] as object) && !this.#mayMove(list, after[index]),
       );
       if (arrivals.length === 0) continue;
-      const departures = diff.departures.filter((index) => !isMoving(before[index]));
+      const departures = diff.departures.filter((index) => !this.#mayMove(list, before[index]));
       diff.matchByContent(arrivals, departures);
       this.#editMatches(diff, arrivals);
     }
+  }
+
+  /**
+   * Whether an arrival or a departure must be left to step 3. Lists of primitives in which nothing
+   * shifts are a grid, which keeps its shape only if each cell is overwritten in place. In any other
+   * lists, such as a queue's, overwriting is unsafe: a concurrent removal of the old value would
+   * remove the new one.
+   */
+  #mayMove(list: EditableList, value: unknown): boolean {
+    if (typeof value === 'object') return this.departures.isMoving(list, value);
+    return this.#shifted.has(list.itemSchema) || this.#shifted.has(value);
   }
 
   /** Edits the items of those values at `indexes` that have a match. */
@@ -155,8 +163,10 @@ export class Reconciler {
     const insertNewValues = (): void => {
       if (newValues.length === 0) return;
       const items = list.insertAfter(previous, newValues.length);
-      for (const [nth, value] of newValues.splice(0).entries())
+      for (const [nth, value] of newValues.splice(0).entries()) {
+        this.newItems.set(items[nth] as Item, { value });
         list.edit(items[nth] as Item, value);
+      }
       previous = items.at(-1);
     };
 

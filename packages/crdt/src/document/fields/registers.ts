@@ -8,6 +8,7 @@ import { all, type Item, latest, type Write } from '../state/contents.ts';
 import { fold } from '../state/fold.ts';
 import type { State } from '../state/state.ts';
 import { reuseIfEqual } from './frozen-arrays.ts';
+import { isCarriedOver } from './new-items.ts';
 import type { Field, Type } from './schema.ts';
 import { strict } from './strict-draft.ts';
 
@@ -97,7 +98,7 @@ export function counter(initial = 0): Type<number, CounterDraft, number> {
           // who each put an apple into a cart have added two, but two who each file the same card
           // under `done` have not doubled its votes.
           reconciler.defer(() => {
-            const write = reconciler.isCarriedOver(item) ? assign : addDifference;
+            const write = isCarriedOver(reconciler, item) ? assign : addDifference;
             write(transaction, item, value);
           });
         },
