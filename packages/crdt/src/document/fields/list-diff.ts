@@ -86,7 +86,8 @@ export class ListDiff {
     const candidates = new Set(departures);
     const fitsInPlace = (index: number): boolean => {
       if (!candidates.has(index)) return false;
-      const [value, old] = [after[index], before[index]];
+      const value = after[index];
+      const old = before[index];
       if (isRenamed(value, old)) return true;
       if (before.length !== after.length || !isUnidentified(index)) return false;
       return !list.hasFields || isWhole(value, old);
