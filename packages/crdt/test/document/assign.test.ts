@@ -375,6 +375,25 @@ it('a counter receives the difference, also in a map entry that two replicas cre
   expect(merged()).toEqual({ total: 7, cart: { apple: 2 } });
 });
 
+it.each([
+  ['a changed vote', [3, 2], [2, 3], [3, 3]],
+  ["a count that reaches its neighbour's", [3, 4, 9], [4, 5, 9], [5, 5, 9]],
+  ['a vote and a new option', [3, 2], [4, 2, 0], [5, 2, 0]],
+  ['a removed option', [3, 5, 9], [3, 9], [4, 9]],
+])('the counters of a list keep a concurrent addition through %s', (_, votes, next, expected) => {
+  const { ann, ben, merged } = pair({ votes: list(counter()) }, { votes });
+  ann.assign(() => ({ votes: next }));
+  ben.change((draft) => draft.votes.at(0).add(1));
+  expect(merged().votes).toEqual(expected);
+});
+
+it('the maximums of a list keep their places', () => {
+  const { ann, ben, merged } = pair({ best: list(max()) }, { best: [3, 4] });
+  ann.assign(() => ({ best: [4, 5] }));
+  ben.assign(() => ({ best: [7, 4] }));
+  expect(merged().best).toEqual([7, 5]);
+});
+
 describe('counters do not double when two replicas both', () => {
   const counts = { id: '', title: '', votes: counter(), reactions: map(counter()) };
   const schema = { done: map(counts), open: map(counts), inbox: list(counts) };

@@ -66,6 +66,11 @@ export class ListDiff {
   /** Matches the objects that were read from an item, equal primitives, and then equal ids. */
   matchByIdentity(state: State): void {
     const { before, after } = this;
+    if (this.list.hasAmounts) {
+      for (const index of this.changed) this.#match(index, index);
+      return;
+    }
+
     // Among equal primitives, prefer the one at the same index.
     if (before.length === after.length) {
       for (const index of this.changed) {

@@ -33,6 +33,8 @@ export interface EditableList {
   isNewContent?(value: unknown): boolean;
   /** Whether an item is a group of fields, in which an omitted field keeps its value. */
   readonly hasFields: boolean;
+  /** Whether the items are amounts, such as counters. Only their indexes identify those. */
+  readonly hasAmounts?: boolean | undefined;
   /** Returns the current values of the items. */
   read(): readonly unknown[];
   itemsAt(start: number, count: number): readonly Item[];

@@ -50,6 +50,7 @@ export function max(initial = 0): Type<number, number, number> {
         Math.max(initial, fold(all(state.writes(item, key)), 'max', higher, -Infinity));
       return {
         read,
+        isAmount: true,
         draft: ({ state }, item) => read(state, item),
         assign(transaction, item, value) {
           const given = argument(name || 'an item', value, finite);
@@ -87,6 +88,7 @@ export function counter(initial = 0): Type<number, CounterDraft, number> {
       return {
         read,
         assign,
+        isAmount: true,
         holds: (state, item, value) => isSettled(state, item, key) && read(state, item) === value,
         reconcile(reconciler, item, value) {
           const { transaction } = reconciler;
