@@ -2,7 +2,7 @@
  * Wraps a result that `retryOnResult` counts as a failure, such as a 503 response. The wrapper is
  * thrown, because the retry loop and the breaker react only to exceptions.
  */
-import { systemClock } from '@ds/clock';
+import { systemClock, yieldingClock } from '@ds/clock';
 import { classifyError } from './classify-error.ts';
 
 /** Registered, because `require` and `import` load separate copies of this package. */
@@ -81,7 +81,8 @@ export function discardResult(failed: FailedResult): void {
   // cancellation inside `fetch` reject. So this waits for the event loop's next turn, whatever the
   // call's clock is. A body that has already failed holds no connection.
   const { cloneReader } = failed;
-  if (cloneReader) systemClock.setTimer(0, () => void cloneReader.cancel().catch(() => {}));
+  const cancelClone = (): void => void cloneReader?.cancel().catch(() => {});
+  if (cloneReader) yieldingClock(systemClock).setTimer(0, cancelClone);
   const body = unreadBodyOf(failed);
   if (body === undefined) return;
   failed.isCancelled = true;

@@ -128,3 +128,18 @@ it('lets the caller cancel an endless body', async () => {
   await result.body!.cancel();
   expect(cancel).toHaveBeenCalledOnce();
 });
+
+it('lets the caller cancel an unfinished body while fake timers stand still', async () => {
+  const clock = new ManualClock();
+  const cancel = vi.fn();
+  const call = resilient({ ...options, clock });
+  const result = call(() => new Response(new ReadableStream({ cancel }), { status: 503 }));
+  await clock.run(1);
+  call.breaker!.open();
+
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  clock.advance(20);
+  await (await result).body!.cancel();
+  expect(cancel).toHaveBeenCalledOnce();
+});
