@@ -124,7 +124,7 @@ export class WaitingSagas<Tx> {
 
 function stateOf(ticket: Ticket, core: RunCore): TicketState {
   if (core.run !== ticket.run || core.ending !== undefined) return 'ended';
-  // A later round of another version may wait in another queue, where its turn has not come.
-  const isSameTicket = core.definition.version === ticket.version;
+  // A later round may wait in another queue, where its turn has not come.
+  const isSameTicket = core.definition.version === ticket.version && core.place?.key === ticket.key;
   return isSameTicket && isWaitingForPlace(core) ? 'waiting' : 'begun';
 }

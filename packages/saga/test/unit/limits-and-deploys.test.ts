@@ -192,6 +192,18 @@ describe.each(KINDS)('on a journal that is %s,', (kind) => {
     }
   });
 
+  it('without a deploy, a saga keeps its place through a round that lacks the key', async () => {
+    const { open, until } = await deployment(kind);
+    const job = saga('job', PER_TENANT, async (ctx, _: Partial<Job>) => {
+      const next = await ctx.receive('next');
+      return next === 'end' ? 'ended' : ctx.continueAsNew(next as Partial<Job>);
+    });
+    const worker = await open([job]);
+    for (const tenant of 'ab') await until(worker.start(job, tenant, { tenant }));
+    for (const next of [{}, { tenant: 'b' }, 'end']) await until(worker.signal('a', 'next', next));
+    expect(await until(worker.result('a'))).toBe('ended');
+  });
+
   it('a round without a key for its first limit parks, refuses a skip, and continues under a version that fits', async () => {
     const { open, until, clock } = await deployment(kind);
     const { rounds, version } = syncs();
