@@ -243,6 +243,8 @@ export class Site {
     const members = this.running.filter((each) => this.idOf(each) === group);
     const index = Math.max(...members.map((each) => this.status(each).commitIndex));
     this.ledger.acknowledge(id, group, index);
+    // The host may be closing, in which case its disk is not observed again.
+    this.#observeDisks();
     this.#options.onAcknowledged?.(host.id);
   }
 
