@@ -156,6 +156,14 @@ describe('an item that changes lists is moved', () => {
     expect(brief(merged().done)).toEqual(['x:typed']);
   });
 
+  it('into a new node that takes its place, also without ids', () => {
+    const schema = { notes: tree({ name: '', body: text() }) };
+    const { ann, ben, merged } = pair(schema, { notes: [{ name: 'note' }] });
+    ben.change(({ notes }) => notes.at(0).body.insert(0, 'typed'));
+    ann.assign(({ notes }) => ({ notes: [{ name: 'folder', body: '', children: [...notes] }] }));
+    expect(merged().notes).toMatchObject([{ body: '', children: [{ body: 'typed' }] }]);
+  });
+
   it('when a node and its child change places', () => {
     const { ann, ben, merged } = pair(
       { nodes: tree(card) },
@@ -387,11 +395,13 @@ it.each([
   expect(merged().votes).toEqual(expected);
 });
 
-it('the maximums of a list keep their places', () => {
-  const { ann, ben, merged } = pair({ best: list(max()) }, { best: [3, 4] });
-  ann.assign(() => ({ best: [4, 5] }));
-  ben.assign(() => ({ best: [7, 4] }));
-  expect(merged().best).toEqual([7, 5]);
+it.each([
+  ['counters', counter()],
+  ['maximums', max()],
+])('a list of %s can be shifted', (_, amount) => {
+  const { ann } = pair({ days: list(amount) }, { days: [9, 4, 2] });
+  ann.assign(({ days }) => ({ days: [...days.slice(1), 0] }));
+  expect(ann.value.days).toEqual([4, 2, 0]);
 });
 
 describe('counters do not double when two replicas both', () => {

@@ -66,7 +66,7 @@ export class ListDiff {
   /** Matches the objects that were read from an item, equal primitives, and then equal ids. */
   matchByIdentity(state: State): void {
     const { before, after } = this;
-    if (this.list.hasAmounts) {
+    if (this.list.hasCounters) {
       for (const index of this.changed) this.#match(index, index);
       return;
     }

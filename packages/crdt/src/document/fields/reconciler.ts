@@ -18,6 +18,7 @@
  */
 import type { Transaction } from '../changes/transaction.ts';
 import type { Item } from '../state/contents.ts';
+import type { State } from '../state/state.ts';
 import { Departures } from './departures.ts';
 import { ListDiff } from './list-diff.ts';
 import type { NewItem } from './new-items.ts';
@@ -33,8 +34,8 @@ export interface EditableList {
   isNewContent?(value: unknown): boolean;
   /** Whether an item is a group of fields, in which an omitted field keeps its value. */
   readonly hasFields: boolean;
-  /** Whether the items are amounts, such as counters. Only their indexes identify those. */
-  readonly hasAmounts?: boolean | undefined;
+  /** Whether the items are counters, which only their indexes identify. */
+  readonly hasCounters?: boolean | undefined;
   /** Returns the current values of the items. */
   read(): readonly unknown[];
   itemsAt(start: number, count: number): readonly Item[];
@@ -125,7 +126,13 @@ export class Reconciler {
         (index) => !state.shownAs(after[index] as object) && !this.#mayMove(list, after[index]),
       );
       if (arrivals.length === 0) continue;
-      const departures = diff.departures.filter((index) => !this.#mayMove(list, before[index]));
+
+      // An item that an arrival wraps moves into that arrival.
+      const wrapped = new Set<unknown>();
+      for (const index of arrivals) collectItems(state, after[index], wrapped);
+      const departures = diff.departures.filter(
+        (index) => !wrapped.has(before[index]) && !this.#mayMove(list, before[index]),
+      );
       diff.matchByContent(arrivals, departures);
       this.#editMatches(diff, arrivals);
     }
@@ -192,4 +199,11 @@ export class Reconciler {
     }
     insertNewValues();
   }
+}
+
+/** Adds to `found` the outermost objects in `value` that were read from items. */
+function collectItems(state: State, value: unknown, found: Set<unknown>): void {
+  if (typeof value !== 'object' || value === null) return;
+  if (state.shownAs(value)) found.add(value);
+  else for (const part of Object.values(value)) collectItems(state, part, found);
 }

@@ -50,7 +50,6 @@ export function max(initial = 0): Type<number, number, number> {
         Math.max(initial, fold(all(state.writes(item, key)), 'max', higher, -Infinity));
       return {
         read,
-        isAmount: true,
         draft: ({ state }, item) => read(state, item),
         assign(transaction, item, value) {
           const given = argument(name || 'an item', value, finite);
@@ -88,7 +87,7 @@ export function counter(initial = 0): Type<number, CounterDraft, number> {
       return {
         read,
         assign,
-        isAmount: true,
+        isCounter: true,
         holds: (state, item, value) => isSettled(state, item, key) && read(state, item) === value,
         reconcile(reconciler, item, value) {
           const { transaction } = reconciler;

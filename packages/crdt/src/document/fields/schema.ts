@@ -35,8 +35,7 @@ export interface Field {
   assign(transaction: Transaction, item: Item, value: unknown): void;
   /** Of a register: whether assigning `value` would leave it as it is. */
   holds?(state: State, item: Item, value: unknown): boolean;
-  /** Whether the value is an amount that replicas change concurrently, and so identifies no item. */
-  readonly isAmount?: true;
+  readonly isCounter?: true;
   /** Makes the field equal to `value` for `Document.assign`. The default is {@link assignPart}. */
   reconcile?(reconciler: Reconciler, item: Item, value: unknown): void;
   /** Returns the outermost lists in the field, from which `Document.assign` may move items. */
