@@ -399,9 +399,31 @@ it.each([
   ['counters', counter()],
   ['maximums', max()],
 ])('a list of %s can be shifted', (_, amount) => {
-  const { ann } = pair({ days: list(amount) }, { days: [9, 4, 2] });
+  const { ann } = pair({ days: list(amount) }, { days: [5, 3, 4, 5] });
   ann.assign(({ days }) => ({ days: [...days.slice(1), 0] }));
-  expect(ann.value.days).toEqual([4, 2, 0]);
+  expect(ann.value.days).toEqual([3, 4, 5, 0]);
+});
+
+it('the maximums of a list keep their indexes while none falls', () => {
+  const { ann, ben, merged } = pair({ best: list(max()) }, { best: [3, 4] });
+  ann.assign(() => ({ best: [4, 5] }));
+  ben.assign(() => ({ best: [7, 4] }));
+  expect(merged().best).toEqual([7, 5]);
+});
+
+it('a capped list of strings keeps two concurrent additions, also if its ends are equal', () => {
+  const { ann, ben, merged } = pair({ log: list('') }, { log: ['ok', 'hi', 'ok'] });
+  ann.assign(({ log }) => ({ log: [...log.slice(1), 'ann'] }));
+  ben.assign(({ log }) => ({ log: [...log.slice(1), 'ben'] }));
+  expect([...merged().log].sort()).toEqual(['ann', 'ben', 'hi', 'ok']);
+});
+
+it('an item without an id is edited in place while it keeps its earlier versions', () => {
+  const schema = { notes: list({ title: '', body: text(), old: lww<unknown[]>([]) }) };
+  const { ann, ben, merged } = pair(schema, { notes: [{ title: 'one' }] });
+  ben.change(({ notes }) => notes.at(0).body.insert(0, 'typed'));
+  ann.assign(({ notes }) => ({ notes: notes.map((note) => ({ ...note, old: [note] })) }));
+  expect(merged().notes).toMatchObject([{ body: 'typed' }]);
 });
 
 describe('counters do not double when two replicas both', () => {

@@ -53,6 +53,12 @@ export class ListDiff {
     return [...this.#departures];
   }
 
+  /** Whether the list changes its length, or a matched item its index. */
+  get isShifted(): boolean {
+    if (this.before.length !== this.after.length) return true;
+    return this.changed.some((index) => (this.#matches.get(index) ?? index) !== index);
+  }
+
   /** Returns the item of a departure, or of any other index of `before` between the identical ends. */
   itemAt(oldIndex: number): Item {
     return this.#items[oldIndex - this.#start] as Item;
@@ -66,7 +72,7 @@ export class ListDiff {
   /** Matches the objects that were read from an item, equal primitives, and then equal ids. */
   matchByIdentity(state: State): void {
     const { before, after } = this;
-    if (this.list.hasCounters) {
+    if (this.list.keepIndexes?.(before, after)) {
       for (const index of this.changed) this.#match(index, index);
       return;
     }

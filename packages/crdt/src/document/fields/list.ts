@@ -176,7 +176,7 @@ export class ListField implements Field {
       isNew: !owner.type,
       isNewContent: (value) => isNewContent(reconciler, owner, value),
       hasFields: items instanceof Fields,
-      hasCounters: items.isCounter,
+      keepIndexes: items.keepIndexes,
       read: () => this.read(state, owner, undefined) as readonly unknown[],
       itemsAt(start, count) {
         const list = state.container(owner, key) as Container;

@@ -34,8 +34,7 @@ export interface EditableList {
   isNewContent?(value: unknown): boolean;
   /** Whether an item is a group of fields, in which an omitted field keeps its value. */
   readonly hasFields: boolean;
-  /** Whether the items are counters, which only their indexes identify. */
-  readonly hasCounters?: boolean | undefined;
+  readonly keepIndexes?: Field['keepIndexes'];
   /** Returns the current values of the items. */
   read(): readonly unknown[];
   itemsAt(start: number, count: number): readonly Item[];
@@ -97,8 +96,7 @@ export class Reconciler {
 
     diff.matchByIdentity(this.transaction.state);
     const { arrivals, departures } = diff;
-    // A list that grows, shrinks or shifts has its arrivals at other indexes than its departures.
-    const isShifted = !list.isNew && arrivals.join() !== departures.join();
+    const isShifted = !list.isNew && diff.isShifted;
     if (isShifted) this.#shifted.add(list.itemSchema);
 
     for (const index of arrivals) this.departures.want(list, values[index]);
@@ -127,9 +125,9 @@ export class Reconciler {
       );
       if (arrivals.length === 0) continue;
 
-      // An item that an arrival wraps moves into that arrival.
+      // A node that an arrival wraps moves into that arrival.
       const wrapped = new Set<unknown>();
-      for (const index of arrivals) collectItems(state, after[index], wrapped);
+      for (const index of arrivals) collectDescendants(state, after[index], wrapped);
       const departures = diff.departures.filter(
         (index) => !wrapped.has(before[index]) && !this.#mayMove(list, before[index]),
       );
@@ -201,9 +199,11 @@ export class Reconciler {
   }
 }
 
-/** Adds to `found` the outermost objects in `value` that were read from items. */
-function collectItems(state: State, value: unknown, found: Set<unknown>): void {
-  if (typeof value !== 'object' || value === null) return;
-  if (state.shownAs(value)) found.add(value);
-  else for (const part of Object.values(value)) collectItems(state, part, found);
+/** Adds to `found` the outermost descendants of a tree node or block that were read from items. */
+function collectDescendants(state: State, node: unknown, found: Set<unknown>): void {
+  const children = (node as { children?: unknown } | undefined)?.children;
+  for (const child of Array.isArray(children) ? children : []) {
+    if (state.shownAs(child)) found.add(child);
+    else collectDescendants(state, child, found);
+  }
 }

@@ -50,6 +50,8 @@ export function max(initial = 0): Type<number, number, number> {
         Math.max(initial, fold(all(state.writes(item, key)), 'max', higher, -Infinity));
       return {
         read,
+        // A maximum cannot fall, so a lower number at its index belongs to another item.
+        keepIndexes: (before, after) => before.every((old, at) => Number(after[at]) >= Number(old)),
         draft: ({ state }, item) => read(state, item),
         assign(transaction, item, value) {
           const given = argument(name || 'an item', value, finite);
@@ -87,7 +89,8 @@ export function counter(initial = 0): Type<number, CounterDraft, number> {
       return {
         read,
         assign,
-        isCounter: true,
+        // Any change of a count is an addition, so an equal count elsewhere means nothing.
+        keepIndexes: () => true,
         holds: (state, item, value) => isSettled(state, item, key) && read(state, item) === value,
         reconcile(reconciler, item, value) {
           const { transaction } = reconciler;

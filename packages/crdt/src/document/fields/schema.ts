@@ -35,7 +35,8 @@ export interface Field {
   assign(transaction: Transaction, item: Item, value: unknown): void;
   /** Of a register: whether assigning `value` would leave it as it is. */
   holds?(state: State, item: Item, value: unknown): boolean;
-  readonly isCounter?: true;
+  /** Of a list's items: whether each kept its index when the list went from `before` to `after`. */
+  keepIndexes?(before: readonly unknown[], after: readonly unknown[]): boolean;
   /** Makes the field equal to `value` for `Document.assign`. The default is {@link assignPart}. */
   reconcile?(reconciler: Reconciler, item: Item, value: unknown): void;
   /** Returns the outermost lists in the field, from which `Document.assign` may move items. */
