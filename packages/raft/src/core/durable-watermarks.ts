@@ -7,7 +7,7 @@
  * with their next write, or within a second, and repeat them in every election message, so an
  * election uses the watermarks known to any participant:
  *
- *  1. A node that lacks a known committed entry neither campaigns nor receives votes.
+ *  1. A node that lacks a known committed entry receives no votes, and never gets past the pre-vote.
  *  2. The vote of a member whose log ends before its own watermark is not counted.
  *  3. That member learns of the rollback and stops (rollback-detection.ts).
  *  4. If restored members elected a leader unseen, the others keep their entries and reject it.

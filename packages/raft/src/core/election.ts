@@ -28,11 +28,10 @@ const MAX_SKIPPED_TERMS = 1_000;
 
 /** Starts an election after an election timeout, or on the leader's `timeout-now` (`transfer`). */
 export function campaign(raft: RaftState, transfer: boolean): void {
-  if (
-    raft.term >= MAX_TERM - 1 ||
-    !raft.mayCampaign ||
-    missingCommittedEntry(raft, raft.end) !== undefined
-  ) {
+  // A node that lacks a committed entry cannot win, but it still runs the pre-vote. If that entry
+  // has removed it, only the replies will tell it so.
+  const isFutileTransfer = transfer && missingCommittedEntry(raft, raft.end) !== undefined;
+  if (raft.term >= MAX_TERM - 1 || !raft.mayCampaign || isFutileTransfer) {
     raft.resetElectionTimer();
     return;
   }

@@ -50,13 +50,14 @@ describe('a follower', () => {
 describe('in an election', () => {
   const holdings = [watermark('c', at(2, 1))];
 
-  it('a node that lacks a committed entry does not campaign', () => {
+  it('a node that lacks a committed entry never gets past the pre-vote', () => {
     const a = new LoneCore({ terms: [1], holdings }).timeout();
-    expect(a.core).toMatchObject({ role: 'follower', missing: at(2, 1) });
-    expect(new LoneCore({ terms: [1, 1], holdings }).timeout().sent()).toMatchObject([
-      { watermarks: holdings },
-      { watermarks: holdings },
-    ]);
+    const request = { kind: 'pre-vote', watermarks: holdings };
+    expect(a.sent()).toMatchObject([request, request]);
+
+    for (const id of 'bc') a.receive(id, voteResponse('pre-vote-response', 2, at(1, 1)));
+    expect(a.core.status()).toMatchObject({ role: 'pre-candidate', term: 1 });
+    expect(a.core.missing).toMatchObject(at(2, 1));
   });
 
   it('a candidate that lacks one gets no vote, whichever of the two knows of it', () => {

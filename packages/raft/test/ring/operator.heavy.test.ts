@@ -1,5 +1,5 @@
 import { simulation } from '@ds/sim/vitest';
-import { expect } from 'vitest';
+import { expect, it } from 'vitest';
 import { type OperatorCounts, runOperator } from './operator-scenario.ts';
 
 simulation(
@@ -17,3 +17,7 @@ simulation(
   },
   (seed) => runOperator(seed),
 );
+
+it('a member that knows of the entry that removes it, but lacks it, passes queries on', async () => {
+  expect(await runOperator(559_885_095)).toMatchObject({ remove: expect.toSatisfy(Boolean) });
+});
