@@ -194,9 +194,9 @@ describe.each(KINDS)('on a journal that is %s,', (kind) => {
 
   it('without a deploy, a saga keeps its place through a round that lacks the key', async () => {
     const { open, until } = await deployment(kind);
-    const job = saga('job', PER_TENANT, async (ctx, _: Partial<Job>) => {
+    const job = saga('job', PER_TENANT, async (ctx, _: Job) => {
       const next = await ctx.receive('next');
-      return next === 'end' ? 'ended' : ctx.continueAsNew(next as Partial<Job>);
+      return next === 'end' ? 'ended' : ctx.continueAsNew(next as never);
     });
     const worker = await open([job]);
     for (const tenant of 'ab') await until(worker.start(job, tenant, { tenant }));

@@ -7,7 +7,7 @@
  */
 import type { Item } from '../state/contents.ts';
 import type { State } from '../state/state.ts';
-import { idOf } from './list-diff.ts';
+import { idOf } from './item-id.ts';
 import type { EditableList } from './reconciler.ts';
 
 interface Departure {

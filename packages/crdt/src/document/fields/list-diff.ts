@@ -10,6 +10,7 @@ import { countWhile } from '@ds/internal';
 import { isCopyOf, type Plain } from '../../encoding/plain.ts';
 import type { Item } from '../state/contents.ts';
 import type { State } from '../state/state.ts';
+import { idOf } from './item-id.ts';
 import { isWhole, matchCopies } from './match-copies.ts';
 import type { EditableList } from './reconciler.ts';
 
@@ -159,12 +160,6 @@ export class ListDiff {
       this.#matches.set(index, oldIndex);
     }
   }
-}
-
-/** Returns the `id` field of a value, if that is a number or a string other than ''. */
-export function idOf(value: unknown): string | number | undefined {
-  const id = (value as { id?: unknown } | undefined)?.id;
-  return typeof id === 'number' || (typeof id === 'string' && id !== '') ? id : undefined;
 }
 
 /** Whether `given` equals `shown` except for its id, as when a temporary id is replaced. */

@@ -6,7 +6,7 @@
  * its id. Without an id, the object itself is the second name.
  */
 import type { Item } from '../state/contents.ts';
-import { idOf } from './list-diff.ts';
+import { idOf } from './item-id.ts';
 import type { Reconciler } from './reconciler.ts';
 
 export interface NewItem {
