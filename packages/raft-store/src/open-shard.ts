@@ -25,6 +25,8 @@ export interface ShardParts {
   readonly lag?: ClockLag | undefined;
   /** What alerts advise for a member that has lost its disk. @default to remove and add it */
   readonly replacementAdvice?: string | undefined;
+  /** Rewords the alerts of the shard's group. @default unchanged */
+  readonly rewordProblem?: ((problem: string) => string) | undefined;
   readonly maxMessageBytes: number;
 }
 
@@ -45,6 +47,7 @@ export async function openShard(parts: ShardParts): Promise<ShardReplica> {
     ...('bootstrap' in parts && { bootstrap: parts.bootstrap }),
     incarnation,
     replacementAdvice: parts.replacementAdvice,
+    rewordProblem: parts.rewordProblem,
     openMachine: (store) => ShardMachine.open(store, shard, clock),
   });
   const { node, machine } = group;
