@@ -24,7 +24,7 @@ export interface Fault {
 export type Findings = Record<string, string[]>;
 
 /** All that a client can know of a server that does not answer. A busy machine can cause it in any cell. */
-export const SILENCE: RegExp = /(no answer|did not answer|no connection)[\w ]* within \d+ ms/;
+export const SILENCE: RegExp = /(no answer|did not answer|no connection)[\w '/-]* within \d+ ms/;
 export const DESTRUCTIVE_ADVICE: RegExp = /\b(drop|delete|truncate|remove)\b/i;
 
 const CALL_INTERVAL_MS = 1_500;
