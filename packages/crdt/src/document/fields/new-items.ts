@@ -1,7 +1,7 @@
 /**
  * Tells what is really new in the list items and map entries that `Document.assign` creates.
  *
- * A document cannot move a map entry, so an entry that the state has moved is created anew. It has
+ * A document cannot move a map entry, so an entry that the state has moved is recreated. It has
  * *moved* if one of its names has left a map with the same entry schema. The names are its key and
  * its id. Without an id, the object itself is the second name.
  */
