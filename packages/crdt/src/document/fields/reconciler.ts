@@ -34,6 +34,7 @@ export interface EditableList {
   isNewContent?(value: unknown): boolean;
   /** Whether an item is a group of fields, in which an omitted field keeps its value. */
   readonly hasFields: boolean;
+  /** Whether to match the items by index alone, as for counters. */
   readonly keepIndexes?: Field['keepIndexes'];
   /** Returns the current values of the items. */
   read(): readonly unknown[];

@@ -35,7 +35,7 @@ export interface Field {
   assign(transaction: Transaction, item: Item, value: unknown): void;
   /** Of a register: whether assigning `value` would leave it as it is. */
   holds?(state: State, item: Item, value: unknown): boolean;
-  /** Of a list's items: whether each kept its index when the list went from `before` to `after`. */
+  /** If this field is the item of a list: whether `assign` matches `after` to `before` by index. */
   keepIndexes?(before: readonly unknown[], after: readonly unknown[]): boolean;
   /** Makes the field equal to `value` for `Document.assign`. The default is {@link assignPart}. */
   reconcile?(reconciler: Reconciler, item: Item, value: unknown): void;
