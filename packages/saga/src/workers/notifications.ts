@@ -37,8 +37,11 @@ export async function postMessage<Tx>(
   onInboxAppend(worker, id);
 }
 
-/** While it waits for its steps, a closing worker still reads messages, and others steal what becomes due. */
+/**
+ * While it waits for its steps, a closing worker still reads messages, and others steal what becomes due.
+ * Afterwards it does not, or a steady stream of messages would keep it from closing.
+ */
 function mayLoadForMessage<Tx>({ runs, ownership, definitions }: Worker<Tx>): boolean {
-  const canHandOver = runs.isDraining && ownership.peers.length > 0;
+  const canHandOver = runs.awaitsSteps && ownership.peers.length > 0;
   return (!runs.isClosing || canHandOver) && definitions.titles.length > 0;
 }

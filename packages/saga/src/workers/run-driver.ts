@@ -108,8 +108,11 @@ export class RunDriver<Tx> {
     return this.#state !== 'open';
   }
 
-  get isDraining(): boolean {
-    return this.#state === 'draining';
+  /** Whether the worker is closing, and still waits for a step. */
+  get awaitsSteps(): boolean {
+    if (this.#state !== 'draining') return false;
+    for (const run of this.#runs.values()) if (run.hasRunningStep) return true;
+    return false;
   }
 
   /** The run of a saga that is in memory. */
@@ -277,10 +280,11 @@ export class RunDriver<Tx> {
   ): RunOutcome | undefined {
     const { quarantineLimit } = run.core.suspicion;
     if (quarantineLimit === undefined) this.#quarantine.leave(run);
+    if (this.isClosing) return run.handOver(wakeAtMs);
     const hasWork = due.length > 0 || hasTurn;
 
     // The barrier holds back only the timeout, so the steps of parallel branches continue.
-    if (awaitsRequests && !this.isClosing) {
+    if (awaitsRequests) {
       this.timeouts!.hold(run.id);
       if (!hasWork && this.timeouts!.size <= MAX_LOADED_AT_BARRIER) {
         return this.#keepWithoutSlot(run, wakeAtMs);
@@ -300,8 +304,9 @@ export class RunDriver<Tx> {
       return run.advance();
     }
 
+    // A step may close its own worker.
     for (const effect of due) if (!this.isClosing) run.start(effect);
-    return run.suspend(wakeAtMs);
+    return this.isClosing ? run.handOver(wakeAtMs) : run.suspend(wakeAtMs);
   }
 
   /** Keeps a run in memory until it is driven again, and gives its slot to another saga. */

@@ -1,0 +1,73 @@
+/** What a worker does between the call of `close` and its end. */
+import { describe, expect, it } from 'vitest';
+import { saga } from '../../src/index.ts';
+import { deployment } from './limit-deployment.ts';
+
+const ONCE = { retry: { attempts: 1 } } as const;
+
+it('a steady stream of signals does not keep a worker from closing', async () => {
+  const { open, until, clock } = await deployment('shared');
+  const cart = saga('cart', async (ctx) => {
+    for (;;) await ctx.receive('add');
+  });
+  const [leaving, , client] = [await open([cart]), await open([cart]), await open([])];
+  const ids = Array.from({ length: 20 }, (_, at) => `cart-${at}`);
+  await until(Promise.all(ids.map((id) => leaving.start(cart, id))));
+  await clock.run(1_000);
+
+  const signals: Promise<unknown>[] = [];
+  let isClosed = false;
+  for (let at = 0; at < 200 && !isClosed; at += 1) {
+    if (at === 20) void leaving.close().then(() => (isClosed = true));
+    signals.push(client.signal(ids[at % ids.length]!, 'add'));
+    await clock.run(1);
+  }
+  expect(isClosed).toBe(true);
+  await until(Promise.all(signals));
+});
+
+describe.each(['step', 'pivot'] as const)('a close that is cut off', (kind) => {
+  it(`does not use up the only attempt of a ${kind} that it has not started`, async () => {
+    const { open, until, clock, sleep } = await deployment('shared');
+    let mails = 0;
+    const video = saga('video', (ctx) => ctx.step('encode', { run: () => sleep(8_000) }));
+    const order = saga('order', (ctx) => ctx[kind]('mail', { ...ONCE, run: () => ++mails }));
+    const [leaving, staying] = [await open([video, order]), await open([video, order])];
+    await until(leaving.start(video, 'v'));
+    await clock.run(100);
+
+    const started = leaving.start(order, 'o');
+    await clock.run(1);
+    await until(Promise.all([started, leaving.close()]));
+    await clock.run(20_000);
+    expect(await until(staying.result('o'))).toBe(1);
+  });
+});
+
+it('a close waits for the running step of a function that is about to yield', async () => {
+  const { open, until, clock, sleep } = await deployment('shared');
+  /** The function first yields after the append that ends this row. */
+  const lastRowBeforeYield = 254;
+  let charges = 0;
+  let closed: Promise<void> | undefined;
+  const charge = async (): Promise<void> => {
+    charges += 1;
+    await sleep(4_000);
+  };
+  const bulk = saga('bulk', async (ctx) => {
+    const charged = ctx.step('charge', { ...ONCE, run: charge });
+    for (let row = 0; row < 300; row += 1) {
+      await ctx.step('import', {
+        run() {
+          if (row === lastRowBeforeYield) closed = leaving.close();
+        },
+      });
+    }
+    await charged;
+  });
+  const [leaving, staying] = [await open([bulk]), await open([bulk])];
+  await until(leaving.start(bulk, 'b'));
+  await clock.run(60_000);
+  await until(Promise.all([closed, staying.result('b')]));
+  expect(charges).toBe(1);
+});
