@@ -47,6 +47,21 @@ function board() {
 }
 
 describe('assign writes only what differs', () => {
+  it('also in a map entry that two users create', () => {
+    const day = { note: '', mood: 0, tags: lww<string[]>([]), place: multiValue(''), at: { x: 1 } };
+    const blank = { note: '', mood: 0, tags: [], place: [''], at: { x: 1 } };
+    const patches = [
+      { note: 'hi', place: ['home'] },
+      { mood: 5, tags: ['sunny'], at: { x: 2 } },
+    ];
+    for (const [first, second] of [patches, patches.toReversed()]) {
+      const { ann, ben, merged } = pair({ days: map(day) }, {});
+      ann.assign(() => ({ days: { mon: { ...blank, ...first } } }) as never);
+      ben.assign(() => ({ days: { mon: { ...blank, ...second } } }) as never);
+      expect(merged().days).toEqual({ mon: { ...first, ...second } });
+    }
+  });
+
   it('also at the top of the schema', () => {
     const { ann, ben, merged } = pair({ name: '', email: '', seats: counter() }, { seats: 2 });
     ben.assign((state) => ({ ...state, email: 'new', seats: state.seats + 3 }));
