@@ -16,7 +16,7 @@
 import { sharedByCopies } from '../index.ts';
 import { isMissingFunction } from './errors.ts';
 import { type Client, type Pool, processOf } from './pool.ts';
-import { integers, lastRows } from './transactions.ts';
+import { integers, lastRowsIfKnown } from './transactions.ts';
 
 interface AbandonedSession {
   /** The component that was using it. */
@@ -84,7 +84,7 @@ export async function reviewShare(share: Share, client: Client, owner: object): 
     if (isMissingFunction(error)) return { rows: [] };
     throw error;
   });
-  const rows = lastRows<{ at: string; state: string }>(result);
+  const rows = lastRowsIfKnown<{ at: string; state: string }>(result) ?? [];
   const inState = (wanted: string): AbandonedSession[] =>
     sessions.filter((_, at) => rows.some((row) => Number(row.at) === at && row.state === wanted));
 

@@ -13,6 +13,14 @@ export function lastRows<Row extends object>(result: { rows: readonly object[] }
 }
 
 /**
+ * Like {@link lastRows}, for a caller that can do without them. A user's wrapper of a client may return
+ * only `{ rows }`, which is undefined for several statements.
+ */
+export const lastRowsIfKnown: <Row extends object>(result: {
+  rows: readonly object[];
+}) => readonly Row[] | undefined = lastRows;
+
+/**
  * Expressions that make the commit durable even if `synchronous_commit` is off, and let through the
  * warning that {@link confirmed} listens for.
  */

@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import { requestClient } from '../../src/postgres/pool.ts';
+import { reviewShare } from '../../src/postgres/share.ts';
 
 /** Like `pg`'s pool before a server that answers no handshake. */
 function stalledPool(max: number) {
@@ -44,4 +45,13 @@ it("never compares one component's clock with another's", () => {
   void requestClient(pool, clockAt(0), 250);
   void requestClient(pool, clockAt(3_600_000), 250);
   expect([...pool.closed]).toEqual([]);
+});
+
+it('forgets an abandoned session if a wrapped client loses the rows of several statements', async () => {
+  const owner = {};
+  const abandoned = new Set([{ owner, pid: 7, needsStandIn: false, ageMs: () => 1_000 }]);
+  const client = { query: async () => ({ rows: undefined }) };
+  const share = { size: 1, abandoned, writesInFlight: 0 };
+  expect(await reviewShare(share, client as never, owner)).toBe(true);
+  expect(abandoned.size).toBe(0);
 });

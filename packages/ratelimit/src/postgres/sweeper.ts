@@ -9,7 +9,7 @@
  * fast as writes can add them, so a table in steady use holds at most about twice its live keys.
  */
 import type { Clock } from '@ds/clock';
-import { type Connection, lastRows, sqlstateOf } from '@ds/internal/postgres';
+import { type Connection, lastRowsIfKnown, sqlstateOf } from '@ds/internal/postgres';
 import type { Result } from './database.ts';
 import { NOW_US } from './sql.ts';
 import type { Reply, Step } from './statements.ts';
@@ -65,7 +65,7 @@ export class Sweeper {
     try {
       const swept = await run(sweepStatement(this.#tables));
       // Without its row, the table of the position was truncated or copied without data.
-      if (lastRows(swept).length === 0) await run(insertStateRow(this.#tables));
+      if (lastRowsIfKnown(swept)?.length === 0) await run(insertStateRow(this.#tables));
     } catch (cause) {
       this.#onFailure(cause);
       if (sqlstateOf(cause) === '') throw cause;

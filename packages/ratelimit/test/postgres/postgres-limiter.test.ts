@@ -46,6 +46,24 @@ describeWithPostgres('a limiter on PostgreSQL', () => {
     testReservations(() => Promise.all([open({}, BLOCKING), open({}, BLOCKING)]));
   });
 
+  it("works on a user's pool whose queries return only their rows", async () => {
+    const inner = database.pool();
+    const pool = {
+      async connect() {
+        const client = await inner.connect();
+        return {
+          query: async (text, values) => ({ rows: (await client.query(text, values)).rows }),
+          release: (error) => client.release(error),
+          on: (event, listener) => client.on(event, listener),
+          removeListener: (event, listener) => client.removeListener(event, listener),
+        };
+      },
+    };
+    const limiter = await open({ pool }, { limit: 1, per: 'day' });
+    expect((await limiter.decide('ada')).allowed).toBe(true);
+    expect((await limiter.decide('ada')).allowed).toBe(false);
+  });
+
   it('limiters share counts only if their schema, name and policy are the same', async () => {
     const pool = database.pool();
     const changes = [
