@@ -46,22 +46,26 @@ function board() {
   return replicas;
 }
 
-describe('assign writes only what differs', () => {
-  it('also in a map entry that two users create', () => {
-    const day = { note: '', mood: 0, tags: lww<string[]>([]), place: multiValue(''), at: { x: 1 } };
-    const blank = { note: '', mood: 0, tags: [], place: [''], at: { x: 1 } };
-    const patches = [
-      { note: 'hi', place: ['home'] },
-      { mood: 5, tags: ['sunny'], at: { x: 2 } },
-    ];
-    for (const [first, second] of [patches, patches.toReversed()]) {
-      const { ann, ben, merged } = pair({ days: map(day) }, {});
-      ann.assign(() => ({ days: { mon: { ...blank, ...first } } }) as never);
-      ben.assign(() => ({ days: { mon: { ...blank, ...second } } }) as never);
-      expect(merged().days).toEqual({ mon: { ...first, ...second } });
-    }
+describe('a new map entry', () => {
+  it('merges the fields that two users give', () => {
+    const { ann, ben, merged } = pair({ days: map({ note: '', mood: 0 }) }, {});
+    ann.assign(() => ({ days: { mon: { note: 'rain' } } }));
+    ben.assign(() => ({ days: { mon: { mood: 5 } } }));
+    expect(merged().days).toEqual({ mon: { note: 'rain', mood: 5 } });
   });
 
+  it('keeps a given initial value when the schema changes that', () => {
+    const { ann } = pair(
+      { bills: map({ currency: 'USD' }) },
+      { bills: { a: { currency: 'USD' } } },
+    );
+    const schema = { bills: map({ currency: 'EUR' }) };
+    const later = Document.load(ann.save(), { replica: 3, schema });
+    expect(later.value.bills).toEqual({ a: { currency: 'USD' } });
+  });
+});
+
+describe('assign writes only what differs', () => {
   it('also at the top of the schema', () => {
     const { ann, ben, merged } = pair({ name: '', email: '', seats: counter() }, { seats: 2 });
     ben.assign((state) => ({ ...state, email: 'new', seats: state.seats + 3 }));

@@ -5,11 +5,9 @@
  * *moved* if one of its names has left a map with the same entry schema. The names are its key and
  * its id. Without an id, the object itself is the second name.
  */
-import { isCopyOf, type Plain } from '../../encoding/plain.ts';
 import type { Item } from '../state/contents.ts';
 import { idOf } from './item-id.ts';
 import type { Reconciler } from './reconciler.ts';
-import type { Field } from './schema.ts';
 
 export interface NewItem {
   readonly value: unknown;
@@ -20,21 +18,6 @@ export interface NewItem {
 /** A bare count has no names: it is a quantity, which is added wherever it appears. */
 export function namesOfEntry({ key }: Item, value: unknown): unknown[] {
   return typeof value === 'object' ? [key, idOf(value) ?? value] : [];
-}
-
-/**
- * Whether `value` is the initial value of a register in a new map entry. The entry merges with one
- * that another replica creates under its key, where a write would compete with that replica's edit.
- */
-export function isLeftUnwritten(
-  { newItems, transaction }: Reconciler,
-  item: Item,
-  field: Field,
-  value: unknown,
-): boolean {
-  const isNewEntry = newItems.get(item)?.removed !== undefined;
-  if (!isNewEntry || field.holds === undefined) return false;
-  return isCopyOf(field.read(transaction.state, item, undefined) as Plain, value);
 }
 
 /** Whether `item`, or an item around it, is new and passes `test`. */

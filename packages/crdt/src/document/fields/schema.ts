@@ -11,7 +11,6 @@ import { isWellFormed } from '../../encoding/plain.ts';
 import type { Transaction } from '../changes/transaction.ts';
 import type { Item } from '../state/contents.ts';
 import type { State } from '../state/state.ts';
-import { isLeftUnwritten } from './new-items.ts';
 import type { EditableList, Reconciler } from './reconciler.ts';
 import { lww } from './registers.ts';
 import { isProbedProperty } from './strict-draft.ts';
@@ -168,9 +167,7 @@ export class Fields implements Field {
   reconcile(reconciler: Reconciler, item: Item, value: unknown): void {
     const given = argument(this.#name || 'an item', value, record);
     for (const [name, part] of Object.entries(given)) {
-      if (part === undefined) continue;
-      const field = this.field(name);
-      if (!isLeftUnwritten(reconciler, item, field, part)) reconciler.reconcile(field, item, part);
+      if (part !== undefined) reconciler.reconcile(this.field(name), item, part);
     }
   }
 
