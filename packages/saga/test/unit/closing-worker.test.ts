@@ -1,6 +1,7 @@
 /** What a worker does between the call of `close` and its end. */
 import { describe, expect, it } from 'vitest';
 import { saga } from '../../src/index.ts';
+import { distant } from '../simulation/distant-journal.ts';
 import { deployment } from './limit-deployment.ts';
 
 const ONCE = { retry: { attempts: 1 } } as const;
@@ -21,6 +22,30 @@ it('a steady stream of signals does not keep a worker from closing', async () =>
     if (at === 20) void leaving.close().then(() => (isClosed = true));
     signals.push(client.signal(ids[at % ids.length]!, 'add'));
     await clock.run(1);
+  }
+  expect(isClosed).toBe(true);
+  await until(Promise.all(signals));
+});
+
+it('a worker closes between two rounds of a saga that has unread signals', async () => {
+  const { open, until, clock, journal, outboxes } = await deployment('shared');
+  const tally = saga('tally', async (ctx) => {
+    for (let item = 0; item < 10; item += 1) await ctx.receive('add');
+    return ctx.continueAsNew(undefined);
+  });
+  const slow = { ...distant(journal, { clock, random: () => 2 }), ...outboxes.methods };
+  const leaving = await open([tally], { journal: slow });
+  await open([tally]);
+  const client = await open([]);
+  await until(leaving.start(tally, 't'));
+  await clock.run(1_000);
+
+  const signals: Promise<unknown>[] = [];
+  let isClosed = false;
+  for (let at = 0; at < 200 && !isClosed; at += 1) {
+    if (at === 20) void leaving.close().then(() => (isClosed = true));
+    signals.push(client.signal('t', 'add'));
+    await clock.run(5);
   }
   expect(isClosed).toBe(true);
   await until(Promise.all(signals));
