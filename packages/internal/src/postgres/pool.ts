@@ -4,7 +4,10 @@ import { sharedByCopies, type Validator, validator } from '../index.ts';
 
 /** The subset of `pg`'s PoolClient that is used. */
 export interface Client {
-  /** Runs a statement with positional parameters. */
+  /**
+   * Runs a statement with positional parameters, or several without. A wrapper of `pg` must return
+   * its result unchanged, because that is an array for several statements.
+   */
   query(text: string, values?: unknown[]): Promise<{ readonly rows: readonly object[] }>;
   /** Returns the client to the pool; `true` closes its connection. */
   release(destroy?: boolean): void;

@@ -31,7 +31,10 @@ export interface PostgresResult {
 
 /** The subset of `pg`'s PoolClient that the journal uses. */
 export interface PostgresClient {
-  /** Runs one statement with positional parameters. */
+  /**
+   * Runs a statement with positional parameters, or several without. A wrapper of `pg` must return
+   * its result unchanged, because that is an array for several statements.
+   */
   query(text: string, values?: unknown[]): Promise<PostgresResult>;
   /** Returns the client to the pool; `true` closes its connection. */
   release(destroy?: boolean): void;

@@ -28,7 +28,10 @@ import { KvError } from '../errors.ts';
 
 /** The subset of `pg`'s PoolClient that the store uses. */
 export interface PostgresClient {
-  /** Runs one statement with positional parameters. */
+  /**
+   * Runs a statement with positional parameters, or several without. A wrapper of `pg` must return
+   * its result unchanged, because that is an array for several statements.
+   */
   query(text: string, values?: unknown[]): Promise<{ readonly rows: readonly object[] }>;
   /** Returns the client to the pool; `true` closes its connection. */
   release(destroy?: boolean): void;
