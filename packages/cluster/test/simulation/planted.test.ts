@@ -30,9 +30,9 @@ const FIRST_SEEDS: Record<string, number> = {
 
 /** Tried before the search, which remains for when a change has shifted the schedules. */
 const CATCHING_SEEDS: Record<string, number> = {
-  'a read does not wait for earlier writes': 92,
+  'a read does not wait for earlier writes': 104,
   'close keeps its locks until the lease expires': 54,
-  'a late holder appends without its lock': 98,
+  'a late holder appends without its lock': 134,
   'recovery reports no loss although the survivor was behind': 91,
   'a backup ignores the commit records': 142,
   'a second delivery does not notice the completion of the first': 91,

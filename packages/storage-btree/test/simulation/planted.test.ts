@@ -5,10 +5,10 @@ import { BUGS, plant } from '../planted.ts';
 const engineBugs = { bugs: BUGS, plant };
 
 describePlanted(engineBugs, {
-  'the meta page is written before the pages are durable': 6,
+  'the meta page is written before the pages are durable': 8,
   'the meta page is written before its log is durable': 1,
   'a page is overwritten while a reader needs it': 1,
-  'a page is overwritten while the last checkpoint needs it': 10,
+  'a page is overwritten while the last checkpoint needs it': 16,
   'checksums are not compared': 4,
   'a split is not propagated to the parent': 1,
   'the free list is lost when opening': 1,
