@@ -2,7 +2,11 @@ import { ManualClock } from '@ds/clock/memory';
 import pg from 'pg';
 import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { SLICE_KEYS } from '../../src/postgres/sweeper.ts';
-import { openPostgresLimiter, type PostgresLimiterOptions } from '../../src/postgres.ts';
+import {
+  openPostgresLimiter,
+  type PostgresLimiterOptions,
+  type PostgresPool,
+} from '../../src/postgres.ts';
 import { bucketSuite, POLICY } from '../conformance/bucket-suite.ts';
 import { BLOCKING, testReservations } from '../conformance/reservation-suite.ts';
 import { describeWithPostgres, hasPooler, POOLER_PORT, usePostgres } from './server.ts';
@@ -48,7 +52,7 @@ describeWithPostgres('a limiter on PostgreSQL', () => {
 
   it("works on a user's pool whose queries return only their rows", async () => {
     const inner = database.pool();
-    const pool = {
+    const pool: PostgresPool = {
       async connect() {
         const client = await inner.connect();
         return {

@@ -56,7 +56,10 @@ describe.each(['step', 'pivot'] as const)('a close that is cut off', (kind) => {
     const { open, until, clock, sleep } = await deployment('shared');
     let mails = 0;
     const video = saga('video', (ctx) => ctx.step('encode', { run: () => sleep(8_000) }));
-    const order = saga('order', (ctx) => ctx[kind]('mail', { ...ONCE, run: () => ++mails }));
+    const mail = { ...ONCE, run: () => ++mails };
+    const order = saga('order', (ctx) =>
+      kind === 'step' ? ctx.step('mail', mail) : ctx.pivot('mail', mail),
+    );
     const [leaving, staying] = [await open([video, order]), await open([video, order])];
     await until(leaving.start(video, 'v'));
     await clock.run(100);
