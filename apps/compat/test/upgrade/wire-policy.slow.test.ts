@@ -17,7 +17,7 @@ import { bundle, extractRelease, hasRelease } from './bundle.ts';
 
 /** Releases before 0.4.0 cannot be told apart, so one stands for them. */
 const TOO_OLD = ['0.3.0', '0.4.0', '0.5.0', '0.6.0', '0.7.0'];
-const ACCEPTED = ['0.8.0', '0.9.0', '0.10.0', '0.11.0', PREVIOUS_RELEASE];
+const ACCEPTED = ['0.8.0', '0.9.0', '0.10.0', '0.11.0', '0.12.0', PREVIOUS_RELEASE];
 const RELEASES = ['0.2.0', ...TOO_OLD, ...ACCEPTED];
 const KEY = 'a secret of more than 32 characters';
 const TOKEN = 'a token of more than thirty-two characters';
