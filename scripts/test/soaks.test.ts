@@ -10,14 +10,17 @@ describe('the table of soaks', () => {
 
   it.each([
     ['none', 20, '20 (cccc)'],
-    ['3,000 (aaaa)', 20, '3,000 (aaaa)<br>20 (cccc)'],
-    ['3,000 (aaaa)<br>500 (bbbb, 2 h)', 20, '3,000 (aaaa)<br>500 (bbbb, 2 h)<br>20 (cccc)'],
-    ['3,000 (aaaa)<br>500 (bbbb, 2 h)', 500, '3,000 (aaaa)<br>500 (cccc)'],
-    ['3,000 (aaaa)<br>500 (bbbb, 2 h)', 5_000, '5,000 (cccc)'],
-    ['500 (cccc, 2 h)', 20, '500 (cccc, 2 h)'],
-  ])('replaces no soak with a smaller one: %s, and %i seeds', (before, seeds, after) => {
-    expect(withSoak(pageWith(before), { ...soak, seeds })).toBe(pageWith(after));
-  });
+    ['3,000 (aaaa)', 999, '3,000 (aaaa)'],
+    ['3,000 (aaaa, 2 h)', 1_000, '1,000 (cccc)'],
+    ['500 (aaaa, 2 h)', 499, '500 (aaaa, 2 h)'],
+    ['500 (aaaa, 2 h)', 500, '500 (cccc)'],
+    ['3,000 (cccc, 2 h)', 1_000, '3,000 (cccc, 2 h)'],
+  ])(
+    'keeps the latest soak of 1,000 seeds, or else the largest: %s, then %i',
+    (before, seeds, after) => {
+      expect(withSoak(pageWith(before), { ...soak, seeds })).toBe(pageWith(after));
+    },
+  );
 
   it('gives the simulated hours', () => {
     const page = withSoak(pageWith('none'), { ...soak, seeds: 9, simulatedMs: 5_400_000 });

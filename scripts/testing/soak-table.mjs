@@ -1,7 +1,7 @@
 // The tables of soaks in docs/evidence.md.
 //
-// A row's last cell lists its soaks, oldest first, as in `3,000 (733ee4c5)<br>20 (333d08b8, 1.5 h)`.
-// A soak stays until a later one has at least as many seeds, so the counts fall from first to last.
+// A row's last cell has one soak, as in `3,000 (733ee4c5, 1.5 h)`: the latest with at least 1,000
+// seeds, or else the largest.
 import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -10,9 +10,13 @@ import { ROOT } from '../setup/workspace.mjs';
 
 const PAGE = 'docs/evidence.md';
 const SECTION = /(?<=^## Soaks\n)[\s\S]*?(?=^## )/m;
-/** The package with its scenario, the description, and the soaks. */
+/** The package with its scenario, the description, and the soak. */
 const ROW = /^\| ([\w-]+(?:, `[\w-]+`)?) \| (.*) \| (.*) \|$/gm;
-const ENTRY = /([\d,]+) \((\w+)[^)]*\)/g;
+/** The seeds and the commit. */
+const ENTRY = /^([\d,]+) \((\w+)/;
+
+/** A soak of this size replaces even a larger one of older code. */
+const ENOUGH_SEEDS = 1_000;
 
 /** The files that a soak runs, as pathspecs of git. */
 const CODE = ['packages', 'apps', ':!*.md'];
@@ -42,29 +46,28 @@ export function startRecording(name, scenario) {
     finish({ seeds, simulatedMs }) {
       const page = readFileSync(file, 'utf8');
       const recorded = withSoak(page, { name, scenario, commit, seeds, simulatedMs });
-      if (recorded === page) console.error(`${PAGE} already has such a soak of ${commit}.`);
+      if (recorded === page) console.error(`Not recorded: ${PAGE} has this soak, or a larger one.`);
       else writeFileSync(file, recorded);
     },
   };
 }
 
 /**
- * Enters a soak that has passed in the row of exactly its package and scenario.
+ * Enters a soak that has passed in the row of exactly its package and scenario, unless the row's
+ * soak is better evidence.
  * @param {string} page
  * @param {Soak} soak
  * @returns {string}
  */
 export function withSoak(page, { name, scenario, commit, seeds, simulatedMs }) {
   const [row, title, description, cell] = findRow(page, name, scenario);
-  const larger = [...cell.matchAll(ENTRY)].filter(
-    ([, count]) => Number(count.replaceAll(',', '')) > seeds,
-  );
-  if (larger.some(([, , itsCommit]) => itsCommit === commit)) return page;
+  const [, recordedSeeds = '0', recordedCommit] = ENTRY.exec(cell) ?? [];
+  const isSmaller = seeds < Number(recordedSeeds.replaceAll(',', ''));
+  if (isSmaller && (seeds < ENOUGH_SEEDS || commit === recordedCommit)) return page;
 
   const time = simulatedMs > 0 ? `, ${simulatedHours(simulatedMs)} h` : '';
-  const added = `${seeds.toLocaleString('en')} (${commit}${time})`;
-  const entries = [...larger.map(([entry]) => entry), added];
-  return page.replace(row, () => `| ${title} | ${description} | ${entries.join('<br>')} |`);
+  const entry = `${seeds.toLocaleString('en')} (${commit}${time})`;
+  return page.replace(row, () => `| ${title} | ${description} | ${entry} |`);
 }
 
 /**
