@@ -38,7 +38,7 @@ const CONTRIBUTING = [
   'docs/testing.md',
   'docs/mutation-testing.md',
   'docs/adding-a-package.md',
-  'docs/compatibility.md',
+  'docs/formats.md',
   'docs/evidence.md',
   'docs/publishing.md',
   'apps/site/README.md',
@@ -93,7 +93,11 @@ export function sectionsOf(
     }),
     ...foldersIn('apps').map((folder) => take(`Demo: ${posix.basename(folder)}`, under(folder))),
   ];
-  const upgrading = take('Upgrading', ['UPGRADING.md', ...under('docs/upgrading').toReversed()]);
+  const upgrading = take('Upgrading', [
+    'UPGRADING.md',
+    'docs/compatibility.md',
+    ...under('docs/upgrading').toReversed(),
+  ]);
   const clusterTutorial = take('Cluster tutorial', under('docs/tutorial'));
   const learn = [
     take('Start', [HOME, 'docs/getting-started.md', 'docs/install.md', 'docs/glossary.md']),
