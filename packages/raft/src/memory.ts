@@ -5,7 +5,7 @@ export {
   type MemoryGroup,
   type MemoryGroupOptions,
   openMemoryGroup,
-} from './member/memory-group.ts';
+} from './member/api/memory-group.ts';
 export {
   type MemoryCluster,
   type MemoryClusterOptions,

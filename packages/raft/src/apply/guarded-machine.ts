@@ -1,4 +1,4 @@
-/** What this folder needs of a member's state machine. member/member-machine.ts implements it. */
+/** What this folder needs of a member's state machine. member/state/member-machine.ts implements it. */
 import type { CommittedEntry } from '../log/entry.ts';
 import type { LogPosition, RaftLog } from '../log/raft-log.ts';
 import type { Lineage } from '../state-machine/lineage.ts';

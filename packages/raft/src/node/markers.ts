@@ -8,7 +8,7 @@ export const RESTORE_MARKER = 'restore-in-progress';
 export const ORIGIN_MARKER = 'restored-from-';
 /** Followed by the position of a voter; see rival-copies.ts. */
 export const RIVAL_MARKER = 'rival-copy-';
-/** A ring has removed this node; see member/removed-disks.ts. */
+/** A ring has removed this node; see member/membership/removed-disks.ts. */
 export const REMOVED_MARKER = 'removed';
 
 /** The names in a directory that may not exist. */

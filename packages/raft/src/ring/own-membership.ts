@@ -1,15 +1,15 @@
 /**
  * One node's own part in joining a ring, and how it learns that it has been removed.
  *
- * The leader announces a removal (member/removed-disks.ts). A node that was down or cut off misses that,
+ * The leader announces a removal (member/membership/removed-disks.ts). A node that was down or cut off misses that,
  * so one that cannot confirm a ring also asks its peers whether it is still a member.
  */
 import { type Clock, deadline, sleep } from '@ds/clock';
 import type { NodeId } from '@ds/transport';
 import { RaftError } from '../errors.ts';
 import type { RaftStatus } from '../interfaces/node.ts';
-import type { RaftMember } from '../member/member.ts';
-import type { RingParts } from '../member/ring-option.ts';
+import type { RaftMember } from '../member/api/member.ts';
+import type { RingParts } from '../member/membership/ring-option.ts';
 import { REFRESH_MS } from './current-ring.ts';
 import type { RosterCommand } from './roster.ts';
 

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { inspect } from 'node:util';
 import { seededRandom } from '@ds/sim';
 import { expect, it } from 'vitest';
-import { ObjectTip } from '../../src/member/tip.ts';
+import { ObjectTip } from '../../src/member/state/tip.ts';
 import { resolveMoves } from '../../src/state-machine/draft/moves.ts';
 import { Overlay } from '../../src/state-machine/draft/overlay.ts';
 import { applyPatches, recordChanges } from '../../src/state-machine/object-state.ts';

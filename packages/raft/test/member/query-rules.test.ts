@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { readinessOf, routeOf } from '../../src/member/query-rules.ts';
+import { readinessOf, routeOf } from '../../src/member/queries/query-rules.ts';
 
 const FOLLOWER = {
   previous: 'start-over',

@@ -1,7 +1,7 @@
 import { orAborted } from '@ds/internal';
 import { expect, it, vi } from 'vitest';
 import type { ReadOptions } from '../../src/interfaces/node.ts';
-import { QuerySignals } from '../../src/member/query-signals.ts';
+import { QuerySignals } from '../../src/member/queries/query-signals.ts';
 import { settled } from './machine.ts';
 
 it('a query that is answered in time needs no signal of its own', async () => {

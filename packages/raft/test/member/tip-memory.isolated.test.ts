@@ -1,7 +1,7 @@
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { expect, it } from 'vitest';
-import { ObjectTip } from '../../src/member/tip.ts';
+import { ObjectTip } from '../../src/member/state/tip.ts';
 import { resolveMoves } from '../../src/state-machine/draft/moves.ts';
 import { applyPatches } from '../../src/state-machine/object-state.ts';
 import { decodePatches } from '../../src/state-machine/state-json.ts';

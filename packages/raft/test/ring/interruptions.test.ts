@@ -1,7 +1,7 @@
 /** Joins and removals that meet a failure, a restart or each other. */
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { RaftClient } from '../../src/index.ts';
-import { MemberMachine } from '../../src/member/member-machine.ts';
+import { MemberMachine } from '../../src/member/state/member-machine.ts';
 import type { RingOptions } from '../../src/ring/open-ring.ts';
 import { ringWorld, simulate } from './ring-world.ts';
 
