@@ -89,9 +89,21 @@ export function discardResult(failed: FailedResult): void {
   body.cancel().catch(() => {});
 }
 
+/**
+ * Returns a clone with a body of its own, if the result can make one. A wrapper or mock of a `Response`
+ * may have no `clone`, or one that throws or shares the body. Such a result is only not buffered, which
+ * must not fail the call.
+ */
 function cloneOf(failed: FailedResult): Response | undefined {
   const response = failed.result as Response;
-  return unreadBodyOf(failed) && !response.bodyUsed ? response.clone?.() : undefined;
+  if (!unreadBodyOf(failed) || response.bodyUsed) return undefined;
+  try {
+    const clone = response.clone();
+    const body = unreadBodyOf({ result: clone });
+    return body !== undefined && body !== response.body ? clone : undefined;
+  } catch {
+    return undefined;
+  }
 }
 
 function unreadBodyOf({ result }: FailedResult): ReadableStream | undefined {

@@ -105,6 +105,35 @@ describe('a result whose retry does not reach the service', () => {
     await other;
   });
 
+  it('leaves a hook the body that it took, and reads later', async () => {
+    const clock = new ManualClock();
+    let body;
+    const onFailedAttempt = ({ result }) => void (body ??= result.body);
+    const call = resilient({ clock, backoff, attempts: 2, retryOnResult, onFailedAttempt });
+    const result = call(busy);
+    await clock.run(1);
+    expect(await new Response(body).text()).toBe('busy');
+    await clock.run(20);
+    expect(await (await result).text()).toBe('busy');
+  });
+
+  it.each([
+    ['is missing', () => undefined],
+    ['throws', () => () => expect.unreachable()],
+    ['returns the response itself', (response) => () => response],
+    ['has no web stream', () => () => ({ body: {} })],
+  ])('is returned with its body if its clone() %s', async (_, cloneFor) => {
+    const clock = new ManualClock();
+    const response = busy();
+    response.clone = cloneFor(response);
+    const call = resilient({ clock, backoff, attempts: 2, retryOnResult });
+    const result = call(() => response);
+    await clock.run(1);
+    while (call.breaker!.state === 'closed') call.breaker!.report(call.breaker!.admit(), 'failure');
+    await clock.run(20);
+    expect(await (await result).text()).toBe('busy');
+  });
+
   it('has its body cancelled if the call is aborted', async () => {
     const clock = new ManualClock();
     const abort = new AbortController();
