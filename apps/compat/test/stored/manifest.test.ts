@@ -70,6 +70,10 @@ const SEALED: Record<string, { readonly lines: number; readonly sha256: string }
     lines: 664,
     sha256: '81b15e349da74fa3298926dd6d80f8d1d7216d73a2d690ce04b2a8f877f0e72b',
   },
+  '0.13.0': {
+    lines: 663,
+    sha256: 'a75952696ef7853cb4ee0807bde003e36ee777e8afb697b98b6684e124c1a18b',
+  },
 };
 
 /** The digest of each packed API report, because a diff does not show what changed in a pack. */
@@ -86,6 +90,7 @@ const SEALED_REPORTS: Record<string, string> = {
   '0.10.0': '335c35721828449198544dac86b800003230b096db7db5a827a02f55ca4056d3',
   '0.11.0': '52512d3529b919855ceeb75071f6ca90527ebb942d84db00c30f9568c7bbe8c9',
   '0.12.0': '5f7c1bd7f9749964e5590f4ca4a2834a8d1f387368f11657a7910d86365db5b7',
+  '0.13.0': '914e0d2d68562ba0f8e6a530dfd0009828d302f5091e13c5c1b0e2e421fae9f9',
 };
 
 const manifestOf = (files: FileTree): string[] =>

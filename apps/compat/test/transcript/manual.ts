@@ -96,7 +96,7 @@ export async function clusterRunbooks(t: Transcript): Promise<void> {
   const examples = examplesOf('cluster');
   t.write('key', SECRET);
   t.write('admin-token', `admin-${SECRET}`);
-  const serve = (self: string, directory = `member-${self}`) => {
+  const serve = (self: string, { isFirstStart = true } = {}) => {
     const at = names.indexOf(self);
     // The members take turns at the examples of the newest releases.
     const [, example] = examples.at(-1 - (at % examples.length))!;
@@ -104,7 +104,9 @@ export async function clusterRunbooks(t: Transcript): Promise<void> {
       name: 'shop',
       self,
       zone: self,
-      directory,
+      directory: isFirstStart ? `member-${self}` : 'empty-volume',
+      // A file with `bootstrap: false` founds no cluster, so the manual overrides that at the first start.
+      ...(isFirstStart && 'bootstrap' in example && { bootstrap: true }),
       members,
       http: `127.0.0.1:${ports[names.length + at]}`,
     };
@@ -145,7 +147,7 @@ export async function clusterRunbooks(t: Transcript): Promise<void> {
 
   // A member returns under its name on an empty volume.
   t.note('SIGTERM', { exitCode: await c.stop() });
-  const replaced = await serve('c', 'empty-volume');
+  const replaced = await serve('c', { isFirstStart: false });
   await run('members remove c --no-wait --yes');
   await run('members add c');
   await healthy();
