@@ -107,7 +107,7 @@ describe('a result whose retry does not reach the service', () => {
 
   it('leaves a hook the body that it took, and reads later', async () => {
     const clock = new ManualClock();
-    let body;
+    let body: ReadableStream | undefined;
     const onFailedAttempt = ({ result }) => void (body ??= result.body);
     const call = resilient({ clock, backoff, attempts: 2, retryOnResult, onFailedAttempt });
     const result = call(busy);
