@@ -214,7 +214,9 @@ describe.skipIf(executablePath === undefined)('the page', () => {
     // A link with a truncated token.
     await page.goto(`${url}#%E0%A4`);
     await page.locator('#token').fill(token);
+    expect(await page.locator(':is(input, button):visible').count()).toBe(2);
     await page.getByRole('button', { name: 'Sign in' }).click();
+    await page.getByRole('button', { name: 'ready 0' }).waitFor();
     await page.getByRole('button', { name: /order-3/ }).click();
     await page.locator('.problem').getByText('the bank did not answer').waitFor();
     if (process.env.DS_SCREENSHOT) await page.screenshot({ path: process.env.DS_SCREENSHOT });
@@ -275,6 +277,7 @@ describe.skipIf(executablePath === undefined)('the page', () => {
     await page.getByRole('button', { name: 'waiting 1' }).click();
     await page.getByRole('button', { name: '<b>globex-2' }).click();
     await page.getByText('key <b>globex, behind 1').waitFor();
+    expect(await page.locator('#lanes').textContent()).not.toContain('#place');
     if (process.env.DS_SCREENSHOT) await page.screenshot({ path: process.env.DS_SCREENSHOT });
     await page.getByRole('button', { name: '<b>globex-1 (parked)' }).click();
     await expect.poll(() => page.locator('.problem').textContent()).toContain('archive is damaged');

@@ -1,10 +1,12 @@
 /** The operator page. Saga data is always inserted as text, never as HTML. */
 import { pageOf } from '@ds/internal/operator-pages';
+import { PLACE_STEP } from '../../core/place.ts';
 
 const STYLE = `
 nav, #actions { display: flex; flex-wrap: wrap; align-items: baseline; gap: .4rem; margin: .6rem 0 }
 main { display: grid; grid-template-columns: minmax(14rem, 1fr) 2.2fr; gap: 1.5rem; margin-top: 1rem }
 @media (max-width: 45rem) { main { grid-template-columns: minmax(0, 1fr) } }
+#login:not([hidden]) ~ * { display: none }
 #search { width: 100%; margin-bottom: .5rem }
 #sagas { list-style: none; margin: 0; padding: 0 }
 #sagas button { display: flex; flex-wrap: wrap; justify-content: space-between; gap: 0 1rem; width: 100%; text-align: left }
@@ -31,13 +33,7 @@ details { margin-top: 1rem }
 pre { overflow: auto; font-size: .85em; margin: .3rem 0 }`;
 
 const SCRIPT = `
-const STATES = {
-  parked: 'parked',
-  ready: 'running',
-  asleep: 'asleep',
-  waiting: 'waiting',
-  ended: 'ended',
-};
+const STATES = ['parked', 'ready', 'asleep', 'waiting', 'ended'];
 const drawn = {};
 /** Re-renders only changed sections, to preserve pending clicks and text selections. */
 const draw = (id, from, children) => {
@@ -155,7 +151,7 @@ async function find(text, after, mine) {
 
 function showStates(text) {
   draw('states', [state, counts, text === ''], () =>
-    Object.keys(STATES).map((name) => {
+    STATES.map((name) => {
       const { count = 0, more } = counts[name] ?? {};
       const onclick = () => {
         state = name;
@@ -164,7 +160,7 @@ function showStates(text) {
         turnTo([undefined]);
       };
       const number = el('b', { textContent: count.toLocaleString('en') + (more ? '+' : '') });
-      const button = el('button', { onclick }, STATES[name] + ' ', number);
+      const button = el('button', { onclick }, name + ' ', number);
       button.setAttribute('aria-pressed', name === state && !text);
       return button;
     }),
@@ -180,7 +176,7 @@ function showList(entries, text) {
         'button',
         { onclick: () => choose(id) },
         el('b', { textContent: id }),
-        el('small', { textContent: text ? STATES[state] : atMs > 0 ? time(atMs) : '' }),
+        el('small', { textContent: text ? state : atMs > 0 ? time(atMs) : '' }),
         line('summary', summary),
         line('reason', reason),
       );
@@ -266,7 +262,7 @@ function render({ id, events, status, spans }) {
     version +
     (round > 1 ? ', round ' + round : '') +
     ': ' +
-    (ending ?? STATES[status.state]) +
+    (ending ?? status.state) +
     ', began ' +
     time(status.startedAtMs) +
     ', ' +
@@ -325,7 +321,7 @@ function facts({ progress, unreadSignals = [], refusedSignals = [], parentId, ch
   const counted = ({ name, count }) => (count > 1 ? count.toLocaleString('en') + ' × ' : '') + name;
   const childIds = Object.values(children);
   const { key, ahead, holders = [] } = waitingForPlace ?? {};
-  const holder = ({ id, state }) => el('button', { textContent: id + ' (' + STATES[state] + ')', onclick: () => choose(id) });
+  const holder = ({ id, state }) => el('button', { textContent: id + ' (' + state + ')', onclick: () => choose(id) });
   return [
     waitingForPlace && row('Waits for a place', (key ? 'key ' + key + ', ' : '') + 'behind ' + ahead.toLocaleString('en')),
     holders.length > 0 && row('Places are held by', ...holders.map(holder)),
@@ -363,6 +359,8 @@ function lanes(events, spans, { parked, steps = {} }) {
   for (const { step } of parked) if (step) rowOf(step);
   const isOpen = (step) => steps[step] === 'running' || steps[step] === 'waiting';
   for (const step of Object.keys(steps).filter(isOpen).slice(0, 50)) rowOf(step);
+  // The wait for a place is not one of the saga's own steps, and facts() describes it.
+  rows.delete('${PLACE_STEP}');
   return [...rows].map(([step, { track, ms }]) =>
     el(
       'div',
