@@ -4,7 +4,7 @@
  * Each export gets a page. A type that only one other export names joins that export's page, so a
  * function is shown together with its options and its result.
  */
-import type { Declaration, Export, Module } from './reference.ts';
+import { type Declaration, type Export, type Module, TIERS } from './reference.ts';
 
 /** About eight screens. A longer page is hard to navigate. */
 export const MAX_PAGE_LINES = 300;
@@ -39,8 +39,17 @@ export function partsOf(url: string, { exports }: Module): Part[] {
     let file = name;
     while (taken.has(file.toLowerCase())) file += '_';
     taken.add(file.toLowerCase());
-    return { url: url.replace(/\.html$/, `/${file}.html`), exports: group };
+    return { url: url.replace(/\.html$/, `/${file}.html`), exports: inReadingOrder(group) };
   });
+}
+
+/** The page's own export, and then its types: everyday ones first, and as its signatures name them. */
+function inReadingOrder([first, ...types]: readonly Export[]): Export[] {
+  const words = first!.signatures.join(' ').split(/\W+/);
+  const tierOf = ({ tier = 'everyday' }: Export): number => TIERS.indexOf(tier);
+  const positionOf = ({ name }: Export): number =>
+    words.includes(name) ? words.indexOf(name) : words.length;
+  return [first!, ...types.sort((a, b) => tierOf(a) - tierOf(b) || positionOf(a) - positionOf(b))];
 }
 
 function typeNamesIn({ types, members }: Declaration): Set<string> {
