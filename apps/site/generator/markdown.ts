@@ -10,6 +10,9 @@ import { isExternal, type Links } from '../src/links.ts';
 /** Any other tag is text, such as the `<T>` of a generic type. */
 const ALLOWED_TAG = /^<\/?(sup|sub|br|kbd) ?\/?>$/;
 
+/** A diagram that would have to shrink further scrolls sideways, so that its text stays readable. */
+const MIN_DIAGRAM_SCALE = 0.8;
+
 /** The environment of each call must have the `file` that holds the text and the page's `url`. */
 export function createMarkdown(links: Links): MarkdownIt {
   const markdown = new MarkdownIt({ html: true }).disable('html_block');
@@ -77,5 +80,6 @@ function diagram(source: string): string {
   })
     // The renderer imports a web font, and the site must work offline.
     .replace(/@import url\(.*?\);/g, '');
-  return `<figure class="diagram" role="img" aria-label="${escapeHtml(label)}">${svg}</figure>\n`;
+  const minWidth = Math.floor(Number(svg.match(/ width="([\d.]+)"/)![1]) * MIN_DIAGRAM_SCALE);
+  return `<figure class="diagram" style="--min-width: ${minWidth}px" tabindex="0" role="img" aria-label="${escapeHtml(label)}">${svg}</figure>\n`;
 }
