@@ -3,7 +3,8 @@
  *
  * 1. Collect the Markdown files, and render the reference from the doc comments.
  * 2. Follow their links, and add a page for each source file and folder that they name.
- * 3. Eleventy renders all pages into the layout. Images, the theme and the lab are added.
+ * 3. Eleventy renders all pages into the layout. Images, the theme, the lab and the redirects from
+ *    moved sections are added.
  * 4. Check every link, and let Pagefind write the search index.
  */
 import { execFileSync } from 'node:child_process';
@@ -17,6 +18,7 @@ import { escapeHtml } from '../src/html.ts';
 import { layout, type Page } from '../src/layout.ts';
 import { brokenLinks } from '../src/link-check.ts';
 import { Links, pageUrl, sourceUrl } from '../src/links.ts';
+import { readMoves, writeRedirects } from '../src/moved.ts';
 import { packageOrder, REFERENCE_URL, type Section, sectionsOf } from '../src/navigation.ts';
 import { type Module, referenceIndex, referencePages } from '../src/reference.ts';
 import { partsOf } from '../src/reference-parts.ts';
@@ -92,6 +94,10 @@ export async function build(
       ),
     ),
   ];
+  const moves = readMoves(ROOT).map(({ from, to }) => ({
+    from,
+    to: links.resolve('README.md', to),
+  }));
   // Parsing a page resolves its links.
   for (const page of manual) markdown.parse(page.text, page);
   for (const folder of links.folders) {
@@ -103,6 +109,7 @@ export async function build(
 
   rmSync(output, { recursive: true, force: true });
   await writePages(templates, sectionsOf(manual, entries), markdown, output);
+  writeRedirects(output, moves);
   for (const image of links.images) cpSync(join(ROOT, image), join(output, image));
   cpSync(join(SITE, 'theme'), join(output, 'theme'), { recursive: true });
 

@@ -45,7 +45,11 @@ export function markdownFiles(root: string): string[] {
   return [
     ...entriesOf(root, '.').map(({ path }) => path),
     ...['docs', 'packages', 'apps'].flatMap((folder) => filesUnder(root, folder)),
-  ].filter((file) => file.endsWith('.md') && !API_INDEX.test(file));
+  ].filter(isPage);
+}
+
+export function isPage(file: string): boolean {
+  return file.endsWith('.md') && !API_INDEX.test(file);
 }
 
 /** The entry points of the public packages, each package's main one first. */

@@ -153,6 +153,14 @@ describe.skipIf(!existsSync(CHROMIUM))('in Chromium', () => {
     expect(names.toSorted()).toEqual(required.toSorted());
   });
 
+  it('the page of openRaftMember shows bootstrap in its example', () => {
+    const html = readFileSync(
+      join(ROOT, 'apps/site/dist/api/raft/index/openRaftMember.html'),
+      'utf8',
+    );
+    expect(html.match(/<figure class="code">.*?<\/figure>/s)![0]).toContain('bootstrap');
+  });
+
   it('no example is clipped on a laptop', async () => {
     const page = await open('');
     for (const path of ['', 'overview.html', 'packages/cluster/docs/indexes.html']) {
@@ -203,6 +211,7 @@ describe.skipIf(!existsSync(CHROMIUM))('in Chromium', () => {
       'api/cluster/index/openCluster.html',
       'api/storage/node.html',
       'docs/concepts/caching.html',
+      'packages/crdt/docs/internals.html',
     ];
     for (const path of paths) {
       await page.goto(site.url + path);
@@ -221,6 +230,11 @@ describe.skipIf(!existsSync(CHROMIUM))('in Chromium', () => {
     await page.goBack();
     await page.locator('article a[href$="#scenario=raft"]').click();
     await page.waitForURL(/\/lab\/index\.html#scenario=raft/);
+  });
+
+  it('a link to a moved section arrives at its new place', async () => {
+    const page = await open('docs/compatibility.html#stored-formats');
+    await page.waitForURL(`${site.url}docs/formats.html#stored-formats`);
   });
 
   it('the lab leads back to the documentation', async () => {

@@ -6,8 +6,9 @@ import { hrefTo } from '../../src/html.ts';
 import { layout } from '../../src/layout.ts';
 import { brokenLinks } from '../../src/link-check.ts';
 import { Links } from '../../src/links.ts';
+import { lostLinks, writeRedirects } from '../../src/moved.ts';
 import { packageOrder, sectionsOf } from '../../src/navigation.ts';
-import { type Export, linkManualPages, referencePages } from '../../src/reference.ts';
+import { type Export, linkManualPages, referencePages, type Tier } from '../../src/reference.ts';
 import { MAX_PAGE_LINES, partsOf } from '../../src/reference-parts.ts';
 import { withTiers } from '../../src/reference-tiers.ts';
 import { serve } from '../../src/serve.ts';
@@ -67,6 +68,38 @@ it('the link check reports missing files and anchors, and nothing else', () => {
     'a.html: d.html (no such file)',
     'a.html: e.png (no such file)',
   ]);
+});
+
+describe('a moved section', () => {
+  it('keeps its anchor, also on a removed page, and its new place is checked', () => {
+    const site = folderWith({ 'a.html': '<body><a href="gone.html#x"></a></body>', 'b.html': '' });
+    writeRedirects(site, [
+      { from: 'a.md#old', to: 'b.html#typo' },
+      { from: 'gone.md', to: 'b.html' },
+      { from: 'gone.md#x', to: 'a.html#old' },
+    ]);
+    expect(brokenLinks(site)).toEqual(['a.html: b.html#typo (no such heading or export)']);
+  });
+
+  it('is reported unless it has a working redirect', () => {
+    const before = new Map([
+      ['a.md', '# A\n## Kept\n## Moved\n## Lost\n## Typo\n## Kept\n```sh\n# comment\n```'],
+      ['merged.md', '# Merged\n## Kept\n## Dropped'],
+      ['gone.md', '# Gone'],
+    ]);
+    const read = (file: string) => (file === 'a.md' ? '# New title\n## Kept' : undefined);
+    const moves = [
+      { from: 'a.md#moved', to: 'a.md#kept' },
+      { from: 'a.md#typo', to: 'a.md#kpet' },
+      { from: 'a.md#kept', to: 'a.md' },
+      { from: 'merged.md', to: 'a.md' },
+    ];
+    expect(lostLinks(before, read, moves)).toEqual([
+      ...['a.md#lost', 'a.md#kept-1', 'merged.md#dropped', 'gone.md'],
+      'a.md#typo -> a.md#kpet (no such target)',
+      'a.md#kept (has not moved)',
+    ]);
+  });
 });
 
 it('every page is in one sidebar, with formats and internals under Contributors', () => {
@@ -141,6 +174,21 @@ describe('the reference of an entry point', () => {
       ['api/saga/saga.html', 'saga'],
       ['api/saga/Saga_.html', 'Saga'],
     ]);
+  });
+
+  it('puts the everyday types of a page first, in the order of its signatures', () => {
+    const short = (name: string, tier: Tier) => ({ ...declare(name, 'Types'), markdown: '', tier });
+    const types = [
+      short('Advanced', 'extension'),
+      short('Later', 'everyday'),
+      short('First', 'everyday'),
+    ];
+    const call = {
+      ...declare('call', 'Functions', ['Advanced', 'First', 'Later']),
+      signatures: ['call(options: First): Advanced', 'call(options: Later)'],
+    };
+    const [page] = partsOf('api/a.html', { markdown: '', exports: [call, ...types, ...exports] });
+    expect(page!.exports.map(({ name }) => name)).toEqual(['call', 'First', 'Later', 'Advanced']);
   });
 
   it('lists options by their usage, whatever their order in the source', () => {
