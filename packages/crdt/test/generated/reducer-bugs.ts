@@ -17,6 +17,16 @@ const PATCHES: Readonly<Record<string, Edit>> = {
     find: 'this.departures.claim(list, after[index])',
     replace: 'undefined',
   },
+  "assign lets a new entry's initial values overwrite other writes": {
+    file: `${FIELDS}/reconciler.ts`,
+    find: 'item.key !== undefined && this.newItems.has(item)',
+    replace: 'false',
+  },
+  'assign recreates a number that changes lists': {
+    file: `${FIELDS}/departures.ts`,
+    find: "typeof value === 'number' && !keepIndexes",
+    replace: 'false',
+  },
   'assign resets a counter': {
     file: `${FIELDS}/registers.ts`,
     find: "transaction.add(item, key, argument('the difference', amount, finite))",
