@@ -6,11 +6,14 @@ import { content } from '../../src/prosemirror.ts';
 import { schema as editorSchema, p, start } from '../prosemirror/user.ts';
 
 /** Lists the edits in reading order, each as `deleted>inserted`. */
-function editsOf(before: string, after: string): string[] {
-  return wordChanges(before, after)
+function editsOf(before: string, after: string, transaction = {}): string[] {
+  return wordChanges(before, after, transaction)
     .map(({ position, deleted, inserted }) => `${before.substr(position, deleted)}>${inserted}`)
     .reverse();
 }
+
+const textWith = (name: string, count: number): string =>
+  Array.from({ length: count }, (_, nth) => `${name} wrote line ${nth} for ${name}`).join('\n');
 
 describe('the edits between two texts', () => {
   it.each([
@@ -29,26 +32,73 @@ describe('the edits between two texts', () => {
       'gamut of iris',
       ['alpha of beta>gamut of iris'],
     ],
+    [
+      'one edit, if most of the new text is new',
+      'Read the report',
+      'We withdrew the report in May',
+      ['Read the report>We withdrew the report in May'],
+    ],
+    [
+      'the added parts alone',
+      'report',
+      'We withdrew the report in May',
+      ['>We withdrew the ', '> in May'],
+    ],
+    [
+      'the removed parts alone',
+      'We withdrew the report in May',
+      'report',
+      ['We withdrew the >', ' in May>'],
+    ],
+    [
+      'apart from an inline node between two matches',
+      'We bought from X.\uFFFCX will deliver, says Z',
+      'We bought from Y.\uFFFCY will deliver, says Z',
+      ['X.>Y.', 'X>Y'],
+    ],
+    [
+      'apart from the inline nodes of a rewritten text',
+      'one\uFFFCtwo\uFFFCsix',
+      'alpha\uFFFCbeta\uFFFCgamma',
+      ['one>alpha', 'two>beta', 'six>gamma'],
+    ],
     ['single ideographs', '甲公司的条款属于甲', '乙公司的条款属于乙', ['甲>乙', '甲>乙']],
   ])('are %s', (_, before, after, edits) => {
     expect(editsOf(before, after)).toEqual(edits);
   });
 
-  it('are one edit if finding more would take too long', () => {
-    const textWith = (name: string, count: number): string =>
-      Array.from({ length: count }, (_, nth) => `${name} wrote line ${nth} for ${name}`).join('\n');
+  it('are one edit if finding more would take the change too long', () => {
+    const transaction = {};
     expect(editsOf(textWith('X', 400), textWith('Y', 400)).length).toBeGreaterThan(400);
-    expect(editsOf(textWith('X', 20_000), textWith('Y', 20_000))).toHaveLength(1);
+    expect(editsOf(textWith('X', 2_000), textWith('Y', 2_000), transaction)).toHaveLength(1);
+
+    // That text has used up the budget, which a few replacements do not need.
+    expect(editsOf(textWith('X', 400), textWith('Y', 400), transaction)).toHaveLength(1);
+    const lines = textWith('X', 400);
+    expect(editsOf(lines, lines.replaceAll('00 for', '00 to'), transaction)).toHaveLength(3);
   });
 
   it('always lead to the new text, and split no surrogate pair', () => {
-    const unit = fc.constantFrom('a', 'b', 'the ', ' ', '\n', '😀', '😁', '𠀀', '𠀁', '𝐀', '𝐁');
+    const unit = fc.constantFrom(
+      'a',
+      'b',
+      'the ',
+      ' ',
+      '\n',
+      '\uFFFC',
+      '😀',
+      '😁',
+      '𠀀',
+      '𠀁',
+      '𝐀',
+      '𝐁',
+    );
     const texts = fc.string({ unit, maxLength: 30, size: 'max' });
     fc.assert(
       fc.property(texts, texts, texts, texts, texts, (a, b, common, c, d) => {
         let result = a + common.repeat(4) + b;
         const after = c + common.repeat(4) + d;
-        for (const { position, deleted, inserted } of wordChanges(result, after)) {
+        for (const { position, deleted, inserted } of wordChanges(result, after, {})) {
           const parts = [result.slice(0, position), inserted, result.slice(position + deleted)];
           expect(parts.filter((part) => !part.isWellFormed())).toEqual([]);
           result = parts.join('');
@@ -58,6 +108,27 @@ describe('the edits between two texts', () => {
       { seed: 1, numRuns: 500 },
     );
   });
+});
+
+it('the texts and blocks of one change share a budget, and the next change has a new one', async () => {
+  const [{ document }] = await start([p(textWith('X', 2_000)), p(textWith('X', 100))]);
+  const eventsOf = (edit: Parameters<typeof document.change>[0]): number => {
+    const count = (): number => document.version().get(1)!;
+    const before = count();
+    document.change(edit);
+    return count() - before;
+  };
+  const { length } = textWith('Y', 100);
+
+  document.change((draft) => {
+    draft.body.at(0).text.set(textWith('Y', 2_000));
+  });
+  expect(eventsOf(({ body }) => body.at(1).text.set(textWith('Y', 100)))).toBeLessThan(length / 2);
+  const both = eventsOf(({ body }) => {
+    body.at(0).text.set(textWith('Z', 2_000));
+    body.at(1).text.set(textWith('Z', 100));
+  });
+  expect(both).toBeGreaterThan(textWith('Z', 2_000).length + length);
 });
 
 describe('"replace all" keeps a concurrent deletion between the matches', () => {
