@@ -61,6 +61,10 @@ it.each([
   expect((await runSchema(seed)).edits).toBeGreaterThan(0);
 });
 
+it('a block that is added after a moved line without delimiters appears after that line', async () => {
+  expect((await runEditors(14_000_032)).drag).toBe(2);
+});
+
 it('deleting the block between a list and its trailing delimiters adds no blank list', async () => {
   const steps = await runEditors(49_485_183, undefined, ['cancel', 'filterInDraft']);
   expect(steps.survivingText).toBeGreaterThan(1);
