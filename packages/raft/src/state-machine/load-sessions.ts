@@ -1,4 +1,5 @@
 /** Reads back the session records that write-set.ts stores. Their layout is in kv-state-machine.ts. */
+import { InFlightMap } from '@ds/internal';
 import type { Bounds, Reader } from '@ds/storage';
 import { readU64 } from '../big-endian.ts';
 import { RaftError } from '../errors.ts';
@@ -18,10 +19,10 @@ export function loadSessions(store: Reader): Map<number, Session> {
     if (key.length !== SESSION_KEY_BYTES || value.length !== SESSION_BYTES) {
       throw corruptSessionError(key);
     }
-    const session = {
+    const session: Session = {
       lastUsed: readU64(value, 0),
       acknowledged: readU64(value, 8),
-      answers: new Map(),
+      answers: new InFlightMap(),
       answerBytes: 0,
     };
     const id = readU64(key, 1);

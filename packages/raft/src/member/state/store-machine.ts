@@ -82,10 +82,12 @@ class StoreMachine extends KeyValueMachine implements StateHolder {
   #runApply(entry: CommittedEntry, writes: WriteSet, needsChanges: boolean): Attempt<CommandRun> {
     const changes: Uint8Array[] = [];
     const net = new NetChanges();
-    writes.onWrite = (key, value) => {
+    const onWrite: WriteSet['onWrite'] = (key, value) => {
       net.write(key, value);
       if (needsChanges) changes.push(key.slice(1), value?.slice() ?? DELETED);
     };
+    // A `const` first, so that it dies young; see `inspectableProxy` in state-machine/object-state.ts.
+    writes.onWrite = onWrite;
     const attempt = atomically(writes, () => this.callApply(entry, writes));
     writes.onWrite = undefined;
 
