@@ -78,6 +78,12 @@ describe('the edits between two texts', () => {
     expect(editsOf(lines, lines.replaceAll('00 for', '00 to'), transaction)).toHaveLength(3);
   });
 
+  it('take nothing from the budget if the texts are unrelated', () => {
+    const transaction = {};
+    expect(editsOf('one '.repeat(3_000), 'two '.repeat(3_000), transaction)).toHaveLength(1);
+    expect(editsOf(textWith('X', 100), textWith('Y', 100), transaction).length).toBeGreaterThan(99);
+  });
+
   it('always lead to the new text, and split no surrogate pair', () => {
     const unit = fc.constantFrom(
       'a',
