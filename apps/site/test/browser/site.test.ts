@@ -210,8 +210,8 @@ describe.skipIf(!existsSync(CHROMIUM))('in Chromium', () => {
       'api/cluster/index.html',
       'api/cluster/index/openCluster.html',
       'api/storage/node.html',
-      'docs/concepts/caching.html',
       'packages/crdt/docs/internals.html',
+      'docs/concepts/caching.html',
     ];
     for (const path of paths) {
       await page.goto(site.url + path);
