@@ -1,6 +1,6 @@
 /** Checks that the docs' links, package lists and file references are current. */
 import { execFileSync } from 'node:child_process';
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, it } from 'vitest';
 import { publicPackages, ROOT } from '../setup/workspace.mjs';
@@ -43,6 +43,24 @@ it('the journey of one put goes through files that are there', () => {
   };
   expect([...files].filter((file) => !isThere(file))).toEqual([]);
   expect(files.size).toBeGreaterThan(10);
+});
+
+const CHECKED_GUIDES = ['clock', 'hashring', 'ratelimit', 'storage-btree', 'storage-lsm'];
+/** Pages for looking things up, and for contributors. */
+const NOT_A_GUIDE = /^(api|benchmarks|design-notes|errors|format|internals|known-limits)\.md$/;
+/** Such as 0.9.0, but not a part of an IP address or another program's `name@0.9.0`. */
+const RELEASE = /(?<![\d.@])0\.\d+\.0(?!\.?\d)/;
+
+it.each(CHECKED_GUIDES)('no guide of %s names a release, as docs/upgrading does', (name) => {
+  const guides = readdirSync(join(ROOT, 'packages', name, 'docs'))
+    .filter((file) => file.endsWith('.md') && !NOT_A_GUIDE.test(file))
+    .map((file) => `docs/${file}`);
+  const mentions = ['README.md', ...guides].flatMap((file) =>
+    page(`packages/${name}/${file}`)
+      .split('\n')
+      .flatMap((line, index) => (RELEASE.test(line) ? `${file}:${index + 1}` : [])),
+  );
+  expect(mentions).toEqual([]);
 });
 
 // The site's build checks this too, but only in the release tier.
