@@ -191,6 +191,18 @@ describe('npm run pack', { timeout: TIMEOUT_MS }, () => {
     }
   });
 
+  it('prints relative paths within a project, and packs no file of an earlier build', async () => {
+    const project = join(scratch, 'vendoring');
+    write(project, 'package.json', '{ "private": true }');
+    write(clone, 'packages/clock/dist/chunk-of-another-commit.js', '');
+    const vendor = join(project, 'vendor/ds');
+    const output = await run(clone, 'npm', 'run', 'pack', '--', 'clock', '--out', vendor);
+
+    const file = `ds-clock-${readJson(join(ROOT, 'package.json')).version}.tgz`;
+    expect(output).toContain(`\npnpm add ./vendor/ds/${file}\n`);
+    expect(readFileSync(join(vendor, file)).equals(readFileSync(join(out, file)))).toBe(true);
+  });
+
   it('rejects an unknown package and lists the known ones', async () => {
     const { code, output } = await attempt(clone, 'npm', 'run', 'pack', '--', 'rafts');
     expect(code).toBe(1);
