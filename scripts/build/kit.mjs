@@ -11,7 +11,7 @@
 // root's `imports` leave the choice to the user's runtime or bundler.
 //
 // It needs only the root's dependencies: npm installs no others when it prepares a git dependency.
-import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { isBuiltin } from 'node:module';
 import { dirname, join, posix } from 'node:path';
 import { rolldown } from 'rolldown';
@@ -28,6 +28,7 @@ import {
   nodeEntryPoints,
   siblingPrograms,
 } from './kit-contents.mjs';
+import { collectLibraries, noticesOf } from './notices.mjs';
 
 const DIST = join(ROOT, 'dist');
 const LIB = join(DIST, 'lib');
@@ -47,13 +48,14 @@ export async function buildKit() {
   programs.set(join(ROOT, 'scripts/build/ds-command.mjs'), 'ds');
   const executables = Object.fromEntries([...programs].map((pair) => pair.toReversed()));
 
-  const chunks = await bundle({ ...api, ...forNode, ...executables }, 'esm');
-  await bundle({ ...api, ...forNode }, 'cjs');
+  const libraries = new Set();
+  const chunks = await bundle({ ...api, ...forNode, ...executables }, 'esm', libraries);
+  await bundle({ ...api, ...forNode }, 'cjs', libraries);
   await writeDeclarations(api);
   await vite({
     root: join(APP.dir, 'web'),
     logLevel: 'warn',
-    plugins: [workspaceSources()],
+    plugins: [workspaceSources(), collectLibraries(libraries)],
     build: { outDir: join(LIB, 'web') },
   });
 
@@ -62,7 +64,7 @@ export async function buildKit() {
     writeEntryPoint(path, exports.includes('default'));
   }
   cpSync(join(ROOT, 'apps/bank/starter'), join(DIST, 'starter'), { recursive: true });
-  writeNotices();
+  write(join(DIST, 'THIRD-PARTY-NOTICES'), noticesOf(libraries));
   await writeReferences();
   writeCommand('ds', 'ds');
   for (const [name, file] of commands()) writeCommand(name, programs.get(file));
@@ -127,12 +129,17 @@ async function generate(inputOptions, outputOptions) {
   }
 }
 
-async function bundle(input, format) {
+async function bundle(input, format, libraries) {
   const extension = format === 'esm' ? 'js' : 'cjs';
   const chunks = await generate(
     {
       input,
-      plugins: [platformImports(), workspaceSources(), inlineWorkerForRolldown],
+      plugins: [
+        platformImports(),
+        workspaceSources(),
+        inlineWorkerForRolldown,
+        collectLibraries(libraries),
+      ],
       // `node` provides `import.meta.url` in CommonJS; `neutral` keeps ESM usable in browsers.
       platform: format === 'esm' ? 'neutral' : 'node',
       transform: { target: 'es2023' },
@@ -173,14 +180,6 @@ function writeEntryPoint(path, hasDefault) {
   write(`${file}.d.ts`, reexport('js'));
   write(`${file}.cjs`, `module.exports = require('${conditional ?? `${target}.cjs`}');\n`);
   write(`${file}.d.cts`, reexport('cjs'));
-}
-
-/** Joins the licences of the libraries that the packages bundle. */
-function writeNotices() {
-  const name = 'THIRD-PARTY-NOTICES';
-  const files = kitMembers().map(({ dir }) => join(dir, name));
-  const texts = files.filter(existsSync).map((file) => readFileSync(file, 'utf8'));
-  write(join(DIST, name), [...new Set(texts)].join('\n'));
 }
 
 async function writeReferences() {

@@ -32,6 +32,15 @@ export function registryManifest(manifest, { repository, commit, folder }) {
 
 const CODE_OR_LINK = /^```.*?^```|(!\[[^\]]*)?\]\((?![a-z]+:|#)([^)\s]+)\)|`[^`\n]*`/gms;
 
+/** In the root's README, the sentence that the packages are unpublished leads to a block of commands. */
+const CLONE_COMMANDS = /^The packages are not on a public registry yet.*\n\n```sh\n[^`]*```/m;
+const KIT_COMMANDS = `This is \`@ds/kit\`, which has all packages in one: import \`@ds/raft\` as \`@ds/kit/raft\`. It needs Node 20.19 or newer.
+
+\`\`\`sh
+npm install @ds/kit
+npx ds demo    # a replicated key-value store that survives kill -9
+\`\`\``;
+
 /**
  * Points relative links at the published commit, and installs from the registry.
  * @param {string} readme
@@ -43,7 +52,7 @@ export function registryReadme(readme, { repository, commit, folder }) {
     const url = urlOf(repository, image ? 'raw' : 'blob', commit, posix.join(folder, target));
     return `${image ?? ''}](${url})`;
   });
-  return linked
+  return (folder === '' ? linked.replace(CLONE_COMMANDS, KIT_COMMANDS) : linked)
     .replace(/^The packages are not on a public registry yet\..*\n\n/gm, '')
     .replace(/npm run pack -- ([a-z][a-z-]*(?: [a-z][a-z-]*)*)/g, (_, names) => {
       return `npm install ${names.replace(/\S+/g, '@ds/$&')}`;

@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { registryManifest, registryReadme, repositoryAddress } from '../build/registry-form.mjs';
 import { packagePages } from '../rules/repository.ts';
@@ -21,7 +22,12 @@ describe('a README on a registry', () => {
   );
 
   it('has no relative link, and needs no clone to install', () => {
-    for (const { folder, readme, manifest } of packagePages()) {
+    const kit = {
+      folder: '',
+      readme: readFileSync(new URL('../../README.md', import.meta.url), 'utf8'),
+      manifest: { name: '@ds/kit' },
+    };
+    for (const { folder, readme, manifest } of [...packagePages(), kit]) {
       const text = registryReadme(readme, { ...location, folder });
       expect(text, folder).toMatch(new RegExp(`^npm install .*${manifest.name}\\b`, 'm'));
       expect(text, folder).not.toMatch(/public registry yet|npm run pack/);
