@@ -47,7 +47,7 @@ function check(value: unknown, depth: number): boolean {
       // Without Object's methods, msgpackr would write the values of inherited fields, but not their names.
       isLocal = value.constructor === Object;
       for (place in value) {
-        // msgpackr renames the first, and keeps its own state under the second.
+        // msgpackr renames the first, and its earlier versions keep their own state under the second.
         if (place === '__proto__' || place === '__keys__') {
           throw new Unpackable('is a field name that cannot be stored; use a Map');
         }
