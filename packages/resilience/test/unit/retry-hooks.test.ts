@@ -108,7 +108,7 @@ describe('a result whose retry does not reach the service', () => {
   it('leaves a hook the body that it took, and reads later', async () => {
     const clock = new ManualClock();
     let body: ReadableStream | undefined;
-    const onFailedAttempt = ({ result }) => void (body ??= result.body);
+    const onFailedAttempt = ({ result }: FailedAttempt<Response>) => void (body ??= result!.body!);
     const call = resilient({ clock, backoff, attempts: 2, retryOnResult, onFailedAttempt });
     const result = call(busy);
     await clock.run(1);
@@ -120,12 +120,12 @@ describe('a result whose retry does not reach the service', () => {
   it.each([
     ['is missing', () => undefined],
     ['throws', () => () => expect.unreachable()],
-    ['returns the response itself', (response) => () => response],
+    ['returns the response itself', (response: Response) => () => response],
     ['has no web stream', () => () => ({ body: {} })],
   ])('is returned with its body if its clone() %s', async (_, cloneFor) => {
     const clock = new ManualClock();
     const response = busy();
-    response.clone = cloneFor(response);
+    Object.assign(response, { clone: cloneFor(response) });
     const call = resilient({ clock, backoff, attempts: 2, retryOnResult });
     const result = call(() => response);
     await clock.run(1);
