@@ -103,12 +103,13 @@ it('copies that were restored on every host take no write until one is left', PA
   }
 });
 
-it("the manual's restore brings back the keys and the stores", PATIENT, async () => {
+it('restore-state warns of the stores, which restoreStores then brings back', PATIENT, async () => {
   const { identity, open } = await site('by-command');
   const { directory } = identity('a');
   const env = { ...process.env, DS_CLUSTER_NAME: 'shop', DS_CLUSTER_DIRECTORY: directory };
   const args = [...COMMAND, 'restore-state', file, '--members', 'a,b,c'];
-  await promisify(execFile)(process.execPath, args, { env });
+  const { stderr } = await promisify(execFile)(process.execPath, args, { env });
+  expect(stderr).toContain('warning: the backup has stores');
 
   await using a = await open('a');
   expect(a.members().nodes).toEqual(['a', 'b', 'c']);

@@ -1,15 +1,18 @@
 /** A whole backup becomes a new cluster, by one command or by the calls of a program. */
 import { execFile } from 'node:child_process';
-import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { createReadStream, existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { PassThrough } from 'node:stream';
 import { promisify } from 'node:util';
 import { reservePorts } from '@ds/internal/reserve-ports';
 import { saga } from '@ds/saga';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { backupStores } from '../../src/admin.ts';
 import { openCluster, restoreCluster } from '../../src/index.ts';
+import { memberFileSystem } from '../../src/member/files/member-file-system.ts';
+import { restoreOrResume } from '../../src/operator/backup/resume-restore.ts';
 import { openQueue, openSagas, openTopic } from '../../src/services.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'ds-restore-'));
@@ -64,6 +67,26 @@ it('restoreCluster takes the full backup, and creates nothing without its key', 
   await restoreCluster({ ...options, encryptionKey });
   await using cluster = await open(options.directory);
   expect((await (await openQueue(cluster, 'mails')).counts()).waiting).toBe(1);
+});
+
+it('an incomplete directory is written again, but not while its restore runs', async () => {
+  const directory = join(root, 'incomplete');
+  const options = { file, name: 'shop', directory, encryptionKey };
+  const restore = (read: () => AsyncIterable<Uint8Array>) =>
+    restoreOrResume(read, memberFileSystem(directory), options);
+  const whole = () => createReadStream(file);
+  const stalled = new PassThrough();
+  const readings = [whole(), stalled];
+  const first = restore(() => readings.shift()!);
+  await vi.waitFor(() => expect(readings).toEqual([]), 60_000);
+
+  await expect(restore(whole)).rejects.toMatchObject({ code: 'STORAGE_LOCKED' });
+  stalled.end();
+  await expect(first).rejects.toMatchObject({ code: 'CLUSTER_INVALID_BACKUP' });
+  await restore(whole);
+  await using cluster = await open(directory);
+  expect(await cluster.get('colour')).toBe('green');
+  await expect(restore(whole)).rejects.toThrow('already holds member data');
 });
 
 it('hosts that were each restored do not both keep serving', { timeout: 120_000 }, async () => {

@@ -1,0 +1,147 @@
+/** After a restore with `holdStores`, a store of the backup opens only when it is restored or dropped. */
+import { sleep } from '@ds/clock';
+import { beforeAll, expect, it } from 'vitest';
+import { backupStores, restoreStores } from '../../src/admin.ts';
+import { RemoteClient } from '../../src/api/client/remote-client.ts';
+import type { ClusterHandle, MemberHandle } from '../../src/index.ts';
+import { reportOf } from '../../src/operator/admin/health.ts';
+import { restoreClusterFrom } from '../../src/operator/backup/restore-cluster.ts';
+import * as storesModule from '../../src/stores/client/client-stores.ts';
+import { storeHostOf } from '../../src/stores/lazy-stores.ts';
+import { apart, MEMBERS } from '../simulated-member.ts';
+import { SimulatedCluster } from '../stores/simulated-cluster.ts';
+import { collect } from './contents.ts';
+
+const RAFT = { topology: 'raft' } as const;
+let backup: Uint8Array[];
+
+beforeAll(async () => {
+  await using cluster = new SimulatedCluster({ members: ['a'] });
+  const a = await cluster.member('a');
+  await cluster.run((await cluster.run(a.store('accounts', RAFT))).put('ada', '100'));
+  await cluster.run((await cluster.run(a.objects('files'))).put('tariff', '5'));
+  backup = await cluster.run(collect(backupStores(a)));
+});
+
+/** `b` and `c` start empty, and have not copied the state yet. */
+async function restored(holdStores = true) {
+  const cluster = new SimulatedCluster({ members: [] });
+  const open = cluster.opener({ members: MEMBERS, bootstrap: false });
+  for (const id of 'bc') cluster.world.addNode(id, open);
+  const b = await cluster.member('b');
+  cluster.world.addNode('a', async (environment) => {
+    const options = { file: 'backup', name: 'simulated', directory: 'data', members: MEMBERS };
+    const { fileSystem, random } = environment;
+    await restoreClusterFrom(() => backup, fileSystem, { ...options, holdStores }, random);
+    return open(environment);
+  });
+  const { clock } = (await storeHostOf(b)).parts;
+  return {
+    cluster,
+    b,
+    elapse: (ms: number) => cluster.run(sleep(clock, ms)),
+    async problems() {
+      return (await cluster.run(reportOf(b, clock, new AbortController().signal))).problems;
+    },
+    [Symbol.asyncDispose]: () => cluster[Symbol.asyncDispose](),
+  };
+}
+
+async function clientOf(cluster: SimulatedCluster): Promise<ClusterHandle> {
+  cluster.world.addNode('client', ({ clock, random, transport }) => {
+    const onProblem = (problem: string) => void cluster.alerts.push(problem);
+    const parts = { clock, random, onProblem, storesModule };
+    return new RemoteClient({ ...parts, servers: MEMBERS, transport: apart(transport) });
+  });
+  return cluster.member('client');
+}
+
+const countKeys = async (opening: ReturnType<ClusterHandle['store']>) =>
+  (await (await opening).range({})).entries.length;
+const countObjects = async (member: MemberHandle) =>
+  (await (await member.objects('files')).list()).objects.length;
+
+/** A backup whose second reading ends after the stores have been created. */
+function failingBackup() {
+  let readings = 0;
+  return () => ((readings += 1) === 1 ? backup : []);
+}
+
+it('every entrance waits, says why, and then finds the data', async () => {
+  await using site = await restored();
+  const { cluster, b } = site;
+  const found: Record<string, number> = {};
+  const enter = (name: string, counting: Promise<number>) =>
+    counting.then((count) => (found[name] = count));
+  const calls = [
+    enter('a member creates', countKeys(b.store('accounts', RAFT))),
+    enter('a member opens', countKeys(b.store('accounts'))),
+    enter('a member builds', countKeys(b.store('accounts', RAFT, { buildIndexes: true }))),
+    enter('objects', countObjects(b)),
+  ];
+  const client = await clientOf(cluster);
+  calls.push(enter('a client creates', countKeys(client.store('accounts', RAFT))));
+  calls.push(enter('a client opens', countKeys(client.store('accounts'))));
+
+  await site.elapse(15_000);
+  await expect(cluster.run(restoreStores(b, { read: failingBackup() }))).rejects.toThrow();
+  await site.elapse(2_000);
+  expect(found).toEqual({});
+  const alerts = cluster.alerts.filter((text) => /^(b: )?(store|objects)\(/.test(text));
+  expect(alerts).toHaveLength(calls.length);
+  for (const alert of alerts) {
+    expect(alert).toContain('has not been restored from the backup yet');
+    expect(alert).not.toContain('majority');
+  }
+
+  await cluster.run(restoreStores(b, { read: () => backup }));
+  expect(await cluster.run(Promise.all(calls))).toEqual(calls.map(() => 1));
+  expect(await site.problems()).toEqual([]);
+});
+
+it('status lists the held stores, and only backups that would lack one are refused', async () => {
+  await using site = await restored();
+  const { cluster, b } = site;
+  await cluster.run(b.store('other', RAFT));
+  expect(await site.problems()).toEqual([
+    expect.stringMatching(/^files: programs wait for it/),
+    expect.stringMatching(/^accounts: programs wait for it/),
+  ]);
+
+  const backUp = (options: object) => cluster.run(collect(backupStores(b, options)));
+  for (const options of [{}, { allowStale: true }, { objects: false }, { stores: ['files'] }]) {
+    await expect(backUp(options)).rejects.toThrow('not restored yet');
+  }
+  await backUp({ stores: ['other'] });
+  await cluster.run(restoreStores(b, { read: () => backup, objects: false }));
+  await backUp({ objects: false });
+});
+
+it('dropping a store gives up its restore, but deleting a partly filled one does not', async () => {
+  await using site = await restored();
+  const { cluster, b } = site;
+  await cluster.run(b.stores.drop('files'));
+  expect(await cluster.run(countObjects(b))).toBe(0);
+
+  const options = { read: failingBackup(), objects: false };
+  await expect(cluster.run(restoreStores(b, options))).rejects.toThrow();
+  await cluster.run(b.stores.drop('accounts'));
+  expect(await site.problems()).toEqual([expect.stringMatching(/^accounts: programs wait/)]);
+  await cluster.run(b.stores.drop('accounts'));
+  expect(await cluster.run(countKeys(b.store('accounts', RAFT)))).toBe(0);
+});
+
+it('a store that is dropped after its restore is not held again', async () => {
+  await using site = await restored();
+  const { cluster, b } = site;
+  await cluster.run(restoreStores(b, { read: () => backup }));
+  await cluster.run(b.stores.drop('accounts'));
+  expect(await cluster.run(countKeys(b.store('accounts', RAFT)))).toBe(0);
+});
+
+it('nothing is held without the option', async () => {
+  await using site = await restored(false);
+  const { cluster, b } = site;
+  expect(await cluster.run(countKeys(b.store('accounts', RAFT)))).toBe(0);
+  expect(await cluster.run(countObjects(b))).toBe(0);
+});
