@@ -1,4 +1,4 @@
-/** Saga workers of this checkout share PostgreSQL with those of the last four releases. */
+/** Saga workers of this checkout share PostgreSQL with those of earlier releases. */
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -22,7 +22,7 @@ import * as current from './postgres-sagas.ts';
 type Release = typeof current;
 type Worker = Sagas<pg.PoolClient>;
 
-const VERSIONS = ['0.7.0', '0.8.0', '0.9.0', '0.10.0'] as const;
+const VERSIONS = ['0.7.0', '0.8.0', '0.9.0', '0.10.0', '0.13.0'] as const;
 const PATIENT = { timeout: 60_000 };
 
 describeWithPostgres('saga workers on PostgreSQL', () => {
@@ -209,6 +209,52 @@ describeWithPostgres('saga workers on PostgreSQL', () => {
         expect(await column('SELECT sum(deadlocks)::int FROM pg_stat_database')).toEqual([0]);
       },
     );
+
+    it('run no call twice while workers drain, through an upgrade from 0.13.0 and a rollback', async () => {
+      const previous = releases['0.13.0'];
+      const calls: string[] = [];
+      const encoding = new Map<string, () => void>();
+      const deploy = (release: Release): Promise<Worker> => {
+        const once = (name: string) => ({
+          retry: { attempts: 1 },
+          run: ({ sagaId }: { sagaId: string }) => void calls.push(`${sagaId} ${name}`),
+        });
+        const order = release.saga('order', async (ctx) => {
+          await ctx.step('reserve', once('reserve'));
+          await ctx.receive('paid');
+          await ctx.step('ship', once('ship'));
+        });
+        const video = release.saga('video', async (ctx) => {
+          const run = (context: { sagaId: string }) => {
+            once('encode').run(context);
+            return new Promise<void>((resolve) => encoding.set(context.sagaId, resolve));
+          };
+          await ctx.step('encode', { ...once('encode'), run });
+          await ctx.step('publish', once('publish'));
+        });
+        return open(release, 'draining', [order, video], 3_000);
+      };
+
+      const expected: string[] = [];
+      let leaving = await deploy(previous);
+      for (const [phase, release] of [current, current, previous].entries()) {
+        const [order, video] = [`order-${phase}`, `video-${phase}`];
+        await leaving.startByName('order', order);
+        await leaving.startByName('video', video);
+        await expect.poll(() => encoding.has(video), PATIENT).toBe(true);
+        const next = await deploy(release);
+        const closed = leaving.close({ graceMs: 60_000 });
+
+        // The order ends while the closing worker still runs the video's step.
+        await next.signal(order, 'paid');
+        await next.result(order);
+        encoding.get(video)!();
+        await Promise.all([closed, next.result(video)]);
+        expected.push(`${order} reserve`, `${order} ship`, `${video} encode`, `${video} publish`);
+        leaving = next;
+      }
+      expect(calls.sort()).toEqual(expected.sort());
+    });
 
     it('keep parked sagas and their signals through an upgrade from 0.9.0 and a rollback', async () => {
       const previous = releases['0.9.0'];

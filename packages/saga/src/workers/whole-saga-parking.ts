@@ -27,8 +27,8 @@ export function parkingForMissingCode<Tx>(worker: Worker<Tx>, core: RunCore): Sa
   if (!isOutline || ending || parkedAsWhole || !isCodeLost(worker, definition)) return [];
   // The saga belongs to another service that shares the journal.
   if (worker.isShared && !worker.definitions.hasName(name)) return [];
-  // Its owner may only be restarting.
-  if (!worker.ownership.isLongGone(owner)) return [];
+  // Its owner may only be restarting, or may have just joined with the code.
+  if (!worker.ownership.isLongGone(owner) || worker.ownership.isUnheardOf?.(owner)) return [];
   return [{ type: 'stranded', reason: worker.definitions.unknown(name, version, id).message }];
 }
 

@@ -6,6 +6,7 @@
  *  - a saga begins only behind fewer than `limit` unfinished ones, which gives the limit and the order;
  *  - no child begins whose turn comes after its parent was stopped, and all children are cancelled;
  *  - a saga is admitted within two seconds of its turn, if a worker has its version and a free slot;
+ *  - a saga that has begun continues within two seconds too, also if its owner is closing or full;
  *  - after a calm spell, each saga that may begin has begun;
  *  - all sagas end, and then each key has all of its places again.
  */
@@ -51,6 +52,9 @@ const LEASE_MS = 1_500;
 const BEGINS_WITHIN_MS = 2_000;
 /** The duration of a step that keeps a slot taken, and a closing worker alive. */
 const LONG_STEP_MS = 3_000;
+const SLEEP_MS = 100;
+/** Other workers leave a sleep that has ended to its owner for this long. */
+const OVERDUE_MS = 2_000;
 const STORM_MS = 4_000;
 /** Enough for the tickets' stream to be trimmed while some are in use. */
 const BURST = 200;
@@ -83,6 +87,10 @@ class LimitsSimulation {
   readonly #processes = new Map<string, Process>();
   /** When the simulation first saw that a run's turn had come. */
   readonly #dueAtMs = new WeakMap<ModelRun, number>();
+  /** By id: since when a saga has had something to do, and has made no progress. */
+  readonly #readySinceMs = new Map<string, number>();
+  /** Until when a crash, a pause or a lost reply may delay any saga that has begun. */
+  #disturbedUntilMs = 0;
   #isDeployed = false;
   #isCalm = false;
 
@@ -155,6 +163,8 @@ class LimitsSimulation {
     }
     await this.#drain();
 
+    if (!this.#isEmbedded) await this.#cancelHolderOfBusyWorker();
+
     // A new worker reads the tickets afresh. A leaked place would leave one of these waiting.
     for (const id of this.#workers) world.restart(id);
     await world.runFor(3 * LEASE_MS);
@@ -174,6 +184,22 @@ class LimitsSimulation {
     const started = tenants.length * (this.#limits.job + 1) + (nextPlaces && nextPlaces + 1);
     if (model.runs.size !== started) model.faults.push('a start has failed in the calm');
     if (model.overdue.length > 0) model.faults.push('a place has leaked');
+  }
+
+  /** In the storm, a crash nearly always excuses the delay of a saga that has a place. Here none does. */
+  async #cancelHolderOfBusyWorker(): Promise<void> {
+    const id = drawOne(this.#random, this.#workers);
+    const { state, handle } = this.world.node<Sagas>(id);
+    if (state !== 'running' || this.#processes.get(id)!.isClosing) return;
+    const job = { tenant: 'holder', rounds: [['step', 'receive']] };
+    handle.startByName(FIRST_VERSION, 'holder', job).catch((error) => this.#expectRefusal(error));
+    await this.#watch(300);
+
+    void this.#keepBusy(id, { closes: this.#random() < 0.5 });
+    await this.#watch(100);
+    this.#call((sagas) => sagas.cancel('holder'));
+    await this.#drain();
+    await this.#watch(LEASE_MS);
   }
 
   async #drain(): Promise<void> {
@@ -217,13 +243,19 @@ class LimitsSimulation {
       void this.#keepBusy(id, { closes: !this.#isEmbedded && kind < 0.25 });
     } else if (this.#isEmbedded || kind < 0.8) {
       model.count('crashes');
+      this.#mayDelay(2 * LEASE_MS);
       world.crash(id);
       world.after(lastsMs, () => world.restart(id));
     } else {
       model.count('pauses');
+      this.#mayDelay(lastsMs + LEASE_MS);
       world.pause(id);
       world.after(lastsMs, () => world.resume(id));
     }
+  }
+
+  #mayDelay(forMs: number): void {
+    this.#disturbedUntilMs = Math.max(this.#disturbedUntilMs, this.world.now + forMs);
   }
 
   /** Gives a worker two long steps, which fill it if it has two slots. */
@@ -245,6 +277,7 @@ class LimitsSimulation {
   /** Restarts one worker after another with version 2 of `job` beside version 1. */
   #deploy(): void {
     this.#isDeployed = true;
+    this.#mayDelay(700 * this.#workers.length + 2 * LEASE_MS);
     for (const [at, id] of this.#workers.entries()) {
       this.world.after(700 * at, () => this.world.restart(id));
     }
@@ -263,12 +296,20 @@ class LimitsSimulation {
 
       for (const run of model.overdue.filter(({ isAdmitted }) => !isAdmitted)) {
         if (!this.#dueAtMs.has(run)) this.#dueAtMs.set(run, world.now);
-        for (const [id, { versions, unableAtMs }] of this.#processes) {
-          const waitedMs = world.now - Math.max(unableAtMs, this.#dueAtMs.get(run)!);
-          if (run.version > versions || waitedMs < BEGINS_WITHIN_MS) continue;
-          model.faults.push(`${run.id} has waited ${waitedMs} ms, while ${id} has a free slot`);
-        }
+        this.#checkWait(run, this.#dueAtMs.get(run)!);
       }
+      for (const [id, sinceMs] of this.#readySinceMs) {
+        const holder = model.runs.get(id);
+        if (holder?.isAdmitted) this.#checkWait(holder, Math.max(sinceMs, this.#disturbedUntilMs));
+      }
+    }
+  }
+
+  #checkWait(run: ModelRun, sinceMs: number): void {
+    for (const [id, { versions, unableAtMs }] of this.#processes) {
+      const waitedMs = this.world.now - Math.max(unableAtMs, sinceMs);
+      if (run.version > versions || waitedMs < BEGINS_WITHIN_MS) continue;
+      this.model.faults.push(`${run.id} has waited ${waitedMs} ms, while ${id} has a free slot`);
     }
   }
 
@@ -318,6 +359,7 @@ class LimitsSimulation {
       const isLost = !this.#isEmbedded && !this.#isCalm && random() < 0.01;
       // The worker pauses for a second before it tries again.
       if (isLost) process.unableAtMs = this.world.now + 1_000;
+      if (isLost) this.#mayDelay(1_000);
       return isLost;
     };
     const store = this.#isEmbedded ? this.#store : null;
@@ -337,6 +379,19 @@ class LimitsSimulation {
     }
   }
 
+  /** A shared journal has the index in its records, so this sees when a saga has something to do. */
+  #observeIndex(stream: string, { type }: { type: string }): void {
+    const id = stream.slice('saga-index/'.length);
+    if (type === 'ready') this.#readySinceMs.set(id, this.world.now);
+    else if (type === 'asleep') this.#readySinceMs.set(id, this.world.now + SLEEP_MS + OVERDUE_MS);
+    else this.#readySinceMs.delete(id);
+  }
+
+  #observeProgress(id: string): void {
+    const sinceMs = this.#readySinceMs.get(id);
+    if (sinceMs !== undefined) this.#readySinceMs.set(id, Math.max(sinceMs, this.world.now));
+  }
+
   #observedJournal(): Journal {
     const inner = this.world.node<Journal>('database').handle;
     const append: Journal['append'] = async (writes, options) => {
@@ -344,7 +399,9 @@ class LimitsSimulation {
       for (const { stream, records } of writes) {
         if (records[0]?.type === 'copies')
           this.model.count(Object(records[0].data).begun ? 'marks' : 'copies');
+        if (stream.startsWith('saga-index/')) this.#observeIndex(stream, records.at(-1)!);
         if (!stream.startsWith('saga:')) continue;
+        this.#observeProgress(stream.slice('saga:'.length));
         for (const record of records) this.model.observe(stream.slice('saga:'.length), record);
       }
       return appended;
@@ -367,7 +424,7 @@ class LimitsSimulation {
       for (const operation of operations!) {
         if (operation === 'step') await ctx.step('work', { run: work, compensate: work });
         if (operation === 'fail') await ctx.step('decline', { run: decline });
-        if (operation === 'sleep') await ctx.sleep(100);
+        if (operation === 'sleep') await ctx.sleep(SLEEP_MS);
         if (operation === 'receive') await ctx.receive('go');
         if (operation === 'child') await ctx.child('part', part, { tenant, rounds: [['step']] });
         if (operation === 'children after a pivot') await ctx.pivot('pivot', { run: work });

@@ -7,7 +7,7 @@ import { Fixture } from './fixture.ts';
 
 export const KINDS = ['embedded', 'shared'] as const;
 
-export interface Deployment extends Pick<Fixture, 'clock' | 'until'> {
+export interface Deployment extends Pick<Fixture, 'clock' | 'store' | 'until'> {
   readonly journal: Journal;
   readonly outboxes: Outboxes;
   readonly counts: { reads: number; recordsRead: number };
@@ -49,5 +49,5 @@ export async function deployment(kind: (typeof KINDS)[number]): Promise<Deployme
       if (error.name !== 'AbortError' && error.code !== 'SAGA_CLOSED') throw error;
     });
   const sleep = (ms: number) => new Promise<void>((resolve) => clock.setTimer(ms, resolve));
-  return { clock, journal, outboxes, counts, open, crash, until, sleep };
+  return { clock, store, journal, outboxes, counts, open, crash, until, sleep };
 }
