@@ -86,11 +86,18 @@ it.each([
   expect(fill(slow)).toBe(isCached);
 });
 
-it('a load that its node replaced before the timeout is not cached', () => {
+it('a load that its node replaced before the timeout keeps its grant', () => {
   const { startLoad, fill } = startOwner();
   const abandoned = startLoad('a', 0);
   const latest = startLoad('a', TIMEOUT_MS - 1);
-  expect([fill(abandoned), fill(latest)]).toEqual([false, true]);
+  expect([fill(abandoned), fill(latest)]).toEqual([true, false]);
+});
+
+it('no node waits for a replaced load whose successor has failed', () => {
+  const { directory, startLoad, fill } = startOwner();
+  startLoad('a', 0);
+  directory.fail(2, 'key', startLoad('a', 1));
+  expect(fill(startLoad('b', 3))).toBe(true);
 });
 
 it('a waiting node gets the load as soon as the running one is overdue', () => {

@@ -68,6 +68,24 @@ describe('ClusterCache', () => {
     },
   );
 
+  it.each([
+    ['a', false, 'load 0'],
+    ['owner', false, 'load 0'],
+    ['a', true, undefined],
+  ] as const)(
+    'a slow load on %s that a later one has replaced fills the cache (deleted meanwhile: %s)',
+    async (node, isDeleted, cached) => {
+      const { clock, fetchFor, taking, ...caches } = await startCluster();
+      for (let run = 0; run < 2; run += 1) {
+        await fetchFor(1_000, caches[node], taking(5_000, `load ${run}`));
+        await clock.run(1_000);
+      }
+      if (isDeleted) void caches.c.delete('key');
+      await clock.run(1_500);
+      expect(caches.owner.get('key')).toBe(cached);
+    },
+  );
+
   it('a loader that reads its signal and exceeds the timeout loses only its first result', async () => {
     const { clock, a, owner, fetchFor, taking } = await startCluster();
     for (const cached of [undefined, 'whole', 'whole']) {
