@@ -17,6 +17,8 @@ export interface JournalErrorOptions extends ErrorOptions {
   readonly version?: number | undefined;
   /** See {@link JournalError.isHistoryLost}. */
   readonly isHistoryLost?: boolean | undefined;
+  /** @private */
+  readonly isOutcomeUnknown?: boolean | undefined;
 }
 
 /** The error class of all journal implementations. Match on `code`. */
@@ -32,6 +34,8 @@ export class JournalError extends CodedError<JournalErrorCode> {
    * `JOURNAL_REMOVED` for one cursor, and with `JOURNAL_CORRUPT` for a journal that must be reopened.
    */
   declare readonly isHistoryLost?: boolean | undefined;
+  /** @private Marks the error that a package must report if its retries of the write fail too. */
+  declare readonly isOutcomeUnknown?: boolean | undefined;
   /** After an aborted `close`: the number of writes that may or may not have been stored. */
   declare readonly unconfirmed?: number;
 
@@ -40,6 +44,7 @@ export class JournalError extends CodedError<JournalErrorCode> {
     this.stream = options.stream;
     this.version = options.version;
     if (options.isHistoryLost) this.isHistoryLost = true;
+    if (options.isOutcomeUnknown) this.isOutcomeUnknown = true;
   }
 }
 

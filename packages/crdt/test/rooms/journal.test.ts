@@ -417,6 +417,20 @@ describe('servers that share a journal', () => {
     expect([await titles('a'), onChange.mock.calls.length]).toEqual([['milk', 'eggs', 'tea'], 2]);
   });
 
+  it('reject a change with its unknown outcome if the room cannot be loaded again', async () => {
+    const site = new Site();
+    const { add } = site.server({ sharePresence: false });
+    await Promise.all([add('a', 'milk'), site.pass(200)]);
+    const unknown = failure('JOURNAL_FAILED', { isOutcomeUnknown: true });
+    vi.spyOn(site.journal, 'append').mockImplementationOnce(async () => {
+      vi.spyOn(site.journal, 'read')
+        .mockThrow(failure('JOURNAL_FAILED'))
+        .mockThrowOnce(failure('JOURNAL_REMOVED'));
+      throw unknown;
+    });
+    await expect(add('a', 'tea')).rejects.toBe(unknown);
+  });
+
   it('never show a run of change that is then discarded', async () => {
     const site = new Site();
     const [one, two] = [site.server(), site.server()];

@@ -246,8 +246,9 @@ function explain(cause: unknown): never {
   if (cause.code === 'TRANSPORT_MESSAGE_TOO_LARGE') {
     throw new RangeError(`append: ${cause.message}; split the append`, { cause });
   }
-  const message = NOT_SENT.has(cause.code)
-    ? 'the journal is unreachable, so nothing has changed; retry later'
-    : 'the journal did not respond, so the outcome is unknown; read it to find out';
-  throw new JournalError('JOURNAL_FAILED', message, { cause });
+  const isOutcomeUnknown = !NOT_SENT.has(cause.code);
+  const message = isOutcomeUnknown
+    ? 'the journal did not respond, so the outcome is unknown; read it to find out'
+    : 'the journal is unreachable, so nothing has changed; retry later';
+  throw new JournalError('JOURNAL_FAILED', message, { cause, isOutcomeUnknown });
 }

@@ -180,6 +180,19 @@ it('a client learns that the served journal has lost its history', async () => {
   }
 });
 
+it("a client learns that the outcome of the served journal's append is unknown", async () => {
+  const network = new MemoryNetwork();
+  await using served = await openJournal({ store: new MemoryStore() });
+  using _ = serveJournal({ journal: served, transport: network.join('near') });
+  await using journal = connectJournal({ transport: network.join('far'), to: 'near' });
+  for (const isOutcomeUnknown of [true, undefined]) {
+    const error = new JournalError('JOURNAL_FAILED', 'failed', { isOutcomeUnknown });
+    vi.spyOn(served, 'append').mockRejectedValue(error);
+    const received = await journal.append([]).catch((thrown) => thrown);
+    expect([received.code, received.isOutcomeUnknown]).toEqual([error.code, isOutcomeUnknown]);
+  }
+});
+
 it('an import is split to fit messages', async () => {
   const network = new MemoryNetwork();
   const served = await openJournal({ store: new MemoryStore() });

@@ -19,6 +19,7 @@ import type { HostedRoom } from '../hosted-room.ts';
 import type { RoomEdit } from '../room-views.ts';
 import type { JournalLog } from './journal-log.ts';
 import { NO_BYTES } from './records.ts';
+import { factsOf } from './room-journal.ts';
 import { StaleRoom } from './stream-cursor.ts';
 
 export class JournalChange<S extends DocumentSchema> {
@@ -29,6 +30,8 @@ export class JournalChange<S extends DocumentSchema> {
   readonly #inDoubt: Map<number, number> = new Map();
   /** The error of an append that may have landed, and the document that it was meant for. */
   #unanswered: { readonly error: unknown; readonly identity: Uint8Array } | undefined;
+  /** The first error that left the outcome of a run unknown. It outlives a reload of the room. */
+  #unknownOutcome: unknown;
   /** Whether a run's update is known to be durable. */
   hasChanged = false;
 
@@ -41,6 +44,11 @@ export class JournalChange<S extends DocumentSchema> {
   /** Whether the change may be durable although the call has failed. */
   get mayHaveChanged(): boolean {
     return this.hasChanged || this.#unanswered !== undefined;
+  }
+
+  /** What the call rejects with. A later failure of the journal may say that nothing has changed. */
+  errorFor(error: unknown): unknown {
+    return factsOf(error).code === 'JOURNAL_FAILED' ? (this.#unknownOutcome ?? error) : error;
   }
 
   /** Returns false if the room went stale. The caller must then load it, and call this again. */
@@ -97,6 +105,7 @@ export class JournalChange<S extends DocumentSchema> {
         answered: (outcome) => {
           this.hasChanged ||= outcome.state === 'acknowledged';
           if (outcome.state !== 'unknown') return;
+          if (factsOf(outcome.error).isOutcomeUnknown) this.#unknownOutcome ??= outcome.error;
           this.#unanswered = { error: outcome.error, identity: log.durableIdentity ?? NO_BYTES };
         },
       });

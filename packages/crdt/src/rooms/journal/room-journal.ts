@@ -128,6 +128,7 @@ export function factsOf(error: unknown): {
   readonly code?: unknown;
   readonly version?: number;
   readonly isHistoryLost?: boolean;
+  readonly isOutcomeUnknown?: boolean;
 } {
   return error ?? {};
 }

@@ -111,6 +111,8 @@ export class StreamCursor {
   #ownTurn: number | undefined;
   #losses = 0;
   #failures = 0;
+  /** The error of an append that may still land. The stream's next record decides that. */
+  #unknownOutcome: unknown;
   #stale: StaleRoom | undefined;
   /** The approximate cost of loading the records after the last snapshot, in bytes. */
   tailBytes = 0;
@@ -271,6 +273,7 @@ export class StreamCursor {
     if (this.#stale !== undefined || record.version - 1 !== this.#version) return;
     this.#version = record.version;
     this.#failures = 0;
+    this.#unknownOutcome = undefined;
     if (record.type === 'turn') this.#turn = record.version;
     try {
       const entry = this.#assemble(record);
@@ -302,7 +305,8 @@ export class StreamCursor {
       await this.#ports.journal.append([{ stream: this.stream, records, expectedVersion }]);
     } catch (error) {
       this.#own = undefined;
-      const { code, version = Number.POSITIVE_INFINITY } = factsOf(error);
+      const { code, version = Number.POSITIVE_INFINITY, isOutcomeUnknown } = factsOf(error);
+      if (isOutcomeUnknown && this.#version === expectedVersion) this.#unknownOutcome ??= error;
       answered?.(code === 'JOURNAL_CONFLICT' ? { state: 'conflict' } : { state: 'unknown', error });
       if (type === 'update' && code === 'JOURNAL_CONFLICT') await this.#awaitFeed(version);
       // If the feed has already delivered the winner's records, there is nothing to read.
@@ -385,7 +389,9 @@ export class StreamCursor {
   async #backOff(error: unknown): Promise<void> {
     const { code } = factsOf(error);
     this.#failures += 1;
-    if (typeof code !== 'string' || FINAL.has(code) || this.#failures >= MAX_FAILURES) throw error;
+    if (typeof code !== 'string' || FINAL.has(code)) throw error;
+    // The last error may say that nothing has changed, which is true only of the last attempt.
+    if (this.#failures >= MAX_FAILURES) throw this.#unknownOutcome ?? error;
     const delayMs = backoffMs(this.#failures - 1, FIRST_RETRY_MS, Number.POSITIVE_INFINITY);
     await this.#waitUntil(() => false, delayMs);
   }

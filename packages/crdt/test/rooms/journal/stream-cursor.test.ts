@@ -206,6 +206,30 @@ describe('writing', () => {
     expect([append.mock.calls.length, reader.merged]).toEqual([attempts, ['s']]);
   });
 
+  it.each([
+    ['the first append', 0, 'append'],
+    ['a later append', 1, 'append'],
+    ['an append that cannot be read back', 0, 'read'],
+  ] as const)('rejects with the unknown outcome of %s', async (_, refusals, failing) => {
+    const reader = await loaded();
+    const unknown = failure('JOURNAL_FAILED', { isOutcomeUnknown: true });
+    const append = vi.spyOn(reader.journal, 'append');
+    vi.spyOn(reader.journal, failing).mockThrow(failure('JOURNAL_FAILED'));
+    if (refusals > 0) append.mockRejectedValueOnce(failure('JOURNAL_FAILED'));
+    append.mockRejectedValueOnce(unknown);
+    await expect(reader.write('mine')).rejects.toBe(unknown);
+  });
+
+  it('forgets an unknown outcome once the stream has advanced', async () => {
+    const reader = await loaded();
+    const refusal = failure('JOURNAL_FAILED');
+    reader.put('update', 'theirs');
+    vi.spyOn(reader.journal, 'append')
+      .mockRejectedValue(refusal)
+      .mockRejectedValueOnce(failure('JOURNAL_FAILED', { isOutcomeUnknown: true }));
+    await expect(reader.write('mine')).rejects.toBe(refusal);
+  });
+
   it('rejects if it cannot read whether its append has landed', async () => {
     const reader = await loaded();
     reader.onAppend(() => Promise.reject(failure('JOURNAL_FAILED')));
