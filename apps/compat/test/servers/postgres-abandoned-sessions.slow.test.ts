@@ -12,6 +12,7 @@ import {
   type PostgresServer,
   startPostgres,
 } from '../../../../packages/journal/test/postgres/server.ts';
+import { addressOf } from './failover/address.ts';
 import { eventually, sql } from './outages/site.ts';
 
 const KEY = Uint8Array.of(1);
@@ -45,15 +46,21 @@ describeWithPostgres('abandoned sessions', () => {
     expect(await eventually(async () => (await find()).length >= count)).toBe(true);
   }
 
-  async function setStandbyNames(names: string): Promise<void> {
-    await sql(server, `ALTER SYSTEM SET synchronous_standby_names = '${names}'`);
+  async function configure(name: string, value: string): Promise<void> {
+    await sql(server, `ALTER SYSTEM SET ${name} = '${value}'`);
     await sql(server, 'SELECT pg_reload_conf()');
+  }
+
+  /** A role's setting would outlast the test in the pooler's connections. */
+  async function commitLocally(): Promise<void> {
+    await configure('synchronous_commit', 'local');
+    onTestFinished(() => configure('synchronous_commit', 'on'));
   }
 
   /** Returns once another application's commit has waited for longer than any timeout. */
   async function stopStandby(): Promise<void> {
-    await setStandbyNames('absent');
-    onTestFinished(() => setStandbyNames(''));
+    await configure('synchronous_standby_names', 'absent');
+    onTestFinished(() => configure('synchronous_standby_names', ''));
     const other = newPool({ options: '-c synchronous_commit=on' });
     // Commits pass until the server has applied the setting.
     const isWaiting = `wait_event = 'SyncRep'`;
@@ -96,8 +103,7 @@ describeWithPostgres('abandoned sessions', () => {
 
   describe.each(hasPooler ? ['directly', 'through a pooler'] : ['directly'])('%s', (route) => {
     it("another application's wait for a standby stops no local commit", async () => {
-      await sql(server, 'ALTER ROLE postgres SET synchronous_commit = local');
-      onTestFinished(async () => void (await sql(server, 'ALTER ROLE postgres RESET ALL')));
+      await commitLocally();
       const [schema, clock] = [`local_${++schemas}`, new ManualClock()];
       const options = { pool: newPool(route === 'directly' ? {} : pooler), timeoutMs: TIMEOUT_MS };
       const journal = await openPostgresJournal({ ...options, schema });
@@ -126,6 +132,87 @@ describeWithPostgres('abandoned sessions', () => {
       await limiter.penalize('ada');
       await Promise.all([journal.close(), kv.close()]);
     });
+
+    it('a limiter counts again once new commits wait for no standby', async () => {
+      const pool = newPool({ ...(route === 'directly' ? {} : pooler), query_timeout: TIMEOUT_MS });
+      const policy = { limit: 9, per: 'day', whenUnavailable: 'deny', onProblem() {} } as const;
+      const limiter = await openPostgresLimiter({ ...policy, pool, schema: `back_${++schemas}` });
+      await stopStandby();
+      const isRefused = () =>
+        limiter.decide(`key ${++schemas}`).then(
+          () => false,
+          ({ message }) => message.includes('synchronous standby'),
+        );
+      expect(await eventually(isRefused)).toBe(true);
+
+      await commitLocally();
+      expect(await eventually(() => limiter.decide(`key ${++schemas}`))).toBe(true);
+    });
+  });
+
+  describe.runIf(hasPooler)('behind a pooler', () => {
+    it("no statement of the process's next client is cancelled", async () => {
+      const address = await addressOf(server, '.s.PGSQL.6432');
+      const pool = newPool({ host: '127.0.0.1', port: address.port, query_timeout: TIMEOUT_MS });
+      const kv = await openPostgresKv({ pool, schema: 'lost_answer' });
+      await sql(server, 'CREATE TABLE stock ()');
+      const unlock = await lock('stock');
+
+      // The pooler reuses the server connection that was released last.
+      address.cutAfter = /COMMIT\0/;
+      const writing = expect(kv.put(KEY, KEY)).rejects.toMatchObject({ code: 'KV_UNCERTAIN' });
+      const isCommitted = async () => (await sql(server, 'TABLE lost_answer.entries')).length;
+      expect(await eventually(isCommitted)).toBe(true);
+      const deleting = newPool(pooler).query('DELETE FROM stock');
+      await writing;
+      await kv.get(KEY);
+      await Promise.all([deleting, unlock(), kv.close()]);
+    });
+
+    it('an append that was left waiting for the lock of a stuck commit counts', async () => {
+      const open = () =>
+        openPostgresJournal({ pool: newPool(pooler), schema: 'behind', timeoutMs: TIMEOUT_MS });
+      const [first, second] = [await open(), await open()];
+      await stopStandby();
+      const appending = expect(first.append(APPEND)).rejects.toThrow('is unknown');
+      await untilSessions(1, `wait_event = 'SyncRep' AND query = 'COMMIT'`);
+      for (let call = 0; call < 3; call += 1) {
+        await expect(second.append(APPEND)).rejects.toThrow('synchronous standby');
+      }
+      const waiters = `SELECT FROM pg_stat_activity WHERE wait_event_type = 'Lock'`;
+      expect(await sql(server, waiters)).toHaveLength(1);
+      await Promise.all([appending, first.close(), second.close()]);
+    });
+  });
+
+  it("a Kv's quorum writes are refused although the session's own commits are local", async () => {
+    const standby = await server.startReplica();
+    onTestFinished(() => standby.halt('SIGINT'));
+    await configure('synchronous_standby_names', '*');
+    onTestFinished(() => configure('synchronous_standby_names', ''));
+    const pool = newPool({ options: '-c synchronous_commit=local' });
+    const isSynchronous = `SELECT FROM pg_stat_replication WHERE sync_state = 'sync'`;
+    expect(await eventually(async () => (await sql(server, isSynchronous)).length)).toBe(true);
+    const kv = await openPostgresKv({ pool, schema: 'quorum', timeoutMs: TIMEOUT_MS });
+    await standby.halt('SIGINT');
+    await expect(kv.put(KEY, KEY)).rejects.toMatchObject({ code: 'KV_UNCERTAIN' });
+    await expect(kv.put(KEY, KEY)).rejects.toThrow('synchronous standby');
+    await kv.close();
+  });
+
+  it('a role without pg_blocking_pids may run a slow statement', async () => {
+    await sql(
+      server,
+      `CREATE ROLE plain LOGIN; GRANT CREATE ON DATABASE postgres TO plain;
+      REVOKE EXECUTE ON FUNCTION pg_blocking_pids FROM PUBLIC`,
+    );
+    const restore = 'GRANT EXECUTE ON FUNCTION pg_blocking_pids TO PUBLIC';
+    onTestFinished(async () => void (await sql(server, restore)));
+    const options = { pool: newPool({ user: 'plain' }), schema: 'plain', timeoutMs: TIMEOUT_MS };
+    await using journal = await openPostgresJournal(options);
+    const slow = `SELECT pg_sleep(${(TIMEOUT_MS + 700) / 1_000})`;
+    const appending = journal.append(APPEND, { with: (client) => client.query(slow) });
+    await expect(appending).resolves.toMatchObject({ added: 1 });
   });
 
   it('a role that was set with SET ROLE sees its commits wait for a standby', async () => {

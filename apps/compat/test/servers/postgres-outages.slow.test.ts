@@ -1,5 +1,6 @@
 /**
- * Every component on PostgreSQL (the rows), in every outage (the columns), on a pool with default options.
+ * Every component on PostgreSQL (the rows), in every outage (the columns). A pool has default
+ * options unless its column names one.
  *
  * In each cell, every call ends, and its error names the true cause. Nothing acknowledged is lost, the
  * sessions stay within their stated number, and the component recovers once the fault ends.
@@ -80,6 +81,8 @@ const OUTAGES: Record<string, Column> = {
     }),
 
   'a synchronous standby that is down': (site) => underLoad(site, withoutStandby(site)),
+
+  "a synchronous standby that is down, with pg's query_timeout": withQueryTimeout,
 
   'a read-only database': (site) => {
     // A session keeps the default with which it began.
@@ -207,6 +210,12 @@ function withoutStandby({ server }: Site) {
     begin: () => require('absent'),
     end: () => require(''),
   };
+}
+
+/** The driver ends each wait before a component's own timeout does. */
+function withQueryTimeout(site: Site): Promise<Findings> {
+  site.config.query_timeout = 3_000;
+  return underLoad(site, { ...withoutStandby(site), sideEffect: /Query read timeout/ });
 }
 
 /** 200 tenants in 20 schemas make one call each. Returns the errors. */

@@ -34,7 +34,7 @@ interface PgPool {
 
 interface PgClient {
   readonly _connecting?: boolean;
-  readonly connection?: { readonly stream: { destroy(error: Error): void } };
+  readonly connection?: { readonly stream: { destroy(error?: Error): void } };
 }
 
 const DEFAULT_POOL_SIZE = 10;
@@ -61,6 +61,11 @@ export function sizeOf(pool: Pool): number {
 /** The server process that the client was told of. A pooler gives its clients ids of its own. */
 export function processOf(client: Client): number | undefined {
   return (client as { processID?: number }).processID;
+}
+
+/** With its option `pipeline`, `pg` closes a socket only once every statement has been answered. */
+export function destroySocket(client: Client): void {
+  (client as PgClient).connection?.stream?.destroy();
 }
 
 /** A lost connection also fails the query in flight, with a more useful error. */

@@ -1,6 +1,7 @@
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
+import { withConnection } from '../../src/postgres/connections.ts';
 import { requestClient } from '../../src/postgres/pool.ts';
-import { reviewShare } from '../../src/postgres/share.ts';
+import { reviewShare, shareOf } from '../../src/postgres/share.ts';
 
 /** Like `pg`'s pool before a server that answers no handshake. */
 function stalledPool(max: number) {
@@ -54,4 +55,50 @@ it('forgets an abandoned session if a wrapped client loses the rows of several s
   const share = { size: 1, abandoned, writesInFlight: 0 };
   expect(await reviewShare(share, client as never, owner)).toBe(true);
   expect(abandoned.size).toBe(0);
+});
+
+/** One component on a pool whose reviews find every abandoned session stuck. */
+function component() {
+  const [release, destroy] = [vi.fn(), vi.fn()];
+  const query = async () => ({ rows: [{ at: '0', state: 'stuck' }] });
+  const client = {
+    query,
+    release,
+    on() {},
+    removeListener() {},
+    connection: { stream: { destroy } },
+  };
+  const pool = { connect: async () => client };
+  const database = { pool, clock: clockAt(0), timeoutMs: 250, share: shareOf(pool, 'tests', 10) };
+  const write = (answer: () => Promise<unknown>, signal?: AbortSignal) =>
+    withConnection(database, { isWrite: true, signal }, (connection) => connection.watch(answer()));
+  return { ...database, write, release, destroy };
+}
+
+it.each([
+  ['we give up', undefined, 1],
+  ["pg's query_timeout ends it", new Error('Query read timeout'), 1],
+  ['a proxy resets the connection', Object.assign(new Error(), { code: 'ECONNRESET' }), 1],
+  ['a pooler gives up', Object.assign(new Error(), { code: '08P01' }), 1],
+  ['the server rejects it', Object.assign(new Error(), { code: '23505' }), 0],
+])(
+  'counts a statement, and destroys its socket, unless it has ended: %s',
+  async (_, error, count) => {
+    const { write, share, destroy } = component();
+    const caller = new AbortController();
+    const answer = () => new Promise((_, reject) => (error ? reject(error) : caller.abort()));
+    const thrown = await write(answer, caller.signal).catch((reason) => reason);
+    expect(thrown).toBe(error ?? caller.signal.reason);
+    expect([share.abandoned.size, destroy.mock.calls.length]).toEqual([count, count]);
+  },
+);
+
+it('refused writes close one connection per second', async () => {
+  const { write, clock, release } = component();
+  await expect(write(() => Promise.reject(new Error('lost')))).rejects.toThrow('lost');
+  release.mockClear();
+  for (clock.nowMs of [0, 1, 999, 1_000, 1_001]) {
+    await expect(write(async () => {})).rejects.toThrow('synchronous standby');
+  }
+  expect(release.mock.calls.flat()).toEqual([true, false, false, true, false]);
 });

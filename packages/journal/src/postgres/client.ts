@@ -152,6 +152,7 @@ export async function transact<Client extends PostgresClient, T>(
   let connection: Connection<Client> | undefined;
   let isUncertain = false;
   let isBroken = true;
+  let failure: unknown;
   try {
     for (let standbys = 0; ; standbys += 1) {
       connection = await connect(database, { isWrite: true });
@@ -184,10 +185,18 @@ export async function transact<Client extends PostgresClient, T>(
     if (error instanceof RolledBack) return error.result as T;
     if (error instanceof CallerError) throw error.error;
     if (error instanceof JournalError) throw error;
+    failure = error;
     throw failed(error, isUncertain);
   } finally {
     connection?.release(isBroken);
+    noteOutcome(database, failure);
   }
+}
+
+/** @param failure is undefined if the write has succeeded, or if the caller's own code has failed it */
+function noteOutcome({ semaphore }: Database, failure: unknown): void {
+  const isAnswered = failure === undefined || sqlstateOf(failure) !== '';
+  semaphore?.noteOutcome(isAnswered ? undefined : () => failed(failure));
 }
 
 /** Such a session may be a former primary's, or keep a default that the database no longer has. */
@@ -227,20 +236,23 @@ export async function commitStatement<Row extends object>(
   run: (client: PostgresClient) => Promise<PostgresResult>,
 ): Promise<readonly Row[]> {
   const connection = await connect(database, { isWrite: true }).catch((cause: unknown) => {
+    noteOutcome(database, cause);
     throw failed(cause);
   });
-  let isBroken = false;
+  let failure: unknown;
   try {
     const { client } = connection;
     connection.backend = processOf(client);
     const { rows } = await connection.watch(confirmed(client, () => run(client)));
     return rows as readonly Row[];
   } catch (error) {
-    isBroken = !isRolledBack(error) || isReadOnly(error);
+    failure = error;
     if (isRolledBack(error)) return [];
     throw failed(error, true);
   } finally {
-    connection.release(isBroken);
+    // After any other error than a rollback, the connection closes itself.
+    connection.release(isReadOnly(failure));
+    noteOutcome(database, failure);
   }
 }
 
@@ -277,7 +289,10 @@ export function failed(cause: unknown, isUncertain = false): JournalError {
   const message = isUncertain
     ? `PostgreSQL did not confirm the commit, so the outcome is unknown: ${reasonOf(cause)}`
     : `the PostgreSQL request failed, and nothing has changed: ${reasonOf(cause)}`;
-  const error = new JournalError('JOURNAL_FAILED', message, { cause });
+  const error = new JournalError('JOURNAL_FAILED', message, {
+    cause,
+    isOutcomeUnknown: isUncertain,
+  });
   storageFailed.publish({ error });
   return error;
 }

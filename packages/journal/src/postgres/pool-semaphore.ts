@@ -39,7 +39,7 @@ const byPool = new WeakMap<object, PoolSemaphore>();
 export function semaphoreOf(pool: PostgresPool, clock: Clock): PoolSemaphore {
   let semaphore = byPool.get(pool);
   if (semaphore === undefined) {
-    semaphore = new PoolSemaphore(sizeOf(pool) - 1, clock);
+    semaphore = new PoolSemaphore(sizeOf(pool), clock);
     byPool.set(pool, semaphore);
   }
   return semaphore;
@@ -47,6 +47,7 @@ export function semaphoreOf(pool: PostgresPool, clock: Clock): PoolSemaphore {
 
 export class PoolSemaphore {
   readonly #clock: Clock;
+  readonly #poolSize: number;
   #free: number;
   /** The number of permits that the user's code holds. */
   #heldByUsers = 0;
@@ -54,9 +55,11 @@ export class PoolSemaphore {
   #waiting: Waiter[] = [];
   /** Set while there are waiters. */
   #deadlockTimer: Timer | undefined;
+  #unansweredInARow = 0;
 
-  constructor(count: number, clock: Clock) {
-    this.#free = count;
+  constructor(poolSize: number, clock: Clock) {
+    this.#poolSize = poolSize;
+    this.#free = poolSize - 1;
     this.#clock = clock;
   }
 
@@ -102,6 +105,21 @@ export class PoolSemaphore {
   /** Returns a function that releases a permit, or undefined if none is free. */
   tryAcquire(): (() => void) | undefined {
     return this.#free === 0 ? undefined : this.#take(false).release;
+  }
+
+  /**
+   * The line has no timeout, because a long one at a healthy server is no fault. But at a silent
+   * server, each permit would let only one waiter fail per timeout. So the whole line is rejected once
+   * more writes in a row have got no answer than the pool has connections. Fewer prove nothing: a
+   * firewall may have dropped just the connections that were open.
+   * @param silence is given if a write has got no answer, and creates the error for a waiter
+   */
+  noteOutcome(silence: (() => JournalError) | undefined): void {
+    this.#unansweredInARow = silence === undefined ? 0 : this.#unansweredInARow + 1;
+    if (silence === undefined || this.#unansweredInARow <= this.#poolSize) return;
+    this.#unansweredInARow = 0;
+    this.#stopDeadlockTimer();
+    for (const { reject } of this.#waiting.splice(0)) reject(silence());
   }
 
   /** Hands out what is free. */

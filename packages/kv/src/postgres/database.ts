@@ -22,6 +22,7 @@ import {
   SQLSTATE,
   sqlstateOf,
   stage,
+  type Use,
   withConnection,
 } from '@ds/internal/postgres';
 import { KvError } from '../errors.ts';
@@ -52,9 +53,7 @@ export interface Database extends PoolAccess<PostgresClient> {
   readonly schema: string;
 }
 
-interface SessionOptions {
-  readonly isWrite: boolean;
-  readonly signal?: AbortSignal | undefined;
+interface SessionOptions extends Omit<Use, 'onOverdue'> {
   readonly timeoutMs?: number;
 }
 
@@ -64,12 +63,12 @@ interface SessionOptions {
  */
 export function withSession<T>(
   database: Database,
-  { isWrite, signal, timeoutMs = database.timeoutMs }: SessionOptions,
+  { isWrite, needsStandby, signal, timeoutMs = database.timeoutMs }: SessionOptions,
   work: (session: Session) => Promise<T>,
 ): Promise<T> {
   const limit = deadline(systemClock, timeoutMs, signal);
   // The deadline ends every wait, and may be longer than the database's timeout.
-  const use = { isWrite, signal: limit.signal, onOverdue: () => timeoutMs };
+  const use = { isWrite, needsStandby, signal: limit.signal, onOverdue: () => timeoutMs };
   return withConnection(database, use, async (connection) => {
     const session = new Session(connection, limit.signal);
     try {

@@ -129,7 +129,7 @@ export class Writer {
 
   async #transact(): Promise<void> {
     const { schema, timeoutMs, givenUp } = this.#database;
-    const use = { isWrite: true, signal: givenUp };
+    const use = { isWrite: true, needsStandby: this.#options.isSynchronous, signal: givenUp };
     let group = [...this.#queue];
     try {
       const refusals = await withSession(this.#database, use, async (session) => {

@@ -27,18 +27,25 @@ export interface Address {
 }
 
 /** An address that closes with the test. */
-export async function addressOf(node: { readonly folder: string }): Promise<Address> {
-  const address = await openAddress(node);
+export async function addressOf(
+  node: { readonly folder: string },
+  socket?: string,
+): Promise<Address> {
+  const address = await openAddress(node, socket);
   onTestFinished(address.close);
   return address;
 }
 
-export async function openAddress({ folder }: { readonly folder: string }): Promise<Address> {
+/** @param socket the name of the socket in the folder, such as a pooler's */
+export async function openAddress(
+  { folder }: { readonly folder: string },
+  socket = '.s.PGSQL.5432',
+): Promise<Address> {
   const sockets: Socket[] = [];
   const cutters: (() => void)[] = [];
   const listener = createServer({ noDelay: true }, (near) => {
     if (address.isSilent) return void sockets.push(near.on('error', () => {}).resume());
-    const far = connect(join(address.folder, '.s.PGSQL.5432'));
+    const far = connect(join(address.folder, socket));
     let isCut = false;
     cutters.push(() => (isCut = true));
     for (const [from, to] of [
