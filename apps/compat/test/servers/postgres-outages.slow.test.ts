@@ -194,6 +194,13 @@ const OUTAGES: Record<string, Column> = {
       Object.assign(site.config, { host: await site.server.startPooler(), port: 6432 });
       return underLoad(site, withoutStandby(site));
     },
+
+    "a synchronous standby that is down, with pg's query_timeout behind PgBouncer": async (
+      site,
+    ) => {
+      Object.assign(site.config, { host: await site.server.startPooler(), port: 6432 });
+      return withQueryTimeout(site);
+    },
   }),
 };
 
@@ -212,10 +219,16 @@ function withoutStandby({ server }: Site) {
   };
 }
 
-/** The driver ends each wait before a component's own timeout does. */
+/**
+ * The driver ends each wait before a component's own timeout does. So a journal that waits for the locks
+ * of another row's commit never gets to ask the server why.
+ */
 function withQueryTimeout(site: Site): Promise<Findings> {
   site.config.query_timeout = 3_000;
-  return underLoad(site, { ...withoutStandby(site), sideEffect: /Query read timeout/ });
+  return underLoad(site, {
+    ...withoutStandby(site),
+    cause: /synchronous standby|Query read timeout/,
+  });
 }
 
 /** 200 tenants in 20 schemas make one call each. Returns the errors. */
