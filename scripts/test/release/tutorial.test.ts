@@ -1,9 +1,9 @@
 /**
- * Follows Getting started, the tutorials and each recipe as a reader would, in a project that has
- * only the packages of the page's `npm run pack` commands.
+ * Follows Getting started, the tutorials, Raft's runbook and each recipe as a reader would, in a project
+ * that has only the packages of the page's `npm run pack` commands.
  *
- * A block with `title=NAME` is saved as that file. An `sh` block is run, and must succeed. A `text`
- * block is the exact output of the commands before it.
+ * A block with `title=NAME`, or whose first line is `// NAME.mjs`, is saved as that file. An `sh` block is
+ * run, and must succeed. A `text` block is the exact output of the commands before it.
  */
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
@@ -18,6 +18,14 @@ import { TIMEOUT_MS, temporaryDirectory, unavailable, write } from './project.ts
 
 const DEADLINE_MS = TIMEOUT_MS - 30_000;
 const PORTS = /\b(710[1-4]|810[1-4]|3000)\b/g;
+
+const RAFT_DOCS = '../packages/raft/docs';
+
+/** The commands of a page, or a part of one. */
+interface Part {
+  readonly page: string;
+  readonly markdown: string;
+}
 
 const scratch = temporaryDirectory();
 const read = (page: string): string => readFileSync(join(ROOT, 'docs', page), 'utf8');
@@ -38,11 +46,34 @@ it('the tutorial works from its first step to its last', { timeout: TIMEOUT_MS }
   );
 });
 
-it('the composed nodes fail over, join, retire and exit by themselves', {
+it("the members of Raft's tutorial fail over, and keep their data through the runbook", {
   timeout: TIMEOUT_MS,
 }, async (test) => {
   if (spawnSync('curl', ['--version']).error) unavailable(test, 'curl is not installed');
-  await follow('compose', ['compose.md']);
+  const visit = (count: number): string => check('node client.mjs', `${count}`);
+  const runbook = runbookFor('member', {
+    'Add a node': visit(1),
+    'Take a backup': visit(2),
+    'Restore a backup': visit(3),
+    // The visit after the backup is lost.
+    'Continue from a survivor': visit(3),
+    'Make one group of two': visit(4),
+  });
+  await follow('member', [`${RAFT_DOCS}/tutorial.md`], runbook);
+});
+
+it('the composed nodes fail over, join, retire, and keep their data through the runbook', {
+  timeout: TIMEOUT_MS,
+}, async (test) => {
+  if (spawnSync('curl', ['--version']).error) unavailable(test, 'curl is not installed');
+  const runbook = runbookFor('ring', {
+    'Add a node': check('ask 8101/order/1', 'placed'),
+    'Restore a backup': check('ask 8101/order/2; ask 8102/pay/2', 'placed\nshipped 2'),
+    // The order after the backup is lost, and the saga of the earlier one continues.
+    'Continue from a survivor': check('ask 8102/pay/1; ask 8103/reserved', 'shipped 1\n1'),
+    'Make one group of two': check('ask 8102/reserved', '1'),
+  });
+  await follow('compose', ['compose.md'], runbook);
 });
 
 it.each(pagesIn('recipes').filter((page) => page !== 'README.md'))(
@@ -51,7 +82,32 @@ it.each(pagesIn('recipes').filter((page) => page !== 'README.md'))(
   (page) => follow(page, [`recipes/${page}`]),
 );
 
-async function follow(name: string, pages: readonly string[]): Promise<void> {
+function check(command: string, output: string): string {
+  return `\`\`\`sh\n${command}\n\`\`\`\n\`\`\`text\n${output}\n\`\`\`\n`;
+}
+
+/**
+ * The runbook as it applies to one program, without the blocks that are `only=` for the other.
+ * @param checks what the application does before the sections with these headings
+ */
+function runbookFor(program: 'member' | 'ring', checks: Record<string, string>): Part[] {
+  const page = `${RAFT_DOCS}/runbook.md`;
+  const ofOther = /^```sh only=.*?^```\n(\n```text\n.*?^```\n)?/gms;
+  const own = read(page).replaceAll(`sh only=${program}`, 'sh').replace(ofOther, '');
+  for (const heading of Object.keys(checks)) expect(own).toContain(`\n## ${heading}\n`);
+
+  const sections = own.split('\n## ').map((section) => {
+    const [heading = ''] = section.split('\n');
+    return { page: `${page}, ${heading}`, markdown: (checks[heading] ?? '') + section };
+  });
+  return [{ page, markdown: check('rm -r data', '') }, ...sections];
+}
+
+async function follow(
+  name: string,
+  pages: readonly string[],
+  sequel: readonly Part[] = [],
+): Promise<void> {
   const project = join(scratch, name, 'project');
   const logs = join(scratch, name, 'logs');
   const named = codeBlocks(read(pages[0]!)).flatMap(({ code }) => installedNames(code));
@@ -62,10 +118,11 @@ async function follow(name: string, pages: readonly string[]): Promise<void> {
   const withFreePorts = await portMapping();
   const script = ['set -e'];
   const commands: { place: string; log: string; expected?: string }[] = [];
-  for (const page of pages) {
-    for (const { info, code, line } of codeBlocks(withFreePorts(read(page)))) {
+  const parts = [...pages.map((page) => ({ page, markdown: read(page) })), ...sequel];
+  for (const { page, markdown } of parts) {
+    for (const { info, code, line } of codeBlocks(withFreePorts(markdown))) {
       const file = write(logs, `${script.length}`, code);
-      const title = info.match(/ title=(\S+)$/)?.[1];
+      const title = (info.match(/ title=(\S+)$/) ?? code.match(/^\/\/ (\S+\.mjs)\n/))?.[1];
       if (title) script.push(`cp '${file}' ${title}`);
       else if (info === 'text') commands.at(-1)!.expected = code;
       else if (info === 'sh') {
