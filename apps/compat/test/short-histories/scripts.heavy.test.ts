@@ -1,6 +1,6 @@
 /**
  * Replays the scripts, each of which explains one history and has its transcript below the line `----`.
- * After a change of an alert, `npx vitest run -u` on this file rewrites the transcripts for review.
+ * After a change of an alert, `npx vitest run THIS_FILE --update` rewrites the transcripts for review.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -87,7 +87,7 @@ it('copies that were restored on every host take no write until one is left', PA
   // It waits, or fails if it reaches a rival.
   const early = Promise.allSettled([a.put('early', 'placed').then(() => (isAcknowledged = true))]);
   const others = [await open('b'), await open('c')];
-  await alertOf(a, /on one host only/);
+  await alertOf(a, /Empty nothing before/);
   for (const other of others) {
     expect(isAcknowledged).toBe(false);
     await other.close();

@@ -105,7 +105,10 @@ it('hosts that were each restored do not both keep serving', { timeout: 120_000 
   await using a = await start('a');
   await using b = await start('b');
   const problems = () => [a, b].map((each) => each.status().problem).join();
-  await vi.waitFor(() => expect(problems()).toMatch(/another installation.*one host only/), 60_000);
+  await vi.waitFor(
+    () => expect(problems()).toMatch(/another installation.*"Two clusters"/),
+    60_000,
+  );
 });
 
 it('a cluster that has shrunk to one member keeps serving, also if the removed host is reused', async () => {

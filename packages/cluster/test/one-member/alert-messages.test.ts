@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs';
 import type { RaftStatus } from '@ds/raft';
 import { expect, it } from 'vitest';
 import { lastResortAt, withCommands } from '../../src/member/health/alert-messages.ts';
@@ -39,4 +40,20 @@ it.each([
   const advice = lastResortAt(raft as unknown as RaftStatus);
   expect(advice).not.toContain('force-new-cluster');
   expect(advice).toContain('at a member that still has its data');
+});
+
+it.each([
+  'Found a group',
+  'Add a node',
+  'Replace a lost disk',
+  'Continue from a survivor',
+  'Make one group of two',
+])("an alert that names '%s' in Raft's runbook names a section of the cluster's manual", (name) => {
+  const raft = { configuration: { voters: [] } } as unknown as RaftStatus;
+  const [, heading, page] = withCommands(`See "${name}" in @ds/raft/docs/runbook.md`, raft).split(
+    '"',
+  );
+  expect(page).toBe(' in @ds/cluster/docs/operations.md');
+  const manual = readFileSync(new URL('../../docs/operations.md', import.meta.url), 'utf8');
+  expect(manual).toMatch(new RegExp(`^#+ ${heading}$`, 'm'));
 });

@@ -100,7 +100,8 @@ it('a member on an empty volume is replaced by its name, and only by the operato
   world.restart('c');
   await world.runFor(1_000);
   const advice = await new Operator(cluster, 'c').problems();
-  expect(advice.join()).toContain('and then `ds-cluster members add c`');
+  expect(advice.join()).toContain('See "On an empty volume"');
+  expect((await operator.problems()).join()).toContain('and then `ds-cluster members add c`');
   await operator.run('remove-member', { member: 'c', wait: false });
   for (const id of ['a', 'b']) {
     world.crash(id);

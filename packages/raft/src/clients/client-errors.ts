@@ -1,7 +1,7 @@
 /** Explains to a client's caller why its attempts have failed. */
 import { isError } from '@ds/internal';
 import type { NodeId } from '@ds/transport';
-import { RaftError, RESTORE_PROCEDURE } from '../errors.ts';
+import { RaftError, SEE_RUNBOOK } from '../errors.ts';
 
 /** A response carries no reason, so the remedy covers both. */
 export const OVERLOAD_REMEDY = "free the members' disks if they are full, or send fewer commands";
@@ -19,8 +19,8 @@ export class Overload {
 export function otherGroupError(server: NodeId): RaftError {
   const text =
     `'${server}' belongs to another cluster than the one this client has used: forceNewCluster was ` +
-    'run, a backup was restored, or an address is wrong. Choose the cluster to keep, stop the other, ' +
-    `and create a new client. ${RESTORE_PROCEDURE}`;
+    'run, a backup was restored, or an address is wrong. Only a new client can use that cluster. ' +
+    SEE_RUNBOOK.chooseGroup;
   return new RaftError('RAFT_WRONG_IDENTITY', text);
 }
 

@@ -17,7 +17,7 @@
 import type { NodeId } from '@ds/transport';
 import type { Quarantine, RaftDriver } from '../driver/driver.ts';
 import type { Hello, SenderIdentity } from '../driver/envelope.ts';
-import { keepOneCluster } from '../driver/monitoring/advice.ts';
+import { SEE_RUNBOOK } from '../errors.ts';
 import { type Markers, ORIGIN_MARKER, RIVAL_MARKER } from './markers.ts';
 import { isRestoredCopy } from './restored-directory.ts';
 
@@ -72,7 +72,7 @@ export class RivalCopies implements Quarantine {
     const rivals = this.#voters.filter((id) => this.#markers.has(this.#markerOf(id)));
     this.isActive = rivals.length > 0;
 
-    const { alerts, self } = this.#driver;
+    const { alerts } = this.#driver;
     if (!this.isActive) {
       alerts.clear(ALERT);
       return;
@@ -80,9 +80,8 @@ export class RivalCopies implements Quarantine {
     const hosts = rivals.join(', ');
     alerts.raise(
       ALERT,
-      `the restored copy on '${self}' has never had a leader, and takes no members, because a cluster ` +
-        `was restored or founded on ${hosts} too. ${keepOneCluster(alerts.directory)}. If one of ` +
-        `those hosts is permanently lost, empty ${alerts.directory} and restore it again`,
+      `the restored copy in ${alerts.directory} has never had a leader, and takes no members, because a ` +
+        `cluster was restored or founded on ${hosts} too. ${SEE_RUNBOOK.chooseGroup}`,
     );
   }
 }

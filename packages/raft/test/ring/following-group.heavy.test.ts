@@ -76,7 +76,7 @@ describe('a group that follows a ring', () => {
       await world.runFor(3_000);
       expect(voters()).toBe('abc');
     }
-    expect(problems.join()).toMatch(/group 'executed': 'c' has another disk.*ring\.remove\('c'\)/);
+    expect(problems.join()).toMatch(/group 'executed': 'c' has another disk.*Replace a lost disk/);
   });
 
   it('ends the calls of a removed node that no member answers any more', async () => {

@@ -40,7 +40,7 @@ it('a wiped node that was removed says so after a restart, and advises no bootst
 
   start('c', program);
   await world.runFor(12_000);
-  expect(on('c').ring.status().raft.problem).toMatch(/was removed.*empty all its directories/);
+  expect(on('c').ring.status().raft.problem).toMatch(/was removed.*Retire a node/);
   expect(on('c').group.status().problem).toContain("waiting for the ring to admit 'c'");
 });
 

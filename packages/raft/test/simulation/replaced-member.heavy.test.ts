@@ -60,3 +60,29 @@ it('a member on its former disk is reported as stale, with and without a leader'
   await start('ce');
   expect(isReportedStale()).toBe(true);
 });
+
+it('a replaced member that copies a long log is not told that its disk is wrong', async () => {
+  const world = new World({ seed: 1 });
+  onTestFinished(async () => {
+    for (const id of 'abc') world.crash(id);
+    await world.close();
+  });
+  const start = (id: string, more?: object) =>
+    runOn(world, id, (on) => openMember(on, { ...PROGRAMS.object, ...more }));
+  const [a, b] = [await start('a'), await start('b'), await start('c')];
+
+  // The entries between the two configurations do not fit into one message.
+  for (let id = 0; id < 30; id += 1) {
+    await finish(world, a.propose({ id, writes: [['note', `${id}`.padEnd(100_000)]] }));
+  }
+  world.crash('c', { disk: 'lost' });
+  await world.runFor(3_000);
+  const leader = a.status().role === 'leader' ? a : b;
+  await finish(world, leader.node.changeMembers([{ type: 'remove', id: 'c' }]));
+
+  const alerts: string[] = [];
+  await start('c', { onProblem: (alert: string) => alerts.push(alert) });
+  await world.runFor(8_000);
+  expect(leader.status().configuration.voters).toContain('c');
+  expect(alerts).toEqual([]);
+});

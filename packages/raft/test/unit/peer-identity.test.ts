@@ -204,7 +204,7 @@ it.each([
   const emptied = await Promise.all(others.map((id) => hosts.open(id, ALL)));
   const log = logs[ALL.indexOf(self)]!;
   const left = await hosts.open(self, ALL, { log });
-  await hosts.until(() => left.status().problem?.includes('run forceNewCluster on it') === true);
+  await hosts.until(() => left.status().problem?.includes('Continue from a survivor') === true);
   expect(left.status().problem).toContain(`${others.join(', ')} came back with other disks`);
   await hosts.shut(left);
   await forceNewCluster({ log, self });

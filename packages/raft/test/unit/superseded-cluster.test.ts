@@ -32,7 +32,7 @@ it('an old majority with newer entries keeps running, and both sides report the 
   const tells = (node: RaftNode, words: string) => node.status().problem?.includes(words) === true;
   await group.hosts.until(() => tells(alone!, 'the cluster that this one replaced'));
   await group.hosts.until(() =>
-    lost.some((node) => tells(node, 'each has entries that the other lacks')),
+    lost.some((node) => tells(node, 'Each has entries that the other lacks')),
   );
   await group.write(4, lost);
 });

@@ -15,6 +15,7 @@
 import type { Clock, Timer } from '@ds/clock';
 import { orAborted } from '@ds/internal';
 import { RaftError, type RaftNode, type RaftStatus } from '@ds/raft';
+import { SEE_TWO_CLUSTERS } from '../health/alert-messages.ts';
 import { withOverrides } from '../locks/deferred-joins.ts';
 
 export interface DiskGuardOptions {
@@ -36,8 +37,6 @@ export interface GuardedNode {
 /** Longer than running peers take to connect and send a heartbeat. */
 const GRACE_MS = 3_000;
 const CHECK_INTERVAL_MS = 100;
-const REMEDY =
-  'restart the misplaced member on its own disk, or on an empty directory. Restore a backup on one host only, and start the others with empty directories';
 
 /** Returns `node` itself unless its disk disagrees with the configured voters. */
 export function guardDisk({
@@ -85,7 +84,9 @@ export function guardDisk({
 
   function status(): RaftStatus {
     if (failure === undefined) return node.status();
-    const problems = [{ kind: 'foreign-disk', message: failure, remedy: REMEDY } as const];
+    const problems = [
+      { kind: 'foreign-disk', message: failure, remedy: SEE_TWO_CLUSTERS } as const,
+    ];
     return { ...node.status(), state: 'failed', leader: undefined, failure, problems };
   }
 
@@ -112,5 +113,5 @@ function conflictOf(status: RaftStatus, voters: readonly string[]): string | und
   );
   if (foreign === undefined) return undefined;
   const own = `the directory of '${self}' holds a cluster of [${members.join(', ')}]`;
-  return `${own}, but the configured member '${foreign.node}' belongs to another installation; ${REMEDY}`;
+  return `${own}, but the configured member '${foreign.node}' belongs to another installation, so this member has stopped. ${SEE_TWO_CLUSTERS}`;
 }

@@ -19,7 +19,6 @@ import type { DurableWatermark, RaftLog } from '../../log/raft-log.ts';
 import type { OperatorAlerts } from '../monitoring/alerts.ts';
 
 export interface LocalLog {
-  readonly self: string;
   readonly core: RaftCore;
   readonly log: RaftLog;
   readonly disk: number;
@@ -32,7 +31,7 @@ export interface LocalLog {
  * with which the node must stop.
  */
 export function detectRollback(message: RaftMessage, own: LocalLog): RaftError | undefined {
-  const { self, core, log, disk, random } = own;
+  const { core, log, disk, random } = own;
   const watermark = watermarksIn(message)?.find((each) => each.disk === disk);
   if (watermark === undefined || !hasLostEntries(watermark, core.end)) return undefined;
   const { term, votedFor } = core.status();
@@ -42,8 +41,8 @@ export function detectRollback(message: RaftMessage, own: LocalLog): RaftError |
   log.sync().catch(() => {});
   const text =
     `the log ends at entry ${core.end.index}, but this member has acknowledged entry ` +
-    `${watermark.index}: ${own.alerts.directory} was replaced by an older copy; ` +
-    own.alerts.advice.replace(self);
+    `${watermark.index}: ${own.alerts.directory} was replaced by an older copy. ` +
+    own.alerts.advice.replacement;
   return new RaftError('RAFT_CORRUPT', text);
 }
 

@@ -10,7 +10,7 @@
 import type { FormerGroup } from '../../configuration/configuration.ts';
 import type { RaftCore } from '../../core/core.ts';
 import { isUpToDate } from '../../core/safety-rules.ts';
-import { RaftError } from '../../errors.ts';
+import { RaftError, SEE_RUNBOOK } from '../../errors.ts';
 
 /**
  * The error that stops a member of the `former` cluster, or `undefined` if it has newer entries.
@@ -25,15 +25,10 @@ export function supersededError(
   if (!isUpToDate(former, end)) return undefined;
   const text =
     `this member's cluster was superseded: '${successor}' formed a new cluster with forceNewCluster ` +
-    `and has all of its entries. Keep the new cluster: empty ${directory}, then add this node to it`;
+    `and has all entries of ${directory}. ${SEE_RUNBOOK.chooseGroup}`;
   return new RaftError('RAFT_WRONG_IDENTITY', text);
 }
 
 export const splitBrainMessage = (successor: string, directory: string): string =>
-  `split brain: '${successor}' formed a new cluster with forceNewCluster while this cluster is ` +
-  'still running, and each has entries that the other lacks. Choose the cluster to keep, and stop the ' +
-  `other. Move the directories of its members aside, and add them again; for this member that is ${directory}`;
-
-export const formerClusterMessage = (id: string): string =>
-  `'${id}' still belongs to the cluster that this one replaced. Keep this cluster: stop '${id}', ` +
-  'move its data directory aside, and add it here. That directory may hold writes that this cluster lacks';
+  `split brain: '${successor}' formed a new cluster with forceNewCluster while this cluster, in ` +
+  `${directory}, is still running. Each has entries that the other lacks. ${SEE_RUNBOOK.chooseGroup}`;
