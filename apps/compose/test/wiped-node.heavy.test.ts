@@ -29,7 +29,7 @@ it('a wiped node says what is wrong, and joins again if the operator does what i
   wipe(wiped);
   await world.runFor(12_000);
   const ofWiped = alerts.filter((alert) => alert.startsWith(`${wiped}: `));
-  expect(ofWiped).toContainEqual(expect.stringContaining(`call ring.remove('${wiped}')`));
+  expect(ofWiped).toContainEqual(expect.stringContaining('See "Replace a lost disk"'));
 
   await runUntilSettled(world, ring.remove(wiped));
   expect(String(await opened(wiped))).toMatch(

@@ -1,4 +1,4 @@
-/** Runs the procedures of Raft's docs/backup.md on the tutorial's servers, which begin on the previous release. */
+/** Runs the procedures of Raft's manual on the tutorial's servers, which begin on the previous release. */
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import * as fs from 'node:fs';
@@ -20,13 +20,15 @@ const page = (name: string) => fs.readFileSync(join(ROOT, 'packages/raft/docs', 
 async function createSite(cwd: string) {
   fs.mkdirSync(cwd);
   const peers = await freeAddresses(MEMBERS);
-  const manual = page('tutorial.md') + page('backup.md');
+  const manual = page('tutorial.md') + page('runbook.md');
   for (const [, name, code] of manual.matchAll(/^```js\r?\n\/\/ (\S+)\r?\n(.*?)^```/gms)) {
     const adapted = code!
       .replaceAll(/'@ds\/.*'/g, "'./library.mjs'")
       .replaceAll('10_000', '100_000')
       // 0.11.0 lacks this option.
-      .replace('members, bootstrap, transport', 'members, transport')
+      .replace('    bootstrap, transport', '    transport')
+      // Nothing calls the operator's port here.
+      .replace('port + 1_000', '0')
       .replace(/peers = .*/, `peers = ${JSON.stringify(peers)};`);
     fs.writeFileSync(join(cwd, name!), adapted);
   }
@@ -51,9 +53,9 @@ async function createSite(cwd: string) {
         servers.push(spawn(process.execPath, args, { ...options, stdio: 'ignore' }));
       }
     },
-    /** Runs the commands of a section. */
+    /** Runs the commands of a section of the runbook, for a group without a ring. */
     async follow(heading: string) {
-      const section = page('backup.md')
+      const section = page('runbook.md')
         .split('\n## ')
         .find((each) => each.startsWith(heading))!;
       for (const [, line] of section.matchAll(/^npx ds-raft (.*)/gm))
@@ -81,14 +83,14 @@ test.skipIf(!hasRelease(RELEASE) && process.env.CI !== 'true')(
     expect(await production.increment()).toBe(1);
     const staging = await createSite(join(work, 'staging'));
     fs.symlinkSync('../staging/nightly.backup', production.path('nightly.backup'));
-    await production.follow('A nightly backup');
+    await production.follow('Take a backup');
 
-    await staging.follow('A clone for staging');
+    await staging.follow('Restore a backup');
     staging.start(previous, ['a', 'b']);
     expect([await staging.increment(), await production.increment()]).toEqual([2, 2]);
     await Promise.all([staging.stop(), production.stop()]);
 
-    await expect(production.follow('All disks are lost')).rejects.toMatchObject({
+    await expect(production.follow('Restore a backup')).rejects.toMatchObject({
       code: 1,
       stderr: expect.stringContaining('is not empty'),
     });
@@ -97,14 +99,14 @@ test.skipIf(!hasRelease(RELEASE) && process.env.CI !== 'true')(
       stderr: expect.stringContaining('--self is required'),
     });
     fs.rmSync(production.path('data'), { recursive: true });
-    await production.follow('All disks are lost');
+    await production.follow('Restore a backup');
     production.start(current, ['a', 'b']);
     expect(await production.increment()).toBe(2);
     await production.stop();
 
     // Only a cold copy of `a` is left.
     fs.rmSync(production.path('data/b'), { recursive: true });
-    await production.node('new-group.mjs');
+    await production.node('force.mjs a data/a');
     production.start(current, ['a', 'b']);
     expect(await production.increment()).toBe(3);
   },
