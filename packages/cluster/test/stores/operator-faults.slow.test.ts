@@ -101,7 +101,8 @@ it('a member on an empty volume is replaced by its name, and only by the operato
   await world.runFor(1_000);
   const advice = await new Operator(cluster, 'c').problems();
   expect(advice.join()).toContain('See "On an empty volume"');
-  expect((await operator.problems()).join()).toContain('and then `ds-cluster members add c`');
+  const leader = new Operator(cluster, a.status().raft.leader!);
+  expect((await leader.problems()).join()).toContain('and then `ds-cluster members add c`');
   await operator.run('remove-member', { member: 'c', wait: false });
   for (const id of ['a', 'b']) {
     world.crash(id);
