@@ -45,7 +45,15 @@ it('the journey of one put goes through files that are there', () => {
   expect(files.size).toBeGreaterThan(10);
 });
 
-const CHECKED_GUIDES = ['clock', 'crdt', 'hashring', 'ratelimit', 'storage-btree', 'storage-lsm'];
+const CHECKED_GUIDES = [
+  'clock',
+  'crdt',
+  'hashring',
+  'raft',
+  'ratelimit',
+  'storage-btree',
+  'storage-lsm',
+];
 /** Pages for looking things up, and for contributors. */
 const NOT_A_GUIDE = /^(api|benchmarks|design-notes|errors|format|internals|known-limits)\.md$/;
 /** Such as 0.9.0, but not a part of an IP address or another program's `name@0.9.0`. */

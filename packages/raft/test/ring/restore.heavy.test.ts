@@ -1,4 +1,4 @@
-/** The procedure "Groups that follow a ring" of docs/backup.md. */
+/** Restoring the groups of a ring, as docs/runbook.md and docs/backup.md describe it. */
 import { expect, it, onTestFinished } from 'vitest';
 import { backupRaftMember } from '../../src/index.ts';
 import { collect, restore, runOn } from '../simulation/backup-scenario.ts';

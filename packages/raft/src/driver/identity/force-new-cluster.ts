@@ -50,7 +50,7 @@ const FIELDS: Fields<ForceNewClusterOptions> = {
  * Durably makes `self` the only member of a new cluster that inherits this log. Then open the node
  * with the log, and add members with empty directories. First make sure that the lost members
  * cannot restart: a majority of them, out of reach of the new cluster, would cause a split brain.
- * This can lose acknowledged writes: read [quorum loss](../../../docs/operations.md#quorum-loss)
+ * This can lose acknowledged writes: read [the runbook](../../../docs/runbook.md#continue-from-a-survivor)
  * first.
  *
  * @throws {RaftError} `RAFT_UNSAFE_CHANGE` if `self` is not a voter in this log.
