@@ -51,6 +51,7 @@ const CHECKED_GUIDES = [
   'hashring',
   'raft',
   'ratelimit',
+  'saga',
   'storage-btree',
   'storage-lsm',
 ];

@@ -2,7 +2,7 @@
  * Ordinary orders run beside generated *neighbours* (neighbour-programs.ts): sagas that are slow,
  * parked or flooded, or that meet values at each limit of size and depth. It checks:
  *  1. Each order has the outcome that it would have alone, also after all workers have restarted.
- *  2. No order is late by more than `MAX_DELAY_MS`. The exception is the one in docs/signals.md: a
+ *  2. No order is late by more than `MAX_DELAY_MS`. The exception is in docs/known-limits.md: a
  *     committed request waits behind a flood of committed requests in its lane.
  *  3. Nothing keeps retrying an append that the journal can never take.
  *  4. Each neighbour ends, waits or is parked, and can still be described.
