@@ -173,11 +173,15 @@ function late(
   sleep: (ms: number) => Promise<void>,
   isLate: (options: ReturnType<typeof Object>) => boolean,
 ): Journal {
+  const delayed = async <T>(value: T, options: unknown) =>
+    isLate(options) ? sleep(1_500).then(() => value) : value;
   const read: Journal['read'] = async function* (options) {
+    const pages = [];
     for await (const page of journal.read(options)) {
-      if (isLate(options)) await sleep(1_500);
-      yield page;
+      if (options?.follow) yield await delayed(page, options);
+      else pages.push(page);
     }
+    yield* await delayed(pages, options);
   };
   return { ...journal, read };
 }
