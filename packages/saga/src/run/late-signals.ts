@@ -1,5 +1,5 @@
 /**
- * Keeps the timeout barrier (workers/timeout-barrier.ts) from extending a deadline.
+ * Keeps the timeout barrier (workers/transaction-requests/timeout-barrier.ts) from extending a deadline.
  *
  * The barrier may hold a timeout back for a minute, for the sake of a signal that was committed in
  * time. A signal that is sent during such a delay, and after the deadline, is *late*: it stays unseen

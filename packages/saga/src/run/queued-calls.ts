@@ -5,7 +5,7 @@
  * No event says that a call has begun, so a call that the history shows as due may be running. Such a
  * call binds its saga to the owner, and loses an attempt if the owner crashes. Neither is right for a
  * call that is only waiting. The event `queued` says that the owner starts none of the named calls before
- * it appends `admitted`. Until then another worker may take the saga (workers/work-stealing.ts).
+ * it appends `admitted`. Until then another worker may take the saga (workers/scheduling/work-stealing.ts).
  *
  * The rule: a call that does not start right after the append that makes it due is queued in that append.
  *
@@ -20,6 +20,7 @@
  */
 import { isStuck } from '../core/failure-policy.ts';
 import type { SagaEvent } from '../core/history.ts';
+import type { RunCore } from '../core/run-core.ts';
 import type { Action, Effect } from '../core/steps-and-compensation.ts';
 
 /** The process that appends. */
@@ -77,4 +78,22 @@ export function possiblyRunning(
   // lives, so an operator's retry must not let another worker call it a second time.
   if (mayOwnerLive) for (const { step } of before.actions.filter(isStuck)) steps.add(step);
   return steps;
+}
+
+/** Whether the history proves that no function of the saga is running. */
+export function hasNoRunningStep(core: RunCore): boolean {
+  return core.next().every((action) => {
+    if (!isCall(action)) return action.do === 'wait';
+    return core.queued.has(action.step) && !mayOvertakeStuckStep(core, action);
+  });
+}
+
+/**
+ * A step that ignores its timeout is recorded as failed while it still runs. Only its owner knows whether
+ * it has ended since, and holds its compensation back until then, unless the saga was cancelled
+ * (step-calls.ts). Another worker would compensate the step before it has had its effect.
+ */
+function mayOvertakeStuckStep(core: RunCore, { do: what, step, attempts }: Effect): boolean {
+  if (what !== 'compensate' || attempts > 0 || core.cause?.name === 'Cancelled') return false;
+  return core.steps.get(step)?.status === 'failed';
 }

@@ -1,6 +1,6 @@
 /**
  * The stores of a cluster that have ever carried a saga's request. A timeout waits for these stores
- * when they are unavailable, and for no others (workers/committed-requests.ts).
+ * when they are unavailable, and for no others (workers/transaction-requests/committed-requests.ts).
  *
  * The list is in the journal, because it is needed when a store cannot be asked. A sender adds its
  * store before the transaction commits. Senders before 0.11.0 do not, so a worker also adds the store

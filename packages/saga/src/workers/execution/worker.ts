@@ -1,0 +1,31 @@
+import type { Clock } from '@ds/clock';
+import { titleOf } from '../../definition/outline.ts';
+import type { Definition } from '../../definition/steps.ts';
+import type { Ownership } from '../../run/ownership.ts';
+import type { Definitions } from '../../store/definitions.ts';
+import type { HistoryStore } from '../../store/history-store.ts';
+import type { RunIndex } from '../../store/run-index.ts';
+import type { RunDriver } from './run-driver.ts';
+
+/** What the parts of a worker have in common. executor.ts assembles it. */
+export interface Worker<Tx> {
+  readonly clock: Clock;
+  readonly random: () => number;
+  readonly histories: HistoryStore<Tx>;
+  readonly index: RunIndex<Tx>;
+  readonly definitions: Definitions;
+  readonly ownership: Ownership;
+  /** Whether other workers may share the journal. */
+  readonly isShared: boolean;
+  /** The sagas in memory. */
+  readonly runs: RunDriver<Tx>;
+}
+
+/** Whether this worker or another live one has the definition. */
+export function canRun(
+  { definitions, ownership }: Pick<Worker<unknown>, 'definitions' | 'ownership'>,
+  definition: Pick<Definition, 'name' | 'version'>,
+): boolean {
+  if (definitions.has(definition.name, definition.version)) return true;
+  return ownership.workersWith(titleOf(definition)).length > 0;
+}
