@@ -19,7 +19,7 @@ export function reconcileBlocks(
 
 function childrenOf(reconciler: Reconciler, store: BlockStore, parent: ParentId): EditableList {
   const indexAfter = (previous: BlockId | undefined): number =>
-    previous ? store.indexOf(parent, previous) + 1 : 0;
+    previous ? store.blocks.indexOf(parent, previous) + 1 : 0;
 
   return {
     // A block moves only within its own field.
@@ -31,11 +31,11 @@ function childrenOf(reconciler: Reconciler, store: BlockStore, parent: ParentId)
     edit: (id, block) => reconcileBlock(reconciler, store, id, block),
     insertAfter(previous, count) {
       const start = indexAfter(previous);
-      store.insert(parent, start, Array<GivenBlock>(count).fill({}));
+      store.blocks.insert(parent, start, Array<GivenBlock>(count).fill({}));
       return store.childIds(parent, start, count);
     },
-    moveAfter: (previous, id) => store.move(id, parent, indexAfter(previous)),
-    remove: (ids) => store.delete(parent, ids),
+    moveAfter: (previous, id) => store.blocks.move(id, parent, indexAfter(previous)),
+    remove: (ids) => store.blocks.delete(parent, ids),
   };
 }
 
@@ -57,6 +57,6 @@ function reconcileBlock(
   // attributes of all blocks therefore come before the texts of all blocks.
   reconciler.defer(() => {
     assignBlock(draft, typeAndAttrs);
-    if (text !== undefined) reconciler.defer(() => store.assignText(id, text));
+    if (text !== undefined) reconciler.defer(() => store.blocks.assignText(id, text));
   });
 }
