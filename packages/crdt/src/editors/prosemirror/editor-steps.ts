@@ -1,6 +1,13 @@
 /**
- * Turns the difference between two editor documents into small steps. Selections, decorations and
- * node views outside of the changed ranges then survive a remote change.
+ * Turns the difference between two editor documents into small ProseMirror steps. The binding shows a
+ * remote edit in this way, because replacing the whole document would reset the selection, the
+ * decorations and the node views.
+ *
+ * `stepContent` aligns the children of two nodes, and finds the *gaps*: the stretches in which they
+ * differ. If a gap has the same kinds of block on both sides, it edits each block in place,
+ * recursively. Otherwise it replaces the gap. `stepInline` does the same for the characters of a text
+ * block, and then corrects their marks. Gaps are edited from back to front, so that no step shifts the
+ * next one's position.
  */
 import { Fragment, Mark, type Node, Slice } from 'prosemirror-model';
 import type { Transaction } from 'prosemirror-state';
@@ -14,7 +21,8 @@ export function stepTo(change: Transaction, target: Node): boolean {
     if (change.doc.attrs[name] !== value) change.setDocAttribute(name, value);
   }
   stepContent(change, change.doc, target, 0);
-  // ProseMirror adjusts a step whose intermediate result would violate the schema.
+  // If one step alone would violate the schema, ProseMirror silently adjusts it, and the steps miss the
+  // target. Replacing everything is then the fallback.
   return (
     change.doc.eq(target) ||
     change.replaceWith(0, change.doc.content.size, target.content).doc.eq(target)
@@ -68,18 +76,23 @@ function stepContent(change: Transaction, old: Node, now: Node, start: number): 
       const newNode = added[nth] as Node;
       position -= oldNode.nodeSize;
       stepContent(change, oldNode, newNode, position + 1);
-      if (oldNode.sameMarkup(newNode)) continue;
-      if (oldNode.type === newNode.type && Mark.sameSet(oldNode.marks, newNode.marks)) {
-        for (const [name, value] of Object.entries(newNode.attrs)) {
-          if (oldNode.attrs[name] !== value) change.setNodeAttribute(position, name, value);
-        }
-      } else if (canReplace(change, position, newNode)) {
-        change.setNodeMarkup(position, newNode.type, newNode.attrs, newNode.marks);
-      }
+      if (!oldNode.sameMarkup(newNode)) stepMarkup(change, oldNode, newNode, position);
     }
   }
 }
 
+/** Changes the type, attributes and marks of the block at `position`, if the schema allows that. */
+function stepMarkup(change: Transaction, old: Node, now: Node, position: number): void {
+  if (old.type === now.type && Mark.sameSet(old.marks, now.marks)) {
+    for (const [name, value] of Object.entries(now.attrs)) {
+      if (old.attrs[name] !== value) change.setNodeAttribute(position, name, value);
+    }
+  } else if (canReplace(change, position, now)) {
+    change.setNodeMarkup(position, now.type, now.attrs, now.marks);
+  }
+}
+
+/** Whether `a` can be edited into `b` in place: it keeps its type, or else its text. */
 function isEditable(a: Node, b: Node): boolean {
   return a.type === b.type || (a.isTextblock && b.isTextblock && a.content.eq(b.content));
 }
@@ -95,11 +108,13 @@ function replaceMiddle(change: Transaction, old: Fragment, now: Node, position: 
   const start = old.findDiffStart(now.content);
   const ends = old.findDiffEnd(now.content);
   if (start === null || ends === null) return;
+  // From 'aa' to 'aaa', the equal start and the equal end overlap. The ends then move behind the start.
   const overlap = Math.max(0, start - Math.min(ends.a, ends.b));
   change.replace(position + start, position + ends.a + overlap, now.slice(start, ends.b + overlap));
 }
 
 function stepInline(change: Transaction, old: Node, now: Node, start: number): void {
+  // The diff below needs one character for each position, which an inline node with content breaks.
   const hasNested = [old, now].some(({ children }) => children.some(({ isLeaf }) => !isLeaf));
   if (hasNested) {
     replaceMiddle(change, old.content, now, start);

@@ -1,4 +1,12 @@
-/** Presents the blocks of a `content()` field to `Document.assign` as lists (reconciler.ts). */
+/**
+ * Lets `Document.assign` store a new state of a `content()` field.
+ *
+ * The reconciler (reconciler.ts) compares any list with the array that it must become, and then edits,
+ * inserts, moves and removes items through an `EditableList`. This file presents the top-level blocks,
+ * and the children of each block, as such lists. Their items are the ids of blocks, and the
+ * `BlockStore` makes the edits. An edit that is passed to `defer` runs after all blocks have been put
+ * in place or removed.
+ */
 import { anyArray, argument } from '@ds/internal';
 import type { EditableList, Reconciler } from '../../document/fields/reconciler.ts';
 import { record as anObject } from '../../document/fields/schema.ts';
@@ -22,7 +30,7 @@ function childrenOf(reconciler: Reconciler, store: BlockStore, parent: ParentId)
     previous ? store.blocks.indexOf(parent, previous) + 1 : 0;
 
   return {
-    // A block moves only within its own field.
+    // Items move between the lists for which this is the same, so a block stays within its field.
     itemSchema: store,
     hasFields: true,
     read: () => store.readChildren(parent),
@@ -53,8 +61,8 @@ function reconcileBlock(
   if (text?.length === 0) assignBlock(draft, { text });
   if (children !== undefined) reconcileBlocks(reconciler, store, id, children);
 
-  // A new type or attribute makes the next edit of a text parse the whole field. The types and
-  // attributes of all blocks therefore come before the texts of all blocks.
+  // After a new type or attribute, the next edit of a text parses the whole field. Deferring the texts
+  // a second time puts them after the types and attributes of all blocks, so one parse is enough.
   reconciler.defer(() => {
     assignBlock(draft, typeAndAttrs);
     if (text !== undefined) reconciler.defer(() => store.blocks.assignText(id, text));

@@ -1,9 +1,13 @@
-/** Renders the cursors and selections of remote users in ProseMirror, with name and colour. */
+/**
+ * Draws the cursors and selections of remote users as ProseMirror decorations, with name and colour.
+ * The binding passes cursors whose positions are resolved, and whose colours are validated
+ * (../remote-cursors.ts).
+ */
 import type { Node } from 'prosemirror-model';
 import { Decoration, DecorationSet } from 'prosemirror-view';
 import type { Cursor } from '../remote-cursors.ts';
 
-export const NOBODY: DecorationSet = DecorationSet.empty;
+export const NO_CURSORS: DecorationSet = DecorationSet.empty;
 
 const CURSOR = 'margin: 0 -1px; position: relative; pointer-events: none';
 const NAME = [
@@ -15,11 +19,12 @@ const NAME = [
  * The decorations have inline styles. To restyle them, use the classes `ProseMirror-otherCursor`,
  * `ProseMirror-otherName` and `ProseMirror-otherSelection`, and the colour variable `--other`.
  */
-export function drawn(doc: Node, cursors: readonly Cursor[]): DecorationSet {
+export function cursorDecorations(doc: Node, cursors: readonly Cursor[]): DecorationSet {
   const decorations = cursors.flatMap(({ id, name, colour, anchor, head }) => {
     const from = Math.min(anchor, head);
     const to = Math.max(anchor, head);
     const cursor = Decoration.widget(head, ({ dom }) => flag(dom.ownerDocument, name, colour), {
+      // ProseMirror reuses the element of a widget with an equal key.
       key: `${id} ${name} ${colour}`,
       side: 1,
       ignoreSelection: true,

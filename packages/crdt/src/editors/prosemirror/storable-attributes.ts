@@ -1,9 +1,12 @@
 /**
- * ProseMirror allows any value as an attribute, and parsers produce such values from pasted HTML:
- * `<ol start="">` gives NaN. They are stored as `JSON.stringify` would store them, except that bytes
- * stay bytes.
+ * Converts the attributes in an editor's document to values that a CRDT document can store.
  *
- * Each function returns its argument itself if that needs no conversion.
+ * ProseMirror allows any value as an attribute, and parsers produce odd ones from pasted HTML: `<ol
+ * start="">` gives NaN. Refusing those would refuse the paste. So they are stored as `JSON.stringify`
+ * would store them, except that bytes stay bytes.
+ *
+ * Each function returns its argument itself if that needs no conversion, so the caller can tell by
+ * identity.
  */
 import { type Attrs, Fragment, type Mark, type Node } from 'prosemirror-model';
 import { MAX_DEPTH } from '../../encoding/plain.ts';
@@ -22,6 +25,7 @@ export function storableNode(node: Node, stored?: Node): Node {
   const before = stored?.children ?? [];
   const growth = node.childCount - before.length;
   const children = mapIfChanged(node.children, (child, index) => {
+    // A child before the edit has its old index, and one after it has shifted by `growth`.
     const isShared = child === before[index] || child === before.at(index - growth);
     return isShared ? child : storableNode(child, before[index]);
   });
