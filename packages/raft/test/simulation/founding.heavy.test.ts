@@ -52,7 +52,7 @@ const PLANTED: readonly PlantedBug[] = [
     find: 'foreign.length === 0',
     replace: 'true',
     story: 'an old member beside a restored group does not ask for forceNewCluster',
-    symptom: 'an alert asks for forceNewCluster',
+    symptom: 'an alert leads to forceNewCluster',
   },
 ];
 
