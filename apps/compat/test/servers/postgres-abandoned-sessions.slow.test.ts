@@ -153,8 +153,8 @@ describeWithPostgres('abandoned sessions', () => {
   describe.runIf(hasPooler)('behind a pooler', () => {
     it("no statement of the process's next client is cancelled", async () => {
       const address = await addressOf(server, '.s.PGSQL.6432');
-      const pool = newPool({ host: '127.0.0.1', port: address.port, query_timeout: TIMEOUT_MS });
-      const kv = await openPostgresKv({ pool, schema: 'lost_answer' });
+      const pool = newPool({ host: '127.0.0.1', port: address.port });
+      const kv = await openPostgresKv({ pool, schema: 'lost_answer', timeoutMs: TIMEOUT_MS });
       await sql(server, 'CREATE TABLE stock ()');
       const unlock = await lock('stock');
 
