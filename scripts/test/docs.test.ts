@@ -46,6 +46,7 @@ it('the journey of one put goes through files that are there', () => {
 });
 
 const CHECKED_GUIDES = [
+  'cache',
   'clock',
   'crdt',
   'hashring',
