@@ -19,7 +19,7 @@ import { asMisuse } from '../core/misuse.ts';
 interface Oversized {
   readonly events: readonly SagaEvent[];
   /** Its only entry, unless that was a transition. A caller's request has `reject`, a result has not. */
-  readonly alone: { readonly reject?: unknown } | undefined;
+  readonly soleEntry: { readonly reject?: unknown } | undefined;
 }
 
 /** What the run must do about such an append. */
@@ -85,13 +85,13 @@ export class AppendSize {
   }
 
   /** The append after `version` was too large. Each call narrows down the cause, or ends the search. */
-  exceeded(error: Error, version: number, { events: [first], alone }: Oversized): Remedy {
+  exceeded(error: Error, version: number, { events: [first], soleEntry }: Oversized): Remedy {
     if (!this.isSplit) {
       this.#mode = 'request-first';
       return { do: 'retry' };
     }
 
-    if (alone === undefined) {
+    if (soleEntry === undefined) {
       if (this.#oversizedTransition?.version === version) {
         // A saga that has ended, or that was being parked, cannot be parked instead.
         if (first === undefined || first.type === 'started' || first.type === 'stranded')
@@ -104,7 +104,7 @@ export class AppendSize {
       return { do: 'retry' };
     }
 
-    if (alone.reject) return { do: 'reject-request' };
+    if (soleEntry.reject) return { do: 'reject-request' };
     if (first?.type === 'ended') return { do: 'fail-step', step: first.step };
     if (first?.type !== 'caught') return { do: 'stop' };
     this.#oversizedCatch = { step: first.step, error: asMisuse(error) };
