@@ -9,6 +9,8 @@
  *  - a saga that has begun continues within two seconds too, also if its owner is closing or full;
  *  - after a calm spell, each saga that may begin has begun;
  *  - all sagas end, and then each key has all of its places again.
+ *
+ * Every append and every call is also checked against history-invariants.ts.
  */
 import { type Journal, openJournal } from '@ds/journal';
 import { drawOne, type NodeEnvironment, World } from '@ds/sim';
@@ -21,6 +23,7 @@ import {
   saga,
 } from '../../src/index.ts';
 import { distant } from './distant-journal.ts';
+import { HistoryInvariants } from './history-invariants.ts';
 import { type Limit, LimitModel, type ModelRun } from './limit-model.ts';
 
 export type LimitsRun = Record<string, number>;
@@ -76,6 +79,7 @@ export async function runLimits(seed: number): Promise<LimitsRun> {
 class LimitsSimulation {
   readonly world: World;
   readonly model: LimitModel;
+  readonly #invariants = new HistoryInvariants((fault) => this.model.faults.push(fault));
   readonly #seed: number;
   readonly #random: () => number;
   readonly #limits: { readonly job: number; readonly part: number };
@@ -396,6 +400,7 @@ class LimitsSimulation {
     const inner = this.world.node<Journal>('database').handle;
     const append: Journal['append'] = async (writes, options) => {
       const appended = await inner.append(writes, options);
+      this.#invariants.observe(writes, appended);
       for (const { stream, records } of writes) {
         if (records[0]?.type === 'copies')
           this.model.count(Object(records[0].data).begun ? 'marks' : 'copies');
@@ -413,9 +418,14 @@ class LimitsSimulation {
   }
 
   #definitions({ clock, random }: NodeEnvironment, versions: number) {
-    const work = () => new Promise<void>((resolve) => clock.setTimer(40 * random(), resolve));
-    const decline = async (): Promise<never> => {
-      await work();
+    type Context = Parameters<HistoryInvariants['callBegins']>[0];
+    const call = (context: Context, durationMs: number): Promise<void> => {
+      this.#invariants.callBegins(context);
+      return new Promise((resolve) => clock.setTimer(durationMs, resolve));
+    };
+    const work = (context: Context) => call(context, 40 * random());
+    const decline = async (context: Context): Promise<never> => {
+      await work(context);
       throw new NonRetryableError('declined');
     };
     const body = async (ctx: SagaContext, job: Job): Promise<unknown> => {
@@ -447,7 +457,7 @@ class LimitsSimulation {
     const limited = (name: 'job' | 'part') =>
       saga(name, { concurrency: { limit: this.#limits[name], per: 'tenant' } }, body);
     const part = limited('part');
-    const run = () => new Promise<void>((resolve) => clock.setTimer(LONG_STEP_MS, resolve));
+    const run = (context: Context) => call(context, LONG_STEP_MS);
     const long = saga('long', (ctx) => ctx.step('encode', { run }));
     const next = saga('job', { version: 2, concurrency: this.#nextLimit as never }, body);
     return [limited('job'), part, long, ...(versions === 2 ? [next] : [])];
