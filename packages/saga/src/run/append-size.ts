@@ -1,9 +1,20 @@
 /**
- * Keeps a run going after an append has exceeded the journal's limit of size or depth.
+ * Keeps a saga going after an append to its history has exceeded the journal's limit of size or depth.
  *
- * The journal does not say which entry was to blame. So from then on appends are *split*: each has one
- * request, result or transition. One that is too large alone fails, and the others are unaffected.
- * Transitions alternate with the others, so that requests cannot starve them.
+ * An append has many *entries*: the requests of callers, the outcomes of steps, and the *transitions* that
+ * follow from them, such as a turn of the saga's function. The journal does not say which was to blame. So
+ * from then on appends are *split*: each has one entry. If that is too large alone, `exceeded` says what to do:
+ *
+ *     the sole entry                       remedy
+ *     a caller's request                   reject that request
+ *     a step's result                      fail that step
+ *     the result of a step's `catch`       decide again, as if the `catch` had thrown
+ *     a transition                         decide again, and record a failure in place of its value
+ *     the same transition once more        park the saga, which then waits for an operator
+ *     a failure, a start or the parking    stop, because nothing smaller can be recorded
+ *
+ * Requests and outcomes normally come first, so a steady stream of them would leave no split append for the
+ * transitions. The two therefore take turns:
  *
  *     whole ──▶ request-first ◀──▶ transition-first
  *
@@ -18,7 +29,7 @@ import { asMisuse } from '../core/misuse.ts';
 /** An append that the journal has rejected as too large. */
 interface Oversized {
   readonly events: readonly SagaEvent[];
-  /** Its only entry, unless that was a transition. A caller's request has `reject`, a result has not. */
+  /** Undefined if that was a transition. A caller's request has `reject`, a step's outcome has not. */
   readonly soleEntry: { readonly reject?: unknown } | undefined;
 }
 
@@ -65,7 +76,7 @@ export class AppendSize {
     return this.#mode === 'transition-first';
   }
 
-  /** How to make the transitions after `version`; undefined for all in one append. */
+  /** Undefined unless appends are split. Its `failure` is set if the next transition has proved too large. */
   splitAfter(version: number): SplitAppend | undefined {
     if (!this.isSplit) return undefined;
     const known = this.#oversizedTransition;
@@ -77,7 +88,7 @@ export class AppendSize {
     if (this.#oversizedCatch?.step === step) throw this.#oversizedCatch.error;
   }
 
-  /** An append is durable. */
+  /** An append is durable. `hadRequest`: its sole entry was a request or an outcome, and no transition. */
   appended(hadRequest: boolean): void {
     if (this.isSplit) this.#mode = hadRequest ? 'transition-first' : 'request-first';
     if (hadRequest) this.#oversizedCatch = undefined;
@@ -90,24 +101,29 @@ export class AppendSize {
       this.#mode = 'request-first';
       return { do: 'retry' };
     }
-
-    if (soleEntry === undefined) {
-      if (this.#oversizedTransition?.version === version) {
-        // A saga that has ended, or that was being parked, cannot be parked instead.
-        if (first === undefined || first.type === 'started' || first.type === 'stranded')
-          return { do: 'stop' };
-        this.#mode = 'request-first';
-        const reason = `its next event cannot be stored: ${error.message}; abandon the saga, and store large data elsewhere`;
-        return { do: 'park', event: { type: 'stranded', reason } };
-      }
-      this.#oversizedTransition = { version, error };
-      return { do: 'retry' };
-    }
+    if (soleEntry === undefined) return this.#transitionExceeded(error, version, first);
 
     if (soleEntry.reject) return { do: 'reject-request' };
     if (first?.type === 'ended') return { do: 'fail-step', step: first.step };
     if (first?.type !== 'caught') return { do: 'stop' };
     this.#oversizedCatch = { step: first.step, error: asMisuse(error) };
     return { do: 'retry' };
+  }
+
+  #transitionExceeded(error: Error, version: number, first: SagaEvent | undefined): Remedy {
+    if (this.#oversizedTransition?.version !== version) {
+      this.#oversizedTransition = { version, error };
+      return { do: 'retry' };
+    }
+
+    // Only a running saga can be parked, and not if the parking is what has failed. An append without an
+    // event, or with a start, comes from a saga that has ended or has not begun.
+    if (first === undefined || first.type === 'started' || first.type === 'stranded') {
+      return { do: 'stop' };
+    }
+    // The event that parks the saga is a pending one, which must not wait behind this transition.
+    this.#mode = 'request-first';
+    const reason = `its next event cannot be stored: ${error.message}; abandon the saga, and store large data elsewhere`;
+    return { do: 'park', event: { type: 'stranded', reason } };
   }
 }

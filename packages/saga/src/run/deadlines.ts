@@ -1,6 +1,6 @@
 /**
- * Multiplexes many deadlines onto one timer. Optimized for steps that finish long before their
- * timeout.
+ * The timeouts of all running steps of a worker, on one timer. Nearly every step ends long before its
+ * timeout, and a timer for each would cost more than a quick step does.
  *
  * The timer tracks the earliest deadline. If that is cancelled, the timer fires anyway and is
  * rearmed. With no deadlines there is no timer, so the process can exit. Cost: O(1) to set or
@@ -58,11 +58,13 @@ export class Deadlines {
     // Armed before the callbacks run, because they may cancel the remaining deadlines or throw.
     this.#timer.set(nextMs);
     for (const deadline of due) {
+      // An earlier callback may have cancelled it.
       if (!this.#pending.get(deadline)) continue;
       this.#pending.delete(deadline);
       deadline.fire();
     }
     if (this.#pending.size === 0) this.#timer.cancel();
+    // The timer is already set, so it needs no further time from here.
     return Number.POSITIVE_INFINITY;
   }
 }

@@ -1,4 +1,11 @@
-/** What a run must read before it can decide its next append. For most appends, that is nothing. */
+/**
+ * What a saga in memory must read before it can *decide*, which is to choose the events of its next append
+ * (active-run.ts). For most decisions, that is nothing. Otherwise it is one or more of these:
+ *
+ * - The saga's *inbox*, the stream that holds its signals, if that may have messages which are not known yet.
+ * - Whatever the pending requests want to look up in the journal, by their `prepare`.
+ * - A replay of the saga's function, which supplies the code and the options of the recorded steps.
+ */
 import { hasInbox } from '../core/signal-rules.ts';
 import { isEndless } from '../definition/steps.ts';
 import type { Inbox } from '../store/inbox.ts';
@@ -34,6 +41,7 @@ function readInbox<Tx>(
   requests: readonly PendingEvent<Tx>[],
   isShared: boolean,
 ): Promise<unknown> | undefined {
+  // Whether a request, such as a signal, needs the inbox for its own decision.
   const isRequested = requests.some(({ readsInbox }) => readsInbox);
   if (mustReadInbox(saga, isRequested, isShared)) {
     return saga.view
@@ -46,15 +54,24 @@ function readInbox<Tx>(
 
 function mustReadInbox<Tx>(saga: LoadedSaga<Tx>, isRequested: boolean, isShared: boolean): boolean {
   const { view, wasRead, core } = saga;
+  // This worker has been notified of a message.
   if (view.isBehind) return true;
-  // Only another process can outdate a view without this run being told.
+  // The inbox has been read before. A request needs it as it is now, and the notification of another
+  // process's message may still be on its way.
   if (view.inbox) return isRequested && isShared;
   if (isRequested) return true;
-  // A new saga with rounds inherits the unread messages of an expired one with its id.
-  return wasRead ? hasInbox(core.definition) : isEndless(core.definition.steps);
+
+  // A saga that was loaded from its history may have got messages while it was not in memory.
+  if (wasRead) return hasInbox(core.definition);
+  // A new saga has none, unless it is a builder's with `continueAsNew`. That inherits the unread messages
+  // of an expired saga with its id.
+  return isEndless(core.definition.steps);
 }
 
-/** An id that has an inbox is rarely unused, and a read is cheaper than a start that conflicts. */
+/**
+ * A start assumes that its id is unused, and normally lets its append conflict if it is not. But an id whose
+ * inbox has messages is rarely unused, and a read is cheaper than that append. Rejects with the conflict.
+ */
 async function checkIdIsUnused<Tx>(saga: LoadedSaga<Tx>, inbox: Inbox<Tx>): Promise<Inbox<Tx>> {
   if (saga.version === 0 && inbox.head > 0) await saga.checkVersion();
   return inbox;

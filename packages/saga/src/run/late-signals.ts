@@ -1,9 +1,14 @@
 /**
- * Keeps the timeout barrier (workers/transaction-requests/timeout-barrier.ts) from extending a deadline.
+ * Keeps a delayed timeout from extending its deadline.
  *
- * The barrier may hold a timeout back for a minute, for the sake of a signal that was committed in
- * time. A signal that is sent during such a delay, and after the deadline, is *late*: it stays unseen
- * until the wait has timed out, or until a signal that was sent in time arrives.
+ * A signal that a transaction has committed takes a while to reach its saga's inbox. So the *barrier*
+ * (workers/transaction-requests/timeout-barrier.ts) holds back the timeout of a wait until such signals have
+ * arrived, which can take a minute if a store is down. A signal normally wins against a timeout that has not
+ * happened yet. During such a delay, one that was sent long after the deadline would therefore win too.
+ *
+ * The rule: a signal that is sent during a delay of the barrier, and after a wait's deadline, is *late* for
+ * that wait. The saga's owner leaves it unseen in the inbox until the wait has timed out, or until a signal
+ * that was sent in time arrives. A later wait can still read it. Clocks may differ by `CLOCK_SKEW_MS`.
  */
 import type { StoredMessage } from '../core/inbox-cursor.ts';
 import type { RunCore } from '../core/run-core.ts';
@@ -19,6 +24,7 @@ export interface RequestBarrier {
   wasDelaying(atMs: number): boolean;
 }
 
+/** A step that waits for a signal with one of `names`, and whose deadline has passed. */
 export interface OverdueWait {
   readonly step: string;
   readonly names: readonly string[];
@@ -40,7 +46,7 @@ export function waitsMissedAt(
   });
 }
 
-/** The wait that must time out before the owner may see the next unseen message, if there is one. */
+/** The wait that must time out before the owner may see `message`, the next unseen one, if there is one. */
 export async function waitAheadOf<Tx>(
   message: StoredMessage,
   core: RunCore,
@@ -50,8 +56,12 @@ export async function waitAheadOf<Tx>(
   const missedBy = (each: StoredMessage): OverdueWait | undefined =>
     waitsMissedAt(core, sentAt(each), barrier).find(({ names }) => names.includes(each.name));
   const wait = missedBy(message);
-  if (wait === undefined || wait.names.some((name) => inbox.has(name))) return undefined;
+  if (wait === undefined) return undefined;
+  // An earlier signal is unread, and will end the wait.
+  if (wait.names.some((name) => inbox.has(name))) return undefined;
 
+  // A signal that was sent in time may have arrived behind this one. The owner sees messages in order, so
+  // it must see this one too, and the wait then ends with a signal and not with a timeout.
   for (let version = message.version + 1; version <= inbox.head; version += 1) {
     const later = await inbox.at(version);
     if (wait.names.includes(later.name) && sentAt(later) <= wait.deadlineMs + CLOCK_SKEW_MS) {
@@ -61,7 +71,10 @@ export async function waitAheadOf<Tx>(
   return wait;
 }
 
-/** Workers before 0.11.0 store no time with the signal of a transaction, so it is never late. */
+/**
+ * A direct signal was sent when the journal recorded it. That of a transaction, which has a `requestId`,
+ * carries its sender's time. Workers before 0.11.0 do not store that, so their signals are never late.
+ */
 function sentAt({ requestId, sentAtMs = 0, recordedAt }: StoredMessage): number {
   return requestId === undefined ? recordedAt : sentAtMs;
 }

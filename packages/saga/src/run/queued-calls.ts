@@ -5,12 +5,14 @@
  * No event says that a call has begun, so a call that the history shows as due may be running. Such a
  * call binds its saga to the owner, and loses an attempt if the owner crashes. Neither is right for a
  * call that is only waiting. The event `queued` says that the owner starts none of the named calls before
- * it appends `admitted`. Until then another worker may take the saga (workers/scheduling/work-stealing.ts).
+ * it appends `admitted`. Until then another worker may take the saga, if `hasNoRunningStep`.
  *
- * The rule: a call that does not start right after the append that makes it due is queued in that append.
+ * The rule: a call that does not start right after the append that makes it due is queued in that append
+ * (batch.ts). A saga needs one of its worker's `maxRunning` *slots* to start a call, and a worker without a
+ * free slot is *full*.
  *
  *     who appends                              what it queues
- *     the owner, which has a slot              the retries that are due later, when it may have no slot
+ *     the owner, which has a slot              only later retries, for which it may have none
  *     the owner, which is full or closing      every call
  *     another process                          steps and their compensations, but no transactions
  *     the only worker of an embedded store     steps, if it is full or closing
@@ -32,6 +34,7 @@ export interface Appender {
 
 /** The state of a saga before the events of an append. */
 export interface Before {
+  /** What was due, or was waiting for a retry, a signal or an operator. */
   readonly actions: readonly Action[];
   readonly queued: readonly string[];
 }
@@ -80,7 +83,7 @@ export function possiblyRunning(
   return steps;
 }
 
-/** Whether the history proves that no function of the saga is running. */
+/** Whether the history proves that none of the saga's code is running, so that the saga may move. */
 export function hasNoRunningStep(core: RunCore): boolean {
   return core.next().every((action) => {
     if (!isCall(action)) return action.do === 'wait';

@@ -1,7 +1,12 @@
 /**
- * Runs a transaction step inside the commit of its record, so that both are atomic.
+ * Runs a *transaction step*, whose function writes to the database that also holds the saga's history. The
+ * function runs inside the append of the step's own event, so its writes and that event commit together, or not
+ * at all. The step therefore takes effect exactly once, even if two workers both believe that they own the saga.
  *
- * The step is synchronous in an embedded store, and may be asynchronous on a remote database.
+ * The function is synchronous in an embedded store, and may be asynchronous on a remote database.
+ *
+ * The event must be built before the function runs, so it cannot hold the function's result. It is marked as
+ * `kept` instead, and the result is stored in the saga's *index* (store/run-index.ts), in the same commit.
  */
 import { isError, type RunningOperation, requireSync } from '@ds/internal';
 import { startAttempt } from '../core/diagnostics.ts';
@@ -17,7 +22,10 @@ import type { RunDependencies } from './run-contract.ts';
 
 export type TransactionOutcome =
   | { readonly type: 'committed' }
-  /** The attempt has failed. If the database refused the commit, the core already has the step's event. */
+  /**
+   * The attempt has failed. `isCoreAhead`: the function has returned, and the database has refused the commit.
+   * The saga's state in memory then has the step's success, and must be read again.
+   */
   | { readonly type: 'failed'; readonly error: unknown; readonly isCoreAhead: boolean }
   /** The append has failed through no fault of the step. Only the history tells whether it was stored. */
   | { readonly type: 'unknown'; readonly error: unknown };
@@ -32,31 +40,34 @@ export async function runTransaction<Tx>(
   const { step } = action;
   const isForward = action.do === 'run';
   const outcome = { type: isForward ? 'ended' : 'compensated', step } as const;
-  // A function may give its transactions new names in every round, so their results are numbered.
+  // A result is stored under its step's name. But a saga's function may invent new names in every round,
+  // and the results of old rounds would pile up. So it numbers them, and each round overwrites the last.
   const keptAs = core.function && `#${core.function.effects.get(step)!.ordinal}`;
-  // The event is built before the step runs, so `kept` refers to the index for its result.
   const event: SagaEvent = isForward
     ? { type: 'ended', step, kept: true, ...(keptAs && { keptAs }) }
     : outcome;
 
+  // Runs in the commit, after the function. It applies the outcome, which gives the saga's new index entry.
   let { indexState } = saga;
   const keep = (tx: Tx, result: unknown): (void | Promise<void>)[] => {
     core.apply(result === undefined ? outcome : { ...outcome, result });
     indexState = indexStateOf(core);
     const moved = index.move(tx, id, saga.indexState, indexState);
-    // Also overwrites the result of an earlier round.
+    // Even a missing result is stored in a later round, or a replay would find that of an earlier one.
     const isKept = isForward && (result !== undefined || core.round > 1);
     return isKept ? [moved, index.keepResult(tx, id, keptAs ?? step, result)] : [moved];
   };
 
-  // The attempt lasts until the commit, which can still fail it.
+  // Reports the attempt to diagnostics. It lasts until the commit, which can still fail it.
   const operation = startAttempt(core, action);
   const transaction = transacting(core, action, index.isAsynchronous === true, operation, keep);
   const begin = (tx: Tx): void | Promise<void> => {
+    // The append may have waited for its turn until the worker has closed.
     graceOver.throwIfAborted();
     return transaction.run(tx);
   };
-  // Only a remote database has a queue for its connections, which the signal lets the append leave.
+  // `once`: a silent repetition would call the function again. On a remote database, the signal also ends
+  // the wait for a connection.
   const options = { with: begin, once: true, signal: index.isAsynchronous ? graceOver : undefined };
 
   try {
@@ -80,7 +91,8 @@ interface Transacting<Tx> {
 }
 
 /**
- * @param operation the attempt, if it is observed
+ * Wraps the user's function for the journal, and remembers whether an error came from that function.
+ * @param operation the attempt, if diagnostics observe it
  * @param keep stores the step's result in the same commit
  */
 function transacting<Tx>(
@@ -96,7 +108,7 @@ function transacting<Tx>(
     const outcome = !isForward && { result: resultFor(core, action) };
     const context = { tx, ...contextOf(core, scope), ...outcome };
     const work = (): unknown => (isForward ? node.run : node.compensate!)(context as never);
-    // The commit that calls this may belong to another request.
+    // Sagas share commits, so the journal may call this in the async context of an unrelated request.
     return detached(operation ? () => operation.run(work) : work);
   };
   const checked = reportingMisuse((value: unknown): unknown => {
@@ -107,7 +119,7 @@ function transacting<Tx>(
     transaction.thrown = { error };
     throw error;
   };
-  const now = (tx: Tx): void => {
+  const runSync = (tx: Tx): void => {
     let result: unknown;
     try {
       result = checked(call(tx));
@@ -116,7 +128,7 @@ function transacting<Tx>(
     }
     keep(tx, result);
   };
-  const inTime = async (tx: Tx): Promise<void> => {
+  const runAsync = async (tx: Tx): Promise<void> => {
     let result: unknown;
     try {
       result = checked(await call(tx));
@@ -125,7 +137,10 @@ function transacting<Tx>(
     }
     await Promise.all(keep(tx, result));
   };
-  const transaction: Transacting<Tx> = { thrown: undefined, run: isAsynchronous ? inTime : now };
+  const transaction: Transacting<Tx> = {
+    thrown: undefined,
+    run: isAsynchronous ? runAsync : runSync,
+  };
   return transaction;
 }
 
@@ -139,6 +154,7 @@ const PERMANENT_SQLSTATE = /^(2[1-8]|4[24]|P0)[0-9A-Z]{3}$/;
 export function faultOf(error: unknown): Error | undefined {
   if (error instanceof TypeError || error instanceof RangeError) return error;
   const { code, cause } = error as { readonly code?: unknown; readonly cause?: unknown };
+  // PostgreSQL rejects all statements after one has failed, so the function must have caught that error.
   if (code === '25P02') {
     return new Error('it went on after a query that failed; throw that error, or use a SAVEPOINT');
   }
