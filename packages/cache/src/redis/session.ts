@@ -4,6 +4,7 @@
  * The server also reports this process's own writes. So when a recently written key is invalidated,
  * the session reads it again, and reports a change only if it differs from what was written.
  */
+import { InFlightMap } from '@ds/internal';
 import { instant, Lease } from '../lease.ts';
 import {
   CLAIM,
@@ -69,13 +70,13 @@ export class Session {
   readonly #durablePrefix: string;
   readonly #tags = new TagWatches();
   /** This process's claims and their next renewal times, by Redis key. */
-  readonly #loading = new Map<string, { readonly claim: string; renewAtMs: number }>();
+  readonly #loading = new InFlightMap<string, { readonly claim: string; renewAtMs: number }>();
   /** This process's recent writes, by Redis key. */
   readonly #writes = new Map<string, Write>();
   /** The calls of `set` in flight, by key and in order. Removing one cancels its write. */
-  readonly #sets = new Map<string, Set<object>>();
+  readonly #sets = new InFlightMap<string, Set<object>>();
   /** Reads that an invalidation caused. */
-  readonly #checks = new Set<Promise<unknown>>();
+  readonly #checks = new InFlightMap<Promise<unknown>, Promise<unknown>>();
   #pings = 0;
   #ids = 0;
 
@@ -108,7 +109,7 @@ export class Session {
     this.#renewClaims();
     const { redis } = this;
     const [full] = await Promise.all([redis.probe(), this.#namespace.refresh(), redis.drain()]);
-    await Promise.all(this.#checks);
+    await Promise.all(this.#checks.values());
     for (const [name, { ping }] of this.#writes) {
       if (ping < this.#pings - 1 && !this.#loading.has(name)) this.#writes.delete(name);
     }
@@ -273,7 +274,7 @@ export class Session {
   }
 
   clear(): Promise<void> {
-    for (const key of this.#sets.keys()) {
+    for (const [key] of this.#sets) {
       if (!key.startsWith(DURABLE)) this.#sets.delete(key);
     }
     return this.#namespace.clear();
@@ -358,7 +359,7 @@ export class Session {
   }
 
   #check(read: Promise<unknown>): void {
-    this.#checks.add(read);
+    this.#checks.set(read, read);
     read.then(
       () => this.#checks.delete(read),
       (error: Error) => this.redis.lose(error),

@@ -9,7 +9,7 @@
  * While the store is unavailable, the process loads *alone*: without a claim, and only for itself.
  */
 import { type Clock, sleep } from '@ds/clock';
-import { checkOptions, offAbort, onAbort } from '@ds/internal';
+import { checkOptions, InFlightMap, offAbort, onAbort } from '@ds/internal';
 import { instant, Lease } from '../lease.ts';
 import { KEEP_FIELDS, type LoadContext, type Loader } from '../loader.ts';
 import { carriesAll, unionOf } from '../tags.ts';
@@ -63,7 +63,7 @@ export class SharedLoads<V> {
   /** The cache's `staleWhileRevalidateMs`. */
   readonly #staleMs: number;
   /** The latest load in flight of each key. */
-  readonly #running = new Map<string, RunningLoad>();
+  readonly #running = new InFlightMap<string, RunningLoad>();
   /** Wake-up callbacks for keys that another process is loading. */
   readonly #waiters = new Map<string, () => void>();
   loadsAlone = 0;

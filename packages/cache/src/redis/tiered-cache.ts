@@ -22,6 +22,7 @@ import {
   callable,
   checkOptions,
   type Fields,
+  InFlightMap,
   isDenied,
   lenientJsonText,
   number,
@@ -152,7 +153,7 @@ export class TieredCache<V> implements Disposable {
   /** Coalesces and times out background refreshes, and spaces them `REFRESH_INTERVAL_MS` apart. */
   readonly #refreshes: Cache<string, true> | undefined;
   /** Store reads in flight. A read is removed when its key changes. */
-  readonly #reads = new Map<string, Promise<MemoryEntry | undefined>>();
+  readonly #reads = new InFlightMap<string, Promise<MemoryEntry | undefined>>();
   /** Its deletions resolve with whether they succeeded. */
   readonly #retagging = new Retagging<boolean>();
   /** Counted here, because one call may read `#memory` twice, or find an invalid entry in it. */

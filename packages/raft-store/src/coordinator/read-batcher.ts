@@ -1,4 +1,5 @@
 /** Sends the reads that one process makes of a shard as one request per round (rounds.ts). */
+import { InFlightMap } from '@ds/internal';
 import { Decoder, encode, NOTHING } from '../format/codec.ts';
 import type { Key } from '../format/keys.ts';
 import {
@@ -49,7 +50,7 @@ export class ReadBatcher implements Sender {
   readonly #parts: LinkParts;
   readonly #link: ShardLink;
   readonly #rounds: Rounds;
-  readonly #gathered = new Map<Level, Pending[]>();
+  readonly #gathered = new InFlightMap<Level, Pending[]>();
   #inFlight = 0;
 
   constructor(parts: LinkParts, link: ShardLink, rounds: Rounds) {
