@@ -34,6 +34,9 @@ const CALLGRIND_FLAGS = [
   '--dump-before=uv_os_getpriority',
 ];
 
+/** vgdb needs valgrind's environment, because both derive the place of their pipes from `TMPDIR`. */
+const ENV = { PATH: process.env.PATH };
+
 /**
  * @param program a file that passes its argument, a folder, to `runGroup`
  * @returns the work by the name of the row
@@ -43,7 +46,7 @@ export async function countWork(program: string): Promise<Map<string, Work>> {
   const counts = join(folder, 'counts');
   const node = [process.execPath, ...V8_FLAGS, '--no-warnings', program, folder];
   const child = spawn('valgrind', [...CALLGRIND_FLAGS, `--callgrind-out-file=${counts}`, ...node], {
-    env: { PATH: process.env.PATH },
+    env: ENV,
     stdio: ['pipe', 'pipe', 'inherit'],
   });
 
@@ -59,7 +62,10 @@ export async function countWork(program: string): Promise<Map<string, Work>> {
     for await (const line of createInterface({ input: child.stdout })) {
       const report: Report = JSON.parse(line);
       if (report === 'warm') {
-        execFileSync('vgdb', [`--pid=${child.pid}`, 'instrumentation', 'on'], { stdio: 'ignore' });
+        execFileSync('vgdb', [`--pid=${child.pid}`, 'instrumentation', 'on'], {
+          env: ENV,
+          stdio: 'ignore',
+        });
       } else {
         const { name, operations, bytes } = report;
         const instructions = median(bytes.map(nextWindow)) / operations;
