@@ -31,3 +31,16 @@ jobs:
           node-version: "24"
       - run: sudo apt-get update -qq && sudo apt-get install -y -qq valgrind
       - run: npm run compare
+
+  # Fails if a concurrent path keeps its finished calls alive until a full garbage collection.
+  promoted-bytes:
+    runs-on: ubuntu-latest
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v6
+      - uses: actions/setup-node@v6
+        with:
+          node-version: "24"
+      - run: sudo apt-get update -qq && sudo apt-get install -y -qq postgresql redis-server
+      - run: npm run build -- --filter=@ds/bench
+      - run: node apps/bench/dist/promoted-bytes/main.js
