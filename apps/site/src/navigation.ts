@@ -37,6 +37,7 @@ const CONTRIBUTING = [
   'ARCHITECTURE.md',
   'docs/testing.md',
   'docs/mutation-testing.md',
+  'docs/promoted-bytes.md',
   'docs/adding-a-package.md',
   'docs/formats.md',
   'docs/evidence.md',
