@@ -30,7 +30,8 @@ function childrenOf(reconciler: Reconciler, store: BlockStore, parent: ParentId)
     previous ? store.blocks.indexOf(parent, previous) + 1 : 0;
 
   return {
-    // Items move between the lists for which this is the same, so a block stays within its field.
+    // The reconciler moves items only between lists with the same `itemSchema`. The lists of one field
+    // share its store, so a block can move to any depth of its field, but not to another field.
     itemSchema: store,
     hasFields: true,
     read: () => store.readChildren(parent),
