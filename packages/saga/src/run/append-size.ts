@@ -29,7 +29,7 @@ import { asMisuse } from '../core/misuse.ts';
 /** An append that the journal has rejected as too large. */
 interface Oversized {
   readonly events: readonly SagaEvent[];
-  /** Undefined if that was a transition. A caller's request has `reject`, a step's outcome has not. */
+  /** A split append's entry: a request (with `reject`), an outcome (without), or undefined for a transition. */
   readonly soleEntry: { readonly reject?: unknown } | undefined;
 }
 
