@@ -12,7 +12,7 @@
  *
  * Every append and every call is also checked against history-invariants.ts.
  */
-import { type Journal, openJournal } from '@ds/journal';
+import { type Journal, type NewRecord, openJournal } from '@ds/journal';
 import { drawOne, type NodeEnvironment, World } from '@ds/sim';
 import { MemoryStore } from '@ds/storage/memory';
 import {
@@ -93,6 +93,8 @@ class LimitsSimulation {
   readonly #dueAtMs = new WeakMap<ModelRun, number>();
   /** By id: since when a saga has had something to do, and has made no progress. */
   readonly #readySinceMs = new Map<string, number>();
+  /** The ids of expired sagas. If their remover has crashed, a parent's step waits long to reuse one. */
+  readonly #sealed = new Set<string>();
   /** Until when a crash, a pause or a lost reply may delay any saga that has begun. */
   #disturbedUntilMs = 0;
   #isDeployed = false;
@@ -304,7 +306,9 @@ class LimitsSimulation {
       }
       for (const [id, sinceMs] of this.#readySinceMs) {
         const holder = model.runs.get(id);
-        if (holder?.isAdmitted) this.#checkWait(holder, Math.max(sinceMs, this.#disturbedUntilMs));
+        const mayAwaitId = [...this.#sealed].some((child) => child.startsWith(`${id}/`));
+        if (holder?.isAdmitted && !mayAwaitId)
+          this.#checkWait(holder, Math.max(sinceMs, this.#disturbedUntilMs));
       }
     }
   }
@@ -384,8 +388,11 @@ class LimitsSimulation {
   }
 
   /** A shared journal has the index in its records, so this sees when a saga has something to do. */
-  #observeIndex(stream: string, { type }: { type: string }): void {
+  #observeIndex(stream: string, { type, metadata }: NewRecord): void {
     const id = stream.slice('saga-index/'.length);
+    if (Object(metadata).sealed) this.#sealed.add(id);
+    else this.#sealed.delete(id);
+
     if (type === 'ready') this.#readySinceMs.set(id, this.world.now);
     else if (type === 'asleep') this.#readySinceMs.set(id, this.world.now + SLEEP_MS + OVERDUE_MS);
     else this.#readySinceMs.delete(id);
