@@ -183,6 +183,23 @@ describeWithPostgres('abandoned sessions', () => {
       expect(await sql(server, waiters)).toHaveLength(1);
       await Promise.all([appending, first.close(), second.close()]);
     });
+
+    it('such an append stops counting once new commits wait for no standby', async () => {
+      const options = { pool: newPool(pooler), schema: 'released', timeoutMs: TIMEOUT_MS };
+      await using journal = await openPostgresJournal(options);
+      await sql(server, 'CREATE TABLE counted AS SELECT 1 AS count');
+      await stopStandby();
+      const update = 'UPDATE counted SET count = 2';
+      newPool()
+        .query(update)
+        .catch(() => {});
+      await untilSessions(1, `wait_event = 'SyncRep' AND query = '${update}'`);
+      const appending = journal.append(APPEND, { with: (client) => client.query(update) });
+      await expect(appending).rejects.toThrow('synchronous standby');
+
+      await commitLocally();
+      expect(await eventually(() => journal.append(APPEND))).toBe(true);
+    });
   });
 
   it("a Kv's quorum writes are refused although the session's own commits are local", async () => {

@@ -58,6 +58,13 @@ export function sizeOf(pool: Pool): number {
   return (pool as PgPool).options?.max ?? DEFAULT_POOL_SIZE;
 }
 
+/** Whether a wait for a connection may be due to the pool's other users, and so says nothing of the server. */
+export function mayBeBusy(pool: Pool): boolean {
+  const clients = (pool as PgPool)._clients;
+  if (clients === undefined) return true;
+  return clients.length >= sizeOf(pool) && !clients.some((client) => client._connecting);
+}
+
 /** The server process that the client was told of. A pooler gives its clients ids of its own. */
 export function processOf(client: Client): number | undefined {
   return (client as { processID?: number }).processID;

@@ -11,6 +11,7 @@ import {
   isDataError,
   isRolledBack,
   lastRows,
+  mayBeBusy,
   peerTimeout,
   processOf,
   reasonOf,
@@ -189,13 +190,23 @@ export async function transact<Client extends PostgresClient, T>(
     throw failed(error, isUncertain);
   } finally {
     connection?.release(isBroken);
-    noteOutcome(database, failure);
+    noteOutcome(database, failure, connection);
   }
 }
 
-/** @param failure is undefined if the write has succeeded, or if the caller's own code has failed it */
-function noteOutcome({ semaphore }: Database, failure: unknown): void {
-  const isAnswered = failure === undefined || sqlstateOf(failure) !== '';
+/**
+ * Tells the line for connections whether the server has answered a write.
+ * @param failure is undefined if the write has succeeded, or if the caller's own code has failed it
+ * @param connection is undefined if the pool has provided none
+ */
+function noteOutcome(
+  { semaphore, pool }: Database,
+  failure: unknown,
+  connection?: Connection,
+): void {
+  if (connection === undefined && mayBeBusy(pool)) return;
+  const isAnswered =
+    failure === undefined || sqlstateOf(failure) !== '' || connection?.isAbandoned === false;
   semaphore?.noteOutcome(isAnswered ? undefined : () => failed(failure));
 }
 
@@ -252,7 +263,7 @@ export async function commitStatement<Row extends object>(
   } finally {
     // After any other error than a rollback, the connection closes itself.
     connection.release(isReadOnly(failure));
-    noteOutcome(database, failure);
+    noteOutcome(database, failure, connection);
   }
 }
 
