@@ -36,6 +36,15 @@ export class Blank<Value extends Plain> {
     return blank && this.#accepted.accepts(blank.value) ? (blank.value as Value) : this.#initial;
   }
 
+  /**
+   * Whether the field's value was shown, written or stored as a blank. If not, as in a new item, an
+   * assignment stores even the initial value, which a later schema may change.
+   */
+  isSettled(state: State, item: Item): boolean {
+    const isStored = (key: string): boolean => latest(state.writes(item, key)) !== undefined;
+    return item.type !== undefined || isStored(this.#fieldKey) || isStored(this.#key);
+  }
+
   /** Stores `value` as a blank if it is the initial value. Returns whether it did. */
   assign(transaction: Transaction, entry: Item, value: unknown): boolean {
     if (!isCopyOf(this.#initial, value)) return false;
