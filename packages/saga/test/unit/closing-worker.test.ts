@@ -51,6 +51,67 @@ it('a worker closes between two rounds of a saga that has unread signals', async
   await until(Promise.all(signals));
 });
 
+describe('while the only worker with a version closes', () => {
+  const orderOf = (version: number) =>
+    saga('order', { version }, (ctx) => ctx.receive('go').then(() => version));
+
+  /** Version 2 was withdrawn. The worker of version 1 runs a long step, and has begun to close. */
+  async function restarting() {
+    const place = await deployment('shared');
+    const { open, until, clock, sleep } = place;
+    const video = saga('video', (ctx) => ctx.step('encode', { run: () => sleep(8_000) }));
+    await until((await open([orderOf(1), orderOf(2)])).close());
+    const [leaving, client] = [await open([orderOf(1), video]), await open([])];
+    await until(leaving.start(video, 'v'));
+    await clock.run(100);
+    const closed = leaving.close({ graceMs: 600_000 });
+    await clock.run(1_000);
+
+    const restart = () => until(closed).then(() => open([orderOf(1), video]));
+    return { ...place, client, restart };
+  }
+
+  it('a start by name gets that version, and not a withdrawn one', async () => {
+    const { client, until, restart } = await restarting();
+    await until(client.startByName('order', 'o'));
+    expect(await until(client.describe('o'))).toMatchObject({ version: 1 });
+    await restart();
+    await until(client.signal('o', 'go'));
+    expect(await until(client.result('o'))).toBe(1);
+  });
+
+  it('abandon refuses a saga that is not parked', async () => {
+    const { client, until } = await restarting();
+    await expect(until(client.abandon('v'))).rejects.toMatchObject({ code: 'SAGA_NOT_POSSIBLE' });
+    await until(client.result('v'));
+  });
+});
+
+it('retry accepts a saga that is parked as a whole while its only worker closes', async () => {
+  const { open, until, clock, sleep } = await deployment('shared');
+  const video = saga('video', (ctx) => ctx.step('encode', { run: () => sleep(8_000) }));
+  const orderOf = (first: string) =>
+    saga('order', (ctx) => ctx.step(first, { run() {} }).then(() => ctx.receive('go')));
+  const order = orderOf('charge');
+  const original = await open([order]);
+  await until(original.start(order, 'o'));
+  await clock.run(100);
+  await until(original.close());
+
+  const [leaving, client] = [await open([orderOf('renamed'), video]), await open([])];
+  await until(Promise.all([leaving.start(video, 'v'), client.signal('o', 'go', 'paid')]));
+  await clock.run(1_000);
+  expect(await until(client.describe('o'))).toMatchObject({ state: 'parked' });
+  const closed = leaving.close({ graceMs: 600_000 });
+  await clock.run(1_000);
+
+  await until(client.retry('o'));
+  await until(closed);
+  await open([order]);
+  await clock.run(1_000);
+  expect(await until(client.describe('o'))).toMatchObject({ output: 'paid' });
+});
+
 describe.each(['step', 'pivot'] as const)('a close that is cut off', (kind) => {
   it(`does not use up the only attempt of a ${kind} that it has not started`, async () => {
     const { open, until, clock, sleep } = await deployment('shared');

@@ -21,11 +21,15 @@ export interface Worker<Tx> {
   readonly runs: RunDriver<Tx>;
 }
 
-/** Whether this worker or another live one has the definition. */
+/**
+ * Whether this worker or another live one has the definition. A closing worker counts: it may still be
+ * running a step, and most often it is only restarting. If its code counted as gone, `abandon` would end
+ * a healthy saga, and `retry` would refuse a parked one.
+ */
 export function canRun(
   { definitions, ownership }: Pick<Worker<unknown>, 'definitions' | 'ownership'>,
   definition: Pick<Definition, 'name' | 'version'>,
 ): boolean {
   if (definitions.has(definition.name, definition.version)) return true;
-  return ownership.workersWith(titleOf(definition)).length > 0;
+  return ownership.isCodeLive?.(titleOf(definition)) === true;
 }

@@ -32,7 +32,7 @@ export class SoleOwnership<Tx> implements Ownership {
     return true;
   }
 
-  workersWith(): readonly string[] {
+  openWorkersWith(): readonly string[] {
     return [];
   }
 
