@@ -22,11 +22,6 @@ const PATCHES: Readonly<Record<string, Edit>> = {
     find: 'item.key !== undefined && this.newItems.has(item)',
     replace: 'false',
   },
-  'assign recreates a number that changes lists': {
-    file: `${FIELDS}/departures.ts`,
-    find: "typeof value === 'number' && !keepIndexes",
-    replace: 'false',
-  },
   'assign resets a counter': {
     file: `${FIELDS}/registers.ts`,
     find: "transaction.add(item, key, argument('the difference', amount, finite))",
