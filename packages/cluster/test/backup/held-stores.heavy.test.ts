@@ -1,9 +1,11 @@
 /** After a restore with `holdStores`, a store of the backup opens only when it is restored or dropped. */
 import { sleep } from '@ds/clock';
-import { beforeAll, expect, it } from 'vitest';
+import type { NodeEnvironment } from '@ds/sim';
+import { beforeAll, describe, expect, it } from 'vitest';
 import { backupStores, restoreStores } from '../../src/admin.ts';
 import { RemoteClient } from '../../src/api/client/remote-client.ts';
 import type { ClusterHandle, MemberHandle } from '../../src/index.ts';
+import { view } from '../../src/member/transport-view.ts';
 import { reportOf } from '../../src/operator/admin/health.ts';
 import { restoreClusterFrom } from '../../src/operator/backup/restore-cluster.ts';
 import * as storesModule from '../../src/stores/client/client-stores.ts';
@@ -13,7 +15,10 @@ import { SimulatedCluster } from '../stores/simulated-cluster.ts';
 import { collect } from './contents.ts';
 
 const RAFT = { topology: 'raft' } as const;
+const KEYS = 40;
 let backup: Uint8Array[];
+/** Of the store 'ledger', which has `KEYS` keys. */
+let ledger: Uint8Array[];
 
 beforeAll(async () => {
   await using cluster = new SimulatedCluster({ members: ['a'] });
@@ -23,22 +28,56 @@ beforeAll(async () => {
   backup = await cluster.run(collect(backupStores(a)));
 });
 
+beforeAll(async () => {
+  await using cluster = new SimulatedCluster({ members: ['a'] });
+  const a = await cluster.member('a');
+  const store = await cluster.run(a.store('ledger', RAFT));
+  await cluster.run(Promise.all(Array.from({ length: KEYS }, (_, i) => store.put(`k${i}`, 'v'))));
+  ledger = await cluster.run(collect(backupStores(a)));
+});
+
+function delayed(environment: NodeEnvironment, replication: { delayMs: number }): NodeEnvironment {
+  const { clock, transport } = environment;
+  const slow = view(transport, (name, decode) => {
+    const channel = transport.channel(name, decode);
+    if (!/\.\d+\/r/.test(name)) return channel;
+    return {
+      name,
+      send: (peer, message) => channel.send(peer, message),
+      onDrain: (listener) => channel.onDrain(listener),
+      isClosed: () => channel.isClosed(),
+      close: () => channel.close(),
+      onMessage: (handle) =>
+        channel.onMessage((from, message) => {
+          clock.setTimer(replication.delayMs, () => channel.isClosed() || handle(from, message));
+        }),
+    };
+  });
+  return { ...environment, transport: slow as NodeEnvironment['transport'] };
+}
+
 /** `b` and `c` start empty, and have not copied the state yet. */
-async function restored(holdStores = true) {
+async function restored(holdStores = true, from = backup, startsC = true) {
   const cluster = new SimulatedCluster({ members: [] });
   const open = cluster.opener({ members: MEMBERS, bootstrap: false });
-  for (const id of 'bc') cluster.world.addNode(id, open);
+  const replication = { delayMs: 0 };
+  const startC = () => cluster.world.addNode('c', (given) => open(delayed(given, replication)));
+  cluster.world.addNode('b', open);
+  if (startsC) startC();
   const b = await cluster.member('b');
   cluster.world.addNode('a', async (environment) => {
     const options = { file: 'backup', name: 'simulated', directory: 'data', members: MEMBERS };
     const { fileSystem, random } = environment;
-    await restoreClusterFrom(() => backup, fileSystem, { ...options, holdStores }, random);
+    await restoreClusterFrom(() => from, fileSystem, { ...options, holdStores }, random);
     return open(environment);
   });
   const { clock } = (await storeHostOf(b)).parts;
   return {
     cluster,
     b,
+    startC,
+    /** Applies to what the replicas on `c` receive. */
+    replication,
     elapse: (ms: number) => cluster.run(sleep(clock, ms)),
     async problems() {
       return (await cluster.run(reportOf(b, clock, new AbortController().signal))).problems;
@@ -97,6 +136,90 @@ it('every entrance waits, says why, and then finds the data', async () => {
   await cluster.run(restoreStores(b, { read: () => backup }));
   expect(await cluster.run(Promise.all(calls))).toEqual(calls.map(() => 1));
   expect(await site.problems()).toEqual([]);
+});
+
+/** Reads each key as weakly as the store allows, as soon as it opens. */
+async function countAtOnce(member: MemberHandle) {
+  const store = await member.store('ledger');
+  const reads = Array.from({ length: KEYS }, (_, i) =>
+    store.get(`k${i}`, { consistency: 'stale' }),
+  );
+  return (await Promise.all(reads)).filter((entry) => entry !== undefined).length;
+}
+
+/** Reads `ledger`. The fault comes when the replicas exist, before the first record is written. */
+function withFault(fault: () => void) {
+  let readings = 0;
+  return () => {
+    if ((readings += 1) === 2) fault();
+    return ledger;
+  };
+}
+
+const TOPOLOGIES = [
+  { topology: 'multi-leader' },
+  { topology: 'multi-leader', shards: 2 },
+  { topology: 'single-leader', mode: 'asynchronous' },
+  { topology: 'single-leader' },
+  { topology: 'leaderless' },
+  { topology: 'chain' },
+  { topology: 'raft' },
+] as const;
+
+describe.each(TOPOLOGIES)('a hold of %j', (definition) => {
+  const options = { read: () => ledger, definitions: { ledger: definition } };
+
+  const restoreWith = (member: MemberHandle, fault: () => void) =>
+    restoreStores(member, { ...options, read: withFault(fault) });
+
+  it('ends when a slow replica has the data', async () => {
+    await using site = await restored(true, ledger);
+    const { cluster, b } = site;
+    const c = await cluster.member('c');
+    await site.elapse(3_000);
+    const counting = countAtOnce(c);
+    await cluster.run(restoreWith(b, () => (site.replication.delayMs = 300)));
+    expect(await cluster.run(counting)).toBe(KEYS);
+    expect(cluster.alerts.join()).not.toContain('may lack');
+  });
+
+  it('ends without a member that stops, whose programs wait until it has caught up', async () => {
+    await using site = await restored(true, ledger);
+    const { cluster, b } = site;
+    await site.elapse(3_000);
+    await cluster.run(restoreWith(b, () => cluster.world.crash('c')));
+    expect(await cluster.run(countAtOnce(b))).toBe(KEYS);
+    expect(cluster.alerts.join()).toContain("'c' is down or does not catch up");
+
+    site.replication.delayMs = 300;
+    cluster.world.restart('c');
+    const c = await cluster.member('c');
+    expect(await cluster.run(countAtOnce(c))).toBe(KEYS);
+  });
+
+  it('ends without a member that starts later, which never reads a key as absent', async () => {
+    await using site = await restored(true, ledger, false);
+    const { cluster, b } = site;
+    await cluster.run(restoreStores(b, options));
+    site.replication.delayMs = 300;
+    site.startC();
+    const c = await cluster.member('c');
+    for (let round = 0; round < 20; round += 1) {
+      expect(await cluster.run(countAtOnce(c))).toBe(KEYS);
+      await site.elapse(100);
+    }
+  });
+});
+
+it('a replica that is up and receives nothing delays neither the restore nor a program for ever', async () => {
+  await using site = await restored(true, ledger);
+  const { cluster, b } = site;
+  await site.elapse(3_000);
+  const read = withFault(() => (site.replication.delayMs = 600_000));
+  await cluster.run(restoreStores(b, { read, definitions: { ledger: TOPOLOGIES[0] } }));
+  expect(cluster.alerts.join()).toContain("'c' is down or does not catch up");
+  await cluster.run((await cluster.member('c')).store('ledger'));
+  expect(cluster.alerts.join()).toContain("c: store 'ledger' opens, although");
 });
 
 it('status lists the held stores, and only backups that would lack one are refused', async () => {
