@@ -17,6 +17,8 @@ import { collect } from './contents.ts';
 const RAFT = { topology: 'raft' } as const;
 const KEYS = 40;
 let backup: Uint8Array[];
+/** Also has a store that is named like the object store. */
+let namesakes: Uint8Array[];
 /** Of the store 'ledger', which has `KEYS` keys. */
 let ledger: Uint8Array[];
 
@@ -26,6 +28,8 @@ beforeAll(async () => {
   await cluster.run((await cluster.run(a.store('accounts', RAFT))).put('ada', '100'));
   await cluster.run((await cluster.run(a.objects('files'))).put('tariff', '5'));
   backup = await cluster.run(collect(backupStores(a)));
+  await cluster.run(a.store('files', RAFT));
+  namesakes = await cluster.run(collect(backupStores(a)));
 });
 
 beforeAll(async () => {
@@ -252,6 +256,23 @@ it('dropping a store gives up its restore, but deleting a partly filled one does
   expect(await site.problems()).toEqual([expect.stringMatching(/^accounts: programs wait/)]);
   await cluster.run(b.stores.drop('accounts'));
   expect(await cluster.run(countKeys(b.store('accounts', RAFT)))).toBe(0);
+});
+
+it.each(['held', 'restored'])('dropping a %s store keeps its namesake held', async (state) => {
+  await using site = await restored(true, namesakes);
+  const { cluster, b } = site;
+  const options = { read: () => namesakes, objects: false };
+  if (state === 'restored') await cluster.run(restoreStores(b, options));
+  await cluster.run(b.stores.list());
+  expect(await site.problems()).toContainEqual(expect.stringMatching(/^files: .* store first$/));
+
+  await cluster.run(b.stores.drop('files'));
+  await expect(cluster.run(b.store('files'))).rejects.toMatchObject({
+    code: 'CLUSTER_STORE_NOT_FOUND',
+  });
+  expect(await site.problems()).toContainEqual(expect.stringMatching(/^files: .* drop it$/));
+  await cluster.run(b.stores.drop('files'));
+  expect(await cluster.run(countObjects(b))).toBe(0);
 });
 
 it('a store that is dropped after its restore is not held again', async () => {
