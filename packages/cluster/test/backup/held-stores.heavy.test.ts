@@ -240,6 +240,7 @@ it('status lists the held stores, and only backups that would lack one are refus
     await expect(backUp(options)).rejects.toThrow('not restored yet');
   }
   await backUp({ stores: ['other'] });
+  await cluster.run(collect(b.backup()));
   await cluster.run(restoreStores(b, { read: () => backup, objects: false }));
   await backUp({ objects: false });
 });
