@@ -60,6 +60,27 @@ it('one command restores the keys, the stores and the work', { timeout: 120_000 
   expect((await (await cluster.store(...ORDERS)).get('7'))?.value).toBe('paid');
 });
 
+it('an interrupted command does not ask to be repeated if no store is left', async () => {
+  const stateOnly = join(root, 'state.backup');
+  {
+    await using cluster = await open(join(root, 'without-stores'));
+    await writeFile(stateOnly, backupStores(cluster));
+  }
+  const ports = await reservePorts(2);
+  const members = { a: `ws://127.0.0.1:${ports[0]}`, b: `ws://127.0.0.1:${ports[1]}` };
+  const [config, directory] = [join(root, 'member.json'), join(root, 'interrupted')];
+  const settings = { name: 'shop', self: 'a', directory, members, key: encryptionKey };
+  writeFileSync(config, JSON.stringify({ ...settings, bootstrap: false }));
+  const args = [...COMMAND, 'restore-cluster', stateOnly, '--config', config, '--members', 'a,b'];
+  const running = promisify(execFile)(process.execPath, args);
+  running.child.stderr!.on('data', (text) => {
+    if (String(text).includes('waiting for a majority')) running.child.kill('SIGINT');
+  });
+  await expect(running).rejects.toMatchObject({
+    stderr: expect.stringContaining('The whole backup is restored. Start this member'),
+  });
+}, 120_000);
+
 it('restoreCluster takes the full backup, and creates nothing without its key', async () => {
   const options = { file, name: 'shop', directory: join(root, 'by-program') };
   await expect(restoreCluster(options)).rejects.toThrow('is encrypted');
