@@ -7,7 +7,7 @@ import { schema as editorSchema, p, start } from '../prosemirror/user.ts';
 
 /** Lists the edits in reading order, each as `deleted>inserted`. */
 function editsOf(before: string, after: string, transaction = {}): string[] {
-  return wordChanges(before, after, transaction)
+  return wordChanges(before, after, transaction, () => [])
     .map(({ position, deleted, inserted }) => `${before.substr(position, deleted)}>${inserted}`)
     .reverse();
 }
@@ -33,10 +33,10 @@ describe('the edits between two texts', () => {
       ['alpha of beta>gamut of iris'],
     ],
     [
-      'one edit, if most of the new text is new',
+      'the differing words, even if most of the new text is new',
       'Read the report',
       'We withdrew the report in May',
-      ['Read the report>We withdrew the report in May'],
+      ['Read>We withdrew', '> in May'],
     ],
     [
       'the added parts alone',
@@ -76,6 +76,9 @@ describe('the edits between two texts', () => {
     expect(editsOf(textWith('X', 400), textWith('Y', 400), transaction)).toHaveLength(1);
     const lines = textWith('X', 400);
     expect(editsOf(lines, lines.replaceAll('00 for', '00 to'), transaction)).toHaveLength(3);
+    const note = `X ${'sends us a long and friendly letter, and X '.repeat(2)}`;
+    const longName = 'the Zorg Trading Company of Delaware';
+    expect(editsOf(note, note.replaceAll('X', longName), transaction)).toHaveLength(3);
   });
 
   it('take nothing from the budget if the texts are unrelated', () => {
@@ -104,7 +107,7 @@ describe('the edits between two texts', () => {
       fc.property(texts, texts, texts, texts, texts, (a, b, common, c, d) => {
         let result = a + common.repeat(4) + b;
         const after = c + common.repeat(4) + d;
-        for (const { position, deleted, inserted } of wordChanges(result, after, {})) {
+        for (const { position, deleted, inserted } of wordChanges(result, after, {}, () => [])) {
           const parts = [result.slice(0, position), inserted, result.slice(position + deleted)];
           expect(parts.filter((part) => !part.isWellFormed())).toEqual([]);
           result = parts.join('');
@@ -136,6 +139,41 @@ it('the texts and blocks of one change share a budget, and the next change has a
   });
   expect(both).toBeGreaterThan(textWith('Z', 2_000).length + length);
 });
+
+describe.each(['a rich text', 'a block from a draft', 'a block from an editor'])(
+  'a much longer string for %s',
+  (kind) => {
+    async function linkedAfter(before: string, linked: string, after: string): Promise<string> {
+      const schema = { rich: richText({ link: 'none' }), body: content(editorSchema) };
+      const document = new Document({ replica: 9, schema });
+      if (kind === 'a block from an editor') {
+        document.apply((await start([p('one'), p('two')]))[0].document.updateSince());
+      }
+      const isRich = kind === 'a rich text';
+      document.change(({ rich, body }) => {
+        body.insert(0, { type: 'p' });
+        const draft = isRich ? rich : body.at(0).text;
+        draft.set(before);
+        draft.mark(before.indexOf(linked), linked.length, 'link', { href: '/report' });
+        draft.set(after);
+      });
+      const spans = isRich ? document.value.rich : document.value.body[0]!.text;
+      return spans.map(({ text, marks }) => (marks.link ? text : '')).join('');
+    }
+
+    it('keeps a link between the replaced words', async () => {
+      const filled = 'Ann, see the report: sales rose by 4 per cent.';
+      expect(await linkedAfter('{name}, see the report: {summary}', 'report', filled)).toBe(
+        'report',
+      );
+    });
+
+    it('keeps no part of a link whose other words it replaces', async () => {
+      const after = 'We withdrew the report in May';
+      expect(await linkedAfter('Read the report', 'Read the report', after)).toBe('');
+    });
+  },
+);
 
 describe('"replace all" keeps a concurrent deletion between the matches', () => {
   const before = 'Dear Acme, DRAFT thank you, Acme';
