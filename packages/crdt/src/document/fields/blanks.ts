@@ -31,8 +31,7 @@ export class Blank<Value extends Plain> {
 
   /** Returns the value that the field starts from: its blank, or else the schema's initial value. */
   read(state: State, item: Item): Value {
-    const writes = state.writes(item, this.#key);
-    const blank = writes && latest(writes);
+    const blank = latest(state.writes(item, this.#key));
     return blank && this.#accepted.accepts(blank.value) ? (blank.value as Value) : this.#initial;
   }
 
@@ -41,8 +40,11 @@ export class Blank<Value extends Plain> {
    * assignment stores even the initial value, which a later schema may change.
    */
   isSettled(state: State, item: Item): boolean {
-    const isStored = (key: string): boolean => latest(state.writes(item, key)) !== undefined;
-    return item.type !== undefined || isStored(this.#fieldKey) || isStored(this.#key);
+    return (
+      item.type !== undefined ||
+      (latest(state.writes(item, this.#fieldKey)) ?? latest(state.writes(item, this.#key))) !==
+        undefined
+    );
   }
 
   /** Stores `value` as a blank if it is the initial value. Returns whether it did. */
