@@ -1,12 +1,20 @@
 /** `ds-cluster`, which is killed right after the step of a restore that `DIE_AFTER` names. */
 import { runProgram } from '@ds/internal/command';
+// @boundaries-ignore the kill points are private methods
 import { MemberObjectsTarget } from '../../../../packages/cluster/src/operator/backup/restore-objects-target.ts';
+// @boundaries-ignore the kill points are private methods
 import { MemberRestoreTarget } from '../../../../packages/cluster/src/operator/backup/restore-stores-target.ts';
+// @boundaries-ignore the kill points are private methods
 import { explain } from '../../../../packages/cluster/src/operator/cli/exit-codes.ts';
+// @boundaries-ignore the kill points are private methods
 import { createProgram } from '../../../../packages/cluster/src/operator/cli/program.ts';
+// @boundaries-ignore the kill points are private methods
 import { Catalog } from '../../../../packages/cluster/src/stores/control-plane/catalog.ts';
+// @boundaries-ignore the kill points are private methods
 import { HeldStores } from '../../../../packages/cluster/src/stores/host/held-stores.ts';
+// @boundaries-ignore the kill points are private methods
 import { HostedObjects } from '../../../../packages/cluster/src/stores/host/hosted-objects.ts';
+// @boundaries-ignore the kill points are private methods
 import { KeyValueMachine } from '../../../../packages/raft/src/state-machine/kv-state-machine.ts';
 
 const STEPS: Record<string, readonly [{ prototype: object }, method: string]> = {
