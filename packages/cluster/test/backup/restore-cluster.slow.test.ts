@@ -60,7 +60,7 @@ it('one command restores the keys, the stores and the work', { timeout: 120_000 
   expect((await (await cluster.store(...ORDERS)).get('7'))?.value).toBe('paid');
 });
 
-it('an interrupted command does not ask to be repeated if no store is left', async () => {
+it('an interrupted command asks for no empty directories, nor to be repeated if no store is left', async () => {
   const stateOnly = join(root, 'state.backup');
   {
     await using cluster = await open(join(root, 'without-stores'));
@@ -76,9 +76,10 @@ it('an interrupted command does not ask to be repeated if no store is left', asy
   running.child.stderr!.on('data', (text) => {
     if (String(text).includes('waiting for a majority')) running.child.kill('SIGINT');
   });
-  await expect(running).rejects.toMatchObject({
-    stderr: expect.stringContaining('The whole backup is restored. Start this member'),
-  });
+  const { stderr } = await running.catch((error) => error);
+  expect(stderr).toContain('The whole backup is restored. Start this member');
+  expect(stderr).not.toContain('empty');
+  expect(running.child.exitCode).not.toBe(0);
 }, 120_000);
 
 it('restoreCluster takes the full backup, and creates nothing without its key', async () => {

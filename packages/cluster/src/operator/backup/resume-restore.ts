@@ -54,7 +54,7 @@ async function discardIfIncomplete(fileSystem: FileSystem, directory: string): P
 
 /** The digest of the backup whose stores the directory still waits for. */
 async function heldDigest(fileSystem: FileSystem, directory: string): Promise<string> {
-  const refusal = `'${directory}' already holds member data: pass a new directory. If this command has restored it, nothing is left to do but to start the member`;
+  const refusal = `'${directory}' already holds member data. If this command has restored it, nothing is left to do but to start the member. Otherwise pass a new directory`;
   try {
     const location = { fileSystem, directory: `${directory}/store` };
     await using store = await openLsmStore({ ...location, readOnly: true });
