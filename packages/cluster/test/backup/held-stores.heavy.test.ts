@@ -182,22 +182,24 @@ describe.each(TOPOLOGIES)('a hold of %j', (definition) => {
     const c = await cluster.member('c');
     await site.elapse(3_000);
     const counting = countAtOnce(c);
-    await cluster.run(restoreWith(b, () => (site.replication.delayMs = 300)));
+    const { stores } = await cluster.run(restoreWith(b, () => (site.replication.delayMs = 300)));
+    expect(stores[0]).not.toHaveProperty('laggingMembers');
     expect(await cluster.run(counting)).toBe(KEYS);
     expect(cluster.alerts.join()).not.toContain('may lack');
   });
 
-  it('ends without a member that stops, whose programs wait until it has caught up', async () => {
+  it('ends without a member that stops, and names it in the result', async () => {
     await using site = await restored(true, ledger);
     const { cluster, b } = site;
     await site.elapse(3_000);
-    await cluster.run(restoreWith(b, () => cluster.world.crash('c')));
+    const { stores } = await cluster.run(restoreWith(b, () => cluster.world.crash('c')));
+    expect(stores[0]!.laggingMembers).toEqual(['c']);
     expect(await cluster.run(countAtOnce(b))).toBe(KEYS);
     expect(cluster.alerts.join()).toContain("'c' is down or does not catch up");
 
-    site.replication.delayMs = 300;
     cluster.world.restart('c');
     const c = await cluster.member('c');
+    await site.elapse(10_000);
     expect(await cluster.run(countAtOnce(c))).toBe(KEYS);
   });
 
@@ -223,7 +225,19 @@ it('a replica that is up and receives nothing delays neither the restore nor a p
   await cluster.run(restoreStores(b, { read, definitions: { ledger: TOPOLOGIES[0] } }));
   expect(cluster.alerts.join()).toContain("'c' is down or does not catch up");
   await cluster.run((await cluster.member('c')).store('ledger'));
-  expect(cluster.alerts.join()).toContain("c: store 'ledger' opens, although");
+});
+
+it('a member that was left out and has caught up opens the store while the others are down', async () => {
+  await using site = await restored(true, ledger);
+  const { cluster, b } = site;
+  await site.elapse(3_000);
+  const read = withFault(() => cluster.world.crash('c'));
+  await cluster.run(restoreStores(b, { read, definitions: { ledger: TOPOLOGIES[0] } }));
+  cluster.world.restart('c');
+  const c = await cluster.member('c');
+  await site.elapse(10_000);
+  for (const id of 'ab') cluster.world.crash(id);
+  expect(await cluster.run(countAtOnce(c))).toBe(KEYS);
 });
 
 it('status lists the held stores, and only backups that would lack one are refused', async () => {

@@ -17,6 +17,7 @@ import type { Cluster } from '../../src/index.ts';
 import { reportOf } from '../../src/operator/admin/health.ts';
 import { readSections } from '../../src/operator/backup/backup-format.ts';
 import { MemberObjectsTarget } from '../../src/operator/backup/restore-objects-target.ts';
+import { MemberRestoreTarget } from '../../src/operator/backup/restore-stores-target.ts';
 import { createProgram } from '../../src/operator/cli/program.ts';
 import { collect } from './contents.ts';
 
@@ -205,6 +206,22 @@ it('a dropped store is restored beside object stores that are in use', async () 
   expect(await command(member, 'restore', file)).toContain('photos: it has objects, and was left');
   expect(await (await openOrders()).get('key')).toBeDefined();
   expect(await contentsOf(member, 'photos')).toEqual(before);
+});
+
+it('ds-cluster restore warns of lagging replicas, and accepts the answer of an older member', async () => {
+  const directory = mkdtempSync(join(tmpdir(), 'ds-objects-backup-'));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const file = join(directory, 'monday.backup');
+  const [[old], [member]] = await Promise.all([open(), open()]);
+  for (const name of ['carts', 'orders']) await old.store(name, { topology: 'single' });
+  await command(old, 'backup', file);
+  const finish = vi.spyOn(MemberRestoreTarget.prototype, 'finish');
+  onTestFinished(() => finish.mockRestore());
+  finish.mockImplementation(async (store) => (store === 'orders' ? ['c'] : (undefined as never)));
+
+  expect((await command(member, 'restore', file)).match(/warning: .* may lack/g)).toEqual([
+    "warning: 'c' is down or does not catch up, so its replica of 'orders' may lack",
+  ]);
 });
 
 it('an interrupted restore is reported, and continues when it is repeated', async () => {
