@@ -36,12 +36,14 @@ export class Blank<Value extends Plain> {
   }
 
   /**
-   * Whether the field's value was shown, written or stored as a blank. If not, as in a new item, an
-   * assignment stores even the initial value, which a later schema may change.
+   * Whether the field has a value to compare an assignment with. Only in a new item does it have none,
+   * until it is written: there even the initial value is stored, because a later schema may change it.
+   * In an older item, writing an unchanged initial value would override a concurrent edit.
    */
-  isSettled(state: State, item: Item): boolean {
+  isSettled(transaction: Transaction, item: Item): boolean {
+    const { state } = transaction;
     return (
-      item.type !== undefined ||
+      !transaction.hasCreated(item) ||
       (latest(state.writes(item, this.#fieldKey)) ?? latest(state.writes(item, this.#key))) !==
         undefined
     );
