@@ -28,7 +28,7 @@ const HEADLINES: Readonly<Record<string, Headline>> = {
   clock: { main: 'issue a timestamp as text', weakest: 'hybrid timestamp, real clock' },
   saga: { main: 'orders per second', weakest: "a lone order's median latency (row 2)" },
   ratelimit: { main: 'what the middleware adds', weakest: 'one caller' },
-  cache: { main: '`fetch`, hit', weakest: '`fetch`, miss (ratio 2)' },
+  cache: { main: '`fetch`, hit', weakest: '`fetch`, miss whose loader reads `signal` (ratio 2)' },
   'storage-lsm': {
     main: '`put`, each awaited',
     weakest: '`openLsm`, ms',
