@@ -217,7 +217,7 @@ describe.each(TOPOLOGIES)('a hold of %j', (definition) => {
   });
 });
 
-it('a replica that is up and receives nothing delays neither the restore nor a program for ever', async () => {
+it('a replica that is up and receives nothing delays neither the restore nor a program forever', async () => {
   await using site = await restored(true, ledger);
   const { cluster, b } = site;
   await site.elapse(3_000);

@@ -1,5 +1,5 @@
 /**
- * Finds the tickets that admission alone (concurrency-limits.ts) would leave in their queue for ever.
+ * Finds the tickets that admission alone (concurrency-limits.ts) would leave in their queue forever.
  *
  *     fault                                               remedy
  *     a saga has ended, but its ticket has not            end the ticket
