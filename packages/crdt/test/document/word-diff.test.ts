@@ -6,8 +6,8 @@ import { content } from '../../src/prosemirror.ts';
 import { schema as editorSchema, p, start } from '../prosemirror/user.ts';
 
 /** Lists the edits in reading order, each as `deleted>inserted`. */
-function editsOf(before: string, after: string, transaction = {}): string[] {
-  return wordChanges(before, after, transaction, () => [])
+function editsOf(before: string, after: string): string[] {
+  return wordChanges(before, after, () => [])
     .map(({ position, deleted, inserted }) => `${before.substr(position, deleted)}>${inserted}`)
     .reverse();
 }
@@ -67,24 +67,9 @@ describe('the edits between two texts', () => {
     expect(editsOf(before, after)).toEqual(edits);
   });
 
-  it('are one edit if finding more would take the change too long', () => {
-    const transaction = {};
+  it('are one edit if finding more would take too long', () => {
     expect(editsOf(textWith('X', 400), textWith('Y', 400)).length).toBeGreaterThan(400);
-    expect(editsOf(textWith('X', 2_000), textWith('Y', 2_000), transaction)).toHaveLength(1);
-
-    // That text has used up the budget, which a few replacements do not need.
-    expect(editsOf(textWith('X', 400), textWith('Y', 400), transaction)).toHaveLength(1);
-    const lines = textWith('X', 400);
-    expect(editsOf(lines, lines.replaceAll('00 for', '00 to'), transaction)).toHaveLength(3);
-    const note = `X ${'sends us a long and friendly letter, and X '.repeat(2)}`;
-    const longName = 'the Zorg Trading Company of Delaware';
-    expect(editsOf(note, note.replaceAll('X', longName), transaction)).toHaveLength(3);
-  });
-
-  it('take nothing from the budget if the texts are unrelated', () => {
-    const transaction = {};
-    expect(editsOf('one '.repeat(3_000), 'two '.repeat(3_000), transaction)).toHaveLength(1);
-    expect(editsOf(textWith('X', 100), textWith('Y', 100), transaction).length).toBeGreaterThan(99);
+    expect(editsOf(textWith('X', 2_000), textWith('Y', 2_000))).toHaveLength(1);
   });
 
   it('always lead to the new text, and split no surrogate pair', () => {
@@ -107,7 +92,7 @@ describe('the edits between two texts', () => {
       fc.property(texts, texts, texts, texts, texts, (a, b, common, c, d) => {
         let result = a + common.repeat(4) + b;
         const after = c + common.repeat(4) + d;
-        for (const { position, deleted, inserted } of wordChanges(result, after, {}, () => [])) {
+        for (const { position, deleted, inserted } of wordChanges(result, after, () => [])) {
           const parts = [result.slice(0, position), inserted, result.slice(position + deleted)];
           expect(parts.filter((part) => !part.isWellFormed())).toEqual([]);
           result = parts.join('');
@@ -119,25 +104,16 @@ describe('the edits between two texts', () => {
   });
 });
 
-it('the texts and blocks of one change share a budget, and the next change has a new one', async () => {
-  const [{ document }] = await start([p(textWith('X', 2_000)), p(textWith('X', 100))]);
-  const eventsOf = (edit: Parameters<typeof document.change>[0]): number => {
-    const count = (): number => document.version().get(1)!;
-    const before = count();
-    document.change(edit);
-    return count() - before;
-  };
-  const { length } = textWith('Y', 100);
+it('a text keeps a concurrent edit, however much the other texts of its change differ', () => {
+  const schema = { long: text(), short: text() };
+  const [ann, ben] = [1, 2].map((replica) => new Document({ replica, schema }));
+  const stateWith = (name: string) => ({ long: textWith(name, 2_000), short: textWith(name, 100) });
+  const edited = (lines: string): string => lines.replace('line 50', 'verse 50');
+  ben!.apply(ann!.assign(() => stateWith('X')));
 
-  document.change((draft) => {
-    draft.body.at(0).text.set(textWith('Y', 2_000));
-  });
-  expect(eventsOf(({ body }) => body.at(1).text.set(textWith('Y', 100)))).toBeLessThan(length / 2);
-  const both = eventsOf(({ body }) => {
-    body.at(0).text.set(textWith('Z', 2_000));
-    body.at(1).text.set(textWith('Z', 100));
-  });
-  expect(both).toBeGreaterThan(textWith('Z', 2_000).length + length);
+  ann!.assign(() => stateWith('Y'));
+  ann!.apply(ben!.assign((state) => ({ ...state, short: edited(state.short) })));
+  expect(ann!.value.short).toBe(edited(textWith('Y', 100)));
 });
 
 describe.each(['a rich text', 'a block from a draft', 'a block from an editor'])(
