@@ -1,5 +1,5 @@
 /**
- * Stores the initial values of a new map entry so that they yield to any other write.
+ * Stores a given value that equals the field's initial one so that it yields to any other write.
  *
  * A reducer usually starts an absent entry from a constant, as in `days[day] ?? { cook: '', meal: '' }`.
  * Two users may do so concurrently, one to enter the cook and the other the meal, and their entries
@@ -7,7 +7,8 @@
  * Storing nothing would be wrong too, because a later schema may change the initial value.
  *
  * `Document.assign` therefore stores such a value as a *blank*: a write to a second register, which
- * is read only while the field's own register has no value.
+ * is read only while the field's own register has no value. A draft does the same for a part of an
+ * object that it assigns to an existing item, unless the replica has read that item (`assignPart`).
  */
 import type { Validator } from '@ds/internal';
 import { isCopyOf, type Plain } from '../../encoding/plain.ts';
@@ -41,12 +42,12 @@ export class Blank<Value extends Plain> {
    * In an older item, writing an unchanged initial value would override a concurrent edit.
    */
   isSettled(transaction: Transaction, item: Item): boolean {
-    const { state } = transaction;
-    return (
-      !transaction.hasCreated(item) ||
-      (latest(state.writes(item, this.#fieldKey)) ?? latest(state.writes(item, this.#key))) !==
-        undefined
-    );
+    return !transaction.hasCreated(item) || this.#isStored(transaction.state, item);
+  }
+
+  /** Stores the initial value as a blank, unless the field already has a stored value. */
+  pin(transaction: Transaction, item: Item): void {
+    if (!this.#isStored(transaction.state, item)) transaction.write(item, this.#key, this.#initial);
   }
 
   /** Stores `value` as a blank if it is the initial value. Returns whether it did. */
@@ -58,5 +59,10 @@ export class Blank<Value extends Plain> {
 
     transaction.write(entry, this.#key, this.#initial);
     return true;
+  }
+
+  #isStored(state: State, item: Item): boolean {
+    const write = latest(state.writes(item, this.#fieldKey));
+    return (write ?? latest(state.writes(item, this.#key))) !== undefined;
   }
 }
