@@ -57,10 +57,10 @@ describe('the edits between two texts', () => {
       ['X.>Y.', 'X>Y'],
     ],
     [
-      'apart from the inline nodes of a rewritten text',
-      'one\uFFFCtwo\uFFFCsix',
-      'alpha\uFFFCbeta\uFFFCgamma',
-      ['one>alpha', 'two>beta', 'six>gamma'],
+      'one edit for a rewritten text, whose inline nodes would pass their links on',
+      'one\uFFFCtwo',
+      'alpha\uFFFCbeta',
+      ['one\uFFFCtwo>alpha\uFFFCbeta'],
     ],
     ['single ideographs', '甲公司的条款属于甲', '乙公司的条款属于乙', ['甲>乙', '甲>乙']],
   ])('are %s', (_, before, after, edits) => {
@@ -70,6 +70,12 @@ describe('the edits between two texts', () => {
   it('are one edit if finding more would take too long', () => {
     expect(editsOf(textWith('X', 400), textWith('Y', 400)).length).toBeGreaterThan(400);
     expect(editsOf(textWith('X', 2_000), textWith('Y', 2_000))).toHaveLength(1);
+  });
+
+  it('are the letters that all the words of a long text lose', () => {
+    const names = Array.from({ length: 100 }, (_, nth) => `Invoice2026${nth}.pdf`).join('\n');
+    const edits = editsOf(names, names.replaceAll('Invoice2026', 'Invoice26'));
+    expect(edits.map((edit) => edit.length)).toEqual(Array(100).fill('02>'.length));
   });
 
   it('always lead to the new text, and split no surrogate pair', () => {
@@ -119,7 +125,7 @@ it('a text keeps a concurrent edit, however much the other texts of its change d
 describe.each(['a rich text', 'a block from a draft', 'a block from an editor'])(
   'a much longer string for %s',
   (kind) => {
-    async function linkedAfter(before: string, linked: string, after: string): Promise<string> {
+    async function linkedAfter(before: string, linked: string[], after: string): Promise<string> {
       const schema = { rich: richText({ link: 'none' }), body: content(editorSchema) };
       const document = new Document({ replica: 9, schema });
       if (kind === 'a block from an editor') {
@@ -130,7 +136,9 @@ describe.each(['a rich text', 'a block from a draft', 'a block from an editor'])
         body.insert(0, { type: 'p' });
         const draft = isRich ? rich : body.at(0).text;
         draft.set(before);
-        draft.mark(before.indexOf(linked), linked.length, 'link', { href: '/report' });
+        for (const part of linked) {
+          draft.mark(before.indexOf(part), part.length, 'link', { href: '/report' });
+        }
         draft.set(after);
       });
       const spans = isRich ? document.value.rich : document.value.body[0]!.text;
@@ -139,14 +147,21 @@ describe.each(['a rich text', 'a block from a draft', 'a block from an editor'])
 
     it('keeps a link between the replaced words', async () => {
       const filled = 'Ann, see the report: sales rose by 4 per cent.';
-      expect(await linkedAfter('{name}, see the report: {summary}', 'report', filled)).toBe(
+      expect(await linkedAfter('{name}, see the report: {summary}', ['report'], filled)).toBe(
         'report',
       );
     });
 
     it('keeps no part of a link whose other words it replaces', async () => {
       const after = 'We withdrew the report in May';
-      expect(await linkedAfter('Read the report', 'Read the report', after)).toBe('');
+      expect(await linkedAfter('Read the report', ['Read the report'], after)).toBe('');
+    });
+
+    it('keeps a whole link although it cuts another', async () => {
+      const after =
+        'The quarterly report is in the wiki. Please read it before Friday, and comment.';
+      const before = 'Teh quarterly reprot is in the wiki.';
+      expect(await linkedAfter(before, ['quarterly reprot', 'wiki'], after)).toContain('wiki');
     });
   },
 );
