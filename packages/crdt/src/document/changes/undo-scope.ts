@@ -6,16 +6,19 @@
  * was created with, such as its name. The rest of the step is reverted.
  *
  * A *holder* is an invisible item that only stores other content. It always stays, because others may
- * be writing in it concurrently. While it is empty, it keeps no other item.
+ * be writing in it concurrently. While it is empty, it keeps no other item. The same goes for a *frame*
+ * (frames.ts).
  *
  * The decision is local: other replicas receive ordinary reverts of the remaining events.
  *
  * Cost: O(operations of the step), plus the direct content of the items that it created.
  */
+import type { EventRange } from '../../text/event-graph.ts';
 import type { Commits } from '../history/commits.ts';
-import { ENTER, INSERT, WRITE } from '../history/operation.ts';
+import { ENTER, INSERT, type Operation, WRITE } from '../history/operation.ts';
 import { all, type Container, type Item, type Revertible } from '../state/contents.ts';
 import type { State } from '../state/state.ts';
+import { contentsOfFrame, eventsOfFrames } from './frames.ts';
 import type { OwnEvents, Step } from './undo-stack.ts';
 
 /** The key of the register that marks a holder. No schema can name it. */
@@ -33,20 +36,26 @@ export function revertibleOf(step: Step, state: State, commits: Commits, replica
   };
   const stays = ({ event, isActive }: Revertible): boolean => isActive && !isInStep(event);
   const isFilled = ({ head, entries }: Container): boolean => {
-    let found = [...entries.values()].some((each) => all(each).findLast(stays)?.exists);
-    if (head < 0) return found;
-    state.elements.each(head, (element, count) => {
-      for (let event = element; !found && event < element + count; event += 1) {
-        found = !isInStep(event) && !isEmptyHolder(state.itemOf(event));
-      }
-    });
-    return found;
+    if ([...entries.values()].some((each) => all(each).findLast(stays)?.exists)) return true;
+    // The ranges are collected first, because `hasWork` moves the cursor that `each` uses.
+    const ranges: EventRange[] = [];
+    if (head >= 0)
+      state.elements.each(head, (start, count) => ranges.push({ start, end: start + count }));
+    return ranges.some(hasWork);
+  };
+  const hasWork = ({ start, end }: EventRange): boolean => {
+    for (let event = start; event < end; event += 1) {
+      if (isInStep(event) || isEmptyHolder(state.itemOf(event))) continue;
+      if (contentsOfFrame(state, event)?.some(hasWork) ?? true) return true;
+    }
+    return false;
   };
   const isEmptyHolder = (item: Item | undefined): boolean =>
     !!item && !!state.writes(item, HOLDER) && !state.fieldsOf(item).containers.some(isFilled);
 
-  const created = creationsOf(step, state, commits, replica);
-  const kept = new Set<number>();
+  const operations = operationsOf(step, commits, replica);
+  const created = creationsOf(operations, state, commits);
+  const kept = new Set(eventsOfFrames(state, operations));
   for (const [start, creation] of created) {
     if (isEmptyHolder(start)) for (const event of creation) kept.add(event);
     const { writes, containers } = state.fieldsOf(start);
@@ -67,28 +76,34 @@ export function revertibleOf(step: Step, state: State, commits: Commits, replica
   return step.flatMap((events) => without(events, sequences));
 }
 
-/** Returns the items that a step created, each with its creating event and its initial writes. */
-function creationsOf(
-  step: Step,
-  state: State,
-  commits: Commits,
-  replica: number,
-): Map<Item, number[]> {
-  const created = new Map<Item, number[]>();
+function operationsOf(step: Step, commits: Commits, replica: number): Operation[] {
+  const operations: Operation[] = [];
   for (const { first, count } of step) {
     for (const { start, end } of commits.graph.rangesOf(replica, first, count)) {
       for (let index = commits.indexOf(start); index <= commits.indexOf(end - 1); index += 1) {
-        for (const { kind, event, item: maker } of commits.operationsOf(index)) {
-          if (event < start || event >= end) continue;
-          const isCreation = kind === INSERT || kind === ENTER;
-          const item = state.itemOf(isCreation ? event : maker);
-          const events = item && created.get(item);
-          if (item && isCreation) created.set(item, [event]);
-          else if (kind === WRITE && events && commits.indexOf(events[0] as number) === index) {
-            events.push(event);
-          }
+        for (const operation of commits.operationsOf(index)) {
+          if (operation.event >= start && operation.event < end) operations.push(operation);
         }
       }
+    }
+  }
+  return operations;
+}
+
+/** Returns the items that a step created, each with its creating event and its initial writes. */
+function creationsOf(
+  operations: readonly Operation[],
+  state: State,
+  commits: Commits,
+): Map<Item, number[]> {
+  const created = new Map<Item, number[]>();
+  for (const { kind, event, item: maker } of operations) {
+    const isCreation = kind === INSERT || kind === ENTER;
+    const item = state.itemOf(isCreation ? event : maker);
+    const events = item && created.get(item);
+    if (item && isCreation) created.set(item, [event]);
+    else if (kind === WRITE && events) {
+      if (commits.indexOf(events[0] as number) === commits.indexOf(event)) events.push(event);
     }
   }
   return created;
