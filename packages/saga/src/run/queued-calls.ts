@@ -12,7 +12,7 @@
  * free slot is *full*.
  *
  *     who appends                              what it queues
- *     the owner, which has a slot              only later retries, for which it may have none
+ *     the owner, which has a slot              a few later retries, for which it may have none
  *     the owner, which is full or closing      every call
  *     another process                          steps and their compensations, but no transactions
  *     the only worker of an embedded store     steps, if it is full or closing

@@ -262,3 +262,58 @@ it('abandon cancels the children that are due first before they act', async () =
   await clock.run(2_000);
   expect(sent).toBe(0);
 });
+
+it.each(['before', 'after'])(
+  'a stuck step that is skipped %s the close holds no saga',
+  async (when) => {
+    const { open, until, clock } = await workers();
+    const hanging = { ...ONCE, timeoutMs: 1_000, run: () => new Promise<void>(() => {}) };
+    const order = saga('order', async (ctx) => {
+      await ctx.pivot('pay', { run() {} });
+      await ctx.step('label', hanging);
+      await ctx.sleep(DELAY_MS);
+      return ctx.step('ship', { run: () => 'shipped' });
+    });
+    const [leaving, staying] = [await open([order]), await open([order])];
+    await until(leaving.start(order, 'o'));
+    await clock.run(5_000);
+
+    if (when === 'before') await until(staying.skip('o', 'label'));
+    void leaving.close(LONG_GRACE);
+    await clock.run(1_000);
+    if (when === 'after') await until(staying.skip('o', 'label'));
+    await clock.run(LEASE_MS);
+    expect(await until(staying.describe('o'))).toMatchObject({ output: 'shipped' });
+  },
+);
+
+it('the history of parallel retries grows in proportion to their attempts', async () => {
+  async function lengthPerAttempt(count: number): Promise<number> {
+    const { open, until, clock } = await workers();
+    let attempts = 0;
+    const mail = saga('mail', (ctx) =>
+      Promise.all(
+        Array.from({ length: count }, (_, nth) => {
+          const run = (): string => {
+            attempts += 1;
+            if (clock.now() < upAtMs) throw 'the service is down';
+            return 'sent';
+          };
+          return ctx.step(`send ${nth}`, { retry: { initialMs: 1_000 + 20 * nth }, run });
+        }),
+      ),
+    );
+    const upAtMs = clock.now() + 3_000;
+    const sagas = await open([mail]);
+    await until(sagas.start(mail, 'm'));
+    await clock.run(LEASE_MS);
+    await until(sagas.result('m'));
+    let length = 0;
+    const read = async (): Promise<void> => {
+      for await (const event of sagas.history('m')) length += JSON.stringify(event).length;
+    };
+    await until(read());
+    return length / attempts;
+  }
+  expect(await lengthPerAttempt(100)).toBeLessThan(await lengthPerAttempt(10));
+});
