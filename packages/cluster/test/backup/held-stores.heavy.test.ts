@@ -290,6 +290,62 @@ it.each(['held', 'restored'])('dropping a %s store keeps its namesake held', asy
   expect(await cluster.run(countObjects(b))).toBe(0);
 });
 
+describe('a restore that has stalled before its first page', () => {
+  async function stalled() {
+    const site = await restored();
+    const { cluster, b } = site;
+    let resume!: () => void;
+    const resumed = new Promise<void>((resolve) => (resume = resolve));
+    let readings = 0;
+    async function* read(): AsyncGenerator<Uint8Array> {
+      if ((readings += 1) === 2) await resumed;
+      yield* backup;
+    }
+    const failure = restoreStores(b, { read, objects: false }).then(() => 'none', String);
+    while (readings < 2) await site.elapse(100);
+
+    function resumeUntilFailure(): Promise<string> {
+      resume();
+      return cluster.run(failure);
+    }
+    return { ...site, resumeUntilFailure };
+  }
+
+  it.each<[string, (member: MemberHandle) => Promise<unknown>]>([
+    ['another has finished', (b) => restoreStores(b, { read: () => backup })],
+    ['was given up', (b) => b.stores.drop('accounts').then(() => b.stores.drop('accounts'))],
+  ])('overwrites nothing in a store that %s', async (_, release) => {
+    await using site = await stalled();
+    const { cluster, b } = site;
+    await cluster.run(release(b));
+    const accounts = await cluster.run(b.store('accounts', RAFT, { encoding: 'text' }));
+    await cluster.run(accounts.put('ada', '105'));
+
+    expect(await site.resumeUntilFailure()).toMatch(/overwritten nothing/);
+    expect((await cluster.run(accounts.get('ada')))?.value).toBe('105');
+  });
+
+  it('leaves a store held that a program has created again after a drop', async () => {
+    await using site = await stalled();
+    const { cluster, b } = site;
+    await cluster.run(b.stores.drop('accounts'));
+    const opening = countKeys(b.store('accounts', RAFT));
+    await site.elapse(2_000);
+
+    expect(await site.resumeUntilFailure()).not.toBe('none');
+    await cluster.run(restoreStores(b, { read: () => backup }));
+    expect(await cluster.run(opening)).toBe(1);
+  });
+});
+
+it('a repeated restore names the held stores, and not a finished one to drop', async () => {
+  await using site = await restored();
+  const { cluster, b } = site;
+  const options = { read: () => backup, objects: false };
+  await cluster.run(restoreStores(b, options));
+  await expect(cluster.run(restoreStores(b, options))).rejects.toThrow(/still held: files\./);
+});
+
 it('a store that is dropped after its restore is not held again', async () => {
   await using site = await restored();
   const { cluster, b } = site;
