@@ -285,9 +285,10 @@ async function run(world: World, crashAt: number | undefined): Promise<Functions
   const lastOf = (label: string) => rounds.get(label)!.at(-1)!;
   const allHave = (...types: string[]) =>
     [...labels.values()].every((label) => types.includes(lastOf(label).type));
-  // A parent waits for its parked child.
+  // A parent waits for its parked child. Any worker may take a parked saga over, and it stays parked.
+  const isOfWorker = ({ type }: Recorded) => type === 'queued' || type === 'resumed';
   const isParked = (label: string) =>
-    rounds.get(label)!.findLast(({ type }) => type !== 'queued')!.type === 'stranded';
+    rounds.get(label)!.findLast((event) => !isOfWorker(event))!.type === 'stranded';
   const isQuiet = () => allHave('finished') || [...labels.values()].some(isParked);
   await world.runUntil(isQuiet, { withinMs: 120_000 });
   [isCalm, isDeployed] = [true, true];
