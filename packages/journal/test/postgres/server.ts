@@ -21,6 +21,7 @@ import { setTimeout } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { acceptsConnections } from '@ds/internal/accepts-connections';
 import { describe } from 'vitest';
+import { createDataDirectory } from './data-directory.ts';
 
 const run = promisify(execFile);
 
@@ -72,7 +73,7 @@ export interface PostgresServer extends PostgresNode {
   stop(): Promise<void>;
 }
 
-/** @param original a halted server whose files are copied, which is faster than `initdb` */
+/** @param original a halted server whose files are copied */
 export async function startPostgres(original?: PostgresNode): Promise<PostgresServer> {
   if (programs === undefined) throw new Error('install postgresql (Debian: apt-get install it)');
   const folder = mkdtempSync(join(tmpdir(), 'journal-postgres-'));
@@ -80,10 +81,8 @@ export async function startPostgres(original?: PostgresNode): Promise<PostgresSe
   if (user !== undefined) chownSync(folder, user.uid, user.gid);
   const data = join(folder, 'data');
   const options = { ...user, cwd: folder, stdio: 'ignore' } as const;
-  // Tests crash the server but not the machine, so the initial files need no sync.
-  const initial = ['-D', data, '-U', 'postgres', '--auth=trust', '--no-sync'];
   if (original) await run('cp', ['-Rp', join(original.folder, 'data'), data], options);
-  else execFileSync(join(programs, 'initdb'), initial, options);
+  else createDataDirectory(join(programs, 'initdb'), data, options);
   const start = async (on: string, sockets: string): Promise<End> => {
     const settings = ['-D', on, '-k', sockets, '-c', 'listen_addresses='];
     const server = spawn(join(programs, 'postgres'), settings, options);
