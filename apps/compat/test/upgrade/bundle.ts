@@ -1,8 +1,18 @@
 /** Bundles a program against the sources of a release, which are taken from git history. */
 import { execFileSync, spawnSync } from 'node:child_process';
-import { existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync } from 'node:fs';
+import {
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  symlinkSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { rolldown } from 'rolldown';
+// @boundaries-ignore the tests of all packages share one cache
+import { cachedFolder } from '../../../../scripts/testing/cached-folder.ts';
 import { commitOf, publicPackages, ROOT } from '../api/releases.ts';
 
 /** False in a shallow clone and in a copy without history. */
@@ -11,9 +21,16 @@ export function hasRelease(version: string): boolean {
   return spawnSync('git', ['cat-file', '-e', `${commit}^{commit}`], { cwd: ROOT }).status === 0;
 }
 
-/** Extracts the packages and `apps` of a release. They use this checkout's third-party dependencies. */
+/** Makes `checkout` a link to the packages and `apps` of a release. All tests share these files. */
 export function extractRelease(version: string, checkout: string, apps: string[] = []): void {
-  mkdirSync(checkout);
+  const inputs = [commitOf(version), apps, ROOT, readFileSync(import.meta.filename, 'utf8')];
+  const shared = cachedFolder(inputs, (folder) => copyRelease(version, folder, apps));
+  symlinkSync(shared, checkout);
+}
+
+/** Writes sources that a test may change. They use this checkout's third-party dependencies. */
+export function copyRelease(version: string, checkout: string, apps: string[] = []): void {
+  mkdirSync(checkout, { recursive: true });
   const archive = join(checkout, 'sources.tar');
   const appFolders = apps.map((name) => `apps/${name}`);
   const paths = ['packages/*', ...appFolders].flatMap((folder) => [
@@ -22,6 +39,7 @@ export function extractRelease(version: string, checkout: string, apps: string[]
   ]);
   execFileSync('git', ['archive', '-o', archive, commitOf(version), ...paths], { cwd: ROOT });
   execFileSync('tar', ['-xf', archive], { cwd: checkout });
+  rmSync(archive);
   const packageFolders = readdirSync(join(checkout, 'packages')).map((name) => `packages/${name}`);
   for (const folder of [...packageFolders, ...appFolders]) {
     const installed = join(ROOT, folder, 'node_modules');
@@ -37,8 +55,10 @@ function privateEntry(checkout: string, id: string): string {
   return join(directory, exports[['.', ...subpath].join('/')]);
 }
 
-/** Bundles `input` into `file`, resolving every `@ds/*` import inside `checkout`. */
-export async function bundle(input: string, checkout: string, file: string): Promise<void> {
+/** Bundles `input` into `file`, resolving every `@ds/*` import inside the checkout. */
+export async function bundle(input: string, checkoutOrLink: string, file: string): Promise<void> {
+  // rolldown follows links in relative imports, and would bundle a module once for each of its paths.
+  const checkout = realpathSync(checkoutOrLink);
   const entries = new Map(publicPackages(checkout).flatMap(({ entries }) => [...entries]));
   // The entries ignore the export condition `node`.
   entries.set('@ds/storage/platform', join(checkout, 'packages/storage/src/node-platform.ts'));

@@ -12,7 +12,7 @@ import {
   partsOf,
   type Turn,
 } from '../../../../packages/crdt/test/document/everything-read.ts';
-import { bundle, extractRelease, hasRelease } from './bundle.ts';
+import { bundle, copyRelease, hasRelease } from './bundle.ts';
 import * as current from './released-document.ts';
 
 /** Without this fix, reading `paths` of 0.9.0 never returns in some histories. */
@@ -33,7 +33,7 @@ describe.skipIf(!hasRelease('0.9.0') && process.env.CI !== 'true')('a document',
     const work = mkdtempSync(join(tmpdir(), 'ds-documents-'));
     const checkout = join(work, 'checkout');
     const file = join(work, 'document.mjs');
-    extractRelease('0.9.0', checkout);
+    copyRelease('0.9.0', checkout);
     fixCrossedMoves(checkout);
     await bundle(join(import.meta.dirname, 'released-document.ts'), checkout, file);
     released = await import(pathToFileURL(file).href);
