@@ -62,6 +62,22 @@ const SETUP = 'scripts/testing/setup.ts';
 /** Simulations allocate fast, and most of it is garbage by the next collection. */
 const LARGE_NURSERY = '--max-semi-space-size=32';
 
+/**
+ * No core is idle for the collector's helper threads, and a heap that starts small is collected
+ * many times while it grows. A collection would also discard bytecode that a later file needs.
+ */
+const LESS_COLLECTING = [
+  LARGE_NURSERY,
+  ...(process.version.startsWith('v20.')
+    ? [
+        '--single-threaded-gc',
+        '--min-semi-space-size=32',
+        '--initial-old-space-size=256',
+        '--no-flush-bytecode',
+      ]
+    : []),
+];
+
 const LESS_INLINING = '--max-inlined-bytecode-size-cumulative=200';
 
 /**
@@ -130,7 +146,7 @@ function projectsOf(tier: Tier | undefined): TestProjectInlineConfiguration[] {
         ...background,
         name: 'shared',
         isolate: false,
-        execArgv: [...FAST_IMPORTS, LARGE_NURSERY, ...(tier ? sharedOptimization : [])],
+        execArgv: [...FAST_IMPORTS, ...LESS_COLLECTING, ...(tier ? sharedOptimization : [])],
         include: shared,
         exclude: [...exclude, ...isolated, ...MOCKING],
       },
@@ -153,7 +169,7 @@ function projectsOf(tier: Tier | undefined): TestProjectInlineConfiguration[] {
         ...nativeImports,
         ...background,
         name: 'computing',
-        execArgv: [...FAST_IMPORTS, LARGE_NURSERY, ...LONG_RUN_OPTIMIZATION],
+        execArgv: [...FAST_IMPORTS, ...LESS_COLLECTING, ...LONG_RUN_OPTIMIZATION],
         include: computing,
         exclude,
       },
