@@ -11,6 +11,7 @@ import type { Exported } from './exports.ts';
 export type Tiers = ReadonlyMap<string, ReadonlyMap<string, Tier>>;
 
 const COMMENT_OR_STRING = /\/\*.*?\*\/|'[^'\n]*'/gs;
+const IMPORTED = /from '([^'\n]*)'/g;
 
 /** Takes all packages together, because an export passes its tier on to the types of others. */
 export function tiersOf(packages: readonly Package[], manual: readonly MarkdownPage[]): Tiers {
@@ -21,7 +22,8 @@ export function tiersOf(packages: readonly Package[], manual: readonly MarkdownP
     const nearest = [entry, ...entries.filter(({ folder }) => folder === entry.folder)];
     const exports = entry.exports.map((each): Export => {
       const source = each.declarations[0]!.getSourceFile().text;
-      const imported = entries.filter(({ specifier }) => source.includes(`from '${specifier}'`));
+      const specifiers = new Set(Array.from(source.matchAll(IMPORTED), ([, name]) => name));
+      const imported = entries.filter(({ specifier }) => specifiers.has(specifier));
       return {
         name: each.name,
         kind: kindOf(each),

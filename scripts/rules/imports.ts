@@ -14,7 +14,16 @@ export interface Import {
   readonly position: number;
 }
 
-export function importsOf({ file, text }: Source): Import[] {
+/** Several rules ask for the imports of the same file. */
+const parsed = new Map<string, { readonly text: string; readonly imports: readonly Import[] }>();
+
+export function importsOf({ file, text }: Source): readonly Import[] {
+  if (parsed.get(file)?.text !== text)
+    parsed.set(file, { text, imports: parseImports(file, text) });
+  return parsed.get(file)!.imports;
+}
+
+function parseImports(file: string, text: string): Import[] {
   const source = ts.createSourceFile(file, partWithImports(text), {
     languageVersion: ts.ScriptTarget.Latest,
     jsDocParsingMode: ts.JSDocParsingMode.ParseNone,
