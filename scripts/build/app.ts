@@ -1,13 +1,25 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import type { Options } from 'tsup';
-import program from './program.ts';
+import { DEFINE_REQUIRE } from './program.ts';
 
 /** Bundles an app's programs into `dist` from the sources of all packages, in seconds. */
 export default function app(entry: Record<string, string>, external: string[] = []): Options {
   return {
-    ...program({ ...threadPrograms('.'), ...entry }, 'dist', external),
+    config: false,
+    entry: { ...threadPrograms('.'), ...entry },
+    outDir: 'dist',
+    format: 'esm',
+    target: 'es2023',
+    platform: 'node',
     outExtension: () => ({ js: '.js' }),
+    noExternal: [/./],
+    silent: true,
+    banner: { js: DEFINE_REQUIRE },
+    esbuildOptions: (options) => {
+      options.conditions = ['@ds/source'];
+      options.external = external;
+    },
     sourcemap: true,
     // Keeps the web build, which is in a subfolder.
     clean: ['*.js', '*.js.map'],

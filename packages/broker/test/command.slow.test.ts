@@ -22,8 +22,8 @@ import { openJournal } from '@ds/journal';
 import { openPostgresJournal } from '@ds/journal/postgres';
 import { nodeFileSystem } from '@ds/storage/node';
 import { openLsmStore } from '@ds/storage-lsm';
+import { build } from 'esbuild';
 import pg from 'pg';
-import { build } from 'tsup';
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 // @boundaries-ignore how programs are built for tests is decided once, at the root
 import program from '../../../scripts/build/program.ts';

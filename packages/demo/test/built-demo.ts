@@ -3,7 +3,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { build as bundle } from 'tsup';
+import { build as bundle } from 'esbuild';
 import { build as buildPage } from 'vite';
 import { afterAll, beforeAll, expect, type TestContext } from 'vitest';
 // @boundaries-ignore how apps are built is decided once, at the root
@@ -76,7 +76,7 @@ export class BuiltDemo {
     const sources = Object.entries(programs).map(([name, source]) => [name, join(root, source)]);
     const entries = { ...threadPrograms(root), ...Object.fromEntries(sources) };
     const options = program(entries, directory, [...external]);
-    await bundle({ ...options, outExtension: () => ({ js: '.js' }) });
+    await bundle({ ...options, outExtension: { '.js': '.js' } });
     const outDir = join(directory, 'web');
     const web = join(root, 'web');
     if (existsSync(web)) await buildPage({ root: web, logLevel: 'error', build: { outDir } });

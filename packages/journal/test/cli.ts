@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { Journal, JournalRecord, ReadOptions } from '@ds/journal';
-import { build } from 'tsup';
+import { build } from 'esbuild';
 import { afterAll, beforeAll } from 'vitest';
 // @boundaries-ignore how programs are built for tests is decided once, at the root
 import program from '../../../scripts/build/program.ts';

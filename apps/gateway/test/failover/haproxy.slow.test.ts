@@ -12,7 +12,7 @@ import { fileURLToPath } from 'node:url';
 import { openCluster } from '@ds/cluster';
 import { freePorts } from '@ds/demo';
 import type { GatewayStatus, Plan, Settings } from '@ds/gateway';
-import { build } from 'tsup';
+import { build } from 'esbuild';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 // @boundaries-ignore how programs are built is decided once, at the root
 import program from '../../../../scripts/build/program.ts';

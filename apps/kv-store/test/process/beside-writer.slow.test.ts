@@ -9,7 +9,7 @@ import type { KeyValueStore, StorageError } from '@ds/storage';
 import { nodeFileSystem } from '@ds/storage/node';
 import { openBtreeStore } from '@ds/storage-btree';
 import { openLsmStore } from '@ds/storage-lsm';
-import { build } from 'tsup';
+import { build } from 'esbuild';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 // @boundaries-ignore how tests build programs is decided once, at the root
 import program from '../../../../scripts/build/program.ts';

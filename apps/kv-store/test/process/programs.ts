@@ -5,7 +5,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { build } from 'tsup';
+import { build } from 'esbuild';
 // @boundaries-ignore how programs are built is decided once, at the root
 import program from '../../../../scripts/build/program.ts';
 
@@ -20,10 +20,10 @@ const PROGRAMS = {
 
 export type ProgramName = keyof typeof PROGRAMS;
 
-let built: Promise<void> | undefined;
+let built: Promise<unknown> | undefined;
 
 /** Bundles all programs, once per test process. */
-export function buildPrograms(): Promise<void> {
+export function buildPrograms(): Promise<unknown> {
   if (built !== undefined) return built;
   const entry = Object.entries(PROGRAMS).map(([name, file]) => [name, join(PACKAGE, file)]);
   built = build(program(Object.fromEntries(entry), join(OUT, String(process.pid))));

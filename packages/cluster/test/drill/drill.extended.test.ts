@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { build } from 'tsup';
+import { build } from 'esbuild';
 import { expect, it, onTestFinished } from 'vitest';
 // @boundaries-ignore how programs are built is decided once, at the root
 import program from '../../../../scripts/build/program.ts';

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
-import { build } from 'tsup';
+import { build } from 'esbuild';
 // @boundaries-ignore how programs are built is decided once, at the root
 import program from '../../../../scripts/build/program.ts';
 import type { Kind } from './node.ts';

@@ -7,7 +7,7 @@ import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { build } from 'tsup';
+import { build } from 'esbuild';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 // @boundaries-ignore how programs are built is decided once, at the root
 import program from '../../../../scripts/build/program.ts';

@@ -3,7 +3,7 @@ import { type ChildProcess, fork } from 'node:child_process';
 import { on, once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { build } from 'tsup';
+import { build } from 'esbuild';
 // @boundaries-ignore how programs are built is decided once, at the root
 import program from '../../../../scripts/build/program.ts';
 import type { OpenClusterOptions } from '../../src/index.ts';
@@ -24,7 +24,7 @@ export async function buildPrograms(): Promise<void> {
     'beside-member': join(import.meta.dirname, 'beside-member.ts'),
     'own-transport': join(import.meta.dirname, 'own-transport.ts'),
   };
-  await build({ ...program(entry, OUT), outExtension: () => ({ js: '.js' }) });
+  await build({ ...program(entry, OUT), outExtension: { '.js': '.js' } });
   writeFileSync(join(OUT, 'package.json'), '{ "type": "module" }');
 }
 

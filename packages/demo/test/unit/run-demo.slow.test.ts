@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { build } from 'tsup';
+import { build } from 'esbuild';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 // @boundaries-ignore how programs are built is decided once, at the root
 import program from '../../../../scripts/build/program.ts';

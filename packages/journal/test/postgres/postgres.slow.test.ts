@@ -7,8 +7,8 @@ import { setImmediate } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { journalConformance } from '@ds/journal/conformance';
 import { openPostgresJournal, type PostgresClient, type PostgresPool } from '@ds/journal/postgres';
+import { build } from 'esbuild';
 import pg from 'pg';
-import { build } from 'tsup';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 // @boundaries-ignore how programs are built for tests is decided once, at the root
 import program from '../../../../scripts/build/program.ts';

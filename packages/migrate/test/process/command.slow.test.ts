@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { nodeFileSystem } from '@ds/storage/node';
-import { build } from 'tsup';
+import { build } from 'esbuild';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 // @boundaries-ignore how tests build programs is decided once, at the root
 import program from '../../../../scripts/build/program.ts';

@@ -10,8 +10,8 @@ import { promisify } from 'node:util';
 import { sweepValidation } from '@ds/internal/sweep';
 import { openJournal } from '@ds/journal';
 import { MemoryStore } from '@ds/storage/memory';
+import { build } from 'esbuild';
 import { type Browser, chromium } from 'playwright-core';
-import { build } from 'tsup';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 // @boundaries-ignore how programs are built for tests is decided once, at the root
 import program from '../../../../scripts/build/program.ts';

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { KillLoopOptions } from '@ds/sim/kill-loop';
 import { nodeFileSystem } from '@ds/storage/node';
-import { build } from 'tsup';
+import { build } from 'esbuild';
 // @boundaries-ignore how tests build programs is decided once, at the root
 import program from '../../../../scripts/build/program.ts';
 import { type BtreeStore, openBtreeStore } from '../../src/index.ts';

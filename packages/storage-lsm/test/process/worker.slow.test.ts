@@ -11,7 +11,7 @@ import { ManualClock } from '@ds/clock/memory';
 import type { Reader } from '@ds/storage';
 import { MemoryFileSystem } from '@ds/storage/memory';
 import { hostAccessOf, nodeFileSystem, privateFileSystem } from '@ds/storage/node';
-import { build } from 'tsup';
+import { build } from 'esbuild';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 // @boundaries-ignore how tests build programs is decided once, at the root
 import program from '../../../../scripts/build/program.ts';

@@ -4,7 +4,7 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { build } from 'tsup';
+import { build } from 'esbuild';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 // @boundaries-ignore how programs are built is decided once, at the root
 import program from '../../../../scripts/build/program.ts';
@@ -34,7 +34,7 @@ beforeAll(async () => {
   const entries = ['batch', 'batch-worker', 'bin'].map((name) => [name, source(name)]);
   await build({
     ...program(Object.fromEntries(entries), directory),
-    outExtension: () => ({ js: '.js' }),
+    outExtension: { '.js': '.js' },
   });
   for (const folder of ['sales/2024', 'out']) mkdirSync(path(folder), { recursive: true });
   writeFileSync(path('package.json'), '{ "type": "module" }');
