@@ -184,8 +184,12 @@ describeWithPostgres('abandoned sessions', () => {
       await Promise.all([appending, first.close(), second.close()]);
     });
 
-    it('such an append stops counting once new commits wait for no standby', async () => {
-      const options = { pool: newPool(pooler), schema: 'released', timeoutMs: TIMEOUT_MS };
+    it('once new commits wait for no standby, such appends refuse others only at the limit', async () => {
+      const options = {
+        pool: newPool({ ...pooler, max: 3 }),
+        schema: 'released',
+        timeoutMs: TIMEOUT_MS,
+      };
       await using journal = await openPostgresJournal(options);
       await sql(server, 'CREATE TABLE counted AS SELECT 1 AS count');
       await stopStandby();
@@ -194,11 +198,13 @@ describeWithPostgres('abandoned sessions', () => {
         .query(update)
         .catch(() => {});
       await untilSessions(1, `wait_event = 'SyncRep' AND query = '${update}'`);
-      const appending = journal.append(APPEND, { with: (client) => client.query(update) });
-      await expect(appending).rejects.toThrow('synchronous standby');
+      const blocked = () => journal.append(APPEND, { with: (client) => client.query(update) });
+      await expect(blocked()).rejects.toThrow('synchronous standby');
 
       await commitLocally();
       expect(await eventually(() => journal.append(APPEND))).toBe(true);
+      await Promise.allSettled([blocked(), blocked()]);
+      await expect(journal.append(APPEND)).rejects.toThrow('synchronous standby');
     });
   });
 
