@@ -26,6 +26,7 @@ export interface Pool<C extends Client = Client> {
 /** What `pg` has beyond {@link Pool}. Another driver may lack any of it. */
 interface PgPool {
   readonly options?: { readonly max?: number; readonly connectionTimeoutMillis?: number };
+  readonly idleCount?: number;
   /** The pool's events omit the clients that are still connecting, so only this list has them. */
   readonly _clients?: readonly PgClient[];
   on?(event: 'error' | 'connect', listener: (client: Client) => void): unknown;
@@ -63,6 +64,11 @@ export function mayBeBusy(pool: Pool): boolean {
   const clients = (pool as PgPool)._clients;
   if (clients === undefined) return true;
   return clients.length >= sizeOf(pool) && !clients.some((client) => client._connecting);
+}
+
+/** Whether the next caller is known to need a new connection, unless one is given back. */
+export function hasNoIdleClient(pool: Pool): boolean {
+  return (pool as PgPool).idleCount === 0;
 }
 
 /** The server process that the client was told of. A pooler gives its clients ids of its own. */

@@ -58,7 +58,7 @@ it('forgets an abandoned session if a wrapped client loses the rows of several s
 });
 
 /** One component on a pool whose reviews find every abandoned session stuck. */
-function component() {
+function component(idleCount?: number) {
   const [release, destroy] = [vi.fn(), vi.fn()];
   const query = async () => ({ rows: [{ at: '0', state: 'stuck' }] });
   const client = {
@@ -68,7 +68,7 @@ function component() {
     removeListener() {},
     connection: { stream: { destroy } },
   };
-  const pool = { connect: async () => client };
+  const pool = { connect: async () => client, idleCount };
   const database = { pool, clock: clockAt(0), timeoutMs: 250, share: shareOf(pool, 'tests', 10) };
   const write = (answer: () => Promise<unknown>, signal?: AbortSignal) =>
     withConnection(database, { isWrite: true, signal }, (connection) => connection.watch(answer()));
@@ -93,12 +93,19 @@ it.each([
   },
 );
 
-it('refused writes close one connection per second', async () => {
-  const { write, clock, release } = component();
-  await expect(write(() => Promise.reject(new Error('lost')))).rejects.toThrow('lost');
-  release.mockClear();
-  for (clock.nowMs of [0, 1, 999, 1_000, 1_001]) {
-    await expect(write(async () => {})).rejects.toThrow('synchronous standby');
-  }
-  expect(release.mock.calls.flat()).toEqual([true, false, false, true, false]);
-});
+it.each([
+  [0, [true, false, false, true, false]],
+  [1, [true, true, true, true, true]],
+  [undefined, [true, true, true, true, true]],
+])(
+  'refused writes close their connections, but the last only once a second (%s idle)',
+  async (idleCount, closed) => {
+    const { write, clock, release } = component(idleCount);
+    await expect(write(() => Promise.reject(new Error('lost')))).rejects.toThrow('lost');
+    release.mockClear();
+    for (clock.nowMs of [0, 1, 999, 1_000, 1_001]) {
+      await expect(write(async () => {})).rejects.toThrow('synchronous standby');
+    }
+    expect(release.mock.calls.flat()).toEqual(closed);
+  },
+);
