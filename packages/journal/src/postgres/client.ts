@@ -195,7 +195,8 @@ export async function transact<Client extends PostgresClient, T>(
 }
 
 /**
- * Tells the line for connections whether the server has answered a write.
+ * Tells the line for connections whether the server has answered a write. One that has begun counts
+ * as answered, because it may only have waited for a lock.
  * @param failure is undefined if the write has succeeded, or if the caller's own code has failed it
  * @param connection is undefined if the pool has provided none
  */
@@ -206,7 +207,7 @@ function noteOutcome(
 ): void {
   if (connection === undefined && mayBeBusy(pool)) return;
   const isAnswered =
-    failure === undefined || sqlstateOf(failure) !== '' || connection?.isAbandoned === false;
+    failure === undefined || sqlstateOf(failure) !== '' || connection?.backend !== undefined;
   semaphore?.noteOutcome(isAnswered ? undefined : () => failed(failure));
 }
 

@@ -31,8 +31,11 @@ export async function transactOwn<Client extends PostgresClient, T>(
     }
   };
 
-  const result = await holding<T | typeof TOO_SLOW>(semaphore.acquireOrBorrow(), ({ isSpare }) =>
-    isSpare ? transact(database, briefly) : withPermit(),
+  const result = await holding<T | typeof TOO_SLOW>(
+    semaphore.acquireOrBorrow(database.timeoutMs),
+    ({ isSpare }) => (isSpare ? transact(database, briefly) : withPermit()),
   );
-  return result === TOO_SLOW ? holding(semaphore.acquireNext(), withPermit) : result;
+  return result === TOO_SLOW
+    ? holding(semaphore.acquireNext(database.timeoutMs), withPermit)
+    : result;
 }

@@ -29,6 +29,8 @@ export interface Permit {
 interface Waiter {
   /** `slow` is an own transaction that must not borrow the spare. */
   readonly kind: 'user' | 'own' | 'slow';
+  /** When it has waited for its journal's `timeoutMs`. */
+  readonly overdueAtMs: number;
   readonly resolve: (permit: Permit) => void;
   readonly reject: (error: unknown) => void;
 }
@@ -64,7 +66,7 @@ export class PoolSemaphore {
   }
 
   /** Waits in line for a permit to run the user's code. An abort leaves the line. */
-  async acquire(signal?: AbortSignal): Promise<Permit> {
+  async acquire(timeoutMs: number, signal?: AbortSignal): Promise<Permit> {
     signal?.throwIfAborted();
     return new Promise((resolve, reject) => {
       const leave = (): void => {
@@ -78,7 +80,12 @@ export class PoolSemaphore {
           offAbort(signal, leave);
           settle(value);
         };
-      const waiter: Waiter = { kind: 'user', resolve: settling(resolve), reject: settling(reject) };
+      const waiter: Waiter = {
+        kind: 'user',
+        overdueAtMs: this.#clock.monotonic() + timeoutMs,
+        resolve: settling(resolve),
+        reject: settling(reject),
+      };
 
       onAbort(signal, leave);
       this.#waiting.push(waiter);
@@ -87,17 +94,19 @@ export class PoolSemaphore {
   }
 
   /** For an own transaction: a permit or the spare, whichever is available first. */
-  acquireOrBorrow(): Promise<Permit> {
+  acquireOrBorrow(timeoutMs: number): Promise<Permit> {
+    const overdueAtMs = this.#clock.monotonic() + timeoutMs;
     return new Promise((resolve, reject) => {
-      this.#waiting.push({ kind: 'own', resolve, reject });
+      this.#waiting.push({ kind: 'own', overdueAtMs, resolve, reject });
       this.#dispatch();
     });
   }
 
   /** For an own transaction that was too slow for the spare: the next permit that is released. */
-  acquireNext(): Promise<Permit> {
+  acquireNext(timeoutMs: number): Promise<Permit> {
+    const overdueAtMs = this.#clock.monotonic() + timeoutMs;
     return new Promise((resolve, reject) => {
-      this.#waiting.unshift({ kind: 'slow', resolve, reject });
+      this.#waiting.unshift({ kind: 'slow', overdueAtMs, resolve, reject });
       this.#dispatch();
     });
   }
@@ -109,17 +118,19 @@ export class PoolSemaphore {
 
   /**
    * The line has no timeout, because a long one at a healthy server is no fault. But at a silent
-   * server, each permit would let only one waiter fail per timeout. So the whole line is rejected once
-   * more writes in a row have got no answer than the pool has connections. Fewer prove nothing: a
+   * server, each permit would let only one waiter fail per timeout. So the overdue waiters are rejected
+   * once more writes in a row could not begin than the pool has connections. Fewer prove nothing: a
    * firewall may have dropped just the connections that were open.
-   * @param silence is given if a write has got no answer, and creates the error for a waiter
+   * @param silence is given if a write has got no answer at all, and creates the error for a waiter
    */
   noteOutcome(silence: (() => JournalError) | undefined): void {
     this.#unansweredInARow = silence === undefined ? 0 : this.#unansweredInARow + 1;
     if (silence === undefined || this.#unansweredInARow <= this.#poolSize) return;
-    this.#unansweredInARow = 0;
-    this.#stopDeadlockTimer();
-    for (const { reject } of this.#waiting.splice(0)) reject(silence());
+    const nowMs = this.#clock.monotonic();
+    const overdue = this.#waiting.filter(({ overdueAtMs }) => overdueAtMs <= nowMs);
+    this.#waiting = this.#waiting.filter(({ overdueAtMs }) => overdueAtMs > nowMs);
+    for (const { reject } of overdue) reject(silence());
+    this.#dispatch();
   }
 
   /** Hands out what is free. */
