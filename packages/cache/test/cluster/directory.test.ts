@@ -43,22 +43,25 @@ function startOwner() {
 
   /** Delivers the result of a load, and returns whether the owner has cached it. */
   function fill(token: number): boolean {
-    const isAccepted = directory.fill('key', token, { value: token, keepMs: null, tags: [] });
+    const isAccepted = directory.fill(0, 'key', token, { value: token, keepMs: null, tags: [] });
     expect(values.get('key')?.value === token).toBe(isAccepted);
     return isAccepted;
   }
   return { directory, moveKeyTo, ask, startLoad, fill };
 }
 
-it.each([0, 1, 2])('of three overlapping loads, only the first to end is cached (%i)', (first) => {
-  const { directory, startLoad, fill } = startOwner();
-  const tokens = ['a', 'b', 'c'].map((node, nth) => startLoad(node, nth * TIMEOUT_MS));
-  const [late, failed] = tokens.filter((_, nth) => nth !== first);
+it.each([0, 1, 2])(
+  'of three overlapping loads, none replaces the result of a later one (%i)',
+  (first) => {
+    const { directory, startLoad, fill } = startOwner();
+    const tokens = ['a', 'b', 'c'].map((node, nth) => startLoad(node, nth * TIMEOUT_MS));
+    const [late, failed] = tokens.filter((_, nth) => nth !== first);
 
-  expect(fill(tokens[first]!)).toBe(true);
-  directory.fail(3 * TIMEOUT_MS, 'key', failed!);
-  expect(fill(late!)).toBe(false);
-});
+    expect(fill(tokens[first]!)).toBe(true);
+    directory.fail(3 * TIMEOUT_MS, 'key', failed!);
+    expect(fill(late!)).toBe(first === 0);
+  },
+);
 
 it('an overdue load is not cached if the key had another owner meanwhile', () => {
   const { moveKeyTo, startLoad, fill } = startOwner();
@@ -86,11 +89,19 @@ it.each([
   expect(fill(slow)).toBe(isCached);
 });
 
-it('a load that its node replaced before the timeout keeps its grant', () => {
-  const { startLoad, fill } = startOwner();
+it('a load that its node replaced fills the cache until the later one recalls its result', () => {
+  const { directory, startLoad, fill } = startOwner();
   const abandoned = startLoad('a', 0);
   const latest = startLoad('a', TIMEOUT_MS - 1);
-  expect([fill(abandoned), fill(latest)]).toEqual([true, false]);
+  expect([fill(abandoned), fill(latest)]).toEqual([true, true]);
+  expect(directory.take()).toMatchObject([{ type: 'recall', scope: { text: 'key' } }]);
+});
+
+it('a load that got its grant back does not replace the result of a later one', () => {
+  const { directory, startLoad, fill } = startOwner();
+  const [early, late, failed] = [0, 1, 2].map((nowMs) => startLoad('a', nowMs));
+  directory.fail(3, 'key', failed!);
+  expect([fill(late!), fill(early!)]).toEqual([true, false]);
 });
 
 it('no node waits for a replaced load whose successor has failed', () => {
