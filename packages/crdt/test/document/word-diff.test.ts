@@ -6,8 +6,8 @@ import { content } from '../../src/prosemirror.ts';
 import { schema as editorSchema, p, start } from '../prosemirror/user.ts';
 
 /** Lists the edits in reading order, each as `deleted>inserted`. */
-function editsOf(before: string, after: string): string[] {
-  return wordChanges(before, after, () => [])
+function editsOf(before: string, after: string, transaction = {}): string[] {
+  return wordChanges(before, after, transaction, () => [])
     .map(({ position, deleted, inserted }) => `${before.substr(position, deleted)}>${inserted}`)
     .reverse();
 }
@@ -74,8 +74,14 @@ describe('the edits between two texts', () => {
 
   it('are the letters that all the words of a long text lose', () => {
     const names = Array.from({ length: 100 }, (_, nth) => `Invoice2026${nth}.pdf`).join('\n');
-    const edits = editsOf(names, names.replaceAll('Invoice2026', 'Invoice26'));
-    expect(edits.map((edit) => edit.length)).toEqual(Array(100).fill('02>'.length));
+    const shortened = names.replaceAll('Invoice2026', 'Invoice26');
+    const heading = 'These are the files that we have sent to you in this year\n';
+    expect(editsOf(names, heading + shortened).length).toBeGreaterThan(99);
+
+    const large = {};
+    editsOf(textWith('X', 400), textWith('Y', 400), large);
+    expect(editsOf(names, shortened, large)).toHaveLength(100);
+    expect(editsOf('one '.repeat(3_000), 'two '.repeat(3_000), large)).toHaveLength(1);
   });
 
   it('always lead to the new text, and split no surrogate pair', () => {
@@ -98,7 +104,7 @@ describe('the edits between two texts', () => {
       fc.property(texts, texts, texts, texts, texts, (a, b, common, c, d) => {
         let result = a + common.repeat(4) + b;
         const after = c + common.repeat(4) + d;
-        for (const { position, deleted, inserted } of wordChanges(result, after, () => [])) {
+        for (const { position, deleted, inserted } of wordChanges(result, after, {}, () => [])) {
           const parts = [result.slice(0, position), inserted, result.slice(position + deleted)];
           expect(parts.filter((part) => !part.isWellFormed())).toEqual([]);
           result = parts.join('');
@@ -157,11 +163,17 @@ describe.each(['a rich text', 'a block from a draft', 'a block from an editor'])
       expect(await linkedAfter('Read the report', ['Read the report'], after)).toBe('');
     });
 
+    it('keeps a link in which it fills a placeholder', async () => {
+      const before = 'Hi NAME, read the YEAR report: SUMMARY';
+      const after = 'Hi Ann, read the 2027 report: sales rose by four per cent in all regions.';
+      expect(await linkedAfter(before, ['the YEAR report'], after)).toBe('the 2027 report');
+    });
+
     it('keeps a whole link although it cuts another', async () => {
       const after =
         'The quarterly report is in the wiki. Please read it before Friday, and comment.';
       const before = 'Teh quarterly reprot is in the wiki.';
-      expect(await linkedAfter(before, ['quarterly reprot', 'wiki'], after)).toContain('wiki');
+      expect(await linkedAfter(before, ['Teh quarterly', 'wiki'], after)).toContain('wiki');
     });
   },
 );

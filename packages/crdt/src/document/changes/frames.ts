@@ -12,6 +12,8 @@ import { MARK, type Operation, TYPE } from '../history/operation.ts';
 import type { Container } from '../state/contents.ts';
 import type { State } from '../state/state.ts';
 
+/** The key of the register that marks a holder. No schema can name it. */
+export const HOLDER = 'r// holder';
 /** The character that stands for moved text (sequence.ts). */
 export const SLOT = '\uFDD2';
 
@@ -37,8 +39,9 @@ export function contentsOfFrame(state: State, event: number): EventRange[] | und
 }
 
 function beginsFrame(state: State, event: number): boolean {
-  const isOneText = state.containerAt(event, TYPE) === state.containerAt(event + 1, TYPE);
-  return isOneText && isSlot(state, event) && isSlot(state, event + 1);
+  const text = state.containerAt(event, TYPE);
+  if (!text || text !== state.containerAt(event + 1, TYPE)) return false;
+  return !!state.writes(text.item, HOLDER) && isSlot(state, event) && isSlot(state, event + 1);
 }
 
 function isSlot(state: State, event: number): boolean {

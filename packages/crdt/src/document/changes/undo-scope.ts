@@ -18,11 +18,8 @@ import type { Commits } from '../history/commits.ts';
 import { ENTER, INSERT, type Operation, WRITE } from '../history/operation.ts';
 import { all, type Container, type Item, type Revertible } from '../state/contents.ts';
 import type { State } from '../state/state.ts';
-import { contentsOfFrame, eventsOfFrames } from './frames.ts';
+import { contentsOfFrame, eventsOfFrames, HOLDER } from './frames.ts';
 import type { OwnEvents, Step } from './undo-stack.ts';
-
-/** The key of the register that marks a holder. No schema can name it. */
-export const HOLDER = 'r// holder';
 
 /** Returns `step` without the events that create items which others have filled. */
 export function revertibleOf(step: Step, state: State, commits: Commits, replica: number): Step {
