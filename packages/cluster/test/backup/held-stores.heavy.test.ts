@@ -1,7 +1,7 @@
 /** After a restore with `holdStores`, a store of the backup opens only when it is restored or dropped. */
 import { sleep } from '@ds/clock';
 import type { NodeEnvironment } from '@ds/sim';
-import { beforeAll, describe, expect, it } from 'vitest';
+import { beforeAll, describe, expect, it, vi } from 'vitest';
 import { backupStores, restoreStores } from '../../src/admin.ts';
 import { RemoteClient } from '../../src/api/client/remote-client.ts';
 import type { ClusterHandle, MemberHandle } from '../../src/index.ts';
@@ -336,6 +336,24 @@ describe('a restore that has stalled before its first page', () => {
     await cluster.run(restoreStores(b, { read: () => backup }));
     expect(await cluster.run(opening)).toBe(1);
   });
+});
+
+it('a rejected restore keeps a store that it has created and a program has filled', async () => {
+  await using cluster = new SimulatedCluster({ members: ['a'] });
+  const a = await cluster.member('a');
+  const host = await storeHostOf(a);
+  const open = host.store.bind(host);
+  // Before the restore creates its second store, a program writes to both.
+  vi.spyOn(host, 'store').mockImplementation(async (request, signal, options) => {
+    if (request.name === 'files' && options?.ignoresHold) {
+      for (const name of ['accounts', 'files']) await (await a.store(name, RAFT)).put('k', 'v');
+    }
+    return open(request, signal, options);
+  });
+
+  const restoring = restoreStores(a, { read: () => namesakes, objects: false });
+  await expect(cluster.run(restoring)).rejects.toThrow(/'files', because it is not empty/);
+  expect(await cluster.run(countKeys(a.store('accounts')))).toBe(1);
 });
 
 it('a repeated restore names the held stores, and not a finished one to drop', async () => {
