@@ -184,7 +184,7 @@ describeWithPostgres('abandoned sessions', () => {
       await Promise.all([appending, first.close(), second.close()]);
     });
 
-    it('once new commits wait for no standby, such appends refuse others only at the limit', async () => {
+    it('once new commits wait for no standby, such appends refuse only their journal, at its limit', async () => {
       const options = {
         pool: newPool({ ...pooler, max: 3 }),
         schema: 'released',
@@ -205,6 +205,8 @@ describeWithPostgres('abandoned sessions', () => {
       expect(await eventually(() => journal.append(APPEND))).toBe(true);
       await Promise.allSettled([blocked(), blocked()]);
       await expect(journal.append(APPEND)).rejects.toThrow('synchronous standby');
+      await using other = await openPostgresJournal({ ...options, schema: 'neighbour' });
+      await other.append(APPEND);
     });
   });
 
