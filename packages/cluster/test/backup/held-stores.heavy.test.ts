@@ -356,6 +356,26 @@ it('a rejected restore keeps a store that it has created and a program has fille
   expect(await cluster.run(countKeys(a.store('accounts')))).toBe(1);
 });
 
+it('a rejected restore keeps the hold of a store that another has just dropped', async () => {
+  await using site = await restored(true, namesakes);
+  const { cluster, b } = site;
+  const host = await storeHostOf(b);
+  const open = host.store.bind(host);
+  vi.spyOn(host, 'store').mockImplementation((request, signal, options) =>
+    request.name === 'files'
+      ? Promise.reject(new Error('no room'))
+      : open(request, signal, options),
+  );
+  // The other restore comes first with each drop, which a second call would take for giving up.
+  const drop = b.stores.drop.bind(b.stores);
+  vi.spyOn(b.stores, 'drop').mockImplementation((name) => drop(name).then(() => drop(name)));
+
+  const restoring = restoreStores(b, { read: () => namesakes, objects: false });
+  await expect(cluster.run(restoring)).rejects.toThrow('no room');
+  expect(await cluster.run(b.stores.list())).toEqual([]);
+  expect(await site.problems()).toContainEqual(expect.stringMatching(/^accounts: programs wait/));
+});
+
 it('a repeated restore names the held stores, and not a finished one to drop', async () => {
   await using site = await restored();
   const { cluster, b } = site;
