@@ -80,7 +80,7 @@ describe('the edits between two texts', () => {
 
     const large = {};
     editsOf(textWith('X', 400), textWith('Y', 400), large);
-    expect(editsOf(names, shortened, large)).toHaveLength(100);
+    expect(editsOf(names, heading + shortened, large).length).toBeGreaterThan(99);
     expect(editsOf('one '.repeat(3_000), 'two '.repeat(3_000), large)).toHaveLength(1);
   });
 

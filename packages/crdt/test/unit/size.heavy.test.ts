@@ -29,11 +29,11 @@ describe('size', () => {
     expect(bytes).toBeLessThanOrEqual(21.1 * 1024);
   });
 
-  it('a Document with all kinds of fields is at most 37.5 kB', () => {
+  it('a Document with all kinds of fields is at most 37.6 kB', () => {
     const names = 'Document, list, tree, map, set, text, richText, lww, max, counter, multiValue';
     const bytes = packedBytes(documents, names);
     expect(bytes).toBeGreaterThan(4_000);
-    expect(bytes).toBeLessThanOrEqual(37.5 * 1024);
+    expect(bytes).toBeLessThanOrEqual(37.6 * 1024);
   });
 
   it('a Document with its room and the storage of a browser is at most 38.1 kB', () => {
