@@ -184,7 +184,7 @@ describeWithPostgres('abandoned sessions', () => {
       await Promise.all([appending, first.close(), second.close()]);
     });
 
-    it('once new commits wait for no standby, such appends refuse only their journal, at its limit', async () => {
+    it('once new commits wait for no standby, such appends refuse their journal, and others at twice the limit', async () => {
       const options = {
         pool: newPool({ ...pooler, max: 3 }),
         schema: 'released',
@@ -207,6 +207,12 @@ describeWithPostgres('abandoned sessions', () => {
       await expect(journal.append(APPEND)).rejects.toThrow('synchronous standby');
       await using other = await openPostgresJournal({ ...options, schema: 'neighbour' });
       await other.append(APPEND);
+
+      await using third = await openPostgresJournal({ ...options, schema: 'third' });
+      const blockOther = () => other.append(APPEND, { with: (client) => client.query(update) });
+      for (let round = 0; round < 2; round += 1)
+        await Promise.allSettled([blockOther(), blockOther()]);
+      await expect(third.append(APPEND)).rejects.toThrow('synchronous standby');
     });
   });
 
