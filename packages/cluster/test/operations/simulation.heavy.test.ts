@@ -1,5 +1,5 @@
 import { simulation } from '@ds/sim/vitest';
-import { expect } from 'vitest';
+import { expect, it } from 'vitest';
 import { type OperationsRun, runOperations } from './scenario.ts';
 
 simulation(
@@ -7,6 +7,10 @@ simulation(
   { seeds: 11, minSeeds: 5, maxFailures: 3, evidence: checkCoverage },
   (seed) => runOperations(seed),
 );
+
+it('status is not clean while a replaced member still opens its empty replicas', async () => {
+  expect((await runOperations(885216134)).commands).toBeGreaterThan(3);
+});
 
 function checkCoverage(runs: readonly OperationsRun[]): void {
   for (const field of ['commands', 'acknowledged', 'transfers', 'crashes'] as const) {
