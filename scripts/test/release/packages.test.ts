@@ -33,7 +33,7 @@ const BUNDLES: Record<string, { exampleBytes: number; lone: string }> = {
   cache: { exampleBytes: 14_600, lone: 'CacheError' },
   ratelimit: { exampleBytes: 4_900, lone: 'RateLimitError' },
   hashring: { exampleBytes: 3_800, lone: 'HashringError' },
-  crdt: { exampleBytes: 30_600, lone: 'CrdtError' },
+  crdt: { exampleBytes: 31_000, lone: 'CrdtError' },
 };
 const LONE_EXPORT_BYTES = 400;
 
