@@ -46,6 +46,7 @@ export async function openReplay(dataset: Dataset, plan: Plan): Promise<Replay> 
     const members = { a: address };
     const cluster = await openCluster({
       name: 'flights',
+      bootstrap: true,
       directory,
       self: 'a',
       members,

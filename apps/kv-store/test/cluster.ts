@@ -39,7 +39,7 @@ export class Cluster implements AsyncDisposable {
         clock,
         fileSystem: new MemoryFileSystem(),
         directory: 'data',
-        raft: { electionTimeoutMs: 400, heartbeatIntervalMs: 40 },
+        raft: { bootstrap: true, electionTimeoutMs: 400, heartbeatIntervalMs: 40 },
         limits,
         store,
         quotaBytes,

@@ -31,8 +31,8 @@ export async function openSimulated(
     name: 'simulated',
     self,
     members: MEMBERS,
+    bootstrap: true,
     directory: 'data',
-
     transport,
     clientTransport: apart(transport),
     fileSystem,

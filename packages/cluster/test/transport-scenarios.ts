@@ -34,7 +34,13 @@ export function setUp(joinNetwork: Join): {
     async open(self, members = IDS, directory = self) {
       const transport = transports.get(self) ?? (await joinNetwork(self));
       transports.set(self, transport);
-      const options = { ...shop, transport, members, directory: join(data, directory) };
+      const options = {
+        ...shop,
+        bootstrap: true,
+        transport,
+        members,
+        directory: join(data, directory),
+      };
       const cluster = await openCluster(options);
       clusters.push(cluster);
       return cluster;
@@ -104,7 +110,7 @@ export function transportScenarios(newNetwork: () => Join): void {
     const members = { a: await freeAddress(), b: await freeAddress(), c: await freeAddress() };
     const key = 'a secret of more than 32 characters';
     const onSockets = (self: string) =>
-      openCluster({ ...shop, self, members, key, directory: join(data, self) });
+      openCluster({ ...shop, bootstrap: true, self, members, key, directory: join(data, self) });
     for (const [index, openOne] of [onSockets, open, onSockets].entries()) {
       const opened = await Promise.all(IDS.map((id) => openOne(id)));
       try {

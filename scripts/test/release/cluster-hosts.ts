@@ -71,7 +71,15 @@ export class Hosts implements AsyncDisposable {
     for (const self of names) {
       const http = new URL(this.host(self).endpoint).host;
       const secrets = { token: TOKEN, adminTokenFile: 'admin-token' };
-      const settings = { name: 'drill', self, directory: self, members, http, ...secrets };
+      const settings = {
+        name: 'drill',
+        bootstrap: true,
+        self,
+        directory: self,
+        members,
+        http,
+        ...secrets,
+      };
       write(this.directory, `${self}.json`, JSON.stringify(settings));
     }
   }

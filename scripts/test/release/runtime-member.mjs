@@ -8,6 +8,7 @@ const [self, members] = process.argv.slice(2);
 const key = 'the key of the members, which is long enough';
 const options = {
   name: 'runtimes',
+  bootstrap: true,
   directory: `data/${self}`,
   self,
   key,

@@ -34,7 +34,7 @@ function application(port: number, edition = 'first'): string {
 const members = { a: 'ws://127.0.0.1:${port}' };
 const [key, token] = ${JSON.stringify(Object.values(SECRETS))};
 async function open() {
-  const cluster = await openCluster({ name: 'app', directory: 'data', members, key, token });
+  const cluster = await openCluster({ name: 'app', directory: 'data', members, bootstrap: true, key, token });
   const notes = await cluster.store('notes', { topology: 'raft' }, { encoding: 'json' });
   const files = await cluster.objects('files');
   const jobs = await openQueue(cluster, 'jobs', { retentionMs: 60000 });
@@ -400,7 +400,7 @@ async function expectWorkersShareOneStore(output: () => string): Promise<void> {
 
 it('the recipe for node:cluster works, and a second member on its directory is pointed to it', async () => {
   writeRecipe();
-  await expectWorkersShareOneStore(start(project, ['main.mjs'], SECRETS));
+  await expectWorkersShareOneStore(start(project, ['main.mjs'], { ...SECRETS, INIT: 'true' }));
   write(
     project,
     'second.mjs',
@@ -415,6 +415,7 @@ it('the recipe for PM2 works', async () => {
   // pm2-runtime is PM2 without a daemon, so nothing outlives the test.
   const variables = {
     ...SECRETS,
+    INIT: 'true',
     PM2_HOME: temporaryHome,
     PM2_DISABLE_VERSION_CHECK: 'true',
     PM2_DISCRETE_MODE: 'true',

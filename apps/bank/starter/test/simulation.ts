@@ -27,7 +27,9 @@ async function scenario(seed: number): Promise<void> {
   const random = world.fork('faults');
   for (const id of MEMBERS) {
     world.addNode(id, async (node) =>
-      openBank(await openSimulatedMember(node, { members: MEMBERS, onProblem: () => {} })),
+      openBank(
+        await openSimulatedMember(node, { members: MEMBERS, bootstrap: true, onProblem: () => {} }),
+      ),
     );
   }
 

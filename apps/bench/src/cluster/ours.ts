@@ -14,7 +14,13 @@ const addresses = (await freePorts(3)).map(
   (port, i) => [`m${i}`, `ws://127.0.0.1:${port}`] as const,
 );
 const [key, token] = [randomUUID(), randomUUID()];
-const shared = { name: 'bench', members: Object.fromEntries(addresses), key, token };
+const shared = {
+  name: 'bench',
+  bootstrap: true,
+  members: Object.fromEntries(addresses),
+  key,
+  token,
+};
 const servers = new Servers('cluster');
 try {
   servers.start(

@@ -31,7 +31,7 @@ export async function openKvStore(flags: readonly string[]): Promise<Store> {
       process.execPath,
       ...[SERVER, '--id', id, '--data', join(servers.folder, id), '--key-file', key],
       ...['--http', `127.0.0.1:${http[i]}`, '--listen', `127.0.0.1:${peers[i]}`, ...flags],
-      ...['--binary', `127.0.0.1:${binary[i]}`, '--token-file', tokens],
+      ...['--binary', `127.0.0.1:${binary[i]}`, '--token-file', tokens, '--bootstrap'],
       ...IDS.flatMap((peer, j) =>
         i === j ? [] : ['--peer', `${peer}=ws://127.0.0.1:${peers[j]}`],
       ),

@@ -22,7 +22,13 @@ export function withMembers(
   return inFolder(async (folder) => {
     const members: Record<string, string> = {};
     for (const name of 'abcde'.slice(0, count)) members[name] = await freeAddress();
-    const shared = { name: 'bench', members, key: randomUUID(), token: randomUUID() };
+    const shared = {
+      name: 'bench',
+      bootstrap: true,
+      members,
+      key: randomUUID(),
+      token: randomUUID(),
+    };
     // The bundler may put this file into a chunk, so the path is that of the running program.
     const program = join(process.argv[1]!, '../member.js');
     const children = Object.keys(members).map((self) =>

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { writeFileSync } from 'node:fs';
+import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { reservePorts } from '@ds/internal/reserve-ports';
@@ -42,6 +42,7 @@ async function startServers(directory: string, programs: Programs, size = 1, eng
   const servers = nodes.map(({ id, http, listen }) => {
     const args = ['--id', id, '--data', join(directory, id), '--http', http, '--engine', engine];
     if (size > 1) args.push('--listen', listen, '--key-file', keyFile);
+    if (size > 1 && !existsSync(join(directory, id))) args.push('--bootstrap');
     for (const peer of nodes)
       if (peer.id !== id) args.push('--peer', `${peer.id}=ws://${peer.listen}`);
     args.push('--snapshot-entries', '100', '--supervised');

@@ -156,6 +156,7 @@ it('rooms on a cluster keep a document of 10 MB while members are killed', {
   await survivesKills((nth) => ({
     cluster: {
       name: 'rooms',
+      bootstrap: true,
       directory: join(directory, `m${nth}`),
       self: `m${nth}`,
       key,

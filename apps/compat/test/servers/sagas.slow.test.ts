@@ -144,7 +144,7 @@ it('sagas that are functions survive kill -9 of the members of a cluster', async
   const members = Object.fromEntries(
     ports.map((port, nth) => [`m${nth}`, `ws://127.0.0.1:${port}`]),
   );
-  const shared = { name: 'shop', members, key: randomBytes(32).toString('hex') };
+  const shared = { name: 'shop', bootstrap: true, members, key: randomBytes(32).toString('hex') };
   await functionsSurviveKills((nth) => ({
     cluster: { ...shared, self: `m${nth}`, directory: join(work, `m${nth}`) },
   }));

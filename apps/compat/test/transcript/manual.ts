@@ -105,8 +105,7 @@ export async function clusterRunbooks(t: Transcript): Promise<void> {
       self,
       zone: self,
       directory: isFirstStart ? `member-${self}` : 'empty-volume',
-      // A file with `bootstrap: false` founds no cluster, so the manual overrides that at the first start.
-      ...(isFirstStart && 'bootstrap' in example && { bootstrap: true }),
+      ...(isFirstStart && { bootstrap: true }),
       members,
       http: `127.0.0.1:${ports[names.length + at]}`,
     };

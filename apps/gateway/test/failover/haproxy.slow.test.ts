@@ -133,6 +133,7 @@ describe.skipIf(!existsSync(HAPROXY))('behind HAProxy', () => {
     const member = `ws://127.0.0.1:${(await freePorts(1))[0]}`;
     const cluster = await openCluster({
       name: 'edge',
+      bootstrap: true,
       directory: join(directory, 'cluster'),
       self: 'a',
       members: { a: member },

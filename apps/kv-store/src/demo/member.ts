@@ -71,6 +71,7 @@ export function createMember(
     directory,
     process: new NodeProcess({
       args,
+      firstArgs: join ? [] : ['--bootstrap'],
       command: process.execPath,
       ...(syncs === undefined ? {} : { wrap: (argv) => syncs.wrap(argv) }),
       onUnexpectedExit: (how) => options.onExit(member, how),

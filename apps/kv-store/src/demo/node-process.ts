@@ -13,6 +13,8 @@ const STOP_WITHIN_MS = 5_000;
 export interface NodeProcessOptions {
   readonly command: string;
   readonly args: readonly string[];
+  /** Added to `args` at the first start only. */
+  readonly firstArgs?: readonly string[];
   /** Wraps the command line of each start, for example in strace. */
   readonly wrap?: (argv: readonly string[]) => readonly string[];
   /** Called when the process exits without being killed or stopped. */
@@ -21,6 +23,7 @@ export interface NodeProcessOptions {
 
 export class NodeProcess {
   readonly #options: NodeProcessOptions;
+  #firstArgs: readonly string[];
   #child: ChildProcess | undefined;
   #exited: Promise<void> = Promise.resolve();
   #outputClosed: Promise<void> = Promise.resolve();
@@ -30,6 +33,7 @@ export class NodeProcess {
 
   constructor(options: NodeProcessOptions) {
     this.#options = options;
+    this.#firstArgs = options.firstArgs ?? [];
   }
 
   get pid(): number | undefined {
@@ -53,7 +57,9 @@ export class NodeProcess {
   /** Spawns the process. The caller checks readiness. */
   start(): void {
     if (this.#child !== undefined) throw new Error('the process is already running');
-    const { command, args, wrap, onUnexpectedExit } = this.#options;
+    const { command, wrap, onUnexpectedExit } = this.#options;
+    const args = [...this.#options.args, ...this.#firstArgs];
+    this.#firstArgs = [];
     const [program, ...rest] = wrap?.([command, ...args]) ?? [command, ...args];
     const child = spawn(program!, rest, {
       stdio: ['pipe', 'pipe', 'pipe'],

@@ -12,7 +12,7 @@ import { UsageError } from '../errors.ts';
 import { openHttpServer } from '../http/listener.ts';
 import type { KvNode } from '../node/kv-node.ts';
 import { openKvNode } from '../node/open-kv-node.ts';
-import { foundingOf } from './bootstrap.ts';
+import { foundingOf, inFlags } from './bootstrap.ts';
 import { Certificate } from './certificate.ts';
 import { ClientUrls } from './client-urls.ts';
 import { watchFiles } from './file-watch.ts';
@@ -75,7 +75,7 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
         leaseReads: options.leaseReads,
         snapshotEveryEntries: options.snapshotEntries,
         compactionTailEntries: Math.min(10_000, Math.floor(options.snapshotEntries / 2)),
-        onProblem: (problem) => log.say('problem', problem),
+        onProblem: (problem) => log.say('problem', inFlags(problem)),
       },
     });
     opened.push(() => node.close());
@@ -131,7 +131,7 @@ function checkListener({ id, data, listen }: ServerOptions, members: readonly st
 
 function problemOf(node: KvNode): string[] {
   const problems = [node.raftStatus().problem, node.parts.quota?.problem];
-  return problems.filter((problem) => problem !== undefined);
+  return problems.filter((problem) => problem !== undefined).map(inFlags);
 }
 
 /** Reloads the token file when it changes. If it is invalid, the previous tokens stay in use. */

@@ -28,7 +28,7 @@ export class ThreeServers implements AsyncDisposable {
     await buildPrograms();
     const directory = mkdtempSync(join(tmpdir(), 'ds-kv-process-'));
     const servers = new ThreeServers(directory, await reservePorts(9));
-    await Promise.all(servers.ids.map((id) => servers.start(id)));
+    await Promise.all(servers.ids.map((id) => servers.start(id, ['--bootstrap'])));
     return servers;
   }
 

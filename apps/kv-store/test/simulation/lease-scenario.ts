@@ -41,7 +41,12 @@ export async function runLeaseStory(
       const { raft, store, segmentBytes } = swarm;
       const limits: OpenKvNodeOptions['limits'] = { timeoutMs: ANSWER_WITHIN_MS };
       const identity = { self, members: servers, clusterId: 'leases' };
-      const settings = { raft: { ...raft, onProblem: () => {} }, store, segmentBytes, limits };
+      const settings = {
+        raft: { ...raft, bootstrap: true, onProblem: () => {} },
+        store,
+        segmentBytes,
+        limits,
+      };
       const node = await open({ ...identity, ...ports, ...settings });
       return { node, stop: () => node.close() };
     });

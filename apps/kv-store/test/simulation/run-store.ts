@@ -274,7 +274,7 @@ async function openServer(
     fileSystem,
     random,
     directory: 'data',
-    raft: { ...raft, onProblem: () => {} },
+    raft: { ...raft, bootstrap: true, onProblem: () => {} },
     store,
     segmentBytes,
     limits: { timeoutMs: 600 },

@@ -1,4 +1,4 @@
-/** An empty node bootstraps only with other empty nodes, or with `--bootstrap`. */
+/** An empty node that listens for others founds a cluster only with `--bootstrap`. */
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -39,7 +39,10 @@ it('an empty node without peers requires --bootstrap or --join', async () => {
   await expect(foundingOf(node)).rejects.toThrow(/n1 is empty: .* --bootstrap; .* --join/);
   expect(await foundingOf({ ...node, bootstrap: true })).toEqual(alone);
   expect(await foundingOf({ ...node, listen: undefined })).toEqual(alone);
-  expect(await foundingOf({ ...node, peers })).toEqual({ members: ['n0', 'n1'], bootstrap: true });
+  for (const bootstrap of [false, true]) {
+    const founding = { members: ['n0', 'n1'], bootstrap };
+    expect(await foundingOf({ ...node, peers, bootstrap })).toEqual(founding);
+  }
   expect(await foundingOf({ ...node, peers, join: true })).toEqual({
     members: [],
     bootstrap: false,

@@ -98,6 +98,7 @@ it.each([
   [[...alone, '--listen', '0.0.0.0:1', '--key-file', 'x'], 'advertise one with --address'],
   [[...alone, '--address', 'x:1'], 'must be a ws:// or wss:// URL'],
   [[...alone, '--join'], '--peer is required'],
+  [[...alone, '--join', '--peer', 'n2=ws://x:1', '--bootstrap'], 'cannot be combined with --join'],
   [[...alone, '--key-file', '/nowhere/key'], 'cannot be read'],
   [[...alone, '--election-timeout', '1'], '10 to 60000'],
   [[...alone, '--engine', 'paper'], 'lsm or btree'],

@@ -22,6 +22,7 @@ const [self, directory, addresses, key] = process.argv.slice(2) as [string, stri
 const members = JSON.parse(addresses) as Record<string, string>;
 const cluster = await openCluster({
   name: 'failover',
+  bootstrap: true,
   self,
   members,
   key,

@@ -37,6 +37,7 @@ export class Members implements AsyncDisposable {
     await this.running[self]?.close();
     this.running[self] = await openCluster({
       name: 'shop',
+      bootstrap: true,
       directory: join(this.directory, self),
       self,
       members: this.addresses,

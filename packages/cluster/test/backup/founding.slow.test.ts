@@ -173,15 +173,13 @@ it('a restore for other members is refused, before or at the first start', PATIE
   await expect(open('a')).rejects.toMatchObject({ code: 'RAFT_WRONG_IDENTITY' });
 });
 
-it('a single node waits with bootstrap: false, and warns of undefined', PATIENT, async () => {
-  const alerts: string[] = [];
-  const directory = join(root, 'single');
-  const options = { name: 'shop', directory, onProblem: (text: string) => alerts.push(text) };
+it('a node without members founds itself, unless bootstrap is false', PATIENT, async () => {
+  const options = { name: 'shop', directory: join(root, 'single'), onProblem() {} };
   const waiting = await openCluster({ ...options, bootstrap: false });
   expect(waiting.members().nodes).toEqual([]);
   await waiting.close();
 
   await using founder = await openCluster({ ...options, bootstrap: undefined });
   await founder.put('order', 'placed');
-  expect(alerts.filter((text) => text.includes('bootstrap is undefined'))).toHaveLength(1);
+  expect(founder.members().nodes).toEqual(['a']);
 });

@@ -33,6 +33,7 @@ async function open(
   const network = new MemoryNetwork();
   const start = async (self: string): Promise<Cluster> => {
     const member = await openMember({
+      bootstrap: true,
       name: 'test',
       self,
       members,

@@ -35,6 +35,7 @@ class Subject {
     const transport = this.#network.join(self);
     const clientTransport = this.#clientNetwork.join(self);
     const member = await openMember({
+      bootstrap: true,
       name: 'tested',
       self,
       members: NAMES,

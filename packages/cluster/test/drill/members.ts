@@ -35,7 +35,13 @@ export async function serve(settings: Settings): Promise<void> {
     peak = Math.max(peak, bytes);
   }, HEAP_SAMPLE_MS);
   const secrets = { key: KEY, token: TOKEN };
-  const cluster = await openCluster({ ...settings, ...secrets, name: 'drill', onProblem() {} });
+  const cluster = await openCluster({
+    ...settings,
+    ...secrets,
+    name: 'drill',
+    bootstrap: true,
+    onProblem() {},
+  });
   process.on('message', async (changes: StoreChanges) => {
     await cluster.stores.alter(STORE, changes, {
       onProgress: ({ phase, waitingFor }) =>

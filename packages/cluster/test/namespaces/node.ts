@@ -48,7 +48,7 @@ export async function runNode(): Promise<void> {
   const common = { members, token: TOKEN, onProblem: (): void => {} };
   const member =
     self in members
-      ? await openCluster({ ...settings, ...common, name: 'faults', key: KEY })
+      ? await openCluster({ ...settings, ...common, name: 'faults', bootstrap: true, key: KEY })
       : undefined;
   const cluster: ClusterHandle = member ?? (await connectCluster(common));
   const store = await cluster.store('s', { topology: 'raft' }, { encoding: 'json' });

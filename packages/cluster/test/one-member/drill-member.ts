@@ -39,7 +39,13 @@ async function open(settings: Settings): Promise<Commands> {
   Date.now = () => now() + clockErrorMs;
 
   // A busy machine must not move the leadership that the drill has chosen.
-  const options = { key: KEY, token: TOKEN, name: 'drill', electionTimeoutMs: 1_500 };
+  const options = {
+    key: KEY,
+    token: TOKEN,
+    name: 'drill',
+    bootstrap: true,
+    electionTimeoutMs: 1_500,
+  };
   const cluster = await openCluster({ ...settings, ...options, onProblem() {} });
   await cluster.store('s', { topology: 'raft' });
   return {

@@ -17,6 +17,7 @@ function starter(
   return async (self) => {
     if (!disks.has(self)) disks.set(self, new MemoryFileSystem());
     const member = await openMember({
+      bootstrap: true,
       name: 'test',
       self,
       members,

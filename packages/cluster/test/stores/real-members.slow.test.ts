@@ -24,7 +24,13 @@ const TEXT = { encoding: 'text' } as const;
 
 async function open(folder: string, more: Partial<OpenClusterOptions> = {}): Promise<Cluster> {
   const directory = join(data, folder);
-  const cluster = await openCluster({ name: 'shop', directory, onProblem: () => {}, ...more });
+  const cluster = await openCluster({
+    name: 'shop',
+    bootstrap: true,
+    directory,
+    onProblem: () => {},
+    ...more,
+  });
   onTestFinished(() => cluster.close());
   return cluster;
 }

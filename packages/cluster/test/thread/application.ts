@@ -12,7 +12,11 @@ export type Request =
 const BLOCK_MS = 3_000;
 const VALUE = new Uint8Array(100);
 
-const cluster = await openCluster({ ...JSON.parse(process.argv[2]!), onProblem: () => {} });
+const cluster = await openCluster({
+  ...JSON.parse(process.argv[2]!),
+  bootstrap: true,
+  onProblem: () => {},
+});
 const notes = await cluster.store('notes', { topology: 'raft' });
 
 async function block(how: 'sleeping' | 'computing'): Promise<string> {

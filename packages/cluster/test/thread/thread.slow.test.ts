@@ -47,7 +47,7 @@ afterAll(() => {
 
 async function open(folder: string, more: Partial<OpenClusterOptions> = {}): Promise<MemberHandle> {
   const options = { name: 'shop', directory: join(data, folder), onProblem: () => {} };
-  const cluster = await built.openCluster({ ...options, thread: true, ...more });
+  const cluster = await built.openCluster({ ...options, bootstrap: true, thread: true, ...more });
   onTestFinished(() => cluster.close());
   return cluster;
 }
@@ -274,16 +274,13 @@ it("the operator's tools work on the application's thread", async () => {
   expect((await fetch(`${url}/live`)).status).toBe(503);
 });
 
-it("bootstrap reaches the member's thread, also when it is undefined", async () => {
-  const waiting = await open('founding', { bootstrap: false });
+it("bootstrap reaches the member's thread", async () => {
+  const alone = { members: { a: await freeAddress() }, key };
+  const waiting = await open('founding', { ...alone, bootstrap: undefined });
   expect(waiting.members().nodes).toEqual([]);
   await waiting.close();
 
-  const alerts: string[] = [];
-  const founder = await open('founding', {
-    bootstrap: undefined,
-    onProblem: (text) => alerts.push(text),
-  });
+  const founder = await open('founding', { ...alone, bootstrap: true });
   await founder.put('order', 'placed');
-  expect(alerts).toContainEqual(expect.stringContaining('bootstrap is undefined'));
+  expect(founder.members().nodes).toEqual(['a']);
 });

@@ -25,7 +25,9 @@ async function open(token?: string | readonly string[]): Promise<string> {
   const address = await freeAddress();
   const directory = join(data, String(opened.length));
   const common = { name: 'shop', key: KEY, directory, onProblem: () => {} };
-  opened.push(await openCluster({ ...common, self: 'a', members: { a: address }, token }));
+  opened.push(
+    await openCluster({ ...common, self: 'a', bootstrap: true, members: { a: address }, token }),
+  );
   return address;
 }
 

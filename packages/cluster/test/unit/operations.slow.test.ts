@@ -64,7 +64,9 @@ it('a backup restores one point in time into a new cluster of three', async () =
   const of = (self: string) => ({ name: 'copy', self, directory: join(data, self) });
   await restoreCluster({ file, ...of('y'), skipVersions: 10 ** 12 });
   const all = await Promise.all(
-    Object.keys(members).map((self) => openCluster({ ...of(self), members, key, onProblem })),
+    Object.keys(members).map((self) =>
+      openCluster({ ...of(self), bootstrap: true, members, key, onProblem }),
+    ),
   );
   onTestFinished(async () => void (await Promise.all(all.map((member) => member.close()))));
   await vi.waitFor(() => expect(all[0]!.members().nodes).toHaveLength(3), PATIENT);

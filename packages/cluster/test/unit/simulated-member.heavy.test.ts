@@ -9,7 +9,11 @@ async function run(seed: number): Promise<{ read: string[]; trace: string }> {
   const read: string[] = [];
   for (const id of members) {
     world.addNode(id, async (node) => {
-      const cluster = await openSimulatedMember(node, { members, onProblem: () => {} });
+      const cluster = await openSimulatedMember(node, {
+        members,
+        bootstrap: true,
+        onProblem: () => {},
+      });
       const store = await cluster.store('s', { topology: 'raft' }, { encoding: 'text' });
       await store.transaction((tx) => tx.put(id, 'written'));
       read.push(`${id} ${(await store.get(id))?.value}`);

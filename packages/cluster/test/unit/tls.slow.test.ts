@@ -61,7 +61,14 @@ it('members and clients connect over wss://, and a certificate is rotated', asyn
   const members = { a: await encrypted(), b: await encrypted() };
   const opened = await Promise.all(
     (['a', 'b'] as const).map((self) => {
-      const common = { name: 'shop', key: KEY, token: TOKEN, members, onProblem: () => {} };
+      const common = {
+        name: 'shop',
+        bootstrap: true,
+        key: KEY,
+        token: TOKEN,
+        members,
+        onProblem: () => {},
+      };
       return openCluster({ ...common, self, directory: at(`data-${self}`), tls: tlsOf(self) });
     }),
   );

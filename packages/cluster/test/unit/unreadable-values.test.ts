@@ -12,6 +12,7 @@ it('an undecodable value crashes no reader and is returned as bytes', async () =
   const memberNetwork = new MemoryNetwork();
   const clientNetwork = new MemoryNetwork();
   const member = await openMember({
+    bootstrap: true,
     name: 'one',
     self: 'a',
     members: ['a'],

@@ -22,6 +22,7 @@ const token = 'a token of more than 32 characters';
 const members = { a: await freeAddress() };
 const served = await cluster.openCluster({
   name: 'served',
+  bootstrap: true,
   self: 'a',
   directory: join(data, 'served'),
   onProblem: () => {},

@@ -2,7 +2,12 @@
 import { openCluster } from '../../src/index.ts';
 
 const options = JSON.parse(process.argv[2]!);
-const member = await openCluster({ ...options, electionTimeoutMs: 400, onProblem() {} });
+const member = await openCluster({
+  ...options,
+  bootstrap: true,
+  electionTimeoutMs: 400,
+  onProblem() {},
+});
 process.on('disconnect', () => process.exit());
 process.on('message', async (shards: number) => {
   await member.stores.alter('shop', { shards });

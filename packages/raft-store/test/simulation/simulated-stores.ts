@@ -248,6 +248,7 @@ class StoreProcess {
 
 function raftGroupsOf({ transport, fileSystem, clock, random }: NodeEnvironment): RaftGroups {
   return createRaftGroups({
+    bootstrap: true,
     clusterId: 'test',
     directory: 'data',
     transport,

@@ -10,6 +10,7 @@ const indexes = { byEmail: { fields: 'email', unique: true } };
 function opener(changed: Partial<OpenRaftStoreOptions<'json'>> = {}, alerts: string[] = []) {
   return async ({ transport, fileSystem, clock, random }: NodeEnvironment) => {
     const groups = createRaftGroups({
+      bootstrap: true,
       clusterId: 'test',
       transport,
       fileSystem,

@@ -15,7 +15,9 @@ sweepValidation(exported, {
         openStore: async () => new MemoryStore(),
       };
       // A port is checked as a whole, so its methods are inherited, where the sweep leaves them alone.
-      const groups = Object.create(createRaftGroups({ clusterId: 'test', transport, ...disk }));
+      const groups = Object.create(
+        createRaftGroups({ clusterId: 'test', bootstrap: true, transport, ...disk }),
+      );
       return [{ name: 's', members: ['a'], transport, groups, shards: 1, encoding: 'json' }];
     },
     close: (store: exported.RaftStoreHandle<unknown>) => store.close(),

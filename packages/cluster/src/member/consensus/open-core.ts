@@ -56,8 +56,8 @@ const KEY_OVERHEAD_BYTES = 10;
 
 /**
  * Recovers or initializes `directory`, and resolves with the member that `assemble` builds on it.
- * Empty members bootstrap a cluster when all of `members` are up. A failure leaves only the
- * transport open.
+ * With `raft.bootstrap`, empty members found a cluster when all of `members` are up. A failure leaves
+ * only the transport open.
  *
  * @private
  */

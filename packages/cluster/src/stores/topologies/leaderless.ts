@@ -30,6 +30,8 @@ export async function openLeaderlessReplica(context: ReplicaContext): Promise<Re
     replicas,
     minReplicas: 1,
     bootstrap: !context.store().isReady,
+    // The catalog says which start is the first, and the store's status shows a replica that waits.
+    onProblem() {},
   });
 
   return {
