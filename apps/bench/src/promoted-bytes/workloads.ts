@@ -117,6 +117,7 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
       const opening = MEMBERS.map((self) =>
         openRaftMember({
           members: MEMBERS,
+          bootstrap: true,
           transport: network.join(self),
           fileSystem: new MemoryFileSystem(),
           directory: self,

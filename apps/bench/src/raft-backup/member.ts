@@ -8,6 +8,7 @@ type Answer = Pick<RaftStatus, 'self' | 'term'>;
 export type Member = RaftMember<Row[], void, void, Answer>;
 
 const member: Member = await openRaftMember<string, Row[], void, void, Answer>({
+  bootstrap: true,
   ...(await connect(process.argv[2])),
   directory: process.argv[3]!,
   openStore: ({ directory, fileSystem }) => openLsm(directory, { fileSystem }),

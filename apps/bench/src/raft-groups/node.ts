@@ -56,6 +56,7 @@ const host = createRaftGroups({
   ...timing,
   transport,
   clusterId: 'bench',
+  bootstrap: true,
   openStore: openLsmStore,
 });
 const groups: { kv: Kv; node: RaftNode }[] = [];
@@ -74,7 +75,7 @@ async function openSeparate(group: string): Promise<{ kv: Kv; node: RaftNode }> 
     directory: join(disk.directory, group),
     openStore: openLsmStore,
     openMachine: (store) => openCoordinationMachine({ store }),
-    raft: { ...timing, members, transport, name: group },
+    raft: { ...timing, members, bootstrap: true, transport, name: group },
   });
   const forwarding: Transport = {
     self,

@@ -12,12 +12,14 @@ const common = { members: Object.keys(peers), transport, directory };
 
 if (state === 'store') {
   await openRaftMember<string, Put, void>({
+    bootstrap: true,
     ...common,
     openStore: ({ directory, fileSystem }) => openLsm(directory, { fileSystem }),
     execute: (transaction, [key, value]) => transaction.put(key, value),
   });
 } else {
   await openRaftMember({
+    bootstrap: true,
     ...common,
     initial: {} as Record<string, string>,
     execute: (values, [key, value]: Put) => void (values[key] = value),

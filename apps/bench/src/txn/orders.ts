@@ -25,6 +25,7 @@ export async function measureOrders(): Promise<Record<string, number>> {
   const hosts = MEMBERS.map((member) =>
     createRaftGroups({
       clusterId: 'orders',
+      bootstrap: true,
       transport: network.join(member),
       openStore: openLsmStore,
       fileSystem: nodeFileSystem(),

@@ -53,6 +53,7 @@ const raftOf = (host: Host, id: string) => ({
   ...portsOf(host, id),
   ...diskOf(host, id),
   members,
+  bootstrap: true,
   segmentBytes: 2 ** 16,
   onProblem,
 });

@@ -20,7 +20,14 @@ function optionsOf(
   self = 'a',
 ): RaftMemberOptions {
   const transport = network.join(self);
-  return { members: ['a'], transport, directory, segmentBytes: 4_096, onProblem: () => {} };
+  return {
+    members: ['a'],
+    bootstrap: true,
+    transport,
+    directory,
+    segmentBytes: 4_096,
+    onProblem: () => {},
+  };
 }
 
 /** Some deposits are in a snapshot, and the later ones only in the log. */

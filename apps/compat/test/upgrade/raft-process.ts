@@ -16,7 +16,13 @@ const rules = {
   execute: (state: State, id: string) => state.lines.push([id, `execute ${Math.random()}`]) - 1,
 };
 const member = await openRaftMember({
-  ...{ members: Object.keys(peers), transport, directory, initial: { lines: [] } as State },
+  ...{
+    members: Object.keys(peers),
+    bootstrap: true,
+    transport,
+    directory,
+    initial: { lines: [] } as State,
+  },
   fileSystem: nodeFileSystem(),
   ...{ snapshotEveryEntries: 200, compactionTailEntries: 20, segmentBytes: 2 ** 16 },
   apply: rules.apply,

@@ -51,7 +51,13 @@ export async function runRing(
   const open = async ({ transport, fileSystem, clock, random }: NodeEnvironment): Promise<Ring> => {
     const ports = { transport, clock, random, onProblem() {} };
     const disk = { fileSystem, directory: 'ring', segmentBytes: 4_096 };
-    const ring = await openRing({ ...ports, ...disk, members: FOUNDERS, heartbeatIntervalMs: 200 });
+    const ring = await openRing({
+      ...ports,
+      ...disk,
+      members: FOUNDERS,
+      bootstrap: true,
+      heartbeatIntervalMs: 200,
+    });
     const view = plant(ring.view);
     const cache = new ClusterCache<number>({ ...ports, view, maxEntries: 10 });
     const policy = { limit: PER_SECOND, per: 'second', burst: BURST, newOwner: 'empty' } as const;

@@ -42,7 +42,10 @@ export async function runShop(seed: number, mutant?: Mutant): Promise<Counts> {
   try {
     for (const id of NODES) {
       world.addNode(id, async (host) => {
-        const node = await openNode({ ...host, directory: 'data', onProblem: () => {} }, RING);
+        const node = await openNode(
+          { ...host, directory: 'data', bootstrap: true, onProblem: () => {} },
+          RING,
+        );
         const shop = new Shop({ ...node, ...mutant?.(node, host) });
         audit.startCallers(shop, host, RING.ownerOf(USER).node);
         return shop;

@@ -22,8 +22,9 @@ async function openNode({ transport, fileSystem, random, ...host }: NodeEnvironm
   const clock = watchedClock(host.clock);
   const ports = { clock, random, onProblem() {} };
   const group = { ...ports, transport, fileSystem, members, segmentBytes: 2 ** 16 };
-  const ring = await openRing({ ...group, directory: 'ring' });
+  const ring = await openRing({ bootstrap: true, ...group, directory: 'ring' });
   const log = await openRaftMember({
+    bootstrap: true,
     ...group,
     directory: 'log',
     openStore: openBtreeStore,

@@ -24,7 +24,8 @@ async function run(self: string): Promise<never> {
   transport = await openTabTransport({ self, network: 'shop' });
   const onProblem = (problem: string): void => console.warn(`${self}: ${problem}`);
   const ports = { transport, fileSystem, clock, random: Math.random, onProblem };
-  shop = new Shop(await openNode({ self, directory: 'data', ...ports }));
+  // All nodes keep their data in this origin's storage, so none can outlive the others' data.
+  shop = new Shop(await openNode({ self, directory: 'data', bootstrap: true, ...ports }));
   for (;;) {
     // Without a majority this waits, and the page keeps the last orders that it has read.
     try {

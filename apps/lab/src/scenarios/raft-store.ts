@@ -47,6 +47,7 @@ export async function serveShard(
   const shard = SHARDS.indexOf(self);
   const groups = createRaftGroups({
     clusterId: 'lab',
+    bootstrap: true,
     transport,
     fileSystem,
     clock,

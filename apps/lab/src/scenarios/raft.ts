@@ -48,6 +48,7 @@ async function openMember(
     raft: {
       transport,
       members,
+      bootstrap: true,
       clock,
       onProblem,
       electionTimeoutMs: ELECTION_TIMEOUT_MS,

@@ -60,6 +60,6 @@ function openGroup({ self, view, transport, disk }: NodeContext) {
     directory: `${disk.directory}-raft`,
     openStore: openLsmStore,
     openMachine: (store) => openCoordinationMachine({ store }),
-    raft: { transport, members: view.nodes },
+    raft: { transport, members: view.nodes, bootstrap: true },
   });
 }

@@ -18,7 +18,7 @@ export const raft: Topology = {
       ...disk,
       openStore: openLsmStore,
       openMachine: (store) => openCoordinationMachine({ store }),
-      raft: { transport, members: view.nodes.includes(self) ? view.nodes : [] },
+      raft: { transport, members: view.nodes.includes(self) ? view.nodes : [], bootstrap: true },
     });
     return {
       kv: createRaftKv({ node, machine, transport }),

@@ -17,6 +17,7 @@ export const shardedRaft: Topology = {
     const { self, view, transport, disk } = context;
     const groups = createRaftGroups({
       clusterId: 'carts',
+      bootstrap: true,
       transport,
       ...disk,
       openStore: openLsmStore,

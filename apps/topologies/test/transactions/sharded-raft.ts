@@ -19,6 +19,7 @@ async function openRouter(environment: NodeEnvironment): Promise<ShardedKv> {
   const { transport, fileSystem, clock, random } = environment;
   const groups = createRaftGroups({
     clusterId: 'txn',
+    bootstrap: true,
     transport,
     fileSystem,
     directory: 'groups',

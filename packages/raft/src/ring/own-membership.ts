@@ -125,6 +125,6 @@ export class OwnMembership {
 export function removedError(self: NodeId): RaftError {
   const text =
     `'${self}' was removed from the ring, or was stopped before it had joined. To join again, close ` +
-    'it, empty all its directories, and start it with bootstrap: false';
+    'it, empty all its directories, and start it without bootstrap';
   return new RaftError('RAFT_WRONG_IDENTITY', text);
 }

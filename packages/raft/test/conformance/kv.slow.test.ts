@@ -22,6 +22,7 @@ async function openGroup(first: 'leader' | 'follower', namespace: string) {
       const node = await openRaftNode({
         self,
         members: MEMBERS,
+        bootstrap: true,
         clusterId: 'kv',
         transport,
         machine,

@@ -12,12 +12,13 @@ if (cluster.isPrimary) {
 } else {
   const transport = await openProcessTransport({ self: 'a' });
   const files = { fileSystem: new MemoryFileSystem(), directory: 'ring' };
-  await (await openRing({ ...files, members: ['a'], transport })).ready();
+  await (await openRing({ ...files, members: ['a'], bootstrap: true, transport })).ready();
   const openMember = async (self: string) =>
     openRaftMember({
       ...files,
       directory: self,
       members: ['a', 'b'],
+      bootstrap: true,
       transport: await openProcessTransport({ self, network: 'counter' }),
       initial: { count: 0 },
       apply: (state, by: number) => (state.count += by),

@@ -158,6 +158,7 @@ describe('a group that follows a ring', () => {
     });
     world.addNode('c', ({ transport, fileSystem, clock, random }) =>
       openRaftMember({
+        bootstrap: true,
         ...options,
         transport,
         fileSystem,

@@ -22,12 +22,13 @@ export async function openFollowingNode(
   const { founders: members, onProblem = () => {} } = program;
   const sizes = { segmentBytes: 2 ** 16, heartbeatIntervalMs: 200 };
   const common = { transport, fileSystem, clock, random, onProblem, members, ...sizes };
-  const ring = await openRing({ ...common, directory: 'ring' });
+  const ring = await openRing({ bootstrap: true, ...common, directory: 'ring' });
   const groups: Group[] = [];
   for (const name of program.groups ?? ['executed']) {
     const state = { initial: { ids: [] as string[] }, ...(RULES[name] as typeof RULES.executed) };
     groups.push(
       await openRaftMember({
+        bootstrap: true,
         ...common,
         ring,
         name,

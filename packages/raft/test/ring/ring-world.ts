@@ -24,6 +24,7 @@ export function ringWorld(founders: string, common: Partial<RingOptions> = {}): 
     const open: Parameters<World['addNode']>[1] = ({ transport, fileSystem, clock, random }) => {
       transports.set(id, transport);
       return openRing({
+        bootstrap: true,
         ...{ transport, fileSystem, clock, random, directory: 'ring', members: [...founders] },
         electionPriority: id === 'a' ? 1 : 0,
         onProblem: (problem) => void problems.push(problem),

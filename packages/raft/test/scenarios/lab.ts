@@ -228,7 +228,7 @@ export class Lab {
     const transport = this.#counted(environment.transport);
     const ports = { clock, transport, random, log, machine };
     const options = { members: this.ids, ...identity, ...ports, ...settings, onProblem: () => {} };
-    const node = await openNodeHandle(options);
+    const node = await openNodeHandle({ ...options, bootstrap: true });
     const server = { node, machine, boot: environment.boot };
     this.#servers.set(self, server);
     return server;

@@ -65,7 +65,7 @@ export const PROGRAMS: Readonly<Record<'object' | 'store' | 'applyObject' | 'app
 export function openMember(host: NodeEnvironment, options: object): Promise<Member> {
   const { transport, fileSystem, clock, random } = host;
   return openRaftMember({
-    ...{ members: MEMBERS, transport, fileSystem, clock, random, onProblem() {} },
+    ...{ members: MEMBERS, bootstrap: true, transport, fileSystem, clock, random, onProblem() {} },
     ...{ directory: 'data', segmentBytes: 2 ** 16, ...options },
   } as never);
 }

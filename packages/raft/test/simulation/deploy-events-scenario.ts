@@ -61,7 +61,15 @@ export async function runDeployEvent(
           Object.fromEntries([...state.range()].map(({ key, value }) => [key, value])),
       };
       const member = await openRaftMember({
-        ...{ members: MEMBERS, transport, fileSystem, clock, random, directory: 'data' },
+        ...{
+          members: MEMBERS,
+          bootstrap: true,
+          transport,
+          fileSystem,
+          clock,
+          random,
+          directory: 'data',
+        },
         ...{ segmentBytes: 4_096, onProblem() {} },
         ...((hasStore ? store : { initial: {} }) as { initial: Prices }),
         apply: code === 'changed text' && number === 2 ? reworded : sell,

@@ -131,7 +131,7 @@ export async function runExecute(seed: number): Promise<ExecuteRun> {
     const rules = { ...(beginsWithApply && { apply }), ...(hasDeployed && { execute }) };
     const options = {
       ...{ members: self === 'd' ? [] : FOUNDERS, transport, fileSystem, clock, random },
-      ...{ directory: 'data', segmentBytes: 4_096 },
+      ...{ bootstrap: true, directory: 'data', segmentBytes: 4_096 },
       ...{ snapshotEveryEntries: 16, compactionTailEntries: 4 },
       ...(seed % 2 === 1 ? inObject(rules, release) : inStore(rules)),
       onProblem(problem: string) {

@@ -15,6 +15,14 @@ interface PlantedBug {
 
 const PLANTED: readonly PlantedBug[] = [
   {
+    name: 'an empty node founds a group by default',
+    file: 'driver/options.ts',
+    find: 'bootstrap: false,',
+    replace: 'bootstrap: true,',
+    story: 'without bootstrap, members that have lost all their disks found nothing',
+    symptom: 'there is a second group',
+  },
+  {
     name: 'a directory that has waited is not empty',
     file: 'driver/storage/recovery.ts',
     find: '!(isAlone && hasOnlyWaited)',

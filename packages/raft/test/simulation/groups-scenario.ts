@@ -73,6 +73,7 @@ export async function runGroups(seed: number): Promise<GroupsRun> {
       electionTimeoutMs: ELECTION_MS,
       heartbeatIntervalMs: TICK_MS,
       timeoutMs: ELECTION_MS,
+      bootstrap: true,
       segmentBytes: 4096,
       onProblem: () => {},
       openStore: ({ directory }: { directory: string }) =>

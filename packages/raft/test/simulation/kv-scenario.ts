@@ -98,6 +98,7 @@ async function openMember(environment: NodeEnvironment, disk: StoreDisk) {
     log,
     machine,
     members: MEMBERS,
+    bootstrap: true,
     onProblem: () => {},
     electionTimeoutMs: 100,
     heartbeatIntervalMs: 20,

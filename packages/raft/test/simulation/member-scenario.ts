@@ -33,7 +33,7 @@ export async function runMembers(seed: number): Promise<MemberRun> {
   const open = async ({ self, transport, fileSystem, clock, random }: NodeEnvironment) => {
     finalLists.delete(self);
     const member = await openRaftMember({
-      ...{ members: MEMBERS, transport, fileSystem, clock, random },
+      ...{ members: MEMBERS, bootstrap: true, transport, fileSystem, clock, random },
       onProblem(problem) {
         if (/diverged|deterministic/.test(problem)) violation ??= new Error(problem);
       },

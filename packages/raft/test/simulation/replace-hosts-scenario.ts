@@ -84,7 +84,14 @@ export async function runReplacement(
     async ({ self, transport, fileSystem, clock, random }: NodeEnvironment) => {
       const isOld = OLD_HOSTS.includes(self);
       const member = await openRaftMember({
-        ...{ members: isOld ? OLD_HOSTS : [], transport, fileSystem, clock, random },
+        ...{
+          members: isOld ? OLD_HOSTS : [],
+          bootstrap: true,
+          transport,
+          fileSystem,
+          clock,
+          random,
+        },
         ...{ directory: 'data', segmentBytes: 4_096, acceptNewOutcomes, onProblem() {} },
         ...({ [form]: isOld ? oldCode : newCode } as { execute: typeof oldCode }),
         initial: { prices: {}, catalog: [] } as Shop,

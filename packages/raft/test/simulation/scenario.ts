@@ -268,7 +268,7 @@ class Scenario {
     const onProblem = (problem: string): void => {
       if (problem.includes('committed here')) this.#contradiction = `${self}: ${problem}`;
     };
-    const options = { members, ...identity, ...ports, ...settings, onProblem };
+    const options = { members, bootstrap: true, ...identity, ...ports, ...settings, onProblem };
     const node = await openNodeHandle(options);
     node.onChange(({ state, failure }) => {
       if (state !== 'failed' || !this.#lives(environment)) return;

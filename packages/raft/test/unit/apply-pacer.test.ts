@@ -21,6 +21,7 @@ async function start() {
       const node = await openRaftNode({
         self,
         members,
+        bootstrap: true,
         clusterId: 'test',
         transport: network.join(self),
         clock,

@@ -15,7 +15,10 @@ async function openPair() {
     const transport = network.join(self);
     const machine = await openKvStateMachine({ store: new MemoryStore(), apply: () => COMMAND });
     const parts = { transport, clock, machine, log: new MemoryRaftLog(), onProblem() {} };
-    return { transport, node: await openRaftNode({ ...parts, self, members, clusterId: 'test' }) };
+    return {
+      transport,
+      node: await openRaftNode({ ...parts, self, members, bootstrap: true, clusterId: 'test' }),
+    };
   };
   const runUntil = async (isDone: () => boolean): Promise<void> => {
     for (let ms = 0; ms < 10_000 && !isDone(); ms += 1) {

@@ -37,6 +37,7 @@ async function member(
   return openRaftNode({
     self,
     members: MEMBERS,
+    bootstrap: true,
     clusterId: 'test',
     transport,
     clock,

@@ -45,6 +45,7 @@ async function group(): Promise<[RaftNode, ManualClock]> {
   const machine = await openCoordinationMachine({ store: new MemoryStore() });
   const identity = { self: 'a', members: ['a'], clusterId: 'test' };
   const node = await openRaftNode({
+    bootstrap: true,
     ...identity,
     transport,
     clock,
@@ -107,7 +108,7 @@ describe('a lock', () => {
       machines.set(self, machine);
       const identity = { self, members: ['a', 'b', 'c'], clusterId: 'test' };
       const ports = { transport: network.join(self), clock, log: new MemoryRaftLog(), machine };
-      nodes.push(await openRaftNode({ ...identity, ...ports }));
+      nodes.push(await openRaftNode({ bootstrap: true, ...identity, ...ports }));
     }
     while (!nodes.some((node) => node.status().role === 'leader')) await pass(clock, 50);
     const leader = nodes.find((node) => node.status().role === 'leader')!;
@@ -332,6 +333,7 @@ describe('a lock', () => {
     const identity = { self: 'a', members: ['a'], clusterId: 'test' };
     const transport = new MemoryNetwork({ clock }).join('a');
     const node = await openRaftNode({
+      bootstrap: true,
       ...identity,
       transport,
       clock,

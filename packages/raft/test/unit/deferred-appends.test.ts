@@ -29,6 +29,7 @@ async function start(options: Partial<RaftNodeOptions> = {}, voters = 3) {
       const node = await openRaftNode({
         self,
         members,
+        bootstrap: true,
         clusterId: 'test',
         transport: network.join(self),
         clock,

@@ -40,7 +40,7 @@ class Members {
     });
     const onProblem = (problem: string) => this.problems.push(problem);
     const ports = { transport: this.network.join(self), clock: this.clock, log, machine };
-    return openRaftNode({ ...identity, members: this.#all, ...ports, onProblem });
+    return openRaftNode({ ...identity, members: this.#all, bootstrap: true, ...ports, onProblem });
   }
 
   /** Fills the disk. The returned function frees the space. */
@@ -167,6 +167,7 @@ it.each(['abc', 'bc'])('with the disks of %s full, reads and deletes continue', 
       ...ports,
       log,
       members: all,
+      bootstrap: true,
       electionPriority,
       onProblem() {},
     });

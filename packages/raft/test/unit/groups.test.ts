@@ -33,6 +33,7 @@ async function start(names: string[], timeoutMs?: number, wrapFirst = (first: Tr
   const createHost = (i: number) =>
     createRaftGroups({
       clusterId: 'test',
+      bootstrap: true,
       transport: transports[i]!,
       clock,
       random,
@@ -260,7 +261,7 @@ describe('createRaftGroups', () => {
       fileSystem: copyOf(disks[0]!.fileSystem(), '/groups'),
       openStore: async () => new MemoryStore(),
       openMachine: (store) => openCoordinationMachine({ store }),
-      raft: { members, clock, transport: new MemoryNetwork({ clock }).join('a') },
+      raft: { members, bootstrap: true, clock, transport: new MemoryNetwork({ clock }).join('a') },
     });
     onTestFinished(() => node.close());
     expect(node.status().lastIndex).toBe(lastIndex);

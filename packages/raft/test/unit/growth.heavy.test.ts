@@ -23,7 +23,15 @@ it('the log stays bounded by compaction, and is opened one segment at a time', a
   const transport = new MemoryNetwork({ clock }).join('a');
   const identity = { self: 'a', members: ['a'], clusterId: 'growth' };
   const settings = { snapshotEveryBytes: 100_000 };
-  const node = await openRaftNode({ ...identity, ...settings, clock, transport, log, machine });
+  const node = await openRaftNode({
+    bootstrap: true,
+    ...identity,
+    ...settings,
+    clock,
+    transport,
+    log,
+    machine,
+  });
   const settle = async (): Promise<void> => {
     for (let turn = 0; turn < 40; turn += 1) await Promise.resolve();
   };

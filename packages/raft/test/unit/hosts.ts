@@ -82,7 +82,7 @@ export class Hosts {
     const ports = { transport, clock: this.clock, random: this.#random, log, machine };
     const identity = { self, members, clusterId: 'raft', address };
     try {
-      return await openRaftNode({ ...identity, onProblem, ...ports, ...settings });
+      return await openRaftNode({ bootstrap: true, ...identity, onProblem, ...ports, ...settings });
     } catch (error) {
       await joined.close();
       throw error;

@@ -13,6 +13,7 @@ async function open(members = ['a'], timeoutMs = 60_000) {
   const node = await openRaftNode({
     self: 'a',
     members,
+    bootstrap: true,
     clusterId: 'kv',
     transport,
     machine,

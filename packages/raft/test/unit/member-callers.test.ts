@@ -19,7 +19,16 @@ function newWorld() {
 function addMember(world: World, id: string, options = {}) {
   return world.addNode(id, ({ transport, fileSystem, clock, random }) =>
     openRaftMember({
-      ...{ members, transport, fileSystem, clock, random, directory: 'data', onProblem() {} },
+      ...{
+        members,
+        bootstrap: true,
+        transport,
+        fileSystem,
+        clock,
+        random,
+        directory: 'data',
+        onProblem() {},
+      },
       ...options,
       initial: { count: 0 },
       apply(state, length: number) {
@@ -117,7 +126,7 @@ it('an asynchronous mayJoin decides who joins a ring', async () => {
   for (const id of ['a', 'friend', 'stranger']) {
     world.addNode(id, ({ transport, fileSystem, clock, random }) => {
       const ports = { transport, fileSystem, clock, random, onProblem() {} };
-      return openRing({ ...ports, members: ['a'], mayJoin, directory: 'ring' });
+      return openRing({ ...ports, members: ['a'], bootstrap: true, mayJoin, directory: 'ring' });
     });
   }
   await world.runFor(6_000);
@@ -129,7 +138,7 @@ it('a node of a ring that was removed while it was down can remove itself again'
   for (const id of members) {
     world.addNode(id, ({ transport, fileSystem, clock, random }) => {
       const ports = { transport, fileSystem, clock, random, onProblem() {} };
-      return openRing({ ...ports, members, directory: 'ring' });
+      return openRing({ ...ports, members, bootstrap: true, directory: 'ring' });
     });
   }
   const removeOn = async (id: string) => {

@@ -33,7 +33,10 @@ async function single(log: RaftLog, store = new MemoryStore()): Promise<[RaftNod
   const transport = new MemoryNetwork({ clock }).join('a');
   const machine = await openKvStateMachine({ store, apply });
   const identity = { self: 'a', members: ['a'], clusterId: 'test' };
-  return [await openRaftNode({ ...identity, transport, clock, log, machine }), clock];
+  return [
+    await openRaftNode({ bootstrap: true, ...identity, transport, clock, log, machine }),
+    clock,
+  ];
 }
 
 describe('a member', () => {
@@ -329,7 +332,7 @@ describe('a member', () => {
       { maxBatchBytes: 2 ** 30 },
     ];
     for (const option of wrong) {
-      const opening = openRaftNode({ ...good, log, ...option });
+      const opening = openRaftNode({ bootstrap: true, ...good, log, ...option });
       await expect(opening).rejects.toThrow(/must|twice|among|belongs/);
     }
   });

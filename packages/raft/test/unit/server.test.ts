@@ -66,7 +66,7 @@ it('a replica that fails to open releases its log and store', async () => {
     directory: '/a',
     openStore: async () => store,
     openMachine: () => Promise.reject(new Error('no state machine')),
-    raft: { members: ['a'], transport: new MemoryNetwork().join('a') },
+    raft: { members: ['a'], bootstrap: true, transport: new MemoryNetwork().join('a') },
   });
   await expect(opening).rejects.toThrow('no state machine');
   expect(close).toHaveBeenCalledTimes(1);

@@ -218,7 +218,14 @@ export class Fleet {
 function memberOptions({ transport, fileSystem, clock, random }: NodeEnvironment, name: string) {
   const ports = { transport, fileSystem, clock, random, onProblem: () => {} };
   // The one setting that is not a default: each start reads a whole segment of the log.
-  return { ...ports, name, members: NODES, directory: `data/${name}`, segmentBytes: 2 ** 14 };
+  return {
+    ...ports,
+    name,
+    members: NODES,
+    bootstrap: true,
+    directory: `data/${name}`,
+    segmentBytes: 2 ** 14,
+  };
 }
 
 /** It has no disk and no definitions. */

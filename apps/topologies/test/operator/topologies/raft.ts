@@ -86,7 +86,7 @@ class Cluster implements Deployment {
         const { node, machine } = await openReplica({
           ...replica,
           openMachine: (store) => openCoordinationMachine({ store }),
-          raft: { members: NODES, transport, clock, ...timing, onProblem() {} },
+          raft: { members: NODES, bootstrap: true, transport, clock, ...timing, onProblem() {} },
         });
         node.onChange(({ installationId }) => (this.#installationId ??= installationId));
         const kv = createRaftKv({ node, machine, transport, clock, random, timeoutMs: SETTLE_MS });
