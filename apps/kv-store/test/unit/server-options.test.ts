@@ -89,6 +89,10 @@ it.each([
   [[], '--id is required'],
   [['--id', 'n1', '--data', 'd'], '--http is required'],
   [[...alone.slice(0, 4), '--http', '7101'], 'HOST:PORT'],
+  ...['0.0.0.0:1', '[::]:1', '10.0.0.1:1', '127.example:1'].map((http): [string[], string] => [
+    [...alone.slice(0, 4), '--http', http],
+    'pass --token-file',
+  ]),
   [[...alone, '--peer', 'n2'], 'NAME=URL'],
   [[...alone, '--peer', 'n2=http://x'], 'must be a ws:// or wss:// URL'],
   [[...alone, '--peer', 'n2=ws://x:1'], '--listen is required'],

@@ -2,11 +2,11 @@
 
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
-import { createServer } from 'node:net';
+import { createServer, Server } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { reservePorts } from '@ds/internal/reserve-ports';
-import { afterAll, expect, it } from 'vitest';
+import { afterAll, expect, it, onTestFinished, vi } from 'vitest';
 import { listenAt } from '../../src/api/embedded/default-stack.ts';
 import { type OpenClusterOptions, openCluster } from '../../src/index.ts';
 
@@ -77,11 +77,27 @@ it('a failed open releases the port and the files', async () => {
 });
 
 it.each([
-  ['ws://[2001:db8::7]:7100', '::', 7100],
+  ['ws://[2001:db8::7]:7100', '2001:db8::7', 7100],
   ['ws://[::1]:7100', '::1', 7100],
-  ['ws://192.0.2.7:7100', '0.0.0.0', 7100],
+  ['ws://192.0.2.7:7100', '192.0.2.7', 7100],
+  ['ws://localhost:7100', 'localhost', 7100],
   ['ws://127.0.0.2', '127.0.0.2', 80],
   ['wss://127.nodes.example', '0.0.0.0', 443],
 ])('a member at %s listens on %s by default', (address, host, port) => {
   expect(listenAt(address)).toEqual({ host, port });
+});
+
+it('an address that no interface has is refused with the name of the option listen', async () => {
+  const refusal = Object.assign(new Error('address not available'), { code: 'EADDRNOTAVAIL' });
+  const listening = vi.spyOn(Server.prototype, 'listen').mockImplementation(function (
+    this: Server,
+  ) {
+    queueMicrotask(() => this.emit('error', refusal));
+    return this;
+  });
+  onTestFinished(() => listening.mockRestore());
+  await expect(open({ members: { a: 'ws://192.0.2.7:7100' } })).rejects.toMatchObject({
+    code: 'WS_TRANSPORT_CANNOT_LISTEN',
+    message: expect.stringMatching(/192.0.2.7.*set listen/),
+  });
 });

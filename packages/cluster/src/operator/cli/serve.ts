@@ -82,7 +82,10 @@ async function listen(
   const certificates = tls && new Certificates({ tls, readFile: readFileSync, onProblem });
   const server = certificates ? rotatingServer(certificates, answer) : createServer(answer);
   await once(server.listen(port, host), 'listening').catch((cause: Error) => {
-    throw invalid(`cannot listen for HTTP: ${cause.message}; free the port, or set http`, cause);
+    throw invalid(
+      `cannot listen for HTTP: ${cause.message}; free the port, or set http, or listen behind NAT`,
+      cause,
+    );
   });
   return server.on('error', (error) => onProblem(`HTTP: ${error.message}`));
 }
