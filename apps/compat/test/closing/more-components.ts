@@ -81,7 +81,7 @@ async function remoteKvOf(host: Host) {
 
 async function memberOf(host: Host) {
   const node = { ...portsOf(host, 'a'), self: 'a', fileSystem: host.disk.fileSystem };
-  return host.own(await openSimulatedMember(node, { members: ['a'] }));
+  return host.own(await openSimulatedMember(node, { members: ['a'], bootstrap: true }));
 }
 
 export const MORE_COMPONENTS: Readonly<Record<string, Component>> = {
