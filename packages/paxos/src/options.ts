@@ -4,6 +4,7 @@ import {
   arrayOf,
   callable,
   type Fields,
+  flag,
   integer,
   keyValueStore,
   MONOTONIC_CLOCK,
@@ -34,6 +35,14 @@ export interface GroupOptions {
 export interface PaxosOptions extends GroupOptions {
   /** An engine that is empty or belongs to this member. It stays open after `close`. */
   readonly store: KeyValueStore;
+  /**
+   * Whether this member may found a new group, once all members are up and empty. An empty member
+   * cannot tell a first start from a lost disk, so pass `true` for the first start, and never again. It
+   * has no effect on an engine with data. @default false
+   */
+  readonly bootstrap?: boolean | undefined;
+  /** Told when an empty member opens without `bootstrap`, and so waits. @default console.warn */
+  readonly onProblem?: ((problem: string) => void) | undefined;
   /** The timeout of a call, including its retries. @default 5000 */
   readonly timeoutMs?: number | undefined;
   /** Returns a number in [0, 1), for ids and backoff. @default Math.random */
@@ -74,6 +83,8 @@ export const GROUP_FIELDS: Fields<GroupOptions> = {
 export const PAXOS_FIELDS: Fields<PaxosOptions> = {
   ...GROUP_FIELDS,
   ...STORE,
+  bootstrap: flag,
+  onProblem: callable,
   timeoutMs: duration,
   random: callable,
 };

@@ -89,7 +89,7 @@ export const paxos: Scenario = (stage) => {
       const { transport, clock, random } = environment;
       const store = await openStore(environment);
       const options = { members: info.nodes, transport, store, clock, random, timeoutMs: 2_500 };
-      return { registers: await openPaxos(options), clock, proposals: 0 };
+      return { registers: await openPaxos({ ...options, bootstrap: true }), clock, proposals: 0 };
     },
     ({ proposals }, id) => {
       const registers = registersOf(id);

@@ -16,7 +16,7 @@ export const paxos: Topology = {
       return { kv, status: () => ({ role: 'client' }) };
     }
     const store = await openLsmStore(disk);
-    const kv = await openPaxosKv({ transport, store, members: view.nodes });
+    const kv = await openPaxosKv({ transport, store, members: view.nodes, bootstrap: true });
     serveKv(kv, { transport });
     return {
       kv,

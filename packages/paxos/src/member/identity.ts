@@ -4,8 +4,9 @@
  * 5.1). Members therefore exchange a `hello`, and compare their disks with what the others
  * remember:
  *
- * - A new installation (a group with its data) is created only if all members have empty disks. Its
- *   id lists those disks, so an empty disk that is not listed knows that it replaces a lost one.
+ * - A new installation (a group with its data) is created only by a member with `bootstrap: true`, and
+ *   only if all members have empty disks. Its id lists those disks, so an empty disk that is not listed
+ *   knows that it replaces a lost one.
  * - Each member counts its progress, and its peers store the count. A disk that starts with a lower
  *   count than a peer has stored was restored from a copy.
  * - Members of different installations exchange nothing but the hello.
@@ -73,6 +74,8 @@ const RECOVER =
 interface IdentityOptions {
   readonly self: NodeId;
   readonly boot: number;
+  /** The option `bootstrap`. */
+  readonly mayFound: boolean;
   readonly record: IdentityRecord;
   readonly disk: Disk;
   send(to: NodeId, hello: Hello): void;
@@ -267,9 +270,11 @@ export class Identity {
       const isEmpty = hello?.installation === null && sameMembers(hello.members, record.members);
       return isEmpty ? hello.disk : undefined;
     });
-    const founded = disks.includes(undefined)
-      ? this.#installations().find((id) => isFounder(record.disk, id))
-      : disks.join('-');
+    // Empty disks on all members may also mean that all were lost, which only the operator knows.
+    const isFounding = this.#options.mayFound && !disks.includes(undefined);
+    const founded = isFounding
+      ? disks.join('-')
+      : this.#installations().find((id) => isFounder(record.disk, id));
     record.installation = founded ?? this.#prevailingInstallation() ?? null;
     if (record.installation !== null) this.setStanding(founded ? 'intact' : 'stale');
   }

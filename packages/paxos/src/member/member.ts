@@ -6,7 +6,7 @@
  * process that it was meant for. A member whose engine fails stops, as if it had crashed.
  */
 import { type Clock, recoveringClock, type Timer } from '@ds/clock';
-import { Waiters } from '@ds/internal';
+import { invokeSafely, Waiters } from '@ds/internal';
 import { among, checked, positive, record, type Shape } from '@ds/internal/calls';
 import { engineProblems, type KvProblem } from '@ds/kv';
 import type { Channel, NodeId, Transport } from '@ds/transport';
@@ -23,7 +23,7 @@ export interface PaxosStatus {
   readonly self: NodeId;
   /** `'joining'` while it may not vote, and `'failed'` after an error of its engine. */
   readonly state: 'joining' | 'open' | 'failed' | 'closed';
-  /** Random, and created when all members first meet. */
+  /** Random, and created when the group is founded. */
   readonly installationId: string | undefined;
   /** Foreign, erased, restored and full disks, each with its remedy. */
   readonly problems: readonly KvProblem[];
@@ -69,6 +69,8 @@ export class Member<Message extends { readonly type: string }> {
   onChange: () => void = () => {};
   readonly #waiters: Waiters;
   readonly #protocol: Protocol;
+  readonly #mayFound: boolean;
+  readonly #onProblem: (problem: string) => void;
   readonly #cleanups: (() => void)[] = [];
   #channel: Channel<Message & { boot: number }> | undefined;
   #hellos: Channel<ReturnType<typeof decodeHello>> | undefined;
@@ -81,6 +83,8 @@ export class Member<Message extends { readonly type: string }> {
     const { self } = transport;
     const members = sortedMembers(protocol.who, options);
     this.#protocol = protocol;
+    this.#mayFound = options.bootstrap === true;
+    this.#onProblem = options.onProblem ?? ((problem) => console.warn(`@ds/paxos: ${problem}`));
     this.self = self;
     this.members = members;
     this.others = members.filter((id) => id !== self);
@@ -106,6 +110,7 @@ export class Member<Message extends { readonly type: string }> {
       record,
       disk: this.disk,
       boot: randomId(random),
+      mayFound: this.#mayFound,
       send: (to, hello) => this.#hellos?.isClosed() === false && this.#hellos.send(to, hello),
       onChange: () => this.#changed(),
     });
@@ -140,6 +145,8 @@ export class Member<Message extends { readonly type: string }> {
       if (!(await this.identity.start())) this.fail(this.disk.space.refusal());
       if (this.#stopped) throw this.#stopped;
       this.#timer = this.clock.setTimer(HELLO_INTERVAL_MS, this.#tick);
+      const wait = this.#waitForGroup();
+      if (wait !== undefined) invokeSafely('@ds/paxos: onProblem', this.#onProblem, wait);
       return protocol;
     } catch (error) {
       await this.close();
@@ -253,7 +260,8 @@ export class Member<Message extends { readonly type: string }> {
     if (problem) return `${problem.message}; ${problem.remedy}`;
     const absent = this.identity.absent();
     if (this.identity.installation === null) {
-      return `a new installation needs all its members once; start [${absent}]`;
+      const waitForAll = `a new installation needs all its members once; start [${absent}]`;
+      return this.#waitForGroup() ?? waitForAll;
     }
     if (this.isOutOfSpace()) {
       const full = this.identity.voters().flatMap(({ id, isFull }) => (isFull ? [id] : []));
@@ -262,6 +270,12 @@ export class Member<Message extends { readonly type: string }> {
     const detail =
       absent.length > 0 ? `[${absent}] cannot be reached` : 'all members are connected';
     return `no majority has answered, and ${detail}; check the members and retry`;
+  }
+
+  /** What to tell the user of an empty member that founds no group. Undefined for any other. */
+  #waitForGroup(): string | undefined {
+    if (this.#mayFound || this.identity.installation !== null) return undefined;
+    return `'${this.self}' has no data, and waits to join its group. If this is the group's first start, pass bootstrap: true`;
   }
 
   close(): Promise<void> {

@@ -83,7 +83,8 @@ const WRITE_BYTES = 48;
  *
  * @throws {PaxosError} `PAXOS_WRONG_STORE` if the engine holds other data
  * @example
- * const kv = await openPaxosKv({ transport, store, members: ['a', 'b', 'c'] });
+ * const bootstrap = process.argv.includes('--init'); // only at the group's first start
+ * const kv = await openPaxosKv({ transport, store, members: ['a', 'b', 'c'], bootstrap });
  * await kv.put('owner', 'a', { if: 'absent' });
  */
 export async function openPaxosKv(options: WithTypedView<PaxosKvOptions>): Promise<PaxosKv> {

@@ -54,7 +54,8 @@ export interface Paxos extends AsyncDisposable {
  *
  * @throws {PaxosError} `PAXOS_WRONG_STORE` if the engine holds other data
  * @example
- * const paxos = await openPaxos({ transport, store, members: ['a', 'b', 'c'] });
+ * const bootstrap = process.argv.includes('--init'); // only at the group's first start
+ * const paxos = await openPaxos({ transport, store, members: ['a', 'b', 'c'], bootstrap });
  * const outcome = await paxos.propose('order-17', 'shipped');
  */
 export async function openPaxos(options: WithTypedView<PaxosOptions>): Promise<Paxos> {

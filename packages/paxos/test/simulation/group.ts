@@ -14,6 +14,7 @@ export class Group<Handle extends { status(): PaxosStatus }> {
   lostDisks = 0;
   /** The latest boot of each member that has finished opening. */
   readonly #started = new Map<string, number>();
+  #isFounded = false;
 
   constructor(
     options: WorldOptions & { readonly size?: number },
@@ -33,7 +34,10 @@ export class Group<Handle extends { status(): PaxosStatus }> {
         const buffers = { logPreallocateBytes: 4096, logBufferBytes: 4096, memtableBytes: 65_536 };
         const store = await openLsmStore({ fileSystem, directory: 'data', ...buffers });
         const tapped = specification.tap(transport, CHANNEL);
-        return open({ transport: tapped, name: CHANNEL, store, members, clock, random });
+        // Only a first start founds, so a later one must do without.
+        const bootstrap = !this.#isFounded;
+        const options = { name: CHANNEL, store, members, bootstrap, clock, random };
+        return open({ ...options, transport: tapped, onProblem() {} });
       });
     }
   }
@@ -55,6 +59,7 @@ export class Group<Handle extends { status(): PaxosStatus }> {
       while (!this.allVote()) await this.sleep(20);
     };
     await this.run(poll());
+    this.#isFounded = true;
   }
 
   loseDisk(id: string): void {

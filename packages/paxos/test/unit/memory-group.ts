@@ -22,6 +22,7 @@ export class MemoryGroup<Handle extends { close(): unknown }> {
   readonly stores: Map<string, KeyValueStore> = new Map();
   readonly transports: Map<string, Transport> = new Map();
   members: string[] = ['a', 'b', 'c'];
+  bootstrap: boolean | undefined = true;
   readonly #running = new Map<string, Handle>();
   readonly #random: () => number;
   readonly #open: (options: PaxosOptions) => Handle | Promise<Handle>;
@@ -42,12 +43,12 @@ export class MemoryGroup<Handle extends { close(): unknown }> {
   }
 
   async start(...ids: string[]): Promise<this> {
-    const { clock, members } = this;
+    const { clock, members, bootstrap } = this;
     for (const id of ids.length > 0 ? ids : members) {
       const [store, transport] = [this.stores.get(id) ?? new MemoryStore(), this.network.join(id)];
       this.stores.set(id, store);
       this.transports.set(id, transport);
-      const options = { transport, store, members, clock, random: this.#random };
+      const options = { transport, store, members, bootstrap, clock, random: this.#random };
       this.#running.set(id, await this.#open(options));
     }
     return this;

@@ -139,6 +139,35 @@ it("an engine that is not this member's is rejected, and left unchanged", async 
   expect([...store.range()]).toEqual(before);
 });
 
+it.each([[['a']], [['a', 'b', 'c']]])(
+  'without bootstrap, members that have lost all disks decide no register again (%j)',
+  async (members) => {
+    const problems: string[] = [];
+    const onProblem = (problem: string) => void problems.push(problem);
+    const group = new MemoryGroup((options) =>
+      openPaxos({ ...options, onProblem, timeoutMs: 900 }),
+    );
+    group.members = members;
+    await group.start();
+    await group.run(group.at('a').propose('r', 'first'));
+    await group.stop();
+
+    group.bootstrap = undefined;
+    await group.start();
+    expect(text(await group.run(group.at('a').propose('r', 'second')))).toBe('first');
+    expect(problems).toEqual([]);
+    await group.stop();
+
+    group.stores.clear();
+    await group.start();
+    expect(problems).toEqual(members.map(() => expect.stringContaining('pass bootstrap: true')));
+    await expect(group.run(group.at('a').propose('r', 'second'))).rejects.toThrow(
+      'bootstrap: true',
+    );
+    await group.stop();
+  },
+);
+
 it('calls report an oversized value, a missing founder, an abort and a close', async () => {
   const group = await new MemoryGroup((options) => openPaxos({ ...options, timeoutMs: 100 })).start(
     'a',

@@ -18,7 +18,14 @@ function group(): exported.GroupOptions {
 }
 
 function member(): exported.PaxosOptions {
-  return { ...group(), store: new MemoryStore(), timeoutMs: 25_000, random: Math.random };
+  return {
+    ...group(),
+    store: new MemoryStore(),
+    bootstrap: true,
+    onProblem() {},
+    timeoutMs: 25_000,
+    random: Math.random,
+  };
 }
 
 sweepValidation(exported, {

@@ -57,6 +57,7 @@ class Group implements Deployment {
           transport,
           store,
           members: NODES,
+          bootstrap: true,
           clock,
           random,
           ...TIMING,
