@@ -123,7 +123,7 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
           directory: self,
           segmentBytes: 2 ** 20,
           openStore: async () => new MemoryStore(),
-          apply: (store, serial: number) => void store.put(['user', serial % 1_000], serial),
+          execute: (store, serial: number) => void store.put(['user', serial % 1_000], serial),
         }),
       );
       const [member] = await Promise.all(opening);

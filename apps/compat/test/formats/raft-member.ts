@@ -49,26 +49,28 @@ function bank(name: string, open: (options: RaftMemberOptions) => Promise<Bank>)
   });
 }
 
+/** Earlier releases have logged commands, so these members replay them with `apply`. */
+function deposit(balances: Balances, { account, amount }: Deposit): number {
+  balances[account] = (balances[account] ?? 0) + amount;
+  return balances[account];
+}
+
+function depositInStore(balances: TypedTransaction<number>, { account, amount }: Deposit): number {
+  const balance = (balances.get(account) ?? 0) + amount;
+  balances.put(account, balance);
+  return balance;
+}
+
 const object = bank('raft-member-object', (options) =>
-  openRaftMember({
-    ...options,
-    initial: {} as Balances,
-    apply(balances, { account, amount }: Deposit) {
-      balances[account] = (balances[account] ?? 0) + amount;
-      return balances[account];
-    },
-  }),
+  openRaftMember({ ...options, initial: {} as Balances, execute: deposit, apply: deposit }),
 );
 
 const store = bank('raft-member-store', (options) =>
   openRaftMember({
     ...options,
     openStore: (location) => openLsmStore({ ...location, memtableBytes: 65_536 }),
-    apply(balances: TypedTransaction<number>, { account, amount }: Deposit) {
-      const balance = (balances.get(account) ?? 0) + amount;
-      balances.put(account, balance);
-      return balance;
-    },
+    execute: depositInStore,
+    apply: depositInStore,
     query: (balances): Balances =>
       Object.fromEntries(Array.from(balances.range(), ({ key, value }) => [key, value])),
   }),
@@ -79,11 +81,9 @@ const versioned = bank('raft-member-versioned', (options) =>
   openRaftMember({
     ...options,
     initial: {} as Balances,
+    execute: deposit,
+    apply: deposit,
     applyVersion: 'no fees',
-    apply(balances, { account, amount }: Deposit) {
-      balances[account] = (balances[account] ?? 0) + amount;
-      return balances[account];
-    },
   }),
 );
 

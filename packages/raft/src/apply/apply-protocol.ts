@@ -7,11 +7,14 @@
  *
  * - divergence-guard.ts compares checksums of the states, and says whether this member may use its own.
  * - handover.ts passes a leader's state on before it gives up leadership.
- * - move-to-execute.ts switches the group to `execute`, under which states cannot diverge.
+ * - upgrade-from-0-7.ts has the members compare an object that their checksums do not cover.
+ *
+ * A leader that has `execute` never logs a command. As soon as its state counts, it moves the group to
+ * `execute` with one entry, the first effect (member/commands/executor.ts).
  *
  * Members describe their code and state to each other in *reports* (peers/peer-protocol.ts).
  *
- * This file also proposes the commands. During a rolling deploy, some followers run other code than the
+ * This file proposes the commands of the other leaders. During a rolling deploy, some followers run other code than the
  * leader. Before it answers a command, the leader *announces* its checksum to them, so that none can
  * later lead with other outcomes unnoticed (the guard's rule 5). A silent follower delays the answer,
  * but does not prevent it.
@@ -26,10 +29,13 @@ import type { Checked, PeerRequest, Report } from '../peers/peer-protocol.ts';
 import { within } from '../peers/peers.ts';
 import { DivergenceGuard, type GuardParts } from './divergence-guard.ts';
 import { Handover } from './handover.ts';
-import { type LeaderRole, type MoveParts, MoveToExecute } from './move-to-execute.ts';
 import { DigestAfterUpgrade, type UpgradeParts } from './upgrade-from-0-7.ts';
 
-export interface ApplyProtocolParts extends GuardParts, MoveParts, UpgradeParts {
+/** How a leader takes commands. `preparing`: it is not ready yet, so they wait. */
+export type LeaderRole = 'preparing' | 'applying' | 'executing';
+
+export interface ApplyProtocolParts extends GuardParts, UpgradeParts {
+  readonly hasExecute: boolean;
   /** Calls that wait for a change of the role, of the state, or of whether the state is usable. */
   readonly changed: Waiters;
   /** Throws if this member has been removed, so that no leader will confirm its state. */
@@ -42,13 +48,10 @@ export class ApplyProtocol {
   readonly #parts: ApplyProtocolParts;
   readonly #guard: DivergenceGuard;
   readonly #handover: Handover;
-  readonly #move: MoveToExecute;
   readonly #digest: DigestAfterUpgrade;
 
   /** Undefined unless this member leads. */
   #role: LeaderRole | undefined;
-  /** The commands that this member has proposed, and that have no outcome yet. */
-  #commandsInFlight = 0;
   /** The followers with other code, which must learn of each outcome before its caller does. */
   #otherCode: readonly NodeId[] = [];
   /** The announcement that the outcomes of one batch share, until it has begun. */
@@ -60,7 +63,6 @@ export class ApplyProtocol {
     let isBuilt = false;
     this.#guard = new DivergenceGuard({ ...parts, onChange: () => isBuilt && parts.onChange() });
     this.#handover = new Handover({ ...parts, guard: this.#guard });
-    this.#move = new MoveToExecute(parts);
     this.#digest = new DigestAfterUpgrade(parts);
     isBuilt = true;
   }
@@ -76,18 +78,18 @@ export class ApplyProtocol {
     }
 
     this.#role = this.#roleWhileAnswering();
-    const needsDigest = this.#role !== 'executing' && this.#digest.isNeeded;
-    if (needsDigest && this.#move.unheard.length === 0) this.#digest.propose();
+    if (this.#role !== 'executing' && this.#digest.isNeeded) this.#digest.propose();
     return this.#role;
   }
 
   #roleWhileAnswering(): LeaderRole {
-    if (this.#parts.machine.lineage.isExecuting) return 'executing';
+    const { machine, hasExecute } = this.#parts;
+    if (machine.lineage.isExecuting) return 'executing';
     if (this.#handover.holdsCommands) return 'preparing';
-    return this.#move.nextRole(this.#role, {
-      needsDigest: this.#digest.isNeeded,
-      hasCommandsInFlight: this.#commandsInFlight > 0,
-    });
+    if (!hasExecute) return 'applying';
+    // The first effect copies this leader's object, which a majority may not have, so the digest comes
+    // first. But once that effect has been proposed, it is too late for one.
+    return this.#digest.isNeeded && this.#role !== 'executing' ? 'preparing' : 'executing';
   }
 
   /** Whether this member leads, and its outcomes are the ones that callers get. */
@@ -97,25 +99,17 @@ export class ApplyProtocol {
 
   /** Logs a command as it is. Call it in the role `applying`. */
   propose(command: Uint8Array, options: ProposeOptions): Promise<Uint8Array> {
-    const { node, hasExecute } = this.#parts;
-    return hasExecute || this.#otherCode.length > 0
-      ? this.#proposeCounted(command, options)
-      : RaftNodeHandle.append(node, command, options);
+    return this.#otherCode.length > 0
+      ? this.#proposeAndAnnounce(command, options)
+      : RaftNodeHandle.append(this.#parts.node, command, options);
   }
 
-  /**
-   * Proposes a command whose end matters to the protocol: the move to `execute` waits until none is in
-   * flight, and during a deploy its outcome is announced before the caller gets it.
-   */
-  async #proposeCounted(command: Uint8Array, { tag }: ProposeOptions): Promise<Uint8Array> {
-    const { node, onChange } = this.#parts;
-    this.#commandsInFlight += 1;
+  /** During a deploy, a command's outcome is announced before its caller gets it. */
+  async #proposeAndAnnounce(command: Uint8Array, { tag }: ProposeOptions): Promise<Uint8Array> {
     try {
       // Without the signal, because an abort does not withdraw the command.
-      return await RaftNodeHandle.append(node, command, { tag });
+      return await RaftNodeHandle.append(this.#parts.node, command, { tag });
     } finally {
-      this.#commandsInFlight -= 1;
-      if (this.#role === 'preparing') onChange();
       if (this.#otherCode.length > 0) await this.#announce();
     }
   }
@@ -187,14 +181,19 @@ export class ApplyProtocol {
 
   /** Exchanges reports with the members that have sent none since they connected. */
   exchangeReports(): void {
-    for (const peer of this.#move.unheard) void this.#guard.check(peer);
+    for (const peer of this.#others) {
+      if (!this.#parts.peers.reportOf(peer)) void this.#guard.check(peer);
+    }
   }
 
   receiveReport(report: Report): void {
-    const { node } = this.#parts;
     this.#guard.receiveReport(report);
-    const others = node.status().members.filter((id) => id !== node.self);
-    this.#otherCode = others.filter((peer) => this.#guard.mustAgreeWith(peer));
+    this.#otherCode = this.#others.filter((peer) => this.#guard.mustAgreeWith(peer));
+  }
+
+  get #others(): NodeId[] {
+    const { node } = this.#parts;
+    return node.status().members.filter((id) => id !== node.self);
   }
 
   serveCheck({ index, report }: Request<'check'>): Checked {
@@ -243,7 +242,6 @@ export class ApplyProtocol {
   /** The background work. Call it twice a second. */
   tick(): void {
     this.#guard.tick();
-    this.#move.tick(this.#guard.isAnswering ? this.#role : undefined);
   }
 
   /** Resolves when no repair uses the log any more. Abort `signal` first. */

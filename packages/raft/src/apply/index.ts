@@ -1,5 +1,6 @@
 /**
- * Everything that a member does only because its group runs `apply`, or once did.
+ * Everything that a member does only because its log holds commands, or once did. Three kinds of log do:
+ * a ring's, that of a group whose commands are bytes, and one that was written without `execute`.
  *
  * `execute` logs what a command has changed, so equal logs give equal states. `apply` logs the command,
  * and each member runs it with the code that it has at that time, so states can differ. This folder
@@ -11,9 +12,8 @@
  * - Its state machine hashes what each command has changed, and gives that to `Outcomes`.
  * - The parts of its service ask `ApplyProtocol` whether it may use its state, and how it takes commands.
  */
-export { ApplyProtocol } from './apply-protocol.ts';
+export { ApplyProtocol, type LeaderRole } from './apply-protocol.ts';
 export type { GuardedMachine, Pause } from './guarded-machine.ts';
-export type { LeaderRole } from './move-to-execute.ts';
 export { watchNames } from './name-watch.ts';
 export { hashPatches, NetChanges } from './outcome-hash.ts';
 export { type Outcomes, openOutcomes } from './outcomes.ts';

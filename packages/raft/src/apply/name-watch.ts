@@ -1,10 +1,11 @@
 /**
- * Decides when the objects that `apply` assigns need the guard of draft/assigned-objects.ts.
+ * Decides when the objects that a logged command assigns need the guard of draft/assigned-objects.ts.
+ * Under `execute` they always have it.
  *
- * A log must replay as it first ran, and in 0.7.0 these objects were ordinary ones: with a `constructor`,
- * methods and the usual prototype. A guarded object cannot have those. But the guard matters only if a
- * name of `Object.prototype` is used as a key, and a client's names come from the command or from the
- * state. So objects stay ordinary until one of those mentions such a name.
+ * A log must replay as it first ran, and `apply` ran with ordinary objects: with a `constructor`, methods
+ * and the usual prototype. A guarded object cannot have those. But the guard matters only if a name of
+ * `Object.prototype` is used as a key, and a client's names come from the command or from the state. So
+ * objects stay ordinary until one of those mentions such a name.
  *
  * The decision depends only on the command and the state, so every member makes the same.
  * Cost: no text is searched unless the command assigns an object.

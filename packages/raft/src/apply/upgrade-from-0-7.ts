@@ -38,10 +38,7 @@ export class DigestAfterUpgrade {
     if (report.hasPartialChecksum && answer.sum !== null) this.#hasMetPartialChecksum = true;
   }
 
-  /**
-   * Call it on the leader, again if it has failed. To a member that is rolled back, the entry is a
-   * malformed command, which it refuses.
-   */
+  /** Call it on the leader, again if it has failed. */
   propose(): void {
     if (this.#isInFlight) return;
     const effect = { base: NO_EFFECT, id: NO_EFFECT, outcome: new Uint8Array(0), changes: [] };

@@ -22,7 +22,7 @@ const shop = (orders: number): Shop => ({
 
 function tipOf(committed: Shop) {
   let next: (state: Shop) => unknown;
-  const tip = new ObjectTip(committed, (state) => bytes(void next(state as Shop)), false);
+  const tip = new ObjectTip(committed, (state) => bytes(void next(state as Shop)));
   return (command: Command, id = 0, hasMoves = true) => {
     next = (state) => command(state, id);
     const evaluated = tip.run({} as never, () => hasMoves);
@@ -123,7 +123,7 @@ it('a tip orders its keys as a plain object does, however they are added, delete
     const model: Tree = { b: { a: null, 7: null }, 10: null };
     const committed = structuredClone(model);
     let command: (state: Tree) => void;
-    const tip = new ObjectTip(committed, (state) => bytes(void command(state as Tree)), false);
+    const tip = new ObjectTip(committed, (state) => bytes(void command(state as Tree)));
     const inFlight: Uint8Array[] = [];
 
     for (let step = 0; step < 150; step += 1) {

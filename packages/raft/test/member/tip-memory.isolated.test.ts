@@ -61,11 +61,7 @@ function addAndRemove(
   const committed: Queue = { jobs: commands.length > 0 ? [] : [job] };
   commands.push((queue) => remove(queue.job ?? (queue.nested ?? queue).jobs[0]!));
 
-  const tip = new ObjectTip(
-    committed,
-    (queue) => bytes(void commands.shift()!(queue as Queue)),
-    false,
-  );
+  const tip = new ObjectTip(committed, (queue) => bytes(void commands.shift()!(queue as Queue)));
   while (commands.length > 0) {
     const evaluated = tip.run({} as never);
     tip.keep(evaluated);

@@ -21,7 +21,7 @@ if (cluster.isPrimary) {
       bootstrap: true,
       transport: await openProcessTransport({ self, network: 'counter' }),
       initial: { count: 0 },
-      apply: (state, by: number) => (state.count += by),
+      execute: (state, by: number) => (state.count += by),
     });
   const [member] = await Promise.all([openMember('a'), openMember('b')]);
   await member.propose(1);

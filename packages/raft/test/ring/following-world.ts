@@ -1,7 +1,8 @@
 /** Simulated nodes, each with a ring and groups that follow it. A group's state is a list of commands. */
 import { type NodeEnvironment, World } from '@ds/sim';
-import { openRaftMember, type RaftMember } from '../../src/index.ts';
+import type { RaftMember } from '../../src/index.ts';
 import { openRing, type Ring } from '../../src/ring.ts';
+import { openApplyingMember } from '../applying-member.ts';
 
 const add = (state: { ids: string[] }, id: string) => state.ids.push(id);
 const RULES = { executed: { execute: add }, applied: { apply: add } };
@@ -27,7 +28,7 @@ export async function openFollowingNode(
   for (const name of program.groups ?? ['executed']) {
     const state = { initial: { ids: [] as string[] }, ...(RULES[name] as typeof RULES.executed) };
     groups.push(
-      await openRaftMember({
+      await openApplyingMember({
         bootstrap: true,
         ...common,
         ring,

@@ -3,8 +3,9 @@
  * that restarts it with `bootstrap: false`. Callers use every running host, also wiped and retired ones.
  */
 import { drawOne, type NodeEnvironment, World } from '@ds/sim';
-import { openRaftMember, type RaftMember } from '../../src/index.ts';
+import type { RaftMember } from '../../src/index.ts';
 import { openRing, type Ring } from '../../src/ring.ts';
+import { openApplyingMember } from '../applying-member.ts';
 
 export class OperatorViolation extends Error {}
 
@@ -124,7 +125,7 @@ export class OperatorWorld {
       directory: host.ringDirectory,
       bootstrap: host.foundsRing,
     });
-    const group = await openRaftMember({
+    const group = await openApplyingMember({
       ...common,
       ...(this.followsRing
         ? { ring }

@@ -15,12 +15,12 @@ import {
   backupRaftGroup,
   backupRaftMember,
   connectRaftGroup,
-  openRaftMember,
   type RaftMember,
   restoreRaftBackup,
   type TypedReader,
   type TypedTransaction,
 } from '../../src/index.ts';
+import { openApplyingMember } from '../applying-member.ts';
 
 const MEMBERS = ['a', 'b', 'c'];
 const CHAOS_MS = 5_000;
@@ -64,7 +64,7 @@ export const PROGRAMS: Readonly<Record<'object' | 'store' | 'applyObject' | 'app
 /** Opens a member in the directory `data`. `options` include one of `PROGRAMS`. */
 export function openMember(host: NodeEnvironment, options: object): Promise<Member> {
   const { transport, fileSystem, clock, random } = host;
-  return openRaftMember({
+  return openApplyingMember({
     ...{ members: MEMBERS, bootstrap: true, transport, fileSystem, clock, random, onProblem() {} },
     ...{ directory: 'data', segmentBytes: 2 ** 16, ...options },
   } as never);

@@ -9,7 +9,8 @@ import assert from 'node:assert/strict';
 import { sleep } from '@ds/clock';
 import { type NodeEnvironment, seededRandom, World } from '@ds/sim';
 import { openLsm } from '@ds/storage-lsm';
-import { connectRaftGroup, openRaftMember, type RaftMember } from '../../src/index.ts';
+import { connectRaftGroup, type RaftMember } from '../../src/index.ts';
+import { openApplyingMember } from '../applying-member.ts';
 
 export const EVENTS = [
   'all closed',
@@ -60,7 +61,7 @@ export async function runDeployEvent(
         query: (state: { range(): Iterable<{ key: string; value: unknown }> }) =>
           Object.fromEntries([...state.range()].map(({ key, value }) => [key, value])),
       };
-      const member = await openRaftMember({
+      const member = await openApplyingMember({
         ...{
           members: MEMBERS,
           bootstrap: true,

@@ -19,12 +19,12 @@ import {
   CommandRefusal,
   type LocalRaftMember,
   type ObjectChange,
-  openRaftMember,
   type RaftError,
   type StoreChange,
   type TypedTransaction,
 } from '../../src/index.ts';
 import type { StoreLocation } from '../../src/server/replica.ts';
+import { openApplyingMember } from '../applying-member.ts';
 
 const FOUNDERS = ['a', 'b', 'c'];
 const NODES = [...FOUNDERS, 'd'];
@@ -140,7 +140,7 @@ export async function runExecute(seed: number): Promise<ExecuteRun> {
     };
     // A full disk prevents the first start of a member. It is repeated, as by a supervisor.
     const start = (): Promise<unknown> =>
-      openRaftMember(options as never).catch((error) => {
+      openApplyingMember(options as never).catch((error) => {
         if (error.code !== 'STORAGE_FULL' || hasOpened.has(self)) throw error;
         return sleep(clock, 100).then(start);
       });

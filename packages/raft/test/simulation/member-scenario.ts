@@ -2,7 +2,7 @@
  * Members with an object as their state, which all propose under crashes, partitions and pauses, and
  * take frequent snapshots. It checks:
  *  1. An acknowledged command is in the state exactly once, at the position that its result named.
- *  2. No command is in it twice, and none that `apply` refused halfway.
+ *  2. No command is in it twice, and none that `execute` refused halfway.
  *  3. A query sees every command that was acknowledged before it started.
  *  4. The checksums raise no false alarm.
  */
@@ -40,7 +40,7 @@ export async function runMembers(seed: number): Promise<MemberRun> {
       ...{ directory: 'data', segmentBytes: 4_096 },
       ...{ snapshotEveryEntries: 8, compactionTailEntries: 2 },
       initial: [] as number[],
-      apply(list, command: number) {
+      execute(list, command: number) {
         list.push(command);
         if (command % 7 === 0) throw new Error('refused');
         return list.length - 1;

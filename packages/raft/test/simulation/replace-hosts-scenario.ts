@@ -9,9 +9,9 @@ import {
   connectRaftGroup,
   type LocalRaftMember,
   type MemberChange,
-  openRaftMember,
   type RaftMember,
 } from '../../src/index.ts';
+import { openApplyingMember } from '../applying-member.ts';
 
 export interface Replacement {
   readonly form: 'apply' | 'execute';
@@ -83,7 +83,7 @@ export async function runReplacement(
     (acceptNewOutcomes = false) =>
     async ({ self, transport, fileSystem, clock, random }: NodeEnvironment) => {
       const isOld = OLD_HOSTS.includes(self);
-      const member = await openRaftMember({
+      const member = await openApplyingMember({
         ...{
           members: isOld ? OLD_HOSTS : [],
           bootstrap: true,

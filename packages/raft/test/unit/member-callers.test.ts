@@ -31,7 +31,7 @@ function addMember(world: World, id: string, options = {}) {
       },
       ...options,
       initial: { count: 0 },
-      apply(state, length: number) {
+      execute(state, length: number) {
         return [++state.count, 'x'.repeat(length)] as const;
       },
     }),

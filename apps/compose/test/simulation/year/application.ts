@@ -20,8 +20,6 @@ type StockCommand = readonly [kind: 'reserve' | 'release', order: string];
 export type Stock = RaftMember<StockCommand, number, void, Reservations>;
 
 export interface StockForm {
-  /** Whether any deploy may change the rule. Otherwise a change is an accident, and is rolled back. */
-  readonly mayChange: boolean;
   open(options: RaftMemberOptions, release: Release): Promise<Stock>;
 }
 
@@ -33,19 +31,16 @@ const stockRule =
     return held[order];
   };
 
+/** A program that began with `apply` passes its rule under both names. */
 export const STOCK_FORMS: readonly StockForm[] = [
   {
-    mayChange: false,
-    open: (options, release) =>
-      openRaftMember({
-        ...options,
-        initial: {} as Reservations,
-        apply: stockRule(release),
-        applyVersion: String(release.unitsPerOrder),
-      }),
+    open(options, release) {
+      const rule = stockRule(release);
+      const code = { execute: rule, apply: rule, applyVersion: String(release.unitsPerOrder) };
+      return openRaftMember({ ...options, initial: {} as Reservations, ...code });
+    },
   },
   {
-    mayChange: true,
     open: (options, release) =>
       openRaftMember({ ...options, initial: {} as Reservations, execute: stockRule(release) }),
   },

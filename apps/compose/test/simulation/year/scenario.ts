@@ -77,7 +77,7 @@ export async function liveYear(
   const counts = { rolling: 0, killed: 0, rolledBack: 0, accident: 0, fullDisks: 0, bills: 0 };
   const releaseOf = (number: number): Release => ({
     number,
-    unitsPerOrder: forms.stock.mayChange ? 1 + (number % 3) : 1,
+    unitsPerOrder: 1 + (number % 3),
   });
 
   let billedMs = FOUNDED_MS;

@@ -1,7 +1,8 @@
 /**
  * The state machine of `openRaftMember`: it applies the committed entries to the user's state.
  *
- * The user supplies the code as the option `execute` or the option `apply`. Each has its kind of entry:
+ * The user's code is the option `execute`. Old logs, rings and commands in bytes use `apply`. Each has its
+ * kind of entry:
  *
  * - Only the leader runs `execute`, and logs the changes as an *effect*. Members copy them into the state.
  *   The last effect that has changed the state is the *head*. The leader computes each effect on top of
@@ -23,7 +24,7 @@
  * and replicating. The divergence guard (apply/divergence-guard.ts) ends the pause: it calls `repair` with
  * another member's state, and then `resume`, which takes the missed entries from the log.
  *
- * **The first effect.** A group with `apply` can move to `execute`. It has moved once it has a head
+ * **The first effect.** A group with an old log moves to `execute`. It has moved once it has a head
  * (`lineage.isExecuting`), and refuses commands from then on. Effects need the same state on every member,
  * so the leader's first effect (commands/executor.ts) ends any difference, in one of two ways:
  *
@@ -31,11 +32,11 @@
  * - A *digest* effect is for a state that cannot be sent in one entry. It has no changes. Every member
  *   restarts its checksum from a hash of its whole state, and a member that differs is then repaired.
  *
- * **States that release 0.7.0 has written** need two more rules:
+ * **States from before there were checksums** (apply/upgrade-from-0-7.ts) need two more rules:
  *
  * - They have no checksum, so the leader logs a digest effect to compare them. That effect has the id
  *   `NO_EFFECT` and does not become the head, so the group keeps running commands.
- * - They may lack effects, because 0.7.0 counts an effect as applied without making its changes.
+ * - They may lack effects, because their release counted an effect as applied without making its changes.
  *   `pauseForSkippedEffects` checks for that wherever a state arrives, from the disk or in a snapshot.
  *   `resume` never goes back before `appliedIndex`, so only another state ends that pause.
  */
@@ -63,7 +64,6 @@ import type { Lineage } from '../../state-machine/lineage.ts';
 import { ownCopy } from '../../state-machine/write-set.ts';
 import { ChangeFeed } from './change-feed.ts';
 import { actionFor, type EntryKinds } from './entry-action.ts';
-import { pauseForSkippedEffects, withDurableFormat } from './old-releases.ts';
 import type { BatchState, EntryRules, StateHolder } from './state-holder.ts';
 
 export interface MemberMachineOptions extends EntryKinds {
@@ -175,8 +175,11 @@ export class MemberMachine implements KvStateMachine, GuardedMachine {
     const wasExecuting = this.lineage.isExecuting;
     const applying = this.holder.apply(entries, areOwn);
     const hasFirstEffect = !wasExecuting && this.lineage.isExecuting;
-    // The first effect changes the stored format, which must reach the disk before the next entry.
-    return hasFirstEffect ? withDurableFormat(applying, this) : applying;
+    if (!hasFirstEffect) return applying;
+
+    // The group has moved to `execute`, so the user may now change the code. A restart must not replay
+    // the commands before this entry with that code, so the state is made durable.
+    return applying.then((results) => this.syncIfPossible().then(() => results));
   }
 
   /** Whether the batch has a digest effect, for which the holder must prepare the hash of its state. */
@@ -231,7 +234,7 @@ export class MemberMachine implements KvStateMachine, GuardedMachine {
     // An initial effect replaces the whole state, so the commands before it need no comparison.
     if (effect.isInitial) lineage.forgetCommands();
 
-    // The next effect must name this one as its base. The digest for states of 0.7.0 has the id
+    // The next effect must name this one as its base. The digest for states without a checksum has the id
     // `NO_EFFECT`, and leaves the head as it is.
     if (!isSameEffect(effect.id, NO_EFFECT)) lineage.head = effect.id;
 
@@ -394,6 +397,11 @@ export class MemberMachine implements KvStateMachine, GuardedMachine {
   probeSpace(): void {
     this.holder.probeSpace?.();
   }
+}
+
+/** The pause of a state that lacks effects; undefined for any other. Only a copy of another state ends it. */
+function pauseForSkippedEffects(lineage: Lineage): Pause | undefined {
+  return lineage.hasSkippedEffects ? { reason: 'skipped-effects' } : undefined;
 }
 
 /** The result of an entry during a pause. To a proposer, `RAFT_SESSION_STALE` means an unknown outcome. */

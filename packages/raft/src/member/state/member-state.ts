@@ -67,7 +67,7 @@ export function memberState(who: string, options: StateOptions): MemberState {
   const { initial, openStore, apply, execute, query, encoding = 'json' } = options;
   const hasEffects = encoding === 'json';
   if (apply === undefined && execute === undefined) {
-    throw new TypeError(`${who}: execute is required, or else apply`);
+    throw new TypeError(`${who}: ${hasEffects ? 'execute' : 'apply'} is required`);
   }
   if ((initial === undefined) === (openStore === undefined)) {
     throw new TypeError(
@@ -85,15 +85,16 @@ export function memberState(who: string, options: StateOptions): MemberState {
     // The state machine rejects a promise with the remedy.
     return isPromise(result) ? (result as never) : encode('apply: the result', result);
   };
-  /** `apply` may be given as `execute` too, and stands in for it after a rollback. */
-  const runsApply = (execute ?? apply) === apply;
+  /**
+   * A ring has only `apply`, and logs commands. If a later release moves the ring to effects and is
+   * rolled back, that function must produce them.
+   */
+  const runCommand: NonNullable<StateOptions['execute']> = execute ?? (apply as never);
   /** A former `apply` keeps its entry. A third parameter with a default, such as the time, does not count. */
-  const takesEntry = runsApply || execute!.length > 2;
+  const takesEntry = runCommand === apply || runCommand.length > 2;
   const run: Run = (state, entry) => {
     const command = decode(entry.command);
-    const result = takesEntry
-      ? (execute ?? apply)!(state, command, entry)
-      : execute!(state, command);
+    const result = takesEntry ? runCommand(state, command, entry) : runCommand(state, command);
     if (!isPromise(result)) return encode('execute: the result', result);
     // The command is refused below; an unhandled rejection would also terminate the process.
     result.catch(() => {});
@@ -147,7 +148,7 @@ export function memberState(who: string, options: StateOptions): MemberState {
         ? answerWith((machine, asked) => query(readOnlyState(objectOf(machine)), asked))
         : // The state may be deeper than a result of `query` may be.
           (machine) => encodeState(objectOf(machine)),
-      tip: (machine) => new ObjectTip(objectOf(machine), run, runsApply),
+      tip: (machine) => new ObjectTip(objectOf(machine), run),
       changesOf: objectChanges,
     };
   }

@@ -18,7 +18,6 @@ import type { WriteSet } from '../../state-machine/write-set.ts';
 import type { EncodedChanges } from './change-feed.ts';
 import { DELETED } from './changes.ts';
 import { MemberMachine, type MemberMachineOptions } from './member-machine.ts';
-import { markRestoredEffects } from './old-releases.ts';
 import type { CommandRun, EntryRules, StateHolder } from './state-holder.ts';
 
 export interface StoreMachineOptions extends Pick<MemberMachineOptions, 'hasEffects' | 'outcomes'> {
@@ -60,11 +59,6 @@ class StoreMachine extends KeyValueMachine implements StateHolder {
     await super.recover();
     // A store begins empty, so the hash of its initial state is 0.
     this.lineage = new Lineage(this.#store, this.appliedIndex, 0);
-  }
-
-  override async restore(...[position, chunks]: Parameters<StateHolder['restore']>): Promise<void> {
-    await super.restore(position, chunks);
-    if (this.lineage.isExecuting) await markRestoredEffects(this.#store, position);
   }
 
   protected override runCommand(entry: CommittedEntry, writes: WriteSet): ApplyResult | undefined {

@@ -1,3 +1,0 @@
-import { measureTransfers } from './transfers.ts';
-
-await measureTransfers('execute');
