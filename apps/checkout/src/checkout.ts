@@ -45,7 +45,7 @@ export function checkoutSagas(addresses: Addresses, attempts: number): CheckoutS
   /** Returns the id of the charge. A declined customer is tried again, as a refund may have arrived. */
   const payment = saga(
     'payment',
-    { parkOnBug: true },
+
     async (ctx, { id, customer, cents }: Order) => {
       for (let tries = 1; ; tries += 1) {
         // The ledger remembers a refusal, so each try needs an id of its own.
@@ -68,7 +68,7 @@ export function checkoutSagas(addresses: Addresses, attempts: number): CheckoutS
     },
   );
 
-  const checkout = saga('checkout', { version: 2, parkOnBug: true }, async (ctx, order: Order) => {
+  const checkout = saga('checkout', { version: 2 }, async (ctx, order: Order) => {
     const { id, item, quantity } = order;
     await ctx.step('order', {
       run: (call) => orders('place', order, call),

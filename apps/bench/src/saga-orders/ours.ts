@@ -5,7 +5,7 @@ import { ownVersion, peer } from '../contender.ts';
 import { runDeployments } from './deployments.ts';
 import { CARDS, CONNECTIONS, step } from './shop.ts';
 
-const order = saga('order', { parkOnBug: true }, async (ctx) => {
+const order = saga('order', async (ctx) => {
   await ctx.step('reserve', { run: step('reserved'), compensate: step('released') });
   for (let tries = 0; tries < 3; tries++) {
     const card = await ctx.receive('card', { timeoutMs: 86_400_000 });

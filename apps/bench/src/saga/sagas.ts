@@ -37,7 +37,7 @@ export function orderFunction(define: typeof saga): Definition {
 }
 
 function readmeOrder(define: typeof saga): Definition {
-  return define('readme-order', { parkOnBug: true }, async (ctx) => {
+  return define('readme-order', async (ctx) => {
     await ctx.step('reserve', step);
     for (let tries = 0; tries < 3; tries++) {
       const card = await ctx.receive('card', { timeoutMs: 86_400_000 });

@@ -132,7 +132,7 @@ export const raftLife: Group = (row) =>
   });
 
 export const sagaSteps: Group = async (row) => {
-  const order = saga('order', { parkOnBug: true }, async (ctx) => {
+  const order = saga('order', async (ctx) => {
     await ctx.step('reserve', { run: () => 1, compensate: () => {} });
     await ctx.step('charge', { run: () => true });
     return ctx.pivot('ship', { run: () => 'sent' });

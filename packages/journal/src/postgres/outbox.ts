@@ -3,6 +3,7 @@
  *
  * 1. The caller's transaction inserts a row into `ds_outbox`. It reads nothing and takes no lock that
  *    another transaction waits for, so it works at every isolation level and may stay open.
+ *    At the commit, a trigger numbers the row (tables.ts), so rows are in the order of their commits.
  * 2. After the commit, a relay deletes the row and appends its records, in one transaction.
  *
  * Invariant: a committed row is in the outbox or in its stream, never in both. Every read of the
@@ -12,7 +13,7 @@
  * The caller's transaction sends no notification. One that does cannot be prepared, and commits
  * under a lock of the whole server (`PreCommit_Notify` in PostgreSQL's async.c), which every append
  * needs too. Instead, the process that inserted a row polls for the end of the transaction and
- * relays it, which wakes the live readers, including those of release 0.4.0. If that process has
+ * relays it, which wakes the live readers. If that process has
  * died, the readers' own polls find the row.
  */
 import { systemClock, type Timer } from '@ds/clock';

@@ -1,6 +1,6 @@
 /**
  * Remembers which errors report a *misuse*: a mistake in a saga's code that this package has detected,
- * such as an invalid option or a result that is not JSON. With `parkOnBug`, a misuse that the function
+ * such as an invalid option or a result that is not JSON. A misuse that the function
  * does not catch parks the saga. The class of an error cannot say that, because the user's own code
  * may throw a `RangeError` to reject an order.
  */

@@ -5,21 +5,20 @@
  * signals must not confuse two such runs, and services must not see the same idempotency key from both.
  * So a `started` event determines two values:
  *
- * - The *key round* is the number in a round's idempotency keys. A run that needs unused keys takes it
- *   from the clock (`freshKeyRound`). A builder's plain start has 1, so that its keys recur.
+ * - The *key round* is the number in a round's idempotency keys. A run takes it from the clock
+ *   (`freshKeyRound`). A `started` event without one has the number of its round.
  * - The *run id* is the key round and the time of the run's first `started`. The time sets apart two
  *   runs with the key round 1. `continueAsNew` stays within the run, and so copies the run id.
  *
- * Older formats: releases before 0.8.0 compute the keys from the stored field `round`, so that field
- * holds the key round (store/history-records.ts), and a run has the same keys in every worker. Releases
- * before 0.7.0 do not copy the run id, which is then `UNKNOWN_RUN`.
+ * The stored field `round` holds the key round (store/history-records.ts). A later round without a copy of
+ * the run id has `UNKNOWN_RUN`.
  */
 import type { SagaEvent } from './history.ts';
 
 /** `KEY_ROUND@TIME`, or {@link UNKNOWN_RUN}. */
 export type RunId = string;
 
-/** A run that a worker before 0.7.0 has continued as new, which does not record the identity. */
+/** A run whose current round does not record its identity. */
 export const UNKNOWN_RUN: RunId = '0';
 
 type Started = Extract<SagaEvent, { readonly type: 'started' }>;

@@ -1,8 +1,9 @@
 import { argument, CodedError, text } from '@ds/internal';
 
 /**
- * Thrown by a step to declare that it had no effect and must not be retried. The saga compensates
- * the earlier steps, but not this one.
+ * Thrown by a step to declare that this attempt had no effect and must not be retried. The saga
+ * compensates the earlier steps, and this one only if an earlier attempt may have had an effect. In that
+ * case a pivot parks the saga instead.
  *
  * Any other error leaves the outcome unknown, since a lost response looks like a failure. Such a
  * step is retried and, if it keeps failing, compensated too.

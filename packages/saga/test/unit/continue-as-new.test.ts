@@ -1,7 +1,7 @@
 /** Endless sagas, which restart with a fresh history. */
 import { describe, expect, it } from 'vitest';
 import { type HistoryEntry, type Saga, type Sagas, saga, toMermaid } from '../../src/index.ts';
-import { errorOf, Fixture } from './fixture.ts';
+import { errorOf, FIRST_KEY_ROUND, Fixture } from './fixture.ts';
 
 const keys: string[] = [];
 const meter = saga<number>('meter')
@@ -41,7 +41,7 @@ describe('a saga that continues as new', () => {
     await place.until(sagas.signal('m1', 'reading', 0));
     const results = await place.until(sagas.result('m1'));
     expect(results).toMatchObject({ reading: 0, bill: '112 + 0, 0', more: 'no' });
-    expect(keys).toEqual(['m1/bill', 'm1/bill#2', 'm1/bill#3', 'm1/bill#4']);
+    expect(keys).toEqual([0, 1, 2, 3].map((n) => `m1/bill#${FIRST_KEY_ROUND + n}`));
   });
 
   it('keeps only the current round', async () => {
@@ -177,7 +177,7 @@ describe('a saga that continues as new', () => {
     await place.until(sagas.skip('r1', 'charge', 'by hand'));
     end('old');
     await place.clock.run(5);
-    expect(calls).toEqual(['r1/charge', 'r1/charge#2']);
+    expect(calls).toEqual([0, 1].map((n) => `r1/charge#${FIRST_KEY_ROUND + n}`));
     expect((await place.until(sagas.describe('r1'))).results).toEqual({ charge: 'new' });
   });
 

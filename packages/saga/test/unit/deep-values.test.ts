@@ -16,18 +16,25 @@ describe('a value at the limit of depth', () => {
     return place.until(run.result().catch(({ code, message }) => `${code} ${message}`));
   }
 
+  it('is stored at the depths that the manual states', async () => {
+    const outcome = await outcomeOf(async (ctx) => {
+      await ctx.step('load', { run: () => nested(99) });
+      await ctx.child('child', child, nested(99));
+      return nested(98);
+    });
+    expect(outcome).toEqual(nested(98));
+  });
+
   it('fails its step, which does not run again', async () => {
     const run = vi.fn(() => nested(100));
-    expect(await outcomeOf((ctx) => ctx.step('load', { run }))).toMatch(
-      /^SAGA_COMPENSATED.*nested/,
-    );
+    expect(await outcomeOf((ctx) => ctx.step('load', { run }))).toMatch(/^SAGA_PARKED.*nested/);
     expect(run).toHaveBeenCalledTimes(1);
   });
 
   it('parks the function that returns it, and fails the start of a child', async () => {
     expect(await outcomeOf(async () => nested(99))).toMatch(/^SAGA_PARKED.*nested/);
     expect(await outcomeOf((ctx) => ctx.child('child', child, nested(100)))).toMatch(
-      /^SAGA_COMPENSATED.*nested/,
+      /^SAGA_PARKED.*nested/,
     );
   });
 

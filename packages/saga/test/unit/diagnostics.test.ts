@@ -127,7 +127,7 @@ describe('the trace of a saga', () => {
       'run o/pay 3 < start o',
       'compensate o/pay 1 < start o',
       'compensate o/book 1 < start o',
-      'compensate o/book 1 < start o',
+      'compensate o/book 2 < start o',
     ]);
     expect(scopes).toEqual(spans.slice(1, 5).map(({ name }) => name));
     const failed = spans.map(({ outcome }) => outcome?.failed);

@@ -92,3 +92,6 @@ export async function errorOf(promise: Promise<unknown>): Promise<Error & { code
   }
   throw new Error('it did not reject');
 }
+
+/** The number in the idempotency keys of a run that starts before the fixture's clock has advanced. */
+export const FIRST_KEY_ROUND: number = (Date.UTC(2030, 0) + 1) * 1_000;

@@ -21,9 +21,9 @@ describe('a golden history', () => {
   });
 
   it('is reproduced by the current code', async () => {
-    // Stack traces depend on the location of the checkout.
+    // Stack traces depend on the location of the checkout, and these histories have no key round.
     const played = JSON.stringify(await play(), (key, value) =>
-      key === 'stack' ? undefined : value,
+      key === 'stack' || key === 'keyRound' ? undefined : value,
     );
     expect(JSON.parse(played)).toEqual(kept);
   });

@@ -70,7 +70,7 @@ it('a step cannot mutate the data that other steps or a replay see', async () =>
   expect((await place.until(sagas.describe('a1'))).input).toEqual({ items: ['tea'] });
 });
 
-it('an unstorable result causes a clear error, and the step is compensated', async () => {
+it('an unstorable result causes a clear error, and parks the saga', async () => {
   const undone: string[] = [];
   let calls = 0;
   const definition = saga('a').step('one', {
@@ -85,7 +85,7 @@ it('an unstorable result causes a clear error, and the step is compensated', asy
   const run = await place.until(sagas.start(definition, 'a1'));
   const error = await errorOf(place.until(run.result()));
   expect(error.message).toMatch(/returned\.when must be what JSON can hold, got a Date/);
-  expect({ calls, undone }).toEqual({ calls: 1, undone: ['one'] });
+  expect([error.code, calls, undone]).toEqual(['SAGA_PARKED', 1, []]);
 });
 
 it('a step may throw anything', async () => {

@@ -194,10 +194,10 @@ it.each(['owner', 'client'])(
 describe('idempotency keys', () => {
   const run = ({ idempotencyKey }: { idempotencyKey: string }) => idempotencyKey;
   it.each([
-    ['a plain start of a builder recur', saga('buy').pivot('charge', { run }), false, 1],
-    ['a start with reuseId do not recur', saga('buy').pivot('charge', { run }), true, 2],
-    ['a function do not recur', saga('buy', (ctx) => ctx.pivot('charge', { run })), false, 2],
-  ])('of %s after retention', async (_, buy, reuseId, different) => {
+    ['a plain start of a builder do not recur', saga('buy').pivot('charge', { run }), false],
+    ['a start with reuseId do not recur', saga('buy').pivot('charge', { run }), true],
+    ['a function do not recur', saga('buy', (ctx) => ctx.pivot('charge', { run })), false],
+  ])('of %s after retention', async (_, buy, reuseId) => {
     const place = new Fixture({ sagas: [buy] });
     const keys = new Set<string>();
     for (const _ of 'ab') {
@@ -207,7 +207,7 @@ describe('idempotency keys', () => {
       expect((await place.until(sagas.describe('c'))).round).toBe(1);
       await place.clock.run(40 * DAY);
     }
-    expect(keys.size).toBe(different);
+    expect(keys.size).toBe(2);
   });
 });
 

@@ -54,7 +54,7 @@ it('records a result and the fan-out over it separately, and runs the step once'
   expect(log).toEqual(['load']);
 });
 
-it('compensates when the input of a fan-out is too large alone', async () => {
+it('parks when the input of a fan-out is too large alone', async () => {
   const log: string[] = [];
   const { result } = await limited(
     saga('order')
@@ -62,14 +62,14 @@ it('compensates when the input of a fan-out is too large alone', async () => {
       .parallel('lines', line, ({ results }) => [results.load, results.load], { concurrency: 1 }),
   );
   expect((await errorOf(result())).message).toMatch(/too large/);
-  expect(log).toEqual(['load', 'undo load']);
+  expect(log).toEqual(['load']);
 });
 
 it('fails a step whose result is too large alone, instead of repeating it', async () => {
   const log: string[] = [];
   const { result } = await limited(saga('order').step('load', logged(log, 'load', large + large)));
   expect((await errorOf(result())).message).toMatch(/too large/);
-  expect(log).toEqual(['load', 'undo load']);
+  expect(log).toEqual(['load']);
 });
 
 it('rejects only the signal that is too large', async () => {
@@ -117,8 +117,8 @@ it('fails a step whose catch returns too much, instead of repeating it', async (
         compensate: null,
       }),
   );
-  expect(await errorOf(result())).toMatchObject({ code: 'SAGA_COMPENSATED' });
-  expect(log).toEqual(['reserve', 'load', 'undo reserve']);
+  expect(await errorOf(result())).toMatchObject({ code: 'SAGA_PARKED' });
+  expect(log).toEqual(['reserve', 'load']);
 });
 
 it('makes transitions while requests keep arriving', async () => {

@@ -41,7 +41,7 @@ describe.each(
       ),
   }),
 )('a mistake in %s', (_, mistake) => {
-  it('parks only with parkOnBug, and only if the function does not catch it', async () => {
+  it('parks, unless the function catches it', async () => {
     const catching: Body = async (ctx) => {
       try {
         await mistake(ctx);
@@ -49,23 +49,21 @@ describe.each(
         throw new RangeError('rejected', { cause });
       }
     };
-    const outcomeOf = async (parkOnBug: boolean, body: Body) =>
-      (await started(saga('order', { parkOnBug }, body))).first;
-    expect(await outcomeOf(true, mistake)).toBe('SAGA_PARKED');
-    expect(await outcomeOf(true, catching)).toBe('SAGA_COMPENSATED');
-    expect(await outcomeOf(false, mistake)).toBe('SAGA_COMPENSATED');
+    const outcomeOf = async (body: Body) => (await started(saga('order', body))).first;
+    expect(await outcomeOf(mistake)).toBe('SAGA_PARKED');
+    expect(await outcomeOf(catching)).toBe('SAGA_COMPENSATED');
   });
 });
 
 it("a step's own error is no misuse, whatever its name", async () => {
   const run = () => Promise.reject(Object.assign(new RangeError('no'), { name: 'ResultError' }));
-  const order = saga('order', { parkOnBug: true }, (ctx) => ctx.step('load', { ...down, run }));
+  const order = saga('order', (ctx) => ctx.step('load', { ...down, run }));
   expect((await started(order)).first).toBe('SAGA_COMPENSATED');
 });
 
 describe('steps whose results have parked their saga', () => {
   const release = (result: () => unknown, keys: string[] = []) =>
-    saga('order', { parkOnBug: true }, (ctx) => {
+    saga('order', (ctx) => {
       const run = ({ idempotencyKey }: { idempotencyKey: string }) =>
         keys.push(idempotencyKey) && result();
       const compensate = () => void keys.push('refund');
@@ -92,12 +90,16 @@ describe('steps whose results have parked their saga', () => {
     expect(await outcome()).toEqual(['charge', 'charge#2']);
   });
 
-  it('can be compensated', async () => {
+  it('are compensated without a result only if an operator insists', async () => {
     const calls: string[] = [];
     const { place, sagas, outcome } = await started(release(date, calls));
     await place.until(sagas.compensate('s'));
-    expect(await outcome()).toBe('SAGA_COMPENSATED');
-    expect(calls.slice(2)).toEqual(['refund', 'refund']);
+    expect([await outcome(), calls.slice(2)]).toEqual(['SAGA_PARKED', []]);
+
+    await place.until(sagas.retry('s'));
+    expect([await outcome(), calls.slice(2)]).toEqual(['SAGA_PARKED', ['refund']]);
+    await place.until(sagas.skip('s', 'charge'));
+    expect([await outcome(), calls.slice(2)]).toEqual(['SAGA_COMPENSATED', ['refund']]);
   });
 });
 
@@ -105,7 +107,7 @@ describe('a step whose result was not JSON is compensated once', () => {
   /** @param runs what the step does at each call */
   async function refundsAfter(runs: (() => unknown)[], skippedWith?: string) {
     const refunds: unknown[] = [];
-    const order = saga('order', { parkOnBug: true }, async (ctx) => {
+    const order = saga('order', async (ctx) => {
       await ctx.step('charge', {
         run: () => runs.shift()!(),
         compensate: ({ result }) => void refunds.push(result),
@@ -191,7 +193,7 @@ describe('an operation without effect that an operator has performed', () => {
   async function skipped(kind: string) {
     const undone: unknown[] = [];
     const compensate = ({ result }: { result: unknown }) => void undone.push(result);
-    const order = saga('order', { parkOnBug: true }, async (ctx) => {
+    const order = saga('order', async (ctx) => {
       await ctx.step('first', { run: () => 'first', compensate });
       if (kind === 'child') await ctx.child('stock', parcel, undefined, { compensate });
       else await ctx.transaction('stock', { run: date, compensate });
@@ -225,7 +227,7 @@ describe('an operation without effect that an operator has performed', () => {
 
 it('a bad result in a helper that is awaited later can only be compensated', async () => {
   let result: () => unknown = date;
-  const order = saga('order', { parkOnBug: true }, async (ctx) => {
+  const order = saga('order', async (ctx) => {
     const loading = (async () => await ctx.step('load', { run: () => result() }))();
     loading.catch(() => {});
     await ctx.sleep(1_000);

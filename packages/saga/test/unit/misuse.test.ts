@@ -7,7 +7,7 @@ import { NonRetryableError, openSagas, saga } from '../../src/index.ts';
 import { errorOf, Fixture } from './fixture.ts';
 
 describe('a saga', () => {
-  it('compensates if a transaction is asynchronous, and parks if its compensation is', async () => {
+  it('parks if a transaction or its compensation is asynchronous', async () => {
     const later = async ({ tx }: { tx: Transaction }): Promise<void> => {
       await undefined;
       tx.put(Uint8Array.of(1), Uint8Array.of(1));
@@ -18,14 +18,16 @@ describe('a saga', () => {
     const place = new Fixture({ sagas: [definition] });
     const sagas = await place.open();
     const run = await place.until(sagas.start(definition, 'a1'));
+    const first = await errorOf(place.until(run.result()));
+    expect(first.message).toMatch(/at step 'two': a transaction must be synchronous/);
+
+    await place.until(sagas.compensate('a1'));
     const error = await errorOf(place.until(run.result()));
     expect(error.code).toBe('SAGA_PARKED');
     expect(error.message).toMatch(/at step 'one': a transaction must be synchronous/);
-    const status = await place.until(sagas.describe('a1'));
-    expect(status.cause?.message).toMatch(/a transaction must be synchronous/);
   });
 
-  it('compensates if a callback returns an invalid value', async () => {
+  it('stops if a callback returns an invalid value', async () => {
     const inner = saga<number>('inner').step('one', { run: () => 1, compensate: null });
     const late = (() => Promise.reject(new Error('lost'))) as () => never;
     const wrong = {
@@ -93,7 +95,7 @@ describe('a saga', () => {
     }
   });
 
-  it('compensates if a step returns an oversized result', async () => {
+  it('parks if a step returns an oversized result', async () => {
     const long = 'x'.repeat(17 * 1024 * 1024);
     const undone: string[] = [];
     const step = { run: () => long, compensate: () => void undone.push('one') };
@@ -106,7 +108,7 @@ describe('a saga', () => {
       const error = await errorOf(place.until(run.result()));
       expect(error.message).toMatch(/what it returned has more than 16777216 characters/);
     }
-    expect(undone).toEqual(['one']);
+    expect(undone).toEqual([]);
   });
 
   it('cannot be opened twice in one process', async () => {

@@ -150,7 +150,7 @@ it('a result that is too large for the journal of a cluster fails its step', asy
   const definition = saga('a').step('one', { run: () => 'x'.repeat(1_000_000), compensate: null });
   const run = await place.until((await join(definition)).start(definition, 'a1'));
   expect((await errorOf(place.until(run.result()))).message).toMatch(
-    /was undone: .* allows 900000/,
+    /waits for an operator.* allows 900000/,
   );
 });
 

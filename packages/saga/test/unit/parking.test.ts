@@ -31,30 +31,25 @@ async function service(...definitions: Definition[]) {
 }
 
 describe('a bug', () => {
-  const release = (parkOnBug: boolean, place?: string, Kind: new (text: string) => Error = Error) =>
-    saga('order', { parkOnBug }, async (ctx) => {
+  const release = (place?: string, Kind: new (text: string) => Error = Error) =>
+    saga('order', async (ctx) => {
       const run = () => (place === 'step' ? Promise.reject(new Kind('oops')) : 1);
       await ctx.step('reserve', { run, retry: { attempts: 1 } });
       if (place === 'function') throw new Kind('oops');
     });
 
   it.each([
-    ['function', ReferenceError, false, 'completed'],
-    ['function', TypeError, true, 'completed'],
-    ['step', ReferenceError, true, 'completed'],
-    ['function', TypeError, false, 'compensated'],
-    ['function', Error, true, 'compensated'],
-    ['step', TypeError, true, 'compensated'],
-    ['step', ReferenceError, false, 'compensated'],
-  ])(
-    'in a %s (%o, parkOnBug: %s) ends as %s after a rollback',
-    async (place, Kind, parks, ending) => {
-      const { deploy, after, client } = await service(release(parks, place, Kind));
-      const { state } = await deploy(release(parks));
-      const needsRetry = place === 'step' && state === 'parked';
-      expect(await after(needsRetry ? client.retry('s') : undefined)).toMatchObject({ ending });
-    },
-  );
+    ['function', ReferenceError, 'completed'],
+    ['function', TypeError, 'completed'],
+    ['step', ReferenceError, 'completed'],
+    ['function', Error, 'compensated'],
+    ['step', TypeError, 'compensated'],
+  ])('in a %s (%o) ends as %s after a rollback', async (place, Kind, ending) => {
+    const { deploy, after, client } = await service(release(place, Kind));
+    const { state } = await deploy(release());
+    const needsRetry = place === 'step' && state === 'parked';
+    expect(await after(needsRetry ? client.retry('s') : undefined)).toMatchObject({ ending });
+  });
 
   it('that has run a cleanup step can be compensated after the rollback', async () => {
     const log: string[] = [];
@@ -77,11 +72,11 @@ describe('a bug', () => {
   });
 
   it('keeps its cause through any number of clean restarts', async () => {
-    const faulty = release(false, 'function', ReferenceError);
+    const faulty = release('function', ReferenceError);
     const { deploy } = await service(faulty);
     for (let restart = 0; restart < 7; restart += 1)
       expect((await deploy(faulty)).parked[0]!.error.message).toContain('oops');
-    expect((await deploy(release(false))).ending).toBe('completed');
+    expect((await deploy(release())).ending).toBe('completed');
   });
 });
 
@@ -251,14 +246,16 @@ describe('after the pivot', () => {
     expect([(await after(client.retry('s'))).state, carrier.keys.length]).toEqual(['parked', 1]);
   });
 
-  it('an unawaited failure holds up no later pivot, because nothing can be undone', async () => {
+  it('an unawaited failure holds a later pivot too, until it is skipped', async () => {
     const { all } = shop(async (ctx, ship) => {
       void ship();
       await ctx.sleep(400);
       return ctx.pivot('close', done);
     });
     const { client, after } = await service(...all);
-    expect((await after(client.signal('s', 'end'))).output).toBe('done');
+    const [parked] = (await after(client.signal('s', 'end'))).parked;
+    expect(parked!.error.message).toMatch(/its pivot must not start.*abandon the saga/);
+    expect((await after(client.skip('s', parked!.step))).output).toBe('done');
   });
 
   it('a declined pivot can be caught', async () => {

@@ -2,7 +2,7 @@
 import { type Journal, openJournal } from '@ds/journal';
 import { expect, it } from 'vitest';
 import { NonRetryableError, saga } from '../../src/index.ts';
-import { errorOf, Fixture } from './fixture.ts';
+import { errorOf, FIRST_KEY_ROUND, Fixture } from './fixture.ts';
 
 it('never backs off longer than maxMs', async () => {
   const triedAt: number[] = [];
@@ -96,7 +96,9 @@ it('resumes after a crash with maxRunning 1 (dbos-inc/dbos-transact-py#805)', as
   const second = await place.open();
   expect(Object.keys((await place.until(second.result('a2'))) as object)).toEqual([]);
   expect((await errorOf(place.until(second.result('b1')))).code).toBe('SAGA_COMPENSATED');
-  expect(done.filter((key) => key.startsWith('a2'))).toEqual(['a2/one', 'a2/two', 'a2/three']);
+  expect(done.filter((key) => key.startsWith('a2'))).toEqual(
+    ['one', 'two', 'three'].map((step) => `a2/${step}#${FIRST_KEY_ROUND}`),
+  );
 });
 
 it('runs a single-attempt step that had not started before a clean shutdown', async () => {

@@ -2,7 +2,7 @@ import { type Journal, openJournal } from '@ds/journal';
 import type { Bounds, Entry } from '@ds/storage';
 import { describe, expect, it } from 'vitest';
 import { NonRetryableError, type Saga, saga, toMermaid } from '../../src/index.ts';
-import { errorOf, Fixture } from './fixture.ts';
+import { errorOf, FIRST_KEY_ROUND, Fixture } from './fixture.ts';
 
 interface Order {
   readonly item: string;
@@ -79,7 +79,7 @@ describe('a saga', () => {
     const sagas = await place.open();
     const run = await place.until(sagas.start(definition, 'a1'));
     await place.until(run.result());
-    expect(keys).toEqual(['a1/pay', 'a1/pay', 'a1/pay']);
+    expect(keys).toEqual(Array(3).fill(`a1/pay#${FIRST_KEY_ROUND}`));
   });
 
   it('resumes in a new worker at the step where the first was killed', async () => {
