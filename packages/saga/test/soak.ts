@@ -1,9 +1,8 @@
 /**
  * Soak test: `npm run soak -- saga`. Each seed runs three workloads (three random sagas, an endless
  * saga, a choreography) with a crash at each sampled crash point in turn, two workers that
- * share a journal, the requests of simulation/requests.ts, the functions of simulation/functions.ts,
- * the neighbours of simulation/neighbours.ts, the traffic of simulation/crowds.ts, and the limits of
- * simulation/limits.ts. `--scenario` runs only one of `scenarios`, which are much cheaper than the rest.
+ * share a journal, and the other simulations of the folder simulation/.
+ * `--scenario` runs only one of `scenarios`, which are much cheaper than the rest.
  */
 import { type SoakOptions, type SoakResult, soak } from '@ds/sim';
 import { runChoreography } from './simulation/choreography.ts';
@@ -13,25 +12,34 @@ import { runFailover, runTogether } from './simulation/failover.ts';
 import { runFunctions } from './simulation/functions.ts';
 import { runLimits } from './simulation/limits.ts';
 import { runNeighbours } from './simulation/neighbours.ts';
+import { runOrders } from './simulation/orders.ts';
 import { runRequests } from './simulation/requests.ts';
 import { runRounds } from './simulation/rounds.ts';
 
 /** The soak prefers many different sagas to neighbouring crash points of the same one. */
 const SOAK_STRIDE = 24;
 
-export const scenarios: readonly string[] = ['requests', 'neighbours', 'crowds', 'limits'];
+export const scenarios: readonly string[] = [
+  'requests',
+  'neighbours',
+  'crowds',
+  'limits',
+  'orders',
+];
 
 export function run(options: SoakOptions, scenario?: string): Promise<SoakResult> {
   if (scenario === 'requests') return soak(options, (seed) => runRequests(seed));
   if (scenario === 'neighbours') return soak(options, (seed) => runNeighbours(seed));
   if (scenario === 'crowds') return soak(options, (seed) => runCrowds(seed));
   if (scenario === 'limits') return soak(options, runLimits);
+  if (scenario === 'orders') return soak(options, runOrders);
   return soak(options, async (seed) => ({
     ...(await sweep(seed, SOAK_STRIDE)),
     ...(await runRequests(seed)),
     ...prefixed('functions', await runFunctions(seed)),
     ...prefixed('neighbours', await runNeighbours(seed)),
     ...prefixed('crowds', await runCrowds(seed)),
+    ...prefixed('orders', await runOrders(seed)),
     ...prefixed('limits', await runLimits(seed)),
   }));
 }

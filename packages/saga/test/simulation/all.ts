@@ -6,6 +6,7 @@ export { runFailover, runTogether } from './failover.ts';
 export { runFunctions } from './functions.ts';
 export { runLimits } from './limits.ts';
 export { runNeighbours } from './neighbours.ts';
+export { runOrders } from './orders.ts';
 export { runRepeatedSignals } from './repeated-signals.ts';
 export { runRequests } from './requests.ts';
 export { runRounds } from './rounds.ts';

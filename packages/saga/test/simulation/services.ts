@@ -88,7 +88,8 @@ export class Services {
       throw new NonRetryableError('the service refuses');
     }
     // A request may arrive after its compensation.
-    if (this.#done.has(`${key}/compensate`)) throw new NonRetryableError('this has been undone');
+    if (this.#done.has(key.replace('#', '/compensate#')))
+      throw new NonRetryableError('this has been undone');
     if (this.#fails(0.05)) throw new Error('the service is away');
     this.#done.add(key);
     this.note(id, 'effect', path, undoes, life.boot);
