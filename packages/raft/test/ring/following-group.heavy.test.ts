@@ -119,8 +119,8 @@ describe('a group that follows a ring', () => {
 
     // The only node with the data opens the group late.
     start('b', { groups: [] });
-    start('a', { founders: [], options: { members: ['a'] } });
-    await world.runFor(4_000);
+    start('a', { founders: [], options: { members: ['a'], bootstrap: undefined } });
+    await world.runFor(15_000);
     start('b');
     expect(await settle(on('a').group.propose('new'))).toBe(2);
   });
