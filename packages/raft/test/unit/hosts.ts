@@ -16,7 +16,7 @@ import { openRaftNode } from '../../src/node/open-node.ts';
 interface HostOptions extends Partial<RaftNodeOptions> {
   readonly maxMessageBytes?: number;
   readonly store?: MemoryStore;
-  /** Peer addresses given to the transport at startup. */
+  /** Peer addresses given to the transport at startup. Without them it reports no links. */
   readonly links?: Readonly<Record<string, { readonly url: string }>>;
 }
 
@@ -48,7 +48,7 @@ export class Hosts {
       address = '',
       maxMessageBytes = 2 ** 20,
       store = new MemoryStore(),
-      links = {},
+      links,
       ...settings
     }: HostOptions = {},
   ): Promise<RaftNode> {
@@ -64,7 +64,7 @@ export class Hosts {
         }),
       peers: () => joined.peers(),
       onPeer: (listener) => joined.onPeer(listener),
-      status: () => ({ ...joined.status(), links }),
+      status: () => ({ ...joined.status(), ...(links && { links }) }),
       close: () => joined.close(),
       setPeer: (id, url) => {
         if (this.refusesAddresses) throw new RangeError('not an address');
