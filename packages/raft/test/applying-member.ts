@@ -2,7 +2,7 @@
  * Opens a member as `openRaftMember` does, but also with `apply` alone for JSON commands. The ring is
  * such a member, and so is one of the previous release, which has written the logs that `apply` replays.
  */
-import type { LocalRaftMember, ObjectChange, RaftMemberOptions } from '../src/index.ts';
+import type { ObjectChange, RaftMember, RaftMemberOptions } from '../src/index.ts';
 import { openMember } from '../src/member/api/open-member.ts';
 
 interface ObjectOptions<State, Command, Result, Answer> {
@@ -14,6 +14,6 @@ interface ObjectOptions<State, Command, Result, Answer> {
 
 export async function openApplyingMember<State extends object, Command, Result, Answer = State>(
   options: RaftMemberOptions & ObjectOptions<State, Command, Result, Answer>,
-): Promise<LocalRaftMember<Command, Result, void, Answer, ObjectChange>> {
+): Promise<RaftMember<Command, Result, void, Answer, ObjectChange>> {
   return (await openMember(options)).member as never;
 }

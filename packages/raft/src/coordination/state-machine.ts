@@ -119,13 +119,13 @@ export interface CoordinationMachine extends KvStateMachine, CoordinationReader 
    * Calls `listener` for every applied change of the membership, with the index of its entry.
    * @private
    */
-  watchConfiguration?(listener: (index: number, configuration: Configuration) => void): Unsubscribe;
+  watchConfiguration(listener: (index: number, configuration: Configuration) => void): Unsubscribe;
   /** Number of live leases. */
   readonly leases: number;
   /** The TTL with which a live lease was granted. */
-  ttlOf?(lease: number): number | undefined;
+  ttlOf(lease: number): number | undefined;
   /** The keys that are attached to a lease. */
-  keysOf?(lease: number): Uint8Array[];
+  keysOf(lease: number): Uint8Array[];
   /** Takes a consistent snapshot of the keys. Call its `release()` when done. */
   snapshot(): CoordinationSnapshot;
 }

@@ -17,9 +17,9 @@ import { chaos, drawFaults, type NodeEnvironment, seededRandom, World } from '@d
 import { openLsm } from '@ds/storage-lsm';
 import {
   CommandRefusal,
-  type LocalRaftMember,
   type ObjectChange,
   type RaftError,
+  type RaftMember,
   type StoreChange,
   type TypedTransaction,
 } from '../../src/index.ts';
@@ -56,7 +56,7 @@ function book(ledger: Ledger, command: number, stamp: number, isRefused: boolean
 
 type State = { lines: Line[] };
 type Change = ObjectChange | StoreChange;
-type Member = LocalRaftMember<number, Line, void, State, Change>;
+type Member = RaftMember<number, Line, void, State, Change>;
 type Rule = (ledger: Ledger, command: number) => Line;
 
 function inObject(rules: Record<string, Rule>, release: number) {

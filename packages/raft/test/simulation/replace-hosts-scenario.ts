@@ -5,12 +5,7 @@
 import assert from 'node:assert/strict';
 import { sleep } from '@ds/clock';
 import { type NodeEnvironment, seededRandom, World } from '@ds/sim';
-import {
-  connectRaftGroup,
-  type LocalRaftMember,
-  type MemberChange,
-  type RaftMember,
-} from '../../src/index.ts';
+import { connectRaftGroup, type MemberChange, type RaftMember } from '../../src/index.ts';
 import { openApplyingMember } from '../applying-member.ts';
 
 export interface Replacement {
@@ -73,7 +68,7 @@ export async function runReplacement(
 ): Promise<ReplacementCounts> {
   const random = seededRandom(seed, 'replace hosts');
   const world = new World({ seed });
-  const open = new Map<string, LocalRaftMember<Command, number, void, Prices>>();
+  const open = new Map<string, RaftMember<Command, number, void, Prices>>();
   const told: Prices = {};
   let orders = 0;
   let slowdown = 0;

@@ -4,7 +4,6 @@ import { MemoryStore } from '@ds/storage/memory';
 import { MemoryNetwork } from '@ds/transport/memory';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import {
-  type LocalRaftNode,
   openKvStateMachine,
   openRaftNode,
   type RaftNode,
@@ -70,8 +69,8 @@ async function start(options: Partial<RaftNodeOptions> = {}, voters = 3) {
   const lagOf = (node: RaftNode): number => leader.status().lastIndex - node.status().lastIndex;
   await write(10);
   const [immediate, deferred] = followers.sort((a, b) => lagOf(a) - lagOf(b)) as [
-    LocalRaftNode,
-    LocalRaftNode,
+    RaftNode,
+    RaftNode,
   ];
   const deferredLog = opened.find(({ node }) => node === deferred)!.log;
   return { deferredLog, clock, leader, followers, immediate, deferred, pass, run, write, lagOf };

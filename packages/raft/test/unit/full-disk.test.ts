@@ -187,7 +187,7 @@ it.each(['abc', 'bc'])('with the disks of %s full, reads and deletes continue', 
     expect(await members.done(member.kv.get('kept'))).toBeDefined();
   }
   for (const free of giveBack) free();
-  await members.until(() => opened.every(({ node }) => node.status().problems?.length === 0));
+  await members.until(() => opened.every(({ node }) => node.status().problems.length === 0));
   await members.until(() => !opened[1]!.node.isOutOfSpace);
   await members.done(kv.put('afterwards', 'v'));
 });

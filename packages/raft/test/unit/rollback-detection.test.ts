@@ -151,8 +151,7 @@ it.each(SEEDS)(
     nodes = await group.open('b', 'c');
     await group.write(1, nodes);
     nodes = [...nodes, ...(await group.open('a'))];
-    const kinds = () =>
-      nodes.flatMap((node) => node.status().problems ?? []).map(({ kind }) => kind);
+    const kinds = () => nodes.flatMap((node) => node.status().problems).map(({ kind }) => kind);
     await group.hosts.until(() => kinds().includes('lost-writes'));
     expect(group.kept('a').log.recovered().lastIndex).toBeGreaterThan(120);
   },

@@ -100,7 +100,7 @@ class Cluster implements Deployment {
   }
 
   problems(): KvProblem[] {
-    return [...this.#members().values()].flatMap(({ node }) => node.status().problems ?? []);
+    return [...this.#members().values()].flatMap(({ node }) => node.status().problems);
   }
 
   /** Keeps the intact members, and removes and adds the others again on empty disks. */

@@ -110,7 +110,7 @@ function propose(
       if (parts.machine.isRestoring)
         return Promise.resolve({ kind: 'not-leader', leader: undefined });
       const lease = ids.unseal(LEASE, command.lease);
-      for (const key of parts.machine.keysOf!(lease)) {
+      for (const key of parts.machine.keysOf(lease)) {
         const isReleased = command.kind === 'revoke' && isOfLock(key);
         if (!isReleased) checkOperation(rights, { type: 'delete', key });
       }

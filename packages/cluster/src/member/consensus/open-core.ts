@@ -3,7 +3,7 @@
  * It takes injected ports, so the same code runs in production and in the simulator.
  */
 import type { Clock } from '@ds/clock';
-import type { LocalRaftNode, RaftLog, RaftNode, RaftNodeOptions } from '@ds/raft';
+import type { RaftLog, RaftNode, RaftNodeOptions } from '@ds/raft';
 import {
   type CoordinationMachine,
   type CoordinationMachineOptions,
@@ -80,7 +80,7 @@ export async function openCore<Member>(
   });
   try {
     const { disk } = log.recovered().hardState;
-    const compactLog = () => (node as LocalRaftNode).takeSnapshot();
+    const compactLog = () => node.takeSnapshot();
     return assemble({ node, machine, store, log, compactLog, transport, clock, random, disk });
   } catch (error) {
     await node.close();

@@ -54,7 +54,7 @@ class RosterFollower {
   constructor(options: MemberRingOptions) {
     this.#options = options;
     const { machine } = options;
-    machine.watchConfiguration!((epoch, { voters }) => this.#note({ epoch, nodes: voters }));
+    machine.watchConfiguration((epoch, { voters }) => this.#note({ epoch, nodes: voters }));
     machine.watch((event) => {
       // The watch also matches longer keys.
       if (event.type !== 'reset' && event.key.length > DOWN_MEMBERS_KEY.length) return;
