@@ -4,7 +4,7 @@ import { anything, argument, CodedError, checkOptions, jsonText, text, word } fr
 /** In characters of JSON. A session keeps the data of each refusal until its caller has it. */
 const MAX_DATA_LENGTH = 1_024;
 const MAX_MESSAGE_LENGTH = 1_000;
-/** Separates the message from the code and the data. A client before 0.8.0 shows all three. */
+/** Separates the message from the code and the data. */
 const SEPARATOR = '\0';
 
 /** Ends the text of a refusal that stands for `RAFT_DIVERGED`. No other text ends in it. */

@@ -13,8 +13,8 @@
  *     [ announced index f64, origin f64, sum u32 ]  crc u32
  *
  * The last record's code counts for all runs, because it changes only once they have all been replayed.
- * 0.8.0 can read these records. Its own lack the flag `HAS_VERSION`, and have the high bits of the code
- * in the place of the version.
+ * An old record lacks the flag `HAS_VERSION`, and has the high bits of the code in the place
+ * of the version.
  *
  * It is rewritten whenever the state has become durable, with only the commands after that. A power loss
  * can then leave a mix of old and new records, with commands missing between them. So the CRCs are
@@ -32,7 +32,7 @@ const FORMAT = 1;
 const HEAD_BYTES = 22;
 const RUN_BYTES = 12;
 const CHECKSUM_BYTES = 20;
-/** Only 0.8.0 sets it. It counts as `HAS_DIFFERED`. */
+/** Only records without `HAS_VERSION` have it. It counts as `HAS_DIFFERED`. */
 const VARIABLE = 1;
 const WRONG = 2;
 const HAS_CHECKSUM = 4;
@@ -101,7 +101,7 @@ export class FirstRuns {
       const hasDiffered = (flags & (VARIABLE | HAS_DIFFERED)) !== 0;
       const isOwn = !isOtherCode(code, this.code);
 
-      // 0.8.0 has stored these verdicts for unchanged code too.
+      // A record without `HAS_VERSION` may have these verdicts for unchanged code too.
       const binds = hasVersion && !this.#acceptsNewOutcomes;
       this.vouched = flags & WRONG ? 0 : view.getFloat64(at + 9);
       this.#former = isOwn ? undefined : { ...code, flags: flags & ~(WRONG | HAS_CHECKSUM) };

@@ -5,7 +5,7 @@
  * claim as a heartbeat, and the leader treats the agreement as its response.
  *
  * An agreement lapses unless it is renewed. The leader then sends ordinary heartbeats again, as it
- * does to a follower that disagrees or never answers, such as one of release 0.4.0.
+ * does to a follower that disagrees or never answers.
  *
  * Invariant: a claim only postpones elections and check-quorum. It commits nothing and confirms no
  * read, so safety does not depend on it.

@@ -9,7 +9,7 @@
  *
  * A history is a list of committed positions. The first is where it begins, and each later one ends
  * a run of entries with one term. In hard states and heartbeats, the positions follow the
- * watermarks under a reserved disk id, which release 0.3.0 ignores as that of a non-member.
+ * watermarks under a reserved disk id, which no member has.
  *
  * Invariant: a history has no gaps. When it is full it keeps its oldest terms, because an absent
  * member's log ends there. Cost: nothing while all members keep up.

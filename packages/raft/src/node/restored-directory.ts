@@ -66,7 +66,7 @@ export async function restoreReplica(options: RestoreReplicaOptions): Promise<vo
   const markers = new Markers({ fileSystem, directory });
   await markers.set(RESTORE_MARKER, true);
 
-  // The log comes first, because 0.10.0 knows no marker, but refuses a log without its state.
+  // The log comes first, because a node refuses a log without its state, even if the marker is lost.
   const log = await openRaftLog({
     fileSystem,
     directory: `${directory}/log`,
@@ -149,7 +149,7 @@ export function checkRestoredMembers(
   ringNodes: readonly NodeId[],
 ): void {
   const { log, self, members } = options;
-  // A restore by 0.12.0 has left no marker, but a snapshot that the first start installs.
+  // An old restore has left no marker, but a snapshot that the first start installs.
   const hasNamedMembers =
     markers.numberAfter(ORIGIN_MARKER) !== undefined || log.stagedSnapshot() !== undefined;
   if (!hasNamedMembers || !isUnusedCopy(options)) return;

@@ -11,7 +11,7 @@ import { MAX_COUNT } from '../counts.ts';
 
 /**
  * Random group ids are below this bound. `@ds/migrate` gives a converted cluster an id at or above
- * it, because its clients hold session ids of release 0.1.0, which are plain log indexes.
+ * it, because its clients hold session ids that are plain log indexes.
  */
 const FIRST_CONVERTED_GROUP: number = 2 ** 30;
 const PER_GROUP: number = MAX_COUNT / FIRST_CONVERTED_GROUP;

@@ -4,7 +4,7 @@
  * The log is ordered, so one committed put that a member cannot store blocks all later reads and
  * deletes there. Growth must therefore be refused before it is appended. The log and the state
  * machine keep reserves for the entries in flight, and a member that has begun to use one tells the
- * others, on a channel that release 0.3.0 ignores. Like etcd's NOSPACE alarm, the leader then admits
+ * others, on a channel of its own. Like etcd's NOSPACE alarm, the leader then admits
  * only deletions, but only while the members with space are no majority, and without an operator.
  *
  * Invariant: these messages affect which proposals are admitted and who leads, never safety.

@@ -8,8 +8,7 @@
  *  - The others keep the latest removals in memory, for a node that was down or cut off then. Whichever
  *    of them leads when it returns tells it, instead of admitting it.
  *
- * The roster does not hold them, because nodes of 0.11.0 must compute the same roster. That release also
- * ignores the record, so a node that is rolled back to it may join again. The record then goes
+ * The roster does not hold them. A node drops its record if the ring lists its disk again
  * (ring/own-membership.ts).
  */
 import type { NodeId } from '@ds/transport';

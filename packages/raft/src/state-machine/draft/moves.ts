@@ -5,7 +5,6 @@
  *
  * The pieces join to the JSON text of the ordinary patches. `[path, count]` stands for the text of the
  * part at `path` in the state before the command, and in an array also for the `count - 1` items after it.
- * A member of 0.8.0 finds that these patches do not fit, and copies the leader's state.
  *
  * Only objects and arrays that the command has not changed can be named, because a primitive has no origin.
  */
