@@ -50,6 +50,7 @@ export function withOverrides(node: RaftNode, overrides: Partial<RaftNode>): Raf
     status: () => node.status(),
     transferLeadership: (to, options) => node.transferLeadership(to, options),
     changeMembers: (changes, options) => node.changeMembers(changes, options),
+    takeSnapshot: (options) => node.takeSnapshot(options),
     onChange: (listener) => node.onChange(listener),
     ...overrides,
     close,
