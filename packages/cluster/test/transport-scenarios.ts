@@ -97,7 +97,13 @@ export function transportScenarios(newNetwork: () => Join): void {
 
     await forceNewCluster({ name: 'shop', self: 'a', directory: join(data, 'a') });
     await expectRecovery((id) => (id === 'a' ? id : `forced-${id}`));
-    await restoreCluster({ file, name: 'shop', self: 'a', directory: join(data, 'restored-a') });
+    await restoreCluster({
+      file,
+      name: 'shop',
+      self: 'a',
+      members: IDS,
+      directory: join(data, 'restored-a'),
+    });
     await expectRecovery((id) => `restored-${id}`);
   });
 

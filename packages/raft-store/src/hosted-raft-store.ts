@@ -26,6 +26,8 @@ export interface HostedRaftStoreParts extends Omit<RaftStoreParts, 'serve'> {
   readonly clientTransport: Transport | undefined;
   /** Undefined for a client that may do everything. The same object until its grants change. */
   rightsOf?(client: string): StoreRights | undefined;
+  /** Why the calls of clients are refused for now, if they are. The clients retry. */
+  refusalOfClients?(): string | undefined;
   /** The servers of all open local replicas. */
   servers(): readonly ShardServer[];
   /** The configuration that every shard has been given, unless another is being installed. */
@@ -109,6 +111,8 @@ export class HostedRaftStore {
   }
 
   #serveClient(call: WireCall, client: string): Promise<Reply> {
+    const refusal = this.#parts.refusalOfClients?.();
+    if (refusal !== undefined) return redirect(refusal);
     const rights = this.#parts.rightsOf?.(client);
     if (rights === undefined) return this.#serve(call, false);
     const [id, shard, kind, route, body] = call;
@@ -139,7 +143,7 @@ export class HostedRaftStore {
     const cause = this.isStopping
       ? `'${this.#parts.transport.self}' is stopping`
       : this.#parts.absenceOf(shard);
-    return Promise.resolve({ status: 'redirect', leader: null, body: utf8(cause) });
+    return redirect(cause);
   }
 
   /** A task that lacked a quorum runs again, and `status` reports the shard. */
@@ -149,4 +153,9 @@ export class HostedRaftStore {
     if (problem !== this.#reportedFailure) this.#parts.onProblem(problem);
     this.#reportedFailure = problem;
   }
+}
+
+/** The call has had no effect, and its sender tries another member. */
+function redirect(cause: string): Promise<Reply> {
+  return Promise.resolve({ status: 'redirect', leader: null, body: utf8(cause) });
 }

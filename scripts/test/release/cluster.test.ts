@@ -124,7 +124,7 @@ describe('ds-cluster', { timeout: 2 * TIMEOUT_MS }, () => {
 
       await hosts.destroy(...hosts.running);
       await hosts.configure('x', 'y', 'z');
-      const seeding = ['restore-state', 'all.backup', '--config', 'x.json', '--hold-stores'];
+      const seeding = ['restore-state', 'all.backup', '--config', 'x.json'];
       expect(await hosts.attempt(seeding)).toMatchObject({ code: 0 });
       await hosts.start('x', 'y', 'z');
       await hosts.ready('x', 'y', 'z');

@@ -430,9 +430,9 @@ export interface Cluster extends ClusterClient {
   /** Answers from local state, also without a quorum and after `close`. */
   status(): ClusterStatus;
   /**
-   * Streams a consistent backup of the keys and the journal, for `restoreCluster`. It includes
-   * every write that completed before the iteration began. Needs a quorum; writes continue. Stores
-   * have [their own backups](../../docs/backup.md).
+   * Streams a [backup](../../docs/backup.md) of everything: the stores, the objects, the keys and the
+   * journal. It includes every write that completed before the iteration began. Needs a quorum.
+   * `backupStores` is the same call with more options.
    */
   backup(options?: WaitOptions): AsyncIterable<Uint8Array>;
   /**

@@ -2,18 +2,18 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { extractClusterState, verifyBackup } from '../../src/operator/backup/verify-backup.ts';
 import {
   failureFrame,
   readSections,
   type Section,
   writeSections,
-} from '../../src/operator/backup/backup-format.ts';
+} from '../../src/stores/backup-source/backup-format.ts';
 import {
   decodePieces,
   encodePieces,
   type ObjectPiece,
-} from '../../src/operator/backup/object-pieces.ts';
-import { extractClusterState, verifyBackup } from '../../src/operator/backup/verify-backup.ts';
+} from '../../src/stores/backup-source/object-pieces.ts';
 import { decodeRecords, encodeRecords } from '../../src/stores/backup-source/record-pages.ts';
 import { collect } from './contents.ts';
 

@@ -103,13 +103,12 @@ it('copies that were restored on every host take no write until one is left', PA
   }
 });
 
-it('restore-state warns of the stores, which restoreStores then brings back', PATIENT, async () => {
+it('restore-state holds the stores, which restoreStores then brings back', PATIENT, async () => {
   const { identity, open } = await site('by-command');
   const { directory } = identity('a');
   const env = { ...process.env, DS_CLUSTER_NAME: 'shop', DS_CLUSTER_DIRECTORY: directory };
   const args = [...COMMAND, 'restore-state', file, '--members', 'a,b,c'];
-  const { stderr } = await promisify(execFile)(process.execPath, args, { env });
-  expect(stderr).toContain('warning: the backup has stores');
+  await promisify(execFile)(process.execPath, args, { env });
 
   await using a = await open('a');
   expect(a.members().nodes).toEqual(['a', 'b', 'c']);
@@ -117,8 +116,9 @@ it('restore-state warns of the stores, which restoreStores then brings back', PA
   await using c = await open('c');
   expect(await c.get('colour')).toBe('green');
   expect(await b.stores.list()).toEqual([]);
+  const orders = c.store(...ORDERS);
   await restoreStores(b, { read: () => backup });
-  expect((await (await c.store(...ORDERS)).get('7'))?.value).toBe('paid');
+  expect((await (await orders).get('7'))?.value).toBe('paid');
 });
 
 it('the snapshot that the other voters copy lists no store and no object', PATIENT, async () => {
@@ -130,9 +130,10 @@ it('the snapshot that the other voters copy lists no store and no object', PATIE
   await using store = await openLsmStore({ fileSystem, directory: `${directory}/store` });
   const machine = await openCoordinationMachine({ store });
   expect([...machine.entries()]).not.toEqual([]);
-  for (const prefix of [RECORDS, AUTHORITIES, OBJECTS]) {
-    expect([...machine.entries(prefix)].length, prefix).toBe(0);
-  }
+  const keys = [RECORDS, AUTHORITIES, OBJECTS].flatMap((prefix) =>
+    Array.from(machine.entries(prefix), ([key]) => Buffer.from(key).toString()),
+  );
+  expect(keys).toEqual(['sx/held/objects/files', 'sx/held/store/orders']);
   await machine.close();
 });
 
@@ -155,6 +156,7 @@ it('a backup names its own group, also that of a restored cluster', PATIENT, asy
   const options = (name: string) => ({ name: 'shop', directory: join(root, name) });
   await restoreCluster({ ...options('once'), file });
   await using once = await openCluster(options('once'));
+  await restoreStores(once, { read: () => backup });
   const second = join(root, 'second.backup');
   await writeFile(second, once.backup());
 

@@ -1,4 +1,4 @@
-/** After a restore with `holdStores`, a store of the backup opens only when it is restored or dropped. */
+/** Programs can use a store of a backup only when it is restored or dropped. */
 import { sleep } from '@ds/clock';
 import type { NodeEnvironment } from '@ds/sim';
 import { beforeAll, describe, expect, it, vi } from 'vitest';
@@ -61,7 +61,7 @@ function delayed(environment: NodeEnvironment, replication: { delayMs: number })
 }
 
 /** `b` and `c` start empty, and have not copied the state yet. */
-async function restored(holdStores = true, from = backup, startsC = true) {
+async function restored(from = backup, startsC = true) {
   const cluster = new SimulatedCluster({ members: [] });
   const open = cluster.opener({ members: MEMBERS, bootstrap: false });
   const replication = { delayMs: 0 };
@@ -72,7 +72,7 @@ async function restored(holdStores = true, from = backup, startsC = true) {
   cluster.world.addNode('a', async (environment) => {
     const options = { file: 'backup', name: 'simulated', directory: 'data', members: MEMBERS };
     const { fileSystem, random } = environment;
-    await restoreClusterFrom(() => from, fileSystem, { ...options, holdStores }, random);
+    await restoreClusterFrom(() => from, fileSystem, options, random);
     return open(environment);
   });
   const { clock } = (await storeHostOf(b)).parts;
@@ -177,34 +177,37 @@ describe.each(TOPOLOGIES)('a hold of %j', (definition) => {
     restoreStores(member, { ...options, read: withFault(fault) });
 
   it('ends when a slow replica has the data', async () => {
-    await using site = await restored(true, ledger);
+    await using site = await restored(ledger);
     const { cluster, b } = site;
     const c = await cluster.member('c');
     await site.elapse(3_000);
     const counting = countAtOnce(c);
-    const { stores } = await cluster.run(restoreWith(b, () => (site.replication.delayMs = 300)));
-    expect(stores[0]).not.toHaveProperty('laggingMembers');
+    await cluster.run(restoreWith(b, () => (site.replication.delayMs = 300)));
     expect(await cluster.run(counting)).toBe(KEYS);
-    expect(cluster.alerts.join()).not.toContain('may lack');
   });
 
-  it('ends without a member that stops, and names it in the result', async () => {
-    await using site = await restored(true, ledger);
+  it('lets a member that stops meanwhile read no key as absent when it returns', async () => {
+    await using site = await restored(ledger);
     const { cluster, b } = site;
     await site.elapse(3_000);
-    const { stores } = await cluster.run(restoreWith(b, () => cluster.world.crash('c')));
-    expect(stores[0]!.laggingMembers).toEqual(['c']);
-    expect(await cluster.run(countAtOnce(b))).toBe(KEYS);
-    expect(cluster.alerts.join()).toContain("'c' is down or does not catch up");
+    let hasEnded = false;
+    const restoring = restoreWith(b, () => cluster.world.crash('c')).then(() => (hasEnded = true));
+    await site.elapse(45_000);
+    // Only where one replica answers a read does the restore wait.
+    const waits = definition.topology === 'multi-leader' || 'mode' in definition;
+    expect(hasEnded).toBe(!waits);
+    expect(/waits until shard \d on 'c'/.test(cluster.alerts.join())).toBe(waits);
 
+    site.replication.delayMs = 300;
     cluster.world.restart('c');
-    const c = await cluster.member('c');
-    await site.elapse(10_000);
-    expect(await cluster.run(countAtOnce(c))).toBe(KEYS);
+    const store = await cluster.run((await cluster.member('c')).store('ledger'));
+    const reads = Array.from({ length: KEYS }, (_, i) => store.get(`k${i}`));
+    expect(await cluster.run(Promise.all(reads))).not.toContain(undefined);
+    await cluster.run(restoring);
   });
 
   it('ends without a member that starts later, which never reads a key as absent', async () => {
-    await using site = await restored(true, ledger, false);
+    await using site = await restored(ledger, false);
     const { cluster, b } = site;
     await cluster.run(restoreStores(b, options));
     site.replication.delayMs = 300;
@@ -217,27 +220,124 @@ describe.each(TOPOLOGIES)('a hold of %j', (definition) => {
   });
 });
 
-it('a replica that is up and receives nothing delays neither the restore nor a program forever', async () => {
-  await using site = await restored(true, ledger);
-  const { cluster, b } = site;
-  await site.elapse(3_000);
-  const read = withFault(() => (site.replication.delayMs = 600_000));
-  await cluster.run(restoreStores(b, { read, definitions: { ledger: TOPOLOGIES[0] } }));
-  expect(cluster.alerts.join()).toContain("'c' is down or does not catch up");
-  await cluster.run((await cluster.member('c')).store('ledger'));
-});
-
-it('a member that was left out and has caught up opens the store while the others are down', async () => {
-  await using site = await restored(true, ledger);
+it('a restore that waits for a member ends when that member is removed', async () => {
+  await using site = await restored(ledger);
   const { cluster, b } = site;
   await site.elapse(3_000);
   const read = withFault(() => cluster.world.crash('c'));
-  await cluster.run(restoreStores(b, { read, definitions: { ledger: TOPOLOGIES[0] } }));
+  const restoring = restoreStores(b, { read, definitions: { ledger: TOPOLOGIES[0] } });
+  await site.elapse(15_000);
+  await cluster.run(Promise.all([b.remove('c'), restoring]));
+  expect(await cluster.run(countAtOnce(b))).toBe(KEYS);
+});
+
+it('a member that the restore has waited for opens the store while the others are down', async () => {
+  await using site = await restored(ledger);
+  const { cluster, b } = site;
+  await site.elapse(3_000);
+  const read = withFault(() => cluster.world.crash('c'));
+  const restoring = restoreStores(b, { read, definitions: { ledger: TOPOLOGIES[0] } });
+  await site.elapse(5_000);
   cluster.world.restart('c');
   const c = await cluster.member('c');
-  await site.elapse(10_000);
+  await cluster.run(restoring);
+  await site.elapse(1_000);
   for (const id of 'ab') cluster.world.crash(id);
   expect(await cluster.run(countAtOnce(c))).toBe(KEYS);
+});
+
+/** Starts a restore, and resolves when it is about to write its first page. */
+async function paused(cluster: SimulatedCluster, member: MemberHandle, from: Uint8Array[]) {
+  let resume: (() => void) | undefined;
+  let readings = 0;
+  async function* read(): AsyncGenerator<Uint8Array> {
+    if ((readings += 1) === 2) await new Promise<void>((resolve) => (resume = resolve));
+    yield* from;
+  }
+  const outcome = restoreStores(member, { read }).then(() => 'restored', String);
+  await cluster.until(() => resume !== undefined);
+  return {
+    finish(): Promise<string> {
+      resume!();
+      return cluster.run(outcome);
+    },
+  };
+}
+
+describe('a restore into a running cluster', () => {
+  it('holds the stores that it creates', async () => {
+    await using cluster = new SimulatedCluster();
+    const [a, b] = [await cluster.member('a'), await cluster.member('b')];
+    const restore = await paused(cluster, a, backup);
+    const counts = [countKeys(b.store('accounts', RAFT)), countObjects(b)];
+    await cluster.world.runFor(3_000);
+    expect(await restore.finish()).toBe('restored');
+    expect(await cluster.run(Promise.all(counts))).toEqual([1, 1]);
+  });
+
+  it.each([RAFT, { topology: 'multi-leader' }, { topology: 'single-leader' }] as const)(
+    'keeps the open handles of %j from the store until it is complete',
+    async (definition) => {
+      await using cluster = new SimulatedCluster();
+      const [a, b] = [await cluster.member('a'), await cluster.member('b')];
+      const open = (handle: ClusterHandle) =>
+        cluster.run(handle.store('accounts', definition, { encoding: 'text' }));
+      const [own, remote] = [await open(b), await open(await clientOf(cluster))];
+      const files = await cluster.run(b.objects('files'));
+      const restore = await paused(cluster, a, backup);
+
+      const reads = [
+        own.get('ada').then((entry) => entry?.value),
+        own.range().then(({ entries }) => entries[0]?.value),
+        files.get('tariff').then((file) => file?.text()),
+      ];
+      if (definition === RAFT) reads.push(own.transaction((tx) => tx.get('ada')));
+      const refused = { code: 'KV_UNAVAILABLE' };
+      await expect(cluster.run(own.put('ada', '5', { timeoutMs: 500 }))).rejects.toMatchObject(
+        refused,
+      );
+      await expect(cluster.run(remote.get('ada'))).rejects.toMatchObject(refused);
+      await expect(cluster.run(remote.put('ada', '5'))).rejects.toMatchObject(refused);
+
+      expect(await restore.finish()).toBe('restored');
+      reads.push(remote.get('ada').then((entry) => entry?.value));
+      const values = await cluster.run(Promise.all(reads));
+      expect(values).toEqual(reads.map((_, at) => (at === 2 ? '5' : '100')));
+    },
+  );
+
+  it('that was dropped writes nothing into the restore of another backup', async () => {
+    await using cluster = new SimulatedCluster({ members: ['a'] });
+    const a = await cluster.member('a');
+    await cluster.run((await cluster.run(a.store('ledger', RAFT))).put('later', 'v'));
+    const later = await cluster.run(collect(a.backup()));
+    await cluster.run(a.stores.drop('ledger'));
+
+    const first = await paused(cluster, a, ledger);
+    await cluster.run(a.stores.drop('ledger'));
+    const second = await paused(cluster, a, later);
+    expect(await first.finish()).toMatch(/overwritten nothing/);
+    expect(await second.finish()).toBe('restored');
+    expect(await cluster.run(countKeys(a.store('ledger')))).toBe(1);
+  });
+
+  it('writes no object into the restore of another backup', async () => {
+    await using cluster = new SimulatedCluster({ members: ['a'] });
+    const a = await cluster.member('a');
+    const files = await cluster.run(a.objects('files'));
+    const backUp = async (key: string) => {
+      await cluster.run(files.put(key, 'content'));
+      const chunks = await cluster.run(collect(a.backup()));
+      await cluster.run(files.delete(key));
+      return chunks;
+    };
+    const [monday, tuesday] = [await backUp('monday'), await backUp('tuesday')];
+
+    const [first, second] = [await paused(cluster, a, monday), await paused(cluster, a, tuesday)];
+    expect(await first.finish()).toMatch(/overwritten nothing/);
+    expect(await second.finish()).toBe('restored');
+    expect((await cluster.run(files.list())).objects).toMatchObject([{ key: 'tuesday' }]);
+  });
 });
 
 it('status lists the held stores, and only backups that would lack one are refused', async () => {
@@ -254,7 +354,7 @@ it('status lists the held stores, and only backups that would lack one are refus
     await expect(backUp(options)).rejects.toThrow('not restored yet');
   }
   await backUp({ stores: ['other'] });
-  await cluster.run(collect(b.backup()));
+  await expect(cluster.run(collect(b.backup()))).rejects.toThrow('not restored yet');
   await cluster.run(restoreStores(b, { read: () => backup, objects: false }));
   await backUp({ objects: false });
 });
@@ -274,7 +374,7 @@ it('dropping a store gives up its restore, but deleting a partly filled one does
 });
 
 it.each(['held', 'restored'])('dropping a %s store keeps its namesake held', async (state) => {
-  await using site = await restored(true, namesakes);
+  await using site = await restored(namesakes);
   const { cluster, b } = site;
   const options = { read: () => namesakes, objects: false };
   if (state === 'restored') await cluster.run(restoreStores(b, options));
@@ -338,26 +438,26 @@ describe('a restore that has stalled before its first page', () => {
   });
 });
 
-it('a rejected restore keeps a store that it has created and a program has filled', async () => {
+it('a restore gives way to a write that came just before its hold, and leaves nothing held', async () => {
   await using cluster = new SimulatedCluster({ members: ['a'] });
   const a = await cluster.member('a');
-  const host = await storeHostOf(a);
-  const open = host.store.bind(host);
-  // Before the restore creates its second store, a program writes to both.
-  vi.spyOn(host, 'store').mockImplementation(async (request, signal, options) => {
-    if (request.name === 'files' && options?.ignoresHold) {
-      for (const name of ['accounts', 'files']) await (await a.store(name, RAFT)).put('k', 'v');
-    }
-    return open(request, signal, options);
+  const files = await cluster.run(a.store('files', RAFT));
+  const { holds } = await storeHostOf(a);
+  const add = holds.add.bind(holds);
+  vi.spyOn(holds, 'add').mockImplementation(async (...given) => {
+    await files.put('k', 'v');
+    await add(...given);
   });
 
   const restoring = restoreStores(a, { read: () => namesakes, objects: false });
   await expect(cluster.run(restoring)).rejects.toThrow(/'files', because it is not empty/);
-  expect(await cluster.run(countKeys(a.store('accounts')))).toBe(1);
+  expect(holds.list()).toEqual([]);
+  expect(await cluster.run(a.stores.list())).toMatchObject([{ name: 'files' }]);
+  expect(await cluster.run(countKeys(a.store('files')))).toBe(1);
 });
 
 it('a rejected restore keeps the hold of a store that another has just dropped', async () => {
-  await using site = await restored(true, namesakes);
+  await using site = await restored(namesakes);
   const { cluster, b } = site;
   const host = await storeHostOf(b);
   const open = host.store.bind(host);
@@ -390,11 +490,4 @@ it('a store that is dropped after its restore is not held again', async () => {
   await cluster.run(restoreStores(b, { read: () => backup }));
   await cluster.run(b.stores.drop('accounts'));
   expect(await cluster.run(countKeys(b.store('accounts', RAFT)))).toBe(0);
-});
-
-it('nothing is held without the option', async () => {
-  await using site = await restored(false);
-  const { cluster, b } = site;
-  expect(await cluster.run(countKeys(b.store('accounts', RAFT)))).toBe(0);
-  expect(await cluster.run(countObjects(b))).toBe(0);
 });

@@ -1,6 +1,6 @@
 /** Object stores in backups and restores, on members in memory. */
 import { once } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -15,10 +15,10 @@ import { backupStores, createAdminHandler, restoreStores, verifyBackup } from '.
 import { openMember } from '../../src/api/embedded/open-member.ts';
 import type { Cluster } from '../../src/index.ts';
 import { reportOf } from '../../src/operator/admin/health.ts';
-import { readSections } from '../../src/operator/backup/backup-format.ts';
 import { MemberObjectsTarget } from '../../src/operator/backup/restore-objects-target.ts';
 import { MemberRestoreTarget } from '../../src/operator/backup/restore-stores-target.ts';
 import { createProgram } from '../../src/operator/cli/program.ts';
+import { readSections } from '../../src/stores/backup-source/backup-format.ts';
 import { collect } from './contents.ts';
 
 const TOKEN = 't'.repeat(32);
@@ -149,14 +149,13 @@ it('ds-cluster restores object stores into another cluster', async () => {
   expect(await command(old, 'backup', file, '--no-objects')).not.toMatch(/objects|warning/);
 });
 
-it('a client of 0.4.0 gets a backup that it can read', async () => {
+it('a backup over HTTP includes the object stores by default', async () => {
   const [member] = await open();
   await member.objects('files');
   const request = { method: 'POST', headers: { authorization: `Bearer ${TOKEN}` } };
   const response = await fetch(`${await serve(member)}/admin/v1/backup`, request);
-  expect(Buffer.from(await response.arrayBuffer()).toString('latin1', 0, 12)).toBe(
-    'DSSTORES\0\0\0\x01',
-  );
+  const { objectStores } = await verifyBackup([Buffer.from(await response.arrayBuffer())]);
+  expect(objectStores).toMatchObject([{ name: 'files' }]);
 });
 
 it('a restore that does not fit an object store changes nothing', async () => {
@@ -209,7 +208,7 @@ it('a dropped store is restored beside object stores that are in use', async () 
   expect(await contentsOf(member, 'photos')).toEqual(before);
 });
 
-it('ds-cluster restore warns of lagging replicas, and accepts the answer of an older member', async () => {
+it('ds-cluster restore names its backup in each step, and says which replica it waits for', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'ds-objects-backup-'));
   onTestFinished(() => rmSync(directory, { recursive: true }));
   const file = join(directory, 'monday.backup');
@@ -218,11 +217,11 @@ it('ds-cluster restore warns of lagging replicas, and accepts the answer of an o
   await command(old, 'backup', file);
   const finish = vi.spyOn(MemberRestoreTarget.prototype, 'finish');
   onTestFinished(() => finish.mockRestore());
-  finish.mockImplementation(async (store) => (store === 'orders' ? ['c'] : (undefined as never)));
+  finish.mockImplementation(async (_digest, store, _records, onWait) => onWait!(`${store} waits`));
 
-  expect((await command(member, 'restore', file)).match(/warning: .* may lack/g)).toEqual([
-    "warning: 'c' is down or does not catch up, so its replica of 'orders' may lack",
-  ]);
+  expect(await command(member, 'restore', file)).toContain('warning: orders waits');
+  const { digest } = await verifyBackup([readFileSync(file)]);
+  expect(finish.mock.calls.map(([given]) => given)).toEqual([digest, digest]);
 });
 
 it('an interrupted restore is reported, and continues when it is repeated', async () => {
@@ -237,10 +236,8 @@ it('an interrupted restore is reported, and continues when it is repeated', asyn
   await expect(restoreStores(member, options)).rejects.toThrow('stopped');
   const problems = async () =>
     (await reportOf(member, clock, new AbortController().signal)).problems;
-  expect(await problems()).toContainEqual(expect.stringContaining('files: its restore is not'));
-  expect((await verifyBackup(backupStores(member))).objectStores).toMatchObject([
-    { objects: 0, warnings: [expect.stringContaining('not finished')] },
-  ]);
+  expect(await problems()).toContainEqual(expect.stringContaining('files: programs wait for it'));
+  await expect(collect(backupStores(member))).rejects.toThrow('not restored yet');
 
   await restoreStores(member, { read: () => backup });
   expect(await contentsOf(member)).toEqual(await contentsOf(old));
@@ -256,10 +253,11 @@ it('a repeated page has no effect, and one after a gap is refused', async () => 
   }
   const target = new MemberObjectsTarget(member, undefined);
   await target.begin('digest', [{ name: 'files', replicas: 1, maxKeyBytes: 9 }]);
-  expect(await target.write('files', pages[1]!)).toEqual(['large']);
+  expect(await target.write('digest', 'files', pages[1]!)).toEqual(['large']);
   for (const page of pages.flatMap((each) => [each, each])) {
-    expect(await target.write('files', page)).toEqual([]);
+    expect(await target.write('digest', 'files', page)).toEqual([]);
   }
+  await target.finish('digest', 'files');
   expect(await contentsOf(member)).toEqual(await contentsOf(old));
 });
 

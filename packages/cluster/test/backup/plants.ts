@@ -1,5 +1,5 @@
 /** Plausible bugs of the backup. Each is planted for the duration of one run. */
-import { StoreView } from '../../src/operator/backup/committed-records.ts';
+import { StoreView } from '../../src/stores/backup-source/committed-records.ts';
 import { runBackup } from '../simulation/backup-scenario.ts';
 
 function replacing<T, Name extends keyof T>(

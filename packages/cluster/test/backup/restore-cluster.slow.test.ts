@@ -9,7 +9,7 @@ import { promisify } from 'node:util';
 import { reservePorts } from '@ds/internal/reserve-ports';
 import { saga } from '@ds/saga';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
-import { backupStores } from '../../src/admin.ts';
+import { backupStores, restoreStores } from '../../src/admin.ts';
 import { openCluster, restoreCluster } from '../../src/index.ts';
 import { memberFileSystem } from '../../src/member/files/member-file-system.ts';
 import { restoreOrResume } from '../../src/operator/backup/resume-restore.ts';
@@ -70,11 +70,11 @@ it('an interrupted command asks for no empty directories, nor to be repeated if 
   const members = { a: `ws://127.0.0.1:${ports[0]}`, b: `ws://127.0.0.1:${ports[1]}` };
   const [config, directory] = [join(root, 'member.json'), join(root, 'interrupted')];
   const settings = { name: 'shop', self: 'a', directory, members, key: encryptionKey };
-  writeFileSync(config, JSON.stringify({ ...settings, bootstrap: false }));
-  const args = [...COMMAND, 'restore-cluster', stateOnly, '--config', config, '--members', 'a,b'];
+  writeFileSync(config, JSON.stringify(settings));
+  const args = [...COMMAND, 'restore-cluster', stateOnly, '--config', config];
   const running = promisify(execFile)(process.execPath, args);
   running.child.stderr!.on('data', (text) => {
-    if (String(text).includes('waiting for a majority')) running.child.kill('SIGINT');
+    if (String(text).includes('waiting for a majority of a, b')) running.child.kill('SIGINT');
   });
   const { stderr } = await running.catch((error) => error);
   expect(stderr).toContain('The whole backup is restored. Start this member');
@@ -108,35 +108,25 @@ it('an incomplete directory is written again, but not while its restore runs', a
   await restore(whole);
   await using cluster = await open(directory);
   expect(await cluster.get('colour')).toBe('green');
+  await restoreStores(cluster, { read: whole, encryptionKey });
   await expect(restore(whole)).rejects.toThrow('already holds member data');
 });
 
-it('hosts that were each restored do not both keep serving', { timeout: 120_000 }, async () => {
+it('a restored host never serves alone among several members', async () => {
   const ports = await reservePorts(2);
   const members = { a: `ws://127.0.0.1:${ports[0]}`, b: `ws://127.0.0.1:${ports[1]}` };
-  const settings = (self: string) => ({ name: 'shop', self, directory: join(root, self) });
-  const start = (self: string) =>
-    openCluster({ ...settings(self), members, key: encryptionKey, onProblem() {} });
-  for (const self of 'ab') {
-    await restoreCluster({ ...settings(self), file, encryptionKey });
-    // Alone, it serves and records its address, after which it has no news to announce.
-    await using alone = await start(self);
-    await alone.put('host', self);
-  }
-
-  await using a = await start('a');
-  await using b = await start('b');
-  const problems = () => [a, b].map((each) => each.status().problem).join();
-  await vi.waitFor(
-    () => expect(problems()).toMatch(/another installation.*"Two clusters"/),
-    60_000,
-  );
+  const place = { name: 'shop', directory: join(root, 'alone') };
+  const restore = (more: object) => restoreCluster({ ...place, file, encryptionKey, ...more });
+  await expect(restore({ self: 'a' })).rejects.toThrow('self requires members');
+  await restore({});
+  const opening = openCluster({ ...place, self: 'a', members, key: encryptionKey, onProblem() {} });
+  await expect(opening).rejects.toThrow('was restored for the members a, but is opened with a, b');
 });
 
 it('a cluster that has shrunk to one member keeps serving, also if the removed host is reused', async () => {
   const ports = await reservePorts(2);
   const members = { a: `ws://127.0.0.1:${ports[0]}`, b: `ws://127.0.0.1:${ports[1]}` };
-  const common = { name: 'shop', members, key: encryptionKey, onProblem() {} };
+  const common = { name: 'shop', bootstrap: true, members, key: encryptionKey, onProblem() {} };
   const start = (self: string) =>
     openCluster({ ...common, self, directory: join(root, `shrunk-${self}`) });
   {

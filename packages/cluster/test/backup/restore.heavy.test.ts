@@ -3,7 +3,9 @@ import { scan } from '@ds/kv';
 import { describe, expect, it } from 'vitest';
 import { backupStores, restoreStores, verifyBackup } from '../../src/admin.ts';
 import type { Cluster, StoreDefinition } from '../../src/index.ts';
-import { storesBeingRestored } from '../../src/operator/backup/restore-stores-target.ts';
+import { checkRequest } from '../../src/stores/definition.ts';
+import { storesBeingRestored } from '../../src/stores/host/held-stores.ts';
+import { storeHostOf } from '../../src/stores/lazy-stores.ts';
 import { SimulatedCluster, wipeReplicas } from '../stores/simulated-cluster.ts';
 import { collect, contentsOf, textOf } from './contents.ts';
 
@@ -286,7 +288,9 @@ describe('a restore', () => {
     await cluster.run(fill(a, 'old', { topology: 'raft' }));
     const backup = await cluster.run(collect(backupStores(a)));
     const definition = { topology: 'single-leader', mode: 'asynchronous' } as const;
-    const store = await cluster.run(a.store('s', definition));
+    const host = await storeHostOf(a);
+    const request = checkRequest('s', definition, undefined);
+    const store = await cluster.run(host.store(request, host.closed, { ignoresHold: true }));
     const options = { read: () => backup, rename: { old: 's' } };
     let onWritten = (): void => {};
     const written = new Promise<void>((resolve) => (onWritten = resolve));
@@ -315,14 +319,17 @@ describe('a restore', () => {
     const other = await cluster.run(collect(backupStores(a, { stores: ['s'] })));
     await cluster.run(a.stores.drop('s'));
     const unfinished = async () =>
-      storesBeingRestored(a, await a.stores.list(), new AbortController().signal);
+      storesBeingRestored(
+        await storeHostOf(a),
+        await a.stores.list(),
+        new AbortController().signal,
+      );
 
     let reads = 0;
     const failing = () => (++reads === 1 ? backup : backup.slice(0, -1));
     await expect(cluster.run(restoreStores(a, { read: failing }))).rejects.toThrow('truncated');
     expect(await cluster.run(unfinished())).toEqual(['s']);
-    const { stores } = await verifyBackup(await cluster.run(collect(backupStores(a))));
-    expect(stores[0]!.warnings).toEqual([expect.stringContaining('restore was not finished')]);
+    await expect(cluster.run(collect(backupStores(a)))).rejects.toThrow('not restored yet');
     await expect(cluster.run(restoreStores(a, { read: () => other }))).rejects.toThrow('not empty');
     await cluster.run(restoreStores(a, { read: () => backup }));
     expect(await cluster.run(unfinished())).toEqual([]);

@@ -2,10 +2,8 @@ import { RaftClient } from '@ds/raft';
 import { type CoordinationCommand, encodeCommand } from '@ds/raft/coordination';
 import { expect, it } from 'vitest';
 import { nameOf } from '../../src/member/keys/value-format.ts';
-import {
-  MemberRestoreTarget,
-  storesBeingRestored,
-} from '../../src/operator/backup/restore-stores-target.ts';
+import { MemberRestoreTarget } from '../../src/operator/backup/restore-stores-target.ts';
+import { storesBeingRestored } from '../../src/stores/host/held-stores.ts';
 import { storeHostOf } from '../../src/stores/lazy-stores.ts';
 import { apart, MEMBERS } from '../simulated-member.ts';
 import { SimulatedCluster } from './simulated-cluster.ts';
@@ -73,5 +71,7 @@ it("stores and restores take none of the users' keys and locks", async () => {
     });
     await cluster.run(locked);
   }
-  expect(await cluster.run(storesBeingRestored(a, stores, signal))).toEqual(['s']);
+  expect(await cluster.run(storesBeingRestored(await storeHostOf(a), stores, signal))).toEqual([
+    's',
+  ]);
 });

@@ -209,6 +209,21 @@ describe('the removal of the member with the only replica', () => {
     return { holder, successor: last, operator, removing };
   }
 
+  it('is rejected while that member is stopped, until the store is dropped', async () => {
+    await using cluster = new SimulatedCluster();
+    const [holder] = (await create(cluster, { topology: 'single' })) as [string];
+    const operator = await cluster.member([...'abc'].find((id) => id !== holder)!);
+    cluster.world.crash(holder, { disk: 'process' });
+    await cluster.world.runFor(10_000);
+    await expect(cluster.run(operator.remove(holder))).rejects.toMatchObject(UNSAFE);
+
+    const [store] = (await cluster.run(operator.stores.status())).stores;
+    expect(store!.problems.join()).toContain('If they are lost, drop the store');
+    await cluster.run(operator.stores.drop(store!.name));
+    await cluster.run(operator.remove(holder));
+    expect(operator.members().nodes).not.toContain(holder);
+  });
+
   it.each(['holder', 'successor'] as const)(
     'is rejected if the %s fails during the move',
     async (who) => {

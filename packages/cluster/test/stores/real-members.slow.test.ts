@@ -1,9 +1,10 @@
 /** Stores on real files and sockets. */
-import { cpSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it, onTestFinished, vi } from 'vitest';
+import { restoreStores } from '../../src/admin.ts';
 import {
   type Cluster,
   connectCluster,
@@ -66,7 +67,7 @@ it('a cluster without stores creates nothing for them, and a dropped store leave
   );
 });
 
-it('stores survive forceNewCluster, but not restoreCluster, which has none of their data', async () => {
+it('stores survive forceNewCluster, and return from cluster.backup() with restoreStores', async () => {
   const before = await open('forced');
   await (await before.store('s', { topology: 'chain' })).put('k', 'v');
   const file = join(data, 'backup');
@@ -83,7 +84,8 @@ it('stores survive forceNewCluster, but not restoreCluster, which has none of th
   await restoreCluster({ file, name: 'shop', directory: join(data, 'restored') });
   const restored = await open('restored');
   expect(await restored.stores.list()).toEqual([]);
-  expect(await (await restored.store('s', { topology: 'raft' })).get('k')).toBeUndefined();
+  await restoreStores(restored, { read: () => [readFileSync(file)] });
+  expect((await (await restored.store('s', undefined, TEXT)).get('k'))?.value).toBe('v');
 
   await restoreCluster({ file, name: 'shop', directory: join(data, 'both') });
   await force('both');

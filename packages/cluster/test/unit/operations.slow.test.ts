@@ -8,9 +8,11 @@ import { join } from 'node:path';
 import { stallFreeClock } from '@ds/internal/stall-free-clock';
 import { Registry } from 'prom-client';
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
+import { extractClusterState } from '../../src/admin.ts';
 import { type Cluster, openCluster, restoreCluster } from '../../src/index.ts';
 import { openMemoryCluster } from '../../src/memory.ts';
 import { ClusterMetrics } from '../../src/metrics.ts';
+import { collect } from '../backup/contents.ts';
 import { freeAddress } from '../free-address.ts';
 import { openManualCluster } from '../manual-cluster.ts';
 
@@ -49,6 +51,8 @@ beforeAll(async () => {
   async function* interleaved(): AsyncGenerator<Uint8Array> {
     for await (const chunk of source.backup()) {
       yield chunk;
+      // The instant is taken after the first frames, which only describe the backup.
+      if (chunk.length < 1_000) continue;
       await source.put('a', 'later');
       await source.put('z', 'later');
       await append(source, 2);
@@ -62,11 +66,9 @@ it('a backup restores one point in time into a new cluster of three', async () =
   const members = { x: await freeAddress(), y: await freeAddress(), z: await freeAddress() };
   const key = 'a secret of more than 32 characters';
   const of = (self: string) => ({ name: 'copy', self, directory: join(data, self) });
-  await restoreCluster({ file, ...of('y'), skipVersions: 10 ** 12 });
+  await restoreCluster({ file, ...of('y'), members, skipVersions: 10 ** 12 });
   const all = await Promise.all(
-    Object.keys(members).map((self) =>
-      openCluster({ ...of(self), bootstrap: true, members, key, onProblem }),
-    ),
+    Object.keys(members).map((self) => openCluster({ ...of(self), members, key, onProblem })),
   );
   onTestFinished(async () => void (await Promise.all(all.map((member) => member.close()))));
   await vi.waitFor(() => expect(all[0]!.members().nodes).toHaveLength(3), PATIENT);
@@ -103,7 +105,7 @@ it('every truncation and every changed byte is rejected, and creates nothing', a
   await small.put('colour', 'green');
   await append(small, 1);
   const damaged = join(data, 'damaged.backup');
-  await writeFile(damaged, small.backup());
+  await writeFile(damaged, extractClusterState(small.backup()));
   const whole = readFileSync(damaged);
   const directory = join(data, 'never');
   const rejects = async (bytes: Uint8Array, cause: RegExp): Promise<void> => {
@@ -129,9 +131,12 @@ it('a backup fails when it is aborted or its member closes', async () => {
   const closed = cluster.backup()[Symbol.asyncIterator]();
   await Promise.all([aborted.next(), closed.next()]);
   stop.abort(new Error('enough'));
-  await expect(aborted.next()).rejects.toThrow('enough');
+  // The frames that were already encoded may still come.
+  const rest = (chunks: AsyncIterator<Uint8Array>) =>
+    collect({ [Symbol.asyncIterator]: () => chunks });
+  await expect(rest(aborted)).rejects.toThrow('enough');
   await cluster.close();
-  await expect(closed.next()).rejects.toMatchObject({ code: 'CLUSTER_CLOSED' });
+  await expect(rest(closed)).rejects.toMatchObject({ code: 'CLUSTER_CLOSED' });
 });
 
 it('status and metrics report the leader, leases and the loss of a quorum', async () => {

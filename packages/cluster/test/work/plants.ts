@@ -7,7 +7,7 @@ import { StoreAttempt } from '../../../raft-store/src/coordinator/transaction.ts
 import { Relay } from '../../../raft-store/src/replica/relay.ts';
 // @boundaries-ignore the store's tests plant their bugs in the same way
 import { replacing } from '../../../raft-store/test/simulation/plant.ts';
-import { Instant } from '../../src/operator/backup/point-in-time.ts';
+import { Instant } from '../../src/stores/backup-source/point-in-time.ts';
 import { runWork } from './scenario.ts';
 
 export const WORK_PLANTS: Readonly<Record<string, ReturnType<typeof replacing>>> = {

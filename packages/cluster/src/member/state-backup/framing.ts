@@ -12,7 +12,7 @@ export type Bytes = AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
 
 /** Begins a backup of the cluster's own state: state-format.ts. */
 export const CLUSTER_MAGIC = 'DSCLUSBK';
-/** Begins a backup of stores: operator/backup/backup-format.ts. */
+/** Begins a backup of stores: stores/backup-source/backup-format.ts. */
 export const STORES_MAGIC = 'DSSTORES';
 
 /** The SHA-256 of the bytes that were written or read so far. */

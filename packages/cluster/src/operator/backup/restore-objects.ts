@@ -1,6 +1,6 @@
 /** The part of a restore that concerns object stores. restore-stores.ts calls its steps in order. */
 import { KvError } from '@ds/kv';
-import type { ObjectPiece } from './object-pieces.ts';
+import type { ObjectPiece } from '../../stores/backup-source/object-pieces.ts';
 import type { ObjectStorePlan, ObjectsTarget } from './restore-objects-target.ts';
 import type { BackedUpObjectStore } from './verify-backup.ts';
 
@@ -51,7 +51,7 @@ export class ObjectsRestore {
   ): Promise<BackedUpObjectStore[]> {
     const occupied: BackedUpObjectStore[] = [];
     for (const store of stores) {
-      // Without keys, existing objects are the only reason for a rejection, in every release.
+      // Without keys, existing objects are the only reason for a rejection.
       const plans = this.plansOf([store]).map((plan) => ({ ...plan, maxKeyBytes: 0 }));
       try {
         await this.#parts.target.check(digest, plans);
@@ -63,7 +63,6 @@ export class ObjectsRestore {
     return occupied;
   }
 
-  /** Without object stores, nothing is asked of the member, which may be too old for them. */
   async check(digest: string, stores: readonly BackedUpObjectStore[]): Promise<void> {
     if (stores.length > 0) await this.#parts.target.check(digest, this.plansOf(stores));
   }
@@ -83,16 +82,16 @@ export class ObjectsRestore {
   }
 
   /** Pages must be written one after another, because an object may span several. */
-  async write(store: string, pieces: readonly ObjectPiece[]): Promise<void> {
+  async write(digest: string, store: string, pieces: readonly ObjectPiece[]): Promise<void> {
     const { target, nameOf, retrying } = this.#parts;
-    const [interrupted] = await retrying(() => target.write(nameOf(store), pieces));
+    const [interrupted] = await retrying(() => target.write(digest, nameOf(store), pieces));
     if (interrupted === undefined) return;
     const message = `the put of ${JSON.stringify(interrupted)} into '${nameOf(store)}' was interrupted, as by a failover; repeat the restore, which skips the objects that it has written`;
     throw new KvError('KV_UNAVAILABLE', message);
   }
 
-  async finish(restored: readonly RestoredObjectStore[]): Promise<void> {
+  async finish(digest: string, restored: readonly RestoredObjectStore[]): Promise<void> {
     const { target, retrying } = this.#parts;
-    for (const { name } of restored) await retrying(() => target.finish(name));
+    for (const { name } of restored) await retrying(() => target.finish(digest, name));
   }
 }

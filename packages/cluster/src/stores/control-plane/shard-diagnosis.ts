@@ -154,6 +154,8 @@ function recoveryOf(
     return `fix the cause of the failure on ${failed.join(', ')}. Only if that data is lost, ${lastResort}`;
   }
   if (down.length === 0) return `if the others are lost, ${lastResort}`;
+  // The last replica is given up only with its store.
+  if (survivor === undefined) return `start ${down.join(', ')}. If they are lost, ${lastResort}`;
   const removals = down.map((id) => `\`ds-cluster members remove ${id} --no-wait\``).join(' and ');
   return `start ${down.join(', ')}. If they are lost, run ${removals}, and then ${lastResort}`;
 }

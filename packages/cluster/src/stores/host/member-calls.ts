@@ -4,9 +4,10 @@ import { type Guarantees, KvError } from '@ds/kv';
 import { Requests } from '@ds/transport';
 import type { ReplicaStatus } from '../../interfaces/store.ts';
 import { fittest } from '../../member/network/leader-ranking.ts';
+import { pause } from '../../member/polling.ts';
 import { isStoreId, type StoreRecord } from '../catalog-records.ts';
 import { hasLeader } from '../definition.ts';
-import { decodeText } from '../keys-and-channels.ts';
+import { decodeText, type Hold } from '../keys-and-channels.ts';
 import type { StoreHost } from './host.ts';
 import { hasFiles } from './replica-directories.ts';
 import { type Vitals, vitalsOf } from './vitals.ts';
@@ -16,6 +17,8 @@ export interface MemberReport {
   readonly setAside: readonly string[];
   /** See `MoveProgress`. */
   readonly idleMoves: readonly string[];
+  /** The holds that the member enforces. Absent from the report of the previous release. */
+  readonly holds?: readonly Hold[];
 }
 
 /**
@@ -55,6 +58,22 @@ export class MemberCalls {
     const report = Object(await this.#ask(member, ['status'], STATUS_TIMEOUT_MS, signal));
     if (Array.isArray(report.replicas) && Array.isArray(report.setAside)) return report;
     throw new TypeError(`'${member}' sent a malformed status`);
+  }
+
+  /** Resolves when every member that is up keeps its open handles from the store, or the hold has ended. */
+  async untilEnforced({ kind, name }: Hold, signal: AbortSignal): Promise<void> {
+    const { heartbeats, holds, parts } = this.#host;
+    const isEnforcedOn = async (member: string): Promise<boolean> => {
+      const [report] = await Promise.allSettled([this.report(member, signal)]);
+      if (report.status === 'rejected') return false;
+      return report.value.holds?.some((each) => each.kind === kind && each.name === name) ?? true;
+    };
+    await parts.node.readIndex({ signal });
+    for (const member of this.#host.layout().members) {
+      while (holds.has(kind, name) && heartbeats.isAlive(member) && !(await isEnforcedOn(member))) {
+        await pause(parts.clock, signal);
+      }
+    }
   }
 
   async vitals(member: string, signal: AbortSignal): Promise<Vitals> {
@@ -111,7 +130,8 @@ export class MemberCalls {
     if (action === 'status') {
       // An operator may have deleted some since the last sweep.
       const setAside = host.setAside.filter((directory) => hasFiles(host.parts, directory));
-      return { replicas: host.localStatus(), setAside, idleMoves: host.moves.idle() };
+      const holds = host.holds.list();
+      return { replicas: host.localStatus(), setAside, idleMoves: host.moves.idle(), holds };
     }
     if (!ACTION.accepts(action) || !isStoreId(id) || !integer(0).accepts(shard)) {
       throw new TypeError('malformed request about a replica');

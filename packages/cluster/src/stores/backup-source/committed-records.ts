@@ -14,12 +14,8 @@ import { type Entry, KvError, type Page } from '@ds/kv';
 import { decodeStored, isReservedKey, recordKey } from '@ds/kv/intents';
 import type { Cut, ShardedKv } from '@ds/shard';
 import type { ShardInfo, StoreDefinition, StoreInfo } from '../../interfaces/store.ts';
-import { recordOfEntry, type StoreRecord } from '../../stores/backup-source/record-pages.ts';
-import type {
-  ReaderTarget,
-  ReplicaReader,
-  ReplicaReaders,
-} from '../../stores/backup-source/replica-readers.ts';
+import { recordOfEntry, type StoreRecord } from './record-pages.ts';
+import type { ReaderTarget, ReplicaReader, ReplicaReaders } from './replica-readers.ts';
 
 export interface ViewParts {
   readonly readers: ReplicaReaders;

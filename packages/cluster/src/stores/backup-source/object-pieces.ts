@@ -4,7 +4,7 @@
  */
 import { isPlainObject } from '@ds/internal';
 import type { ObjectInfo } from '@ds/objects';
-import { decodeRecords, encodeRecords } from '../../stores/backup-source/record-pages.ts';
+import { decodeRecords, encodeRecords } from './record-pages.ts';
 
 export interface ObjectPiece extends Omit<ObjectInfo, 'modifiedMs'> {
   readonly offset: number;

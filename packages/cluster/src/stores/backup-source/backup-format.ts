@@ -18,13 +18,8 @@ import {
   STORES_MAGIC,
   viewOf,
 } from '../../member/state-backup/framing.ts';
-import {
-  bytesOfRecord,
-  decodeRecords,
-  encodeRecords,
-  type StoreRecord,
-} from '../../stores/backup-source/record-pages.ts';
 import { decodePieces, encodePieces, type ObjectPiece, PieceCounter } from './object-pieces.ts';
+import { bytesOfRecord, decodeRecords, encodeRecords, type StoreRecord } from './record-pages.ts';
 
 export interface Manifest {
   /** The name of the cluster. */
@@ -242,7 +237,7 @@ class ObjectStoreChecker {
 async function readPreamble(input: Input): Promise<void> {
   const magic = decoder.decode(await input.upTo(STORES_MAGIC.length));
   if (magic === CLUSTER_MAGIC) {
-    throw invalid('comes from cluster.backup(), and has no stores', 'pass it to restoreCluster');
+    throw invalid("has only a cluster's own keys and journal", 'pass it to restoreCluster');
   }
   if (!STORES_MAGIC.startsWith(magic)) {
     throw invalid('has an unknown format', "pass the output of 'ds-cluster backup'");

@@ -10,8 +10,8 @@
  */
 import type { ObjectContent, ObjectStore } from '@ds/objects';
 import { within } from '../../member/polling.ts';
-import type { StoreHost } from '../../stores/host/host.ts';
-import type { HostedObjects } from '../../stores/host/hosted-objects.ts';
+import type { StoreHost } from '../host/host.ts';
+import type { HostedObjects } from '../host/hosted-objects.ts';
 import type { Section } from './backup-format.ts';
 import { type ObjectPiece, PieceCounter } from './object-pieces.ts';
 

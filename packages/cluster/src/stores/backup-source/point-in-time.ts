@@ -7,10 +7,10 @@ import type { KvStateMachineSnapshot } from '@ds/raft';
 import { type CutSource, takeCut } from '@ds/raft-store/host';
 import type { Cut } from '@ds/shard';
 import type { StoreInfo } from '../../interfaces/store.ts';
-import type { ReplicaReader } from '../../stores/backup-source/replica-readers.ts';
-import { infoOf } from '../../stores/catalog-records.ts';
-import type { StoreHost } from '../../stores/host/host.ts';
+import { infoOf } from '../catalog-records.ts';
+import type { StoreHost } from '../host/host.ts';
 import { cutOf, StoreView } from './committed-records.ts';
+import type { ReplicaReader } from './replica-readers.ts';
 
 /** A replica releases a snapshot that has not been read for five minutes. */
 const KEEP_ALIVE_MS = 30_000;

@@ -9,10 +9,10 @@ import { type Entry, KvError } from '@ds/kv';
 import { isReservedKey } from '@ds/kv/intents';
 import type { Cut } from '@ds/shard';
 import type { StoreStatus } from '../../interfaces/store.ts';
-import type { ReplicaReader } from '../../stores/backup-source/replica-readers.ts';
-import type { StoreRecord } from '../../stores/catalog-records.ts';
-import type { StoreHost } from '../../stores/host/host.ts';
-import { userKeyOf } from '../../stores/layered/index.ts';
+import type { StoreRecord } from '../catalog-records.ts';
+import type { StoreHost } from '../host/host.ts';
+import { userKeyOf } from '../layered/index.ts';
+import type { ReplicaReader } from './replica-readers.ts';
 
 export const STALE_WARNING =
   'it was read without a quorum, so recent writes may be missing, and a transaction may be incomplete';
