@@ -18,6 +18,7 @@ import {
   type StepCall,
   saga,
 } from '../../src/index.ts';
+import { CrashingStore } from './crashes.ts';
 
 const BEHAVIOURS = [
   ...(['works', 'works', 'works', 'works', 'works', 'works'] as const),
@@ -80,9 +81,13 @@ export async function runOrders(seed: number): Promise<Record<string, number>> {
 
 async function run(world: World): Promise<Record<string, number>> {
   const random = world.fork('orders');
-  const [ledger, store] = [new Ledger(), new MemoryStore()];
+  const [ledger, medium] = [new Ledger(), new MemoryStore()];
+  let boots = 0;
   const worker = world.addNode('worker', (host) => {
     const { clock, random } = host;
+    const boot = ++boots;
+    const isAlive = (): boolean => boot === boots;
+    const store = new CrashingStore(medium, { clock, random, boot, isAlive, survives: isAlive });
     return openSagas({ store, clock, random, sagas: definitionsOf(ledger, host) });
   });
   const settle = async <T>(call: (sagas: Sagas) => Promise<T>): Promise<T> => {
