@@ -17,7 +17,7 @@ it.each(Object.entries({ member, ring, groups, store, cluster }))(
       let closeTransport: (() => Promise<void>) | undefined;
       world.addNode('a', async (host) => {
         closeTransport = () => host.transport.close();
-        const options = { founders: ['a', 'b', 'c'], bootstrap: true, onProblem() {} };
+        const options = { founders: ['a', 'b', 'c'], init: { bootstrap: true }, onProblem() {} };
         program = await entrance.start(host, options);
       });
       await world.runUntil(() => program !== undefined, { withinMs: 10_000 });

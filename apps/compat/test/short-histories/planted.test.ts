@@ -9,12 +9,12 @@ const RESTORE = 'packages/cluster/src/operator/backup/restore-cluster.ts';
 
 const BUGS: { name: string; history: string; edit: Edit }[] = [
   {
-    name: 'the cluster ignores bootstrap',
+    name: 'the cluster founds itself by default',
     history: 'moved: cut c, start a, start b',
     edit: {
       file: 'packages/cluster/src/api/embedded/open-member.ts',
-      find: '...bootstrapOf(options),',
-      replace: '',
+      find: 'options.bootstrap ?? false',
+      replace: 'options.bootstrap ?? true',
     },
   },
   {

@@ -6,12 +6,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify, stripVTControlCharacters } from 'node:util';
 import { expect, onTestFinished, test } from 'vitest';
-import { ROOT } from '../api/releases.ts';
+import { PREVIOUS_RELEASE, ROOT } from '../api/releases.ts';
 import { freeAddresses } from './addresses.ts';
 import { bundle, extractRelease, hasRelease } from './bundle.ts';
 
-/** The last release whose members know nothing of backups. */
-const RELEASE = '0.10.0';
+const RELEASE = PREVIOUS_RELEASE;
 const MEMBERS = ['a', 'b', 'c'];
 const LIBRARIES = ['@ds/raft', '@ds/transport-ws', '@ds/storage/node'];
 const page = (name: string) => fs.readFileSync(join(ROOT, 'packages/raft/docs', name), 'utf8');
@@ -25,8 +24,6 @@ async function createSite(cwd: string) {
     const adapted = code!
       .replaceAll(/'@ds\/.*'/g, "'./library.mjs'")
       .replaceAll('10_000', '100_000')
-      // 0.11.0 lacks this option.
-      .replace('    bootstrap, transport', '    transport')
       // Nothing calls the operator's port here.
       .replace('port + 1_000', '0')
       .replace(/peers = .*/, `peers = ${JSON.stringify(peers)};`);
@@ -46,10 +43,10 @@ async function createSite(cwd: string) {
     path: (name: string) => join(cwd, name),
     increment: async () =>
       Number.parseInt(stripVTControlCharacters((await node('client.mjs')).stdout), 10),
-    start(library: string, ids = MEMBERS) {
+    start(library: string, ids = MEMBERS, flags: string[] = []) {
       fs.copyFileSync(library, join(cwd, 'library.mjs'));
       for (const id of ids) {
-        const args = ['server.mjs', id, new URL(peers[id]!).port];
+        const args = ['server.mjs', id, new URL(peers[id]!).port, ...flags];
         servers.push(spawn(process.execPath, args, { ...options, stdio: 'ignore' }));
       }
     },
@@ -79,7 +76,7 @@ test.skipIf(!hasRelease(RELEASE) && process.env.CI !== 'true')(
     await bundle(join(ROOT, 'packages/raft/src/bin.ts'), ROOT, join(work, 'bin.mjs'));
 
     const production = await createSite(join(work, 'production'));
-    production.start(previous);
+    production.start(previous, MEMBERS, ['--init']);
     expect(await production.increment()).toBe(1);
     const staging = await createSite(join(work, 'staging'));
     fs.symlinkSync('../staging/nightly.backup', production.path('nightly.backup'));

@@ -13,11 +13,11 @@ const DIRECTORY = 'cluster';
 export const entrance: Entrance = {
   groups: [DATA],
 
-  async start(host, { founders, bootstrap, onProblem }) {
+  async start(host, { founders, init, onProblem }) {
     const cluster = await openSimulatedMember(host, {
       // A member that joins lists the current members and itself.
       members: [...new Set([...founders, host.self])],
-      bootstrap,
+      ...init,
       onProblem: (problem) => onProblem(problem, DATA),
     });
     return {

@@ -13,8 +13,8 @@ export const SEGMENT_BYTES = 65_536;
 export interface StartOptions {
   /** The founders, who are not always all hosts. */
   readonly founders: readonly string[];
-  /** Whether the operator has passed `--init`. */
-  readonly bootstrap: boolean;
+  /** Spread into the options. It is empty without `--init`, so that the default decides. */
+  readonly init: { readonly bootstrap?: boolean };
   onProblem(problem: string, group: string): void;
 }
 

@@ -48,7 +48,7 @@ export const entrance: Entrance = {
   async start(host, options) {
     const groups = groupsOf(host, options);
     const members = membersOf(host.self, options.founders);
-    const { kv, node } = await groups.open(DATA, { members, bootstrap: options.bootstrap });
+    const { kv, node } = await groups.open(DATA, { members, ...options.init });
     return {
       status: () => node.status(),
       write: (id) => kv.put(String(id), ''),

@@ -29,7 +29,7 @@ export function optionsOf(
     ...{ transport, fileSystem, clock, random },
     directory: group,
     members: membersOf(self, options.founders),
-    bootstrap: options.bootstrap,
+    ...options.init,
     heartbeatIntervalMs: HEARTBEAT_INTERVAL_MS,
     segmentBytes: SEGMENT_BYTES,
     onProblem: (problem: string) => options.onProblem(problem, group),

@@ -19,7 +19,7 @@ export const entrance: Entrance = {
       ...{ transport, clock, random, groups },
       name: 'orders',
       members: options.founders,
-      bootstrap: options.bootstrap,
+      ...options.init,
       encoding: 'text',
       signal: stopping.signal,
       onProblem: (problem) => options.onProblem(problem, DATA),
