@@ -12,6 +12,10 @@ import { type NodeEnvironment, World } from '@ds/sim';
 import { describe, expect, it } from 'vitest';
 // @boundaries-ignore only two tests of this app need the package
 import { openPaxos, openPaxosKv } from '../../../../packages/paxos/src/index.ts';
+// @boundaries-ignore the server has no exports
+import { openKvNode } from '../../../kv-store/src/node/open-kv-node.ts';
+// @boundaries-ignore the server has no exports
+import { foundingOf } from '../../../kv-store/src/server/bootstrap.ts';
 import { entrance as cluster } from './entrances/cluster.ts';
 import { DATA, type Program, SEGMENT_BYTES, type StartOptions } from './entrances/entrance.ts';
 import { entrance as groups, openStore } from './entrances/groups.ts';
@@ -26,7 +30,7 @@ const OLD = 1;
 const NEW = 2;
 /** Longer than any wait after which a node might give up on the others. */
 const PATIENCE_MS = 15_000;
-const decoder = new TextDecoder();
+const encoder = new TextEncoder();
 
 const engineOf = ({ fileSystem }: NodeEnvironment) => openStore({ fileSystem, directory: 'store' });
 
@@ -35,11 +39,15 @@ function portsOf({ transport, clock, random }: NodeEnvironment, options: StartOp
   return { transport, clock, random, onProblem, ...options.init };
 }
 
+async function presentIds(get: (id: number) => Promise<unknown>): Promise<number[]> {
+  const values = await Promise.all([OLD, NEW].map(get));
+  return [OLD, NEW].filter((_, at) => values[at] !== undefined);
+}
+
 function storeOf(kv: Kv): Store {
-  const has = async (id: number) => ((await kv.get(String(id))) ? [id] : []);
   return {
     write: (id) => kv.put(String(id), ''),
-    read: async () => [...(await has(OLD)), ...(await has(NEW))],
+    read: () => presentIds((id) => kv.get(String(id))),
   };
 }
 
@@ -49,6 +57,37 @@ const ENTRANCES: Record<string, Start> = {
   createRaftGroups: groups.start,
   'the standalone store': store.start,
   'the cluster': cluster.start,
+
+  async 'kv-store'({ self, transport, fileSystem, clock, random }, options) {
+    const onProblem = (problem: string): void => options.onProblem(problem, DATA);
+    const others = options.founders.filter((id) => id !== self);
+    // The flags are checked against the real disk, on which this directory never exists.
+    const flags = {
+      ...{ id: self, cluster: 'kv', data: `${import.meta.filename}.absent`, join: false },
+      listen: { host: '127.0.0.1', port: 7201 },
+      peers: Object.fromEntries(others.map((id) => [id, `ws://${id}:7201`])),
+      bootstrap: options.init.bootstrap === true,
+    };
+    const [founding] = await Promise.allSettled([foundingOf(flags)]);
+    if (founding.status === 'rejected') {
+      // A server without peers does not even start.
+      onProblem(founding.reason.message);
+      const refuse = () => Promise.reject(founding.reason);
+      return { write: refuse, read: refuse };
+    }
+
+    const { members, bootstrap } = founding.value;
+    const node = await openKvNode({
+      ...{ self, members, transport, fileSystem, clock, random },
+      ...{ clusterId: 'kv', directory: 'data', segmentBytes: SEGMENT_BYTES },
+      raft: { bootstrap, onProblem },
+    });
+    const keyOf = (id: number) => encoder.encode(String(id));
+    return {
+      write: (id) => node.put(keyOf(id), keyOf(id)),
+      read: () => presentIds((id) => node.get(keyOf(id))),
+    };
+  },
 
   async 'a node with its Kv'(host, options) {
     const { self, transport, fileSystem, clock, random } = host;
@@ -85,13 +124,9 @@ const ENTRANCES: Record<string, Start> = {
   async 'Paxos registers'(host, options) {
     const parts = { members: options.founders, store: await engineOf(host) };
     const paxos = await openPaxos({ ...portsOf(host, options), ...parts });
-    const learn = async (id: number) => {
-      const value = await paxos.learn(String(id));
-      return value ? [Number(decoder.decode(value))] : [];
-    };
     return {
       write: (id) => paxos.propose(String(id), String(id)),
-      read: async () => [...(await learn(OLD)), ...(await learn(NEW))],
+      read: () => presentIds((id) => paxos.learn(String(id))),
     };
   },
 
@@ -126,7 +161,7 @@ describe.each(Object.entries(ENTRANCES))('%s', (_, open) => {
       const told = new Set<string>();
       const program = (init: StartOptions['init']) => async (host: NodeEnvironment) => {
         const onProblem = (problem: string): void => {
-          if (problem.includes('bootstrap: true')) told.add(host.self);
+          if (/bootstrap: true|--bootstrap/.test(problem)) told.add(host.self);
         };
         stores.set(host.self, await open(host, { founders, init, onProblem }));
       };
