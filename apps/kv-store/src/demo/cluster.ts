@@ -4,26 +4,37 @@
  * A node is observed only through its process state and by polling `GET /status` every
  * `POLL_EVERY_MS`, as any user could.
  *
- * Invariants: a node's state follows `starting -> running <-> cut off -> killed -> starting`, with
- * `joining` before it first runs and `leaving` at the end. Commands for one node are serialized, as
- * are membership changes. `close()` leaves no process running.
+ * Invariants: a node's state follows `starting -> running <-> cut off -> killed -> starting`, and
+ * its commands are serialized. At most one membership change is in progress. It may wait for a
+ * majority without limit, so no command waits for it: the command may be the restart that it needs.
+ * `close()` leaves no process running.
  */
 import { rmSync } from 'node:fs';
 import { DemoError, freePorts } from '@ds/demo';
+import { eitherSignal } from '@ds/internal';
 import { KvClient, KvError } from '../client/http-client.ts';
 import type { EventLog } from './event-log.ts';
 import { createMember, type Member, type MemberOptions } from './member.ts';
 import { readNodeList, writeNodeList } from './node-list.ts';
-import { MAX_NODES, MIN_NODES, type NodeState, type NodeStatus, type NodeView } from './state.ts';
+import { leaderOf } from './quorum.ts';
+import {
+  MAX_NODES,
+  type MembershipChange,
+  MIN_NODES,
+  type NodeState,
+  type NodeStatus,
+  type NodeView,
+} from './state.ts';
 import type { Syncs } from './sync-count.ts';
 import { wait } from './wait.ts';
 
 const POLL_EVERY_MS = 200;
 const STATUS_WITHIN_MS = 1_000;
 const START_WITHIN_MS = 20_000;
+const CATCH_UP_WITHIN_MS = 120_000;
 const CHANGE_AGAIN_MS = 1_000;
 /** The states in which a node is polled. */
-const POLLED: ReadonlySet<NodeState> = new Set(['running', 'cut off', 'joining', 'leaving']);
+const POLLED: ReadonlySet<NodeState> = new Set(['running', 'cut off']);
 
 export interface ClusterOptions extends Omit<MemberOptions, 'onExit'> {
   /** The number of nodes in a new cluster. */
@@ -43,6 +54,19 @@ export interface Kill {
   readonly goneAtMs: number;
 }
 
+/** A running node that can be read. */
+export interface Replica {
+  readonly httpUrl: string;
+  /** Aborts when the node's process exits. */
+  readonly lifetime: AbortSignal;
+}
+
+interface PendingChange {
+  readonly id: string;
+  view: MembershipChange;
+  readonly cancel: AbortController;
+}
+
 export class Cluster {
   readonly #options: ClusterOptions;
   #members: readonly Member[] = [];
@@ -52,8 +76,10 @@ export class Cluster {
   readonly #closing = new AbortController();
   #polls: Promise<unknown> = Promise.resolve();
   #announcedTerm = 0;
-  /** Serializes membership changes. */
-  #change: Promise<unknown> = Promise.resolve();
+  #change: PendingChange | undefined;
+  /** Settles when all membership changes so far have ended, including cancelled ones. */
+  #changesEnded: Promise<unknown> = Promise.resolve();
+  readonly #awaited = new Set<string>();
 
   constructor(options: ClusterOptions) {
     this.#options = options;
@@ -63,6 +89,15 @@ export class Cluster {
 
   get ids(): readonly string[] {
     return this.#members.map((member) => member.id);
+  }
+
+  get isChanging(): boolean {
+    return this.#change !== undefined;
+  }
+
+  /** Whether a node is killed or cut off, and may stay so for as long as the user likes. */
+  get isDisturbed(): boolean {
+    return this.#members.some(({ state }) => state === 'killed' || state === 'cut off');
   }
 
   /** Starts every node and resolves when a leader is elected. */
@@ -92,7 +127,7 @@ export class Cluster {
       START_WITHIN_MS,
     );
     // An earlier run may have ended before a node that it started had joined.
-    if (!isNew) for (const id of ids) await this.#changeMember(id, 'voter');
+    if (!isNew) for (const id of ids) await this.#changeMember(id, 'voter', this.#closing.signal);
   }
 
   views(): NodeView[] {
@@ -102,6 +137,8 @@ export class Cluster {
       state,
       ...(process.pid === undefined ? {} : { pid: process.pid }),
       ...(status === undefined ? {} : { status }),
+      ...(this.#change?.id === id ? { change: this.#change.view } : {}),
+      isAwaited: this.#awaited.has(id),
     }));
   }
 
@@ -110,17 +147,9 @@ export class Cluster {
     return this.#members.map((member) => member.httpUrl);
   }
 
-  view(id: string): NodeView {
-    const view = this.views().find((candidate) => candidate.id === id);
-    if (view === undefined) throw new DemoError(`There is no node '${id}'.`);
-    return view;
-  }
-
   /** The reachable leader with the highest term, according to the last poll. */
   leader(): NodeView | undefined {
-    return this.views()
-      .filter((view) => view.state === 'running' && view.status?.role === 'leader')
-      .sort((a, b) => b.status!.term - a.status!.term)[0];
+    return leaderOf(this.views());
   }
 
   /** Sends SIGKILL and resolves after the exit; `undefined` if the node was not running. */
@@ -182,25 +211,27 @@ export class Cluster {
     });
   }
 
-  /** Starts a node with an empty disk and adds it. Resolves with its name when it is a voter. */
-  add(): Promise<string> {
-    return this.#serializeChange(async () => {
-      if (this.#members.length >= MAX_NODES) {
-        throw new DemoError(`The demo runs ${MAX_NODES} nodes at most.`);
-      }
+  /**
+   * Starts a node with an empty disk and adds it. Resolves with its name when it is a voter, or
+   * with `undefined` if it is removed first.
+   */
+  async add(): Promise<string | undefined> {
+    if (this.#members.length >= MAX_NODES) {
+      throw new DemoError(`The demo runs ${MAX_NODES} nodes at most.`);
+    }
+    const id = `n${this.#nextNumber}`;
+    return this.#runChange(id, 'joining', async (signal) => {
       const [httpPort, peerPort] = await freePorts(2);
-      const id = `n${this.#nextNumber}`;
       const address = { id, httpPort: httpPort!, peerPort: peerPort! };
       const member = createMember(address, this.#members, true, this.#memberOptions());
       this.#nextNumber += 1;
       this.#setMembers([...this.#members, member]);
       const sinceMs = this.#elapsedMs();
       this.#events.add('join', `${id}, a new node with an empty disk, is joining`, id);
-      await this.#startProcess(member);
-      member.state = 'joining';
-      await this.#changeMember(id, 'voter');
-      member.status = (await this.#fetchStatus(member)) ?? member.status;
-      member.state = 'running';
+      await this.#serializeForNode(id, () => this.#startProcess(member));
+      await this.#changeMember(id, 'voter', signal);
+
+      await this.#pollOne(member);
       const seconds = ((this.#elapsedMs() - sinceMs) / 1_000).toFixed(1);
       const { lastIndex = 0, snapshotsInstalled = 0 } = member.status ?? {};
       const how = snapshotsInstalled > 0 ? ', most of it as a snapshot' : '';
@@ -211,29 +242,29 @@ export class Cluster {
     });
   }
 
-  /** Removes the node from the cluster, then stops its process and deletes its data. */
-  remove(id: string): Promise<void> {
-    return this.#serializeChange(() =>
-      this.#serializeForNode(id, async (member) => {
-        if (this.#members.length <= MIN_NODES) {
-          throw new DemoError(
-            `The demo needs at least ${MIN_NODES} nodes: add one before you remove one.`,
-          );
-        }
-        const before = member.state;
-        if (member.process.alive) member.state = 'leaving';
-        try {
-          await this.#changeMember(id, 'removed');
-        } catch (error) {
-          member.state = before;
-          throw error;
-        }
+  /**
+   * Removes the node from the cluster, then stops its process and deletes its data. If the node is
+   * still joining, this cancels its addition.
+   */
+  async remove(id: string): Promise<void> {
+    if (this.#members.length <= MIN_NODES) {
+      throw new DemoError(
+        `The demo needs at least ${MIN_NODES} nodes: add one before you remove one.`,
+      );
+    }
+    if (this.#change?.id === id && this.#change.view.kind === 'joining') {
+      this.#change.cancel.abort();
+      this.#change = undefined;
+    }
+    await this.#runChange(id, 'leaving', async (signal) => {
+      await this.#changeMember(id, 'removed', signal);
+      await this.#serializeForNode(id, async (member) => {
         await member.process.stop();
         this.#setMembers(this.#members.filter((other) => other !== member));
         rmSync(member.directory, { recursive: true, force: true });
         this.#events.add('left', `${id} was removed from the cluster and has stopped`, id);
-      }),
-    );
+      });
+    });
   }
 
   /** The highest commit index any node has reported. */
@@ -241,16 +272,25 @@ export class Cluster {
     return Math.max(0, ...this.#members.map((member) => member.status?.commitIndex ?? 0));
   }
 
-  /** Queries the nodes instead of using the last poll. */
-  async freshCommitIndex(): Promise<number> {
-    const answers = await Promise.all(this.#members.map((member) => this.#fetchStatus(member)));
-    return Math.max(0, ...answers.map((status) => status?.commitIndex ?? 0));
-  }
-
-  /** Whether the node is running and has applied all entries committed before its restart. */
-  hasCaughtUp(id: string): boolean {
-    const member = this.#members.find((candidate) => candidate.id === id);
-    return member?.state === 'running' && member.catchUp === undefined;
+  /**
+   * Waits until the node is running and has applied its log up to `index`. Resolves with its URL and
+   * a signal that aborts when its process exits, or with `undefined` if it is removed first.
+   */
+  async untilApplied(id: string, index: number, signal: AbortSignal): Promise<Replica | undefined> {
+    const hasApplied = (): boolean => {
+      const member = this.#memberOf(id);
+      if (member === undefined) return true;
+      const { state, process, status } = member;
+      return state === 'running' && process.alive && (status?.appliedIndex ?? 0) >= index;
+    };
+    this.#awaited.add(id);
+    try {
+      await this.waitUntil(hasApplied, `${id} did not catch up`, CATCH_UP_WITHIN_MS, signal);
+    } finally {
+      this.#awaited.delete(id);
+    }
+    const member = this.#memberOf(id);
+    return member && { httpUrl: member.httpUrl, lifetime: member.process.lifetime };
   }
 
   /** Sync counts by node, available after all processes exit; `undefined` without strace. */
@@ -262,15 +302,19 @@ export class Cluster {
     return Object.keys(counts).length === 0 ? undefined : counts;
   }
 
-  /** Waits for the polled view to satisfy `condition`. */
+  /**
+   * Waits for the polled view to satisfy `condition`. The timeout detects a cluster that is stuck by
+   * itself, so it runs only while no node is killed or cut off.
+   */
   async waitUntil(
     condition: () => boolean,
     otherwise: string,
     withinMs: number,
     signal?: AbortSignal,
   ): Promise<void> {
-    const deadline = performance.now() + withinMs;
+    let deadline = performance.now() + withinMs;
     while (!condition()) {
+      if (this.isDisturbed) deadline = performance.now() + withinMs;
       if (performance.now() > deadline) {
         throw new DemoError(`Within ${withinMs / 1_000} s ${otherwise}.`);
       }
@@ -281,7 +325,7 @@ export class Cluster {
   /** Stops every process, with SIGTERM first. Idempotent. */
   async close(): Promise<void> {
     this.#closing.abort(new DemoError('The demo is shutting down.'));
-    await this.#change;
+    await this.#changesEnded;
     await Promise.all(this.#members.map((member) => member.process.stop()));
     await this.#polls;
   }
@@ -298,21 +342,21 @@ export class Cluster {
   }
 
   /** Retries until the change succeeds, which is safe because it is idempotent. */
-  async #changeMember(id: string, as: 'voter' | 'removed'): Promise<void> {
+  async #changeMember(id: string, as: 'voter' | 'removed', signal: AbortSignal): Promise<void> {
     await using client = new KvClient({ endpoints: this.urls() });
     for (;;) {
       try {
-        await client.changeMember(id, as, { signal: this.#closing.signal });
+        await client.changeMember(id, as, { signal });
         return;
       } catch (error) {
-        this.#closing.signal.throwIfAborted();
+        signal.throwIfAborted();
         if (!(error instanceof KvError)) throw error;
-        this.#events.add(
-          'trouble',
-          `the membership change failed and will be retried: ${error.message}`,
-          id,
-        );
-        await wait(CHANGE_AGAIN_MS, this.#closing.signal);
+        const [change, problem] = [this.#change, error.message];
+        if (change?.view.problem !== problem) {
+          this.#events.add('trouble', `the membership change will be retried: ${problem}`, id);
+        }
+        if (change !== undefined) change.view = { ...change.view, problem };
+        await wait(CHANGE_AGAIN_MS, signal);
       }
     }
   }
@@ -327,6 +371,7 @@ export class Cluster {
       const pid = server.pid;
       if (pid === undefined) {
         await server.outputClosed;
+        if (this.#hasLeft(member)) return;
         throw new DemoError(`Node ${id} did not start (${server.exit}).`, {
           output: server.lastLines,
         });
@@ -405,11 +450,10 @@ export class Cluster {
   }
 
   #exited(member: Member, how: string, onFailure: ClusterOptions['onFailure']): void {
-    // A removed node exits automatically, possibly before the leader's confirmation arrives here.
-    if (member.state === 'leaving' && how === 'exit code 0') return;
     const starting = member.state === 'starting';
     member.state = 'stopped';
     member.catchUp = undefined;
+    if (this.#hasLeft(member)) return;
     if (starting) return; // `#startProcess` reports the failure.
     const last = member.process.lastLines.at(-1);
     const said = last === undefined ? '' : `: ${last.slice(0, 200)}`;
@@ -418,17 +462,52 @@ export class Cluster {
     onFailure(new DemoError(`Node ${member.id} exited unexpectedly (${how}).`, { output }));
   }
 
-  #serializeChange<T>(change: () => Promise<T>): Promise<T> {
-    const result = this.#change.then(change);
-    this.#change = result.catch(() => {});
+  /** A removed node exits by itself, possibly before the leader's confirmation arrives here. */
+  #hasLeft(member: Member): boolean {
+    const isLeaving = this.#change?.id === member.id && this.#change.view.kind === 'leaving';
+    const isRemoved = isLeaving || !this.#members.includes(member);
+    return isRemoved && member.process.exit === 'exit code 0';
+  }
+
+  /** Refuses a second change instead of queueing it. Resolves with `undefined` if cancelled. */
+  async #runChange<T>(
+    id: string,
+    kind: MembershipChange['kind'],
+    run: (signal: AbortSignal) => Promise<T>,
+  ): Promise<T | undefined> {
+    if (this.#change !== undefined) {
+      const { id: other, view } = this.#change;
+      throw new DemoError(`${other} is still ${view.kind}: the members change one at a time.`);
+    }
+    const change = { id, view: { kind }, cancel: new AbortController() };
+    this.#change = change;
+    const result = run(eitherSignal(this.#closing.signal, change.cancel.signal));
+    this.#changesEnded = Promise.allSettled([this.#changesEnded, result]);
+    try {
+      return await result;
+    } catch (error) {
+      if (error === change.cancel.signal.reason) return undefined;
+      throw error;
+    } finally {
+      if (this.#change === change) this.#change = undefined;
+    }
+  }
+
+  /** A command has no effect if its node is removed before its turn. */
+  async #serializeForNode<T>(
+    id: string,
+    run: (member: Member) => Promise<T>,
+  ): Promise<T | undefined> {
+    const member = this.#memberOf(id);
+    if (member === undefined) return undefined;
+    const result = member.commandQueue.then(() =>
+      this.#members.includes(member) ? run(member) : undefined,
+    );
+    member.commandQueue = result.catch(() => {});
     return result;
   }
 
-  #serializeForNode<T>(id: string, run: (member: Member) => Promise<T>): Promise<T> {
-    const member = this.#members.find((candidate) => candidate.id === id);
-    if (member === undefined) throw new DemoError(`There is no node '${id}'.`);
-    const result = member.commandQueue.then(() => run(member));
-    member.commandQueue = result.catch(() => {});
-    return result;
+  #memberOf(id: string): Member | undefined {
+    return this.#members.find((candidate) => candidate.id === id);
   }
 }

@@ -12,7 +12,7 @@ export interface SupervisedDemo {
   kill(id: string): Promise<void>;
   killLeader(): Promise<void>;
   setLoad(load: Load): Promise<void>;
-  add(): Promise<string>;
+  add(): Promise<unknown>;
   remove(id: string): Promise<void>;
   readonly cluster: {
     readonly ids: readonly string[];

@@ -13,7 +13,7 @@ import type { Meter } from './meter.ts';
 
 export const BATCH_RECORDS = 100;
 const IN_FLIGHT = 8;
-const MAX_SENDS = 5;
+const MAX_FAILURES = 5;
 
 /** The part of the store's client that the import needs. */
 export interface BatchWriter {
@@ -23,6 +23,7 @@ export interface BatchWriter {
 export class Importer {
   readonly #records: readonly SourceRecord[];
   readonly #meter: Meter;
+  readonly #isDisturbed: () => boolean;
   readonly #waiters = new Waiters();
   #next = 0;
   #acknowledged = 0;
@@ -31,7 +32,9 @@ export class Importer {
   #startedAt: number | undefined;
   #endedAt: number | undefined;
 
-  constructor(records: readonly SourceRecord[], meter: Meter) {
+  /** A failed batch is sent again without limit while `isDisturbed` says that nodes are kept down. */
+  constructor(records: readonly SourceRecord[], meter: Meter, isDisturbed: () => boolean) {
+    this.#isDisturbed = isDisturbed;
     this.#records = records;
     this.#meter = meter;
   }
@@ -89,13 +92,14 @@ export class Importer {
     records: readonly SourceRecord[],
     signal: AbortSignal,
   ): Promise<void> {
-    for (let sends = 1; ; sends++) {
+    for (let failures = 0; ; ) {
       try {
         await writer.batch(records, signal);
         return;
       } catch (error) {
         // Rewriting the same records is idempotent, so an unknown outcome is harmless.
-        if (signal.aborted || sends === MAX_SENDS) throw error;
+        if (!this.#isDisturbed()) failures += 1;
+        if (signal.aborted || failures === MAX_FAILURES) throw error;
       }
     }
   }

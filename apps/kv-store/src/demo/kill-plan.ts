@@ -1,15 +1,17 @@
 /**
  * The fault schedule during the import: kill the leader, add a node, kill a follower, remove a
  * follower, kill the leader again. Each killed node stays down briefly, restarts with its data and
- * catches up before the next step, so a majority is always alive.
+ * catches up before the next step, so the plan alone never takes the majority away.
+ *
+ * The user may press the dashboard's buttons meanwhile. A step then waits for the nodes that it
+ * needs, and a membership change is skipped if the user has left no room for it.
  */
 
-import { DemoError } from '@ds/demo';
 import type { Cluster, Kill } from './cluster.ts';
 import type { EventLog } from './event-log.ts';
 import type { Importer } from './importer.ts';
 import type { Meter } from './meter.ts';
-import type { PlanMark } from './state.ts';
+import { MAX_NODES, MIN_NODES, type PlanMark } from './state.ts';
 import { wait } from './wait.ts';
 
 const STEPS = [
@@ -26,8 +28,8 @@ const WITHIN_MS = 60_000;
 
 export interface KillPlanOptions {
   readonly cluster: Cluster;
-  /** Adds a new node and resolves with its name. */
-  readonly add: () => Promise<string>;
+  /** Adds a new node and resolves with its name, unless it is removed first. */
+  readonly add: () => Promise<string | undefined>;
   readonly remove: (id: string) => Promise<void>;
   readonly importer: Importer;
   readonly meter: Meter;
@@ -78,23 +80,38 @@ async function killLeader(options: KillPlanOptions, done: () => void): Promise<v
 
 async function killFollower(options: KillPlanOptions, done: () => void): Promise<void> {
   const { cluster, signal } = options;
-  const kill = await cluster.kill(await aFollower(options));
-  if (kill === undefined) throw new DemoError('The follower to be killed had already exited.');
+  let kill: Kill | undefined;
+  while (kill === undefined) kill = await cluster.kill(await aFollower(options));
   mark(options, kill.id, 'follower killed');
   done();
   await bringBack(kill, cluster, signal);
 }
 
 async function addNode(options: KillPlanOptions, done: () => void): Promise<void> {
-  mark(options, await options.add(), 'joined');
+  const { cluster } = options;
+  while (cluster.isChanging) await untilNoChange(options);
+  const id = cluster.ids.length < MAX_NODES ? await options.add() : undefined;
+  if (id !== undefined) mark(options, id, 'joined');
   done();
 }
 
 async function removeFollower(options: KillPlanOptions, done: () => void): Promise<void> {
-  const id = await aFollower(options);
-  await options.remove(id);
-  mark(options, id, 'removed');
+  const { cluster } = options;
+  let id: string;
+  do {
+    await untilNoChange(options);
+    id = await aFollower(options);
+  } while (cluster.isChanging);
+  if (cluster.ids.length > MIN_NODES) {
+    await options.remove(id);
+    mark(options, id, 'removed');
+  }
   done();
+}
+
+function untilNoChange({ cluster, signal }: KillPlanOptions): Promise<void> {
+  const otherwise = 'the membership change did not end';
+  return cluster.waitUntil(() => !cluster.isChanging, otherwise, WITHIN_MS, signal);
 }
 
 /** The oldest running follower. */
@@ -118,12 +135,12 @@ function mark({ importer, onMark }: KillPlanOptions, node: string, what: PlanMar
 /** Reports the failover time once writes succeed again. */
 export async function reportGap(kill: Kill, meter: Meter, events: EventLog): Promise<void> {
   const gapMs = await meter.leaderKilled(kill.killedAtMs, kill.goneAtMs);
+  if (gapMs === undefined) return;
   events.add('resumed', `writes resumed ${Math.round(gapMs)} ms after the leader was killed`);
 }
 
 async function bringBack({ id }: Kill, cluster: Cluster, signal: AbortSignal): Promise<void> {
   await wait(DEAD_FOR_MS, signal);
   await cluster.restart(id);
-  const back = (): boolean => cluster.hasCaughtUp(id);
-  await cluster.waitUntil(back, `${id} did not catch up after its restart`, WITHIN_MS, signal);
+  await cluster.untilApplied(id, cluster.commitIndex(), signal);
 }

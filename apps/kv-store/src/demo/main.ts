@@ -16,7 +16,7 @@ import { loadCities } from './data-set.ts';
 import { EventLog } from './event-log.ts';
 import { Narration } from './narration.ts';
 import { HELP, OPTIONS, type Options } from './options.ts';
-import { type Outcome, outcomeOf, succeeded } from './outcome.ts';
+import { lostNothing, type Outcome, outcomeOf, succeeded } from './outcome.ts';
 import { Supervisor } from './supervisor.ts';
 import { requireStrace } from './sync-count.ts';
 
@@ -31,9 +31,10 @@ async function run(options: Options, terminal: Terminal): Promise<number> {
   const interrupted = terminal.interrupted.then(() => Promise.reject(terminal.signal.reason));
   try {
     const outcome = await Promise.race([demo(options, narration, cleanup), interrupted]);
-    // From here on, Ctrl-C is a normal exit and does not change the result.
-    if (staysUp(options)) await terminal.interrupted;
-    return succeeded(outcome) ? 0 : 1;
+    if (!staysUp(options)) return succeeded(outcome) ? 0 : 1;
+    // From here on, Ctrl-C is a normal exit. The user's own faults may have replaced planned ones.
+    await terminal.interrupted;
+    return lostNothing(outcome) ? 0 : 1;
   } finally {
     narration.clear();
     await cleanup.close();

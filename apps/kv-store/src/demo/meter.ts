@@ -3,7 +3,8 @@
  *
  * Failover time runs from the SIGKILL to the first acknowledged write that was *sent after the
  * process exited*. A response that was already in flight does not count, so the figure includes
- * failure detection, election and the client's retry.
+ * failure detection, election and the client's retry. It means that only while clients write and a
+ * majority is up; otherwise the measurement is discarded.
  *
  * Cost: O(1) per request, and one sort of the tick's latencies per tick.
  */
@@ -21,7 +22,7 @@ const MAX_REMEMBERED = 100_000;
 interface Outage {
   readonly killedAtMs: number;
   readonly goneAtMs: number;
-  readonly resumed: (gapMs: number) => void;
+  readonly resumed: (gapMs: number | undefined) => void;
 }
 
 export class Meter {
@@ -73,9 +74,17 @@ export class Meter {
     this.#wrote(sentAtMs);
   }
 
-  /** Starts timing a failover; resolves with its duration in ms when a write succeeds. */
-  leaderKilled(killedAtMs: number, goneAtMs: number): Promise<number> {
+  /**
+   * Starts timing a failover. Resolves with its duration in ms when a write succeeds, or with
+   * `undefined` if the measurement is discarded.
+   */
+  leaderKilled(killedAtMs: number, goneAtMs: number): Promise<number | undefined> {
     return new Promise((resumed) => this.#outages.push({ killedAtMs, goneAtMs, resumed }));
+  }
+
+  /** Discards the failovers that are being timed. */
+  discardFailovers(): void {
+    for (const { resumed } of this.#outages.splice(0)) resumed(undefined);
   }
 
   elections(): Elections {

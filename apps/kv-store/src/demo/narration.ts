@@ -93,7 +93,9 @@ export class Narration {
       'Membership',
       `${outcome.joined} node joined with an empty disk, ${outcome.removed} was removed`,
     );
-    this.#row('Failover', `${gap} (from kill to the next acknowledged write)`);
+    if (elections.count > 0) {
+      this.#row('Failover', `${gap} (from kill to the next acknowledged write)`);
+    }
     this.#row('Throughput', `${number(outcome.writesPerSecond)} records/s, durably`);
     this.#row('Other load', `${number(outcome.livePuts)} single puts, p50 ${outcome.putP50Ms} ms`);
     this.#row('Retries', `${number(outcome.retries)}, each applied once`);

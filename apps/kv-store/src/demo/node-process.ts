@@ -30,6 +30,7 @@ export class NodeProcess {
   #expected = true;
   #lines: string[] = [];
   #exit: string | undefined;
+  #lifetime = AbortSignal.abort();
 
   constructor(options: NodeProcessOptions) {
     this.#options = options;
@@ -42,6 +43,11 @@ export class NodeProcess {
 
   get alive(): boolean {
     return this.#child !== undefined;
+  }
+
+  /** Aborts when the process that runs now exits. */
+  get lifetime(): AbortSignal {
+    return this.#lifetime;
   }
 
   /** The last lines of output since the latest start. */
@@ -69,6 +75,8 @@ export class NodeProcess {
     this.#expected = false;
     this.#exit = undefined;
     this.#lines = [];
+    const lifetime = new AbortController();
+    this.#lifetime = lifetime.signal;
     this.#keepLines(child);
     // Ignore EPIPE from a dying node; its exit is reported separately.
     child.stdin?.on('error', () => {});
@@ -77,6 +85,7 @@ export class NodeProcess {
         if (this.#child !== child) return;
         this.#child = undefined;
         this.#exit = how;
+        lifetime.abort();
         resolve();
       };
       child.once('error', (error) => ended(error.message));

@@ -54,14 +54,16 @@ export function outcomeOf(
   };
 }
 
+/** Whether every record was found as it was written. */
+export function lostNothing({ records, lost, wrong, staleReads }: Outcome): boolean {
+  return records > 0 && lost === 0 && wrong === 0 && staleReads === 0;
+}
+
 /** Whether all planned faults occurred and no data was lost. */
 export function succeeded(outcome: Outcome): boolean {
-  const { records, lost, wrong, staleReads, leaderKills, followerKills, elections } = outcome;
+  const { leaderKills, followerKills, elections } = outcome;
   return (
-    records > 0 &&
-    lost === 0 &&
-    wrong === 0 &&
-    staleReads === 0 &&
+    lostNothing(outcome) &&
     leaderKills >= 2 &&
     elections.count >= 2 &&
     followerKills >= 1 &&

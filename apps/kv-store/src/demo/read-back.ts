@@ -2,14 +2,16 @@
  * Verification: reads every record from each node's replica and compares it with the source.
  *
  * Each node is read with `?consistency=stale`, so that it serves its local state, after it has
- * applied every entry committed by the last acknowledged write. The live clients' keys are checked
- * too: a node must hold the last acknowledged value or a later one.
+ * applied the last acknowledged write. The live clients' keys are checked too: a node must hold the
+ * last acknowledged value or a later one.
+ *
+ * A node that is killed meanwhile is read again from the start, once it has restarted and caught
+ * up. A node that is removed meanwhile is left out.
  */
+import { eitherSignal } from '@ds/internal';
+import type { Cluster } from './cluster.ts';
 import type { DataSet } from './data-set.ts';
-import type { NodeView } from './state.ts';
 import { scanNode } from './store.ts';
-
-const CATCH_UP_WITHIN_MS = 120_000;
 
 export interface Verdict {
   /** Missing records and live keys, summed over the nodes. */
@@ -18,54 +20,58 @@ export interface Verdict {
   readonly wrong: number;
 }
 
-/** The part of the cluster that verification uses. */
-export interface ReadableCluster {
-  readonly ids: readonly string[];
-  view(id: string): NodeView;
-  freshCommitIndex(): Promise<number>;
-  waitUntil(
-    condition: () => boolean,
-    otherwise: string,
-    withinMs: number,
-    signal: AbortSignal,
-  ): Promise<void>;
-}
-
 export interface ReadBackOptions {
-  readonly cluster: ReadableCluster;
+  readonly cluster: Pick<Cluster, 'ids' | 'untilApplied'>;
+  /** The log index of the last acknowledged write. */
+  readonly lastIndex: number;
   readonly dataSet: DataSet;
   readonly livePrefix: string;
   readonly live: ReadonlyMap<string, number>;
-  readonly onRecord: () => void;
+  /** Reports how many of a node's records were read, or `undefined` if it is left out. */
+  readonly onProgress: (id: string, records: number | undefined) => void;
   readonly onNode: (id: string, verdict: Verdict) => void;
   readonly signal: AbortSignal;
 }
 
 export async function readBack(options: ReadBackOptions): Promise<Verdict> {
-  const { cluster, dataSet, onNode, signal } = options;
+  const { cluster, dataSet } = options;
   const expected = new Map(dataSet.records.map(({ key, value }) => [key, value]));
-  const target = await cluster.freshCommitIndex();
-  const verdicts = cluster.ids.map(async (id) => {
-    const caughtUp = (): boolean => {
-      const { state, status } = cluster.view(id);
-      return state === 'running' && (status?.appliedIndex ?? 0) >= target;
-    };
-    await cluster.waitUntil(caughtUp, `${id} did not catch up`, CATCH_UP_WITHIN_MS, signal);
-    const verdict = await readNode(cluster.view(id).httpUrl, expected, options);
-    onNode(id, verdict);
-    return verdict;
-  });
-  const all = await Promise.all(verdicts);
+  const all = await Promise.all(cluster.ids.map((id) => verifyNode(id, expected, options)));
   return {
-    lost: all.reduce((sum, verdict) => sum + verdict.lost, 0),
-    wrong: all.reduce((sum, verdict) => sum + verdict.wrong, 0),
+    lost: all.reduce((sum, verdict) => sum + (verdict?.lost ?? 0), 0),
+    wrong: all.reduce((sum, verdict) => sum + (verdict?.wrong ?? 0), 0),
   };
 }
 
+async function verifyNode(
+  id: string,
+  expected: ReadonlyMap<string, string>,
+  options: ReadBackOptions,
+): Promise<Verdict | undefined> {
+  const { cluster, lastIndex, onProgress, onNode } = options;
+  for (;;) {
+    onProgress(id, 0);
+    const replica = await cluster.untilApplied(id, lastIndex, options.signal);
+    if (replica === undefined) {
+      onProgress(id, undefined);
+      return undefined;
+    }
+    const signal = eitherSignal(options.signal, replica.lifetime);
+    try {
+      const verdict = await readNode(id, replica.httpUrl, expected, { ...options, signal });
+      onNode(id, verdict);
+      return verdict;
+    } catch (error) {
+      if (options.signal.aborted || !replica.lifetime.aborted) throw error;
+    }
+  }
+}
+
 async function readNode(
+  id: string,
   url: string,
   expected: ReadonlyMap<string, string>,
-  { dataSet, livePrefix, live, onRecord, signal }: ReadBackOptions,
+  { dataSet, livePrefix, live, onProgress, signal }: ReadBackOptions,
 ): Promise<Verdict> {
   let found = 0;
   let wrong = 0;
@@ -76,7 +82,7 @@ async function readNode(
     if (source !== undefined && key > previous) found += 1;
     if (source !== value || key <= previous) wrong += 1;
     previous = key;
-    onRecord();
+    onProgress(id, found);
   }
   let lost = expected.size - found;
   const held = new Map<string, string>();

@@ -7,18 +7,15 @@
 
 export type NodeRole = 'follower' | 'pre-candidate' | 'candidate' | 'leader';
 
-/**
- * `stopped` means an unexpected exit, `killed` an injected one. A `joining` node is not a voter
- * yet; a `leaving` node is being removed.
- */
-export type NodeState =
-  | 'starting'
-  | 'joining'
-  | 'running'
-  | 'cut off'
-  | 'killed'
-  | 'stopped'
-  | 'leaving';
+/** The state of a node's process. `stopped` means that it exited by itself. */
+export type NodeState = 'starting' | 'running' | 'cut off' | 'killed' | 'stopped';
+
+/** A membership change in progress. Its node can be killed, cut off and restarted meanwhile. */
+export interface MembershipChange {
+  readonly kind: 'joining' | 'leaving';
+  /** Why the latest attempt failed. The change is retried until it succeeds. */
+  readonly problem?: string;
+}
 
 /** As many as fit on the page. */
 export const MAX_NODES = 5;
@@ -39,6 +36,8 @@ export interface NodeStatus {
   readonly isolated?: boolean;
   /** The voting members. */
   readonly voters?: readonly string[];
+  /** During a membership change, the voters of the old configuration. */
+  readonly outgoing?: readonly string[];
   readonly snapshotsInstalled?: number;
   /** Requests that this process has served to its own clients. */
   readonly counters?: { readonly writes: number; readonly reads: number };
@@ -51,6 +50,9 @@ export interface NodeView {
   readonly pid?: number;
   /** The last polled status, retained while the node is down. */
   readonly status?: NodeStatus;
+  readonly change?: MembershipChange;
+  /** Whether the import or the verification cannot go on without this node. */
+  readonly isAwaited: boolean;
 }
 
 /** One sample: throughput by request kind, and put latency. */

@@ -19,6 +19,8 @@ export interface Store extends BatchWriter {
   get(key: string, signal: AbortSignal): Promise<string | undefined>;
   /** The number of retried requests. */
   readonly retries: number;
+  /** The log index of the latest acknowledged write, which is its version. */
+  readonly lastIndex: number;
   /** Replaces the endpoints. */
   follow(urls: readonly string[]): void;
   close(): Promise<void>;
@@ -33,12 +35,19 @@ export function openStore(urls: readonly string[], first = 0): Store {
     timeoutMs: CALL_WITHIN_MS,
     backoff: BACKOFF,
   });
+  let lastIndex = 0;
+  const acknowledged = ({ version }: { version: number }): void => {
+    lastIndex = Math.max(lastIndex, version);
+  };
   return {
+    get lastIndex() {
+      return lastIndex;
+    },
     get retries() {
       return client.counters.retries;
     },
     async put(key, value, signal) {
-      await client.put(key, value, { signal });
+      acknowledged(await client.put(key, value, { signal }));
     },
     async get(key, signal) {
       const found = await client.get(key, { signal });
@@ -50,7 +59,7 @@ export function openStore(urls: readonly string[], first = 0): Store {
         key: Buffer.from(key),
         value: Buffer.from(value),
       }));
-      await client.batch(operations, { signal });
+      acknowledged(await client.batch(operations, { signal }));
     },
     follow: (nodes) => client.useEndpoints(nodes),
     close: () => client.close(),

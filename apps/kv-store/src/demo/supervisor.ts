@@ -13,6 +13,7 @@ import { Importer } from './importer.ts';
 import { reportGap, runKillPlan } from './kill-plan.ts';
 import { LiveClients } from './live-clients.ts';
 import { Meter, SAMPLE_EVERY_MS } from './meter.ts';
+import { quorumOf } from './quorum.ts';
 import { readBack, type Verdict } from './read-back.ts';
 import type {
   DemoState,
@@ -48,8 +49,8 @@ export class Supervisor {
   readonly #listeners = new Set<() => void>();
   #ticker: NodeJS.Timeout | undefined;
   #phase: Phase = 'starting';
-  #readBack = 0;
-  #nodesReadBack: number | undefined;
+  /** The number of verified records, by node. */
+  readonly #readBack = new Map<string, number>();
   #verdict: Verdict | undefined;
   #lastErrorMs = Number.NEGATIVE_INFINITY;
   #closed: Promise<void> | undefined;
@@ -63,7 +64,7 @@ export class Supervisor {
       onFailure: (error) => this.#failure.abort(error),
     });
     this.meter = new Meter(elapsedMs);
-    this.#importer = new Importer(dataSet.records, this.meter);
+    this.#importer = new Importer(dataSet.records, this.meter, () => this.cluster.isDisturbed);
     this.live = new LiveClients({
       prefix: `live/${Date.now().toString(36)}/`,
       open: (client) => openStore(this.cluster.urls(), client),
@@ -95,6 +96,7 @@ export class Supervisor {
     let ticks = 0;
     this.#ticker = setInterval(() => {
       ticks += 1;
+      if (!this.#canTimeFailover()) this.meter.discardFailovers();
       if (ticks % TICKS_PER_SAMPLE === 0) this.meter.tick();
       for (const listener of this.#listeners) listener();
     }, SAMPLE_EVERY_MS / TICKS_PER_SAMPLE);
@@ -151,15 +153,16 @@ export class Supervisor {
   }
 
   async #readBackAll(signal: AbortSignal): Promise<Verdict> {
-    this.#nodesReadBack = this.cluster.ids.length;
     return readBack({
       cluster: this.cluster,
+      lastIndex: Math.max(...this.#stores.map((store) => store.lastIndex)),
       dataSet: this.#dataSet,
       livePrefix: this.live.prefix,
       live: this.live.acknowledged(),
       signal,
-      onRecord: () => {
-        this.#readBack += 1;
+      onProgress: (id, records) => {
+        if (records === undefined) this.#readBack.delete(id);
+        else this.#readBack.set(id, records);
       },
       onNode: (id, { lost, wrong }) => {
         const text = `${id} holds every record: 0 lost, 0 wrong`;
@@ -171,7 +174,7 @@ export class Supervisor {
   }
 
   /** Adds a node and updates the clients' endpoints. */
-  async add(): Promise<string> {
+  async add(): Promise<string | undefined> {
     const id = await this.cluster.add();
     this.#followMembers();
     return id;
@@ -245,20 +248,28 @@ export class Supervisor {
       records: this.#importer.acknowledged,
       perSecond: this.#importer.perSecond,
       marks: this.#marks,
-      readBack: this.#readBack,
-      copies: this.#dataSet.records.length * (this.#nodesReadBack ?? this.cluster.ids.length),
+      readBack: [...this.#readBack.values()].reduce((sum, records) => sum + records, 0),
+      copies: this.#dataSet.records.length * (this.#readBack.size || this.cluster.ids.length),
       ...(this.#verdict === undefined ? {} : { verdict: this.#verdict }),
     };
   }
 
+  get #stores(): readonly Store[] {
+    return [...this.#writers, ...this.live.stores];
+  }
+
+  /** Without load or without a majority, the time to the next write depends on the user. */
+  #canTimeFailover(): boolean {
+    return this.live.load !== 'off' && quorumOf(this.cluster.views()).hasMajority;
+  }
+
   #followMembers(): void {
     const urls = this.cluster.urls();
-    for (const store of [...this.#writers, ...this.live.stores]) store.follow(urls);
+    for (const store of this.#stores) store.follow(urls);
   }
 
   #measure(kill: Kill | undefined): void {
-    // Not awaited: writes stall for as long as the user keeps a majority down.
-    if (kill?.led) void reportGap(kill, this.meter, this.events);
+    if (kill?.led && this.#canTimeFailover()) void reportGap(kill, this.meter, this.events);
   }
 
   #clientError(error: unknown): void {

@@ -29,6 +29,8 @@ export interface KvStatus {
   readonly isMember: boolean;
   /** The voting members; during a change, those of the new configuration. */
   readonly voters: readonly NodeId[];
+  /** During a change, the voters of the old configuration, whose majority is needed too. */
+  readonly outgoing: readonly NodeId[];
   /** Snapshots that this process has received and installed. */
   readonly snapshotsInstalled: number;
   /** The leader's replication progress for each peer; empty on other nodes. */
@@ -56,6 +58,7 @@ export function describeRaft(raft: RaftStatus, isMember: boolean): RaftFields {
     members: raft.members,
     isMember,
     voters: raft.configuration.voters,
+    outgoing: raft.configuration.outgoing,
     snapshotsInstalled: raft.snapshotsInstalled,
     peers: raft.peers,
   };

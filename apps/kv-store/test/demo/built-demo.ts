@@ -10,8 +10,12 @@ export function buildDemo(): Promise<BuiltDemo> {
 }
 
 /** Starts the demo. Stub servers find the built server through `DS_TEST_SERVER`. */
-export function run(built: BuiltDemo, args: readonly string[]): RunningDemo {
-  return built.run(args, { DS_TEST_SERVER: join(built.directory, 'server.js') });
+export function run(
+  built: BuiltDemo,
+  args: readonly string[],
+  env: NodeJS.ProcessEnv = {},
+): RunningDemo {
+  return built.run(args, { ...env, DS_TEST_SERVER: join(built.directory, 'server.js') });
 }
 
 /** Polls the dashboard until its state satisfies the condition. */

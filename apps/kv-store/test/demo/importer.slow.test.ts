@@ -18,8 +18,8 @@ function collector(): BatchWriter & { readonly keys: string[] } {
   };
 }
 
-function importer(): Importer {
-  return new Importer(records, new Meter(() => 0));
+function importer(isDisturbed = (): boolean => false): Importer {
+  return new Importer(records, new Meter(() => 0), isDisturbed);
 }
 
 describe('the import', () => {
@@ -58,6 +58,20 @@ describe('the import', () => {
     await subject.run([flaky], never);
     expect(new Set(writer.keys).size).toBe(records.length);
     expect(subject.acknowledged).toBe(records.length);
+  });
+
+  it('gives up on a failing batch, but not while the user keeps nodes down', async () => {
+    let failures = 100;
+    const failing: BatchWriter = {
+      async batch() {
+        if (failures-- > 0) throw new Error('no majority');
+      },
+    };
+    const patient = importer(() => true);
+    await patient.run([failing], never);
+    expect(patient.acknowledged).toBe(records.length);
+    failures = 100;
+    await expect(importer().run([failing], never)).rejects.toThrow('no majority');
   });
 
   it("rejects with its signal's reason, even while paused at its limit", async () => {

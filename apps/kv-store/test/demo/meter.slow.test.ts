@@ -33,6 +33,15 @@ describe('the failover time', () => {
     expect(await gap).toBe(700);
   });
 
+  it('has no figure once its measurement is discarded', async () => {
+    const { meter, at } = meterAt();
+    const gap = meter.leaderKilled(1_000, 1_010);
+    meter.discardFailovers();
+    at(20_000);
+    meter.put(19_990);
+    expect([await gap, meter.elections().count]).toEqual([undefined, 0]);
+  });
+
   it('is recorded for each of two leaders killed before writes resumed', async () => {
     const { meter, at } = meterAt();
     const gaps = [meter.leaderKilled(1_000, 1_001), meter.leaderKilled(1_500, 1_501)];

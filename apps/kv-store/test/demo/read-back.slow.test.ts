@@ -2,8 +2,7 @@
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
-import { type ReadableCluster, readBack, type Verdict } from '../../src/demo/read-back.ts';
-import type { NodeView } from '../../src/demo/state.ts';
+import { type ReadBackOptions, readBack, type Verdict } from '../../src/demo/read-back.ts';
 
 const records = [
   { key: 'city/AD/000000', value: 'Vila' },
@@ -13,6 +12,7 @@ const records = [
 const held: [string, string][] = records.map(({ key, value }) => [key, value]);
 const live: [string, string][] = [['live/0/1', '7']];
 
+const never = new AbortController().signal;
 const servers: Server[] = [];
 
 afterEach(() => {
@@ -37,26 +37,20 @@ async function node(cities: readonly [string, string][], keys = live): Promise<s
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
-async function judge(...urls: string[]): Promise<Verdict> {
-  const cluster: ReadableCluster = {
-    ids: urls.map((_, index) => `n${index + 1}`),
-    view: (id) => {
-      const httpUrl = urls[Number(id.slice(1)) - 1]!;
-      return { id, state: 'running', httpUrl, status: { appliedIndex: 10 } } as NodeView;
-    },
-    freshCommitIndex: async () => 10,
-    async waitUntil(condition) {
-      expect(condition()).toBe(true);
-    },
-  };
+function judge(...urls: string[]): Promise<Verdict> {
+  return verify({ ids: urls, untilApplied: async (httpUrl) => ({ httpUrl, lifetime: never }) });
+}
+
+function verify(cluster: ReadBackOptions['cluster']): Promise<Verdict> {
   return readBack({
     cluster,
+    lastIndex: 10,
     dataSet: { name: 'cities', licence: 'none', prefix: 'city/', records },
     livePrefix: 'live/',
     live: new Map([['live/0/1', 7]]),
-    onRecord: () => {},
+    onProgress: () => {},
     onNode: () => {},
-    signal: new AbortController().signal,
+    signal: never,
   });
 }
 
@@ -91,6 +85,15 @@ describe('reading back', () => {
   it('detects an acknowledged live put that was lost or rolled back', async () => {
     expect(await judge(await node(held, []))).toEqual({ lost: 1, wrong: 0 });
     expect(await judge(await node(held, [['live/0/1', '6']]))).toEqual({ lost: 0, wrong: 1 });
+  });
+
+  it('reads a killed node again after its restart, and leaves out a removed one', async () => {
+    const lives = [
+      { httpUrl: await node([]), lifetime: AbortSignal.abort() },
+      { httpUrl: await node(held.slice(1)), lifetime: never },
+    ];
+    const untilApplied = async (id: string) => (id === 'n1' ? lives.shift() : undefined);
+    expect(await verify({ ids: ['n1', 'n2'], untilApplied })).toEqual({ lost: 1, wrong: 0 });
   });
 
   it('accepts a live value later than the last acknowledged one', async () => {

@@ -1,7 +1,9 @@
 /** The dashboard: cluster summary, nodes, import progress, charts and events. */
 import { useCallback, useState } from 'preact/hooks';
+import { leaderOf } from '../../src/demo/quorum.ts';
 import { type DemoState, type Load, MAX_NODES } from '../../src/demo/state.ts';
 import { ClusterPicture } from './cluster-picture.tsx';
+import { CommandButton } from './command-button.tsx';
 import { command, type Send, useSupervisor } from './connection.ts';
 import { EventList } from './event-list.tsx';
 import { Headline } from './headline.tsx';
@@ -41,7 +43,7 @@ export function App() {
           <ClusterPicture nodes={state.nodes} />
           <div class="cards">
             {state.nodes.map((node) => (
-              <NodeCard key={node.id} node={node} nodes={state.nodes} send={send} />
+              <NodeCard key={node.id} node={node} demo={state} send={send} />
             ))}
           </div>
           <p class="terms">
@@ -51,7 +53,7 @@ export function App() {
             votes twice.
           </p>
         </section>
-        <ImportStrip progress={state.import} phase={state.phase} />
+        <ImportStrip progress={state.import} phase={state.phase} nodes={state.nodes} />
         <section class="charts">
           <ThroughputChart state={state} />
           <LatencyChart state={state} />
@@ -66,17 +68,12 @@ export function App() {
   );
 }
 
-/** Whether a membership change is in progress; only one may run at a time. */
-function isChanging({ nodes }: DemoState): boolean {
-  return nodes.some(({ state }) => state === 'joining' || state === 'leaving');
-}
-
 const LOADS: readonly Load[] = ['off', 'light', 'heavy'];
 
 function TopBar({ state, send }: { state: DemoState; send: Send }) {
-  const hasLeader = state.nodes.some(
-    (node) => node.state === 'running' && node.status?.role === 'leader',
-  );
+  const { nodes, phase } = state;
+  const isStarting = phase === 'starting';
+  const canAdd = nodes.length < MAX_NODES && !nodes.some(({ change }) => change);
   return (
     <header class="top">
       <span class="name">
@@ -98,21 +95,14 @@ function TopBar({ state, send }: { state: DemoState; send: Send }) {
             </label>
           ))}
         </fieldset>
-        <button
-          type="button"
-          disabled={isChanging(state) || state.nodes.length >= MAX_NODES}
-          onClick={() => send('nodes')}
-        >
-          Add node
-        </button>
-        <button
-          type="button"
-          class="danger strong"
-          disabled={!hasLeader}
-          onClick={() => send('kill-leader')}
-        >
-          Kill leader
-        </button>
+        <CommandButton path="nodes" text="Add node" send={send} disabled={isStarting || !canAdd} />
+        <CommandButton
+          path="kill-leader"
+          text="Kill leader"
+          kind="danger strong"
+          send={send}
+          disabled={isStarting || leaderOf(nodes) === undefined}
+        />
       </div>
     </header>
   );

@@ -72,9 +72,9 @@ function Node({ node, at }: { node: NodeView; at: Point }) {
 
 function kindOf(node: NodeView): string {
   if (node.state === 'starting') return 'starting';
-  if (node.state === 'joining' || node.state === 'leaving') return 'changing';
   if (isDown(node)) return 'down';
-  return node.state === 'cut off' ? 'cut' : (node.status?.role ?? 'follower');
+  if (node.state === 'cut off') return 'cut';
+  return node.change === undefined ? (node.status?.role ?? 'follower') : 'changing';
 }
 
 function leads(node: NodeView): boolean {

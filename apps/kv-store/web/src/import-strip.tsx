@@ -1,6 +1,7 @@
 /** Progress of the import and its verification, with markers for the injected faults. */
-import type { ImportView, Phase, PlanMark } from '../../src/demo/state.ts';
+import type { ImportView, NodeView, Phase, PlanMark } from '../../src/demo/state.ts';
 import { count } from './format.ts';
+import { conditionOf, remedyFor } from './summary.ts';
 
 const MARKS: Record<PlanMark['what'], string> = {
   'leader killed': '✕',
@@ -12,11 +13,13 @@ const MARKS: Record<PlanMark['what'], string> = {
 interface ImportStripProps {
   readonly progress: ImportView;
   readonly phase: Phase;
+  readonly nodes: readonly NodeView[];
 }
 
-export function ImportStrip({ progress, phase }: ImportStripProps) {
+export function ImportStrip({ progress, phase, nodes }: ImportStripProps) {
   const { source, total, records, perSecond, marks, readBack, copies, verdict } = progress;
   const proving = phase === 'verifying' || phase === 'ready';
+  const awaited = nodes.filter((node) => node.isAwaited && remedyFor(node) !== undefined);
   return (
     <section class="import" aria-label="Import">
       <div class="track">
@@ -60,6 +63,12 @@ export function ImportStrip({ progress, phase }: ImportStripProps) {
           />
         </div>
       </div>
+      {awaited.map((node) => (
+        <p key={node.id} class="awaited" role="status">
+          The {proving ? 'verification' : 'import'} waits, because {conditionOf(node)}: press{' '}
+          {remedyFor(node)} on its card.
+        </p>
+      ))}
     </section>
   );
 }

@@ -1,29 +1,36 @@
 /** One node: its role, its log positions relative to the longest log, and its controls. */
-import { MIN_NODES, type NodeState, type NodeView } from '../../src/demo/state.ts';
+import { type DemoState, MIN_NODES, type NodeView } from '../../src/demo/state.ts';
+import { CommandButton } from './command-button.tsx';
 import type { Send } from './connection.ts';
 import { count } from './format.ts';
 
 interface NodeCardProps {
   readonly node: NodeView;
-  readonly nodes: readonly NodeView[];
+  readonly demo: Pick<DemoState, 'nodes' | 'phase'>;
   readonly send: Send;
 }
 
-export function NodeCard({ node, nodes, send }: NodeCardProps) {
-  const { id, state, status, httpUrl, pid } = node;
+export function NodeCard({ node, demo: { nodes, phase }, send }: NodeCardProps) {
+  const { id, state, status, change, httpUrl, pid } = node;
   const longest = Math.max(1, ...nodes.map((other) => other.status?.lastIndex ?? 0));
-  const alive = state === 'running' || state === 'cut off';
-  const role = alive ? (status?.role ?? 'starting') : state;
-  const isChanging = nodes.some((other) => CHANGING.has(other.state));
+  const role = state === 'running' ? (change?.kind ?? status?.role ?? 'starting') : state;
+  // Removing a node that is still joining cancels its addition.
+  const mayChange = change?.kind === 'joining' || !nodes.some((other) => other.change);
+  const action = (verb: string, text: string, isPossible: boolean, kind?: string) => (
+    <CommandButton
+      path={`nodes/${id}/${verb}`}
+      text={text}
+      label={`${text} ${id}`}
+      kind={kind}
+      disabled={phase === 'starting' || !isPossible}
+      send={send}
+    />
+  );
   return (
-    <article
-      class={`card ${state === 'running' ? role : state.replace(' ', '-')}`}
-      data-node={id}
-      aria-label={`Node ${id}`}
-    >
+    <article class={`card ${role.replace(' ', '-')}`} data-node={id} aria-label={`Node ${id}`}>
       <header>
         <h2>{id}</h2>
-        <span class="role">{state === 'cut off' ? cutOff(role) : role}</span>
+        <span class="role">{state === 'cut off' ? cutOff(status?.role) : role}</span>
         <span class="term">
           {status === undefined || status.term === 0 ? '' : `term ${status.term}`}
         </span>
@@ -34,7 +41,7 @@ export function NodeCard({ node, nodes, send }: NodeCardProps) {
         <Position name="applied" at={status?.appliedIndex} of={longest} />
       </dl>
       <p class="facts">
-        {status?.counters !== undefined && state !== 'joining' && (
+        {status?.counters !== undefined && change?.kind !== 'joining' && (
           <span>
             {count(status.counters.writes)} writes, {count(status.counters.reads)} reads served
           </span>
@@ -42,23 +49,13 @@ export function NodeCard({ node, nodes, send }: NodeCardProps) {
         {fact(node, longest) ?? `pid ${pid ?? '–'} · ${httpUrl.replace('http://', '')}`}
       </p>
       <div class="actions">
-        {state === 'killed' || state === 'stopped' ? (
-          <Action id={id} verb="restart" text="Restart" send={send} kind="primary" />
-        ) : (
-          <Action id={id} verb="kill" text="Kill" send={send} kind="danger" />
-        )}
-        {state === 'cut off' ? (
-          <Action id={id} verb="rejoin" text="Rejoin" send={send} kind="primary" />
-        ) : (
-          <Action id={id} verb="cut" text="Cut off" send={send} disabled={state !== 'running'} />
-        )}
-        <Action
-          id={id}
-          verb="remove"
-          text="Remove"
-          send={send}
-          disabled={isChanging || nodes.length <= MIN_NODES}
-        />
+        {state === 'killed' || state === 'stopped'
+          ? action('restart', 'Restart', true, 'primary')
+          : action('kill', 'Kill', true, 'danger')}
+        {state === 'cut off'
+          ? action('rejoin', 'Rejoin', true, 'primary')
+          : action('cut', 'Cut off', state === 'running')}
+        {action('remove', 'Remove', mayChange && nodes.length > MIN_NODES)}
       </div>
     </article>
   );
@@ -88,49 +85,16 @@ function Position({ name, at = 0, from = 0, of }: PositionProps) {
   );
 }
 
-interface ActionProps {
-  readonly id: string;
-  readonly verb: string;
-  readonly text: string;
-  readonly send: Send;
-  readonly kind?: string;
-  readonly disabled?: boolean;
-}
-
-function Action({ id, verb, text, send, kind = '', disabled = false }: ActionProps) {
-  return (
-    <button
-      type="button"
-      class={kind}
-      disabled={disabled}
-      aria-label={`${text} ${id}`}
-      onClick={() => send(`nodes/${id}/${verb}`)}
-    >
-      {text}
-    </button>
-  );
-}
-
-const CHANGING: ReadonlySet<NodeState> = new Set(['joining', 'leaving']);
-
 /** A status line that replaces the pid and address, if there is one. */
-function fact({ state, status }: NodeView, longest: number): string | undefined {
-  switch (state) {
-    case 'killed':
-    case 'stopped':
-      return behind(status?.lastIndex, longest);
-    case 'joining':
-      return joining(status?.appliedIndex ?? 0, longest);
-    case 'leaving':
-      return 'being removed from the cluster';
-    default:
-      return undefined;
-  }
+function fact({ state, status, change }: NodeView, longest: number): string | undefined {
+  if (change?.kind === 'leaving') return 'being removed from the cluster';
+  if (state === 'killed' || state === 'stopped') return behind(status?.lastIndex, longest);
+  return change?.kind === 'joining' ? joining(status?.appliedIndex ?? 0, longest) : undefined;
 }
 
 /** A joining node becomes a voter only after it has caught up. */
 function joining(applied: number, longest: number): string {
-  if (applied === 0) return 'empty, receiving a snapshot';
+  if (applied === 0) return 'empty, waiting for the data';
   return `${count(longest - applied)} entries to go until it votes`;
 }
 
@@ -140,6 +104,6 @@ function behind(last: number | undefined, longest: number): string {
 }
 
 /** A partitioned leader learns of its successor only after it reconnects. */
-function cutOff(role: string): string {
+function cutOff(role: string | undefined): string {
   return role === 'leader' ? 'cut off, stale leader' : 'cut off';
 }
