@@ -1,5 +1,6 @@
 /** Streams a backup of a cluster while it serves: its own state, and then one store after another. */
 import { deadline } from '@ds/clock';
+import { eitherSignal } from '@ds/internal';
 import { KvError } from '@ds/kv';
 import type { Cut, ShardedKv } from '@ds/shard';
 import { ClusterError } from '../../errors.ts';
@@ -28,13 +29,20 @@ const OPEN_MS = 15_000;
 const QUORUM_MS = 3_000;
 
 /** The one implementation of `cluster.backup()`, `backupStores` and `ds-cluster backup`. */
-export function streamBackup(
+export async function* streamBackup(
   host: StoreHost,
   { stores, objects = true, allowStale }: Selection,
-  signal: AbortSignal,
-): AsyncIterable<Uint8Array> {
+  caller: AbortSignal,
+): AsyncGenerator<Uint8Array> {
+  const signal = eitherSignal(caller, host.closed);
   const read = allowStale ? staleSectionsOf : sectionsOf;
-  return writeSections(read(host, stores, objects, signal));
+  try {
+    yield* writeSections(read(host, stores, objects, signal));
+  } catch (error) {
+    // On a member that is closing, a read fails with the error of whichever part has closed first.
+    signal.throwIfAborted();
+    throw error;
+  }
 }
 
 async function* sectionsOf(
