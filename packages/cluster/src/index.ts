@@ -5,12 +5,6 @@ export type {
   OpenClusterWithTransportOptions,
 } from './api/embedded/default-stack.ts';
 export { openCluster } from './api/open-cluster.ts';
-export {
-  type ContinueAloneOptions,
-  type ContinuedAlone,
-  continueAlone,
-  type Held,
-} from './deprecated.ts';
 export { ClusterError, type ClusterErrorCode, type ClusterErrorOptions } from './errors.ts';
 export type {
   AddMemberOptions,
@@ -19,8 +13,6 @@ export type {
   BatchWrite,
   CallOptions,
   Change,
-  Cluster,
-  ClusterClient,
   ClusterHandle,
   ClusterJournal,
   ClusterProblem,
@@ -57,7 +49,6 @@ export type {
   ReplicaStatus,
   ShardInfo,
   ShardOptions,
-  Store,
   StoreCallOptions,
   StoreChange,
   StoreChanges,
@@ -69,7 +60,6 @@ export type {
   StoreSnapshot,
   StoreSnapshotOptions,
   StoreStatus,
-  Stores,
   StoresHandle,
   StoresStatus,
   StoreTopology,

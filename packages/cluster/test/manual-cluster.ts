@@ -1,17 +1,17 @@
 /** An in-memory cluster whose clock moves only when the test advances it. */
 import { ManualClock } from '@ds/clock/memory';
 import { onTestFinished } from 'vitest';
-import type { Cluster, ClusterClient } from '../src/index.ts';
+import type { ClusterHandle, MemberHandle } from '../src/index.ts';
 import { type MemoryCluster, type MemoryClusterOptions, openMemoryCluster } from '../src/memory.ts';
 
 export interface ManualCluster {
   readonly group: MemoryCluster;
-  readonly a: Cluster;
+  readonly a: MemberHandle;
   pass(ms: number): Promise<void>;
   /** Advances the clock until `promise` settles. */
   settled<T>(promise: Promise<T>): Promise<T>;
   /** Acquires a lock, and returns the function that releases it. */
-  hold(holder: ClusterClient, lock: string): Promise<() => Promise<void>>;
+  hold(holder: ClusterHandle, lock: string): Promise<() => Promise<void>>;
 }
 
 export async function openManualCluster(
@@ -46,7 +46,7 @@ export async function openManualCluster(
       }),
     );
   onTestFinished(() => settled(group.close()));
-  const a = group.members.a as Cluster;
+  const a = group.members.a as MemberHandle;
   await settled(a.put('started', true));
   return { group, a, pass, settled, hold };
 }

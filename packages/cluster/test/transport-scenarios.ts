@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Transport } from '@ds/transport';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { type Cluster, forceNewCluster, openCluster, restoreCluster } from '../src/index.ts';
+import { forceNewCluster, type MemberHandle, openCluster, restoreCluster } from '../src/index.ts';
 import { ClusterMetrics } from '../src/metrics.ts';
 import { freeAddress } from './free-address.ts';
 
@@ -19,11 +19,11 @@ const shop = { name: 'shop', onProblem: () => {} };
 /** A temporary directory, and members in it. Everything is closed after the test. */
 export function setUp(joinNetwork: Join): {
   data: string;
-  open(self: string, members?: readonly string[], directory?: string): Promise<Cluster>;
+  open(self: string, members?: readonly string[], directory?: string): Promise<MemberHandle>;
 } {
   const data = mkdtempSync(join(tmpdir(), 'ds-cluster-'));
   const transports = new Map<string, Transport>();
-  const clusters: Cluster[] = [];
+  const clusters: MemberHandle[] = [];
   onTestFinished(async () => {
     await Promise.all(clusters.map((cluster) => cluster.close()));
     await Promise.all([...transports.values()].map((transport) => transport.close()));
@@ -48,7 +48,8 @@ export function setUp(joinNetwork: Join): {
   };
 }
 
-const closeAll = (members: readonly Cluster[]) => Promise.all(members.map((one) => one.close()));
+const closeAll = (members: readonly MemberHandle[]) =>
+  Promise.all(members.map((one) => one.close()));
 
 export function transportScenarios(newNetwork: () => Join): void {
   it('members replicate the largest value, share locks and export metrics', async () => {
@@ -59,7 +60,7 @@ export function transportScenarios(newNetwork: () => Join): void {
     for (const member of members) {
       expect(Buffer.compare((await member.get('a')) as Uint8Array, value)).toBe(0);
     }
-    const [a, b] = members as [Cluster, Cluster];
+    const [a, b] = members as [MemberHandle, MemberHandle];
     expect(await a.lock('job', () => b.tryLock('job', () => 0))).toEqual({ acquired: false });
     using metrics = new ClusterMetrics(b);
     expect(await metrics.text()).toContain('ds_cluster_voters 3');
@@ -69,7 +70,7 @@ export function transportScenarios(newNetwork: () => Join): void {
     const { open } = setUp(newNetwork());
     const members = await Promise.all(IDS.map((id) => open(id)));
     await members[0]!.put('colour', 'green');
-    const isLeader = (member: Cluster): boolean => member.status().role === 'leader';
+    const isLeader = (member: MemberHandle): boolean => member.status().role === 'leader';
     const leader = await vi.waitUntil(() => members.find(isLeader), PATIENT);
     const follower = members.find((member) => member !== leader)!;
     const added = await open('d', [...IDS, 'd']);

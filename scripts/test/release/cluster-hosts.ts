@@ -5,7 +5,7 @@ import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { expect } from 'vitest';
-import { type ClusterClient, connectCluster } from '../../../packages/cluster/src/index.ts';
+import { type ClusterHandle, connectCluster } from '../../../packages/cluster/src/index.ts';
 import { freePorts } from '../../../packages/demo/src/free-ports.ts';
 import { TIMEOUT_MS, write } from './project.ts';
 
@@ -133,7 +133,7 @@ export class Hosts implements AsyncDisposable {
     return stdout.split('\n').flatMap((line) => (line === '' ? [] : [JSON.parse(line)]));
   }
 
-  connect(): Promise<ClusterClient> {
+  connect(): Promise<ClusterHandle> {
     return connectCluster({
       members: this.#addressesOf(this.running),
       token: TOKEN,

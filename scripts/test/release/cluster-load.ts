@@ -1,7 +1,7 @@
 /** The clients of the drill: transfers in a bank, and puts of new keys. They record every ack. */
 import { setTimeout as wait } from 'node:timers/promises';
 import { expect } from 'vitest';
-import type { ClusterClient } from '../../../packages/cluster/src/index.ts';
+import type { ClusterHandle } from '../../../packages/cluster/src/index.ts';
 
 export const STORES = ['bank', 'carts', 'events'] as const;
 export type Contents = Record<(typeof STORES)[number], Map<string, string>>;
@@ -20,7 +20,7 @@ export class Load implements AsyncDisposable {
   #isRunning = true;
   #serial = 0;
 
-  async start(client: ClusterClient, writersPerStore: number): Promise<void> {
+  async start(client: ClusterHandle, writersPerStore: number): Promise<void> {
     const open = (name: string) => client.store(name, undefined, { encoding: 'text' });
     const [bank, carts, events] = [await open('bank'), await open('carts'), await open('events')];
     for (let i = 0; i < ACCOUNTS; i += 1) await bank.put(`account/${i}`, String(OPENING_BALANCE));

@@ -7,7 +7,7 @@ import { once } from 'node:events';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import type { Cluster } from '@ds/cluster';
+import type { MemberHandle } from '@ds/cluster';
 import { createAdminHandler } from '@ds/cluster/admin';
 
 const TOKEN_FILE = 'data/admin-token';
@@ -23,7 +23,7 @@ export function adminToken(): string {
 }
 
 /** The member's thread calls this. It listens on loopback only, and returns the function that stops it. */
-export async function start(cluster: Cluster): Promise<() => void> {
+export async function start(cluster: MemberHandle): Promise<() => void> {
   const { PORT, ADMIN_PORT = PORT === '0' ? '0' : '8100' } = process.env;
   const handler = createAdminHandler(cluster, { token: adminToken() });
   const server = createServer(handler);

@@ -1,5 +1,5 @@
 /** A room server in a process of its own, on PostgreSQL or as a member of a cluster. */
-import { openCluster } from '@ds/cluster';
+import { type OpenClusterOptions, openCluster } from '@ds/cluster';
 import { Rooms } from '@ds/crdt/rooms';
 import { openPostgresJournal } from '@ds/journal/postgres';
 import { openClientListener } from '@ds/transport-ws';
@@ -9,7 +9,7 @@ import { schema } from './room-client.ts';
 export interface RoomServerSettings {
   readonly port: number;
   readonly postgres?: string;
-  readonly cluster?: Parameters<typeof openCluster>[0];
+  readonly cluster?: OpenClusterOptions;
 }
 
 const { port, postgres, cluster }: RoomServerSettings = JSON.parse(process.argv[2]!);

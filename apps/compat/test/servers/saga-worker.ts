@@ -5,7 +5,7 @@
 import { appendFileSync, existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
-import { openCluster } from '@ds/cluster';
+import { type OpenClusterOptions, openCluster } from '@ds/cluster';
 import { type Definition, openSagas, type StepCall, saga } from '@ds/saga';
 import { openPostgresSagas } from '@ds/saga/postgres';
 import pg from 'pg';
@@ -16,7 +16,7 @@ export interface SagaWorkerSettings {
   readonly form: 'functions' | 'builders';
   readonly leaseMs: number;
   readonly postgres?: string;
-  readonly cluster?: Parameters<typeof openCluster>[0];
+  readonly cluster?: OpenClusterOptions;
 }
 
 export interface Effect {

@@ -131,11 +131,10 @@ it.each([
 it.each([
   ['--bootstrap', '--begin', 'bootstrap'],
   ['--force-new-cluster', '--continue-alone', 'forceNewCluster'],
-] as const)('%s also works under its former name, which the help omits', (flag, former, field) => {
+] as const)('%s works, and %s is rejected', (flag, former, field) => {
   const node = ['--id', 'n1', '--data', 'd', '--http', '127.0.0.1:0'];
   expect(parseServerOptions(node)?.[field]).toBe(false);
   expect(parseServerOptions([...node, flag])?.[field]).toBe(true);
-  expect(parseServerOptions([...node, former])?.[field]).toBe(true);
+  expect(() => parseServerOptions([...node, former])).toThrow(former);
   expect(SERVER_USAGE).toContain(flag);
-  expect(SERVER_USAGE).not.toContain(former);
 });

@@ -172,17 +172,13 @@ describe.skipIf(!existsSync(CHROMIUM))('in Chromium', () => {
     }
   });
 
-  it('the reference starts with the everyday API, and folds deprecated names away', async () => {
+  it('the reference starts with the everyday API', async () => {
     const page = await open('api/cluster/index.html');
     expect(await page.locator('article dt').first().textContent()).toBe('openCluster');
     const names = await page.locator('article :is(h2, dt a, .names a)').allTextContents();
     const everyday = names.slice(0, names.indexOf('Extension points and advanced use'));
-    const clusterTypes = ['Cluster', 'ClusterClient', 'ClusterHandle', 'MemberHandle'];
+    const clusterTypes = ['ClusterHandle', 'MemberHandle'];
     expect(clusterTypes.filter((name) => everyday.includes(name))).toEqual(['ClusterHandle']);
-    const deprecated = page.locator('article a', { hasText: /^continueAlone$/ });
-    expect(await deprecated.isVisible()).toBe(false);
-    await page.locator('summary', { hasText: 'Deprecated' }).press('Enter');
-    await deprecated.waitFor();
   });
 
   it('search shows code as text, and Escape closes it', async () => {

@@ -8,10 +8,8 @@ import type { Transport } from '@ds/transport';
 import type { Encoding, KeyOf, ValueOf } from '@ds/txn';
 import type {
   OpenStoreOptions,
-  Store,
   StoreDefinition,
   StoreHandle,
-  Stores,
   StoresHandle,
   TypedStoreOptions,
 } from './store.ts';
@@ -74,13 +72,13 @@ export type KeyCondition =
   | 'exists'
   | 'absent';
 
-/** Options of {@link Cluster.add}. */
+/** Options of {@link MemberHandle.add}. */
 export interface AddMemberOptions extends WaitOptions {
   /** `false` adds a member that holds data but does not vote. @default true, unless in `nonVoters` */
   readonly voter?: boolean | undefined;
 }
 
-/** Options of {@link Cluster.objects}. */
+/** Options of {@link MemberHandle.objects}. */
 export interface ObjectsOptions extends WaitOptions {
   /** Copies of each chunk, fixed when the store is created. @default 3, or as created */
   readonly replicas?: number | undefined;
@@ -93,11 +91,9 @@ export interface FenceOptions {
    * successor's data. An explicit `undefined` throws a `TypeError`.
    */
   readonly fence?: LockHandle;
-  /** @deprecated Use `fence`. */
-  readonly ifHeld?: LockHandle;
 }
 
-/** Options of {@link ClusterClient.delete} and {@link ClusterClient.put}. */
+/** Options of {@link ClusterHandle.delete} and {@link ClusterHandle.put}. */
 export interface WriteOptions extends CallOptions, FenceOptions {
   /** Writes only if the key satisfies this. An explicit `undefined` throws a `TypeError`. */
   readonly if?: KeyCondition;
@@ -108,7 +104,7 @@ export interface WriteOptions extends CallOptions, FenceOptions {
   readonly ifVersion?: number;
 }
 
-/** Options of {@link ClusterClient.put}. */
+/** Options of {@link ClusterHandle.put}. */
 export interface PutOptions extends WriteOptions {
   /**
    * Deletes the key this long after the write, plus up to two seconds and any time without a
@@ -167,10 +163,10 @@ export type BatchWrite = {
   | { readonly type: 'check' }
 );
 
-/** Options of {@link ClusterClient.batch}. */
+/** Options of {@link ClusterHandle.batch}. */
 export interface BatchOptions extends CallOptions, Pick<FenceOptions, 'fence'> {}
 
-/** Options of {@link ClusterClient.lead}. */
+/** Options of {@link ClusterHandle.lead}. */
 export interface LeadOptions extends WaitOptions {
   /**
    * `true` keeps the leadership after `work` returns, until `held.signal` aborts. `false` ends it,
@@ -179,7 +175,7 @@ export interface LeadOptions extends WaitOptions {
   readonly holdUntilAborted?: boolean | undefined;
 }
 
-/** The result of {@link ClusterClient.tryLock}. */
+/** The result of {@link ClusterHandle.tryLock}. */
 export type TryLockResult<T> =
   | {
       readonly acquired: true;
@@ -202,7 +198,7 @@ export interface LockHolder {
  */
 export type ClusterJournal = ReplicatedJournal<FenceOptions>;
 
-/** The result of {@link Cluster.members}. */
+/** The result of {@link MemberHandle.members}. */
 export interface Members {
   /** Increases with every membership change. */
   readonly epoch: number;
@@ -234,11 +230,8 @@ export interface ClusterStatus {
   readonly storeBytes: number;
   /** Why this member stopped, or else its latest open operator alert. */
   readonly problem: string | undefined;
-  /**
-   * What is wrong with the disks, links, clocks and event loops of the members that this one can reach.
-   * A member always sets it; it is optional so that existing test doubles compile.
-   */
-  readonly problems?: readonly ClusterProblem[];
+  /** What is wrong with the disks, links, clocks and event loops of the members that this one can reach. */
+  readonly problems: readonly ClusterProblem[];
   /** The term, log indexes, membership and, on the leader, each follower's progress. */
   readonly raft: RaftStatus;
 }
@@ -275,11 +268,11 @@ export interface ClusterProblem {
 }
 
 /**
- * Operations available on both members and clients.
- *
- * @advanced A mock implements this type. Applications use {@link ClusterHandle}, which adds to it.
+ * A member or a client, as `openCluster` and `connectCluster` return it. Give an application's
+ * parameter this type, and the application runs on both. For what only a member can do, such as
+ * `status` and `add`, see {@link MemberHandle}.
  */
-export interface ClusterClient extends AsyncDisposable {
+export interface ClusterHandle extends AsyncDisposable {
   /** This process's name, which others see as the `owner` of its locks. */
   readonly self: string;
 
@@ -396,86 +389,8 @@ export interface ClusterClient extends AsyncDisposable {
    *   keys of `kv`, not a `LockHandle`. Backups include its keys.
    * - Unlike the other calls, its calls time out: after 5 seconds on a member, and after at most 15
    *   on a client. They fail with `KvError`.
-   * - Members of a release without it replicate its writes, but do not serve it. A client skips them.
    */
   readonly kv: Kv;
-  /** Opens or creates a store. See {@link ClusterHandle.store}. */
-  store<E extends Encoding = 'bytes'>(
-    name: string,
-    definition?: StoreDefinition,
-    options?: OpenStoreOptions<E>,
-  ): Promise<Store<E>>;
-
-  /**
-   * Releases this process's locks and resources; other members continue. Idempotent. It first closes
-   * what `@ds/cluster/services` has opened; close other users of the cluster yourself. Without a quorum, it can take `leaseMs` longer.
-   */
-  close(): Promise<void>;
-}
-
-/**
- * A cluster member, leader or follower.
- *
- * @advanced A mock of a member implements this type. {@link MemberHandle} adds to it.
- */
-export interface Cluster extends ClusterClient {
-  /**
-   * The transport between members, for use by other packages. Closed together with the cluster,
-   * unless it was passed to `openCluster`. `transport.channel(name, decode)` carries your own
-   * messages.
-   */
-  readonly transport: Transport;
-  /** The voting members, according to this member's log. */
-  members(): Members;
-  /** Answers from local state, also without a quorum and after `close`. */
-  status(): ClusterStatus;
-  /**
-   * Streams a [backup](../../docs/backup.md) of everything: the stores, the objects, the keys and the
-   * journal. It includes every write that completed before the iteration began. Needs a quorum.
-   * `backupStores` is the same call with more options.
-   */
-  backup(options?: WaitOptions): AsyncIterable<Uint8Array>;
-  /**
-   * Maps keys to owning members, for state partitioned over `transport`: `ring()?.ownerOf(key)`.
-   * Undefined while this member cannot confirm the ring, as in a partition or just after the first
-   * call. The ring is at most one second stale, and is the same on every member that returns one. A
-   * member that has been silent for 3 seconds owns no keys until it returns. Pass the ring as a `view`:
-   * a change then interrupts only the keys that move.
-   *
-   * @example
-   * ```ts
-   * // A partitioned cache, from @ds/cache/cluster
-   * new ClusterCache({ maxEntries, transport: cluster.transport, view: () => cluster.ring() });
-   * // One rate limit for all members, from @ds/ratelimit/distributed
-   * const view = () => cluster.ring();
-   * new DistributedLimiter({ limit, per, leaseMs: 2_000, transport: cluster.transport, view });
-   * ```
-   */
-  ring(): HashRing | undefined;
-  /** The administration of the stores that `store` opens. */
-  readonly stores: Stores;
-  /**
-   * Opens or creates an object store for large values, replicated over the members and their zones.
-   * It is closed together with the cluster; its own `close` does nothing.
-   *
-   * `name` has 1 to 48 lower-case letters, digits, `_` and `-`. The first call creates the store on
-   * all members.
-   *
-   * @throws {ClusterError} `CLUSTER_STORE_CONFLICT` if it exists with another number of replicas
-   */
-  objects(name: string, options?: ObjectsOptions): Promise<ReplicatedObjects>;
-  /** Adds a member, or changes whether it votes. The stores then spread over it. */
-  add(node: string, options?: AddMemberOptions): Promise<void>;
-  /** Removes a member. If it is up, its replicas of stores move first; otherwise afterwards. */
-  remove(node: string, options?: WaitOptions): Promise<void>;
-}
-
-/**
- * A member or a client, as `openCluster` and `connectCluster` return it. Give an application's
- * parameter this type, and the application runs on both. For what only a member can do, such as
- * `status` and `add`, see {@link MemberHandle}.
- */
-export interface ClusterHandle extends ClusterClient {
   /**
    * Opens a store with a topology, engine and shards of its own, and creates it if there is a
    * `definition`. Resolves when the store accepts calls.
@@ -510,12 +425,12 @@ export interface ClusterHandle extends ClusterClient {
     definition: StoreDefinition | undefined,
     options: TypedStoreOptions<V, Accepted>,
   ): Promise<StoreHandle<V>>;
-  /** The signature that `ReturnType` and mocking libraries see. A call matches an earlier one. */
-  store<E extends Encoding = 'bytes'>(
-    name: string,
-    definition?: StoreDefinition,
-    options?: OpenStoreOptions<E>,
-  ): Promise<Store<E>>;
+
+  /**
+   * Releases this process's locks and resources; other members continue. Idempotent. It first closes
+   * what `@ds/cluster/services` has opened; close other users of the cluster yourself. Without a quorum, it can take `leaseMs` longer.
+   */
+  close(): Promise<void>;
 }
 
 /**
@@ -523,9 +438,54 @@ export interface ClusterHandle extends ClusterClient {
  *
  * @advanced Name this type only in code that cannot run on a client.
  */
-export interface MemberHandle extends Cluster, ClusterHandle {
-  /** Opens or creates a store. See {@link ClusterHandle.store}. */
-  store: ClusterHandle['store'];
+export interface MemberHandle extends ClusterHandle {
+  /**
+   * The transport between members, for use by other packages. Closed together with the cluster,
+   * unless it was passed to `openCluster`. `transport.channel(name, decode)` carries your own
+   * messages.
+   */
+  readonly transport: Transport;
+  /** The voting members, according to this member's log. */
+  members(): Members;
+  /** Answers from local state, also without a quorum and after `close`. */
+  status(): ClusterStatus;
+  /**
+   * Streams a [backup](../../docs/backup.md) of everything: the stores, the objects, the keys and the
+   * journal. It includes every write that completed before the iteration began. Needs a quorum.
+   * `backupStores` is the same call with more options.
+   */
+  backup(options?: WaitOptions): AsyncIterable<Uint8Array>;
+  /**
+   * Maps keys to owning members, for state partitioned over `transport`: `ring()?.ownerOf(key)`.
+   * Undefined while this member cannot confirm the ring, as in a partition or just after the first
+   * call. The ring is at most one second stale, and is the same on every member that returns one. A
+   * member that has been silent for 3 seconds owns no keys until it returns. Pass the ring as a `view`:
+   * a change then interrupts only the keys that move.
+   *
+   * @example
+   * ```ts
+   * // A partitioned cache, from @ds/cache/cluster
+   * new ClusterCache({ maxEntries, transport: cluster.transport, view: () => cluster.ring() });
+   * // One rate limit for all members, from @ds/ratelimit/distributed
+   * const view = () => cluster.ring();
+   * new DistributedLimiter({ limit, per, leaseMs: 2_000, transport: cluster.transport, view });
+   * ```
+   */
+  ring(): HashRing | undefined;
   /** The administration of the stores that `store` opens. */
   readonly stores: StoresHandle;
+  /**
+   * Opens or creates an object store for large values, replicated over the members and their zones.
+   * It is closed together with the cluster; its own `close` does nothing.
+   *
+   * `name` has 1 to 48 lower-case letters, digits, `_` and `-`. The first call creates the store on
+   * all members.
+   *
+   * @throws {ClusterError} `CLUSTER_STORE_CONFLICT` if it exists with another number of replicas
+   */
+  objects(name: string, options?: ObjectsOptions): Promise<ReplicatedObjects>;
+  /** Adds a member, or changes whether it votes. The stores then spread over it. */
+  add(node: string, options?: AddMemberOptions): Promise<void>;
+  /** Removes a member. If it is up, its replicas of stores move first; otherwise afterwards. */
+  remove(node: string, options?: WaitOptions): Promise<void>;
 }

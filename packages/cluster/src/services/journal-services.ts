@@ -17,7 +17,7 @@ import { argument, isPlainObject, sharedByCopies, validator } from '@ds/internal
 import type { Sagas, SagasOptions } from '@ds/saga';
 import type { WithTypedView } from '@ds/storage';
 import { MemoryStore } from '@ds/storage/memory';
-import type { ClusterClient } from '../interfaces/cluster.ts';
+import type { ClusterHandle } from '../interfaces/cluster.ts';
 import { awaitingTime } from './delayed-adds.ts';
 import { replacingWorkers } from './module-reloads.ts';
 import { adopt, contextOf } from './open-service.ts';
@@ -39,7 +39,7 @@ const brokers = /* @__PURE__ */ sharedByCopies(
   () => new WeakMap<object, Promise<Broker>>(),
 );
 
-function brokerOf(who: string, cluster: ClusterClient): Promise<Broker> {
+function brokerOf(who: string, cluster: ClusterHandle): Promise<Broker> {
   const context = contextOf(who, cluster);
   const { clock, random } = context;
   const { journal } = cluster;
@@ -63,7 +63,7 @@ function brokerOf(who: string, cluster: ClusterClient): Promise<Broker> {
  * ```
  */
 export async function openQueue<Data = unknown>(
-  cluster: ClusterClient,
+  cluster: ClusterHandle,
   name: string,
   options?: QueueOptions,
 ): Promise<Queue<Data>> {
@@ -77,7 +77,7 @@ export async function openQueue<Data = unknown>(
 
 /** Opens or creates a topic of `@ds/broker` that all members and clients share. */
 export async function openTopic<Value = unknown>(
-  cluster: ClusterClient,
+  cluster: ClusterHandle,
   name: string,
   options?: TopicOptions,
 ): Promise<Topic<Value>> {
@@ -90,7 +90,7 @@ export async function openTopic<Value = unknown>(
  * that is evaluated again gets the same sagas, with its new definitions; see docs/processes.md.
  */
 export async function openSagas(
-  cluster: ClusterClient,
+  cluster: ClusterHandle,
   sagas: SagasOptions['sagas'],
   options: ClusterSagasOptions = {},
 ): Promise<Sagas<never>> {
@@ -104,7 +104,7 @@ export async function openSagas(
  * are local. Without a `store` they are in memory, and are rebuilt from the events at each start.
  */
 export async function openEventStore(
-  cluster: ClusterClient,
+  cluster: ClusterHandle,
   options: WithTypedView<ClusterEventStoreOptions> = {},
 ): Promise<EventStore> {
   const context = contextOf('openEventStore', cluster);

@@ -1,7 +1,7 @@
 /** Opens a two-tier cache whose shared tier is the cluster's leader. */
 import { TieredCache, type TieredCacheOptions } from '@ds/cache/redis';
 import { argument, isPlainObject, positive, signal, validator } from '@ds/internal';
-import type { ClusterClient, WaitOptions } from '../interfaces/cluster.ts';
+import type { ClusterHandle, WaitOptions } from '../interfaces/cluster.ts';
 import { NAME } from '../interfaces/validators.ts';
 import { LeaderTier } from './cache-client.ts';
 import { adopt, awaitLeader, contextOf } from './open-service.ts';
@@ -32,7 +32,7 @@ const MAX_ENTRIES = 10_000;
  * ```
  */
 export async function openCache<V = unknown>(
-  cluster: ClusterClient,
+  cluster: ClusterHandle,
   name: string,
   options: SharedCacheOptions<V> = {},
 ): Promise<TieredCache<V>> {

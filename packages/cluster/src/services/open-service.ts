@@ -1,11 +1,11 @@
 /** The steps that the opening of every service shares. */
 import { argument, eitherSignal, type Validator, validator } from '@ds/internal';
 import { ClusterError } from '../errors.ts';
-import type { ClusterClient } from '../interfaces/cluster.ts';
+import type { ClusterHandle } from '../interfaces/cluster.ts';
 import { idOfClient } from '../member/access/token-format.ts';
 import { type ServiceContext, serviceContexts } from './service-context.ts';
 
-const CLUSTER: Validator<ClusterClient> = validator(
+const CLUSTER: Validator<ClusterHandle> = validator(
   'a member or client from openCluster, connectCluster or openMemoryCluster',
   (value) => serviceContexts.has(value as object),
 );
@@ -13,7 +13,7 @@ const CLUSTER: Validator<ClusterClient> = validator(
 /** Longer than a failover, and than the leader takes to import the code. */
 const FIRST_CALL_MS = 30_000;
 
-export function contextOf(who: string, cluster: ClusterClient): ServiceContext {
+export function contextOf(who: string, cluster: ClusterHandle): ServiceContext {
   const context = serviceContexts.get(argument(`${who}: the cluster`, cluster, CLUSTER))!;
   context.closed.throwIfAborted();
   return context;
@@ -38,7 +38,7 @@ export async function adopt<T extends { close(): unknown }>(
 
 /** Waits for a quorum like any call of the cluster, so that a service does not start in its fallback. */
 export async function awaitLeader(
-  cluster: ClusterClient,
+  cluster: ClusterHandle,
   { leader, closed }: ServiceContext,
   service: readonly [kind: 'cache' | 'limiter', name: string],
   signal: AbortSignal | undefined,

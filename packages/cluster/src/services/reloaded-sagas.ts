@@ -5,7 +5,7 @@
  */
 import { sharedByCopies } from '@ds/internal';
 import { openSagas, redefineSagas, type Sagas, type SagasOptions } from '@ds/saga';
-import type { ClusterClient } from '../interfaces/cluster.ts';
+import type { ClusterHandle } from '../interfaces/cluster.ts';
 import { isOpenedAgain } from './module-reloads.ts';
 import { adopt } from './open-service.ts';
 import type { ServiceContext } from './service-context.ts';
@@ -30,7 +30,7 @@ function inTurn<T>(slot: Slot, work: () => Promise<T>): Promise<T> {
 }
 
 export function openOrShareSagas(
-  cluster: ClusterClient,
+  cluster: ClusterHandle,
   context: ServiceContext,
   definitions: SagasOptions['sagas'],
   settings: Settings,

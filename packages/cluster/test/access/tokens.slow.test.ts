@@ -21,12 +21,10 @@ import {
   openCollections,
   restoreCluster,
 } from '../../src/index.ts';
-import { accessControls } from '../../src/member/access/access-control.ts';
 import { backupKeyOf } from '../../src/operator/cli/backup-key.ts';
 import { createProgram } from '../../src/operator/cli/program.ts';
 import { openCache, openQueue, openSagas, openTopic } from '../../src/services.ts';
 import { KEY, Members, PLAIN } from './members.ts';
-import { WireClient } from './wire.ts';
 
 vi.setConfig({ testTimeout: 120_000 });
 const TEXT = { encoding: 'text' } as const;
@@ -370,16 +368,6 @@ describe('on one member', () => {
     const codeOfGet = () => client.get('k').catch((error) => error.code);
     await expect.poll(codeOfGet, { ...POLL, interval: 1 }).toBe(code);
     await expect(cache.delete('k')).rejects.toMatchObject({ code });
-  });
-
-  it('a channel that does not check grants is closed to a named token', async () => {
-    const { members, member, token } = await start('write:key:*');
-    const received = vi.fn();
-    accessControls.get(member)!.unchecked!.channel('later', String).onMessage(received);
-    await using wire = await WireClient.connect('a', members.addresses.a!, token, 'none');
-    wire.transport.channel('later', String).send('a', 'hello');
-    await expect.poll(() => members.audit.at(-1)?.action, POLL).toMatch(/use the channel .later/);
-    expect(received).not.toHaveBeenCalled();
   });
 
   it('ds-cluster manages tokens, and the audit log names who did what', async () => {

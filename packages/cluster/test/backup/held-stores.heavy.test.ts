@@ -4,7 +4,7 @@ import type { NodeEnvironment } from '@ds/sim';
 import { beforeAll, describe, expect, it, vi } from 'vitest';
 import { backupStores, restoreStores } from '../../src/admin.ts';
 import { RemoteClient } from '../../src/api/client/remote-client.ts';
-import type { ClusterHandle, MemberHandle } from '../../src/index.ts';
+import type { ClusterHandle, MemberHandle, StoreHandle } from '../../src/index.ts';
 import { view } from '../../src/member/transport-view.ts';
 import { reportOf } from '../../src/operator/admin/health.ts';
 import { restoreClusterFrom } from '../../src/operator/backup/restore-cluster.ts';
@@ -99,7 +99,7 @@ async function clientOf(cluster: SimulatedCluster): Promise<ClusterHandle> {
   return cluster.member('client');
 }
 
-const countKeys = async (opening: ReturnType<ClusterHandle['store']>) =>
+const countKeys = async (opening: Promise<StoreHandle<Uint8Array, Uint8Array>>) =>
   (await (await opening).range({})).entries.length;
 const countObjects = async (member: MemberHandle) =>
   (await (await member.objects('files')).list()).objects.length;

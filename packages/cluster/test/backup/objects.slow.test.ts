@@ -13,7 +13,7 @@ import { MemoryNetwork } from '@ds/transport/memory';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { backupStores, createAdminHandler, restoreStores, verifyBackup } from '../../src/admin.ts';
 import { openMember } from '../../src/api/embedded/open-member.ts';
-import type { Cluster } from '../../src/index.ts';
+import type { MemberHandle } from '../../src/index.ts';
 import { reportOf } from '../../src/operator/admin/health.ts';
 import { MemberObjectsTarget } from '../../src/operator/backup/restore-objects-target.ts';
 import { MemberRestoreTarget } from '../../src/operator/backup/restore-stores-target.ts';
@@ -29,9 +29,9 @@ async function open(
   members = ['a'],
   diskOf: () => FileSystem = () => new MemoryFileSystem(),
   started = members,
-): Promise<[Cluster, ...Cluster[]]> {
+): Promise<[MemberHandle, ...MemberHandle[]]> {
   const network = new MemoryNetwork();
-  const start = async (self: string): Promise<Cluster> => {
+  const start = async (self: string): Promise<MemberHandle> => {
     const member = await openMember({
       bootstrap: true,
       name: 'test',
@@ -46,10 +46,10 @@ async function open(
     onTestFinished(() => member.close());
     return member;
   };
-  return (await Promise.all(started.map(start))) as [Cluster, ...Cluster[]];
+  return (await Promise.all(started.map(start))) as [MemberHandle, ...MemberHandle[]];
 }
 
-async function fill(member: Cluster): Promise<void> {
+async function fill(member: MemberHandle): Promise<void> {
   const files = await member.objects('files', { replicas: 2 });
   await files.put('\ufeffempty', '', { annotation: 'a checksum' });
   await files.put('large', LARGE, { contentType: 'video/mp4', metadata: { owner: 'ada' } });
@@ -57,7 +57,7 @@ async function fill(member: Cluster): Promise<void> {
 }
 
 /** A version is the digest of the content, which each put has computed. */
-async function contentsOf(member: Cluster, name = 'files'): Promise<unknown[]> {
+async function contentsOf(member: MemberHandle, name = 'files'): Promise<unknown[]> {
   const store = await member.objects(name);
   const contents: unknown[] = [];
   for await (const { key } of listAll(store)) {
@@ -95,7 +95,7 @@ it.each(['running', 'restarted'])(
   },
 );
 
-async function serve(member: Cluster): Promise<string> {
+async function serve(member: MemberHandle): Promise<string> {
   const handler = createAdminHandler(member, { token: TOKEN });
   const server = createServer(handler).listen(0, '127.0.0.1');
   onTestFinished(() => {
@@ -107,7 +107,7 @@ async function serve(member: Cluster): Promise<string> {
 }
 
 /** Runs `ds-cluster`, and returns what it printed. */
-async function command(member: Cluster, ...words: string[]): Promise<string> {
+async function command(member: MemberHandle, ...words: string[]): Promise<string> {
   const endpoint = await serve(member);
   let output = '';
   vi.stubEnv('DS_CLUSTER_ADMIN_TOKEN', TOKEN);

@@ -2,7 +2,7 @@
 import { scan } from '@ds/kv';
 import { describe, expect, it } from 'vitest';
 import { backupStores, restoreStores, verifyBackup } from '../../src/admin.ts';
-import type { Cluster, StoreDefinition } from '../../src/index.ts';
+import type { MemberHandle, StoreDefinition } from '../../src/index.ts';
 import { checkRequest } from '../../src/stores/definition.ts';
 import { storesBeingRestored } from '../../src/stores/host/held-stores.ts';
 import { storeHostOf } from '../../src/stores/lazy-stores.ts';
@@ -32,14 +32,18 @@ const RECORDS: Readonly<Record<string, string>> = {
 
 const bytes = (text: string): Uint8Array => Buffer.from(text, 'latin1');
 
-async function fill(member: Cluster, name: string, definition: StoreDefinition): Promise<void> {
+async function fill(
+  member: MemberHandle,
+  name: string,
+  definition: StoreDefinition,
+): Promise<void> {
   const store = await member.store(name, definition);
   await store.put('deleted', 'gone');
   await store.delete('deleted');
   await Promise.all(Object.entries(RECORDS).map(([k, v]) => store.put(bytes(k), bytes(v))));
 }
 
-async function read(member: Cluster, name: string): Promise<Record<string, string>> {
+async function read(member: MemberHandle, name: string): Promise<Record<string, string>> {
   const found: Record<string, string> = {};
   for await (const { key, value, siblings = [value] } of scan(await member.store(name))) {
     found[textOf(key)] = siblings.map(textOf).sort().join('|');
@@ -47,7 +51,7 @@ async function read(member: Cluster, name: string): Promise<Record<string, strin
   return found;
 }
 
-const namesOf = async (member: Cluster): Promise<string[]> =>
+const namesOf = async (member: MemberHandle): Promise<string[]> =>
   (await member.stores.list()).map(({ name }) => name).sort();
 
 describe('a backup', () => {

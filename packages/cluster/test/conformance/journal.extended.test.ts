@@ -7,7 +7,7 @@ import { MemoryNetwork } from '@ds/transport/memory';
 import { describe, expect, it } from 'vitest';
 import { RemoteClient } from '../../src/api/client/remote-client.ts';
 import { openMember } from '../../src/api/embedded/open-member.ts';
-import type { Cluster, ClusterClient, ClusterJournal } from '../../src/index.ts';
+import type { ClusterHandle, ClusterJournal, MemberHandle } from '../../src/index.ts';
 
 const NAMES = ['a', 'b', 'c'];
 
@@ -15,7 +15,7 @@ interface Machine {
   readonly disk: SimDisk;
   readonly transport: Transport;
   readonly clientTransport: Transport;
-  readonly member: Cluster;
+  readonly member: MemberHandle;
 }
 
 class Subject {
@@ -58,7 +58,7 @@ class Subject {
     return this.#machines.get(this.#name)!.member.journal;
   }
 
-  connect(): ClusterClient {
+  connect(): ClusterHandle {
     const transport = this.#clientNetwork.join('client');
     return new RemoteClient({ servers: NAMES, transport, clock: systemClock, onProblem: () => {} });
   }
@@ -96,7 +96,7 @@ const { uncovered } = journalConformance<Subject, never>({
 /** The journal of a client whose first member crashes. */
 class ClientSubject {
   readonly #members = new Subject();
-  #client: ClusterClient | undefined;
+  #client: ClusterHandle | undefined;
 
   async open(): Promise<this> {
     await this.#members.open();

@@ -7,7 +7,7 @@
  */
 import { chaos, seededRandom } from '@ds/sim';
 import { backupStores } from '../../src/admin.ts';
-import type { Cluster, StoreDefinition } from '../../src/index.ts';
+import type { MemberHandle, StoreDefinition } from '../../src/index.ts';
 import { collect, contentsOf } from '../backup/contents.ts';
 import { MEMBERS } from '../simulated-member.ts';
 import { SimulatedCluster } from '../stores/simulated-cluster.ts';
@@ -37,7 +37,7 @@ export async function runBackup(seed: number): Promise<BackupRun> {
   let [serial, backups] = [0, 0];
   let violation: Error | undefined;
 
-  async function transfer(member: Cluster): Promise<void> {
+  async function transfer(member: MemberHandle): Promise<void> {
     const from = draw(ACCOUNTS);
     const to = (from + 1 + draw(ACCOUNTS - 1)) % ACCOUNTS;
     const receipt = `receipt/${++serial}`;
@@ -51,7 +51,7 @@ export async function runBackup(seed: number): Promise<BackupRun> {
     acknowledged.push(receipt);
   }
 
-  async function backUp(member: Cluster): Promise<void> {
+  async function backUp(member: MemberHandle): Promise<void> {
     const expected = [...acknowledged];
     const { bank = {} } = await contentsOf(
       await collect(backupStores(member, { stores: ['bank'] })),
@@ -73,8 +73,8 @@ export async function runBackup(seed: number): Promise<BackupRun> {
 
   let isLoaded = true;
   /** Calls on a crashed member never settle, so they are started by time and not in a loop. */
-  const repeat = (everyMs: number, call: (member: Cluster) => Promise<void>): void => {
-    const node = world.node<Cluster>(MEMBERS[draw(MEMBERS.length)]!);
+  const repeat = (everyMs: number, call: (member: MemberHandle) => Promise<void>): void => {
+    const node = world.node<MemberHandle>(MEMBERS[draw(MEMBERS.length)]!);
     if (!isLoaded) return;
     // Under faults a call may fail. Those after the faults must not.
     if (node.state === 'running') void Promise.allSettled([call(node.handle)]);

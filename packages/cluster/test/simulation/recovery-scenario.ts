@@ -6,7 +6,7 @@
 import { sleep } from '@ds/clock';
 import type { RaftError } from '@ds/raft';
 import { chaos, drawFaults, type NodeEnvironment, seededRandom, World } from '@ds/sim';
-import type { Cluster } from '../../src/index.ts';
+import type { MemberHandle } from '../../src/index.ts';
 import {
   type ForceNewClusterResult,
   forceNewClusterOn,
@@ -102,7 +102,7 @@ class Life {
     if (!isDone) throw this.#world.stalled(otherwise);
   }
 
-  async #open(environment: NodeEnvironment): Promise<{ cluster: Cluster }> {
+  async #open(environment: NodeEnvironment): Promise<{ cluster: MemberHandle }> {
     const { fileSystem, clock, random } = environment;
     await copyDirectory(fileSystem, 'data', 'copy');
     const cluster = await openSimulated(environment);
@@ -121,7 +121,10 @@ class Life {
     return { cluster };
   }
 
-  async #recover(environment: NodeEnvironment, isCopy: boolean): Promise<{ cluster?: Cluster }> {
+  async #recover(
+    environment: NodeEnvironment,
+    isCopy: boolean,
+  ): Promise<{ cluster?: MemberHandle }> {
     const { fileSystem, self, random } = environment;
     if (isCopy) await copyDirectory(fileSystem, 'copy', 'data');
     const options = { name: 'simulated', directory: 'data', self };
@@ -137,7 +140,7 @@ class Life {
 
   /** @returns how many acknowledged writes are lost */
   async #check(member: string, written: readonly Written[]): Promise<number> {
-    const { cluster } = this.#world.node<{ cluster: Cluster }>(member).handle;
+    const { cluster } = this.#world.node<{ cluster: MemberHandle }>(member).handle;
     let found: ReadonlySet<string> | undefined;
     const read = async (): Promise<void> => {
       const all = new Set<string>();

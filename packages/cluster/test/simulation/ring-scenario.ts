@@ -5,7 +5,7 @@
  *  3. After the faults, a down member loses its keys and regains some when it returns.
  */
 import { chaos, drawFaults, type NodeEnvironment, seededRandom, World } from '@ds/sim';
-import type { Cluster } from '../../src/index.ts';
+import type { MemberHandle } from '../../src/index.ts';
 import { endWorld, MEMBERS, openSimulated } from '../simulated-member.ts';
 
 const CHAOS_MS = 12_000;
@@ -22,7 +22,7 @@ export interface RingRun {
 }
 
 interface Handle {
-  readonly cluster: Cluster;
+  readonly cluster: MemberHandle;
   epoch: number;
 }
 

@@ -11,7 +11,7 @@
  */
 import { sleep } from '@ds/clock';
 import { chaos, drawFaults, type NodeEnvironment, seededRandom, skewClocks, World } from '@ds/sim';
-import type { ClusterClient, LockHandle } from '../../src/index.ts';
+import type { ClusterHandle, LockHandle } from '../../src/index.ts';
 import { connectSimulated, endWorld, MEMBERS, openSimulated } from '../simulated-member.ts';
 
 const CLIENT = 'client';
@@ -105,7 +105,7 @@ class Life {
     }
   }
 
-  #takePart(cluster: ClusterClient, environment: NodeEnvironment): { stop(): Promise<void> } {
+  #takePart(cluster: ClusterHandle, environment: NodeEnvironment): { stop(): Promise<void> } {
     this.#working.delete(cluster.self);
     this.#go(cluster.lead('cron', (held) => this.#work(cluster, held, environment)));
     return { stop: () => cluster.close() };
@@ -119,7 +119,7 @@ class Life {
   }
 
   async #work(
-    cluster: ClusterClient,
+    cluster: ClusterHandle,
     held: LockHandle,
     { clock, random }: NodeEnvironment,
   ): Promise<void> {
@@ -154,7 +154,7 @@ class Life {
     this.#violation ??= this.#world.violated(property, text, node);
   }
 
-  async #read(cluster: ClusterClient): Promise<void> {
+  async #read(cluster: ClusterHandle): Promise<void> {
     const before = this.#newest;
     const version = (await cluster.entry('last-run'))?.version ?? 0;
     if (version >= before) return;
@@ -162,7 +162,7 @@ class Life {
     this.#violated('newest value', text, cluster.self);
   }
 
-  async #watch(client: ClusterClient): Promise<void> {
+  async #watch(client: ClusterHandle): Promise<void> {
     this.#watched = 0;
     for await (const { version } of client.watch('last')) {
       if (version <= this.#watched) {

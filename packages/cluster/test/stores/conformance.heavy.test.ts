@@ -2,7 +2,7 @@
 import type { Kv } from '@ds/kv';
 import { kvConformance } from '@ds/kv/conformance';
 import { afterAll, describe, it } from 'vitest';
-import type { ClusterClient, StoreDefinition } from '../../src/index.ts';
+import type { ClusterHandle, StoreDefinition } from '../../src/index.ts';
 import { storeHostOf } from '../../src/stores/lazy-stores.ts';
 import { SimulatedCluster } from './simulated-cluster.ts';
 
@@ -54,7 +54,7 @@ for (const [number, { definition, hasTransacted }] of CASES.entries()) {
   await cluster.connect('x', ['a']);
   await cluster.connect('y', ['b']);
   const handleOf = async (id: string): Promise<Kv> => {
-    const node = world.node<ClusterClient>(id);
+    const node = world.node<ClusterHandle>(id);
     while (node.state !== 'running') await elapse(10);
     return node.handle.store('s');
   };
@@ -88,7 +88,7 @@ for (const [number, { definition, hasTransacted }] of CASES.entries()) {
               if (definition.topology === 'leaderless') await a.stores.repair('s');
             },
             async reopen() {
-              await world.node<ClusterClient>(self).handle.close();
+              await world.node<ClusterHandle>(self).handle.close();
               world.crash(self, { disk: 'process' });
               world.restart(self);
               handles.push(await handleOf(self));

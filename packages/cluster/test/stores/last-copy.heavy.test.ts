@@ -1,6 +1,6 @@
 /** No change of the placement gives up the last copy of a write, or serves without one. */
 import { describe, expect, it } from 'vitest';
-import type { Cluster, StoreDefinition } from '../../src/index.ts';
+import type { MemberHandle, StoreDefinition } from '../../src/index.ts';
 import { replicaFiles, SimulatedCluster, wipeReplicas } from './simulated-cluster.ts';
 
 const TEXT = { encoding: 'text' } as const;
@@ -14,7 +14,7 @@ async function create(cluster: SimulatedCluster, definition: StoreDefinition): P
   return [...(await shardOf(cluster, a)).members];
 }
 
-async function shardOf(cluster: SimulatedCluster, via: Cluster) {
+async function shardOf(cluster: SimulatedCluster, via: MemberHandle) {
   return (await cluster.run(via.stores.list()))[0]!.shards[0]!;
 }
 
@@ -23,7 +23,7 @@ async function read(cluster: SimulatedCluster, id: string): Promise<string | und
   return (await cluster.run(store.get('k')))?.value;
 }
 
-const isServing = (member: Cluster): boolean =>
+const isServing = (member: MemberHandle): boolean =>
   member.stores.localStatus().some((replica) => replica.isServing);
 
 describe('a former replica', () => {
@@ -84,7 +84,7 @@ describe('a former replica', () => {
 });
 
 describe('a chain replica that was drained while it was down', () => {
-  const setAside = async (cluster: SimulatedCluster, via: Cluster): Promise<string[]> =>
+  const setAside = async (cluster: SimulatedCluster, via: MemberHandle): Promise<string[]> =>
     (await cluster.run(via.stores.status())).members.flatMap((each) => each.setAside);
 
   it.each([true, false])('is set aside only after a forced recovery: %s', async (isForced) => {

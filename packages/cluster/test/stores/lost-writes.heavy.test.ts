@@ -1,6 +1,6 @@
 /** What a former leader reports of the writes that a failover has discarded. */
 import { describe, expect, it } from 'vitest';
-import type { Cluster, StoreDefinition, StoreLostWrite } from '../../src/index.ts';
+import type { MemberHandle, StoreDefinition, StoreLostWrite } from '../../src/index.ts';
 import { SimulatedCluster } from './simulated-cluster.ts';
 
 const TEXT = { encoding: 'text' } as const;
@@ -8,7 +8,7 @@ const latin1 = (bytes: Uint8Array): string => Buffer.from(bytes).toString('latin
 /** Begins like an envelope of the transaction protocol, so an ordered store escapes it. */
 const LOOKALIKE = '\xf5txn, but a value';
 
-async function lostWrites(cluster: SimulatedCluster, member: Cluster) {
+async function lostWrites(cluster: SimulatedCluster, member: MemberHandle) {
   const writes: StoreLostWrite[] = [];
   const collect = async (): Promise<void> => {
     for await (const write of member.stores.lostWrites('s')) writes.push(write);
@@ -31,7 +31,7 @@ async function create(cluster: SimulatedCluster, definition: StoreDefinition) {
   return store;
 }
 
-async function problems(cluster: SimulatedCluster, via: Cluster): Promise<string> {
+async function problems(cluster: SimulatedCluster, via: MemberHandle): Promise<string> {
   return (await cluster.run(via.stores.status())).stores[0]!.problems.join();
 }
 

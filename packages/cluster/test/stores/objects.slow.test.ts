@@ -4,7 +4,7 @@ import { MemoryFileSystem } from '@ds/storage/memory';
 import { MemoryNetwork } from '@ds/transport/memory';
 import { expect, it, onTestFinished } from 'vitest';
 import { openMember } from '../../src/api/embedded/open-member.ts';
-import type { Cluster } from '../../src/index.ts';
+import type { MemberHandle } from '../../src/index.ts';
 import { restoreClusterOn } from '../../src/operator/backup/restore-cluster.ts';
 
 /** Returns a function that starts or restarts a member. The first letter of its id is its zone. */
@@ -12,7 +12,7 @@ function starter(
   members: string[],
   disks = new Map<string, FileSystem>(),
   onProblem = (_problem: string): void => {},
-): (self: string) => Promise<Cluster> {
+): (self: string) => Promise<MemberHandle> {
   const network = new MemoryNetwork();
   return async (self) => {
     if (!disks.has(self)) disks.set(self, new MemoryFileSystem());
@@ -33,7 +33,7 @@ function starter(
   };
 }
 
-const textOf = async (member: Cluster, key: string): Promise<string | undefined> =>
+const textOf = async (member: MemberHandle, key: string): Promise<string | undefined> =>
   (await (await member.objects('files')).get(key))?.text();
 
 it('objects survive the leader, on members that never opened their store', async () => {
@@ -61,7 +61,11 @@ it('objects survive the leader, on members that never opened their store', async
 
 it('the only copies on a member move before it is removed', async () => {
   const ids = ['a1', 'b1', 'c1'];
-  const [a, , c] = (await Promise.all(ids.map(starter(ids)))) as [Cluster, Cluster, Cluster];
+  const [a, , c] = (await Promise.all(ids.map(starter(ids)))) as [
+    MemberHandle,
+    MemberHandle,
+    MemberHandle,
+  ];
   const files = await a.objects('files', { replicas: 1 });
   const keys: string[] = [];
   do await files.put(keys[keys.push(`k${keys.length}`) - 1]!, 'content');

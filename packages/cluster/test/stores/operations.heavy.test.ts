@@ -1,6 +1,6 @@
 /** Changing the members, and recovering stores. */
 import { describe, expect, it } from 'vitest';
-import type { Cluster, ClusterClient, Store, StoreDefinition } from '../../src/index.ts';
+import type { ClusterHandle, MemberHandle, StoreDefinition, StoreHandle } from '../../src/index.ts';
 import { replicaFiles, SimulatedCluster, wipeReplicas } from './simulated-cluster.ts';
 
 const TEXT = { encoding: 'text' } as const;
@@ -14,20 +14,20 @@ const REPLICATED: readonly StoreDefinition[] = [
   { topology: 'leaderless', shards: 2 },
 ];
 
-async function fill(cluster: SimulatedCluster, via: ClusterClient, definition: StoreDefinition) {
+async function fill(cluster: SimulatedCluster, via: ClusterHandle, definition: StoreDefinition) {
   const store = await cluster.run(via.store('s', definition, TEXT));
   await cluster.run(Promise.all(KEYS.map((key) => store.put(key, key))));
   await cluster.world.runFor(500);
   return store;
 }
 
-async function expectFilled(cluster: SimulatedCluster, store: Store<'text'>): Promise<void> {
+async function expectFilled(cluster: SimulatedCluster, store: StoreHandle<string>): Promise<void> {
   const { entries } = await cluster.run(store.range({ prefix: 'key' }));
   expect(entries.map(({ value }) => value)).toEqual(KEYS);
   await cluster.run(store.put('written', 'afterwards'));
 }
 
-async function holders(cluster: SimulatedCluster, via: Cluster): Promise<string[]> {
+async function holders(cluster: SimulatedCluster, via: MemberHandle): Promise<string[]> {
   const [store] = await cluster.run(via.stores.list());
   const all = store!.shards.flatMap(({ members, leaving }) => [...members, ...leaving]);
   return [...new Set(all)].sort();

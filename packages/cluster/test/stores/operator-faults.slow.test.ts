@@ -4,7 +4,7 @@ import { KvError } from '@ds/kv';
 import { RaftError } from '@ds/raft';
 import { describe, expect, it, vi } from 'vitest';
 import { backupStores, restoreStores, verifyBackup } from '../../src/admin.ts';
-import type { Cluster, StoreDefinition } from '../../src/index.ts';
+import type { MemberHandle, StoreDefinition } from '../../src/index.ts';
 import { forceNewClusterOn } from '../../src/operator/backup/force-new-cluster.ts';
 import { explain } from '../../src/operator/cli/exit-codes.ts';
 import { storeHostOf } from '../../src/stores/lazy-stores.ts';
@@ -23,7 +23,11 @@ const DEFINITIONS: Readonly<Record<string, StoreDefinition>> = {
   leaderless: { topology: 'leaderless', shards: 2 },
 };
 
-async function fill(cluster: SimulatedCluster, via: Cluster, ...names: string[]): Promise<void> {
+async function fill(
+  cluster: SimulatedCluster,
+  via: MemberHandle,
+  ...names: string[]
+): Promise<void> {
   const create = async (name: string) => (await via.store(name, DEFINITIONS[name])).put('k', name);
   await cluster.run(Promise.all(names.map(create)));
   await cluster.world.runFor(2_000);
@@ -67,7 +71,7 @@ it('a member on the disk of a single node acknowledges nothing, and keeps that d
   await using cluster = new SimulatedCluster();
   const { world } = cluster;
   await fill(cluster, await cluster.member('a'), 'raft');
-  const restart = (directory: string, members: string[]): Promise<Cluster> => {
+  const restart = (directory: string, members: string[]): Promise<MemberHandle> => {
     world.crash('c', { disk: 'process' });
     world.restart('c', cluster.opener({ directory, members }));
     return cluster.member('c');

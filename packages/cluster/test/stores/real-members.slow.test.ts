@@ -6,9 +6,9 @@ import { join } from 'node:path';
 import { afterAll, expect, it, onTestFinished, vi } from 'vitest';
 import { restoreStores } from '../../src/admin.ts';
 import {
-  type Cluster,
   connectCluster,
   forceNewCluster,
+  type MemberHandle,
   type OpenClusterOptions,
   openCluster,
   restoreCluster,
@@ -23,7 +23,7 @@ const key = 'a secret of more than 32 characters';
 const token = 'a token of more than 32 characters';
 const TEXT = { encoding: 'text' } as const;
 
-async function open(folder: string, more: Partial<OpenClusterOptions> = {}): Promise<Cluster> {
+async function open(folder: string, more: Partial<OpenClusterOptions> = {}): Promise<MemberHandle> {
   const directory = join(data, folder);
   const cluster = await openCluster({
     name: 'shop',

@@ -7,7 +7,7 @@
  */
 import { type Kv, scan } from '@ds/kv';
 import { chaos, drawInteger, drawOne, seededRandom } from '@ds/sim';
-import type { Cluster, ClusterClient, Store, StoreDefinition } from '../../src/index.ts';
+import type { ClusterHandle, MemberHandle, StoreDefinition, StoreHandle } from '../../src/index.ts';
 import { SimulatedCluster } from './simulated-cluster.ts';
 
 const DEFINITIONS: readonly StoreDefinition[] = [
@@ -38,7 +38,7 @@ export async function runStores(seed: number): Promise<StoresRun> {
   await using cluster = new SimulatedCluster({ world: { seed } });
   const { world } = cluster;
   const elapse = (ms: number) => new Promise<void>((resolve) => world.after(ms, resolve));
-  const open = (via: ClusterClient) => via.store('s', definition, { encoding: 'json' });
+  const open = (via: ClusterHandle) => via.store('s', definition, { encoding: 'json' });
   const client = await cluster.run(open(await cluster.connect('x', [...'abcd'])));
   const hasCounters = client.guarantees.conditions;
   for (const key of hasCounters ? COUNTERS : []) await cluster.run(client.put(key, []));
@@ -59,7 +59,7 @@ export async function runStores(seed: number): Promise<StoresRun> {
       await elapse(drawInteger(random, 20, 200));
     }
   };
-  const putNew = (store: Store<'json'>) => async (id: string) => {
+  const putNew = (store: StoreHandle<unknown>) => async (id: string) => {
     await store.put(`key/${id}`, id);
     acknowledged.push(id);
   };
@@ -142,7 +142,7 @@ export async function runStores(seed: number): Promise<StoresRun> {
   return { acknowledged: acknowledged.length, transactions, crashes, events };
 }
 
-async function readAll(member: Cluster, elapse: (ms: number) => Promise<void>) {
+async function readAll(member: MemberHandle, elapse: (ms: number) => Promise<void>) {
   const store: Kv<unknown, string> = await member.store('s', undefined, { encoding: 'json' });
   for (;;) {
     const stored = new Map<string, unknown>();

@@ -1,6 +1,6 @@
 /** Creating, opening and using stores. */
 import { describe, expect, it } from 'vitest';
-import type { Store, StoreDefinition, StoreTopology } from '../../src/index.ts';
+import type { StoreDefinition, StoreHandle, StoreTopology } from '../../src/index.ts';
 import { SimulatedCluster } from './simulated-cluster.ts';
 
 const TOPOLOGIES: readonly StoreTopology[] = [
@@ -144,7 +144,7 @@ describe('transactions', () => {
     const processes = [await cluster.member('a'), await cluster.connect('x')];
     const [member, client] = (await cluster.run(
       Promise.all(processes.map((one) => one.store('s', definition, JSON_VALUES))),
-    )) as [Store<'json'>, Store<'json'>];
+    )) as [StoreHandle<number>, StoreHandle<number>];
     const keys = ['p', 'q', 'r', 's'];
     for (const key of keys) await cluster.run(client.put(key, 0));
     const transact = async (): Promise<void> => {

@@ -1,11 +1,11 @@
 /** A client supports the same operations as a member, through any member. */
 import { stallFreeClock } from '@ds/internal/stall-free-clock';
 import { afterAll, describe, expect, it } from 'vitest';
-import type { Change, Cluster, ClusterClient, LockHandle } from '../../src/index.ts';
+import type { Change, ClusterHandle, LockHandle, MemberHandle } from '../../src/index.ts';
 import { openMemoryCluster } from '../../src/memory.ts';
 
 const group = await openMemoryCluster({ clock: stallFreeClock });
-const { a, b } = group.members as Readonly<Record<'a' | 'b' | 'c', Cluster>>;
+const { a, b } = group.members as Readonly<Record<'a' | 'b' | 'c', MemberHandle>>;
 const client = group.connect();
 afterAll(() => group.close());
 
@@ -57,7 +57,7 @@ describe('a client', () => {
       holders -= 1;
     };
     const other = group.connect();
-    const all: ClusterClient[] = [client, a, other, b, client];
+    const all: ClusterHandle[] = [client, a, other, b, client];
     await Promise.all(all.map((one) => one.lock('turn', work)));
     const late = client.put('k', 1, { fence: earlier! });
     await expect(late).rejects.toMatchObject({ code: 'CLUSTER_LOCK_LOST' });
@@ -78,7 +78,7 @@ describe('a client', () => {
 
 it('follows the journal across a failover, with the same validation as members', async () => {
   const cluster = await openMemoryCluster({ clock: stallFreeClock });
-  const [first, second] = Object.values(cluster.members) as [Cluster, Cluster];
+  const [first, second] = Object.values(cluster.members) as [MemberHandle, MemberHandle];
   const { journal } = cluster.connect();
   const placed = { type: 'placed', data: { total: 40 } };
   await journal.append([{ stream: 'order/1', records: [placed], expectedVersion: 0 }]);
@@ -128,7 +128,7 @@ it('reads all records of an append that is larger than a message', async () => {
 
 it('a watch fails over to another member and delivers the changes made meanwhile', async () => {
   const cluster = await openMemoryCluster({ clock: stallFreeClock });
-  const [first, second] = Object.values(cluster.members) as [Cluster, Cluster];
+  const [first, second] = Object.values(cluster.members) as [MemberHandle, MemberHandle];
   const watcher = cluster.connect();
   for (const key of ['changed', 'gone', 'kept']) await second.put(`k/${key}`, 1);
   const changes = watcher.watch('k/')[Symbol.asyncIterator]();
@@ -148,7 +148,7 @@ it('a watch fails over to another member and delivers the changes made meanwhile
 
 it('after a failover, a watch reports no deletion until it has reread all keys', async () => {
   const cluster = await openMemoryCluster({ clock: stallFreeClock });
-  const [first, second] = Object.values(cluster.members) as [Cluster, Cluster];
+  const [first, second] = Object.values(cluster.members) as [MemberHandle, MemberHandle];
   const watcher = cluster.connect();
   // More than one message holds.
   const large = 'x'.repeat(150_000);

@@ -4,11 +4,11 @@ import { sweepValidation } from '@ds/internal/sweep';
 import { follow } from '@ds/journal';
 import { seededRandom } from '@ds/sim';
 import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
-import type { Change, Cluster, LockHandle } from '../../src/index.ts';
+import type { Change, LockHandle, MemberHandle } from '../../src/index.ts';
 import * as memory from '../../src/memory.ts';
 
 const group = await memory.openMemoryCluster({ clock: stallFreeClock });
-const { a, b, c } = group.members as Readonly<Record<'a' | 'b' | 'c', Cluster>>;
+const { a, b, c } = group.members as Readonly<Record<'a' | 'b' | 'c', MemberHandle>>;
 afterAll(() => group.close());
 
 describe('keys', () => {
@@ -181,7 +181,7 @@ it.each(['x', 'y', 'z'])(
 describe('a member that is partitioned for longer than its lease', () => {
   it('stops waiting for a lock when its caller aborts', async () => {
     const { cluster, clock } = await timed();
-    const { y } = cluster.members as Readonly<Record<string, Cluster>>;
+    const { y } = cluster.members as Readonly<Record<string, MemberHandle>>;
     for (const other of ['x', 'z']) cluster.network.cut('y', other);
     const abort = new AbortController();
     const waiting = y!.lock('charge', () => 'done', { signal: abort.signal });
@@ -194,7 +194,7 @@ describe('a member that is partitioned for longer than its lease', () => {
 
   it('campaigns again after the partition heals', async () => {
     const { cluster, clock } = await timed();
-    const { x, y } = cluster.members as Readonly<Record<string, Cluster>>;
+    const { x, y } = cluster.members as Readonly<Record<string, MemberHandle>>;
     let free = (): void => {};
     const first = x!.lead('cron', () => new Promise<void>((resolve) => (free = resolve)));
     await pass(clock, 2_000);
@@ -214,7 +214,7 @@ describe('a member that is partitioned for longer than its lease', () => {
 
   it('reports the lost lock even if the callback ignores its signal', async () => {
     const { cluster, clock } = await timed();
-    const { y } = cluster.members as Readonly<Record<string, Cluster>>;
+    const { y } = cluster.members as Readonly<Record<string, MemberHandle>>;
     let finish = (): void => {};
     const work = () => new Promise<void>((resolve) => (finish = resolve));
     const late = expect(y!.lock('charge', work)).rejects.toMatchObject({
@@ -230,7 +230,7 @@ describe('a member that is partitioned for longer than its lease', () => {
 
   it('detects a suspend immediately, before any timer fires', async () => {
     const { cluster, clock } = await timed();
-    const { y } = cluster.members as Readonly<Record<string, Cluster>>;
+    const { y } = cluster.members as Readonly<Record<string, MemberHandle>>;
     let isLost = false;
     const work = async (held: LockHandle): Promise<void> => {
       clock.setWall(clock.now() + 10_000);
@@ -245,7 +245,7 @@ describe('a member that is partitioned for longer than its lease', () => {
 
   it('does not run the callback if the lock was granted too late', async () => {
     const { cluster, clock } = await timed();
-    const { y } = cluster.members as Readonly<Record<string, Cluster>>;
+    const { y } = cluster.members as Readonly<Record<string, MemberHandle>>;
     for (const other of ['x', 'z']) cluster.network.cut('y', other);
     const wasLost: boolean[] = [];
     const charged = y!.lock('charge', ({ signal }) => wasLost.push(signal.aborted));
@@ -259,7 +259,7 @@ describe('a member that is partitioned for longer than its lease', () => {
 
   it('is abandoned by a client that watches through it', async () => {
     const { cluster, clock } = await timed();
-    const { x } = cluster.members as Readonly<Record<string, Cluster>>;
+    const { x } = cluster.members as Readonly<Record<string, MemberHandle>>;
     const changes = cluster.connect().watch('')[Symbol.asyncIterator]();
     const first = changes.next();
     const written = x!.put('before', 1);
@@ -332,7 +332,7 @@ it('any member can remove and add members', async () => {
     members: ['x', 'y', 'z'],
     clock: stallFreeClock,
   });
-  const { x, y } = cluster.members as Readonly<Record<string, Cluster>>;
+  const { x, y } = cluster.members as Readonly<Record<string, MemberHandle>>;
   await x!.put('k', 1);
   const before = x!.members();
   expect(before.nodes).toEqual(['x', 'y', 'z']);

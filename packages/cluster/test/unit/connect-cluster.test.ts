@@ -7,14 +7,14 @@ import { inspect } from 'node:util';
 import { ManualClock } from '@ds/clock/memory';
 import { afterAll, expect, it, onTestFinished } from 'vitest';
 import { connectWithClock } from '../../src/api/client/connect-cluster.ts';
-import { type Cluster, connectCluster, openCluster } from '../../src/index.ts';
+import { connectCluster, type MemberHandle, openCluster } from '../../src/index.ts';
 import { freeAddress } from '../free-address.ts';
 
 const KEY = 'a key of the members, 32 characters or more';
 const TOKEN = 'a token of the clients, 32 characters or more';
 const NEXT = 'the token that replaces it, 32 characters or more';
 const data = mkdtempSync(join(tmpdir(), 'ds-cluster-'));
-const opened: Cluster[] = [];
+const opened: MemberHandle[] = [];
 afterAll(async () => {
   await Promise.all(opened.map((cluster) => cluster.close()));
   rmSync(data, { recursive: true, force: true });

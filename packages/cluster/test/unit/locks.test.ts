@@ -1,6 +1,6 @@
 import { RaftClient } from '@ds/raft';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import type { ClusterClient, LockHandle } from '../../src/index.ts';
+import type { ClusterHandle, LockHandle } from '../../src/index.ts';
 import { Ticket } from '../../src/member/locks/lock-ticket.ts';
 import { openManualCluster } from '../manual-cluster.ts';
 
@@ -13,7 +13,7 @@ describe('waiters', () => {
     const served: number[] = [];
     const leaving = new AbortController();
     const calls: Promise<unknown>[] = [];
-    for (const [i, one] of ([b, client, b, c, a, client, a] as ClusterClient[]).entries()) {
+    for (const [i, one] of ([b, client, b, c, a, client, a] as ClusterHandle[]).entries()) {
       const signal = i === 3 ? leaving.signal : undefined;
       calls.push(one.lock('job', () => served.push(i), { signal }).catch((error) => error.message));
       await pass(300);

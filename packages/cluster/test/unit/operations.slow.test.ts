@@ -9,7 +9,7 @@ import { stallFreeClock } from '@ds/internal/stall-free-clock';
 import { Registry } from 'prom-client';
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 import { extractClusterState } from '../../src/admin.ts';
-import { type Cluster, openCluster, restoreCluster } from '../../src/index.ts';
+import { type MemberHandle, openCluster, restoreCluster } from '../../src/index.ts';
 import { openMemoryCluster } from '../../src/memory.ts';
 import { ClusterMetrics } from '../../src/metrics.ts';
 import { collect } from '../backup/contents.ts';
@@ -26,19 +26,19 @@ const onProblem = (): void => {};
 let entries: unknown;
 let lastToken = 0;
 
-async function openSingle(name: string): Promise<Cluster> {
+async function openSingle(name: string): Promise<MemberHandle> {
   const cluster = await openCluster({ name, directory: join(data, name), onProblem });
   onTestFinished(() => cluster.close());
   return cluster;
 }
 
-async function journalOf(cluster: Cluster): Promise<unknown[]> {
+async function journalOf(cluster: MemberHandle): Promise<unknown[]> {
   const found: unknown[] = [];
   for await (const page of cluster.journal.read({})) found.push(...page.map(({ data }) => data));
   return found;
 }
 
-const append = (cluster: Cluster, data: number) =>
+const append = (cluster: MemberHandle, data: number) =>
   cluster.journal.append([{ stream: 'order/1', records: [{ type: 'placed', data }] }]);
 
 // Takes the backup while every key and the journal keep changing.
@@ -141,7 +141,7 @@ it('a backup fails when it is aborted or its member closes', async () => {
 
 it('status and metrics report the leader, leases and the loss of a quorum', async () => {
   await using cluster = await openMemoryCluster({ clock: stallFreeClock });
-  const { a, b, c } = cluster.members as Record<'a' | 'b' | 'c', Cluster>;
+  const { a, b, c } = cluster.members as Record<'a' | 'b' | 'c', MemberHandle>;
   using metrics = new ClusterMetrics(a);
   const version = await a.put('key', 1, { ttlMs: 600_000 });
   await a.get('key');
@@ -164,7 +164,7 @@ it('status and metrics report the leader, leases and the loss of a quorum', asyn
 it('metrics accept a wrapper of a member that has no stores', async () => {
   const { a } = await openManualCluster();
   const wrapper = { status: () => a.status(), transport: a.transport };
-  using metrics = new ClusterMetrics(wrapper as Cluster);
+  using metrics = new ClusterMetrics(wrapper as MemberHandle);
   expect(await metrics.text()).toContain('\nds_cluster_voters ');
 });
 

@@ -4,7 +4,7 @@ import { aggregate, projection } from '@ds/eventstore';
 import { reserve } from '@ds/ratelimit';
 import { saga } from '@ds/saga';
 import { describe, expect, it } from 'vitest';
-import type { Cluster, ClusterClient } from '../../src/index.ts';
+import type { ClusterHandle, MemberHandle } from '../../src/index.ts';
 import * as sharedStateModule from '../../src/services/leader-call-server.ts';
 import { serviceContexts } from '../../src/services/service-context.ts';
 import {
@@ -21,16 +21,18 @@ import { SimulatedCluster } from '../stores/simulated-cluster.ts';
 const options = () => ({ sharedStateModule });
 
 /** The leader, a follower and a client. */
-async function processesOf(cluster: SimulatedCluster): Promise<[Cluster, Cluster, ClusterClient]> {
+async function processesOf(
+  cluster: SimulatedCluster,
+): Promise<[MemberHandle, MemberHandle, ClusterHandle]> {
   const client = await cluster.connect('x');
   await cluster.run(client.put('up', true));
-  const members: Cluster[] = [];
+  const members: MemberHandle[] = [];
   for (const id of MEMBERS) members.push(await cluster.member(id));
   const leader = members.find((member) => member.status().role === 'leader')!;
   return [leader, members.find((member) => member !== leader)!, client];
 }
 
-const pause = (process: ClusterClient, ms: number) =>
+const pause = (process: ClusterHandle, ms: number) =>
   sleep(serviceContexts.get(process)!.clock, ms);
 
 it('a queue, a topic, sagas and events are shared, and close with the cluster', async () => {

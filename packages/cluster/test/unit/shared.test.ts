@@ -3,11 +3,11 @@ import { ClusterCache } from '@ds/cache/cluster';
 import { DistributedLimiter } from '@ds/ratelimit/distributed';
 import { type NodeEnvironment, World } from '@ds/sim';
 import { afterAll, expect, it } from 'vitest';
-import type { Cluster } from '../../src/index.ts';
+import type { MemberHandle } from '../../src/index.ts';
 import { MEMBERS, openSimulated } from '../simulated-member.ts';
 
 interface Member {
-  readonly cluster: Cluster;
+  readonly cluster: MemberHandle;
   readonly cache: ClusterCache<number>;
   readonly limiter: DistributedLimiter;
 }

@@ -12,7 +12,7 @@ import { ManualClock } from '@ds/clock/memory';
 import { Certificates } from '@ds/transport-ws';
 import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { connectWithClock } from '../../src/api/client/connect-cluster.ts';
-import { type Cluster, connectCluster, openCluster } from '../../src/index.ts';
+import { connectCluster, type MemberHandle, openCluster } from '../../src/index.ts';
 import { createProgram } from '../../src/operator/cli/program.ts';
 import { freeAddress } from '../free-address.ts';
 
@@ -72,7 +72,7 @@ it('members and clients connect over wss://, and a certificate is rotated', asyn
       return openCluster({ ...common, self, directory: at(`data-${self}`), tls: tlsOf(self) });
     }),
   );
-  const [a, b] = opened as [Cluster, Cluster];
+  const [a, b] = opened as [MemberHandle, MemberHandle];
   await a.put('colour', 'green');
   expect(await b.get('colour')).toBe('green');
   const text = readFileSync(at('ca.crt'), 'utf8');

@@ -43,7 +43,6 @@ sweepValidation(cluster, {
   ClusterError: 'constructed only by the package',
   collection: { args: () => [{ prefix: 'user/', ttlMs: 1_000 }] },
   openCollections: 'needs a running cluster; collections.heavy.test.ts checks its arguments',
-  continueAlone: 'a deprecated alias of forceNewCluster',
   forceNewCluster: {
     args: async () => {
       opened += 1;
@@ -64,7 +63,7 @@ sweepValidation(cluster, {
   },
   connectCluster: {
     args: () => [{ members, token, signal: connecting() }],
-    close: (client: cluster.ClusterClient) => client.close(),
+    close: (client: cluster.ClusterHandle) => client.close(),
   },
   openCluster: {
     args: () => {
@@ -92,6 +91,6 @@ sweepValidation(cluster, {
       add: { args: () => ['a', { signal: adding() }] },
       remove: { args: () => ['b', { signal: removing() }] },
     },
-    close: (opened: cluster.Cluster) => opened.close(),
+    close: (opened: cluster.MemberHandle) => opened.close(),
   },
 });

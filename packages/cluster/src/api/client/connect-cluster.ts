@@ -14,7 +14,7 @@ import {
 } from '@ds/internal';
 import { type ClientTransport, openClientTransport, readPem } from '@ds/transport-ws';
 import { ClusterError, warn } from '../../errors.ts';
-import type { ClusterClient, ClusterHandle } from '../../interfaces/cluster.ts';
+import type { ClusterHandle } from '../../interfaces/cluster.ts';
 import { LEASE_TTL, ZONE } from '../../interfaces/validators.ts';
 import { identityOf, idOfToken } from '../../member/access/token-format.ts';
 import { CLIENT, clientUrl } from '../../member/clients/client-listener.ts';
@@ -87,9 +87,6 @@ const CONNECT_TIMEOUT_MS = 10_000;
  * const config = await client.store('config', { topology: 'raft' }, { encoding: 'json' });
  * ```
  */
-export function connectCluster(options: ConnectClusterOptions): Promise<ClusterHandle>;
-/** The signature that `ReturnType` and mocking libraries see. A call matches the first. */
-export function connectCluster(options: ConnectClusterOptions): Promise<ClusterClient>;
 export function connectCluster(options: ConnectClusterOptions): Promise<ClusterHandle> {
   return connectWithClock(systemClock, options);
 }

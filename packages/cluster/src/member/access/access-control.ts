@@ -1,17 +1,14 @@
 /**
  * A member's access control: it authenticates named tokens, and tells the servers what a client may do.
  *
- * Access is denied by default. A server gets one of two views of the clients' transport:
- *
- * - `unchecked` drops every message of a client with a named token. A new server gets this one.
- * - `checked` delivers them. A server that takes it must ask `rightsOf` about every request.
+ * Servers get the clients' transport as `checked`, and must ask `rightsOf` about every request.
  *
  * A member that knows of a change of tokens which it has not applied cannot tell what a token may do.
- * Both views then exchange no messages with such clients, which turn to the other members. A member
+ * It then exchanges no messages with such clients, which turn to the other members. A member
  * that is merely isolated keeps serving them, so that stores work without a quorum.
  */
 import type { Clock } from '@ds/clock';
-import { sharedByCopies, show } from '@ds/internal';
+import { sharedByCopies } from '@ds/internal';
 import type { RaftNode } from '@ds/raft';
 import type { CoordinationMachine } from '@ds/raft/coordination';
 import type { Channel, Transport } from '@ds/transport';
@@ -50,7 +47,6 @@ export class AccessControl {
   /** Set by the health monitor while another member has applied a later change of tokens. */
   isOutdated = false;
   readonly checked: Transport | undefined;
-  readonly unchecked: Transport | undefined;
   readonly #rights = new Map<string, Rights>();
   readonly #unsubscribe: (() => void) | undefined;
 
@@ -58,11 +54,8 @@ export class AccessControl {
     const { machine, clientTransport: transport, onProblem } = parts;
     this.parts = parts;
     this.tokens = new TokenTable(machine, onProblem);
-    const checked =
+    this.checked =
       transport && view(transport, (name, decode) => this.#gated(transport.channel(name, decode)));
-    this.checked = checked;
-    this.unchecked =
-      checked && view(checked, (name, decode) => this.#closed(checked.channel(name, decode)));
     this.#unsubscribe = transport?.onPeer(({ peer }) => this.#rights.delete(peer));
   }
 
@@ -128,22 +121,6 @@ export class AccessControl {
       send: (to, message) => (isBarred(to) ? 'unreachable' : channel.send(to, message)),
       onMessage: (handle) =>
         channel.onMessage((from, message) => (isBarred(from) ? undefined : handle(from, message))),
-      onDrain: (listener) => channel.onDrain(listener),
-      isClosed: () => channel.isClosed(),
-      close: () => channel.close(),
-    };
-  }
-
-  #closed<M>(channel: Channel<M>): Channel<M> {
-    return {
-      name: channel.name,
-      send: (to, message) => (idOfClient(to) ? 'unreachable' : channel.send(to, message)),
-      onMessage: (handle) =>
-        channel.onMessage((from, message) => {
-          const rights = this.rightsOf(from);
-          if (rights === undefined) handle(from, message);
-          else rights.deny(`use the channel ${show(channel.name)}`);
-        }),
       onDrain: (listener) => channel.onDrain(listener),
       isClosed: () => channel.isClosed(),
       close: () => channel.close(),

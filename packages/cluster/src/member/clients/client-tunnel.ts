@@ -194,7 +194,7 @@ export class Tunnel {
 
   #post(member: string, message: TunnelMessage): SendResult {
     // The owner of a borrowed transport may have closed it first.
-    return this.#channel!.isClosed?.() ? 'unreachable' : this.#channel!.send(member, message);
+    return this.#channel!.isClosed() ? 'unreachable' : this.#channel!.send(member, message);
   }
 
   #receive(from: string, message: TunnelMessage): void {

@@ -165,8 +165,7 @@ export class Relay {
       send: (to, message) => (this.#isRelayed(to) ? relayed : direct).send(to, message),
       onMessage: (handle) => both(direct.onMessage(handle), relayed.onMessage(handle)),
       onDrain: (listener) => both(direct.onDrain(listener), drains.add(listener)),
-      // The channels of an older transport lack the method.
-      isClosed: () => direct.isClosed?.() ?? false,
+      isClosed: () => direct.isClosed(),
       close: () => {
         direct.close();
         relayed.close();
@@ -208,7 +207,7 @@ export class Relay {
   }
 
   #sendProbe(member: string, path: Path, probe: Probe): void {
-    if (this.#links.isClosed?.()) return;
+    if (this.#links.isClosed()) return;
     if (path.length === 0) this.#links.send(member, probe);
     else this.#sendThrough(path, member, probe);
   }

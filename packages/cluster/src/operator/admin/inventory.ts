@@ -1,7 +1,7 @@
 /** What a cluster holds besides its stores' replicas: disks, object stores, queues, topics and sagas. */
 import { deadline } from '@ds/clock';
 import { orAborted } from '@ds/internal';
-import type { Cluster } from '../../interfaces/cluster.ts';
+import type { MemberHandle } from '../../interfaces/cluster.ts';
 import { messageOf } from '../../member/polling.ts';
 import type { StoreHost } from '../../stores/host/host.ts';
 import type { RepairFindings, Vitals } from '../../stores/host/vitals.ts';
@@ -31,7 +31,7 @@ export interface Inventory {
 const WORK_TIMEOUT_MS = 2_000;
 
 /** Needs no quorum, and takes at most about two seconds. */
-export async function inventoryOf(cluster: Cluster, signal: AbortSignal): Promise<Inventory> {
+export async function inventoryOf(cluster: MemberHandle, signal: AbortSignal): Promise<Inventory> {
   const host = await storeHostOf(cluster);
   const [vitals, work] = await Promise.all([
     askMembers(host, signal),
@@ -57,7 +57,7 @@ async function askMembers(host: StoreHost, signal: AbortSignal): Promise<Map<str
 }
 
 async function surveyWork(
-  cluster: Cluster,
+  cluster: MemberHandle,
   host: StoreHost,
   signal: AbortSignal,
 ): Promise<Pick<Inventory, 'work' | 'workError'>> {

@@ -9,7 +9,7 @@ import type { Broker, QueueCounts } from '@ds/broker';
 import type { Timer } from '@ds/clock';
 import type { Sagas } from '@ds/saga';
 import type { SagaRequestCounts } from '@ds/saga/operators';
-import type { Cluster } from '../../interfaces/cluster.ts';
+import type { MemberHandle } from '../../interfaces/cluster.ts';
 import { messageOf } from '../../member/polling.ts';
 import { adopt, contextOf } from '../../services/open-service.ts';
 import type { ServiceContext } from '../../services/service-context.ts';
@@ -43,26 +43,26 @@ export interface WorkReport {
 /** Open sagas append heartbeats to the journal, so they are closed when no operator uses them. */
 const SAGAS_IDLE_MS = 60_000;
 
-const inspectors = /* @__PURE__ */ new WeakMap<Cluster, Inspector>();
+const inspectors = /* @__PURE__ */ new WeakMap<MemberHandle, Inspector>();
 
-export function inspectorOf(cluster: Cluster): Inspector {
+export function inspectorOf(cluster: MemberHandle): Inspector {
   const inspector = inspectors.get(cluster) ?? new Inspector(cluster);
   inspectors.set(cluster, inspector);
   return inspector;
 }
 
 class Inspector {
-  readonly #cluster: Cluster;
+  readonly #cluster: MemberHandle;
   readonly #context: ServiceContext;
   /** The handle that the fields below belong to. The cluster replaces it if a caller closes it. */
-  #journal: Cluster['journal'] | undefined;
+  #journal: MemberHandle['journal'] | undefined;
   #broker: Promise<Broker<never>> | undefined;
   #sagas: Promise<Sagas<never>> | undefined;
   #countSagas: (() => Promise<Record<string, number>>) | undefined;
   #idle: Timer | undefined;
   #surveying: Promise<WorkReport> | undefined;
 
-  constructor(cluster: Cluster) {
+  constructor(cluster: MemberHandle) {
     this.#cluster = cluster;
     this.#context = contextOf('createAdminHandler', cluster);
     this.#context.open.add({ close: () => this.#idle?.cancel() });
@@ -129,7 +129,7 @@ class Inspector {
     return { queues, topics, sagas, sagaRequests };
   }
 
-  #currentJournal(): Cluster['journal'] {
+  #currentJournal(): MemberHandle['journal'] {
     const { journal } = this.#cluster;
     if (journal === this.#journal) return journal;
     for (const service of [this.#broker, this.#sagas]) this.#release(service);

@@ -6,7 +6,7 @@
  * the application's work, announces a problem, or is a gap in this report.
  */
 import type { Clock } from '@ds/clock';
-import type { Cluster } from '../../interfaces/cluster.ts';
+import type { MemberHandle } from '../../interfaces/cluster.ts';
 import type { MemberStatus, ReplicaStatus, StoreStatus } from '../../interfaces/store.ts';
 import type { DiskUsage } from '../../stores/host/disk-usage.ts';
 import type { Vitals } from '../../stores/host/vitals.ts';
@@ -49,7 +49,7 @@ const AMPLE_BYTES = 5e9;
 
 /** Needs no quorum. Problems and warnings quote no key, because the status page needs no token. */
 export async function overviewOf(
-  cluster: Cluster,
+  cluster: MemberHandle,
   clock: Clock,
   signal: AbortSignal,
 ): Promise<Overview> {

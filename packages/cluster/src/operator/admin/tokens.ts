@@ -13,7 +13,7 @@ import {
   validator,
 } from '@ds/internal';
 import { type CoordinationCommand, decodeResult, encodeCommand } from '@ds/raft/coordination';
-import type { Cluster, WaitOptions } from '../../interfaces/cluster.ts';
+import type { MemberHandle, WaitOptions } from '../../interfaces/cluster.ts';
 import { type AccessControl, accessControls } from '../../member/access/access-control.ts';
 import type { Actor } from '../../member/access/audit-log.ts';
 import { parseGrant } from '../../member/access/grants.ts';
@@ -61,7 +61,7 @@ const NAME = matching(
   "1 to 64 ASCII letters, digits, '_', '-' or '.', of which the first is a letter or digit",
   /^[A-Za-z0-9][\w.-]{0,63}$/,
 );
-const MEMBER = validator<Cluster>('a member from openCluster', (value) =>
+const MEMBER = validator<MemberHandle>('a member from openCluster', (value) =>
   accessControls.has(value as object),
 );
 const GRANTS = arrayOf(text);
@@ -76,7 +76,7 @@ const MAX_GRANTS = 256;
  * const token = await tokensOf(cluster).create('billing', ['write:store:orders', 'write:queue:emails']);
  * ```
  */
-export function tokensOf(cluster: Cluster): Tokens {
+export function tokensOf(cluster: MemberHandle): Tokens {
   return (
     threadedMemberOf(cluster)?.tokens ??
     new ClusterTokens(argument('tokensOf: the cluster', cluster, MEMBER), {})
@@ -84,11 +84,11 @@ export function tokensOf(cluster: Cluster): Tokens {
 }
 
 export class ClusterTokens implements Tokens {
-  readonly #cluster: Cluster;
+  readonly #cluster: MemberHandle;
   readonly #access: AccessControl;
   readonly #actor: Actor;
 
-  constructor(cluster: Cluster, actor: Actor) {
+  constructor(cluster: MemberHandle, actor: Actor) {
     this.#cluster = cluster;
     this.#access = accessControls.get(cluster)!;
     this.#actor = actor;

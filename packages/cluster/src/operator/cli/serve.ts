@@ -7,7 +7,7 @@ import type { AddressInfo } from 'node:net';
 import { escapeControls } from '@ds/internal/terminal';
 import { Certificates } from '@ds/transport-ws';
 import { openCluster } from '../../api/open-cluster.ts';
-import type { Cluster } from '../../interfaces/cluster.ts';
+import type { MemberHandle } from '../../interfaces/cluster.ts';
 import type { AuditEntry } from '../../member/access/audit-log.ts';
 import { withCommands } from '../../member/health/alert-messages.ts';
 import { createAdminHandler } from '../admin/http-handler.ts';
@@ -27,7 +27,7 @@ export async function serve(settings: Settings, isJson: boolean, stop: AbortSign
     const text = `${time} ${level} ${escapeControls(message)}`;
     console.log(isJson ? JSON.stringify({ time, level, message }) : text);
   };
-  let opened: Cluster | undefined;
+  let opened: MemberHandle | undefined;
   const onProblem = (problem: string): void =>
     log('warn', opened ? withCommands(problem, opened.status().raft) : problem);
   const onAudit = (entry: AuditEntry): void => log('info', `audit: ${auditLine(entry)}`);
@@ -112,7 +112,7 @@ function stopped(failure: string, cause?: unknown): CommandError {
 }
 
 /** Also resolves if the member fails, so that the process exits and its supervisor sees it. */
-function untilStopped(cluster: Cluster, stop: AbortSignal): Promise<void> {
+function untilStopped(cluster: MemberHandle, stop: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
     const check = (): void => {
       if (cluster.status().raft.failure === undefined && !stop.aborted) return;

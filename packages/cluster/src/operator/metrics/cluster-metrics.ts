@@ -2,12 +2,12 @@
 
 import { argument, object } from '@ds/internal';
 import { Gauge, Registry } from 'prom-client';
-import type { Cluster, ClusterStatus } from '../../interfaces/cluster.ts';
+import type { ClusterStatus, MemberHandle } from '../../interfaces/cluster.ts';
 import type { ReplicaStatus } from '../../interfaces/store.ts';
 import { threadedMemberOf } from '../operated-member.ts';
 import { registerRaftMetrics, watchRaft } from './raft-metrics.ts';
 
-const MEMBER = object<Cluster>('a member from openCluster', 'status');
+const MEMBER = object<MemberHandle>('a member from openCluster', 'status');
 
 /**
  * Collects a member's [Prometheus metrics](../../../docs/operations.md#metrics).
@@ -23,7 +23,7 @@ export class ClusterMetrics implements Disposable {
   readonly registry: Registry = new Registry();
   readonly #unsubscribe: () => void;
 
-  constructor(cluster: Omit<Cluster, 'objects' | 'store' | 'stores'> & Partial<Cluster>) {
+  constructor(cluster: MemberHandle) {
     argument('ClusterMetrics: the cluster', cluster, MEMBER);
     const registers = [this.registry];
     const gauge = (name: string, help: string, value: (status: ClusterStatus) => number): void => {
@@ -39,8 +39,7 @@ export class ClusterMetrics implements Disposable {
       (s) => s.raft.pendingProposals,
     );
     gauge('ds_store_bytes', 'Disk usage of the storage engine.', (s) => s.storeBytes);
-    // A wrapper that was written for an older release has no stores.
-    addReplicaMetrics(this.registry, () => cluster.stores?.localStatus() ?? []);
+    addReplicaMetrics(this.registry, () => cluster.stores.localStatus());
     const status = () => cluster.status().raft;
     const node = { status, transportStatus: () => cluster.transport.status() };
     const listener = registerRaftMetrics(this.registry, node);
