@@ -21,10 +21,10 @@ import {
 import { CrashingStore } from './crashes.ts';
 
 const BEHAVIOURS = [
-  ...(['works', 'works', 'works', 'works', 'works', 'works'] as const),
+  ...(['works', 'works', 'works', 'works', 'works'] as const),
   ...(['refuses', 'loses its reply and refuses', 'returns a date', 'has a bug'] as const),
 ];
-const STYLES = ['awaited', 'awaited', 'caught', 'helper', 'then', 'all'] as const;
+const STYLES = ['awaited', 'awaited', 'caught', 'caught', 'helper', 'then', 'all'] as const;
 
 interface Step {
   readonly name: string;
