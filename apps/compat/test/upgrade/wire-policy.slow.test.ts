@@ -1,7 +1,4 @@
-/**
- * A member that is too old is refused, the features and limits of the accepted releases
- * hold beside them, and clients of every release are served.
- */
+/** Features work beside a member or client of the previous release, and an older member is refused. */
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -15,13 +12,14 @@ import { PREVIOUS_RELEASE } from '../api/releases.ts';
 import { freeAddresses } from './addresses.ts';
 import { bundle, extractRelease, hasRelease } from './bundle.ts';
 
-/** Releases before 0.4.0 cannot be told apart, so one stands for them. */
-const TOO_OLD = ['0.3.0', '0.4.0', '0.5.0', '0.6.0', '0.7.0'];
-const ACCEPTED = ['0.8.0', '0.9.0', '0.10.0', '0.11.0', '0.12.0', PREVIOUS_RELEASE];
-const RELEASES = ['0.2.0', ...TOO_OLD, ...ACCEPTED];
+/**
+ * One for each way in which a member is recognized: it rejects the question for its release, it asks
+ * without naming its own, or it states the same number as the previous release.
+ */
+const TOO_OLD = { '0.4.0': '0.7.0 or earlier', '0.7.0': '0.7.0 or earlier', '0.13.0': '0.13.0' };
+const RELEASES = [...Object.keys(TOO_OLD), PREVIOUS_RELEASE];
 const KEY = 'a secret of more than 32 characters';
 const TOKEN = 'a token of more than thirty-two characters';
-const TTL_KEYS = 10_000;
 const PATIENT = { timeout: 120_000, interval: 50 };
 
 describe.skipIf(!RELEASES.every(hasRelease) && process.env.CI !== 'true')('the wire policy', () => {
@@ -32,7 +30,7 @@ describe.skipIf(!RELEASES.every(hasRelease) && process.env.CI !== 'true')('the w
     for (const release of RELEASES) {
       const checkout = join(work, release);
       extractRelease(release, checkout);
-      for (const name of ['idle-member', 'released-client']) {
+      for (const name of ['idle-member', ...(release in TOO_OLD ? [] : ['released-client'])]) {
         await bundle(join(import.meta.dirname, `${name}.ts`), checkout, programOf(release, name));
       }
     }
@@ -60,111 +58,102 @@ describe.skipIf(!RELEASES.every(hasRelease) && process.env.CI !== 'true')('the w
     };
   }
 
-  test.for(ACCEPTED)('the features of %s work before and after its upgrade', async (release) => {
-    const members = await freeAddresses(['a', 'b']);
-    const optionsOf = (self: string) => {
-      const directory = join(work, `features-${release}`, self);
-      return { name: 'mixed', self, members, key: KEY, directory, onProblem: () => {} };
-    };
-    const old = await startMember(release, optionsOf('a'));
-    await using b = await openCluster(optionsOf('b'));
-    // With two replicas, nothing commits unless both releases accept it.
-    const shop = await b.store('shop', { topology: 'raft', replicas: 2 }, { encoding: 'text' });
-    const queue = await openQueue(b, 'orders');
-    async function order(id: string): Promise<void> {
-      const body: Parameters<typeof shop.transaction>[0] = async (tx) => {
-        await tx.put(id, 'placed');
-        await queue.add(id, { transaction: tx });
+  test.for([PREVIOUS_RELEASE])(
+    'the features of %s work before and after its upgrade',
+    async (release) => {
+      const members = await freeAddresses(['a', 'b']);
+      const optionsOf = (self: string) => {
+        const directory = join(work, `features-${release}`, self);
+        return {
+          name: 'mixed',
+          bootstrap: true,
+          self,
+          members,
+          key: KEY,
+          directory,
+          onProblem: () => {},
+        };
       };
-      await vi.waitFor(() => shop.transaction(body), PATIENT);
+      const old = await startMember(release, optionsOf('a'));
+      await using b = await openCluster(optionsOf('b'));
+      // With two replicas, nothing commits unless both releases accept it.
+      const shop = await b.store('shop', { topology: 'raft', replicas: 2 }, { encoding: 'text' });
+      const queue = await openQueue(b, 'orders');
+      async function order(id: string): Promise<void> {
+        const body: Parameters<typeof shop.transaction>[0] = async (tx) => {
+          await tx.put(id, 'placed');
+          await queue.add(id, { transaction: tx });
+        };
+        await vi.waitFor(() => shop.transaction(body), PATIENT);
+        await vi.waitFor(async () => {
+          await using snapshot = await shop.snapshot();
+          expect((await snapshot.get(id))?.value).toBe('placed');
+        }, PATIENT);
+        await vi.waitFor(() => tokensOf(b).create(id, ['read:key:k']), PATIENT);
+      }
+      await order('mixed');
+      await old.stop();
+      await using _upgraded = await openCluster(optionsOf('a'));
+      await order('upgraded');
       await vi.waitFor(async () => {
-        await using snapshot = await shop.snapshot();
-        expect((await snapshot.get(id))?.value).toBe('placed');
+        expect((await queue.counts()).waiting).toBeGreaterThanOrEqual(2);
       }, PATIENT);
-      await vi.waitFor(() => tokensOf(b).create(id, ['read:key:k']), PATIENT);
-    }
-    await order('mixed');
-    await old.stop();
-    await using _upgraded = await openCluster(optionsOf('a'));
-    await order('upgraded');
-    await vi.waitFor(async () => {
-      expect((await queue.counts()).waiting).toBeGreaterThanOrEqual(2);
-    }, PATIENT);
-  });
+    },
+  );
 
-  test.for(TOO_OLD)('refuses a member of %s until it is upgraded', async (release) => {
-    const members = await freeAddresses(['a', 'b', 'c']);
-    const optionsOf = (self: string) => {
-      const directory = join(work, `from-${release}`, self);
-      return { name: 'mixed', self, members, key: KEY, directory };
-    };
-    const problems: string[] = [];
-    const onProblem = (problem: string): void => void problems.push(problem);
-    const first = await startMember(PREVIOUS_RELEASE, optionsOf('a'));
-    await using b = await openCluster({ ...optionsOf('b'), onProblem });
-    await using c = await openCluster({ ...optionsOf('c'), onProblem });
-    await b.put('colour', 'green');
-    expect(await first.get('colour')).toBe('green');
-    await first.stop();
-    expect(problems.filter((problem) => problem.includes('is refused'))).toEqual([]);
+  test.for(Object.entries(TOO_OLD))(
+    'refuses a member of %s until it is upgraded',
+    async ([release, shown]) => {
+      const members = await freeAddresses(['a', 'b', 'c']);
+      const optionsOf = (self: string) => {
+        const directory = join(work, `from-${release}`, self);
+        return { name: 'mixed', bootstrap: true, self, members, key: KEY, directory };
+      };
+      const problems: string[] = [];
+      const onProblem = (problem: string): void => void problems.push(problem);
+      const first = await startMember(PREVIOUS_RELEASE, optionsOf('a'));
+      await using b = await openCluster({ ...optionsOf('b'), onProblem });
+      await using c = await openCluster({ ...optionsOf('c'), onProblem });
+      await b.put('colour', 'green');
+      expect(await first.get('colour')).toBe('green');
+      await first.stop();
+      expect(problems.filter((problem) => problem.includes('is refused'))).toEqual([]);
 
-    // It cannot read the directory of a later release.
-    const directory = join(work, `from-${release}`, 'old');
-    const old = await startMember(release, { ...optionsOf('a'), directory });
-    const next = RELEASES[RELEASES.indexOf(release) + 1];
-    const refusal = new RegExp(`'a' is refused: it runs release ${release}.* to ${next} first`);
-    await vi.waitFor(() => {
-      const leader = [b, c].find((member) => member.status().role === 'leader');
-      expect(leader?.status().problem).toMatch(refusal);
-    }, PATIENT);
-    expect(problems).toContainEqual(expect.stringMatching(refusal));
-    await b.put('colour', 'red');
-    await old.stop();
+      // It cannot read the directory of a later release.
+      const directory = join(work, `from-${release}`, 'old');
+      const { bootstrap: _, ...known } = optionsOf('a');
+      const old = await startMember(release, { ...known, directory });
+      const refusal = new RegExp(
+        `'a' is refused: it runs release ${shown},.* to ${PREVIOUS_RELEASE} first`,
+      );
+      await vi.waitFor(() => {
+        const leader = [b, c].find((member) => member.status().role === 'leader');
+        expect(leader?.status().problem).toMatch(refusal);
+      }, PATIENT);
+      expect(problems).toContainEqual(expect.stringMatching(refusal));
+      await b.put('colour', 'red');
+      await old.stop();
 
-    const upgraded = await startMember(PREVIOUS_RELEASE, optionsOf('a'));
-    expect(await upgraded.get('colour')).toBe('red');
-    await vi.waitFor(() => {
-      for (const member of [b, c]) expect(member.status().problem).toBeUndefined();
-    }, PATIENT);
-  });
+      const upgraded = await startMember(PREVIOUS_RELEASE, optionsOf('a'));
+      expect(await upgraded.get('colour')).toBe('red');
+      await vi.waitFor(() => {
+        for (const member of [b, c]) expect(member.status().problem).toBeUndefined();
+      }, PATIENT);
+    },
+  );
 
-  // That release asks every member before it enables the limit.
-  test('keys with a TTL have their own limit beside a member of 0.8.0', async () => {
-    const members = await freeAddresses(['a', 'b', 'c']);
-    const optionsOf = (self: string) => {
-      const directory = join(work, 'ttl', self);
-      return { name: 'mixed', self, members, key: KEY, directory };
-    };
-    const open = (self: string) => openCluster({ ...optionsOf(self), onProblem: () => {} });
-    const old = await startMember('0.8.0', optionsOf('a'));
-    await using b = await open('b');
-    await using c = await open('c');
-    // An election on a busy machine may fail a write, and repeating this one is harmless.
-    const store = (index: number) =>
-      vi.waitFor(() => b.put(`session/${index}`, 'ada', { ttlMs: 3_600_000 }), PATIENT);
-    let stored = 0;
-    const writers = Array.from({ length: 100 }, async () => {
-      while (stored < TTL_KEYS) await store(stored++);
-    });
-    await Promise.all(writers);
-
-    // The limit is switched on by a write that finds all members up.
-    await vi.waitFor(async () => {
-      await store(0);
-      expect(await c.lock('job', () => 'held')).toBe('held');
-    }, PATIENT);
-    await b.put('after', 'the lock');
-    expect([await old.get(`session/${TTL_KEYS - 1}`), await old.get('after')]).toEqual([
-      'ada',
-      'the lock',
-    ]);
-  });
-
-  test.for(RELEASES)('serves a client of %s', async (release) => {
+  test.for([PREVIOUS_RELEASE])('serves a client of %s', async (release) => {
     const members = await freeAddresses(['a']);
     const directory = join(work, `for-${release}`);
     const name = 'shop';
-    await using member = await openCluster({ name, members, key: KEY, token: TOKEN, directory });
+    await using member = await openCluster({
+      name,
+      bootstrap: true,
+      members,
+      key: KEY,
+      token: TOKEN,
+      directory,
+    });
     const released: typeof import('./released-client.ts') = await import(
       programOf(release, 'released-client')
     );
