@@ -1,4 +1,4 @@
-/** Upgrades three members with a sharded Raft store, while they and old clients run transactions. */
+/** Upgrades three members with a sharded Raft store and rolls them back, while they and clients run transactions. */
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -12,8 +12,6 @@ import { bundle, extractRelease, hasRelease } from './bundle.ts';
 
 /** The last release whose Raft stores were layered. */
 const LAYERED = '0.4.0';
-/** The first release whose clients talk to the shards of a Raft store themselves. */
-const FIRST_RAFT_STORES = '0.5.0';
 const NAMES = ['a', 'b', 'c'];
 const KEY = 'a secret of more than 32 characters';
 const TOKEN = 'a token of more than 32 characters';
@@ -78,7 +76,7 @@ async function openBank(context: TestContext, releases: readonly string[], hasSh
     };
     const options = { members, token: TOKEN, ...member };
     const file = join(work, `${version}.mjs`);
-    const teller = new Teller(file, `${self}-${version}`, options, hasShop && version !== LAYERED);
+    const teller = new Teller(file, `${self}-${all.length}`, options, hasShop);
     all.push(teller);
     running.set(self, teller);
     return teller.ready;
@@ -131,33 +129,35 @@ async function openBank(context: TestContext, releases: readonly string[], hasSh
   return { start, stop, progress, alter, audit };
 }
 
-test(`Raft stores lose no transfer in a rolling upgrade from ${PREVIOUS_RELEASE}, beside old clients`, async (context) => {
-  const bank = await openBank(context, [LAYERED, FIRST_RAFT_STORES, PREVIOUS_RELEASE], true);
+test(`Raft stores lose no transfer in a rolling upgrade from ${PREVIOUS_RELEASE} and its rollback`, async (context) => {
+  const bank = await openBank(context, [PREVIOUS_RELEASE], true);
   await Promise.all([...NAMES, 'client'].map((self) => bank.start(self, PREVIOUS_RELEASE)));
-  await bank.start('older-client', FIRST_RAFT_STORES);
-  // It comes later, because it would create a layered store.
-  await bank.start('oldest-client', LAYERED);
+  await bank.start('new-client', 'new');
   await bank.progress();
-  for (const self of NAMES) {
-    await bank.stop(self);
-    await bank.progress();
-    await bank.start(self, 'new');
-    await bank.progress();
-    // A new member plans the change, and old ones must carry it out.
-    if (self === 'a') await bank.alter({ shards: 2 });
+  for (const [version, shards] of [
+    ['new', 2],
+    [PREVIOUS_RELEASE, 3],
+  ] as const) {
+    for (const self of NAMES) {
+      await bank.stop(self);
+      await bank.progress();
+      await bank.start(self, version);
+      await bank.progress();
+      // A member of one release plans the change, and those of the other must carry it out.
+      if (self === 'a') await bank.alter({ shards });
+    }
   }
-  await bank.alter({ shards: 3 });
   await bank.audit();
 });
 
 test(`a layered store of ${LAYERED} loses no transfer when all members skip to this release and convert it`, async (context) => {
   const bank = await openBank(context, [LAYERED], false);
-  await Promise.all([...NAMES, 'client'].map((self) => bank.start(self, LAYERED)));
+  await Promise.all(NAMES.map((self) => bank.start(self, LAYERED)));
   await bank.progress();
   await Promise.all(NAMES.map(bank.stop));
-  await Promise.all(NAMES.map((self) => bank.start(self, 'new')));
+  await Promise.all([...NAMES, 'client'].map((self) => bank.start(self, 'new')));
   await bank.progress();
-  // The client keeps the handle that it opened at the start.
+  // The client keeps the handle that it opened before the conversion.
   await bank.alter({ shards: 2 });
   await bank.audit();
 });

@@ -1,15 +1,14 @@
-/** A cluster's backups name their group since 0.13.0, which must not matter to the release before. */
+/** A cluster's backups and restored directories pass between this release and the previous one. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { expect, it, onTestFinished } from 'vitest';
+import { PREVIOUS_RELEASE as RELEASE } from '../api/releases.ts';
 import { freeAddresses } from './addresses.ts';
 import { bundle, extractRelease, hasRelease } from './bundle.ts';
 import * as current from './released-cluster.ts';
-
-const RELEASE = '0.12.0';
 
 it.skipIf(!hasRelease(RELEASE) && process.env.CI !== 'true')(
   `backups and restored directories pass between this release and ${RELEASE}`,
@@ -46,7 +45,6 @@ it.skipIf(!hasRelease(RELEASE) && process.env.CI !== 'true')(
     await current.restoreCluster({ ...at('a'), file, members });
     await using a = await current.openCluster({
       ...settings('a'),
-      bootstrap: false,
       onProblem() {},
     });
     await using b = await released.openCluster({ ...settings('b'), onProblem() {} });

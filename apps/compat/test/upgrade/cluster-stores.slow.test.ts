@@ -39,6 +39,7 @@ test(TITLE, async (context) => {
   const key = 'a secret of more than 32 characters';
   const optionsOf = (self: string) => ({
     name: 'mixed',
+    bootstrap: true,
     self,
     members,
     key,

@@ -1,4 +1,4 @@
-/** Upgrades three `dskv-server` processes one at a time, with each of them as the leader in turn. */
+/** Upgrades three `dskv-server` processes one at a time and rolls one back, with each of them as the leader in turn. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -88,7 +88,7 @@ async function writeUnderEachLeader(stage: string): Promise<void> {
   }
 }
 
-const TITLE = `a kv-store cluster of ${PREVIOUS_RELEASE} is upgraded one node at a time`;
+const TITLE = `a kv-store cluster of ${PREVIOUS_RELEASE} is upgraded one node at a time, and a node rolls back`;
 
 test(TITLE, { timeout: 600_000 }, async (context) => {
   if (!hasRelease(PREVIOUS_RELEASE)) {
@@ -103,11 +103,12 @@ test(TITLE, { timeout: 600_000 }, async (context) => {
 
   for (const node of NAMES) start(node, 'old');
   await writeUnderEachLeader('old');
-  for (const node of NAMES) {
+  const steps = [...NAMES.map((node) => [node, 'new'] as const), ['a', 'old'] as const];
+  for (const [node, version] of steps) {
     const child = running.get(node)!;
     child.kill('SIGTERM');
     expect(await once(child, 'close')).toEqual([0, null]);
-    start(node, 'new');
-    await writeUnderEachLeader(`after-${node}`);
+    start(node, version);
+    await writeUnderEachLeader(`${version}-${node}`);
   }
 });

@@ -11,13 +11,12 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 import { type ClusterHandle, type MemberHandle, restoreCluster } from '@ds/cluster';
 import { backupStores } from '@ds/cluster/admin';
 import { expect, vi } from 'vitest';
-import { ROOT } from '../api/releases.ts';
+import { PREVIOUS_RELEASE, ROOT } from '../api/releases.ts';
 import { freeAddresses } from './addresses.ts';
 import { bundle, extractRelease } from './bundle.ts';
 import * as current from './released-restore.ts';
 
-/** The last release that knows no holds. */
-export const RELEASE = '0.13.0';
+export const RELEASE: string = PREVIOUS_RELEASE;
 const APPLICATIONS = ['member', 'thread', 'client'] as const;
 const PAYMENTS = [1, 2, 4];
 const [OPENING_BALANCE, CUSTOMERS, STATEMENTS] = [100, 30, 5];

@@ -1,4 +1,4 @@
-/** Upgrades three `@ds/cluster` processes one at a time, while all of them write. */
+/** Upgrades three `@ds/cluster` processes one at a time and rolls them back, while all of them write. */
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -13,7 +13,7 @@ import type { Kind, Replica, Report } from './member.ts';
 const NAMES = ['a', 'b', 'c'];
 const KINDS = ['put', 'lock', 'append', 'batch', 'ttl', 'kv'] as const;
 /** Acknowledged writes of each kind that every member adds at each stage of the upgrade. */
-const WRITES_PER_STAGE = 10;
+const WRITES_PER_STAGE = 5;
 const PATIENT = { timeout: 180_000, interval: 100 };
 
 let work: string;
@@ -31,12 +31,14 @@ afterEach(() => {
   rmSync(work, { recursive: true, force: true, maxRetries: 5 });
 });
 
+let starts = 0;
+
 function start(self: string, version: string, members: Record<string, string>): void {
   const key = 'a secret of more than 32 characters';
   // A stall must not cost a member its lock.
   const lease = { leaseMs: 60_000 };
   const options = { name: 'upgrade', self, members, key, directory: join(work, self), ...lease };
-  const args = [JSON.stringify([`${self}-${version}`, options])];
+  const args = [JSON.stringify([`${self}-${(starts += 1)}`, options])];
   const child = fork(join(work, `${version}.mjs`), args, { execArgv: [] });
   child.on('message', (report: Report) => {
     if (report.kind !== 'replica') acknowledged.push(report);
@@ -79,7 +81,7 @@ function readReplicas(): Promise<Replica[]> {
   return Promise.all([...running.values()].map(read));
 }
 
-const TITLE = `a rolling upgrade from ${PREVIOUS_RELEASE} under load loses no acknowledged write`;
+const TITLE = `a rolling upgrade from ${PREVIOUS_RELEASE} and its rollback, under load, lose no acknowledged write`;
 
 test(TITLE, async (context) => {
   const release = PREVIOUS_RELEASE;
@@ -96,11 +98,13 @@ test(TITLE, async (context) => {
 
   for (const self of NAMES) start(self, release, members);
   await progress();
-  for (const self of NAMES) {
-    await stop(self);
-    await progress();
-    start(self, 'new', members);
-    await progress();
+  for (const version of ['new', release]) {
+    for (const self of NAMES) {
+      await stop(self);
+      await progress();
+      start(self, version, members);
+      await progress();
+    }
   }
 
   await readReplicas();
