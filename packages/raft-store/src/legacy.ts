@@ -1,4 +1,4 @@
-/** The parts with which `@ds/cluster` converts a store of 0.4.0. They may change in any release. */
+/** The parts with which `@ds/cluster` converts a legacy store. They may change in any release. */
 
 /** @private */
 export { initialConfig, layoutOf } from './alter/configuration.ts';

@@ -8,7 +8,7 @@
  *     replica/       the other side: the state machine, its locks, and the leader's queue
  *     snapshots/     reads of all shards at one instant
  *     alter/         online changes of shards and indexes
- *     legacy/        clients of 0.4.0
+ *     legacy/        handles that were opened before their store's conversion
  */
 
 import { orAborted } from '@ds/internal';

@@ -108,7 +108,7 @@ function withIndexes(config: Config, indexes: readonly IndexConfig[]): Config {
   const globalIds = (some: readonly IndexConfig[]): string =>
     some.flatMap(({ id, scope }) => (scope === 'global' ? id : [])).join();
   const isSame = globalIds(indexes) === globalIds(config.indexes);
-  // Beside replicas of 0.5.0, only this epoch stops a commit that has queried a retired index.
+  // Without `release`, only this epoch stops a commit that has queried a retired index.
   const isRetired = ({ id, isReady }: IndexConfig): boolean =>
     isReady && !indexes.some((index) => index.id === id && index.isReady);
   const retires = config.release === undefined && config.indexes.some(isRetired);

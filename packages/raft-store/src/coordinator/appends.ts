@@ -66,15 +66,15 @@ export class Appends {
   }
 
   /**
-   * Throws `TXN_UNSUPPORTED` unless every replica runs 0.6.0 or later. An older replica would
-   * reject a commit with appends, and its state would diverge from that of the others.
+   * Throws `TXN_UNSUPPORTED` until the store's configuration has switched the outboxes on. That
+   * happens by itself, once every member has reported its release.
    */
   async checkRelease(): Promise<void> {
     const router = this.#router;
     if (this.isSupported) return;
     await router.describe(0);
     if (this.isSupported) return;
-    const message = `jobs, messages and sagas in a transaction of store '${router.name}' need release 0.6.0 on every member; upgrade the others`;
+    const message = `jobs, messages and sagas in a transaction of store '${router.name}' work once every member has reported its release; start or remove those that are down`;
     throw new TxnError('TXN_UNSUPPORTED', message);
   }
 

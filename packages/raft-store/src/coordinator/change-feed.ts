@@ -83,7 +83,7 @@ const PAST_THE_END = Number.MAX_SAFE_INTEGER;
 /**
  * @param awaitsResolutions whether the log's end must follow every acknowledged transaction
  * @param prefix the keys that the caller follows. It filters nothing: a member only checks that the
- *   caller's token may read some of them. Members before 0.7.0 ignore it.
+ *   caller's token may read some of them.
  */
 export async function fetchChanges(
   router: Router,

@@ -1,6 +1,6 @@
 /**
  * Reads the data as users see it. It hides expired keys, and the intents (uncommitted writes) and
- * bookkeeping records of transactions by clients of 0.4.0.
+ * bookkeeping records of legacy transactions.
  *
  * A linearizable read that meets an overdue key has it deleted through the log before it reports it
  * absent. So a leader whose clock is behind cannot bring the key back, and a follower whose clock
@@ -22,7 +22,7 @@ export class CommittedReader {
   readonly #committer: Committer;
   readonly #isLegacy: boolean;
 
-  /** @param isLegacy for an old client, which reads its own intents and reserved keys */
+  /** @param isLegacy for a handle of a legacy store, which reads its own intents and reserved keys */
   constructor(items: ItemReader, committer: Committer, isLegacy: boolean) {
     this.#items = items;
     this.#committer = committer;
@@ -35,7 +35,7 @@ export class CommittedReader {
       const { item, nowMs } = found;
       if (item === undefined) return found;
       if (!this.#isLegacy && isReserved(key)) return { ...found, item: undefined };
-      // An item is *unsettled* if it has expired but is not deleted yet, or is an intent of 0.4.0.
+      // An item is *unsettled* if it has expired but is not deleted yet, or is a legacy intent.
       // A strong read must have the log decide its fate before it answers.
       if (!this.#isUnsettled(item, nowMs)) return found;
       if (isWeak(level)) return { ...found, item: weakView(key, item, nowMs) };
@@ -48,7 +48,7 @@ export class CommittedReader {
   }
 
   /**
-   * If a strong scan finds expired keys or intents of 0.4.0, it has them removed and scans again.
+   * If a strong scan finds expired keys or legacy intents, it has them removed and scans again.
    * Filtering them out would not do, because a transaction validates the rows that are stored.
    *
    * The loop ends even if keys keep expiring: a key that expires after the first scan was live
@@ -106,7 +106,7 @@ export function isReserved(key: Key): boolean {
 
 /**
  * The item as a stale or session read, or a watch, sees it. An expired item is absent, and an
- * intent of 0.4.0 shows the value from before its transaction.
+ * legacy intent shows the value from before its transaction.
  */
 export function weakView(key: Key, item: Item, nowMs: number): Item | undefined {
   if (!item.isLegacyIntent) return isOverdue(item, nowMs) ? undefined : item;

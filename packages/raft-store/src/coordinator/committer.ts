@@ -7,7 +7,7 @@
  *
  *     contended       wait in the shards' queues
  *     stale           fetch the configuration
- *     unsettled       delete the expired key, or resolve the intent of an old client
+ *     unsettled       delete the expired key, or resolve a legacy intent
  *     needs-entries   add the entries of global indexes
  */
 
@@ -59,7 +59,7 @@ export interface Contender {
 }
 
 /**
- * The result of trying to remove an item that looked expired, or was an intent of 0.4.0. `'kept'`
+ * The result of trying to remove an item that looked expired, or was a legacy intent. `'kept'`
  * means that it has not expired by the leader's clock. `'replaced'` means that another write came
  * first, so it is unknown whether the item had expired.
  */
@@ -153,7 +153,7 @@ export class Committer {
         else {
           claims ??= new ClaimHolder(router);
           const isHeld = claims.covers(parts);
-          // A claim does not keep out an expiry, an old client, or a change of the configuration.
+          // A claim does not keep out an expiry, a legacy transaction, or a change of the configuration.
           if (isHeld && round > 1) await router.backOff(round, call);
           // Only a transaction's own timeout limits its wait in a queue.
           const isPatient = contender !== undefined && !contender.keepsDeadline;
@@ -174,7 +174,7 @@ export class Committer {
     }
   }
 
-  /** Removes an intent of 0.4.0, or deletes a key whose TTL has passed. */
+  /** Removes a legacy intent, or deletes a key whose TTL has passed. */
   async settle(key: Key, item: Item, call: Call): Promise<Settlement> {
     if (item.isLegacyIntent) {
       await this.#resolveLegacyIntent(key, call);
@@ -195,7 +195,7 @@ export class Committer {
   }
 
   /**
-   * Deletes a global entry whose record lacks it, as a coordinator of 0.5.0 could leave one. It has
+   * Deletes a global entry whose record lacks it, as stored data may have one. It has
    * no effect unless the entry still names `record`, and that still has the state `item`.
    */
   async removeOrphan(entry: Key, record: Key, item: Item | undefined, call: Call): Promise<void> {

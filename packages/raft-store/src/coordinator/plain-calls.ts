@@ -46,7 +46,7 @@ export const CURRENT: Dialect = {
 
 const DATA_END = spanOf(SPACE.data).upper;
 /**
- * A version, with an optional prefix that is ignored. The router of 0.4.0 put the shard's number
+ * A version, with an optional prefix that is ignored. The router of a legacy store put the shard's number
  * and a colon before each version, and callers may still hold those after a conversion.
  */
 const VERSION = /^(?:\d+:)?([1-9]\d{0,14})$/;

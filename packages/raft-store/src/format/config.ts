@@ -42,8 +42,8 @@ export interface IndexConfig {
   /** Writes maintain an index from the start, but queries need it to be ready. */
   readonly isReady: boolean;
   /**
-   * Whether fields below one array come from the same element. An index that was created beside
-   * members of 0.5.0 lacks this, and has an entry for every combination of elements.
+   * Whether fields below one array come from the same element. An index that was created while
+   * the store had no `release` lacks this, and has an entry for every combination of elements.
    */
   readonly pairsElements?: boolean | undefined;
 }
@@ -84,9 +84,9 @@ export interface Config {
    */
   readonly indexEpoch: number;
   /**
-   * The minor version that every replica runs, such as 6. Absent until all run 0.6.0. Whatever an
-   * older replica would apply differently must depend on this field, which reaches all replicas at
-   * the same position of the log.
+   * The minor version that every replica runs, such as 6. The oldest stores lack it until every member
+   * has reported its release. Whatever an older replica would apply differently must depend on this
+   * field, which reaches all replicas at the same position of the log.
    */
   readonly release?: number | undefined;
   /** The change feed. `epoch` is that of the configuration that turned it on. */

@@ -10,7 +10,10 @@ export interface Item {
   readonly version: number;
   /** 0 if it never expires. */
   readonly expiresAtMs: number;
-  /** Whether `value` is an intent that a client of 0.4.0 wrote (see legacy/client-view.ts). */
+  /**
+   * Whether `value` is a *legacy intent*: the provisional write of a transaction that began before the
+   * store's conversion. See legacy/client-view.ts.
+   */
   readonly isLegacyIntent: boolean;
   /** For an index entry, the key of its record. */
   readonly value: Uint8Array;

@@ -33,7 +33,7 @@ const KINDS = [
   'describe',
   /** A page of the change log. */
   'changes',
-  /** Since 0.6.0, the four requests of snapshots.ts. A member takes a snapshot of the whole store. */
+  /** The four requests of snapshots.ts. A member takes a snapshot of the whole store. */
   'snapshot',
   /** A replica takes its part of one, and keeps it under a lease. */
   'pin',
@@ -233,13 +233,13 @@ export interface Description {
   readonly lastDeletion: number;
   /** The offset of the next change. */
   readonly logEnd: number;
-  /** The offset of the next entry of the outbox. Absent before 0.6.0. */
+  /** The offset of the next entry of the outbox. */
   readonly outboxEnd?: number;
   /** The journal has the entries before this offset. Only the leader knows of the latest. */
   readonly relayedEnd?: number;
 }
 
-/** What a replica waits for before it answers `'describe'`. One of 0.5.0 knows only the first two. */
+/** What a replica waits for before it answers `'describe'`. */
 export const FRESHNESS = [
   'none',
   /** It has every write that was applied before the request. */

@@ -75,7 +75,7 @@ export interface Commit {
   readonly type: 'commit';
   /** The claim that the coordinator holds, `NO_CLAIM` or `BYPASS_CLAIMS`. */
   readonly claim: number;
-  /** Whether the coordinator handles intents of 0.4.0 itself. */
+  /** Whether the coordinator handles legacy intents itself. */
   readonly isLegacy: boolean;
   readonly useReserve: boolean;
   /** The layout by which the spans were read; 0 without spans. */

@@ -52,7 +52,7 @@ export interface Stale {
   readonly status: 'stale';
 }
 
-/** The key has expired or holds an intent of a 0.4.0 client. The sender must remove that first. */
+/** The key has expired or holds a legacy intent. The sender must remove that first. */
 export interface Unsettled {
   readonly status: 'unsettled';
   readonly key: Key;

@@ -141,7 +141,7 @@ export function indexKeyOf(entry: Key): IndexPart[] {
   return decodeIndexKey(bytesOf(entry, INDEX_PREFIX_BYTES)).parts;
 }
 
-/** Whether a coordinator of 0.5.0, which mixes the elements of arrays, would derive other entries. */
+/** Whether mixing the elements of arrays, as without `pairsElements`, would derive other entries. */
 export function dependsOnPairing(
   index: IndexConfig,
   key: Key,

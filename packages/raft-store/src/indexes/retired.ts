@@ -2,16 +2,14 @@
  * Writers stop maintaining an index that is dropped or replaced, so its entries no longer prove that
  * a range is unchanged. A transaction that has queried such a *retired* index must run again.
  *
- * The shards decide that (replica/validation.ts), but only once all replicas run 0.6.0, because one
- * of 0.5.0 would accept the commit. Until then the coordinator does the check instead:
+ * The shards decide that (replica/validation.ts), but only once the configuration has a
+ * `release`, because earlier log entries must replay as they first ran. Until then the
+ * coordinator does the check instead:
  *
  * 1. After its last read, it fetches the configurations of the shards that it has queried. That
  *    suffices for a read-only transaction.
- * 2. A commit names the `indexEpoch` under which the index was still in use. Replicas of both
- *    releases refuse it under another, and that epoch rises when an index is retired.
- *
- * A planner of 0.5.0 does not raise the epoch for a local index. A replacement by such a planner is
- * missed if it happens between the two steps.
+ * 2. A commit names the `indexEpoch` under which the index was still in use. Replicas
+ *    refuse it under another, and that epoch rises when an index is retired.
  */
 import type { Config } from '../format/config.ts';
 import { SPACE, type Span } from '../format/keys.ts';

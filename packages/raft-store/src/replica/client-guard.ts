@@ -248,7 +248,7 @@ export class ClientGuard {
 
   /** @param hasValues false for a claim, which may omit them */
   checkCommit(rights: StoreRights, commit: Commit, hasValues: boolean): void {
-    // A client finishes the transactions of 0.4.0 through keys that belong to no prefix.
+    // A client finishes legacy transactions through keys that belong to no prefix.
     if (commit.isLegacy) this.checkTarget(rights, 'write', spanOf(SPACE.data));
     for (const { key } of commit.checks) this.checkTarget(rights, 'read', key);
     for (const span of commit.spans) this.checkTarget(rights, 'read', span);

@@ -54,7 +54,7 @@ export interface Row {
 
 const FORMAT = 1;
 /**
- * The prefix of the transaction records of 0.4.0 clients, which delete one after each transaction.
+ * The prefix of the records of legacy transactions. Each is deleted after its transaction.
  * Users cannot read these keys, so such a deletion does not advance `lastDeletion`.
  */
 const LEGACY_RECORDS = SPACE.data + RESERVED_PREFIX;

@@ -36,7 +36,8 @@ export function isRoutedHere({ config, shard }: ShardState, commit: Commit): boo
   const hasSameLayout = commit.layoutEpoch === config.layout.epoch && !config.previous;
   if (commit.spans.length > 0 && !hasSameLayout) return false;
   // The part on a shard outside the layout would be refused. If that shard has been removed, no
-  // recovery could learn so, and this part would keep its locks. Replicas of 0.5.0 accept it.
+  // recovery could learn so, and this part would keep its locks. Entries that were logged
+  // without `release` must replay as they first ran, and accept it.
   const participants = config.release === undefined ? undefined : commit.transaction?.participants;
   if (participants?.some((other) => !isInLayout(config, other))) return false;
   // Only the shard that owns a key knows its current version, and may write it.
@@ -59,7 +60,7 @@ export function failedRead(
     const check = checks[position]!;
     const remembered = check.type === 'overdue' ? state.expiring.get(check.key) : undefined;
     const item = remembered ?? state.item(reader, check.key);
-    // An expired item or an intent of 0.4.0 is neither clearly present nor absent, so the
+    // An expired item or a legacy intent is neither clearly present nor absent, so the
     // coordinator must remove it first. An 'overdue' check is how it removes an expired item.
     const mustSettle = item && check.type !== 'overdue' && isUnsettled(item, isLegacy, timeMs);
     if (mustSettle) return unsettled(check.key);
@@ -152,7 +153,7 @@ function holds({ type, version, holder }: Check, item: Item | undefined, timeMs:
 
 function hasChanged(state: ShardState, reader: Reader, span: SpanCheck): boolean {
   if (span.count === UNCHECKED) return false;
-  // Without `release`, a replica of 0.5.0 would accept the commit, so this one must too.
+  // An entry that was logged without `release` was accepted, and must replay the same way.
   if (state.config?.release !== undefined && isOfRetiredIndex(state.config, span)) return true;
   let count = 0;
   for (const row of state.rows(reader, span)) {
@@ -166,7 +167,7 @@ function hasChanged(state: ShardState, reader: Reader, span: SpanCheck): boolean
   return count !== span.count;
 }
 
-/** Refuses a write for which a coordinator of 0.5.0 has derived the wrong global entries. */
+/** Refuses a write whose global entries were derived without pairing the elements of arrays. */
 function mixedEntries(
   state: ShardState,
   reader: Reader,
@@ -180,7 +181,7 @@ function mixedEntries(
   const problem = `index '${index.name}' pairs the fields of each array element of ${showKey(userKeyOf(key))}`;
   return {
     status: 'invalid',
-    reason: `${problem}; upgrade the client to 0.6.0, which can do that`,
+    reason: `${problem}; upgrade the client`,
   };
 }
 

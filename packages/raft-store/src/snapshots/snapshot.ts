@@ -149,7 +149,7 @@ export class Snapshot {
     const isSupported = (): boolean => (router.config.release ?? 0) >= SNAPSHOT_RELEASE;
     if (!isSupported()) await orAborted(router.describe(0), signal);
     if (!isSupported()) {
-      const message = `a snapshot of store '${router.name}' needs release 0.6.0 on every member; upgrade the others`;
+      const message = `a snapshot of store '${router.name}' works once every member has reported its release; start or remove those that are down`;
       throw new KvError('KV_UNSUPPORTED', message);
     }
     const startMs = router.clock.monotonic();

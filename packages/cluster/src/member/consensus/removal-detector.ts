@@ -17,7 +17,7 @@ import type { CoreParts } from './open-core.ts';
 
 const EVERY_MS = 1_000;
 
-/** The requester's `installationId`. Null if it has none, or is too old to send it. */
+/** The requester's `installationId`. Null if it has none. */
 type Installation = string | null;
 /** The latest committed membership. */
 type Members = readonly [configurationIndex: number, ...members: NodeId[]];

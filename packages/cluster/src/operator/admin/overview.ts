@@ -32,7 +32,6 @@ export interface StoreOverview extends StoreStatus {
   readonly diskBytes?: number;
 }
 
-/** The fields that {@link ClusterReport} lacks are absent if a member of an earlier release answers. */
 export interface Overview extends ClusterReport, Partial<WorkReport> {
   readonly members: readonly MemberOverview[];
   readonly stores: readonly StoreOverview[];

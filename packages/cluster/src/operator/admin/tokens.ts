@@ -44,7 +44,6 @@ export interface Tokens {
   /**
    * Resolves with the token for `connectCluster`. Only its hash is stored, so it cannot be shown again.
    * @throws {RangeError} if a grant is malformed or cannot be enforced, or a valid token has the name
-   * @throws {ClusterError} `CLUSTER_UNSAFE_CHANGE` while a member runs a release without named tokens
    */
   create(name: string, grants: readonly string[], options?: WaitOptions): Promise<string>;
   /** All tokens by name, including the revoked ones. */
