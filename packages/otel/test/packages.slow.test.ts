@@ -170,6 +170,7 @@ it('real statuses become metrics of the right type', async () => {
     closeLater(
       await openSingleLeader({
         ...replicas,
+        bootstrap: true,
         transport: network.join(id),
         store: new MemoryStore(),
       }),

@@ -24,6 +24,7 @@ export {
   openMultiLeader,
 } from './multi-leader/open.ts';
 export type { MultiLeaderOptions } from './multi-leader/options.ts';
+export type { FoundingOptions } from './recovery/founding.ts';
 export type {
   LeaderLock,
   OperationOptions,

@@ -79,7 +79,13 @@ it.each(['single-leader', 'chain'])(
         const common = { cluster: 'shop', transport, clock, random, store, maxLogBytes: 2048 };
         return topology === 'chain'
           ? openChain({ ...common, authority, nodes: NODES, leaseMs: 100 })
-          : openSingleLeader({ ...common, replicas: NODES, leader: 'a', timeoutMs: 400 });
+          : openSingleLeader({
+              ...common,
+              bootstrap: true,
+              replicas: NODES,
+              leader: 'a',
+              timeoutMs: 400,
+            });
       });
     }
     const node = (id: string) => world.node<Node>(id).handle;

@@ -25,6 +25,7 @@ export async function openReplica(
   const store = await openLsmStore({ fileSystem: nodeFileSystem(), directory: join(folder, self) });
   const kv = await openSingleLeader({
     cluster: 'bench',
+    bootstrap: true,
     transport,
     store,
     timeoutMs: 60_000,

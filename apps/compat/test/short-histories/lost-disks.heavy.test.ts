@@ -7,7 +7,7 @@ import type { Kv } from '@ds/kv';
 import { openRaftLog, openRaftMember, openRaftNode } from '@ds/raft';
 import { openCoordinationMachine } from '@ds/raft/coordination';
 import { createRaftKv } from '@ds/raft/kv';
-import { openLeaderless } from '@ds/replication';
+import { openLeaderless, openSingleLeader } from '@ds/replication';
 import { type NodeEnvironment, World } from '@ds/sim';
 import { describe, expect, it } from 'vitest';
 // @boundaries-ignore only two tests of this app need the package
@@ -133,6 +133,11 @@ const ENTRANCES: Record<string, Start> = {
   async 'Multi-Paxos'(host, options) {
     const parts = { members: options.founders, store: await engineOf(host) };
     return storeOf(await openPaxosKv({ ...portsOf(host, options), ...parts }));
+  },
+
+  async 'a single-leader store'(host, options) {
+    const parts = { cluster: 'shop', replicas: options.founders, store: await engineOf(host) };
+    return storeOf(await openSingleLeader({ ...portsOf(host, options), ...parts, leader: 'a' }));
   },
 
   async 'a leaderless store'(host, options) {

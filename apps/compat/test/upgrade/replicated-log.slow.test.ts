@@ -55,7 +55,12 @@ class Site {
           nodes: NODES,
           leaseMs: 100,
         })
-      : version.openSingleLeader({ ...options, replicas: NODES, leader: 'a' }));
+      : version.openSingleLeader({
+          ...options,
+          ...(version === current && { bootstrap: true }),
+          replicas: NODES,
+          leader: 'a',
+        }));
     this.running.set(id, { kv, transport });
   }
 

@@ -47,6 +47,7 @@ async function openReplica(environment: NodeEnvironment): Promise<Replica> {
   const { transport, clock, random } = environment;
   const kv = await openSingleLeader({
     cluster: 'lab',
+    bootstrap: true,
     replicas: REPLICAS,
     leader: 'a',
     timeoutMs: 1_600,

@@ -15,6 +15,7 @@ export const asynchronous: Topology = {
     const store = await openLsmStore(disk);
     const kv = await openSingleLeader({
       cluster: 'carts',
+      bootstrap: true,
       transport,
       store,
       replicas: view.nodes,

@@ -22,6 +22,7 @@ export const shardedSynchronous: Topology = {
       const store = await openLsmStore({ ...disk, directory: `${disk.directory}-${name}` });
       const kv = await openSingleLeader({
         cluster: name,
+        bootstrap: true,
         name: `log-${name}`,
         transport,
         store,

@@ -13,7 +13,13 @@ export const singleLeader: Topology = {
   async open(context) {
     const { self, view, transport, disk } = context;
     const store = await openLsmStore(disk);
-    const kv = await openSingleLeader({ cluster: 'carts', transport, store, replicas: view.nodes });
+    const kv = await openSingleLeader({
+      cluster: 'carts',
+      bootstrap: true,
+      transport,
+      store,
+      replicas: view.nodes,
+    });
     await campaign(context, (lock) => kv.lead(lock));
     return {
       kv,

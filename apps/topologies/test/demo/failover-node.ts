@@ -30,6 +30,7 @@ const cluster = await openCluster({
 });
 const db = await openSingleLeader({
   cluster: 'failover',
+  bootstrap: true,
   transport: cluster.transport,
   store: await openLsmStore({ fileSystem: nodeFileSystem(), directory: join(directory, 'data') }),
   replicas: Object.keys(members),

@@ -239,3 +239,25 @@ describe('the removal of the member with the only replica', () => {
     },
   );
 });
+
+it('status is never clean while a replaced member is still opening its replica', async () => {
+  await using cluster = new SimulatedCluster();
+  await create(cluster, { topology: 'raft' });
+  const a = await cluster.member('a');
+  cluster.world.crash('c', { disk: 'lost' });
+  cluster.world.node('c').disk.configure({ slowdown: 300 });
+  cluster.world.restart('c');
+  await cluster.world.runFor(15_000);
+  await cluster.run(a.remove('c'));
+  await cluster.run(a.add('c'));
+
+  const problems: string[] = [];
+  for (let round = 0; round < 20; round += 1) {
+    const [store] = (await cluster.run(a.stores.status())).stores;
+    const role = store!.replicas.find(({ member }) => member === 'c')?.role ?? 'opening';
+    if (role === 'opening' && store!.state === 'ready') expect(store!.problems).not.toEqual([]);
+    problems.push(...store!.problems);
+    await cluster.world.runFor(300);
+  }
+  expect(problems).toContainEqual(expect.stringContaining("on 'c' has not opened yet"));
+});

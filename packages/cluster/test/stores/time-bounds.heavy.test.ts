@@ -20,6 +20,7 @@ it("after a crash of a single leader, writes resume within the lock's lease plus
       const member = await openSimulated(environment, SHIPPED);
       const db = await openSingleLeader({
         cluster: 'failover',
+        bootstrap: true,
         replicas: MEMBERS,
         store: new MemoryStore(),
         transport,

@@ -5,6 +5,7 @@ import type { BackendSnapshot, Kv, KvProblem } from '@ds/kv';
 import type { NodeId } from '@ds/transport';
 import type { ChangeSource } from '../log/change-data-capture.ts';
 import type { LostWrite } from '../log/problems.ts';
+import type { FoundingOptions } from '../recovery/founding.ts';
 import type { ReplicaOptions } from '../replica-options.ts';
 
 /**
@@ -14,7 +15,7 @@ import type { ReplicaOptions } from '../replica-options.ts';
 export type ReplicationMode = 'semi-synchronous' | 'synchronous' | 'asynchronous';
 
 /** Options of {@link openSingleLeader}. */
-export interface SingleLeaderOptions extends ReplicaOptions {
+export interface SingleLeaderOptions extends ReplicaOptions, FoundingOptions {
   /**
    * The 1 to 15 voters of a new cluster. Afterwards the log holds the list, and this one only helps
    * to find the leader. A node outside the list is an asynchronous read replica.

@@ -21,6 +21,7 @@ import { awaitBacklog, isBacklogged } from '../log/backpressure.ts';
 import { covers } from '../log/epochs.ts';
 import { Forwarding } from '../log/forwarding.ts';
 import { diskFull } from '../log/problems.ts';
+import { FIRST_START } from '../recovery/founding.ts';
 import type { Leadership } from './leadership.ts';
 import type { Limit, LocalNode } from './node.ts';
 
@@ -233,6 +234,7 @@ export class Calls {
     const { voters, resumes } = node.configuration;
     let remedy = `call promote() or lead(lock) on one of [${voters}]`;
     if (node.log.last.position > 0) remedy = `check the connections, or ${remedy}`;
+    else if (!node.settings.bootstrap) remedy = `start a voter that has the data; ${FIRST_START}`;
     else {
       const start = `a new cluster needs all of [${voters}] running and reachable`;
       remedy =

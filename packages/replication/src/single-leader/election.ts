@@ -13,6 +13,7 @@
 import { KvError } from '@ds/kv';
 import type { NodeId } from '@ds/transport';
 import type { Shipping } from '../log/shipping.ts';
+import { FIRST_START } from '../recovery/founding.ts';
 import type { Follower } from './follower.ts';
 import { Leadership } from './leadership.ts';
 import type { Command, PromotionKind, Reply, Report } from './messages.ts';
@@ -209,6 +210,9 @@ export class Election {
         'KV_REJECTED',
         `${self} is a read replica; add it to [${voters}] with setReplicas first`,
       );
+    }
+    if (!force && best.position === 0 && !node.settings.bootstrap) {
+      throw node.unavailable(`no reachable voter has data; ${FIRST_START}`);
     }
     if (!force && best.position > 0 && !node.voting) {
       throw node.unavailable(`${self} started on an empty store and has not caught up`);

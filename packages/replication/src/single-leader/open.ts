@@ -18,6 +18,7 @@ import { logMethods } from '../log/log-store.ts';
 import { diskFull, problemsOfLog } from '../log/problems.ts';
 import { openReplicaLog } from '../log/replica-log.ts';
 import { Shipping } from '../log/shipping.ts';
+import { reportIfWaiting } from '../recovery/founding.ts';
 import type {
   LeaderLock,
   OperationOptions,
@@ -45,7 +46,8 @@ const SIGNAL = { signal: signalKind };
  *
  * @example
  * ```ts
- * const shop = { cluster: 'shop', replicas: ['a', 'b', 'c'], leader: 'a' };
+ * const bootstrap = process.argv.includes('--init');
+ * const shop = { cluster: 'shop', replicas: ['a', 'b', 'c'], leader: 'a', bootstrap };
  * await using db = await openSingleLeader({ ...shop, transport, store });
  * await db.put('cart', 'milk'); // on any node
  * ```
@@ -141,6 +143,9 @@ export async function openSingleLeader(
     }
   };
   timer = clock.setTimer(0, tick);
+  // A read replica always starts empty, and founds nothing.
+  const isEmptyVoter = log.last.position === 0 && settings.replicas.includes(settings.self);
+  if (isEmptyVoter) reportIfWaiting(settings, settings.self, cluster);
 
   const isAsynchronous = quorums.mode === 'asynchronous';
   const guarantees: Guarantees = {

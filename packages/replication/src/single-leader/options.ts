@@ -13,12 +13,16 @@ import {
 } from '@ds/internal';
 import type { WithTypedView } from '@ds/storage';
 import type { NodeId } from '@ds/transport';
+import { FOUNDING_FIELDS, type FoundingOptions } from '../recovery/founding.ts';
 import { checkReplicaOptions, REPLICA_FIELDS } from '../replica-options.ts';
 import type { SingleLeaderOptions } from './api.ts';
 import { Quorums } from './quorums.ts';
 
 export interface Settings
-  extends Required<Omit<SingleLeaderOptions, 'leader' | 'mode' | 'writeQuorum'>> {
+  extends Required<
+      Omit<SingleLeaderOptions, 'leader' | 'mode' | 'writeQuorum' | keyof FoundingOptions>
+    >,
+    FoundingOptions {
   readonly clock: Clock;
   readonly random: () => number;
   readonly self: NodeId;
@@ -35,6 +39,7 @@ export const MAX_VOTERS = 15;
 const NODE = word(256);
 const FIELDS: Fields<SingleLeaderOptions> = {
   ...REPLICA_FIELDS,
+  ...FOUNDING_FIELDS,
   replicas: required(arrayOf(NODE)),
   mode: oneOf('semi-synchronous', 'synchronous', 'asynchronous'),
   writeQuorum: integer(1, MAX_VOTERS),

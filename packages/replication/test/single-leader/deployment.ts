@@ -129,7 +129,15 @@ export class Deployment {
       store = disk.open(clock, () => 2 * syncMs * random());
     }
     this.#incarnations.set(self, { store, clock, random });
-    return openSingleLeader({ cluster: 'simulated', transport, store, clock, random, ...options });
+    return openSingleLeader({
+      cluster: 'simulated',
+      bootstrap: true,
+      transport,
+      store,
+      clock,
+      random,
+      ...options,
+    });
   }
 }
 

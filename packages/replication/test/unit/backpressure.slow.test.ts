@@ -23,7 +23,7 @@ describe.each(['single leader', 'chain'])('an overloaded %s', (topology) => {
     const authority = await openKv({ store: new MemoryStore(), clock });
     const kv = await (topology === 'chain'
       ? openChain({ ...options, authority, nodes: ['a'] })
-      : openSingleLeader({ ...options, replicas: ['a'], leader: 'a' }));
+      : openSingleLeader({ ...options, bootstrap: true, replicas: ['a'], leader: 'a' }));
     const advance = (): void => {
       clock.advance(2);
       ticker = setImmediate(advance);

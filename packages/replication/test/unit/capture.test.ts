@@ -390,7 +390,12 @@ describe('with a capturer on every node', () => {
 
   it('the stream survives the crash of a leader', async () => {
     const { world, run, put, events } = await simulate((environment) =>
-      openSingleLeader({ ...settingsOf(environment), replicas: nodes, leader: 'a' }),
+      openSingleLeader({
+        ...settingsOf(environment),
+        bootstrap: true,
+        replicas: nodes,
+        leader: 'a',
+      }),
     );
     await put('a', 'before');
     world.crash('a');
@@ -403,6 +408,7 @@ describe('with a capturer on every node', () => {
     const { world, run, put, events } = await simulate((environment) =>
       openSingleLeader({
         ...settingsOf(environment),
+        bootstrap: true,
         replicas: nodes,
         leader: 'a',
         mode: 'asynchronous',

@@ -9,7 +9,8 @@ type Options = Parameters<typeof openChain>[0];
 type Common = Pick<Options, 'cluster' | 'transport' | 'store' | 'name'>;
 
 const OPENERS = {
-  'single leader': (given: Common) => openSingleLeader({ ...given, replicas: ['a'] }),
+  'single leader': (given: Common) =>
+    openSingleLeader({ ...given, bootstrap: true, replicas: ['a'] }),
   'multi-leader': (given: Common) => openMultiLeader({ ...given, neighbors: [] }),
   chain: async (given: Common) =>
     openChain({ ...given, nodes: ['a'], authority: await openKv({ store: new MemoryStore() }) }),

@@ -53,7 +53,12 @@ it('a single-leader node rejects a report of 0.3.0 with the upgrade path', async
     token: 0,
   };
   const options = besideOldPeer(() => ['report', report]);
-  await using node = await openSingleLeader({ ...options, replicas: voters, leader: 'a' });
+  await using node = await openSingleLeader({
+    ...options,
+    bootstrap: true,
+    replicas: voters,
+    leader: 'a',
+  });
   await options.clock.run(2000);
   expect(node.status().role).not.toBe('leader');
   expect(node.status().error?.message).toMatch(UPGRADE_PATH);

@@ -51,7 +51,12 @@ export class LeaderCluster {
         random,
         timeoutMs: 400,
       };
-      const kv = await openSingleLeader({ ...base, ...this.#options, ...overrides });
+      const kv = await openSingleLeader({
+        ...base,
+        bootstrap: true,
+        ...this.#options,
+        ...overrides,
+      });
       this.#running.set(id, { kv, transport });
     }
   }

@@ -36,6 +36,7 @@ export const topology: Topology = {
         const { transport, clock, random } = environment;
         return openSingleLeader({
           cluster: 'shop',
+          bootstrap: true,
           transport,
           clock,
           random,

@@ -20,7 +20,15 @@ export async function openSingleLeaderReplica(context: ReplicaContext): Promise<
   const { self, parts, common } = context;
   const store = await context.openEngine();
   const { mode = 'semi-synchronous' } = context.store().definition;
-  const kv = await openSingleLeader({ ...common, store, mode, replicas: context.shard().settled });
+  const replicas = context.shard().settled;
+  // The catalog decides: `campaign` lets an empty replica lead only while the store is being created.
+  const kv = await openSingleLeader({
+    ...common,
+    store,
+    mode,
+    replicas,
+    bootstrap: true,
+  });
   const preferred = new PreferredLeader(context);
   const closing = new AbortController();
   const { signal: closed } = closing;
