@@ -10,6 +10,7 @@ import { runCrashes } from './simulation/crashes.ts';
 import { runCrowds } from './simulation/crowds.ts';
 import { runFailover, runTogether } from './simulation/failover.ts';
 import { runFunctions } from './simulation/functions.ts';
+import { runJobs } from './simulation/jobs.ts';
 import { runLimits } from './simulation/limits.ts';
 import { runNeighbours } from './simulation/neighbours.ts';
 import { runOrders } from './simulation/orders.ts';
@@ -25,6 +26,7 @@ export const scenarios: readonly string[] = [
   'crowds',
   'limits',
   'orders',
+  'jobs',
 ];
 
 export function run(options: SoakOptions, scenario?: string): Promise<SoakResult> {
@@ -33,6 +35,7 @@ export function run(options: SoakOptions, scenario?: string): Promise<SoakResult
   if (scenario === 'crowds') return soak(options, (seed) => runCrowds(seed));
   if (scenario === 'limits') return soak(options, runLimits);
   if (scenario === 'orders') return soak(options, runOrders);
+  if (scenario === 'jobs') return soak(options, runJobs);
   return soak(options, async (seed) => ({
     ...(await sweep(seed, SOAK_STRIDE)),
     ...(await runRequests(seed)),
@@ -40,6 +43,7 @@ export function run(options: SoakOptions, scenario?: string): Promise<SoakResult
     ...prefixed('neighbours', await runNeighbours(seed)),
     ...prefixed('crowds', await runCrowds(seed)),
     ...prefixed('orders', await runOrders(seed)),
+    ...prefixed('jobs', await runJobs(seed)),
     ...prefixed('limits', await runLimits(seed)),
   }));
 }

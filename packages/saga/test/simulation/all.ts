@@ -4,6 +4,7 @@ export { runCrashes } from './crashes.ts';
 export { runCrowds } from './crowds.ts';
 export { runFailover, runTogether } from './failover.ts';
 export { runFunctions } from './functions.ts';
+export { runJobs } from './jobs.ts';
 export { runLimits } from './limits.ts';
 export { runNeighbours } from './neighbours.ts';
 export { runOrders } from './orders.ts';

@@ -132,7 +132,9 @@ function drawOrder(random: () => number, label: string): Order {
     return { name, behaviour: drawOne(random, BEHAVIOURS), style: drawOne(random, STYLES) };
   };
   const steps = Array.from({ length: 1 + Math.floor(random() * 3) }, (_, at) => draw(`s${at}`));
-  return { label, steps, pivot: draw('ship') };
+  // A declined pivot makes the saga undo steps of every kind.
+  const pivot = draw('ship');
+  return { label, steps, pivot: random() < 0.3 ? { ...pivot, behaviour: 'refuses' } : pivot };
 }
 
 /** The builder's saga has only the first step, and always waits for it. */
@@ -182,7 +184,8 @@ function faultOf({ effects, failed }: Ledger, order: Order, outcome: string): st
   if (outcome === 'compensated') {
     if ([...steps, pivot].some(hasEffect)) return 'an undone order has no effect left';
     const isBug = ({ behaviour }: Step): boolean => behaviour === 'has a bug';
-    return failures.some(isBug) ? 'a bug undoes no order' : undefined;
+    const causes = failed.has(`${label} ship`) ? [...failures, pivot] : failures;
+    return causes.every(isBug) ? 'a bug undoes no order' : undefined;
   }
   if (outcome === 'completed') {
     const working = [...steps, pivot].filter(({ behaviour }) => behaviour === 'works');
