@@ -11,7 +11,13 @@ const job = saga(
   'job',
   options,
   async (ctx, input: { tenant: string; parks?: boolean; ms?: number }) => {
-    await ctx.pivot('work', { run: () => setTimeout(input.ms ?? 40) });
+    await ctx.pivot('work', {
+      run(call) {
+        // This program is also bundled against a release whose steps cannot report.
+        if ('progress' in call) call.progress('working');
+        return setTimeout(input.ms ?? 40);
+      },
+    });
     // A failed step stays parked. A new worker would retry a function that has thrown.
     if (input.parks)
       await ctx.step('fail', { run: () => Promise.reject(new NonRetryableError('refused')) });

@@ -1,4 +1,4 @@
-/** Concurrency limits on PostgreSQL, through `kill -9`, a failover and a rolling deploy, beside older workers. */
+/** Concurrency limits on PostgreSQL, through `kill -9`, a failover and a rolling deploy, beside the previous release. */
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, symlinkSync } from 'node:fs';
@@ -15,11 +15,10 @@ import {
 } from '../../../../packages/journal/test/postgres/server.ts';
 // @boundaries-ignore the simulation's model judges real histories too
 import { LimitModel } from '../../../../packages/saga/test/simulation/limit-model.ts';
-import { ROOT } from '../api/releases.ts';
+import { PREVIOUS_RELEASE as RELEASE, ROOT } from '../api/releases.ts';
 import { bundle, extractRelease, hasRelease } from './bundle.ts';
 import * as current from './postgres-sagas.ts';
 
-const RELEASE = '0.11.0';
 const JOB = { name: 'job', version: 2 };
 const LIMIT = { limit: 2, per: 'tenant' };
 const PATIENT = { timeout: 90_000, interval: 50 };
@@ -104,16 +103,11 @@ describeWithPostgres('concurrency limits on PostgreSQL', () => {
         await expect.poll(() => stateOf(id), PATIENT).toBe('ended');
       }
 
-      // A start of 0.11.0 takes its place in the order when a new worker gives it a ticket.
       const model = new LimitModel(() => LIMIT);
-      const lateStarts = new Map<string, { type: string; data?: unknown }>();
       await using journal = await openPostgresJournal({ pool, schema: 'saga' });
       for await (const page of journal.read()) {
         for (const record of page.filter(({ stream }) => stream.startsWith('saga:'))) {
-          const id = record.stream.slice('saga:'.length);
-          const hasTicket = record.type === 'queued' && 'concurrencyKey' in Object(record.data);
-          if (record.type === 'started' && id.startsWith('old')) lateStarts.set(id, record);
-          else model.observe(id, (hasTicket && lateStarts.get(id)) || record);
+          model.observe(record.stream.slice('saga:'.length), record);
         }
       }
       expect(model.faults).toEqual([]);
@@ -121,15 +115,15 @@ describeWithPostgres('concurrency limits on PostgreSQL', () => {
     },
   );
 
-  it.skipIf(!hasRelease('0.12.0') && process.env.CI !== 'true')(
-    'hold through a rolling deploy from 0.12.0 with a backlog, and through its rollback',
+  it.skipIf(!hasRelease(RELEASE) && process.env.CI !== 'true')(
+    'hold through a rolling deploy with a backlog, and through its rollback',
     { timeout: 300_000 },
     async () => {
       const work = mkdtempSync(join(tmpdir(), 'ds-saga-limits-'));
       onTestFinished(() => rmSync(work, { recursive: true, force: true }));
       const programs = { old: join(work, 'old.mjs'), new: join(work, 'new.mjs') };
       const source = join(import.meta.dirname, 'saga-limits-worker.ts');
-      extractRelease('0.12.0', join(work, 'release'));
+      extractRelease(RELEASE, join(work, 'release'));
       await bundle(source, join(work, 'release'), programs.old);
       await bundle(source, ROOT, programs.new);
 
@@ -157,7 +151,11 @@ describeWithPostgres('concurrency limits on PostgreSQL', () => {
         const added = Array.from({ length: 40 }, (_, n) => `job-${ids.length + n}`);
         ids.push(...added);
         const inputOf = (n: number) => ({ tenant: `t${n % 3}`, ms: n % 4 === 0 ? 900 : 40 });
-        await Promise.all(added.map((id, n) => client.startByName(JOB, id, inputOf(n))));
+        await Promise.all(
+          added.map((id, n) =>
+            client.startByName(JOB, id, inputOf(n), { priorityMs: (n % 2) * 60_000 }),
+          ),
+        );
         await expect
           .poll(async () => (await client.describe(added[0]!)).state, PATIENT)
           .toBe('ended');

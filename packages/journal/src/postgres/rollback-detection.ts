@@ -12,7 +12,7 @@
  *    every statement checks that the server still has it. If not, the handle is permanently fenced.
  *
  * Timestamps never decrease, so rule 2 also holds where the gap is missing or too small: for tables
- * that have not been migrated, beside writers of release 0.3.0, and on a copy of a stopped server.
+ * that have not been migrated, and on a copy of a stopped server.
  */
 import { IS_STANDBY, runOf } from '@ds/internal/postgres';
 import { storageFailed } from '../diagnostics.ts';

@@ -1,5 +1,5 @@
 /**
- * The unread signals that releases before 0.9.0 have written into a history. New ones go to the inbox.
+ * The unread signals that a stored history may hold. New ones go to the inbox.
  *
  * If a run ends without reading them, they pass to its *successor*, the next run under the same id. If one
  * of them was sent with `reuseId`, the append that ends the run also starts the successor.

@@ -7,8 +7,7 @@
  * of Raft.
  *
  * A new round truncates the history, so its `started` event carries the most recent keys. The key of a
- * signal that went through the inbox is kept there. The history carries only the last few of those,
- * for a sender of 0.7.0 that repeats such a signal.
+ * signal that went through the inbox is kept there. The history carries only the last few of those.
  */
 import type { RunId } from './run-identity.ts';
 

@@ -73,7 +73,7 @@ export async function waitAheadOf<Tx>(
 
 /**
  * A direct signal was sent when the journal recorded it. That of a transaction, which has a `requestId`,
- * carries its sender's time. Workers before 0.11.0 do not store that, so their signals are never late.
+ * carries its sender's time. One that was stored without that time is never late.
  */
 function sentAt({ requestId, sentAtMs = 0, recordedAt }: StoredMessage): number {
   return requestId === undefined ? recordedAt : sentAtMs;

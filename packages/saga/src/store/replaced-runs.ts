@@ -21,7 +21,7 @@ export interface ReplacedRun {
   readonly results?: unknown;
   /** Set if its function has returned undefined. */
   readonly isVoid?: true;
-  /** The messages of the inbox that it left to later runs. Absent before 0.8.0. */
+  /** The messages of the inbox that it left to later runs. It may be absent. */
   readonly undecided?: Undecided;
   /** The run that replaced it. */
   readonly next: RunId;
@@ -98,7 +98,7 @@ export class ReplacedRuns<Tx> {
   }
 }
 
-/** In a category that the members of a cluster of 0.6.0 already grant to saga workers. */
+/** In a category that the members of a cluster grant to saga workers. */
 function streamOf(id: string): string {
   return `saga-receipt/runs/${id}`;
 }

@@ -3,14 +3,14 @@
  * when they are unavailable, and for no others (workers/transaction-requests/committed-requests.ts).
  *
  * The list is in the journal, because it is needed when a store cannot be asked. A sender adds its
- * store before the transaction commits. Senders before 0.11.0 do not, so a worker also adds the store
- * of each request that it reads.
+ * store before the transaction commits. That can fail, and a stored request may be older than the
+ * list, so a worker also adds the store of each request that it reads.
  */
 import type { Clock } from '@ds/clock';
 import type { Journal } from '@ds/journal';
 
 const STREAM = 'saga-receipt/stores';
-/** The origin of a request from before 0.7.0, which does not name its store. */
+/** The origin of a request that does not name its store. */
 const ANY_STORE = '*';
 /** A store stays writable while the journal is unavailable, so a sender waits only this long. */
 const MAX_ADD_MS = 1_000;

@@ -29,7 +29,9 @@ const WRAPPERS = {
   'checks and copies the options': {
     extend: (inner: Wrapped) => ({
       append(...[writes, options]: Parameters<Wrapped['append']>) {
-        expect(['with', 'signal']).toEqual(expect.arrayContaining(Object.keys(options ?? {})));
+        expect(['with', 'signal', 'oneStatement']).toEqual(
+          expect.arrayContaining(Object.keys(options ?? {})),
+        );
         return inner.append(writes, { ...options });
       },
     }),

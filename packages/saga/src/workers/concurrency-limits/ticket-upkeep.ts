@@ -48,7 +48,7 @@ export class TicketUpkeep<Tx> {
     this.#verified.add(ticket);
   }
 
-  /** Ends the ticket if its saga has ended. A process of 0.11.0 abandons a saga without doing so. */
+  /** Ends the ticket if its saga has ended. A stored ticket may have outlived its saga. */
   verify(tickets: Tickets<Tx>, ticket: Ticket): void {
     this.#verified.add(ticket);
     this.checks.push(async () => void (await this.#sagas.endIfFinished(tickets, ticket)));

@@ -18,9 +18,9 @@ export interface RecordedWorker {
   readonly name: string;
   /** Sorted, and without versions. */
   readonly sagaNames: readonly string[];
-  /** Workers before 0.8.0 do not record it. */
+  /** A stored stream may lack it. */
   readonly retentionMs?: number | undefined;
-  /** False for the placeholder that owns queued sagas, and for workers of 0.3.0. */
+  /** False for the placeholder that owns queued sagas. */
   readonly admits: boolean;
   /** The journal's time of its last heartbeat. */
   readonly heardAtMs: number;
@@ -71,7 +71,7 @@ export class ServiceRetentions {
   #add(saga: string, worker: RecordedWorker, isCurrent: boolean): void {
     const shortestMs = this.#shortestMs.get(saga) ?? Number.POSITIVE_INFINITY;
     this.#shortestMs.set(saga, Math.min(shortestMs, worker.retentionMs ?? 0));
-    // A current worker of a release before 0.8.0 may have any retention, so assume the longest.
+    // A current worker that has not recorded its retention may have any, so assume the longest.
     const retentionMs =
       worker.retentionMs ?? (isCurrent && worker.admits ? UNLIMITED_MS : undefined);
     if (retentionMs === undefined) return;

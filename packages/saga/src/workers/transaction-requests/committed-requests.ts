@@ -31,7 +31,7 @@ export interface CommittedRequestsOptions<Tx> {
 const MAX_RELAY_ATTEMPTS = 20;
 /**
  * How long a store has to answer if it is not known to carry requests. It is asked at all because a
- * sender before 0.11.0 may just have committed the first one (request-origins.ts).
+ * sender may have committed the first one without managing to list its store (request-origins.ts).
  */
 const ANY_STORE_MS = 500;
 
@@ -89,7 +89,7 @@ export class CommittedRequests<Tx> {
     const [all] = await Promise.allSettled([orAborted(asking, limit.signal)]);
     if (all.status === 'fulfilled') return undefined;
 
-    // The stream may still have requests that only workers before 0.11.0 have read.
+    // The stream may still have requests whose stores nobody has listed.
     this.#signal.throwIfAborted();
     await this.#readNew();
     const stores = await origins.read();
