@@ -1,8 +1,4 @@
-/**
- * The text formats of S3: percent-encoding, metadata headers, ETags and XML. Its documents are
- * flat, with no element nested in one of the same name, so a search for tags parses them. No entity
- * is ever defined.
- */
+/** The text formats of S3 other than XML: percent-encoding, metadata headers and ETags. */
 import { matching, type Validator } from '@ds/internal';
 
 const METADATA_HEADER = 'x-amz-meta-';
@@ -15,7 +11,6 @@ export const STORED_HEADERS: readonly string[] = [
   'expires',
 ];
 const STORED_PREFIX = 'http.';
-export const XML_DECLARATION = '<?xml version="1.0" encoding="UTF-8"?>\n';
 
 export const BUCKET: Validator<string> = matching(
   'a bucket name: letters, digits, ".", "_" and "-", starting with a letter or digit',
@@ -69,62 +64,4 @@ export function etagOf(version: string): string {
 
 export function versionOf(etag: string): string {
   return etag.trim().replace(/^(W\/)?"(.*)"$/, '$2');
-}
-
-export interface XmlFields {
-  readonly [name: string]: string | number | boolean | undefined | XmlFields | XmlFields[];
-}
-
-/** An array repeats its element, and `undefined` omits it. All text is escaped. */
-export function toXml(fields: XmlFields): string {
-  let xml = '';
-  for (const [name, value] of Object.entries(fields)) {
-    for (const item of Array.isArray(value) ? value : [value]) {
-      if (item === undefined) continue;
-      xml += `<${name}>${typeof item === 'object' ? toXml(item) : escapeText(String(item))}</${name}>`;
-    }
-  }
-  return xml;
-}
-
-export function xmlRoot(name: string, fields: XmlFields): string {
-  const namespace = name === 'Error' ? '' : ' xmlns="http://s3.amazonaws.com/doc/2006-03-01/"';
-  return `<${name}${namespace}>${toXml(fields)}</${name}>`;
-}
-
-function escapeText(text: string): string {
-  return text.replace(/[<>&"]|[^ -\uffff]/g, (character) => `&#${character.charCodeAt(0)};`);
-}
-
-/** The contents of every element `name` that has an end tag. Cost: linear in the document. */
-export function elementsOf(xml: string, name: string): string[] {
-  const opening = new RegExp(`<${name}(\\s[^<>]*)?>`, 'g');
-  const contents: string[] = [];
-  while (opening.test(xml)) {
-    const end = xml.indexOf(`</${name}>`, opening.lastIndex);
-    if (end < 0) break;
-    contents.push(xml.slice(opening.lastIndex, end));
-    opening.lastIndex = end;
-  }
-  return contents;
-}
-
-const ENTITIES: Readonly<Record<string, string>> = {
-  lt: '<',
-  gt: '>',
-  amp: '&',
-  quot: '"',
-  apos: "'",
-};
-
-/** The text of the first element `name`. */
-export function textOf(xml: string, name: string): string | undefined {
-  return elementsOf(xml, name)[0]?.replace(
-    /&(lt|gt|amp|quot|apos|#\d{1,7}|#x[0-9a-fA-F]{1,6});/g,
-    (reference, entity: string) => {
-      if (!entity.startsWith('#')) return ENTITIES[entity]!;
-      const codePoint = Number(`0${entity.slice(1)}`);
-      return codePoint <= 0x10ffff ? String.fromCodePoint(codePoint) : reference;
-    },
-  );
 }

@@ -5,9 +5,9 @@ import { expect, it } from 'vitest';
 import { listed, pattern } from '../../src/conformance/context.ts';
 import { readBlocks, readFooter, writeBlocks } from '../../src/files/block-file.ts';
 import { decodeRequest } from '../../src/replicated/protocol.ts';
-import { elementsOf, textOf, toXml } from '../../src/s3/encoding.ts';
 import { decodeAwsChunked } from '../../src/s3/server/aws-chunked.ts';
 import { checksumFor } from '../../src/s3/server/checksums.ts';
+import { childrenOf, parseXml, textOf, xmlRoot } from '../../src/s3/xml.ts';
 import { openInMemory } from '../subjects.ts';
 
 const RUNS = { seed: 1, numRuns: 50 };
@@ -74,16 +74,43 @@ it('a data node accepts only requests whose names are ids and whose ranges are b
 
 it('any text survives XML as text', () => {
   const text = fc.string({
-    unit: fc.constantFrom('<', '>', '&', '"', '\r', '&amp;', '</Key>', '😀', 'a'),
+    unit: fc.constantFrom(
+      '<',
+      '>',
+      '&',
+      '"',
+      '\r',
+      '&amp;',
+      '</Key>',
+      '😀',
+      'a',
+      ' ',
+      '\x01',
+      '\u2028',
+      '\ufffd',
+    ),
   });
   fc.assert(
     fc.property(fc.array(text), (keys) => {
-      const xml = toXml({ Object: keys.map((Key) => ({ Key })) });
-      expect(elementsOf(xml, 'Object').map((item) => textOf(item, 'Key'))).toEqual(keys);
+      const root = parseXml(xmlRoot('Delete', { Object: keys.map((Key) => ({ Key })) }));
+      expect(childrenOf(root, 'Object').map((item) => textOf(item, 'Key'))).toEqual(keys);
     }),
     RUNS,
   );
 });
+
+it.each([
+  '<Delete><Key>a<!-- b -->&lt;</Key></Delete>',
+  '<Delete><Key><![CDATA[a<]]></Key></Delete>',
+  '<s3:Delete xmlns:s3="urn:s3"><s3:Key>a&#x3c;</s3:Key></s3:Delete>',
+  ' \n<?xml version="1.0"?>\n <Delete><Owner><Key>b</Key></Owner><Key>a&lt;</Key></Delete>',
+])('%s has the key a<', (xml) => expect(textOf(parseXml(xml), 'Key')).toBe('a<'));
+
+it.each([
+  ['is cut short', '<List><Key>a</Key>', /unclosed/],
+  ['defines an entity', '<!DOCTYPE a [<!ENTITY b "c">]><a>&b;</a>', /entity not found/],
+  ['has too many tags', `<a>${'<b/>'.repeat(200_000)}</a>`, /200000 tags/],
+])('a document that %s is rejected', (_, xml, cause) => expect(() => parseXml(xml)).toThrow(cause));
 
 it('an aws-chunked body decodes however it is split, and never when it is cut short', async () => {
   const decode = async (wire: Buffer, step: number): Promise<[string, string | undefined]> => {

@@ -7,7 +7,7 @@ import { ManualClock } from '@ds/clock/memory';
 import { AwsV4Signer } from 'aws4fetch';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { listed, pattern, textAt } from '../../src/conformance/context.ts';
-import { textOf } from '../../src/s3/encoding.ts';
+import { parseXml, textOf } from '../../src/s3/xml.ts';
 import { CREDENTIALS, filesIn, type Served, serveBucket } from '../subjects.ts';
 
 interface Signed {
@@ -60,7 +60,7 @@ async function answer(outgoing: ClientRequest): Promise<string> {
   const [response] = (await once(outgoing, 'response')) as [IncomingMessage];
   const body = await text(response);
   outgoing.destroy();
-  return textOf(body, 'Code') ?? body;
+  return body.includes('<Error>') ? textOf(parseXml(body), 'Code')! : body;
 }
 
 async function send(signed: Signed | Promise<Signed>, body?: string): Promise<string> {
@@ -177,7 +177,7 @@ it('an oversized request is rejected before its body is sent', async () => {
 });
 
 it('parts that add up to more than the limit are not published, and expire', async () => {
-  const id = textOf(await send(sign('POST', '/files/k?uploads')), 'UploadId');
+  const id = textOf(parseXml(await send(sign('POST', '/files/k?uploads'))), 'UploadId');
   const body = 'x'.repeat(600_000);
   const etag = createHash('md5').update(body).digest('hex');
   let parts = '';
@@ -188,7 +188,7 @@ it('parts that add up to more than the limit are not published, and expire', asy
   const document = `<CompleteMultipartUpload>${parts}</CompleteMultipartUpload>`;
   expect(await send(sign('POST', `/files/k?uploadId=${id}`), document)).toBe('EntityTooLarge');
   clock.advance(8 * 24 * 60 * MINUTE_MS);
-  const next = textOf(await send(sign('POST', '/files/k?uploads')), 'UploadId');
+  const next = textOf(parseXml(await send(sign('POST', '/files/k?uploads'))), 'UploadId');
   await send(sign('DELETE', `/files/k?uploadId=${next}`));
 });
 

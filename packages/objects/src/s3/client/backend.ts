@@ -26,15 +26,13 @@ import type { Upload } from '../../upload.ts';
 import { isUserMetadata } from '../../validate.ts';
 import {
   decodeComponent,
-  elementsOf,
   encodePath,
   etagOf,
   headerOf,
   metadataOf,
-  textOf,
   versionOf,
-  xmlRoot,
 } from '../encoding.ts';
+import { childrenOf, textOf, type XmlElement, xmlRoot } from '../xml.ts';
 import { type BucketClient, type S3Request, type S3Response, statusOf } from './http.ts';
 
 const CONCURRENT_PARTS = 4;
@@ -82,8 +80,8 @@ export class S3Backend implements Backend {
       const body = Buffer.from(xmlRoot('CompleteMultipartUpload', { Part }));
       const query = { uploadId };
       const request = { method: 'POST', key, query, body, etagIn: 'document', signal } as const;
-      const { text } = await this.#publish(request, {}, condition);
-      return versionOf(textOf(text, 'ETag')!);
+      const { root } = await this.#publish(request, {}, condition);
+      return versionOf(textOf(root, 'ETag')!);
     } catch (error) {
       await Promise.allSettled(etags);
       if (uploadId !== undefined) await this.#abortUpload(key, uploadId);
@@ -138,20 +136,21 @@ export class S3Backend implements Backend {
       'start-after': (cursor === undefined && after) || undefined,
       'continuation-token': cursor,
     };
-    const { text } = await this.#client.send({ method: 'GET', query, signal });
-    const isTruncated = required(textOf(text, 'IsTruncated'), 'IsTruncated') === 'true';
-    const decode = textOf(text, 'EncodingType') === 'url' ? decodeComponent : String;
-    const field = (xml: string, name: string): string => required(textOf(xml, name), name);
-    const objects = elementsOf(text, 'Contents').map((xml) => ({
+    const { root } = await this.#client.send({ method: 'GET', query, signal });
+    const isTruncated = required(textOf(root, 'IsTruncated'), 'IsTruncated') === 'true';
+    const decode = textOf(root, 'EncodingType') === 'url' ? decodeComponent : String;
+    const field = (xml: XmlElement | undefined, name: string): string =>
+      required(textOf(xml, name), name);
+    const objects = childrenOf(root, 'Contents').map((xml) => ({
       key: decode(field(xml, 'Key')),
       size: Number(field(xml, 'Size')),
       version: versionOf(field(xml, 'ETag')),
       modifiedMs: Date.parse(field(xml, 'LastModified')),
     }));
-    const prefixes = elementsOf(text, 'CommonPrefixes')
+    const prefixes = childrenOf(root, 'CommonPrefixes')
       .map((xml) => decode(field(xml, 'Prefix')))
       .filter((each) => positionOf(each) > positionOf(after));
-    const next = isTruncated ? field(text, 'NextContinuationToken') : undefined;
+    const next = isTruncated ? field(root, 'NextContinuationToken') : undefined;
     if (next !== undefined && next === cursor) {
       const message = 'the S3 server repeated its continuation token, so the listing cannot end';
       throw new ObjectsError('OBJECTS_FAILED', message);
@@ -169,8 +168,8 @@ export class S3Backend implements Backend {
     };
     try {
       const request = { method: 'PUT', key: to, etagIn: 'document', signal } as const;
-      const { text } = await this.#publish(request, headers, undefined);
-      return { key: to, size: source.size, version: versionOf(textOf(text, 'ETag')!) };
+      const { root } = await this.#publish(request, headers, undefined);
+      return { key: to, size: source.size, version: versionOf(textOf(root, 'ETag')!) };
     } catch (error) {
       // The source has changed since it was measured.
       if (statusOf(error) === 412 || isAbsence(error)) return undefined;
@@ -239,8 +238,8 @@ export class S3Backend implements Backend {
 
   async #createUpload(key: string, call: PutCall): Promise<string> {
     const request = { method: 'POST', key, query: { uploads: '' }, signal: call.signal } as const;
-    const { text } = await this.#client.send({ ...request, headers: headersOf(call) });
-    return required(textOf(text, 'UploadId'), 'UploadId');
+    const { root } = await this.#client.send({ ...request, headers: headersOf(call) });
+    return required(textOf(root, 'UploadId'), 'UploadId');
   }
 
   async #putPart(

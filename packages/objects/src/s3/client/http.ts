@@ -9,7 +9,8 @@ import { type Clock, deadline, sleep } from '@ds/clock';
 import { backoffMs, messageOf, offAbort, onAbort, orAborted } from '@ds/internal';
 import { AwsV4Signer } from 'aws4fetch';
 import { hasCode, ObjectsError, uncertain } from '../../errors.ts';
-import { encodeComponent, encodePath, textOf } from '../encoding.ts';
+import { encodeComponent, encodePath } from '../encoding.ts';
+import { parseXml, textOf, type XmlElement } from '../xml.ts';
 
 /** The keys that sign requests. */
 export interface S3Credentials {
@@ -49,22 +50,23 @@ export interface S3Request {
 
 export interface S3Response {
   readonly message: http.IncomingMessage;
-  readonly text: string;
+  /** The root element of the body, if that is an XML document. */
+  readonly root: XmlElement | undefined;
 }
 
 /** A response that reports an error. */
 export class Refusal extends ObjectsError {
   readonly status: number;
 
-  constructor(request: S3Request, status: number, { message, text }: S3Response) {
-    const remoteCode = textOf(text, 'Code');
+  constructor(request: S3Request, status: number, { message, root }: S3Response) {
+    const remoteCode = textOf(root, 'Code');
     const isTransient =
       (status >= 500 && status !== 501) ||
       status === 429 ||
       ['RequestTimeout', 'ConditionalRequestConflict'].includes(remoteCode ?? '');
-    const detail = [status, remoteCode, textOf(text, 'Message')?.slice(0, 500)].filter(Boolean);
+    const detail = [status, remoteCode, textOf(root, 'Message')?.slice(0, 500)].filter(Boolean);
     const code = status === 507 ? 'OBJECTS_FULL' : isTransient ? 'OBJECTS_UNAVAILABLE' : undefined;
-    const cause = detail.join(' ') + regionAdvice(status, remoteCode, { message, text });
+    const cause = detail.join(' ') + regionAdvice(status, remoteCode, { message, root });
     super(code ?? 'OBJECTS_REJECTED', `${describe(request)} failed: ${cause}`, { remoteCode });
     this.status = status;
   }
@@ -74,17 +76,17 @@ export class Refusal extends ObjectsError {
 function regionAdvice(
   status: number,
   remoteCode: string | undefined,
-  { message, text }: S3Response,
+  { message, root }: S3Response,
 ): string {
   const isRedirect = status >= 300 && status < 400;
   if (!isRedirect && remoteCode !== 'AuthorizationHeaderMalformed') return '';
-  const region = message.headers['x-amz-bucket-region'] ?? textOf(text, 'Region');
+  const region = message.headers['x-amz-bucket-region'] ?? textOf(root, 'Region');
   if (region) {
     return `; the bucket is in region ${quoted(region)}, so set region and endpoint to that region's`;
   }
   if (!isRedirect) return '';
   // A query may hold a signature.
-  const target = (textOf(text, 'Endpoint') ?? message.headers.location)?.split('?')[0];
+  const target = (textOf(root, 'Endpoint') ?? message.headers.location)?.split('?')[0];
   return `; a redirect${target ? ` to ${quoted(target)}` : ''} is not followed, so correct the endpoint`;
 }
 
@@ -217,7 +219,7 @@ export class BucketClient {
   ): Promise<S3Response> {
     const message = await this.#exchange(request, url, headers);
     const status = message.statusCode!;
-    if (request.streams && status < 300) return { message, text: '' };
+    if (request.streams && status < 300) return { message, root: undefined };
     const pieces: Uint8Array[] = [];
     let length = 0;
     for await (const piece of this.read(message, request)) {
@@ -225,22 +227,22 @@ export class BucketClient {
       if (length > MAX_DOCUMENT_BYTES) throw new Error('the response exceeds 16 MiB');
       pieces.push(piece);
     }
-    const text = Buffer.concat(pieces).toString();
-    if (status >= 300) throw new Refusal(request, status, { message, text });
+    const root = rootOf(Buffer.concat(pieces));
+    if (status >= 300) throw new Refusal(request, status, { message, root });
     // A copy or a multipart completion sends its status before it has finished.
-    if (/^(<\?xml[^>]*>)?\s*<Error[\s>]/.test(text.trimStart())) {
-      throw new Refusal(request, LATE_STATUSES[textOf(text, 'Code') ?? ''] ?? 400, {
+    if (root?.localName === 'Error') {
+      throw new Refusal(request, LATE_STATUSES[textOf(root, 'Code') ?? ''] ?? 400, {
         message,
-        text,
+        root,
       });
     }
     // A success status without an ETag is treated as a lost response, because a proxy may have cut
     // the response off between the status and the result.
-    const etag = request.etagIn === 'header' ? message.headers.etag : textOf(text, 'ETag');
+    const etag = request.etagIn === 'header' ? message.headers.etag : textOf(root, 'ETag');
     if (request.etagIn !== undefined && !etag) {
       throw new Error(`status ${status} has no ETag; check that the endpoint is an S3 server`);
     }
-    return { message, text };
+    return { message, root };
   }
 
   #exchange(
@@ -279,6 +281,19 @@ export class BucketClient {
     const { origin } = this.#options.endpoint;
     const message = `${describe(request)} at ${origin} failed: ${messageOf(cause)}`;
     return new ObjectsError('OBJECTS_UNAVAILABLE', message, { cause });
+  }
+}
+
+/**
+ * A body need not be XML: it may be empty, cut off, or the error page of a proxy. The status then
+ * decides, and a caller that needs an element reports that the response lacks it.
+ */
+function rootOf(body: Buffer): XmlElement | undefined {
+  if (body.length === 0) return undefined;
+  try {
+    return parseXml(body.toString());
+  } catch {
+    return undefined;
   }
 }
 

@@ -2,7 +2,8 @@
 import { integer } from '@ds/internal';
 import { problem } from '../../diagnostics.ts';
 import { KEY_PART, LIST, MAX_PAGE_ENTRIES } from '../../validate.ts';
-import { elementsOf, encodePath, etagOf, textOf, type XmlFields } from '../encoding.ts';
+import { encodePath, etagOf } from '../encoding.ts';
+import { childrenOf, textOf, type XmlElement, type XmlFields } from '../xml.ts';
 import { checkKey, type Exchange, isoTime, type Reply, type Service } from './exchange.ts';
 import { deleteCondition } from './headers.ts';
 import { readDocument } from './payload.ts';
@@ -80,18 +81,19 @@ export async function listObjects(exchange: Exchange): Promise<void> {
 
 export async function deleteObjects(exchange: Exchange): Promise<void> {
   const { store, authenticated, reply, signal } = exchange;
-  const xml = await readDocument(exchange, authenticated, 'Delete');
-  const items = elementsOf(xml, 'Object');
+  const { root } = await readDocument(exchange, authenticated, 'Delete');
+  const items = childrenOf(root, 'Object');
   if (items.length === 0 || items.length > MAX_PAGE_ENTRIES) {
     throw new S3Error('MalformedXML', `the request must name 1 to ${MAX_PAGE_ENTRIES} objects`);
   }
   const deleted: XmlFields[] = [];
   const failed: XmlFields[] = [];
-  const remove = async (item: string): Promise<void> => {
+  const remove = async (item: XmlElement): Promise<void> => {
     const Key = textOf(item, 'Key');
     try {
       const isPlain = (textOf(item, 'VersionId') ?? 'null') === 'null';
-      if (!isPlain || /<(Size|LastModifiedTime)>/.test(item)) {
+      const otherCondition = textOf(item, 'Size') ?? textOf(item, 'LastModifiedTime');
+      if (!isPlain || otherCondition !== undefined) {
         throw notImplemented('versions, or conditions other than an ETag, in DeleteObjects');
       }
       const key = checkKey(Key);
@@ -105,6 +107,6 @@ export async function deleteObjects(exchange: Exchange): Promise<void> {
     }
   };
   while (items.length > 0) await Promise.all(items.splice(0, CONCURRENT_DELETES).map(remove));
-  const isQuiet = textOf(xml, 'Quiet') === 'true';
+  const isQuiet = textOf(root, 'Quiet') === 'true';
   reply.document('DeleteResult', { Deleted: isQuiet ? [] : deleted, Error: failed });
 }

@@ -3,7 +3,7 @@ import type { OutgoingHttpHeaders, ServerResponse } from 'node:http';
 import type { Clock, Timer } from '@ds/clock';
 import type { ObjectStore } from '../../object-store.ts';
 import { KEY } from '../../validate.ts';
-import { XML_DECLARATION, type XmlFields, xmlRoot } from '../encoding.ts';
+import { XML_DECLARATION, type XmlFields, xmlRoot } from '../xml.ts';
 import type { Address } from './addressing.ts';
 import { type ParsedRequest, valid } from './request.ts';
 import { S3Error } from './s3-error.ts';

@@ -11,7 +11,7 @@ import type { ByteRange } from '../../create-store.ts';
 import { parseRecord } from '../../files/block-file.ts';
 import type { ObjectInfo } from '../../object-store.ts';
 import { MAX_ANNOTATION_BYTES } from '../../validate.ts';
-import type { XmlFields } from '../encoding.ts';
+import type { XmlFields } from '../xml.ts';
 import { algorithmOf, CHECKSUM_PREFIX, checksumFor, isAlgorithm } from './checksums.ts';
 
 export interface StoredChecksum {

@@ -26,7 +26,8 @@ import { listAll } from '../../listing.ts';
 import type { ObjectContent, ObjectSummary } from '../../object-store.ts';
 import { randomId } from '../../replicated/records.ts';
 import { COMPLETION_TOKEN } from '../../validate.ts';
-import { elementsOf, encodePath, etagOf, textOf, versionOf, type XmlFields } from '../encoding.ts';
+import { encodePath, etagOf, versionOf } from '../encoding.ts';
+import { childrenOf, textOf, type XmlElement, type XmlFields } from '../xml.ts';
 import { Assembly, type ChecksumSettings } from './assembly.ts';
 import { pageLimit } from './bucket-operations.ts';
 import { algorithmOf, CHECKSUM_PREFIX, requestedAlgorithm } from './checksums.ts';
@@ -147,12 +148,17 @@ export async function uploadPart(exchange: Exchange): Promise<void> {
 export async function completeUpload(exchange: Exchange): Promise<void> {
   const { store, bucket, key, query, authenticated, reply, signal } = exchange;
   // The checksum headers of this request describe the object, not the document.
-  const xml = await readDocument(exchange, authenticated, 'CompleteMultipartUpload', new Map());
-  const digest = hash('sha256', JSON.stringify([key, query.get('uploadId'), xml]));
+  const { root, text } = await readDocument(
+    exchange,
+    authenticated,
+    'CompleteMultipartUpload',
+    new Map(),
+  );
+  const digest = hash('sha256', JSON.stringify([key, query.get('uploadId'), text]));
   const recorded = async () => (await store.get(RECEIPTS + digest, { signal }))?.text();
   const version =
     (await recorded()) ??
-    (await assemble(exchange, xml, digest).catch(async (error: unknown) => {
+    (await assemble(exchange, root, digest).catch(async (error: unknown) => {
       // The first request may have finished meanwhile, and removed the parts.
       const stored = await recorded();
       if (stored === undefined) throw error;
@@ -179,13 +185,13 @@ function locationOf({ message, path }: Exchange): string {
   return `${isSecure ? 'https' : 'http'}://${host}${encodePath(path)}`;
 }
 
-/** Stores the parts that `xml` lists as one object, and returns its version. */
-async function assemble(exchange: Exchange, xml: string, digest: string): Promise<string> {
+/** Stores the parts that `root` lists as one object, and returns its version. */
+async function assemble(exchange: Exchange, root: XmlElement, digest: string): Promise<string> {
   const { store, key, headers, service, reply, signal } = exchange;
   const condition = writeCondition(exchange);
   const upload = await findUpload(exchange);
   const { id, contentType, metadata } = upload;
-  const parts = chooseParts(xml, await partsOf(exchange, id));
+  const parts = chooseParts(root, await partsOf(exchange, id));
   const size = parts.reduce((total, part) => total + part.size, 0);
   assertSize(size, service.maxObjectBytes);
   const declared = headers.get('x-amz-mp-object-size');
@@ -314,9 +320,9 @@ async function* openUploads(exchange: Exchange): AsyncGenerator<OpenUpload> {
   yield* (await Promise.all(batch.map(read))).flat();
 }
 
-function chooseParts(xml: string, stored: readonly ObjectSummary[]): ChosenPart[] {
+function chooseParts(root: XmlElement, stored: readonly ObjectSummary[]): ChosenPart[] {
   const byNumber = new Map(stored.map((part) => [numberOf(part), part]));
-  const listed = elementsOf(xml, 'Part');
+  const listed = childrenOf(root, 'Part');
   if (listed.length === 0) throw new S3Error('MalformedXML', 'the request must list a part');
   let previous = 0;
   return listed.map((item) => {

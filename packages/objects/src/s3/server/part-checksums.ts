@@ -1,18 +1,19 @@
 /** The checksums that a completion states for each of its parts. */
 import type { ObjectContent } from '../../object-store.ts';
-import { textOf } from '../encoding.ts';
+import { childrenOf, textOf, type XmlElement } from '../xml.ts';
 import { ALGORITHM_NAMES, CHECKSUM_PREFIX, checksumFor, isAlgorithm } from './checksums.ts';
 import { checksumElement, layoutOf, type StoredChecksum } from './layout.ts';
 import { notImplemented, S3Error } from './s3-error.ts';
 
 /**
- * @param part the contents of a `Part` element
+ * @param part a `Part` element
  * @throws {S3Error} `NotImplemented` for a checksum that this server cannot verify
  */
-export function statedChecksums(part: string): StoredChecksum[] {
-  if (!part.includes('<Checksum')) return [];
-  for (const [, name] of part.matchAll(/<Checksum(\w{1,32})(?:\s[^<>]*)?>\s*[^\s<]/g)) {
-    if (!isAlgorithm(name!.toLowerCase())) throw notImplemented(`Checksum${name} for a part`);
+export function statedChecksums(part: XmlElement): StoredChecksum[] {
+  for (const { localName, textContent } of childrenOf(part)) {
+    const name = /^Checksum(\w{1,32})$/.exec(localName ?? '')?.[1];
+    if (name === undefined || !textContent?.trim()) continue;
+    if (!isAlgorithm(name.toLowerCase())) throw notImplemented(`Checksum${name} for a part`);
   }
   return ALGORITHM_NAMES.flatMap((algorithm) => {
     const value = textOf(part, checksumElement(algorithm))?.trim();

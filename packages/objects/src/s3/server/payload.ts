@@ -5,6 +5,7 @@
  * Otherwise it throws, and a put that consumes it has no effect.
  */
 import { createHash } from 'node:crypto';
+import { parseXml, type XmlElement } from '../xml.ts';
 import { decodeAwsChunked } from './aws-chunked.ts';
 import { type Checksum, checksumFor, isChecksumHeader } from './checksums.ts';
 import { decimal, type ParsedRequest } from './request.ts';
@@ -101,13 +102,13 @@ export function checksummed(
   return running.length === 0 ? body : verified();
 }
 
-/** Reads an XML body with the element `root`. */
+/** Reads an XML body whose root element is `name`. */
 export async function readDocument(
   request: ParsedRequest,
   authenticated: Authenticated,
-  root: string,
+  name: string,
   checksums?: Map<string, string>,
-): Promise<string> {
+): Promise<{ readonly root: XmlElement; readonly text: string }> {
   const { body, md5 } = payloadOf(request, authenticated, MAX_DOCUMENT_BYTES, checksums);
   const pieces: Uint8Array[] = [];
   for await (const piece of body) pieces.push(piece);
@@ -115,12 +116,16 @@ export async function readDocument(
   if (md5 !== undefined && md5 !== createHash('md5').update(bytes).digest('hex')) {
     throw new S3Error('BadDigest', 'the body does not match its Content-MD5');
   }
-  const xml = bytes.toString().trimEnd();
-  // A comment or a CDATA section would be misread as part of a key.
-  if (!xml.endsWith(`</${root}>`) || xml.includes('<!')) {
-    throw new S3Error('MalformedXML', `the body must be a plain ${root} document`);
+  const text = bytes.toString().trimEnd();
+  let root: XmlElement;
+  try {
+    root = parseXml(text);
+  } catch (error) {
+    const cause = (error as Error).message.slice(0, 200);
+    throw new S3Error('MalformedXML', `the body must be a well-formed ${name} document: ${cause}`);
   }
-  return xml;
+  if (root.localName === name) return { root, text };
+  throw new S3Error('MalformedXML', `the root element of the body must be ${name}`);
 }
 
 export function assertSize(size: number, maxBytes: number): void {

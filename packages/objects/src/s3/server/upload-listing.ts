@@ -3,7 +3,8 @@
  * is selected from all of them.
  */
 import { KEY_PART } from '../../validate.ts';
-import { encodePath, type XmlFields } from '../encoding.ts';
+import { encodePath } from '../encoding.ts';
+import type { XmlFields } from '../xml.ts';
 import { pageLimit } from './bucket-operations.ts';
 import { type Exchange, isoTime } from './exchange.ts';
 import { valid } from './request.ts';
