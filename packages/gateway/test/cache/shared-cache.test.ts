@@ -299,7 +299,7 @@ describe('privacy', () => {
   ];
 
   it('a personal response reaches no other caller, whatever either side asks for', async () => {
-    await reopen({ route: { cache: { credentialHeaders: ['X-Token'], defaultTtlMs: 60_000 } } });
+    await reopen({ route: { cache: { anonymousHeaders: ['User'], defaultTtlMs: 60_000 } } });
     const lasting = [
       'max-age=60',
       'must-revalidate',

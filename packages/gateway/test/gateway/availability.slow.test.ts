@@ -124,7 +124,7 @@ describe('the log', () => {
       {
         address: '127.0.0.1',
         host: 'shop.test',
-        target: '/a?b',
+        target: '/a',
         status: 200,
         bytes: 4,
         backend: address,

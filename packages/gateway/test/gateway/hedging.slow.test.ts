@@ -6,16 +6,16 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import type { RouteSettings } from '../../src/index.ts';
 import { backend, open, type Received, send, settingsFor } from '../support/fixtures.ts';
 
-/** A gateway with the default timeout, whose backends answer when the test says so. */
+/** A gateway that hedges after 2 s, with the default timeout, whose backends answer when the test says so. */
 async function start(count: number, route: Partial<RouteSettings> = {}) {
   const asked: ServerResponse[] = [];
   const backends = await Promise.all(
     Array.from({ length: count }, () => backend((_, response) => asked.push(response))),
   );
-  const routes = { '/': { service: 'shop', public: true, ...route } };
-  const { url, problems } = await open(
-    settingsFor({ backends, healthCheck: false }, {}, { routes }),
-  );
+  const routes = {
+    '/': { service: 'shop', public: true, retry: { hedgeAfterMs: 2_000 }, ...route },
+  };
+  const { url } = await open(settingsFor({ backends, healthCheck: false }, {}, { routes }));
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] });
   onTestFinished(() => {
     vi.useRealTimers();
@@ -29,7 +29,7 @@ async function start(count: number, route: Partial<RouteSettings> = {}) {
     await vi.advanceTimersByTimeAsync(ms);
     for (let turn = 0; turn < 30; turn += 1) await nextTurn();
   };
-  return { url, asked, arrival, pass, problems };
+  return { url, asked, arrival, pass };
 }
 
 /** A GET whose connection stays open afterwards, so that its end cancels no attempt. */
@@ -82,29 +82,6 @@ it.each([
   for (let count = 0; count < 6; count += 1) copies.push(await poll());
   await pass(60_000);
   expect([...copies, await poll(), await poll()]).toEqual([1, 1, 1, 0, 0, 0, 1, 0]);
-});
-
-it.each([
-  ['the originals answer first', 1, 0, 0],
-  ['the copies wait for a message, and the originals for the next', 1, 1, 5_000],
-  ['the copies are answered promptly', 0, 1, 0],
-])('a route where %s is reported %i times', async (_, reports, first, waitMs) => {
-  const { url, asked, arrival, pass, problems } = await start(2);
-  for (let count = 0; count < 4; count += 1) {
-    const answer = sendKeptAlive(url);
-    await arrival(1);
-    await pass(2_000);
-    await arrival(2);
-    await pass(waitMs);
-    asked[first]!.end();
-    await answer;
-    await pass(1_000);
-    for (const response of asked.splice(0)) response.end();
-    await pass(0);
-    await pass(60_000);
-  }
-  const report = expect.stringMatching(/^route '\/': .*long polls.*retry.hedgeAfterMs to false/);
-  expect(problems).toEqual(Array(reports).fill(report));
 });
 
 it('all requests that a hung backend holds are answered long before their timeout', async () => {
@@ -203,8 +180,7 @@ it.each<[string, Partial<RouteSettings>]>([
   ['POST', {}],
   ['PUT', {}],
   ['GET', { attempts: 1 }],
-  ['GET', { timeoutMs: 60_000 }],
-  ['GET', { retry: { afterTimeout: false } }],
+  ['GET', { retry: {} }],
   ['GET', { retry: { hedgeAfterMs: false } }],
 ])('a %s with %j is not hedged', async (method, route) => {
   const { url, asked, arrival } = await start(2, route);

@@ -1,6 +1,6 @@
 /**
  * A model test of slow and long requests. Each seed mixes long polls, slow readers and writers,
- * event streams, and backends that close or hang, over both protocols and with a route's defaults.
+ * event streams, and backends that close or hang, over both protocols on a route that hedges.
  *
  * The sockets are real, but timers fire only when a step advances the time. A request that is
  * answered within a step has therefore waited for no timeout, and for no other request.
@@ -94,7 +94,7 @@ class Traffic {
     };
     const count = drawInteger(this.#random, 2, 3);
     const backends = await Promise.all(Array.from({ length: count }, () => backend(serve)));
-    const routes = { '/': { service: 'shop', public: true } };
+    const routes = { '/': { service: 'shop', public: true, retry: { hedgeAfterMs: 2_000 } } };
     // A health check would time out whenever the time jumps.
     const shop = { backends, healthCheck: false } as const;
     this.#url = (await open(settingsFor(shop, {}, { routes, gateways: tlsGateways() }))).url;

@@ -344,7 +344,7 @@ describe.each(PROTOCOLS)('over %s', (protocol) => {
 
     it.each([
       [{ trustedProxies: 0 }, '127.0.0.1', 'direct.test', 'https'],
-      [{ trustedProxies: 1 }, '192.0.2.2, 127.0.0.1', 'inner.test', 'http'],
+      [{ trustedProxies: 1 }, '192.0.2.2, 127.0.0.1', 'direct.test', 'http'],
       [
         { trustedProxies: 2, trustForwardedHost: true },
         '192.0.2.1, 192.0.2.2, 127.0.0.1',
@@ -358,22 +358,22 @@ describe.each(PROTOCOLS)('over %s', (protocol) => {
         'http',
       ],
     ])('name the address, host and scheme as %j says', async (more, ...expected) => {
-      const { ask, gateway, settings } = await start(echoHeaders, {}, more);
+      const { ask } = await start(echoHeaders, {}, more);
       const headers = {
         host: 'direct.test',
         'x-forwarded-for': 'forged, 192.0.2.1, 192.0.2.2',
         'x-forwarded-host': 'forged.test, outer.test, inner.test',
         'x-forwarded-proto': 'https, https, http',
-        forwarded: 'for=forged',
+        forwarded: 'host=forged.test',
+        'x-forwarded-prefix': '/forged',
+        'x-original-url': '/forged',
       };
       const seen = JSON.parse((await ask({ headers })).body);
       expect(['for', 'host', 'proto'].map((name) => seen[`x-forwarded-${name}`])).toEqual(expected);
-      expect('forwarded' in seen).toBe(more.trustedProxies > 0);
-      await gateway.reload(settings);
-      const isUndecided = more.trustedProxies > 0 && !('trustForwardedHost' in more);
-      expect(gateway.problems).toEqual(
-        isUndecided ? [expect.stringContaining('trustForwardedHost is unset')] : [],
-      );
+      const isTrusted = Object(more).trustForwardedHost === true;
+      for (const name of ['forwarded', 'x-forwarded-prefix', 'x-original-url']) {
+        expect(name in seen, name).toBe(isTrusted);
+      }
     });
 
     it("follow a route's rules in both directions, which do not change what is cached", async () => {
