@@ -4,6 +4,7 @@ import { showKey } from './bytes.ts';
 import { KvError } from './errors.ts';
 import { isReservedKey, peekStored } from './intents/format.ts';
 import type { Change, Entry, Input, Kv, Write } from './kv.ts';
+import { CHECK_UPDATE } from './update.ts';
 import { anyKv } from './validate.ts';
 
 /** Converts the values of a {@link codecKv} view. */
@@ -56,7 +57,7 @@ export function jsonKv<T = unknown>(kv: Kv): Kv<T, string> {
  */
 export function codecKv<V>(kv: Kv, codec: Codec<V>): Kv<V, string> {
   argument('codecKv: the codec', codec, object<Codec<V>>('an object', 'encode', 'decode'));
-  return view<V>('codecKv', kv, {
+  const typed = view<V>('codecKv', kv, {
     encode(value) {
       try {
         return codec.encode(value);
@@ -68,6 +69,8 @@ export function codecKv<V>(kv: Kv, codec: Codec<V>): Kv<V, string> {
     },
     decode: (bytes) => codec.decode(bytes),
   });
+  const check = Object(codec)[CHECK_UPDATE];
+  return check ? Object.assign(typed, { [CHECK_UPDATE]: check }) : typed;
 }
 
 function view<V>(who: string, kv: Kv, { encode, decode }: Codec<V>): Kv<V, string> {

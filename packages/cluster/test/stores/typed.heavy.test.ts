@@ -2,7 +2,12 @@
 import { scan, update } from '@ds/kv';
 import { afterAll, describe, expect, expectTypeOf, it } from 'vitest';
 import { z } from 'zod';
-import type { StandardSchema, StoreHandle } from '../../src/index.ts';
+import {
+  collection,
+  openCollections,
+  type StandardSchema,
+  type StoreHandle,
+} from '../../src/index.ts';
 import { serviceContexts } from '../../src/services/service-context.ts';
 import { SimulatedCluster } from './simulated-cluster.ts';
 
@@ -67,117 +72,105 @@ describe.each(['member', 'client'] as const)('on a %s', (kind) => {
       await db.store(kind, undefined, { schema: parsing });
     }));
 
-  it('update never applies a transform to its own output, and put still applies it', () =>
+  let salts = 0;
+  const CONVERSIONS = {
+    cents: [2, z.number().transform((euros) => euros * 100)],
+    'bounded cents': [
+      2,
+      z
+        .number()
+        .max(100)
+        .transform((euros) => euros * 100),
+    ],
+    'a rounded rate': [19, z.number().transform((percent) => Math.round(percent) / 100)],
+    'a salted hash': [7, z.number().transform((password) => password + ++salts)],
+  } as const;
+
+  it.each(Object.entries(CONVERSIONS))('update does not convert %s again', (_, [input, field]) =>
     run(async () => {
-      let stamps = 0;
-      const cents = (euros: z.ZodNumber) => euros.transform((price) => price * 100);
-      for (const [name, price] of Object.entries({ any: z.number(), low: z.number().max(500) })) {
-        const schema = z.object({
-          price: cents(price),
-          name: z.string().toLowerCase(),
-          stamp: z.number().transform(() => ++stamps),
-        });
-        const products = await db.store(`${kind}-${name}`, { topology: 'raft' }, { schema });
-        await update(products, 'tea', () => ({ price: 1, name: 'Tea', stamp: 0 }), ports);
-        await products.put('tea', { price: 2, name: 'Tea', stamp: 0 });
-        const change = (fields: object) =>
-          update(products, 'tea', (product) => ({ ...product!, ...fields }), ports);
-        await expect(change({ name: 'x' })).rejects.toMatchObject({
+      const schema = z.object({ field, stock: z.number() });
+      const products = await db.store('products', { topology: 'raft' }, { schema });
+      await products.put('tea', { field: input, stock: 5 });
+      const stored = await products.get('tea');
+      type Product = z.infer<typeof schema>;
+      for (const change of [
+        (product?: Product) => ({ ...product!, stock: 4 }),
+        (product?: Product) => Object.assign(product!, { field: product!.field + 1 }),
+      ]) {
+        await expect(update(products, 'tea', change, ports)).rejects.toMatchObject({
           code: 'KV_INVALID_VALUE',
-          cause: [{ path: ['price'] }],
+          cause: [{ path: ['field'] }],
         });
-        await update(products, 'tea', (product) => Object.assign(product!, { price: 3 }), ports);
-        expect((await products.get('tea'))!.value.price).toBe(300);
-        await change({ name: 'Green', price: 2 });
-        const { value } = (await products.get('tea'))!;
-        expect(value).toEqual({ price: 200, name: 'green', stamp: stamps });
       }
+      expect(await products.get('tea')).toEqual(stored);
+    }),
+  );
+
+  it('update applies a schema that leaves its output unchanged, and sets an omitted timestamp', () =>
+    run(async () => {
+      const Line = z
+        .object({ name: z.string().toLowerCase(), count: z.number(), total: z.number() })
+        .transform((line) => ({ ...line, total: 3 * line.count }));
+      const lines = await db.store('lines', { topology: 'raft' }, { schema: Line });
+      await lines.put('a', { name: 'Tea', count: 1, total: 0 });
+      await update(lines, 'a', (line) => ({ ...line!, name: 'Green', count: 2 }), ports);
+      expect((await lines.get('a'))!.value).toEqual({ name: 'green', count: 2, total: 6 });
+
+      let stamps = 0;
+      const schema = z
+        .object({ count: z.number(), stamp: z.number().optional() })
+        .transform(({ count }) => ({ count, stamp: ++stamps }));
+      const stamped = await db.store('lines', undefined, { schema });
+      await stamped.put('b', { count: 1, stamp: 0 });
+      await update(stamped, 'b', (line) => ({ count: line!.count + 1 }) as never, ports);
+      expect((await stamped.get('b'))!.value).toEqual({ count: 2, stamp: stamps });
     }));
 
   const lines = z.array(z.object({ price: z.number().transform((euros) => 100 * euros) }));
   const Basket = z.object({ cart: lines, saved: lines });
   type Change = (basket: z.output<typeof Basket>) => z.input<typeof Basket>;
 
-  /** Changes a basket with prices of 1 and 100 euros. Returns its cents, or the refused field. */
-  async function changeBasket(change: Change, unchangedFields?: 'keep' | 'transform') {
-    const baskets = await db.store(
-      'baskets',
-      { topology: 'raft' },
-      { schema: Basket, unchangedFields },
-    );
-    await baskets.put('ada', { cart: [{ price: 1 }, { price: 100 }], saved: [] });
-    try {
-      await update(baskets, 'ada', (basket) => change(basket!), ports);
-    } catch (error) {
-      expect(String(error)).toContain('convert values before the write');
-      return Object(error).cause[0].path.join('.');
-    }
-    const { cart, saved } = (await baskets.get('ada'))!.value;
-    return [...cart, ...saved].map(({ price }) => price);
-  }
-
-  it('prices of 1 and 100 euros that are converted back are stored, with one warning', () =>
+  it.each<[unknown, Change]>([
+    [
+      [100, 10_000],
+      ({ cart }) => ({ cart: cart.map(({ price }) => ({ price: price / 100 })), saved: [] }),
+    ],
+    ['cart.0.price', ({ cart }) => ({ cart: cart.reverse(), saved: [] })],
+    ['cart.1.price', ({ cart }) => ({ cart: [{ price: 1 }, cart[1]!], saved: [] })],
+    ['saved.0.price', ({ cart }) => ({ cart: [], saved: [cart[0]!] })],
+  ])('prices of 1 and 100 euros must be converted back: %j', (expected, change) =>
     run(async () => {
-      const change: Change = ({ cart }) => ({
-        cart: [...cart.map(({ price }) => ({ price: price / 100 })), { price: 4 }],
-        saved: [],
-      });
-      const earlier = cluster.alerts.length;
-      for (const option of [undefined, undefined, 'transform'] as const) {
-        expect(await changeBasket(change, option)).toEqual([100, 10_000, 400]);
-      }
-      const warning = expect.stringMatching(/cart.1.price.*converted already.*before the write$/);
-      expect(cluster.alerts.slice(earlier)).toEqual(kind === 'member' ? [warning] : []);
-    }));
-
-  it.each<[string, Change]>([
-    ['cart.1.price', ({ cart }) => ({ cart: [{ price: 4 }, cart.shift()!], saved: [] })],
-    ['saved.0.price', ({ cart }) => ({ cart: [{ price: 4 }], saved: [cart[0]!] })],
-  ])('an object that moves to %s is converted again only on request', (path, change) =>
-    run(async () => {
-      expect(await changeBasket(change)).toBe(path);
-      expect(await changeBasket(change, 'keep')).toBe(path);
-      expect(await changeBasket(change, 'transform')).toEqual([400, 10_000]);
+      const baskets = await db.store('baskets', { topology: 'raft' }, { schema: Basket });
+      await baskets.put('ada', { cart: [{ price: 1 }, { price: 100 }], saved: [] });
+      const outcome = await update(baskets, 'ada', (basket) => change(basket!), ports).then(
+        async () => (await baskets.get('ada'))!.value.cart.map(({ price }) => price),
+        (error) => error.cause[0].path.join('.'),
+      );
+      expect(outcome).toEqual(expected);
     }),
   );
 
-  it('an object that is both edited and moved is not converted again', () =>
+  it('no entrance lets an older schema drop a field', () =>
     run(async () => {
-      const change: Change = ({ cart }) => ({
-        cart: [],
-        saved: [Object.assign(cart[0]!, { note: 'later' })],
-      });
-      expect(await changeBasket(change)).toBe('saved.0.price');
-      expect(await changeBasket(change, 'keep')).toBe('saved.0.price');
+      const schema = z.object({ contacts: z.array(z.object({ name: z.string() })) });
+      const newer = await db.store('people', { topology: 'raft' }, { encoding: 'json' });
+      const older = await db.store('people', undefined, { schema });
+      const shop = await openCollections(db, 'people', { users: collection({ schema }) });
+      const value = { contacts: [{ name: 'bob' }, { name: 'eve', phone: '555-0100' }] };
+      const key = 'users/ada';
+      await newer.put(key, value);
+      for (const write of [
+        () => older.put(key, value),
+        () => older.batch([{ type: 'put', key, value }]),
+        () => update(older, key, (user) => ({ ...user! }), ports),
+        () => older.transaction(async (tx) => tx.put(key, (await tx.get(key))!)),
+        () => shop.users.put('ada', value),
+        () => shop.transaction(async (tx) => tx.users.put('ada', (await tx.users.get('ada'))!)),
+      ]) {
+        await expect(write()).rejects.toThrow('contacts.phone: the schema would drop this field');
+      }
+      expect((await newer.get(key))!.value).toEqual(value);
     }));
-
-  // A simulated client's alerts are not recorded.
-  it.each([
-    [undefined, 0, Number(kind === 'member')],
-    ['transform', 0, 0],
-    ['keep', 0.19, 0],
-  ] as const)(
-    'with unchangedFields %s, a rounded rate becomes %d, with %i warnings',
-    (unchangedFields, rate, warnings) =>
-      run(async () => {
-        const schema = z.object({
-          rate: z.number().transform((percent) => Math.round(percent) / 100),
-          stock: z.number().min(0),
-        });
-        const products = await db.store('rates', { topology: 'raft' }, { schema, unchangedFields });
-        const restock = (stock: number) =>
-          update(products, 'tea', (product) => ({ ...product!, stock }), ports);
-        const earlier = cluster.alerts.length;
-        for (const stock of [4, 3]) {
-          await products.put('tea', { rate: 19, stock: 5 });
-          await restock(stock);
-          expect((await products.get('tea'))!.value).toEqual({ rate, stock });
-        }
-        await expect(restock(-1)).rejects.toMatchObject({ cause: [{ path: ['stock'] }] });
-        const warning = expect.stringMatching(/'rates'.*field .rate.*before the write$/);
-        expect(cluster.alerts.slice(earlier)).toEqual(Array(warnings).fill(warning));
-      }),
-  );
 
   it.each(['synchronous', 'asynchronous'] as const)(
     'a %s schema guards every write, and its output is stored',

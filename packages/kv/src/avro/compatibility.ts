@@ -64,6 +64,13 @@ export function incompatibilities(reader: Schema, writer: Schema): Incompatibili
   return resolution.faults;
 }
 
+/** The fields of `writer`, as `Record.field`, that `reader` skips. */
+export function skippedFields(reader: Schema, writer: Schema): string[] {
+  const resolution = new Resolution();
+  resolution.check(reader, writer, '');
+  return resolution.skipped;
+}
+
 /** The logical types of Avro 1.12. The specification has readers ignore any other. */
 const SPECIFIED =
   /^(decimal\(.*|big-decimal|uuid|date|duration|time-(millis|micros)|(local-)?timestamp-(millis|micros|nanos))$/;
@@ -84,6 +91,7 @@ export function describe(faults: readonly Incompatibility[]): string {
 
 class Resolution {
   readonly faults: Incompatibility[] = [];
+  readonly skipped: string[] = [];
   readonly #visited = new Set<string>();
   readonly #meaningOf: (logicalType: string) => string | undefined;
 
@@ -145,6 +153,11 @@ class Resolution {
       if (sources.length > 1) this.#fail(at, `the aliases of ${name} match several written fields`);
       else if (sources[0] !== undefined) this.check(type, sources[0].type, `${at}/type`);
       else if (!hasDefault) this.#fail(at, `the field ${name} is not written and has no default`);
+    }
+
+    const read = new Set(reader.fields.flatMap(({ name, aliases }) => [name, ...aliases]));
+    for (const name of written.keys()) {
+      if (!read.has(name)) this.skipped.push(`${writer.name}.${name}`);
     }
   }
 

@@ -210,13 +210,29 @@ function correctionsOf(type: Type): Partial<Type> | undefined {
       return { _write: writeIf(isMap, 'an object with properties, named without lone surrogates') };
     case 'record':
     case 'error':
-      return { _write: writeIf(isPropertyBag, 'an object with properties') };
+      return {
+        _write: refusingUndeclared(type, writeIf(isPropertyBag, 'an object with properties')),
+      };
     case 'union:wrapped':
     case 'union:unwrapped':
       return unionCorrectionsOf(type);
     default:
       return undefined;
   }
+}
+
+/** avsc would drop the properties that a record does not declare. */
+function refusingUndeclared(record: Type, write: Type['_write']): Type['_write'] {
+  // Listed at the first write, because a recursive record has no fields yet when it is corrected.
+  let declared: ReadonlySet<string> | undefined;
+  return (tap, value) => {
+    write(tap, value);
+    declared ??= new Set(record.fields.map(({ name }) => name));
+    for (const name of Object.keys(value as object)) {
+      if (declared.has(name) || Object(value)[name] === undefined) continue;
+      throw new Error(`${record.name} has no field ${show(name)}; declare it, or remove it`);
+    }
+  };
 }
 
 function unionCorrectionsOf(type: Type): Partial<Type> {

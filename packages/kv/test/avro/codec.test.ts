@@ -11,7 +11,7 @@ import {
   listSchemas,
   openAvroCodec,
 } from '../../src/avro.ts';
-import { codecKv, type Kv, KvError, openKv } from '../../src/index.ts';
+import { codecKv, type Kv, KvError, openKv, update } from '../../src/index.ts';
 
 const record = (...fields: object[]): object => ({ type: 'record', name: 'User', fields });
 const NAME = { name: 'name', type: 'string' };
@@ -33,6 +33,45 @@ const open = (schema: AvroSchema, more?: Partial<AvroCodecOptions>): Promise<Avr
 const coded = (code: string): Error => expect.objectContaining({ code });
 const withoutWatch = (kv: Kv): Kv => ({ ...kv, guarantees: { ...kv.guarantees, watch: false } });
 
+describe('a write never drops a field', () => {
+  type User = { name: string; age: number };
+  const ADA = { name: 'Ada', age: 36, city: 'London' };
+
+  it('that the schema does not declare, at any depth', async () => {
+    const codec = await open(record(NAME, { name: 'friend', type: ['null', 'User'] }));
+    const friend = { name: 'Bob', friend: null, city: 'Paris', phone: undefined };
+    expect(() => codec.encode({ name: 'Ada', friend })).toThrow(/at friend: .*no field .city./);
+    codec.encode({ name: 'Ada', friend: { ...friend, city: undefined } });
+  });
+
+  it.each([avroKv, codecKv])('that a later version has stored, through %o', async (view) => {
+    await open(V1);
+    const newer = view(registry, await open(V2));
+    const older = view(registry, (await open(V1)) as AvroCodec<User>);
+    await newer.put('ada', ADA);
+    const { value } = (await older.get('ada'))!;
+    for (const write of [
+      () => update(older, 'ada', (user) => ({ name: 'Ada', age: user!.age + 1 })),
+      () => older.put('ada', value),
+      () => older.batch([{ type: 'put', key: 'ada', value: { ...value, age: 37 } }]),
+    ]) {
+      await expect(write()).rejects.toMatchObject({
+        code: 'KV_INVALID_VALUE',
+        cause: { message: expect.stringContaining('would drop its User.city') },
+      });
+    }
+    expect((await newer.get('ada'))!.value).toEqual(ADA);
+  });
+
+  it('unless the latest version has removed it', async () => {
+    await open(V1);
+    await avroKv(registry, await open(V2)).put('ada', ADA);
+    const latest = avroKv(registry, await open({ ...V1, doc: 'without the city' }));
+    await update(latest, 'ada', (user) => user);
+    expect((await latest.get('ada'))!.value).toEqual({ name: 'Ada', age: 36 });
+  });
+});
+
 describe('evolution', () => {
   it('old and new programs read the values of each other', async () => {
     const old = avroKv(registry, await open(V1, { registry: withoutWatch(registry) }));
@@ -41,7 +80,7 @@ describe('evolution', () => {
     expect((await changes.next()).value).toEqual({ type: 'current' });
     const current = avroKv(registry, await open(V2));
     await current.put('user/grace', { name: 'Grace', age: 85, city: 'Arlington' });
-    expect((await changes.next()).value.value).toEqual({ name: 'Grace', age: 85 });
+    expect(structuredClone((await changes.next()).value.value)).toEqual({ name: 'Grace', age: 85 });
     expect((await current.get('user/ada'))?.value).toEqual({ name: 'Ada', age: 36, city: '?' });
     expect((await old.range({ prefix: 'user/' })).entries).toHaveLength(2);
     await changes.return?.();
@@ -52,9 +91,12 @@ describe('evolution', () => {
     const blind = await open(V1, { registry: withoutWatch(registry) });
     const bytes = (await open(V2)).encode({ name: 'Ada', age: 36 });
     await registry.put('ada', bytes);
-    expect((await codecKv(registry, watching).get('ada'))?.value).toEqual({ name: 'Ada', age: 36 });
+    expect((await codecKv(registry, watching).get('ada'))?.value).toMatchObject({
+      name: 'Ada',
+      age: 36,
+    });
     expect(() => blind.decode(bytes)).toThrow(coded('AVRO_UNKNOWN_SCHEMA'));
-    expect(await blind.decodeAsync(bytes)).toEqual({ name: 'Ada', age: 36 });
+    expect(await blind.decodeAsync(bytes)).toMatchObject({ name: 'Ada', age: 36 });
   });
 
   it('resolves aliases, promotions, namespaces and enum defaults', async () => {

@@ -111,15 +111,26 @@ it.each<[object, unknown]>([
   expect(() => codec.encode(value)).toThrow(/does not match its schema/);
 });
 
-it('a codec that decodes logical types refuses another unit under the same fingerprint', async () => {
+it('another unit under the same fingerprint cannot be registered', async () => {
   const open = await subject();
   await open(millis, { compatibility: 'none' });
-  const [micros, decoding] = [long('timestamp-micros'), { logicalTypes: true }];
-  await expect(open(micros, decoding)).rejects.toThrow(/would misread/);
+  for (const logicalTypes of [true, false]) {
+    await expect(open(long('timestamp-micros'), { logicalTypes })).rejects.toThrow(/would misread/);
+  }
   await open(decimal(2));
-  expect((await open({ ...decimal(2), precision: 12 }, decoding)).version).toBe(3);
-  expect((await open(micros)).version).toBe(4);
-  await expect(open(micros, decoding)).rejects.toThrow(/would misread/);
+  expect((await open({ ...decimal(2), precision: 12 })).version).toBe(3);
+});
+
+it('another unit that is registered already opens, unless the codec would decode it', async () => {
+  await using registry = await openKv({ store: new MemoryStore() });
+  const micros = long('timestamp-micros');
+  for (const [at, schema] of [millis, micros].entries()) {
+    const version = JSON.stringify({ format: 1, compatibility: 'none', schema });
+    await registry.put(`avro/at/0000000${at + 1}`, version);
+  }
+  const options = { registry, subject: 'at', schema: micros };
+  expect((await openAvroCodec(options)).version).toBe(2);
+  await expect(openAvroCodec({ ...options, logicalTypes: true })).rejects.toThrow(/would misread/);
 });
 
 it("'none' admits a change from or to a logical type that Avro does not define", async () => {
