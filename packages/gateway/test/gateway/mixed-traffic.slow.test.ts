@@ -164,7 +164,11 @@ class Traffic {
   async #until(what: string, holds: () => boolean): Promise<void> {
     const deadlineMs = performance.now() + STUCK_AFTER_MS;
     while (!holds() && !this.#failure) {
-      if (performance.now() > deadlineMs) throw new Error(`stuck until ${what}`);
+      if (performance.now() > deadlineMs) {
+        const open = this.#all().filter(({ isDone }) => !isDone);
+        const names = open.map(({ name, responses }) => `${name} (sent ${responses.length} times)`);
+        throw new Error(`stuck until ${what}; open: ${names.slice(0, 5).join(', ')}`);
+      }
       await nextTurn();
     }
     if (this.#failure) throw this.#failure;
@@ -269,8 +273,11 @@ class Traffic {
       for (let turn = 0; turn < 20; turn += 1) await nextTurn();
     };
     await deliver();
-    await vi.advanceTimersByTimeAsync(ms);
-    await deliver();
+    // In one jump, a retry could be hedged before the sockets have delivered its response.
+    for (let left = ms; left > 0; left -= 500) {
+      await vi.advanceTimersByTimeAsync(Math.min(left, 500));
+      await deliver();
+    }
   }
 
   #moveTransfers(): void {
