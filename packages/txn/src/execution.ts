@@ -129,7 +129,7 @@ export class Execution {
   append(request: JournalAppend): Maybe<unknown> {
     if (this.attempt.append === undefined) {
       const message =
-        "this store cannot commit jobs, messages or sagas; use a cluster's 'raft' store, and convert one of 0.4.0 with stores.alter()";
+        "this store cannot commit jobs, messages or sagas; use a cluster's 'raft' store, and convert a legacy one with stores.alter()";
       throw new TxnError('TXN_UNSUPPORTED', message);
     }
     this.#count(this.attempt.append(request));

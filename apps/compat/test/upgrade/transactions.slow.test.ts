@@ -1,4 +1,4 @@
-/** Coordinators and routers of a release and of this checkout share one store. */
+/** Coordinators and routers of the previous release and of this checkout share one store. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -16,28 +16,20 @@ import { PREVIOUS_RELEASE } from '../api/releases.ts';
 import { bundle, extractRelease, hasRelease } from './bundle.ts';
 import * as current from './released-transactions.ts';
 
-/** Coordinators are clients of a store, and leave intents in it, so older ones stay supported. */
-const RELEASES = ['0.3.0', '0.4.0', '0.5.0', PREVIOUS_RELEASE];
 const KEYS = ['ada', 'kim', 'zoe'];
 const text = (bytes: Uint8Array): string => String.fromCharCode(...bytes);
-/** As 0.3.0 requires, the function ignores intents and reserved keys. */
-const indexes = {
-  value: {
-    keys: (value: Uint8Array, key: Uint8Array) =>
-      value[0] === 0xf5 || key[0] === 0 ? [] : [text(value)],
-  },
-};
+const indexes = { value: { keys: (value: Uint8Array) => [text(value)] } };
 
-describe.skipIf(!RELEASES.every(hasRelease) && process.env.CI !== 'true').each(RELEASES)(
-  'transactions and %s',
-  (release) => {
+describe.skipIf(!hasRelease(PREVIOUS_RELEASE) && process.env.CI !== 'true')(
+  `transactions and ${PREVIOUS_RELEASE}`,
+  () => {
     const versions = { old: current, new: current };
     let work: string;
 
     beforeAll(async () => {
       work = mkdtempSync(join(tmpdir(), 'ds-transactions-'));
       const file = join(work, 'old.mjs');
-      extractRelease(release, join(work, 'release'));
+      extractRelease(PREVIOUS_RELEASE, join(work, 'release'));
       await bundle(
         join(import.meta.dirname, 'released-transactions.ts'),
         join(work, 'release'),

@@ -6,8 +6,8 @@
  *    attempt. From then on, only another process or an older transaction can make it conflict.
  * 3. After two conflicts with other processes, or one if its function is slow, the transaction also
  *    joins the queue in the store (queue.ts).
- * 4. If it still conflicts at the head of that queue, the other writers run release 0.3.0, which
- *    ignores the queue, or are slow to notice it. The transaction then pauses all writers.
+ * 4. If it still conflicts at the head of that queue, some writers cannot tell that its claim covers
+ *    their writes. The claim then grows from its index intervals to all keys.
  *
  * Deletes anywhere in the store can make the validation of a range fail. The writers of deletes are
  * paused only for the validation, which is repeated without running the function again.
@@ -20,18 +20,15 @@ import type { Clock } from '@ds/clock';
 import type { Key, Span } from '../keys.ts';
 import type { Protocol } from './context.ts';
 import { LockRequest, Locks, lastAdvanceMs } from './locks.ts';
-import { PriorityGate } from './priority.ts';
 import { Queue } from './queue.ts';
 
 const LOSSES_BEFORE_QUEUEING = 2;
 const LOSSES_BEFORE_NOTICE = 4;
-const LOSSES_BEFORE_PRIORITY = 2;
 
 /** What the contenders of one process share. */
 export class Contention {
   readonly locks: Locks = new Locks();
   readonly queue: Queue;
-  readonly gate: PriorityGate;
   readonly clock: Clock;
   /**
    * A function that runs longer than this is expensive to repeat. After a conflict, its retry waits
@@ -41,7 +38,6 @@ export class Contention {
 
   constructor(protocol: Protocol) {
     this.queue = new Queue(protocol);
-    this.gate = new PriorityGate(protocol);
     this.clock = protocol.settings.clock;
     this.slowMs = protocol.recoveryMs / 20;
   }
@@ -51,7 +47,7 @@ export class Contender {
   readonly #contention: Contention;
   readonly #request: LockRequest;
   #losses = 0;
-  #lossesAtHead = 0;
+  #hasLostAtHead = false;
   #needsNotice = false;
   /** The spans that are claimed only until the attempt ends. */
   #pauses: Span[] = [];
@@ -75,7 +71,7 @@ export class Contender {
 
   /** Whether some writers have ignored its claim. */
   get hasLostAtHead(): boolean {
-    return this.#lossesAtHead > 0;
+    return this.#hasLostAtHead;
   }
 
   addRead(key: Key): void {
@@ -120,7 +116,7 @@ export class Contender {
     const { queue, slowMs } = this.#contention;
     const isSlow = durationMs > slowMs;
     this.#losses += 1;
-    if (this.#needsNotice && queue.isFirst(this.#request)) this.#lossesAtHead += 1;
+    if (this.#needsNotice && queue.isFirst(this.#request)) this.#hasLostAtHead = true;
     this.#needsNotice = isSlow || this.#losses >= LOSSES_BEFORE_NOTICE;
     const mustQueue = isSlow || this.#losses >= LOSSES_BEFORE_QUEUEING;
     if (mustQueue || queue.has(this.#request)) queue.join(this.#request);
@@ -128,10 +124,9 @@ export class Contender {
 
   /** @param signal aborts when the attempt ends */
   async admitRetry(signal: AbortSignal): Promise<void> {
-    const { queue, gate } = this.#contention;
+    const { queue } = this.#contention;
     await this.#waitForTurn(signal);
-    if (this.#lossesAtHead >= LOSSES_BEFORE_PRIORITY) await gate.lock(signal);
-    else if (this.#needsNotice) await queue.waitUntilNoticed(this.#request, signal);
+    if (this.#needsNotice) await queue.waitUntilNoticed(this.#request, signal);
     await this.acquire(signal);
   }
 
@@ -140,24 +135,18 @@ export class Contender {
    * first waits for that process, without holding any lock. Returns true if it had to wait so.
    */
   async acquire(signal: AbortSignal): Promise<boolean> {
-    const { locks, queue, gate } = this.#contention;
+    const { locks, queue } = this.#contention;
     const request = this.#request;
-    const isPaused = () => gate.isClosed && request.writes.size > 0 && !queue.isFirst(request);
-    const mustYield = () => isPaused() || queue.blocks(request);
     let hasYielded = false;
     do {
-      if (request.writes.size > 0) {
-        queue.poll();
-        gate.poll();
-      }
-      if (mustYield()) {
+      if (request.writes.size > 0) queue.poll();
+      if (queue.blocks(request)) {
         hasYielded = true;
         locks.release(request);
-        if (isPaused()) await gate.pass(signal);
         await this.#waitForTurn(signal);
       }
       await this.#queued(locks.acquire(request, signal), () => lastAdvanceMs(request));
-    } while (mustYield());
+    } while (queue.blocks(request));
     return hasYielded;
   }
 

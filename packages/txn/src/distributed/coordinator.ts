@@ -43,7 +43,8 @@ const MAX_TRIES = 4;
  * When concurrent deletes keep a validation from succeeding, each repetition pauses more writers:
  * 1. the deletes of this process, which stop immediately;
  * 2. the deletes of other processes too, by waiting until they have noticed the claim;
- * 3. the writers of all keys, because release 0.4.0 ignores a claim that covers only deletes.
+ * 3. the writers of all keys, because a process that reaches the indexes through a server cannot
+ *    tell which entries its writes change, and so ignores a claim on them.
  */
 const PAUSES = [
   { isForAll: false, awaitsNotice: false },

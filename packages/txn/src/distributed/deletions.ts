@@ -45,7 +45,7 @@ export class Deletions {
    */
   async announce(signal: AbortSignal): Promise<void> {
     const { store, newId } = this.#context;
-    // A coordinator of release 0.3.0 may have locked the key.
+    // In old data, the key may hold the intent of a dead coordinator.
     const { version } = await this.#intents.read(DELETIONS_KEY, signal);
     await store.swap(plainStep(DELETIONS_KEY, bytesOfKey(newId()), version), signal);
   }

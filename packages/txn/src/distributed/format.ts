@@ -17,7 +17,6 @@ import { bytesOfKey, type Key, keyError, keyOfBytes } from '../keys.ts';
 export const INTENT_OVERHEAD_BYTES = 64;
 
 export const DELETIONS: Key = '\0txn/deletions';
-export const PRIORITY: Key = '\0txn/priority';
 export const QUEUE: Key = '\0txn/queue';
 
 export const isReserved = (key: Key): boolean =>
@@ -39,7 +38,7 @@ export function recordOf({ id, anchor }: Intent): RecordName {
   return { id, home: anchor ? keyOfBytes(anchor) + DEFAULT_HOME : DEFAULT_HOME };
 }
 
-/** The `id` of a `TXN_UNCERTAIN` error. Release 0.3.0 rejects one that names another home. */
+/** The `id` of a `TXN_UNCERTAIN` error. It names the record's home, unless that is the default. */
 export function publicId({ id, home }: RecordName): string {
   if (home === DEFAULT_HOME) return id;
   return `${id}-${toHex(bytesOfKey(home))}`;

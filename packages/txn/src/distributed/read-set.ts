@@ -125,8 +125,8 @@ export class ReadSet {
 
   /**
    * The key ranges and index intervals that other writers must avoid if a retry is to succeed.
-   * @param isIgnored whether writers have already ignored a claim, as release 0.4.0 does with
-   * claims on index intervals. All keys are then claimed in place of an interval.
+   * @param isIgnored whether writers have already ignored a claim, as those without the index's
+   * function do with a claim on an interval. All keys are then claimed in place of an interval.
    */
   spans(isIgnored = false): Span[] {
     if (this.phantom === undefined) return this.#ranges.map(({ span }) => span);

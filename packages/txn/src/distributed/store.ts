@@ -138,7 +138,7 @@ export class Store {
   async write(steps: readonly Step[], signal: AbortSignal, addsData = false): Promise<Version> {
     signal.throwIfAborted();
     const options = asStored({ ack: this.#ack, signal });
-    // A store without `health` predates the option.
+    // A store without `health` has no reserve, and may reject the option.
     const useReserve = !addsData && this.kv.health !== undefined;
     return orAborted(
       this.kv.batch(steps, useReserve ? { ...options, useReserve } : options),

@@ -248,7 +248,7 @@ export class Commit {
 
   /**
    * Creates the pending record. Only if its usual shard is down is the record stored beside one of
-   * the written keys (its anchor), because release 0.3.0 cannot find a record there.
+   * the written keys (its anchor), where `recover` needs a second scan to remove it.
    */
   async #createRecord(): Promise<void> {
     const { store, intents, reachability, newId } = this.#protocol;

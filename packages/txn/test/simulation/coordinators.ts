@@ -14,7 +14,7 @@ import { type Client, SIMULATED, TOKEN_KEYS, Workload } from './workload.ts';
 export const COORDINATORS: readonly string[] = ['a', 'b', 'c'];
 const TRANSIENT = /^(TXN|KV)_(CONFLICT|TIMEOUT|UNAVAILABLE|UNCERTAIN)$/;
 
-/** A coordinator that runs an earlier release. */
+/** A coordinator that runs the previous release. */
 export interface Released {
   readonly node: string;
   readonly open: typeof openTransactions;
@@ -82,30 +82,25 @@ export async function runCoordinators(world: World, topology: Topology): Promise
     workload.count(`resolved.${outcome}`);
   }
 
-  async function work(client: Client & Coordinator, isReleased: boolean): Promise<void> {
+  async function work(client: Client & Coordinator): Promise<void> {
     const { db, clock, random } = client;
-    // Release 0.3.0 rejects what a later one writes during an outage, and its longer ids.
-    const isRejected = (error: { readonly code?: string }) =>
-      isReleased && error.code === 'TXN_CORRUPT';
     while (phase === 'load') await sleep(clock, 5 * stepMs);
     while (started < topology.transactions && client.isAlive()) {
       started += 1;
       const failure = await workload.transact(client, 'serializable');
-      if (failure && !isRejected(failure.error)) {
+      if (failure) {
         const { error, attempt } = failure;
         if (!/^TXN_(CONFLICT|TIMEOUT|UNAVAILABLE|UNCERTAIN)$/.test(error.code!)) throw error;
         if (error.code === 'TXN_UNCERTAIN') uncertain.push({ id: error.id!, attempt: attempt! });
       }
       // An early `resolve` races with the writes that are still in flight.
       const latest = uncertain.at(-1);
-      if (latest && !(isReleased && latest.id.length > 37) && random() < (failure ? 0.7 : 0.1)) {
+      if (latest && random() < (failure ? 0.7 : 0.1)) {
         await persist(client, () => resolve(db, latest));
       }
       if (recovers && random() < 0.08) {
         mayForget = true;
-        await persist(client, () => db.recover({ retentionMs: 0 })).catch((error) => {
-          if (!isRejected(error)) throw error;
-        });
+        await persist(client, () => db.recover({ retentionMs: 0 }));
         workload.count('recoveries');
       }
       await sleep(clock, 8 * stepMs * random());
@@ -146,7 +141,7 @@ export async function runCoordinators(world: World, topology: Topology): Promise
           ...SIMULATED,
         }),
       );
-      const clients = [1, 2].map(() => work({ db, kv, clock, random, isAlive }, isReleased));
+      const clients = [1, 2].map(() => work({ db, kv, clock, random, isAlive }));
       void Promise.all(clients).then(() => isAlive() && working.delete(id));
       return { ...environment, kv, db };
     }),
