@@ -44,7 +44,6 @@ export class DiskSpace {
   #rejection: StorageError | undefined;
   #probeBytes = 0;
   #timer: Timer | undefined;
-  #supportsReserve = true;
   #isClosed = false;
 
   constructor(options: DiskSpaceOptions) {
@@ -84,8 +83,7 @@ export class DiskSpace {
   ): Promise<void> {
     const { durable = false, useReserve = false } = options;
     try {
-      if (useReserve && this.#supportsReserve) await this.#writeInReserve(batch, durable);
-      else await this.#options.store.write(batch, { durable });
+      await this.#options.store.write(batch, useReserve ? { durable, useReserve } : { durable });
     } catch (error) {
       if (isResourceExhausted(error) && isDiskFull(error)) this.#onRejected(error, putBytes(batch));
       throw error;
@@ -123,18 +121,6 @@ export class DiskSpace {
   close(): void {
     this.#isClosed = true;
     this.#timer?.cancel();
-  }
-
-  async #writeInReserve(batch: Batch, durable: boolean): Promise<void> {
-    const { store } = this.#options;
-    try {
-      await store.write(batch, { durable, useReserve: true });
-    } catch (error) {
-      // An engine written for 0.3.0 rejects the option, and changes nothing.
-      if (Object(error).code !== 'STORAGE_INVALID_ARGUMENT') throw error;
-      await store.write(batch, { durable });
-      this.#supportsReserve = false;
-    }
   }
 
   #onRejected(error: StorageError, bytes: number): void {

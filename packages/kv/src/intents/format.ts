@@ -3,7 +3,7 @@
  * bytes in its docs/format.md. They are defined here so that indexes and change capture can read
  * through them.
  *
- * Everything that format 1 can express is written in format 1, which release 0.3.0 reads.
+ * Everything that format 1 can express is written in format 1.
  */
 import { argument, ByteReader, ByteWriter, byteString, bytes, crc32, show } from '@ds/internal';
 import { showKey } from '../bytes.ts';

@@ -5,8 +5,8 @@
  * last revisions, and then assigns their numbers again. The first write after each start of a
  * server therefore begins a new timeline, and only the pair of timeline and revision is unique.
  *
- * Release 0.3.0 uses the server's WAL timeline instead. While both releases write, the row
- * alternates between two timelines, and `history` stays correct for either.
+ * In old data, a timeline may be the number of the server's WAL timeline. `history` is correct for
+ * either kind.
  */
 import { Bookmark } from '../bookmark.ts';
 import { KvError } from '../errors.ts';

@@ -219,11 +219,11 @@ class Client {
     if (needed === undefined) return;
     const offered = this.#fitted(welcome);
     for (const field of Object.keys({ ...offered, ...needed }) as (keyof Guarantees)[]) {
-      // Servers and programs of 0.3.0 do not declare it. `health()` reports the current server's.
+      // It is no promise that a call relies on. `health()` reports the current server's.
       if (field === 'lossyFailover') continue;
       const [need, offer] = [needed[field], offered[field]];
       const isOptional = OPTIONAL_GUARANTEES.some((name) => name === field);
-      if (isOptional && !(need && welcome.isExtended)) continue;
+      if (isOptional && !need) continue;
       if (typeof need === 'number' ? Number(offer) >= need : `${offer}` === `${need}`) continue;
       const message =
         `'${server}' declares ${field}: ${offer}, but this client expects ${need}; ` +
@@ -252,10 +252,10 @@ class Client {
   #get(key: Uint8Array, call: ReadCall): Promise<Entry | undefined> {
     const { consistency, signal, bookmark } = call;
     const text = bookmark?.toString() ?? null;
-    const request = (_session: string, _sequence: number, welcome?: Welcome): UnwrappedRequest => [
+    const request = (): UnwrappedRequest => [
       GET,
       consistency,
-      encodeFences(call.fence, welcome?.hasPackedFences),
+      encodeFences(call.fence),
       text,
       this.#maxMessageBytes,
       key,
@@ -299,10 +299,9 @@ class Client {
     const { ack, signal, bookmark } = call;
     const text = bookmark?.toString() ?? null;
     const encoded = writes.map(encodeWrite);
-    const request = (session: string, sequence: number, welcome?: Welcome): UnwrappedRequest => {
-      const kind = call.useReserve && welcome?.isExtended ? RESERVE_WRITE : WRITE;
-      const fences = encodeFences(call.fence, welcome?.hasPackedFences);
-      return [kind, ack, fences, text, session, sequence, encoded];
+    const request = (session: string, sequence: number): UnwrappedRequest => {
+      const kind = call.useReserve ? RESERVE_WRITE : WRITE;
+      return [kind, ack, encodeFences(call.fence), text, session, sequence, encoded];
     };
     return this.failover.call({
       isWrite: true,

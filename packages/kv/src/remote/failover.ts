@@ -22,10 +22,10 @@ import type { KvHealth } from '../kv.ts';
 import { hasReference, resolveReferences } from './large-entries.ts';
 import { messageBytesOf, openFrames, openRequests, randomId } from './options.ts';
 import {
+  CLIENT_ID_SUFFIX,
   decodeError,
   decodeHealth,
   decodeWelcome,
-  EXTENDED,
   type FramedCall,
   type FramedResult,
   HEALTH,
@@ -59,7 +59,7 @@ export interface RemoteCall<T> {
   /** Tells a served router who is calling. */
   readonly wrapper?: Wrapper | undefined;
   /** Called once per attempt. */
-  request(session: string, sequence: number, welcome?: Welcome): UnwrappedRequest;
+  request(session: string, sequence: number): UnwrappedRequest;
   decode(body: unknown, server: NodeId): T;
 }
 
@@ -91,7 +91,7 @@ export class Failover {
   constructor(options: FailoverOptions) {
     const { transport, name, clock, random, servers } = options;
     this.#options = options;
-    this.#client = randomId(random) + EXTENDED;
+    this.#client = randomId(random) + CLIENT_ID_SUFFIX;
     this.#server = this.#preferred = servers()[0]!;
     const endpoint = { transport, name, clock, random };
     this.#requests = openRequests(endpoint);
@@ -126,7 +126,6 @@ export class Failover {
     });
   }
 
-  /** A server of 0.3.0 reports nothing. */
   health(signal: AbortSignal | undefined): Promise<KvHealth> {
     const call: RemoteCall<KvHealth> = {
       isWrite: false,
@@ -135,9 +134,7 @@ export class Failover {
       request: () => [HEALTH],
       decode: decodeHealth,
     };
-    return this.#retry(signal, async (server, { isExtended }, leftMs) =>
-      isExtended ? this.send(server, call, leftMs) : {},
-    );
+    return this.#retry(signal, (server, _welcome, leftMs) => this.send(server, call, leftMs));
   }
 
   /** One attempt. Transport errors that allow a retry are thrown unchanged. */
@@ -368,7 +365,7 @@ function requestOf(
   sequence: number,
   welcome: Welcome | undefined,
 ): Request {
-  const request = call.request(session, sequence, welcome);
+  const request = call.request(session, sequence);
   return call.wrapper && welcome?.hidesIntents ? [call.wrapper, request] : request;
 }
 

@@ -17,9 +17,8 @@ const PACKED = /^((?:[A-Za-z\d+/]{4})*[A-Za-z\d+/]{2}(?:[A-Za-z\d+/][A-Za-z\d+/=
 
 const packed = new WeakMap<readonly Fence[], string>();
 
-/** @param mayPack whether the server's welcome offered packed fences */
-export function encodeFences(fences: readonly Fence[], mayPack = false): WireFences {
-  const text = mayPack && fences.length === 1 ? (packed.get(fences) ?? pack(fences)) : undefined;
+export function encodeFences(fences: readonly Fence[]): WireFences {
+  const text = fences.length === 1 ? (packed.get(fences) ?? pack(fences)) : undefined;
   return text ?? fences.map(({ key, version }) => [key, version]);
 }
 

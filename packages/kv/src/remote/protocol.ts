@@ -69,11 +69,10 @@ export const COORDINATOR = 10;
 export type Wrapper = typeof PLAIN | typeof COORDINATOR;
 
 /**
- * A client appends this to its id to say that it understands the extra fields of the server's
- * welcome message. Peers of release 0.3.0 reject unknown fields, so a server sends those fields
- * only to such a client. The client in turn sends newer kinds of request only after such a welcome.
+ * Ends every client's id. A server of the previous release sends its whole welcome only to such a
+ * client.
  */
-export const EXTENDED = '+';
+export const CLIENT_ID_SUFFIX = '+';
 
 type Bytes = Uint8Array;
 type WireCondition = null | 'exists' | 'absent' | readonly [version: string];
@@ -177,6 +176,7 @@ const isResponse = either(
 const isEntry = tuple(bytes, bytes, text, optional(list(bytes)));
 const isPage = tuple(list(isEntry), flag);
 const isChanges = list(either(isEntry, bytes, among('current', 'reset')));
+const WELCOME_FIELDS = 7;
 const isWelcome = tuple(
   isId,
   isMessageSize,
@@ -184,6 +184,7 @@ const isWelcome = tuple(
     ...[list(isConsistency), list(isAck), among('store', 'shard', 'key')],
     ...[among('none', 'last-wins', 'merge', 'siblings'), flag, flag, natural, natural, natural],
   ),
+  ...[record({}), flag, flag, flag],
 );
 
 const isRequest: Shape = (value) =>
@@ -213,17 +214,13 @@ export interface Welcome {
   readonly session: string;
   readonly maxMessageBytes: number;
   readonly guarantees: Guarantees;
-  /** Whether both sides are newer than 0.3.0. */
-  readonly isExtended?: boolean | undefined;
   /** Whether the server takes calls in frames, in the same session. */
-  readonly hasFrames?: boolean | undefined;
-  /** Whether the server accepts packed fences (fences.ts). */
-  readonly hasPackedFences?: boolean | undefined;
+  readonly hasFrames: boolean;
   /** Whether the served store is a router, which can hide intents from `PLAIN` requests. */
-  readonly hidesIntents?: boolean | undefined;
+  readonly hidesIntents: boolean;
 }
 
-/** The guarantees that peers of 0.3.0 neither send nor accept. */
+/** The guarantees that a welcome lists by name, and only if the store offers them. */
 export const OPTIONAL_GUARANTEES = [
   'lossyFailover',
   'causalReads',
@@ -237,26 +234,20 @@ function flagsOf(given: Partial<Guarantees>): Partial<Guarantees> {
 }
 
 export function encodeWelcome(welcome: Welcome): unknown {
-  const { session, maxMessageBytes, guarantees, isExtended, hasFrames = false } = welcome;
+  const { session, maxMessageBytes, guarantees, hasFrames, hidesIntents } = welcome;
   const { reads, acks, atomic, conflicts, conditions, watch } = guarantees;
   const limits = [guarantees.maxKeyBytes, guarantees.maxBatchBytes, guarantees.maxBatchWrites];
   const fields = [reads, acks, atomic, conflicts, conditions, watch, ...limits];
-  const extension = isExtended
-    ? [
-        flagsOf(guarantees),
-        hasFrames,
-        welcome.hasPackedFences === true,
-        welcome.hidesIntents === true,
-      ]
-    : [];
-  return [session, maxMessageBytes, fields, ...extension];
+  // The constant tells a client of the previous release that it may pack its fences.
+  return [session, maxMessageBytes, fields, flagsOf(guarantees), hasFrames, true, hidesIntents];
 }
 
 export function decodeWelcome(plain: unknown): Welcome {
-  type Wire = [string, number, unknown[]];
-  const all = checked<unknown[]>('welcome', plain, Array.isArray);
-  const [session, maxMessageBytes, fields] = checked<Wire>('welcome', all.slice(0, 3), isWelcome);
-  const isExtended = all.length > 3;
+  type Wire = [string, number, unknown[], Partial<Guarantees>, boolean, boolean, boolean];
+  // A later release may add fields.
+  const known = checked<unknown[]>('welcome', plain, Array.isArray).slice(0, WELCOME_FIELDS);
+  const welcome = checked<Wire>('welcome', known, isWelcome);
+  const [session, maxMessageBytes, fields, flags, hasFrames, , hidesIntents] = welcome;
   const [reads, acks, atomic, conflicts, conditions, watch, ...limits] = fields;
   const [maxKeyBytes, maxBatchBytes, maxBatchWrites] = limits;
   const guarantees = {
@@ -269,17 +260,14 @@ export function decodeWelcome(plain: unknown): Welcome {
     maxKeyBytes,
     maxBatchBytes,
     maxBatchWrites,
-    ...(isExtended && flagsOf(Object(all[3]))),
+    ...flagsOf(flags),
   };
-  const hasFrames = all[4] === true && positive(Number(session));
   return {
     session,
     maxMessageBytes,
     guarantees: guarantees as Guarantees,
-    isExtended,
-    hasFrames,
-    hasPackedFences: all[5] === true,
-    hidesIntents: all[6] === true,
+    hasFrames: hasFrames && positive(Number(session)),
+    hidesIntents,
   };
 }
 
@@ -359,13 +347,6 @@ export function decodeChanges(plain: unknown): WatchPage | undefined {
     return { type: 'put', ...entryOf(change) };
   });
   return { cursor: checked('cursor', name, text), changes };
-}
-
-export function entryTooLarge(key: Bytes | undefined, size: number, room: number): KvError {
-  const message =
-    `an entry of ${size} bytes exceeds the ${room} bytes that fit in one message; ` +
-    'upgrade @ds/kv on the client, or raise the maxMessageBytes of the transport';
-  return new KvError('KV_TOO_LARGE', message, { key });
 }
 
 export function encodeError(error: unknown): Response {

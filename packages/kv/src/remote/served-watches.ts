@@ -31,8 +31,8 @@ const PROBE_KEY = Uint8Array.of(0);
 /** Encoded changes, or `null` if the client must start a new watch. */
 type Page = readonly unknown[] | null;
 
-/** Returns what a response carries instead of an entry that exceeds its `room`. */
-export type Oversize = (entry: Entry, bytes: number, room: number) => unknown;
+/** Returns what a response carries instead of an entry that does not fit in it. */
+export type Oversize = (entry: Entry) => unknown;
 
 export class ServedWatches {
   readonly #kv: Kv;
@@ -155,7 +155,7 @@ class Cursor {
         }
         if (signal.aborted) return;
         const isLarge = change.type === 'put' && bytes > room;
-        this.#changes.push(isLarge ? oversize(change, bytes, room) : encoded);
+        this.#changes.push(isLarge ? oversize(change) : encoded);
         this.#bytes += bytes;
         this.#onChange?.();
       }

@@ -9,12 +9,12 @@ it.each([1, 2, 3, 4, 100])(
   'a reused fence with a key of %i bytes is packed losslessly',
   (length) => {
     const fences = Object.freeze([{ key: new Uint8Array(length).fill(0xfb), version: 'a é\n' }]);
-    const wire = encodeFences(fences, true);
+    const wire = encodeFences(fences);
     const decoder = new FenceDecoder();
     expect(wire).toBeTypeOf('string');
     expect(decoder.decode(wire)).toEqual(fences);
     expect(decoder.decode(wire)).toBe(decoder.decode(wire));
-    expect(encodeFences(fences, false)).toEqual([[fences[0]!.key, 'a é\n']]);
+    expect(encodeFences([...fences])).toEqual([[fences[0]!.key, 'a é\n']]);
   },
 );
 
@@ -23,8 +23,8 @@ it('long fences and those of several keys stay lists', () => {
     { key, version: '1' },
     { key, version: '1'.repeat(256) },
   ];
-  expect(encodeFences(Object.freeze([short, short]), true)).toHaveLength(2);
-  expect(encodeFences(Object.freeze([long]), true)).toEqual([[key, long.version]]);
+  expect(encodeFences(Object.freeze([short, short]))).toHaveLength(2);
+  expect(encodeFences(Object.freeze([long]))).toEqual([[key, long.version]]);
 });
 
 it.each(['', ' 1', 'AAAA', 'A 1', '!!!! 1', `AAAA ${'1'.repeat(256)}`])(

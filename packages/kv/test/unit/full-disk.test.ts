@@ -45,19 +45,18 @@ it.each(Object.entries(ENGINES))('%s: a full disk rejects only growth', async (_
   await kv.close();
 });
 
-/** Like an engine written for 0.3.0, it rejects `useReserve`. */
-class OldStore extends MemoryStore {
+/** When it is full, it rejects even a write with `useReserve`. */
+class StoreWithoutReserve extends MemoryStore {
   isFull = false;
 
   override async write(batch: Batch, options?: WriteOptions): Promise<void> {
-    if (options && 'useReserve' in options) throw new StorageError('STORAGE_INVALID_ARGUMENT', '');
     if (this.isFull) throw new StorageError('STORAGE_FULL', 'no space left');
     return super.write(batch, options);
   }
 }
 
 it('the problem ends without a write, on an engine without a reserve too', async () => {
-  const [store, clock] = [new OldStore(), new ManualClock()];
+  const [store, clock] = [new StoreWithoutReserve(), new ManualClock()];
   await using kv = await openKv({ store, clock });
   store.isFull = true;
   await expect(kv.put('a', 'b')).rejects.toThrow(/free disk space/);

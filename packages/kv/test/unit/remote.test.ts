@@ -410,28 +410,3 @@ it('a reused fence travels packed, and is checked on every call', async () => {
   await expect(run(kv.get('a', { fence }))).rejects.toMatchObject({ code: 'KV_FENCED', key });
   await expect(run(kv.put('a', 'two', { fence }))).rejects.toMatchObject({ code: 'KV_FENCED' });
 });
-
-it.each([3, 4, 5])('fences stay lists for a server whose welcome has %i fields', async (fields) => {
-  const { network, clock, store, run } = await setUp();
-  const older = network.join('older');
-  const open = older.channel.bind(older);
-  older.channel = (name, decode) => {
-    const channel = open(name, decode);
-    const send = channel.send.bind(channel);
-    channel.send = (to, frame) => {
-      const welcome = (frame as unknown[]).find(Array.isArray)?.[1];
-      if (name === 'kv' && Array.isArray(welcome) && welcome.length > 5) welcome.length = fields;
-      return send(to, frame);
-    };
-    return channel;
-  };
-  using _server = serveKv(store, { transport: older, clock });
-  const sent: unknown[] = [];
-  const { transport } = recording(network.join('newer'), sent);
-  await using kv = await run(connectKv({ transport, servers: ['older'], clock }));
-  const key = Uint8Array.of(1, 2, 3);
-  const fence = Object.freeze([{ key, version: await store.put(key, 'first') }]);
-  await run(kv.put('a', 'one', { fence }));
-  expect(text((await run(kv.get('a', { fence })))?.value)).toBe('one');
-  expect(JSON.stringify(sent)).not.toContain('AQID');
-});
