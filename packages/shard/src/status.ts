@@ -20,7 +20,7 @@ export type ShardHealth = 'serving' | 'unknown' | 'unreachable' | 'stale' | 'for
 /** The result of {@link ShardedKv.status}. */
 export interface ShardedStatus {
   /** The random id of this sharded store. */
-  readonly installationId?: string;
+  readonly installationId: string;
   /** The epoch of the cached map. */
   readonly epoch: number;
   /**
@@ -34,7 +34,7 @@ export interface ShardedStatus {
     ranges: number;
     /** The reads and writes of this router. */
     requests: number;
-    health?: ShardHealth;
+    health: ShardHealth;
     /** As in `KvHealth`, if the shard reports it. */
     usedBytes?: number | undefined;
     freeBytes?: number | undefined;
@@ -44,16 +44,12 @@ export interface ShardedStatus {
   /** The attempts that were repeated because a range had moved or was frozen. */
   readonly retries: number;
   /** The writes that were delayed because their shard was low on space. */
-  readonly throttled?: number;
+  readonly throttled: number;
   /** The conditions that need an operator, each with its remedy. */
-  readonly problems?: readonly KvProblem[];
+  readonly problems: readonly KvProblem[];
 }
 
-/** What `status()` returns. The fields that 0.3.0 lacks are optional only in {@link ShardedStatus}. */
-export type FullStatus = ShardedStatus &
-  Required<Pick<ShardedStatus, 'installationId' | 'throttled' | 'problems'>>;
-
-export function status(router: Router): FullStatus {
+export function status(router: Router): ShardedStatus {
   const { storeId, epoch, shards, ranges } = router.map;
   return {
     installationId: storeId,

@@ -29,7 +29,7 @@ export interface Identity {
   readonly storeId: string;
   readonly shard: string;
   readonly number: number;
-  /** The layout, for rebuilding the map. Absent if 0.3.0 wrote the identity. */
+  /** The layout, for rebuilding the map. The oldest stored identities lack it. */
   readonly by?: 'range' | 'hash' | undefined;
   readonly slots?: number | undefined;
   readonly partitioned?: boolean | undefined;

@@ -402,8 +402,8 @@ async function retire(attempt: Attempt, plan: ShardMap['plan']): Promise<void> {
   if (plan && attempt.map.shards.every(({ state }) => state === 'active')) return;
   const isDraining = attempt.map.shards.some(({ state }) => state === 'draining');
   const { monitor } = attempt.router;
-  // Find the shard that holds the map, which must not be removed. Release 0.3.0 could begin to
-  // drain that shard. The answer stays valid, because the map never moves to a draining shard.
+  // Find the shard that holds the map, which must not be removed. An old map may have that shard
+  // draining. The answer stays valid, because the map never moves to a draining shard.
   const host = isDraining && (await attempt.call((signal) => monitor.hostId(signal, true)));
   let gone: string[] = [];
   await attempt.update((map) => {

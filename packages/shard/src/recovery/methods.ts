@@ -27,8 +27,8 @@ export interface MoveMapOptions extends PlanOptions {
 export interface RecoveryMethods {
   /**
    * Cancels the change in progress, whichever router began it, and needs only the map. That
-   * router's call rejects with `SHARD_CANCELLED`; a router of 0.3.0 starts its change again. Moved
-   * pieces stay moved, and a draining shard becomes active again.
+   * router's call rejects with `SHARD_CANCELLED`. Moved pieces stay moved, and a draining shard
+   * becomes active again.
    */
   cancelChange(options?: PlanOptions): Promise<void>;
   /**

@@ -59,8 +59,9 @@ interface Claim extends Span {
  * a shard that is lost. Open routers follow if they use the same `map`.
  *
  * Ranges that `lostWrites()` listed stay listed. Indexes must be built again, and
- * addresses survive only from a restored map. For shards created by 0.3.0, pass `by`, `slots` and
- * `partitionKey` as at creation; for a fixed map, also `splitAt` and the same order of `shards`.
+ * addresses survive only from a restored map. If the shards do not record their layout, as the
+ * oldest do not, pass `by`, `slots` and `partitionKey` as at creation; for a fixed map, also
+ * `splitAt` and the same order of `shards`.
  *
  * @throws {ShardError} `SHARD_DATA_LOSS`, naming the keys, unless `acceptDataLoss` is set
  */

@@ -3,8 +3,7 @@
  *
  * A move of the map has three steps:
  * 1. Replace the map, by compare-and-set, with a forward: a record that names the target store and
- *    contains the map. This is the commit point. Routers of release 0.3.0 cannot decode a forward,
- *    so they stop.
+ *    contains the map. This is the commit point.
  * 2. Write that map to the target, unless the target has a later map or forward. Any router that
  *    reads the forward does this.
  * 3. Remove the map from the forward, so that the old map is not written again if the target is

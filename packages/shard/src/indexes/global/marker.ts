@@ -151,7 +151,7 @@ export function nextMarker(
   for (const [id, indexKey] of before) {
     if (!after.has(id) && fits(index, key, indexKey)) mark(id, indexKey, false);
   }
-  // A router of release 0.3.0 removes a record's entries when it writes an intent.
+  // In old data, a record that holds an intent may have no entries.
   const marksAll = isBuilding || holdsIntent(key, previous?.value);
   for (const [id, indexKey] of after) if (marksAll || !before.has(id)) mark(id, indexKey, true);
   return markerOf(index, placed, [...updates.values()]);
