@@ -9,7 +9,6 @@
 import { argument, flag, integer, text } from '@ds/internal';
 import type { Channel, NodeId } from '@ds/transport';
 import type { LogId } from '../log/replica-log.ts';
-import { outdatedPeer } from '../recovery/installation.ts';
 import type { Settings } from './options.ts';
 
 export interface Heartbeat {
@@ -54,7 +53,6 @@ export function decodeLogId({ epoch, position }: LogId): LogId {
 
 export function decodeHeartbeat(plain: unknown): Heartbeat {
   const { chain, epoch, history, leased, position, committed, disk } = plain as Heartbeat;
-  if (leased !== undefined && disk === undefined) throw new TypeError(outdatedPeer('the sender'));
   return {
     chain: argument('the chain', chain, text),
     epoch: decodeCount(epoch),

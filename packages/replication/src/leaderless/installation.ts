@@ -4,8 +4,7 @@
  *
  * An installation is identified by the random replica ids of its founders, the nodes that created
  * it. Several nodes may found it concurrently, each with a majority of the view. Any two majorities
- * share a founder, so the nodes recognize each other without needing consensus. Release 0.3.0 also
- * recorded the founders, so its stores have an identity too.
+ * share a founder, so the nodes recognize each other without needing consensus.
  *
  * Invariant: two nodes merge memberships, vouch for each other's disks or exchange keys only if
  * they share a founder. A node stops serving while a majority of its view belongs to one other
@@ -14,8 +13,8 @@
 
 import { xxh64 } from '@ds/hashring';
 import { KvError, type KvProblem } from '@ds/kv';
-import { foreignDisk, foreignPeer, outdatedPeer } from '../recovery/installation.ts';
-import { isLegacyMembership, type Membership, parseMembership } from './membership.ts';
+import { foreignDisk, foreignPeer } from '../recovery/installation.ts';
+import { isInOldestForm, type Membership, parseMembership } from './membership.ts';
 import type { LocalNode } from './node.ts';
 import { explain } from './problems.ts';
 
@@ -50,12 +49,14 @@ export class Installation {
 
   /**
    * Parses the membership that `peer` has sent.
-   * @throws {KvError} `KV_REJECTED` if it belongs to another installation, or runs release 0.3.0
+   * @throws {KvError} `KV_REJECTED` if it belongs to another installation, or runs too old a release
    */
   check(peer: string, text: string): Membership {
     const { membership: ours, replica, settings } = this.#node;
     const theirs = parseMembership(text, settings.minReplicas);
-    if (isLegacyMembership(text)) throw new KvError('KV_REJECTED', outdatedPeer(peer));
+    if (isInOldestForm(text)) {
+      throw new KvError('KV_REJECTED', `${peer} runs too old a release; upgrade it`);
+    }
     const { joining } = replica.metadata;
     const id = installationIdOf(theirs);
     const isAcceptable =

@@ -18,8 +18,7 @@ export interface ClusterView {
   /** The ids of the nodes that hold data. */
   readonly nodes: readonly string[];
   /**
-   * N in this view, from 1 to 15. W is then a majority of it, and R is N - W + 1. Every node must
-   * run release 0.5.0 or later.
+   * N in this view, from 1 to 15. W is then a majority of it, and R is N - W + 1.
    *
    * @default the N, R and W that the store was founded with
    */
@@ -107,14 +106,13 @@ export function joinMemberships(a: Membership, b: Membership): Membership {
 
 export function formatMembership(membership: Membership): string {
   const { origin, views, collected, founders, prepared, abandoned } = membership;
-  // A view with `replicas` is written as an object, which release 0.4.0 rejects. If `replicas` were
-  // a third array element, that release would ignore it and use the wrong quorums.
+  // Only a view with `replicas` is written as an object.
   const list = views.map((view) => (view.replicas === undefined ? [view.epoch, view.nodes] : view));
   return JSON.stringify([origin, collected, list, founders, prepared, abandoned]);
 }
 
-/** Whether release 0.3.0 wrote `text`, which must be a valid membership. */
-export function isLegacyMembership(text: string): boolean {
+/** Whether the valid membership `text` lacks its last two elements, as only old disks may. */
+export function isInOldestForm(text: string): boolean {
   return (JSON.parse(text) as unknown[]).length === 4;
 }
 

@@ -40,7 +40,7 @@ export interface Calls {
   /** Returns once the membership in the request's header is durable. */
   sync: [null, null];
   progress: [null, [completeThrough: number, usable: boolean]];
-  /** The highest N that the node supports. Release 0.4.0 refuses the call as malformed. */
+  /** The highest N that the node supports. */
   capacity: [null, number];
   /** The result may cover only the first keys. */
   read: [Uint8Array[], (Uint8Array | null)[]];

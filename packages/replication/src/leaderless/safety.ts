@@ -58,7 +58,7 @@ export class Safety {
   /**
    * Whether a write with the timestamp `stamp` may have been deleted and its tombstone dropped. The
    * number of a round of collection is at least the timestamps that it drops, so a later write
-   * cannot have been. Release 0.3.0 numbered rounds by a small counter, which rules out nothing.
+   * cannot have been. In old data, rounds are numbered by a small counter, which rules out nothing.
    */
   mayBeCollected(stamp: number, collected: number): boolean {
     return stamp <= collected || collected < LEGACY_ROUNDS;

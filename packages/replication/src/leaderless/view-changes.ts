@@ -164,10 +164,8 @@ export class ViewChanges {
     if (id === self) return maxViewReplicas;
     try {
       return (await this.#peers.call(id, 'capacity', null)).result;
-    } catch (cause) {
-      if ((cause as { remoteCode?: unknown }).remoteCode !== 'REQUEST_MALFORMED') return undefined;
-      const message = `a view with replicas needs release 0.5.0 on every node; upgrade ${id} first. The view was not changed`;
-      throw new KvError('KV_REJECTED', message, { cause });
+    } catch {
+      return undefined;
     }
   }
 

@@ -5,7 +5,7 @@ import { Decoder, Encoder, HEADER_KEY } from './format.ts';
 import type { ReplicaLogOptions } from './replica-log.ts';
 
 const MAGIC = /* @__PURE__ */ new TextEncoder().encode('DSRL');
-/** Version 2 marks a trimmed epoch table, from which release 0.3.0 would derive wrong versions. */
+/** Version 2 marks a log whose epoch table has been trimmed. */
 const LATEST_VERSION = 2;
 
 function identity({ cluster, kind }: ReplicaLogOptions): Uint8Array {

@@ -108,7 +108,7 @@ export class Receiver {
 
   checkIdentity(from: NodeId, [, , , protocol, cluster, history]: Probe): void {
     const { log, transport, cluster: own } = this.#link.options;
-    if (protocol < 1 || protocol > SHIPPING_PROTOCOL) {
+    if (protocol !== SHIPPING_PROTOCOL) {
       const versions = `protocol ${SHIPPING_PROTOCOL}, but ${from} runs protocol ${protocol}`;
       throw rejected(`${transport.self} runs ${versions}; upgrade the older node`);
     }

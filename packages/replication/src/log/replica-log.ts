@@ -186,9 +186,9 @@ export interface ReplicaLog {
   truncate(position: number): Promise<void>;
 
   /**
-   * Drops all but the recent epochs, with their entries, if `epochLoad` has reached 1. Release 0.3.0
-   * can then no longer open this log. A replica whose log ends before the new horizon takes
-   * a snapshot, and lists as lost what it cannot prove to be shared.
+   * Drops all but the recent epochs, with their entries, if `epochLoad` has reached 1. A replica
+   * whose log ends before the new horizon takes a snapshot, and lists as lost what it cannot prove
+   * to be shared.
    */
   trimEpochs(): Promise<void>;
 

@@ -15,7 +15,6 @@ import {
 } from '@ds/internal/calls';
 import type { LogSummary, SnapshotCursor } from './replica-log.ts';
 
-/** A sender of 0.4.0 announces 1 until it has trimmed its epoch table, so receivers accept both. */
 export const SHIPPING_PROTOCOL = 2;
 
 type WireEpoch = [epoch: number, position: number, nonce: number];

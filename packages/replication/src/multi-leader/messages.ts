@@ -79,7 +79,7 @@ export type Header = [
   installationId: string | null,
 ];
 export type Request = [protocol: number, configuration: string, Header, Method, argument: unknown];
-/** A rejection has a null header, since 0.4.0 takes a thrown `KV_REJECTED` for protocol 1. */
+/** A rejection has a null header. Only a request of another protocol is rejected by an error. */
 export type Response = [Header, result: unknown] | [null, Rejection];
 export type Rejection = [message: string, installationId: string | null];
 

@@ -9,7 +9,7 @@ import { KvError } from '@ds/kv';
 import type { NodeId, Requests } from '@ds/transport';
 import type { Dot } from '../conflicts/key-state.ts';
 import { openRequests } from '../peer-requests.ts';
-import { areForeign, outdatedPeer } from '../recovery/installation.ts';
+import { areForeign } from '../recovery/installation.ts';
 import { covers, extend, type Origin, originOf, vectorOf } from './causality.ts';
 import {
   type Argument,
@@ -130,9 +130,7 @@ export class Peers {
     } catch (cause) {
       const { remoteCode, message } = Object(cause);
       if (remoteCode !== 'KV_REJECTED' && remoteCode !== 'KV_CORRUPT') throw cause;
-      // Only a leader of another protocol throws its rejection, which names that protocol.
-      const isOutdated = remoteCode === 'KV_REJECTED' && message.includes('runs protocol 1 ');
-      throw new KvError(remoteCode, isOutdated ? outdatedPeer(peer.id) : message, { cause });
+      throw new KvError(remoteCode, message, { cause });
     }
     if (response[0] === null) throw this.#rejected(peer, response[1]);
     const [header, plain] = response;
@@ -175,7 +173,6 @@ export class Peers {
   #check(from: NodeId, [protocol, theirs, header]: Request): Rejection | undefined {
     const { self, configuration } = this.#replica.settings;
     const { installationId } = this.#replica.metadata;
-    if (protocol < PROTOCOL) return [outdatedPeer(from), null];
     if (protocol !== PROTOCOL || theirs !== configuration) {
       const message =
         `${self} runs protocol ${PROTOCOL} with ${configuration}, but ${from} runs protocol ` +

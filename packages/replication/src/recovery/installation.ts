@@ -2,8 +2,8 @@
  * Installation ids. Equal cluster names and member lists do not make two installations the same, so
  * each one draws a random id at bootstrap and stores it with its data.
  *
- * Invariant: nodes with different ids exchange no data. A node without an id, which runs release
- * 0.3.0 or has yet to adopt one, conflicts with no other.
+ * Invariant: nodes with different ids exchange no data. A node without an id, which has yet to
+ * adopt one, conflicts with no other.
  */
 import type { KvProblem } from '@ds/kv';
 
@@ -39,9 +39,4 @@ export function foreignDisk(self: string, ours: string, theirs: string): KvProbl
     message: `${self} holds data of installation ${ours}, but a quorum of its peers belongs to ${theirs}`,
     remedy: `restart ${self} on its own disk or on an empty one; if it has the right data, keep its disk and restore the peers instead; ${KEEP_DISKS}`,
   };
-}
-
-/** Why a peer from before the previous release is rejected, with the upgrade path. */
-export function outdatedPeer(peer: string): string {
-  return `${peer} runs release 0.3.0, which this release cannot replicate with; upgrade all nodes to 0.4.0 first, or stop them all and upgrade them together`;
 }

@@ -62,7 +62,7 @@ export interface Report extends Configuration {
   readonly token: number;
   /** The state of the disk. */
   readonly disk: 'ok' | 'full' | 'stalled';
-  /** Set from a restart until the node has caught up. Releases before 0.7.0 never set it. */
+  /** Set from a restart until the node has caught up. */
   readonly mayBeRestored?: boolean;
 }
 
@@ -111,8 +111,7 @@ const report = record({
   position: natural,
   token: natural,
   role: among('manual', 'lock', 'appointed', 'candidate', 'follower'),
-  // Release 0.3.0 reports none. It passes, so that it can be rejected by name.
-  disk: absentOr(among('ok', 'full', 'stalled')),
+  disk: among('ok', 'full', 'stalled'),
   mayBeRestored: absentOr(flag),
 });
 const request = tuple(natural, text, text, optional(text), anything);

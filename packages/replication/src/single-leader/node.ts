@@ -9,7 +9,6 @@ import { KvError } from '@ds/kv';
 import { type NodeId, Requests } from '@ds/transport';
 import { publish } from '../diagnostics.ts';
 import type { ReplicaLog } from '../log/replica-log.ts';
-import { outdatedPeer } from '../recovery/installation.ts';
 import { Installation } from './installation.ts';
 import type { Leadership } from './leadership.ts';
 import {
@@ -244,10 +243,6 @@ export class LocalNode {
       if (reply[0] === 'rejected') {
         this.fail(new KvError('KV_REJECTED', reply[1]));
         await this.identify(to);
-      }
-      if (reply[0] === 'report' && reply[1].disk === undefined) {
-        this.fail(new KvError('KV_REJECTED', outdatedPeer(to)));
-        return ['rejected', outdatedPeer(to)];
       }
       if (reply[0] === 'report') {
         this.highestSeen = Math.max(this.highestSeen, reply[1].promised);

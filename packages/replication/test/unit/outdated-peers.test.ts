@@ -4,23 +4,20 @@ import { MemoryStore } from '@ds/storage/memory';
 import { Requests } from '@ds/transport';
 import { MemoryNetwork } from '@ds/transport/memory';
 import { expect, it } from 'vitest';
-import { decodeHeartbeat } from '../../src/chain/heartbeats.ts';
-import { openMultiLeader, openSingleLeader } from '../../src/index.ts';
+import { openMultiLeader } from '../../src/index.ts';
 import { Installation } from '../../src/leaderless/installation.ts';
 import { formatMembership, parseMembership } from '../../src/leaderless/membership.ts';
 import type { LocalNode } from '../../src/leaderless/node.ts';
 
-it('a leaderless membership of 0.3.0 is read from disk, and rejected from a peer', () => {
+it('a leaderless membership in its oldest form is read from disk, and rejected from a peer', () => {
   const released = JSON.stringify(['origin', 0, [[1, ['a', 'b', 'c']]], ['f1', 'f2']]);
   const membership = parseMembership(released, 3);
   const settings = { self: 'a', minReplicas: 3 };
   const node = { membership, settings, replica: { metadata: { joining: '' } } };
   const installation = new Installation(node as unknown as LocalNode);
   expect(installation.check('b', formatMembership(membership))).toEqual(membership);
-  expect(() => installation.check('b', released)).toThrow(/b runs release 0\.3\.0.*upgrade/);
+  expect(() => installation.check('b', released)).toThrow(/b runs too old a release; upgrade/);
 });
-
-const UPGRADE_PATH = /runs release 0\.3\.0.*upgrade all nodes to 0\.4\.0/;
 
 /** The options of a node `a`, whose peer `b` answers every request with `answer`. */
 function besideOldPeer(answer: () => unknown) {
@@ -37,43 +34,11 @@ function besideOldPeer(answer: () => unknown) {
   };
 }
 
-it('a single-leader node rejects a report of 0.3.0 with the upgrade path', async () => {
-  const voters = ['a', 'b'];
-  const report = {
-    voters,
-    resumes: 'a',
-    replicaId: 'r',
-    history: null,
-    promised: 0,
-    ready: true,
-    voting: false,
-    epoch: 0,
-    position: 0,
-    role: 'follower',
-    token: 0,
-  };
-  const options = besideOldPeer(() => ['report', report]);
-  await using node = await openSingleLeader({
-    ...options,
-    bootstrap: true,
-    replicas: voters,
-    leader: 'a',
-  });
-  await options.clock.run(2000);
-  expect(node.status().role).not.toBe('leader');
-  expect(node.status().error?.message).toMatch(UPGRADE_PATH);
-});
-
-it('a multi-leader node explains the refusal of a leader of 0.3.0', async () => {
+it('a multi-leader node reports the refusal of a leader of another protocol', async () => {
   const options = besideOldPeer(() => {
     throw new KvError('KV_REJECTED', 'b runs protocol 1 with {}, but a runs protocol 2 with {}');
   });
   await using node = await openMultiLeader({ ...options, neighbors: ['b'] });
   await options.clock.run(2000);
-  expect(node.status().error?.message).toMatch(UPGRADE_PATH);
-});
-
-it('a chain rejects a heartbeat of 0.3.0 with the upgrade path', () => {
-  const released = { chain: 'c', epoch: 1, history: '', leased: false, position: 0, committed: 0 };
-  expect(() => decodeHeartbeat(released)).toThrow(UPGRADE_PATH);
+  expect(node.status().error?.message).toMatch(/b runs protocol 1 .* a runs protocol 2/);
 });
