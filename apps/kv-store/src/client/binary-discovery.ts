@@ -37,14 +37,14 @@ export function discoverNodes(
         if (!mayDial(url, Object.values(given), 'ws')) continue;
         dialled.set(id, url);
         verified.delete(id);
-        transport.setNode?.(id, url);
+        transport.setNode(id, url);
       }
       for (const id of dialled.keys()) {
         // The reporting node stays, because it may be the only source of further changes.
         if (id === from || members.some(([member]) => member === id)) continue;
         dialled.delete(id);
         verified.delete(id);
-        transport.removeNode?.(id);
+        transport.removeNode(id);
       }
     }
     report();

@@ -23,14 +23,14 @@
  *
  * The instance id is generated when a client opens its transport. It distinguishes a client that
  * reconnects while its old connection is half-open from a second client with the same name. Its last
- * six bytes may offer numbered frames (frame-numbers.ts), which the node accepts with one more byte
- * in its WELCOME.
+ * six bytes offer numbered frames (frame-numbers.ts), which the node accepts with the one byte of
+ * its WELCOME.
  *
  * Invariants: no token is sent before a valid CHALLENGE; each frame type has a size limit.
  */
 import type { NodeId } from '@ds/transport';
 import { ProtocolError } from '../connection/close-reason.ts';
-import { offersNumbers } from '../connection/frame-numbers.ts';
+import { checkOffer } from '../connection/frame-numbers.ts';
 
 export const CLIENT_PROTOCOL_VERSION = 1;
 export const CLIENT_INSTANCE_BYTES = 16;
@@ -56,8 +56,6 @@ export interface ClientHello {
   readonly name: NodeId;
   /** The client's instance id: 16 bytes in hexadecimal. */
   readonly instance: string;
-  /** Whether the client offers numbered frames. */
-  readonly isNumbered: boolean;
 }
 
 export function writeHello(name: NodeId, instance: Uint8Array): Uint8Array {
@@ -68,10 +66,11 @@ export function writeHello(name: NodeId, instance: Uint8Array): Uint8Array {
 export function readHello(bytes: Uint8Array): ClientHello {
   const body = bodyOf(bytes, HELLO, CLIENT_INSTANCE_BYTES + MAX_NAME_BYTES);
   const instance = body.subarray(0, CLIENT_INSTANCE_BYTES);
+  const name = readText(body.subarray(CLIENT_INSTANCE_BYTES));
+  checkOffer(instance);
   return {
     instance: Array.from(instance, (byte) => byte.toString(16).padStart(2, '0')).join(''),
-    isNumbered: offersNumbers(instance),
-    name: readText(body.subarray(CLIENT_INSTANCE_BYTES)),
+    name,
   };
 }
 
@@ -103,16 +102,14 @@ export function readToken(bytes: Uint8Array): string {
   return body.length === 0 ? '' : readText(body);
 }
 
-export function writeWelcome(isNumbered = false): Uint8Array {
-  return isNumbered ? frame(WELCOME, Uint8Array.of(NUMBERED)) : frame(WELCOME);
+export function writeWelcome(): Uint8Array {
+  return frame(WELCOME, Uint8Array.of(NUMBERED));
 }
 
-/**
- * Returns whether the node accepts numbered frames.
- * @throws {ProtocolError}
- */
-export function readWelcome(bytes: Uint8Array): boolean {
-  return bodyOf(bytes, WELCOME, bytes[HEAD_BYTES] === NUMBERED ? 1 : 0).length > 0;
+/** @throws {ProtocolError} */
+export function readWelcome(bytes: Uint8Array): void {
+  if (bodyOf(bytes, WELCOME, 1)[0] === NUMBERED) return;
+  throw new ProtocolError('wrong-version', 'the node does not number its frames; upgrade it');
 }
 
 /**

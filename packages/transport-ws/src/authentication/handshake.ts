@@ -25,14 +25,14 @@
  * with the same node id. The session id (the listener's proof) identifies one connection. The
  * dialer reports the last session that it lost; see peering.ts.
  *
- * The last six bytes of a nonce may offer numbered frames: see frame-numbers.ts.
+ * The last six bytes of a nonce offer numbered frames: see frame-numbers.ts.
  *
  * Source: ISO/IEC 9798-4, three-pass mutual authentication with a keyed check function; RFC 2104.
  */
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import type { NodeId } from '@ds/transport';
 import { ProtocolError } from '../connection/close-reason.ts';
-import { offersNumbers } from '../connection/frame-numbers.ts';
+import { checkOffer } from '../connection/frame-numbers.ts';
 
 export const PROTOCOL_VERSION = 1;
 /** The largest handshake frame is a HELLO with two 128-byte node ids: 312 bytes. */
@@ -71,7 +71,7 @@ export interface HandshakeOptions {
    */
   readonly acceptedKeys?: readonly Uint8Array[] | undefined;
   readonly instance: Buffer;
-  /** Must be fresh and cryptographically random. */
+  /** Must be fresh and cryptographically random, apart from the marker of `offerNumbers`. */
   readonly nonce: Buffer;
 }
 
@@ -94,11 +94,6 @@ export class DialerHandshake {
     return this.#peerInstance;
   }
 
-  /** Whether both sides offered numbered frames. */
-  get isNumbered(): boolean {
-    return this.#transcript !== undefined && bothOfferNumbers(this.#transcript);
-  }
-
   hello(): Buffer {
     const { self, peer, instance, nonce } = this.#options;
     return frame(HELLO, instance, nonce, prefixed(self), prefixed(peer));
@@ -114,6 +109,7 @@ export class DialerHandshake {
     const listenerInstance = fields.take(INSTANCE_BYTES);
     const listenerNonce = fields.take(NONCE_BYTES);
     fields.end();
+    checkOffer(listenerNonce);
     const { self, peer, instance, nonce, key } = this.#options;
     this.#transcript = {
       dialer: self,
@@ -146,8 +142,6 @@ export interface Authenticated {
   readonly session: string;
   /** Session id of the last connection to this node that the dialer lost. */
   readonly lostSession: string;
-  /** Whether both sides offered numbered frames. */
-  readonly isNumbered: boolean;
   /** The ACCEPT frame to send if the dialer is admitted. */
   readonly accept: Buffer;
 }
@@ -174,6 +168,7 @@ export class ListenerHandshake {
     if (dialer === self) throw new ProtocolError('self', 'HELLO carries the id of this node');
     if (listener !== self)
       throw new ProtocolError('wrong-node', 'HELLO is addressed to another node');
+    checkOffer(dialerNonce);
     this.#transcript = {
       dialer,
       listener,
@@ -204,14 +199,9 @@ export class ListenerHandshake {
       peerInstance: transcript.dialerInstance.toString('hex'),
       session: own.toString('hex'),
       lostSession: lost.toString('hex'),
-      isNumbered: bothOfferNumbers(transcript),
       accept: frame(ACCEPT, own),
     };
   }
-}
-
-function bothOfferNumbers({ dialerNonce, listenerNonce }: Transcript): boolean {
-  return offersNumbers(dialerNonce) && offersNumbers(listenerNonce);
 }
 
 function prove(

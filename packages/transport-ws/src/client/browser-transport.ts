@@ -48,13 +48,12 @@ export interface BrowserTransport extends Transport, AsyncDisposable {
    */
   reconnect(): void;
   /**
-   * Adds a node or changes its URL, and dials it. An unchanged URL is a no-op. Optional only for
-   * other implementations of this interface, like `removeNode`.
+   * Adds a node or changes its URL, and dials it. An unchanged URL is a no-op.
    * @throws {TypeError | RangeError} for an invalid node id or WebSocket URL.
    */
-  setNode?(id: NodeId, url: string): void;
+  setNode(id: NodeId, url: string): void;
   /** Closes the connection to a node and stops dialling it. */
-  removeNode?(id: NodeId): void;
+  removeNode(id: NodeId): void;
 }
 
 /**

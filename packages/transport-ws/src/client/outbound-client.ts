@@ -170,9 +170,9 @@ export class OutboundClient {
   }
 
   #welcomed(session: Session, frame: Uint8Array): void {
-    const isNumbered = readWelcome(frame);
+    readWelcome(frame);
     session.authenticated();
-    session.up(isNumbered);
+    session.up();
     this.#isUp = true;
     this.#upSinceMs = this.#options.clock.monotonic();
     this.#ending = undefined;

@@ -7,10 +7,8 @@
  * Each frame after the handshake ends with its position in its direction: 32 bits, little-endian,
  * wrapping. A heartbeat is a frame with only its number, and so exposes the loss of the last frame.
  *
- * Releases up to 0.5.0 send no numbers, and reject a handshake frame with an extra field. A side
- * therefore offers numbers by ending a random field of its handshake with a fixed marker, as TLS 1.3
- * does in the server's random value (RFC 8446, section 4.1.3). The random field of an earlier
- * release ends with the marker with a probability of 2^-48.
+ * A side offers numbers by ending a random field of its handshake with a fixed marker, as TLS 1.3
+ * does in the server's random value (RFC 8446, section 4.1.3). A peer without the marker is refused.
  */
 import { ProtocolError } from './close-reason.ts';
 
@@ -24,8 +22,10 @@ export function offerNumbers<Bytes extends Uint8Array>(random: Bytes): Bytes {
   return random;
 }
 
-export function offersNumbers(random: Uint8Array): boolean {
-  return MARKER.every((byte, at) => random[random.length - MARKER.length + at] === byte);
+/** @throws {ProtocolError} unless the peer's `random` field ends with the offer */
+export function checkOffer(random: Uint8Array): void {
+  if (MARKER.every((byte, at) => random[random.length - MARKER.length + at] === byte)) return;
+  throw new ProtocolError('wrong-version', 'the peer does not number its frames; upgrade it');
 }
 
 export class FrameNumbers {

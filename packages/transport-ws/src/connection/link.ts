@@ -19,8 +19,6 @@ import { type HeartbeatOptions, Heartbeats } from './heartbeats.ts';
 
 export interface LinkOptions extends HeartbeatOptions {
   readonly codec: Codec;
-  /** Whether both sides number their frames: see frame-numbers.ts. @default false */
-  readonly isNumbered?: boolean | undefined;
   /** Schedules `flush` to run after the current task. @default a timer of 0 ms */
   readonly defer?: ((flush: () => void) => void) | undefined;
   readonly maxMessageBytes: number;
@@ -37,7 +35,7 @@ export class Link {
   readonly #writer: FrameWriter;
   readonly #reader: FrameReader;
   readonly #heartbeats: Heartbeats;
-  readonly #numbers: FrameNumbers | undefined;
+  readonly #numbers = new FrameNumbers();
   readonly #sent = (): void => {
     this.#heartbeats.written();
     this.#checkDrained();
@@ -54,14 +52,13 @@ export class Link {
   constructor(options: LinkOptions) {
     this.#options = options;
     const { codec, socket, maxMessageBytes, deliver } = options;
-    this.#numbers = options.isNumbered ? new FrameNumbers() : undefined;
-    const trailerBytes = options.isNumbered ? FRAME_NUMBER_BYTES : 0;
     const send = (frame: Uint8Array): void => {
       this.#heartbeats.sent();
-      this.#numbers?.stamp(frame);
+      this.#numbers.stamp(frame);
       socket.send(frame, this.#sent);
     };
-    this.#writer = new FrameWriter(codec, send, trailerBytes, () => socket.holdsNoFrame === true);
+    const holdsNoFrame = (): boolean => socket.holdsNoFrame === true;
+    this.#writer = new FrameWriter(codec, send, FRAME_NUMBER_BYTES, holdsNoFrame);
     this.#reader = new FrameReader({
       codec,
       maxMessageBytes,
@@ -72,8 +69,8 @@ export class Link {
       },
     });
     this.#heartbeats = new Heartbeats(options, () => {
-      const heartbeat = new Uint8Array(trailerBytes);
-      this.#numbers?.stamp(heartbeat);
+      const heartbeat = new Uint8Array(FRAME_NUMBER_BYTES);
+      this.#numbers.stamp(heartbeat);
       socket.send(heartbeat);
     });
   }
@@ -106,7 +103,7 @@ export class Link {
   /** @throws {ProtocolError} for an invalid frame. The caller must close the connection. */
   receive(frame: Uint8Array): void {
     this.#heartbeats.received();
-    const messages = this.#numbers?.check(frame) ?? frame;
+    const messages = this.#numbers.check(frame);
     if (messages.length > 0) this.#reader.read(messages);
   }
 

@@ -15,10 +15,7 @@ import { Link, type LinkOptions } from './link.ts';
 
 const GOING_AWAY = 1001;
 
-type LinkSettings = Omit<
-  LinkOptions,
-  'socket' | 'isNumbered' | 'deliver' | 'drained' | 'silent' | 'stuck'
->;
+type LinkSettings = Omit<LinkOptions, 'socket' | 'deliver' | 'drained' | 'silent' | 'stuck'>;
 
 export interface SessionOptions extends LinkSettings {
   /** Timeout from construction until {@link Session.up}. */
@@ -82,8 +79,8 @@ export class Session {
     this.#socket.authenticated();
   }
 
-  /** Completes the handshake. Later frames carry messages, and numbers if both sides agreed. */
-  up(isNumbered: boolean): void {
+  /** Completes the handshake. Later frames carry messages. */
+  up(): void {
     this.#timer.cancel();
     this.#state = 'up';
     const { deliver, drained } = this.#events;
@@ -91,7 +88,6 @@ export class Session {
     this.#link = new Link({
       ...this.#options,
       socket: this.#socket,
-      isNumbered,
       deliver,
       drained,
       silent: () => this.destroy(`silent for ${deadAfterMs} ms`),

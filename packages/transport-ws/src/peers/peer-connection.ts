@@ -126,7 +126,7 @@ export class PeerConnection {
         this.#proof = handshake.session;
         this.#session.authenticated();
         this.#session.send(new Uint8Array(0));
-        this.#up(handshake.isNumbered);
+        this.#up();
       };
     };
   }
@@ -159,12 +159,12 @@ export class PeerConnection {
     this.#session.send(authenticated.accept);
     this.#onFrame = (ready) => {
       if (ready.length > 0) throw new ProtocolError('bad-hello', 'traffic before READY');
-      this.#up(authenticated.isNumbered);
+      this.#up();
     };
   }
 
-  #up(isNumbered: boolean): void {
-    this.#session.up(isNumbered);
+  #up(): void {
+    this.#session.up();
     this.#host.established(this);
   }
 }

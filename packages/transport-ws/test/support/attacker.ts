@@ -2,6 +2,11 @@
 import { randomBytes } from 'node:crypto';
 import { WebSocket } from 'ws';
 import { DialerHandshake, NO_SESSION } from '../../src/authentication/handshake.ts';
+import {
+  FRAME_NUMBER_BYTES,
+  FrameNumbers,
+  offerNumbers,
+} from '../../src/connection/frame-numbers.ts';
 import { KEY } from './cluster.ts';
 
 export interface AttackerOptions {
@@ -17,6 +22,7 @@ export class Attacker {
   readonly #frames: Buffer[] = [];
   #wake = (): void => {};
   #isClosed = false;
+  #numbers: FrameNumbers | undefined;
 
   /** Opens the WebSocket without sending anything. */
   constructor(port: number) {
@@ -48,7 +54,18 @@ export class Attacker {
   }
 
   send(frame: Uint8Array | string): void {
-    this.ws.send(frame);
+    if (this.#numbers === undefined || typeof frame === 'string') {
+      this.ws.send(frame);
+      return;
+    }
+    const numbered = Buffer.concat([frame, Buffer.alloc(FRAME_NUMBER_BYTES)]);
+    this.#numbers.stamp(numbered);
+    this.ws.send(numbered);
+  }
+
+  /** Numbers the binary frames from now on, as they must be after a handshake. */
+  protected beginNumbers(): void {
+    this.#numbers = new FrameNumbers();
   }
 
   /** Performs the handshake up to READY. Returns false if it was rejected. */
@@ -58,7 +75,7 @@ export class Attacker {
     key = KEY,
     instance,
   }: AttackerOptions): Promise<boolean> {
-    const nonce = randomBytes(32);
+    const nonce = offerNumbers(randomBytes(32));
     const handshake = new DialerHandshake({
       self,
       peer,
@@ -74,6 +91,7 @@ export class Attacker {
     if (accept === undefined) return false;
     handshake.accepted(accept);
     this.send(Buffer.alloc(0));
+    this.beginNumbers();
     return true;
   }
 }

@@ -5,6 +5,7 @@ import {
   writeToken,
   writeWelcome,
 } from '../../src/authentication/client-handshake.ts';
+import { offerNumbers } from '../../src/connection/frame-numbers.ts';
 import { seededRandom } from './seeded-random.ts';
 
 export class HostileHandshakes {
@@ -35,8 +36,8 @@ export class HostileHandshakes {
 
   #honest(): Uint8Array {
     const makers = [
-      () => writeHello('x'.repeat(1 + this.#below(128)), this.#bytes(16)),
-      () => writeHello('é\u{1f600}', this.#bytes(16)),
+      () => writeHello('x'.repeat(1 + this.#below(128)), offerNumbers(this.#bytes(16))),
+      () => writeHello('é\u{1f600}', offerNumbers(this.#bytes(16))),
       () => writeChallenge('listener'),
       () => writeToken('t'.repeat(1 + this.#below(4_096))),
       () => writeWelcome(),

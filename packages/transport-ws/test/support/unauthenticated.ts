@@ -1,5 +1,6 @@
 /** A scripted client that opens a WebSocket and sends arbitrary frames. */
 import { writeHello, writeToken } from '../../src/authentication/client-handshake.ts';
+import { offerNumbers } from '../../src/connection/frame-numbers.ts';
 import { Attacker } from './attacker.ts';
 import { tokenOf } from './clients.ts';
 
@@ -22,9 +23,10 @@ export class ScriptedClient extends Attacker {
     token = tokenOf('mallory'),
     instance = new Uint8Array(16).fill(1),
   }: ScriptedClientOptions = {}): Promise<boolean> {
-    this.send(writeHello(name, instance));
+    this.send(writeHello(name, offerNumbers(instance)));
     if ((await this.receive()) === undefined) return false;
     this.send(writeToken(token));
+    this.beginNumbers();
     return (await this.receive()) !== undefined;
   }
 }

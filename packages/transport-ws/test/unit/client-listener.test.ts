@@ -1,11 +1,14 @@
 /** Admission and rejection at the client listener, without effect on other clients. */
 import { afterEach, describe, expect, it } from 'vitest';
 import { writeHello, writeToken } from '../../src/authentication/client-handshake.ts';
+import { offerNumbers } from '../../src/connection/frame-numbers.ts';
 import type { ClientListener, ClientListenerOptions, RefusalReason } from '../../src/index.ts';
 import { attacker } from '../support/attacker.ts';
 import { openClient, openListener, tokenOf } from '../support/clients.ts';
 import { open as openNode, until } from '../support/cluster.ts';
 import { ScriptedClient } from '../support/unauthenticated.ts';
+
+const INSTANCE = offerNumbers(new Uint8Array(16));
 
 const opened: { close(): Promise<void> }[] = [];
 
@@ -147,13 +150,14 @@ describe('the client listener rejects', () => {
 
   it('handshake frames that are out of order, of another version, or too long', async () => {
     const listener = await open();
-    const hello = writeHello('alice', new Uint8Array(16));
+    const hello = writeHello('alice', INSTANCE);
     const frames: [RefusalReason, readonly Uint8Array[]][] = [
       ['wrong-version', [Uint8Array.from(hello).fill(2, 4, 5)]],
       ['bad-hello', [writeToken(tokenOf('alice'))]],
       ['bad-hello', [hello, hello]],
       ['bad-hello', [hello.subarray(0, 22)]],
-      ['bad-hello', [writeHello('x'.repeat(129), new Uint8Array(16))]],
+      ['bad-hello', [writeHello('x'.repeat(129), INSTANCE)]],
+      ['wrong-version', [writeHello('unnumbered', new Uint8Array(16))]],
       ['bad-hello', [Uint8Array.from([...hello, 0xff])]],
       ['bad-hello', [new Uint8Array(0)]],
       ['bad-hello', [hello, Uint8Array.from([0x44, 0x53, 0x57, 0x43, 1, 3, 0xff])]],
@@ -178,7 +182,7 @@ describe('the client listener rejects', () => {
       },
     });
     const eager = await ScriptedClient.connect(listener.port);
-    eager.send(writeHello('eager', new Uint8Array(16)));
+    eager.send(writeHello('eager', INSTANCE));
     await eager.receive();
     eager.send(writeToken('any'));
     eager.send(Buffer.from('a17807', 'hex'));
@@ -188,7 +192,7 @@ describe('the client listener rejects', () => {
     // A late result of `authenticate` must not admit the client.
     answer({ id: 'eager' });
     const loud = await ScriptedClient.connect(listener.port);
-    loud.send(writeHello('loud', new Uint8Array(16)));
+    loud.send(writeHello('loud', INSTANCE));
     await loud.receive();
     loud.send(new Uint8Array(100_000));
     await loud.closed;

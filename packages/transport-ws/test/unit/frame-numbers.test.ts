@@ -10,12 +10,12 @@ import { openWebSocketTransport } from '../../src/index.ts';
 import { openClient, openListener } from '../support/clients.ts';
 import { FakeSocket } from '../support/fake-network.ts';
 
-function link(isNumbered: boolean) {
+function link() {
   const [clock, socket] = [new ManualClock(), new FakeSocket()];
   const received: string[] = [];
   const ignore = (): void => {};
   const subject = new Link({
-    ...{ codec: nodeCodec, socket, clock, isNumbered, heartbeatIntervalMs: 100, deadAfterMs: 900 },
+    ...{ codec: nodeCodec, socket, clock, heartbeatIntervalMs: 100, deadAfterMs: 900 },
     ...{ maxMessageBytes: 1_000, maxQueuedBytes: 1e6, drained: ignore, silent: ignore },
     stuck: ignore,
     deliver: (channel, plain) => received.push(`${channel} ${plain}`),
@@ -24,11 +24,11 @@ function link(isNumbered: boolean) {
 }
 
 /** Sends one frame per channel and then a heartbeat, and receives the frames at `order`. */
-function deliversOnlyPrefixes(isNumbered: boolean) {
+function deliversOnlyPrefixes() {
   const channels = fc.array(fc.constantFrom('a', 'b', 'c'), { minLength: 6, maxLength: 6 });
   const orders = fc.array(fc.nat(6), { minLength: 1, maxLength: 8 });
   return fc.property(channels, orders, (names, order) => {
-    const [from, to] = [link(isNumbered), link(isNumbered)];
+    const [from, to] = [link(), link()];
     for (const [index, name] of names.entries()) {
       from.subject.submit(name, index, 1);
       from.subject.flush();
@@ -65,10 +65,7 @@ async function lossyProxy(port: number): Promise<string> {
 
 describe('frame numbers', () => {
   it('stop a link at the first frame that is out of sequence, heartbeats included', () => {
-    fc.assert(deliversOnlyPrefixes(true), { seed: 1 });
-    expect(fc.check(deliversOnlyPrefixes(false), { seed: 1, endOnFailure: true }).failed).toBe(
-      true,
-    );
+    fc.assert(deliversOnlyPrefixes(), { seed: 1 });
   });
 
   it.each(['node', 'client'])('close the connection of a %s that loses a frame', async (kind) => {

@@ -9,13 +9,20 @@ import {
   NO_SESSION,
 } from '../../src/authentication/handshake.ts';
 import { ProtocolError } from '../../src/connection/close-reason.ts';
+import { offerNumbers } from '../../src/connection/frame-numbers.ts';
 
 const KEY = Buffer.alloc(32, 1);
 let drawn = 0;
 const fresh = (length: number): Buffer => Buffer.alloc(length, `fresh ${(drawn += 1)} `);
 
 function dialer({ self = 'a', peer = 'b', key = KEY } = {}): DialerHandshake {
-  return new DialerHandshake({ self, peer, key, instance: fresh(16), nonce: fresh(32) });
+  return new DialerHandshake({
+    self,
+    peer,
+    key,
+    instance: fresh(16),
+    nonce: offerNumbers(fresh(32)),
+  });
 }
 
 type ListenerClass = new (
@@ -23,7 +30,7 @@ type ListenerClass = new (
 ) => ListenerHandshake;
 
 function listener(Listener: ListenerClass = ListenerHandshake): ListenerHandshake {
-  return new Listener({ self: 'b', key: KEY, instance: fresh(16), nonce: fresh(32) });
+  return new Listener({ self: 'b', key: KEY, instance: fresh(16), nonce: offerNumbers(fresh(32)) });
 }
 
 /** A mutant that accepts every proof. */
@@ -42,7 +49,6 @@ class Credulous extends ListenerHandshake {
         peer,
         peerInstance: '',
         session: '',
-        isNumbered: false,
         lostSession: '',
         accept: Buffer.alloc(0),
       };
@@ -53,7 +59,7 @@ class Credulous extends ListenerHandshake {
 /** A mutant that reuses its nonce. */
 class Predictable extends ListenerHandshake {
   constructor(options: ConstructorParameters<typeof ListenerHandshake>[0]) {
-    super({ ...options, nonce: Buffer.alloc(32, 9), instance: Buffer.alloc(16, 9) });
+    super({ ...options, nonce: offerNumbers(Buffer.alloc(32, 9)), instance: Buffer.alloc(16, 9) });
   }
 }
 
@@ -174,4 +180,14 @@ describe('the handshake', () => {
     const long = dialer({ self: 'é'.repeat(64), peer: 'x'.repeat(128) });
     expect(long.hello().length).toBeLessThanOrEqual(MAX_HANDSHAKE_FRAME_BYTES);
   });
+});
+
+it('each side refuses a peer that does not number its frames', () => {
+  const unnumbered = { key: KEY, instance: fresh(16), nonce: fresh(32) };
+  const refusal = expect.objectContaining({ reason: 'wrong-version' });
+  const hello = new DialerHandshake({ ...unnumbered, self: 'a', peer: 'b' }).hello();
+  expect(() => listener().greeted(hello)).toThrow(refusal);
+  const node = dialer();
+  const challenge = new ListenerHandshake({ ...unnumbered, self: 'b' }).greeted(node.hello());
+  expect(() => node.challenged(challenge, NO_SESSION)).toThrow(refusal);
 });

@@ -2,6 +2,7 @@
 import { ManualClock } from '@ds/clock/memory';
 import { nodeCodec } from '@ds/internal/node-codec';
 import { describe, expect, it } from 'vitest';
+import { FRAME_NUMBER_BYTES, FrameNumbers } from '../../src/connection/frame-numbers.ts';
 import { Link } from '../../src/connection/link.ts';
 import { FakeSocket } from '../support/fake-network.ts';
 
@@ -54,16 +55,22 @@ function link({ clock = new ManualClock(), maxQueuedBytes = 10_000 } = {}) {
     silent: () => told.push('silent'),
     stuck: () => told.push('stuck'),
   });
-  return { clock, socket, told, received, subject };
+  const numbers = new FrameNumbers();
+  const hearHeartbeat = (): void => {
+    const frame = new Uint8Array(FRAME_NUMBER_BYTES);
+    numbers.stamp(frame);
+    subject.receive(frame);
+  };
+  return { clock, socket, told, received, subject, hearHeartbeat };
 }
 
 describe('a link', () => {
   it('disconnects a peer that reads nothing, but not one that reads slowly', () => {
-    const { clock, socket, told, subject } = link();
+    const { clock, socket, told, subject, hearHeartbeat } = link();
     const hear = (ms: number): void => {
       for (let elapsed = 0; elapsed < ms; elapsed += 100) {
         clock.advance(100);
-        subject.receive(new Uint8Array(0));
+        hearHeartbeat();
       }
     };
     subject.submit('c', 1, 1);
@@ -93,7 +100,7 @@ describe('a link', () => {
   it('sends a heartbeat only when idle', () => {
     const { clock, socket, subject } = link();
     clock.advance(100);
-    expect(socket.sent.map(({ length }) => length)).toEqual([0]);
+    expect(socket.sent.map(({ length }) => length)).toEqual([FRAME_NUMBER_BYTES]);
     socket.letGo();
     subject.submit('c', 1, 1);
     clock.advance(100);
@@ -121,7 +128,7 @@ describe('a link', () => {
 
   it('sends an overdue heartbeat as soon as it receives a frame', () => {
     const clock = new BackgroundClock();
-    const { socket, subject } = link({ clock });
+    const { socket, hearHeartbeat } = link({ clock });
     for (const [atMs, heartbeats] of [
       [99, 0],
       [100, 1],
@@ -129,17 +136,17 @@ describe('a link', () => {
       [220, 2],
     ] as const) {
       clock.elapsedMs = atMs;
-      subject.receive(Buffer.alloc(0));
+      hearHeartbeat();
       socket.letGo();
       expect(socket.sent.length).toBe(heartbeats);
     }
   });
 
   it('declares a peer dead after deadAfterMs of silence, and not before', () => {
-    const { clock, socket, told, subject } = link();
+    const { clock, socket, told, hearHeartbeat } = link();
     clock.advance(250);
     socket.letGo();
-    subject.receive(Buffer.alloc(0));
+    hearHeartbeat();
     clock.advance(299);
     expect(told).toEqual([]);
     clock.advance(1);
@@ -147,9 +154,9 @@ describe('a link', () => {
   });
 
   it('reads input that arrived during a pause before declaring a peer dead', () => {
-    const { clock, socket, told, subject } = link();
+    const { clock, socket, told, hearHeartbeat } = link();
     // The input is queued for the same instant as the liveness timer, but after it.
-    clock.setTimer(300, () => subject.receive(Buffer.alloc(0)));
+    clock.setTimer(300, () => hearHeartbeat());
     clock.advance(300);
     socket.letGo();
     expect(told).toEqual([]);

@@ -80,13 +80,13 @@ it('nodes can be added, moved and removed at runtime', async () => {
   const events: string[] = [];
   client.onPeer(({ kind }) => events.push(kind));
   for (const listener of [first, second]) {
-    client.setNode!('a', `ws://127.0.0.1:${listener.port}`);
+    client.setNode('a', `ws://127.0.0.1:${listener.port}`);
     await until(() => events.at(-1) === 'up' && [...listener.peers()].length === 1);
-    client.setNode!('a', `ws://127.0.0.1:${listener.port}`);
+    client.setNode('a', `ws://127.0.0.1:${listener.port}`);
   }
-  client.removeNode!('a');
+  client.removeNode('a');
   expect([events, client.status().links]).toEqual([['up', 'down', 'up', 'down'], {}]);
-  expect(() => client.setNode!('a', 'localhost:1')).toThrow(RangeError);
+  expect(() => client.setNode('a', 'localhost:1')).toThrow(RangeError);
 });
 
 it('answers a ping, with which a proxy may test the connection', async () => {
