@@ -1,7 +1,7 @@
 /** Upgrades three members with a sharded Raft store and rolls them back, while they and clients run transactions. */
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, type TestContext, test, vi } from 'vitest';
@@ -73,6 +73,8 @@ async function openBank(context: TestContext, releases: readonly string[], hasSh
       self,
       key: KEY,
       directory: join(work, self),
+      // The release with layered stores has no such option.
+      ...(version !== LAYERED && { bootstrap: !existsSync(join(work, self)) }),
     };
     const options = { members, token: TOKEN, ...member };
     const file = join(work, `${version}.mjs`);

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
-import { createRemoteKv, scan, textKv } from '@ds/kv';
+import { scan, textKv } from '@ds/kv';
 import type { MultiLeader } from '@ds/replication';
 import { MemoryStore } from '@ds/storage/memory';
 import type { Transport } from '@ds/transport';
@@ -15,8 +15,6 @@ import { bundle, extractRelease, hasRelease } from './bundle.ts';
 import * as current from './multi-leader-api.ts';
 
 const RELEASE = PREVIOUS_RELEASE;
-/** The first release with a remote `Kv`. */
-const OLDEST_CLIENT = '0.3.0';
 const NAMES = ['a', 'b', 'c'];
 const PATIENT = { timeout: 180_000, interval: 20 };
 
@@ -46,7 +44,7 @@ afterAll(() => rmSync(work, { recursive: true, force: true }));
 test.each([
   ['the log', 2 ** 20],
   ['snapshots', 200],
-])(`leaders of ${RELEASE} upgrade one at a time under load, through %s`, async (_, maxLogBytes) => {
+])(`leaders of ${RELEASE} upgrade under load and roll back, through %s`, async (_, maxLogBytes) => {
   const network = new MemoryNetwork();
   const stores = new Map(NAMES.map((id) => [id, new MemoryStore()]));
   const running = new Map<string, { kv: MultiLeader; transport: Transport; load: Promise<void> }>();
@@ -98,8 +96,8 @@ test.each([
   }
 
   for (const id of NAMES) await start(id, released);
-  // Enough starts that upgraded leaders write checkpoints, which the others must relay.
-  for (const api of [released, released, released, current]) {
+  // Enough starts that leaders write checkpoints, which those of the other release must relay.
+  for (const api of [released, current, released, current]) {
     for (const id of NAMES) {
       await stop(id);
       await progress();
@@ -120,11 +118,10 @@ test.each([
   await Promise.all(leaders.map(({ kv }) => kv.close()));
 });
 
-test(`remote clients and servers of ${OLDEST_CLIENT} work with current ones`, async () => {
-  const oldest = await importRelease(OLDEST_CLIENT);
+test(`remote clients and servers of ${RELEASE} work with current ones`, async () => {
   for (const [server, client] of [
-    [oldest, current],
-    [current, oldest],
+    [released, current],
+    [current, released],
   ] as const) {
     const network = new MemoryNetwork();
     const transport = network.join('a');
@@ -135,15 +132,7 @@ test(`remote clients and servers of ${OLDEST_CLIENT} work with current ones`, as
     const bookmark = new client.Bookmark();
     await kv.put('k', 'v', { bookmark });
     expect((await kv.get('k', { bookmark }))?.value).toHaveLength(1);
-    expect(kv.guarantees.causalReads).toBeUndefined();
-    // A current program declares a guarantee that a server of 0.3.0 has, but cannot name.
-    const guarantees = { ...leader.guarantees, causalReads: true };
-    await using declared = createRemoteKv({
-      transport: network.join('b'),
-      servers: ['a'],
-      guarantees,
-    });
-    expect(await declared.get('k')).toBeDefined();
+    expect(kv.guarantees.causalReads).toBe(leader.guarantees.causalReads);
   }
 });
 

@@ -1,4 +1,4 @@
-/** Processes of release 0.3.0 and of this one share PostgreSQL tables, across a server restart. */
+/** Processes of the previous release and of this one share PostgreSQL tables, across a server restart. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -11,15 +11,16 @@ import {
   describeWithPostgres,
   startPostgres,
 } from '../../../../packages/journal/test/postgres/server.ts';
+import { PREVIOUS_RELEASE as RELEASE } from '../api/releases.ts';
 import { bundle, extractRelease, hasRelease } from './bundle.ts';
 import * as current from './postgres-stores.ts';
 
-describeWithPostgres('beside release 0.3.0 on PostgreSQL', () => {
-  it.runIf(hasRelease('0.3.0'))('both read every write, and bookmarks stay valid', async () => {
+describeWithPostgres(`beside release ${RELEASE} on PostgreSQL`, () => {
+  it.runIf(hasRelease(RELEASE))('both read every write, and bookmarks stay valid', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'ds-upgrade-'));
     onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
     const [checkout, file] = [join(folder, 'release'), join(folder, 'stores.mjs')];
-    extractRelease('0.3.0', checkout);
+    extractRelease(RELEASE, checkout);
     await bundle(join(import.meta.dirname, 'postgres-stores.ts'), checkout, file);
     const released = (await import(file)) as typeof current;
     const server = await startPostgres();

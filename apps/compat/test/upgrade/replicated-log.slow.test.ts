@@ -1,4 +1,4 @@
-/** Single-leader stores and chains upgrade one node at a time, under load. */
+/** Single-leader stores and chains upgrade one node at a time under load, and roll back. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -141,7 +141,7 @@ describe.skipIf(!hasRelease(RELEASE) && process.env.CI !== 'true')(`nodes of ${R
     ['chain', 'abc'],
     ['chain', 'cba'],
   ] as const)(
-    'a %s store upgrades in the order %s, and loses no acknowledged write or delete',
+    'a %s store upgrades and rolls back in the order %s, and loses no acknowledged write or delete',
     async ([topology, order]) => {
       const site = new Site(topology);
       /** The acknowledged state of each key whose last write has a known outcome. */
@@ -171,12 +171,14 @@ describe.skipIf(!hasRelease(RELEASE) && process.env.CI !== 'true')(`nodes of ${R
         await site.newEpoch('a', released);
         const version = await site.node('a').put('old', 'value');
         const clients = NODES.map(client);
-        for (const id of order) {
-          await progress();
-          await site.stop(id);
-          await sleep(site.clock, 600);
-          await site.start(id, current);
-          await site.ready();
+        for (const release of [current, released]) {
+          for (const id of order) {
+            await progress();
+            await site.stop(id);
+            await sleep(site.clock, 600);
+            await site.start(id, release);
+            await site.ready();
+          }
         }
         await progress();
         isLoaded = false;

@@ -1,7 +1,7 @@
 /** Upgrades three `@ds/cluster` processes one at a time and rolls them back, while all of them write. */
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
@@ -38,7 +38,8 @@ function start(self: string, version: string, members: Record<string, string>): 
   // A stall must not cost a member its lock.
   const lease = { leaseMs: 60_000 };
   const options = { name: 'upgrade', self, members, key, directory: join(work, self), ...lease };
-  const args = [JSON.stringify([`${self}-${(starts += 1)}`, options])];
+  const bootstrap = !existsSync(options.directory);
+  const args = [JSON.stringify([`${self}-${(starts += 1)}`, { ...options, bootstrap }])];
   const child = fork(join(work, `${version}.mjs`), args, { execArgv: [] });
   child.on('message', (report: Report) => {
     if (report.kind !== 'replica') acknowledged.push(report);

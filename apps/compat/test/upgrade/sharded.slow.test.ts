@@ -1,4 +1,4 @@
-/** A sharded store is upgraded one server and one router at a time, under load and moves. */
+/** A sharded store upgrades and rolls back one server and one router at a time, under load and moves. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -94,13 +94,17 @@ describe.skipIf(!hasRelease(RELEASE) && process.env.CI !== 'true')(
       }
       try {
         await moveWithBoth();
-        for (const upgrade of [
+        for (const restart of [
           () => startServer('b', current),
           () => startRouter('r1', current),
           () => startServer('a', current),
           () => startRouter('r2', current),
+          () => startRouter('r1', old),
+          () => startServer('a', old),
+          () => startRouter('r2', old),
+          () => startServer('b', old),
         ]) {
-          await upgrade();
+          await restart();
           await moveWithBoth();
         }
       } finally {
