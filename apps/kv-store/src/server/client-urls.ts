@@ -1,6 +1,5 @@
 /**
  * Exchanges client URLs between nodes, because the replicated membership holds only peer addresses.
- * A node that predates this channel ignores it, and is listed without a URL.
  *
  * Cost: two messages per peer connection and direction.
  */

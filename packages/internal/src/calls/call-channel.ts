@@ -59,7 +59,7 @@ interface Channel<M> {
   onMessage(handle: (from: string, message: M) => void): unknown;
   onDrain(listener: (peer: string) => void): unknown;
   close(): void;
-  isClosed?(): boolean;
+  isClosed(): boolean;
 }
 
 interface Transport {
@@ -286,7 +286,7 @@ export class CallChannel<Call extends Numbered, Result extends Numbered> {
   #send(to: string, message: CallMessage<Call, Result>): ReturnType<Channel<unknown>['send']> {
     try {
       const result = this.#channel.send(to, message);
-      if (result !== 'unreachable' || !this.#channel.isClosed?.()) return result;
+      if (result !== 'unreachable' || !this.#channel.isClosed()) return result;
     } catch (error) {
       if (Object(error).code !== 'TRANSPORT_CLOSED') throw error;
     }

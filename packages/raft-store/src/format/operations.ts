@@ -126,8 +126,8 @@ export interface Sweep extends Span {
    * - `'backfill'`: adds the entries of the local index `argument`.
    * - `'purge'`: deletes the keys that the shard does not own, among the first `argument`.
    * - `'drop-entries'`: deletes the first `argument` entries. For both, 0 means 4,000.
-   * - `'trim'`: deletes the changes from before the time `argument`. From release 7 on, a
-   *   non-empty `upper` is the key of the first change that must stay.
+   * - `'trim'`: deletes the changes from before the time `argument`. A non-empty `upper` is
+   *   the key of the first change that must stay.
    * - `'trim-outbox'`: deletes the entries of the outbox before the offset `argument`.
    */
   readonly task: (typeof SWEEPS)[number];

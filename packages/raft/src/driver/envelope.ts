@@ -124,7 +124,7 @@ export class MessageSender {
       this.#encoded = { body, group, wire: encodeEnvelope(body, sender) };
     }
     if (this.#channel.send(to, this.#encoded.wire) === 'queued') return true;
-    if (!this.#channel.isClosed?.()) return false;
+    if (!this.#channel.isClosed()) return false;
     // This stops the node of a disconnected worker, whose timers would keep the process alive.
     throw new TransportError('TRANSPORT_CLOSED', 'the transport is closed');
   }

@@ -121,7 +121,7 @@ export class NodeHeartbeats {
 
   #schedule(): void {
     this.#timer = this.#options.clock.setTimer(this.#options.intervalMs, () => {
-      if (this.#channel!.isClosed?.()) return;
+      if (this.#channel!.isClosed()) return;
       this.#schedule();
       this.#sendHeartbeats();
     });

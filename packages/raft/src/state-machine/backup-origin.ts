@@ -2,7 +2,7 @@
  * Names the group of a snapshot that serves as a backup, if the backup's own header has no room for that.
  *
  * The id is a record that precedes all others, so the first chunk has it. Like the lineage, it is a cached
- * result of session 0, which no client has. Earlier releases therefore restore such a backup too.
+ * result of session 0, which no client has.
  */
 import { compareBytes } from '@ds/storage';
 import { readU64, writeU64 } from '../big-endian.ts';
