@@ -139,3 +139,9 @@ describe('the slots of Redis Cluster', () => {
     expect(slots.positionOf(new TextEncoder().encode('x{bar}'))).toBe(slots.positionOf('bar'));
   });
 });
+
+it('a Ketama ring with too many nodes is refused without quadratic work', () => {
+  // Summing the weights once for each node would take minutes.
+  const nodes = Array.from({ length: 60_000 }, (_, nth) => `cache-${nth}`);
+  expect(() => new Ketama({ epoch: 1, nodes })).toThrow('points');
+});
