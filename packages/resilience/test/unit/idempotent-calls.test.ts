@@ -64,20 +64,22 @@ describe('idempotent calls', () => {
   });
 
   const coded = (fields: object) => Object.assign(new Error('failed'), fields);
-  const refused = coded({ code: 'ECONNREFUSED' });
   it.each([
-    ['an error without a code', new Error('Connection terminated unexpectedly'), 1],
-    ['an unknown code', new TypeError('terminated', { cause: coded({ code: 'UND_ERR_NEW' }) }), 1],
-    ['a database shutdown', coded({ code: '57P01', severity: 'FATAL' }), 1],
-    ['a refused and a lost connection', new AggregateError([refused, new Error('lost')]), 1],
-    ['only refused connections', new AggregateError([refused, refused]), 2],
-    ['an open circuit', coded({ code: 'RESILIENCE_OPEN' }), 2],
-    ['a serialization failure', coded({ code: '40001', severity: 'ERROR' }), 2],
-  ])('repeat a request only if that is provably safe: %s', async (_, error, runs) => {
-    const calls = new IdempotentCalls({ store: new MemoryStore() });
-    const charge = vi.fn(() => Promise.reject(error));
-    for (let i = 0; i < 2; i += 1) await expect(calls.run('a', charge)).rejects.toThrow();
-    expect(charge).toHaveBeenCalledTimes(runs);
+    ['an error without a code', new Error('Connection terminated unexpectedly')],
+    ['a refused connection', coded({ code: 'ECONNREFUSED' })],
+    ['an open circuit', coded({ code: 'RESILIENCE_OPEN' })],
+    ['a serialization failure', coded({ code: '40001', severity: 'ERROR' })],
+  ])('do not repeat a request whose last step failed with %s', async (_, error) => {
+    const entrances = [
+      new IdempotentCalls({ store: new MemoryStore() }),
+      new idempotency.SharedIdempotentCalls({ store: new MapStore() }),
+    ];
+    for (const calls of entrances) {
+      const charge = vi.fn(() => Promise.reject(error));
+      await expect(calls.run('a', charge)).rejects.toBe(error);
+      await expect(calls.run('a', charge)).rejects.toMatchObject({ code: 'RESILIENCE_UNCERTAIN' });
+      expect(charge).toHaveBeenCalledOnce();
+    }
   });
 
   it('do not repeat an uncertain request without whenUncertain', async () => {
@@ -114,9 +116,6 @@ describe('idempotent calls', () => {
     await expect(calls.run('lost', charge)).rejects.toMatchObject({ code: 'RESILIENCE_UNCERTAIN' });
     expect(charged).toBe(1);
     await new Promise((resolve) => server.close(resolve));
-    // The connection was never established, so a retry is safe.
-    await expect(calls.run('refused', charge)).rejects.toThrow('fetch failed');
-    expect(await calls.run('refused', () => 'charged')).toBe('charged');
   });
 
   it('run a request once even with one instance per request', async () => {

@@ -8,7 +8,6 @@ import {
   resilient,
   retry,
 } from '../../src/index.ts';
-import { isUncertainError } from '../../src/uncertain-error.ts';
 
 const backoff = { initialMs: 10, jitter: 'none' } as const;
 const retryOnResult = ({ status }: Response): boolean => status === 503;
@@ -158,8 +157,8 @@ describe('a result whose retry does not reach the service', () => {
     await clock.run(100);
     expect(await failure).not.toBeInstanceOf(ResilienceError);
     expect((await failure).message).toMatch(/discarded for a retry.*the circuit is open/);
-    expect(await failure).toMatchObject({ code: 'RESILIENCE_OPEN' });
-    expect(isUncertainError(await failure)).toBe(true);
+    expect(await failure).toMatchObject({ cause: { code: 'RESILIENCE_OPEN' } });
+    expect(await failure).not.toHaveProperty('code');
   });
 
   it.each([
