@@ -25,3 +25,12 @@ export class ResilienceError extends CodedError<ResilienceErrorCode> {
     this.retryAfterMs = options.retryAfterMs;
   }
 }
+
+/**
+ * Whether a breaker or a bulkhead has refused an attempt. Callers conclude from such an error that
+ * nothing was sent, so a call with several attempts rejects with it only if all were refused.
+ */
+export function isRefusal(error: unknown): error is ResilienceError {
+  if (!(error instanceof ResilienceError)) return false;
+  return error.code === 'RESILIENCE_OPEN' || error.code === 'RESILIENCE_FULL';
+}

@@ -12,7 +12,9 @@ export interface FailedResult {
   readonly result: unknown;
   /** Whether its body was cancelled, so that it is of no use to a caller. */
   isCancelled?: boolean;
-  /** The reader of {@link bufferResult}'s clone, until the whole body is in memory. */
+  /** The clone in which {@link bufferResult} keeps the body for the caller. */
+  spare?: Response | undefined;
+  /** Reads a further clone, until the whole body is in memory. */
   cloneReader?: ReadableStreamDefaultReader<Uint8Array> | undefined;
 }
 
@@ -39,18 +41,22 @@ export function checkResult<T>(
 }
 
 /**
- * Reads the body of a fetch `Response` into memory, which frees its connection and leaves the body
- * readable. It reads a clone, because the original then queues the same chunks.
+ * Reads the body of a fetch `Response` into memory, which frees its connection. It reads a clone,
+ * because the original and every other clone then queue the same chunks.
  *
- * The unfinished clone is cancelled only together with the original. If it stayed open, cancelling the
- * original would hang. If it were cancelled alone, an abort of the request would cause an unhandled
+ * The caller later gets a spare clone, and not the original. When a request is aborted, the `fetch` of
+ * Node 20 cancels the body of an original that has been cloned, which then reads as empty. A clone
+ * keeps what has arrived, and fails with the abort if that is not all.
+ *
+ * Unfinished clones are cancelled only together with the original. If they stayed open, cancelling the
+ * original would hang. If they were cancelled alone, an abort of the request would cause an unhandled
  * rejection inside Node's `fetch`.
  */
 export function bufferResult(failed: FailedResult): void {
-  const clone = cloneOf(failed);
-  const reader = clone?.body?.getReader();
+  const spare = cloneOf(failed.result);
+  failed.spare = spare;
+  const reader = cloneOf(spare)?.body?.getReader();
   if (reader === undefined) return;
-  clones.set(failed.result as Response, clone!);
   failed.cloneReader = reader;
 
   const readAll = async (): Promise<void> => {
@@ -60,30 +66,33 @@ export function bufferResult(failed: FailedResult): void {
       else bytes += value.length;
     }
   };
-  // The original body fails with the same error, so its reader gets that.
+  // The spare body fails with the same error, so its reader gets that.
   readAll().catch(() => {});
 }
 
-/**
- * Returns the result for the caller. If its body is still arriving, the caller gets a new clone, which
- * is then the only reader left.
- */
+/** Returns the result for the caller, who is then the only reader of its body. */
 export function handOverResult(failed: FailedResult): unknown {
-  if (failed.cloneReader === undefined) return failed.result;
-  const answer = cloneOf(failed) ?? failed.result;
+  const { spare } = failed;
+  if (spare === undefined) return failed.result;
+  failed.spare = undefined;
   discardResult(failed);
-  return answer;
+  return spare;
 }
 
 /** Cancels the unread body of a fetch `Response`, which would otherwise hold its connection. */
 export function discardResult(failed: FailedResult): void {
-  // An abort takes some microtasks to reach the clone, and cancelling that meanwhile would make the
+  // An abort takes some microtasks to reach the clones, and cancelling them meanwhile would make the
   // cancellation inside `fetch` reject. So this waits for the event loop's next turn, whatever the
   // call's clock is. A body that has already failed holds no connection.
-  const { cloneReader } = failed;
-  const cancelClone = (): void => void cloneReader?.cancel().catch(() => {});
-  if (cloneReader) yieldingClock(systemClock).setTimer(0, cancelClone);
-  const body = unreadBodyOf(failed);
+  const { spare, cloneReader } = failed;
+  failed.spare = undefined;
+  if (cloneReader) {
+    yieldingClock(systemClock).setTimer(0, () => {
+      for (const clone of [cloneReader, spare?.body]) clone?.cancel().catch(() => {});
+    });
+  }
+
+  const body = unreadBodyOf(failed.result);
   if (body === undefined) return;
   failed.isCancelled = true;
   body.cancel().catch(() => {});
@@ -94,19 +103,21 @@ export function discardResult(failed: FailedResult): void {
  * may have no `clone`, or one that throws or shares the body. Such a result is only not buffered, which
  * must not fail the call.
  */
-function cloneOf(failed: FailedResult): Response | undefined {
-  const response = failed.result as Response;
-  if (!unreadBodyOf(failed) || response.bodyUsed) return undefined;
+function cloneOf(result: unknown): Response | undefined {
+  const response = result as Response;
+  if (!unreadBodyOf(response) || response.bodyUsed) return undefined;
   try {
     const clone = response.clone();
-    const body = unreadBodyOf({ result: clone });
-    return body !== undefined && body !== response.body ? clone : undefined;
+    const body = unreadBodyOf(clone);
+    if (body === undefined || body === response.body) return undefined;
+    clones.set(response, clone);
+    return clone;
   } catch {
     return undefined;
   }
 }
 
-function unreadBodyOf({ result }: FailedResult): ReadableStream | undefined {
+function unreadBodyOf(result: unknown): ReadableStream | undefined {
   const body = (result as { body?: unknown } | undefined)?.body;
   return body instanceof ReadableStream && !body.locked ? body : undefined;
 }

@@ -24,6 +24,7 @@ import {
   signal as signalKind,
 } from '@ds/internal';
 import { ATTEMPTS, attemptOnce, type Operation } from './attempt.ts';
+import { isRefusal } from './errors.ts';
 
 /** The options of {@link hedge}. */
 export interface HedgeOptions {
@@ -50,7 +51,8 @@ const FIELDS: Fields<HedgeOptions> = {
 /**
  * Starts another attempt whenever `afterMs` passes without a success, resolves with the first
  * success and aborts the others. Use it only for idempotent operations. Rejects with the last error
- * when all attempts have failed, and with the signal's reason on abort.
+ * when all attempts have failed, and with the signal's reason on abort. A refusal by a breaker or a
+ * bulkhead counts as the last error only if every attempt was refused.
  *
  * @example
  * ```ts
@@ -76,13 +78,17 @@ export async function hedge<T>(operation: Operation<T>, options: HedgeOptions): 
     return await new Promise<T>((resolve, reject) => {
       let begun = 0;
       let failed = 0;
+      /** The failure of the latest attempt that was not refused. */
+      let sent: { readonly failure: unknown } | undefined;
       const next = (): void => {
         timer?.cancel();
         begun += 1;
         if (begun < attempts) timer = clock.setTimer(afterMs, next);
         attemptOnce(operation, begun, limits).then(resolve, (error) => {
           failed += 1;
-          if (others.signal.aborted || failed === attempts) reject(error);
+          if (!isRefusal(error)) sent = { failure: error };
+          if (others.signal.aborted) reject(error);
+          else if (failed === attempts) reject(sent ? sent.failure : error);
           else if (failed === begun) next();
         });
       };

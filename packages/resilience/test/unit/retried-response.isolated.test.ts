@@ -1,6 +1,7 @@
 import { once } from 'node:events';
 import { createServer, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { Readable } from 'node:stream';
 import { setTimeout as delay } from 'node:timers/promises';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
@@ -106,17 +107,34 @@ it.each(['sent', 'refused'])('bears an abort just as the retry is %s', async (re
   expect(onUnhandled).not.toHaveBeenCalled();
 });
 
+it.each(['during', 'after'])('an abort %s the wait does not empty a body', async (when) => {
+  const { url } = await serve(BODIES.short!);
+  const [clock, abort] = [new ManualClock(), new AbortController()];
+  const response = await fetch(url, { signal: abort.signal });
+  const call = resilient({ ...options, clock });
+  const result = call(() => response);
+  await clock.run(1);
+  await delay(20);
+  if (when === 'during') abort.abort();
+  call.breaker!.open();
+  await clock.run(20);
+  abort.abort();
+
+  const chunks = Readable.fromWeb((await result).body as never).toArray();
+  expect(await chunks.then(String, (error) => error.name)).toMatch(/^(busy|AbortError)$/);
+});
+
 it('keeps the clone for as long as the caller has the response', async () => {
-  const response = new Response('busy', { status: 503 });
   let clone: WeakRef<Response> | undefined;
-  const cloneAndWatch = (): Response => {
-    clone = new WeakRef(Response.prototype.clone.call(response));
-    return clone.deref()!;
-  };
+  function cloneAndWatch(this: Response): Response {
+    clone = new WeakRef(Response.prototype.clone.call(this));
+    return Object.assign(clone.deref()!, { clone: cloneAndWatch });
+  }
+  const response = new Response('busy', { status: 503 });
   const result = await afterRefusedRetry(Object.assign(response, { clone: cloneAndWatch }));
   await delay(0);
   collectGarbage();
-  expect(result).toBe(response);
+  expect(result).not.toBe(clone?.deref());
   expect(clone?.deref()).toBeInstanceOf(Response);
   expect(await result.text()).toBe('busy');
 });
