@@ -114,7 +114,7 @@ describe.each([
 ])('the proxy setting of %s', (_, start) => {
   it.each([
     ['loopback', {}, 200, []],
-    [true, {}, 200, ['forging']],
+    [true, {}, 200, []],
     [undefined, {}, 429, ['share one limit']],
     [true, { trustedProxies: 0 }, 429, []],
   ] as const)('%s with %j', async (trust, options, second, warnings) => {
@@ -128,6 +128,18 @@ describe.each([
       (await fetch(`${url}/200`, { headers: { 'x-forwarded-for': address } })).status;
     expect([await from('192.0.2.1'), await from('192.0.2.2')]).toEqual([200, second]);
     expect(warn.mock.calls).toEqual(warnings.map((text) => [expect.stringContaining(text)]));
+  });
+
+  it('true means one proxy', async () => {
+    const warn = vi.spyOn(console, 'warn').mockImplementation(() => {});
+    onTestFinished(() => warn.mockRestore());
+    const url = await start({ limit: 1, per: 'hour' }, {}, true);
+    const from = async (addresses: string) =>
+      (await fetch(`${url}/200`, { headers: { 'x-forwarded-for': addresses } })).status;
+    expect(await from('10.0.0.1, 192.0.2.1')).toBe(200);
+    expect(await from('10.0.0.2, 192.0.2.1')).toBe(429);
+    expect(await from('10.0.0.1, 192.0.2.2')).toBe(200);
+    expect(warn.mock.calls).toEqual([[expect.stringContaining('trusts only one')]]);
   });
 });
 
