@@ -13,6 +13,7 @@ await run({
   async worker() {
     // With the default fallback, decisions that never reached the primary would count too.
     const limiter = await connectLimiter({
+      name: 'api',
       limit: LIMIT,
       windowMs: WINDOW_MS,
       whenUnavailable: 'deny',

@@ -10,6 +10,7 @@ await run<PostgresPool>({
   async open(pool, schema) {
     // With the default fallback, decisions that never reached the server would count too.
     const limiter = await openPostgresLimiter({
+      name: 'api',
       limit: LIMIT,
       windowMs: WINDOW_MS,
       pool,

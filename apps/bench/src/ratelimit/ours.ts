@@ -22,7 +22,7 @@ const README_POLICY = { limit: 100, per: 'minute' } as const;
 const inExpress = addedToRequest(() => rateLimit(README_POLICY));
 const limiter = new RateLimiter({ limit: LIMIT, windowMs: WINDOW_MS });
 const redis = await overRedis<Client & IoredisClient>((client) => {
-  const shared = new RedisLimiter({ limit: LIMIT, windowMs: WINDOW_MS, client });
+  const shared = new RedisLimiter({ name: 'api', limit: LIMIT, windowMs: WINDOW_MS, client });
   return (key) => shared.decide(key);
 });
 

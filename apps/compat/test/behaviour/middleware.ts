@@ -36,7 +36,7 @@ function caselessProxy(limiter: AsyncLimiter): AsyncLimiter {
 const LIMITERS: Readonly<Record<string, () => AsyncLimiter>> = {
   'a subclass of RateLimiter': () => new CaselessLimiter(POLICY),
   'a subclass of RedisLimiter': () =>
-    new CaselessRedisLimiter({ ...POLICY, client: OFFLINE_CLIENT }),
+    new CaselessRedisLimiter({ ...POLICY, name: 'default', client: OFFLINE_CLIENT }),
   'a proxy': () => caselessProxy(new RateLimiter(POLICY)),
 };
 

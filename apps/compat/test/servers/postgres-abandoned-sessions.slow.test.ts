@@ -108,7 +108,13 @@ describeWithPostgres('abandoned sessions', () => {
       const options = { pool: newPool(route === 'directly' ? {} : pooler), timeoutMs: TIMEOUT_MS };
       const journal = await openPostgresJournal({ ...options, schema });
       const kv = await openPostgresKv({ ...options, schema: `${schema}_kv` });
-      const policy = { limit: 9, per: 'day', schema: `${schema}_limits`, onProblem() {} } as const;
+      const policy = {
+        name: 'api',
+        limit: 9,
+        per: 'day',
+        schema: `${schema}_limits`,
+        onProblem() {},
+      } as const;
       const limiter = await openPostgresLimiter({ ...options, ...policy, clock });
       await stopStandby();
 
@@ -135,7 +141,13 @@ describeWithPostgres('abandoned sessions', () => {
 
     it('a limiter counts again once new commits wait for no standby', async () => {
       const pool = newPool({ ...(route === 'directly' ? {} : pooler), query_timeout: TIMEOUT_MS });
-      const policy = { limit: 9, per: 'day', whenUnavailable: 'deny', onProblem() {} } as const;
+      const policy = {
+        name: 'api',
+        limit: 9,
+        per: 'day',
+        whenUnavailable: 'deny',
+        onProblem() {},
+      } as const;
       const limiter = await openPostgresLimiter({ ...policy, pool, schema: `back_${++schemas}` });
       await stopStandby();
       const isRefused = () =>

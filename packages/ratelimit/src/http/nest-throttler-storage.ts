@@ -10,7 +10,6 @@ import {
   checkOptions,
   type Fields,
   integer,
-  name,
   number,
   positive,
   text,
@@ -27,12 +26,13 @@ import {
 } from '../redis/redis-limiter.ts';
 import { ServerHealth } from '../redis/server-health.ts';
 import { sha1 } from '../sha1.ts';
+import { LIMITER_NAME } from '../shared-limiter.ts';
 import { TimeoutGuard } from '../timeout-guard.ts';
 import { decisionOf, HIT_LOG_SCRIPT, HitLog, type HitPolicy, stepOf } from './hit-log.ts';
 
 /**
  * The options of `new NestThrottlerStorage`, as for `RedisLimiter`. Without a `client`, the counts
- * are in this process's memory.
+ * are in this process's memory. With one, `name` is required.
  */
 export type NestThrottlerStorageOptions = Partial<
   Pick<
@@ -55,7 +55,7 @@ export interface ThrottlerRecord {
 
 const FIELDS: Fields<NestThrottlerStorageOptions> = {
   client: REDIS_CLIENT,
-  name,
+  name: LIMITER_NAME,
   timeoutMs: positive,
   whenUnavailable: WHEN_UNAVAILABLE,
   maxKeys: integer(1, 2 ** 24),
@@ -76,7 +76,7 @@ type Decide = (key: string, policy: HitPolicy) => Decision | Promise<Decision>;
  *
  * @example
  * ```ts
- * const storage = new NestThrottlerStorage({ client }); // your ioredis or node-redis client
+ * const storage = new NestThrottlerStorage({ client, name: 'shop' }); // your ioredis or node-redis client
  * ThrottlerModule.forRoot({ throttlers: [{ limit: 100, ttl: 60_000 }], storage });
  * ```
  */
@@ -126,10 +126,11 @@ export class NestThrottlerStorage {
 }
 
 function deciderOf(options: NestThrottlerStorageOptions): Decide {
-  const { client, name = 'nestjs', maxKeys = 1_000_000, clock = systemClock } = options;
+  const { client, maxKeys = 1_000_000, clock = systemClock } = options;
   const local = new HitLog(clock, maxKeys);
   if (client === undefined) return (key, policy) => local.decide(key, policy);
 
+  const name = argument('NestThrottlerStorage: with a client, name', options.name, LIMITER_NAME);
   const { timeoutMs = TIMEOUT_MS, whenUnavailable = 'local' } = options;
   const guard = new TimeoutGuard(clock, timeoutMs, RETRY_MS, isErrorReply);
   const script = new ScriptRunner(client, HIT_LOG_SCRIPT, guard, new ServerHealth(clock));

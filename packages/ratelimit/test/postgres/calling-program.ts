@@ -10,6 +10,7 @@ let caller: Caller;
 process.on('message', async (order: Order) => {
   if ('open' in order) {
     limiter = await openPostgresLimiter({
+      name: 'default',
       ...order.open,
       pool,
       timeoutMs: 60_000,

@@ -14,7 +14,7 @@ export interface Call {
   readonly id?: number;
 }
 
-export type Policy = Omit<PostgresLimiterOptions, 'pool'>;
+export type Policy = Omit<PostgresLimiterOptions, 'pool' | 'name'>;
 export type Order = { readonly open: Policy } | { readonly calls: readonly Call[] };
 /** Resolves to the fields of the call's decision, if it has one. */
 export type Caller = (call: Call) => Promise<unknown>;

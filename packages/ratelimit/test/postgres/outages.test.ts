@@ -62,7 +62,11 @@ describeWithPostgres('outages of PostgreSQL', () => {
   } satisfies Record<string, Fault>;
 
   /** Simulated time stands still while the server is answering, or changing its state. */
-  async function open(fault: Fault, options: Omit<PostgresLimiterOptions, 'pool'>, max = 10) {
+  async function open(
+    fault: Fault,
+    options: Omit<PostgresLimiterOptions, 'pool' | 'name'>,
+    max = 10,
+  ) {
     const clock = new ManualClock();
     const pool = database.pool({ max });
     const unanswered = new Set<Promise<unknown>>();
@@ -130,7 +134,8 @@ describeWithPostgres('outages of PostgreSQL', () => {
   }
 
   describe.each(Object.entries(FAULTS))('a server that is %s', (state, fault) => {
-    const openWithFault = (options: Omit<PostgresLimiterOptions, 'pool'>) => open(fault, options);
+    const openWithFault = (options: Omit<PostgresLimiterOptions, 'pool' | 'name'>) =>
+      open(fault, options);
     testOutages(openWithFault);
     testBlocksInOutages(openWithFault, { answersReads: state === 'read-only' || state === 'full' });
 
@@ -170,7 +175,13 @@ describeWithPostgres('outages of PostgreSQL', () => {
     [10, 2],
   ])('a frozen server holds, of %i connections, at most %i', async (max, held) => {
     const [clock, pool] = [new ManualClock(), database.pool({ max })];
-    const limiter = await openPostgresLimiter({ ...POLICY, pool, clock, onProblem() {} });
+    const limiter = await openPostgresLimiter({
+      ...POLICY,
+      name: 'api',
+      pool,
+      clock,
+      onProblem() {},
+    });
     FAULTS.frozen.begin();
     onTestFinished(FAULTS.frozen.end);
     const inUse = () => pool.totalCount - pool.idleCount + pool.waitingCount;

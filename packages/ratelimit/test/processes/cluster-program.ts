@@ -8,7 +8,7 @@ import { reserve } from '../../src/reservations.ts';
 const BLOCK_MS = 30 * 86_400_000;
 
 async function worker(): Promise<void> {
-  const patient = { timeoutMs: 50_000, whenUnavailable: 'deny' } as const;
+  const patient = { name: 'api', timeoutMs: 50_000, whenUnavailable: 'deny' } as const;
   const api = await connectLimiter({ ...patient, limit: 1_000, per: 'month' });
   const logins = await connectLimiter({ ...patient, limit: 1, per: 'day', blockMs: BLOCK_MS });
   let release: (() => unknown) | undefined;
@@ -26,7 +26,7 @@ async function worker(): Promise<void> {
       return (await Promise.all(calls)).filter(({ allowed }) => allowed).length;
     },
     async stalled() {
-      const limiter = await connectLimiter({ limit: 1, per: 'month' });
+      const limiter = await connectLimiter({ name: 'api', limit: 1, per: 'month' });
       await limiter.decide('k');
       const decision = limiter.decide('k');
       await new Promise(setImmediate);

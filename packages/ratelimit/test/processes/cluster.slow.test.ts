@@ -16,10 +16,10 @@ it('a limit in the primary is exact through the reloads of its workers', async (
 }, 120_000);
 
 it('a call in the wrong place, or with wrong options, says so', async () => {
-  const limit = { limit: 1, per: 'day' } as const;
+  const limit = { name: 'api', limit: 1, per: 'day' } as const;
   await expect(connectLimiter(limit)).rejects.toThrow('must be called in a worker');
   await expect(connectLimiter({ ...limit, points: 1 } as never)).rejects.toThrow('points');
-  await expect(connectLimiter({ limit: 1 })).rejects.toThrow('exactly one period');
+  await expect(connectLimiter({ name: 'api', limit: 1 })).rejects.toThrow('exactly one period');
   const service = await serveLimiters();
   await expect(serveLimiters()).rejects.toThrow('called twice');
   await service.close();

@@ -7,7 +7,13 @@ import { RedisLimiter } from '../../src/redis.ts';
 const [port, limit] = process.argv.slice(2).map(Number);
 const client = new Redis(port!, '127.0.0.1', { retryStrategy: () => 20 });
 client.on('error', () => {});
-const limiter = new RedisLimiter({ limit: limit!, per: 'second', client, whenUnavailable: 'deny' });
+const limiter = new RedisLimiter({
+  name: 'api',
+  limit: limit!,
+  per: 'second',
+  client,
+  whenUnavailable: 'deny',
+});
 
 for (;;) {
   // While the server is unavailable, every request is denied.

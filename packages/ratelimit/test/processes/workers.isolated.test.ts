@@ -10,7 +10,7 @@ import { type OutageRig, testBlocksInOutages, testOutages } from '../conformance
 import { FakeCluster, promptly } from './fake-cluster.ts';
 
 const DAY_MS = 86_400_000;
-const POLICY = { limit: 3, per: 'day', timeoutMs: 60_000 } as const;
+const POLICY = { name: 'api', limit: 3, per: 'day', timeoutMs: 60_000 } as const;
 const UNAVAILABLE = { code: 'RATELIMIT_UNAVAILABLE' };
 
 /** Opens a limiter in a worker that has no connection yet. */
@@ -158,7 +158,7 @@ it('a worker keeps the blocks that it knows of when the primary is gone', async 
 });
 
 describe('with a primary that stalls', () => {
-  async function open(policy: WorkerLimiterOptions): Promise<OutageRig> {
+  async function open(policy: Omit<WorkerLimiterOptions, 'name'>): Promise<OutageRig> {
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] });
     onTestFinished(() => void vi.useRealTimers());
     const { cluster, one } = await start({ ...policy, timeoutMs: 2_000 });

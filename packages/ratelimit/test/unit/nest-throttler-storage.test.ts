@@ -48,7 +48,7 @@ it('whenUnavailable decides while Redis is unreachable', async () => {
   const fail = () => Promise.reject(new Error('connection refused'));
   const twice = async (whenUnavailable: 'local' | 'allow' | 'deny') => {
     const client = { eval: fail, evalsha: fail };
-    const storage = new NestThrottlerStorage({ client, whenUnavailable });
+    const storage = new NestThrottlerStorage({ client, name: 'shop', whenUnavailable });
     await storage.increment('ada', 3_600_000, 1, 0, 'default');
     return (await storage.increment('ada', 3_600_000, 1, 0, 'default')).isBlocked;
   };
