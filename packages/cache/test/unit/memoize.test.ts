@@ -38,6 +38,21 @@ describe('a memoized function', () => {
     expect([await new Shop().label(5), await swiss.label(5)]).toEqual(['5 EUR', '5 CHF']);
   });
 
+  it('refuses a method that uses its receiver without key, and no other', async () => {
+    const shop = {
+      currency: 'EUR',
+      label: memoize(
+        function (this: { currency: string }, amount: number) {
+          return `${amount} ${this.currency}`;
+        },
+        { maxEntries: 5 },
+      ),
+      twice: memoize((amount: number) => 2 * amount, { maxEntries: 5 }),
+    };
+    await expect(shop.label(5)).rejects.toThrow('pass the option `key`');
+    expect(await shop.twice(5)).toBe(10);
+  });
+
   it('runs once for equal calls', async () => {
     let calls = 0;
     const twice = memoize((n: number) => (calls += 1) && n * 2, { maxEntries: 10 });
