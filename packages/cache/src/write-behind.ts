@@ -7,7 +7,7 @@
  * - `get` and `fetch` see a change from the moment of the call, even before it is acknowledged or
  *   after the cache evicts it. Concurrent read-modify-write sequences therefore lose no update. A
  *   change that the store rejects is rolled back.
- * - With a `store`, a change is acknowledged once its record is durable. After a crash, every
+ * - A change is acknowledged once its record in the `store` is durable. After a crash, every
  *   acknowledged change is written at least once.
  * - The database receives the value as it was at `set`, even if the caller mutates it later.
  * - No change is dropped: failed writes are retried until the queue is closed.
@@ -74,11 +74,10 @@ export interface WriteBehindOptions<K, V> {
    */
   readonly write: (changes: readonly Change<K, V>[], signal: AbortSignal) => Promise<unknown>;
   /**
-   * Makes the queue durable. Any store of `@ds/storage` works. `set` then resolves when the change
-   * is durable. Keys must be strings or finite numbers, and values must be JSON.
-   * @default memory only
+   * Keeps each change until the database has it. Any store of `@ds/storage` works, and `set` resolves
+   * when the change is durable there. Keys must be strings or finite numbers, and values must be JSON.
    */
-  readonly store?: ChangeStore;
+  readonly store: ChangeStore;
   /** Distinguishes queues that share a store. @default 'write-behind' */
   readonly name?: string;
   /** How long changes are collected before a write, in ms. @default 100 */
@@ -121,7 +120,9 @@ interface Flush {
 const FIELDS: Fields<WriteBehindOptions<never, never>> = {
   cache: required(object<Cache<never, never>>('a Cache', 'get', 'set', 'fetch', 'delete')),
   write: required(callable),
-  store: object<ChangeStore>('a KeyValueStore', 'range', 'write'),
+  store: required(
+    object<ChangeStore>('a KeyValueStore, such as the result of openLsm', 'range', 'write'),
+  ),
   name: filledText,
   delayMs: number(0),
   maxBatch: integer(1),
@@ -145,7 +146,8 @@ export type WriteBehind<K, V> = WriteBehindQueue<K, V>;
  *
  * @example
  * ```ts
- * const counts = await openWriteBehind({ cache, write: (changes) => db.saveAll(changes) });
+ * const store = await openLsm('queue'); // from @ds/storage-lsm
+ * const counts = await openWriteBehind({ cache, store, write: (changes) => db.saveAll(changes) });
  * await counts.set('visits', 1);
  * await counts.close(); // writes the remaining changes, or rejects with them
  * ```
@@ -153,7 +155,7 @@ export type WriteBehind<K, V> = WriteBehindQueue<K, V>;
 export async function openWriteBehind<K, V>(
   options: Omit<WriteBehindOptions<K, V>, 'store'> & {
     /** Also the result of `openLsm` or `openBtree`. */
-    readonly store?: ChangeStore | { handOver(): ChangeStore };
+    readonly store: ChangeStore | { handOver(): ChangeStore };
   },
 ): Promise<WriteBehind<K, V>> {
   const given = withByteStore(
@@ -166,7 +168,7 @@ class WriteBehindQueue<K, V> {
   readonly #options: WriteBehindOptions<K, V>;
   readonly #clock: Clock;
   readonly #queue = new WriteQueue<K, V>();
-  readonly #log: ChangeLog<K, V> | undefined;
+  readonly #log: ChangeLog<K, V>;
   readonly #aborted = new AbortController();
   #lastId = 0;
   /** Chains the changes whose log record is being written, so that they are enqueued in order. */
@@ -193,7 +195,6 @@ class WriteBehindQueue<K, V> {
     this.#options = options;
     this.#clock = clock;
     this.#batchSize = options.maxBatch ?? 500;
-    if (store === undefined) return;
     this.#log = new ChangeLog(store, name);
     try {
       for (const change of this.#log.read()) {
@@ -316,16 +317,14 @@ class WriteBehindQueue<K, V> {
       const message = `the queue is full: ${maxWaiting} changes are waiting to be written (maxWaiting)`;
       throw new CacheError('CACHE_QUEUE_FULL', message, { cause: this.#lastError });
     }
-    if (this.#log !== undefined) {
-      argument('WriteBehind: with a store, a key', key, plainKey);
-      if (value !== undefined) argument('WriteBehind: with a store, a value', value, plainData);
-    }
+    argument('WriteBehind: the key', key, plainKey);
+    if (value !== undefined) argument('WriteBehind: the value', value, plainData);
 
     this.#lastId += 1;
     const change = { id: this.#lastId, key, value, written: deepCopy(value) };
-    const recorded = this.#log?.append(change);
+    const recorded = this.#log.append(change);
     // Avoids an unhandled rejection. The promise is awaited below, after earlier changes.
-    recorded?.catch(() => {});
+    recorded.catch(() => {});
 
     const before = this.#entering;
     this.#enteringCount += 1;
@@ -349,7 +348,7 @@ class WriteBehindQueue<K, V> {
   #enter(change: Queued<K, V>): void {
     const { maxBatch = 500 } = this.#options;
     const replaced = this.#queue.add(change);
-    if (replaced !== undefined) this.#log?.outdate([replaced]);
+    if (replaced !== undefined) this.#log.outdate([replaced]);
     if (!this.#isWorking) void this.#work();
     else if (this.#queue.waiting >= maxBatch && this.#failures === 0) this.#wake?.();
     else this.#pauseTimer?.check();
@@ -374,19 +373,19 @@ class WriteBehindQueue<K, V> {
     try {
       await write(changes.map(plainChange), this.#aborted.signal);
       this.#queue.succeed();
-      this.#log?.outdate(changes);
+      this.#log.outdate(changes);
       this.#written += changes.length;
       this.#failures = 0;
       this.#batchSize = Math.min(maxBatch, 2 * this.#batchSize);
     } catch (error) {
       const replaced = this.#queue.fail();
-      this.#log?.outdate(replaced);
+      this.#log.outdate(replaced);
       this.#failures += 1;
       this.#batchSize = Math.ceil(changes.length / 2);
       void this.#report(error, changes);
     }
 
-    await this.#log?.clean().catch((error: unknown) => void this.#report(error, []));
+    await this.#log.clean().catch((error: unknown) => void this.#report(error, []));
     for (const flush of this.#flushes) {
       // Later flushes cover at least the same changes.
       if (!this.#queue.isWrittenUpTo(flush.upTo)) break;
@@ -430,7 +429,7 @@ class WriteBehindQueue<K, V> {
       timer.cancel();
       this.#aborted.abort();
       this.#wake?.();
-      this.#log?.close();
+      this.#log.close();
     }
   }
 
@@ -442,10 +441,9 @@ class WriteBehindQueue<K, V> {
   /** Builds the `CACHE_UNWRITTEN` error, and rejects pending flushes with it. */
   #unwritten(cause: unknown): CacheError {
     const unwritten = this.#remaining().map(plainChange);
-    const where = this.#log === undefined ? 'and are lost' : 'and stay in the store';
     const error = new CacheError(
       'CACHE_UNWRITTEN',
-      `${unwritten.length} changes are not written, ${where}`,
+      `${unwritten.length} changes are not written, and stay in the store`,
       { cause, unwritten },
     );
     for (const flush of this.#flushes) flush.settle(error);

@@ -34,7 +34,7 @@ async function open() {
   const store = new CountingStore();
   return {
     cache,
-    behind: await openWriteBehind({ cache, write, delayMs: DELAY_MS }),
+    behind: await openWriteBehind({ cache, store: new MemoryStore(), write, delayMs: DELAY_MS }),
     shaper: new Shaper({ limit: 10, per: 'second' }),
     quota: new Quota({ limit: 10, per: 'day', store, saveEveryMs: DELAY_MS }),
     channel: a,

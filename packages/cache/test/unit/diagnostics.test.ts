@@ -1,5 +1,6 @@
 import { ManualClock } from '@ds/clock/memory';
 import { recordEvents, recordOperations } from '@ds/internal/channels';
+import { MemoryStore } from '@ds/storage/memory';
 import { expect, it, vi } from 'vitest';
 import { Cache } from '../../src/index.ts';
 import { openWriteBehind } from '../../src/write-behind.ts';
@@ -34,6 +35,7 @@ it('a write-behind queue publishes a failed write', async () => {
   const clock = new ManualClock();
   const queue = await openWriteBehind({
     cache: new Cache<string, number>({ maxEntries: 10 }),
+    store: new MemoryStore(),
     write: vi.fn<() => Promise<void>>().mockRejectedValueOnce(error).mockResolvedValue(),
     clock,
   });

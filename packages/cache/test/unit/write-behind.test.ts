@@ -26,7 +26,8 @@ async function create(options: Options = {}): Promise<{
   const write: WriteBehindOptions<string, unknown>['write'] = async (changes) => {
     batches.push(Object.fromEntries(changes.map(({ key, value }) => [key, value])));
   };
-  const writes = await openWriteBehind({ cache, clock, write, random: () => 0.5, ...options });
+  const ports = { store: new MemoryStore(), clock, random: () => 0.5 };
+  const writes = await openWriteBehind({ cache, write, ...ports, ...options });
   return { writes, cache, clock, batches };
 }
 
@@ -47,16 +48,14 @@ describe('a change', () => {
   });
 
   it('is written as it was at set, even if the caller mutates it', async () => {
-    for (const store of [undefined, new MemoryStore()]) {
-      const { writes, clock, batches } = await create(store && { store });
-      const cart: { items: unknown[] } = { items: [{ id: 7 }] };
-      const set = writes.set('a', cart);
-      cart.items.push('later');
-      await set;
-      cart.items.push('later still');
-      await clock.run(100);
-      expect(batches).toEqual([{ a: { items: [{ id: 7 }] } }]);
-    }
+    const { writes, clock, batches } = await create();
+    const cart: { items: unknown[] } = { items: [{ id: 7 }] };
+    const set = writes.set('a', cart);
+    cart.items.push('later');
+    await set;
+    cart.items.push('later still');
+    await clock.run(100);
+    expect(batches).toEqual([{ a: { items: [{ id: 7 }] } }]);
   });
 
   it('is readable after eviction while it is still unwritten', async () => {
@@ -73,16 +72,14 @@ describe('a change', () => {
   });
 
   it('is visible immediately, so concurrent increments lose no update', async () => {
-    for (const store of [undefined, new MemoryStore()]) {
-      const { writes } = await create(store && { store });
-      const count = (): Promise<void> => writes.set('a', ((writes.get('a') as number) ?? 0) + 1);
-      const counted = Promise.all([count(), count(), count()]);
-      expect(await writes.fetch('a', () => 'from the database')).toBe(3);
-      await counted;
-      const gone = writes.delete('a');
-      expect(writes.get('a')).toBeUndefined();
-      await gone;
-    }
+    const { writes } = await create();
+    const count = (): Promise<void> => writes.set('a', ((writes.get('a') as number) ?? 0) + 1);
+    const counted = Promise.all([count(), count(), count()]);
+    expect(await writes.fetch('a', () => 'from the database')).toBe(3);
+    await counted;
+    const gone = writes.delete('a');
+    expect(writes.get('a')).toBeUndefined();
+    await gone;
   });
 
   it('is cached with its tags', async () => {
@@ -193,7 +190,7 @@ describe('a queue', () => {
     expect([before > 2, calls]).toEqual([true, before]);
   });
 
-  it('with a store resumes after a restart', async () => {
+  it('resumes after a restart', async () => {
     const store = new MemoryStore();
     const first = await create({ store, write: () => Promise.reject(new Error('away')) });
     await first.writes.set('a', 1);
@@ -215,7 +212,7 @@ describe('a queue', () => {
     expect([...store.range()]).toEqual([]);
   });
 
-  it('with a store accepts only values that round-trip through JSON', async () => {
+  it('accepts only values that round-trip through JSON', async () => {
     const { writes } = await create({ store: new MemoryStore() });
     for (const value of [new Date(), { a: new Map() }, [undefined], Number.NaN, 5n, () => 1]) {
       await expect(writes.set('a', value)).rejects.toThrow('plain data');
@@ -224,7 +221,7 @@ describe('a queue', () => {
     expect(writes.status().unwritten).toBe(0);
   });
 
-  it('with a store writes the records of docs/format.md, and rejects others', async () => {
+  it('writes the records of docs/format.md, and rejects others', async () => {
     const store = new MemoryStore();
     const { writes } = await create({ store, name: 'q' });
     await writes.set('a', { n: 1 });
@@ -257,7 +254,15 @@ const cache = new Cache({ maxEntries: 3 });
 sweepValidation(entry, {
   openWriteBehind: {
     args: () => [
-      { cache, write: async () => {}, name: 'n', delayMs: 1, maxBatch: 2, maxWaiting: 9 },
+      {
+        cache,
+        store: new MemoryStore(),
+        write: async () => {},
+        name: 'n',
+        delayMs: 1,
+        maxBatch: 2,
+        maxWaiting: 9,
+      },
     ],
   },
   CacheError: 'made by this package alone',
