@@ -83,3 +83,16 @@ it('callers with a tag each cause one reload together, and the value gets every 
   await cluster.done(cluster.cache('c').deleteTag('cart 37'));
   expect(cache.get('key')).toBeUndefined();
 });
+
+it('a burst of misses on different keys does not bypass the cache', async () => {
+  // More than the 4,096 requests that a transport's exchange admits by default.
+  const keys = Array.from({ length: 5_000 }, (_, nth) => `product ${nth}`);
+  const cluster = new SmallCluster({ maxEntries: keys.length });
+  await cluster.world.runFor(2 * LEASE_MS);
+  let loads = 0;
+  for (const node of ['b', 'c']) {
+    const cache = cluster.cache<number>(node);
+    await cluster.done(Promise.all(keys.map((key) => cache.fetch(key, () => ++loads))));
+  }
+  expect(loads).toBe(keys.length);
+});
