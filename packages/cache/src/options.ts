@@ -19,7 +19,7 @@ export interface CacheOptions<K, V> {
   readonly maxEntries?: number;
   /** Maximum total weight, in the unit of `weigh`, such as bytes. */
   readonly maxWeight?: number;
-  /** Returns the weight of an entry, at least 0. Required with `maxWeight`. */
+  /** Returns the weight of an entry, at least 0. A 0 counts as 1. Required with `maxWeight`. */
   readonly weigh?: (value: V, key: K) => number;
   /** Time to live, in ms. @default no expiry */
   readonly ttlMs?: number;

@@ -46,14 +46,14 @@ describe('on a host that loses timers', () => {
     expect(cache.get('a')).toBeUndefined();
   });
 
-  it('an entry expires within 4,096 hits of a loop that never yields', () => {
+  it('an entry expires on time in a loop that never yields', () => {
     const { clock, advance, dropTimers } = forgetfulHost();
     const cache = new Cache<string, number>({ maxEntries: 10, ttlMs: 100, clock });
     cache.set('a', 1);
     for (let i = 0; i < 1_000; i += 1) cache.get('a');
     dropTimers();
     advance(100);
-    for (let i = 0; i < 4_096; i += 1) cache.get('a');
+    expect([cache.has('a'), cache.peek('a'), [...cache]]).toEqual([false, undefined, []]);
     expect(cache.get('a')).toBeUndefined();
   });
 

@@ -27,3 +27,9 @@ it.each([
 ])('a weighted cache with %s resists a scan', (_, bounds) => {
   expect(hitRateDuringScan(bounds)).toBeGreaterThan(0.9);
 });
+
+it('entries of weight 0 count towards maxWeight', () => {
+  const cache = new Cache<number, string>({ maxWeight: 10, weigh: (text) => text.length });
+  for (let key = 0; key < 100; key += 1) cache.set(key, '');
+  expect(cache.status()).toMatchObject({ entries: 10, weight: 10 });
+});
