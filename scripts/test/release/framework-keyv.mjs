@@ -9,7 +9,7 @@ import redis from './redis.mjs';
 const local = new Cache({ maxEntries: 99 });
 const tiered = new TieredCache({
   maxEntries: 99,
-  tier: new RedisTier({ redis, timeoutMs: 60_000 }),
+  tier: new RedisTier({ redis, prefix: 'cache', timeoutMs: 60_000 }),
 });
 
 for (const cache of [local, tiered]) {

@@ -33,7 +33,7 @@ async function open(storage) {
     for (const decorate of [Get(name), Throttle({ default: policy })]) decorate(...method);
   }
   Controller()(Routes);
-  const tier = new RedisTier({ redis, timeoutMs: 60_000 });
+  const tier = new RedisTier({ redis, prefix: 'cache', timeoutMs: 60_000 });
   const tiered = new TieredCache({ maxEntries: 99, tier });
   class Application {}
   Module({
@@ -64,7 +64,7 @@ async function observe(...servers) {
   return seen;
 }
 
-const shared = () => new NestThrottlerStorage({ client: redis, timeoutMs: 60_000 });
+const shared = () => new NestThrottlerStorage({ client: redis, name: 'shop', timeoutMs: 60_000 });
 const [one, other] = [await open(shared()), await open(shared())];
 const withOwnStorage = await observe(await open(undefined));
 assert.deepEqual(withOwnStorage.slice(0, 3), [

@@ -77,7 +77,7 @@ export default process.env.NEXT_RUNTIME === 'edge'
 import { nextCacheHandler } from '@ds/cache/next';
 import { RedisTier, TieredCache } from '@ds/cache/redis';
 import redis from './redis.mjs';
-const tier = new RedisTier({ redis, maxStaleMs: ${MAX_STALE_MS}, timeoutMs: 60000 });
+const tier = new RedisTier({ redis, prefix: 'cache', maxStaleMs: ${MAX_STALE_MS}, timeoutMs: 60000 });
 export default nextCacheHandler(new TieredCache({ maxEntries: 1000, tier }));`,
   'middleware.js': `
 import { Cache } from '@ds/cache';

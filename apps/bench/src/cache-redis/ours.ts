@@ -6,7 +6,7 @@ import { fill, gets, recordOf, startRedis } from './load.ts';
 using server = await startRedis();
 using cache = new TieredCache<{ key: string }>({
   maxEntries: 10_000,
-  tier: new RedisTier({ redis: server.redis }),
+  tier: new RedisTier({ redis: server.redis, prefix: 'cache' }),
 });
 const get = (key: string): Promise<{ key: string }> => {
   return cache.fetch(key, () => recordOf(key) as { key: string });

@@ -162,7 +162,12 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
     open: (measure, folder) =>
       withPostgres(folder, async (pool) => {
         const { openPostgresLimiter } = await import('@ds/ratelimit/postgres');
-        const limiter = await openPostgresLimiter({ ...LIMIT, pool, timeoutMs: 30_000 });
+        const limiter = await openPostgresLimiter({
+          ...LIMIT,
+          name: 'api',
+          pool,
+          timeoutMs: 30_000,
+        });
         await measure(decisions(limiter));
       }),
   },
@@ -248,13 +253,16 @@ async function requests(client: Transport, server: Transport): Promise<Call> {
 
 async function tieredMisses(redis: RedisTierOptions['redis'], measure: Measure): Promise<void> {
   const { RedisTier, TieredCache } = await import('@ds/cache/redis');
-  using cache = new TieredCache<string>({ ...CACHE, tier: new RedisTier({ redis }) });
+  using cache = new TieredCache<string>({
+    ...CACHE,
+    tier: new RedisTier({ redis, prefix: 'cache' }),
+  });
   await measure((serial) => cache.fetch(`user:${serial}`, nextTurn));
 }
 
 async function redisDecisions(client: RedisLimiterOptions['client']): Promise<Call> {
   const { RedisLimiter } = await import('@ds/ratelimit/redis');
-  return decisions(new RedisLimiter({ ...LIMIT, client, timeoutMs: 30_000 }));
+  return decisions(new RedisLimiter({ ...LIMIT, name: 'api', client, timeoutMs: 30_000 }));
 }
 
 function decisions(limiter: { decide(key: string): Decision | Promise<Decision> }): Call {

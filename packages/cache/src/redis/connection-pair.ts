@@ -1,10 +1,12 @@
 /** The command connection and the invalidation connection to one run of one Redis server. */
 import type { Clock } from '@ds/clock';
 import type { Connection } from './clients.ts';
+import { WatchedConnection } from './watched-connection.ts';
 
 export class ConnectionPair {
-  readonly commands: Connection;
-  readonly #listening: Connection;
+  readonly commands: WatchedConnection;
+  readonly #listening: WatchedConnection;
+  readonly connections: readonly WatchedConnection[];
   readonly #clock: Clock;
   /** Offset of the server's clock from the local monotonic clock. */
   #aheadMs = 0;
@@ -14,14 +16,15 @@ export class ConnectionPair {
   isTracking = false;
 
   constructor(connection: () => Connection, clock: Clock) {
-    this.commands = connection();
-    this.#listening = connection();
+    this.commands = new WatchedConnection(connection());
+    this.#listening = new WatchedConnection(connection());
+    this.connections = [this.commands, this.#listening];
     this.#clock = clock;
   }
 
   /** Connects. `listener` receives the changed keys, or undefined after a flush. */
   async open(listener: (names: string[] | undefined) => void): Promise<void> {
-    const both = [this.commands, this.#listening];
+    const both = this.connections;
     await Promise.all(both.map((each) => each.connect()));
     const infos = await Promise.all(
       both.map((each) => unlessRefused(each.send(['info', 'server']), [each])),

@@ -113,6 +113,17 @@ export class Primaries implements Scope {
     await Promise.all(this.pairs.map((pair) => pair.drain()));
   }
 
+  /** Whether a connection owes a reply, and has delivered none since {@link startInterval}. */
+  get isSilent(): boolean {
+    return this.pairs.some((pair) => pair.connections.some((each) => each.isSilent));
+  }
+
+  startInterval(): void {
+    for (const pair of this.pairs) {
+      for (const each of pair.connections) each.startInterval();
+    }
+  }
+
   defer(close: () => void): void {
     if (this.isEnded) {
       close();

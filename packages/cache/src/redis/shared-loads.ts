@@ -182,7 +182,9 @@ export class SharedLoads<V> {
     const isStored = await this.#store(key, claim, loaded, stamp).catch((error) => {
       // A server that is out of memory refuses the value, but still releases the claim.
       release();
-      return ignoreUnavailable(error);
+      ignoreUnavailable(error);
+      this.loadsAlone += 1;
+      return false;
     });
     if (isStored) return entry;
 

@@ -21,10 +21,10 @@ import {
   arrayOf,
   callable,
   checkOptions,
+  deepJsonText,
   type Fields,
   InFlightMap,
   isDenied,
-  lenientJsonText,
   number,
   object,
   positive,
@@ -72,7 +72,7 @@ export interface TieredCacheOptions<V>
   /**
    * All caches that share the store's keys must use the same format. Change the tier's `prefix`
    * when you change the format.
-   * @default JSON
+   * @default JSON, which refuses a value that it would alter, such as a `Date`
    */
   readonly serializer?: Serializer<V>;
 }
@@ -123,7 +123,7 @@ const FIELDS: Fields<TieredCacheOptions<never>> = {
 const SET_FIELDS: Fields<TieredSetOptions> = { ttlMs: positive, tags: arrayOf(text) };
 const FETCH_FIELDS: Fields<TieredFetchOptions> = { ...SET_FIELDS, signal: signalKind };
 
-const JSON_SERIALIZER = { serialize: lenientJsonText, deserialize: JSON.parse };
+const JSON_SERIALIZER = { serialize: deepJsonText, deserialize: JSON.parse };
 const MAX_REFRESHES = 10_000;
 const REFRESH_INTERVAL_MS = 200;
 const DAY_MS = 86_400_000;
@@ -135,7 +135,7 @@ const DAY_MS = 86_400_000;
  *
  * @example
  * ```ts
- * const tier = new RedisTier({ redis }); // your ioredis or node-redis client
+ * const tier = new RedisTier({ redis, prefix: 'users' }); // your ioredis or node-redis client
  * const users = new TieredCache({ maxEntries: 10_000, ttlMs: 60_000, tier });
  * await users.fetch('user:7', loadUser, { tags: ['team:1'] });
  * await users.deleteTag('team:1');

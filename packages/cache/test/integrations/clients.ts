@@ -7,12 +7,15 @@ import { KeyvStore } from '../../src/keyv.ts';
 import { RedisTier } from '../../src/redis.ts';
 
 export function withRedis(): void {
-  new RedisTier({ redis: new Redis() });
-  new RedisTier({ redis: new Cluster([]) });
-  new RedisTier({ redis: createClient() });
-  new RedisTier({ redis: createClient({ RESP: 3 }) });
-  new RedisTier({ redis: createCluster({ rootNodes: [] }) });
-  new RedisTier({ redis: createSentinel({ name: 'main', sentinelRootNodes: [] }) });
+  new RedisTier({ prefix: 'cache', redis: new Redis() });
+  new RedisTier({ prefix: 'cache', redis: new Cluster([]) });
+  new RedisTier({ prefix: 'cache', redis: createClient() });
+  new RedisTier({ prefix: 'cache', redis: createClient({ RESP: 3 }) });
+  new RedisTier({ prefix: 'cache', redis: createCluster({ rootNodes: [] }) });
+  new RedisTier({
+    prefix: 'cache',
+    redis: createSentinel({ name: 'main', sentinelRootNodes: [] }),
+  });
 }
 
 export function withKeyv(): Keyv<number> {

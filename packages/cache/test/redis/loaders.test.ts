@@ -27,7 +27,7 @@ describe.skipIf(!hasRedis)('TieredCache', () => {
     }
 
     const caches = [1, 2, 3].map(() => {
-      const tier = new RedisTier({ redis: server.client(), clock, ...PATIENT });
+      const tier = new RedisTier({ redis: server.client(), prefix: 'cache', clock, ...PATIENT });
       tier.get = delayed(tier.get.bind(tier));
       tier.take = delayed(tier.take.bind(tier));
       tier.fill = delayed(tier.fill.bind(tier));

@@ -25,7 +25,12 @@ describe.skipIf(!hasRedis)('on a persistent Redis', { timeout: 60_000 }, () => {
   afterAll(() => server?.close());
 
   function open(): TieredCache<unknown> {
-    const tier = new RedisTier({ redis: server.client(), timeoutMs: 20_000, maxStaleMs: 20_000 });
+    const tier = new RedisTier({
+      redis: server.client(),
+      prefix: 'cache',
+      timeoutMs: 20_000,
+      maxStaleMs: 20_000,
+    });
     const cache = new TieredCache<unknown>({ maxEntries: 100, tier });
     onTestFinished(() => cache.close());
     return cache;

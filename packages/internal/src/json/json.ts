@@ -143,17 +143,19 @@ export function jsonText(subject: string, value: unknown): string {
 }
 
 /**
- * Serializes under looser rules than {@link jsonText}: depth is unlimited, and `undefined` is
- * accepted anywhere (in an array it becomes `null`).
+ * Like {@link jsonText}, without a limit on the depth.
  * @throws {TypeError} naming the key of the rejected value
  */
-export function lenientJsonText(value: unknown): string {
-  return JSON.stringify(value, function (this: Record<string, unknown>, key, serialized) {
+export function deepJsonText(value: unknown): string {
+  return JSON.stringify(value, function (this: Record<string, unknown>, key) {
+    // The replacer's own argument is what a `toJSON` method has made of the value.
     const original = this[key];
-    if (isScalar(original) || original === undefined) return serialized;
-    if (Array.isArray(original) || isPlainObject(original)) return serialized;
+    if (isScalar(original) || Array.isArray(original) || isPlainObject(original)) return original;
+    // A field that is undefined reads the same when it is absent, but an item would become null.
+    if (original === undefined && !Array.isArray(this)) return undefined;
     const kind = typeof original === 'object' ? original?.constructor?.name : typeof original;
-    const got = typeof original === 'number' ? original : `a ${kind ?? 'class'}`;
+    const got =
+      typeof original === 'number' || original === undefined ? original : `a ${kind ?? 'class'}`;
     const where = key === '' ? 'the value' : `'${key}' in the value`;
     throw new TypeError(`${where} is ${got}, which JSON does not keep: return plain data`);
   });

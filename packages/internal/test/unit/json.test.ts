@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import {
+  deepJsonText,
   freshFrozenCopy,
   frozenCopy,
   isStrictJson,
   jsonText,
-  lenientJsonText,
 } from '../../src/index.ts';
 
 describe('text of what JSON can hold', () => {
@@ -41,12 +41,13 @@ describe('the JSON rule sets', () => {
       expect(() => copy('it', [copy('it', nested(101))])).toThrow('nested more than 100 deep');
       expect(copy('it', nested(101))).toEqual(nested(101));
     }
-    expect(lenientJsonText(nested(200))).toHaveLength(401);
+    expect(deepJsonText(nested(200))).toHaveLength(401);
     expect(isStrictJson(nested(200))).toBe(true);
   });
 
   it('differ on undefined', () => {
-    expect(lenientJsonText([undefined])).toBe('[null]');
+    expect(deepJsonText({ a: undefined })).toBe('{}');
+    expect(() => deepJsonText([undefined])).toThrow("'0' in the value is undefined");
     expect(frozenCopy('it', { a: undefined })).toStrictEqual({});
     expect(isStrictJson({ a: undefined })).toBe(false);
   });
