@@ -389,8 +389,8 @@ describe('servers that share a journal', () => {
     const site = new Site();
     const { journal } = site;
     const [append, read] = [journal.append.bind(journal), journal.read.bind(journal)];
-    const onChange = vi.fn();
-    const { add, titles, page } = site.server({ onChange, sharePresence: false });
+    const [onChange, onFailure] = [vi.fn(), vi.fn()];
+    const { add, titles, page } = site.server({ onChange, onFailure, sharePresence: false });
     const alice = page('a');
     await Promise.all([add('a', 'milk'), site.pass(200)]);
     onChange.mockClear();
@@ -412,7 +412,9 @@ describe('servers that share a journal', () => {
       });
       throw failure('JOURNAL_FAILED');
     });
-    await expect(add('a', 'tea')).rejects.toThrow('down');
+    // The change is stored, so only `onFailure` hears of the read.
+    await add('a', 'tea');
+    expect(onFailure).toHaveBeenCalledWith(new Error('down'), 'a');
     vi.spyOn(journal, 'read').mockImplementation(read);
     expect([await titles('a'), onChange.mock.calls.length]).toEqual([['milk', 'eggs', 'tea'], 2]);
   });
