@@ -10,6 +10,7 @@ import { differenceIn } from './document/histories.ts';
 import { runSchema } from './generated/any-schema.ts';
 import { runAnyStates } from './generated/any-state.ts';
 import { runEditors } from './generated/editor-session.ts';
+import { runListTwins } from './generated/list-twins.ts';
 import { runTwins, STYLES } from './generated/reducer-twins.ts';
 import { runOt } from './ot/scenario.ts';
 import { runJournalRooms } from './simulation/journal-rooms.ts';
@@ -24,6 +25,7 @@ export const scenarios: readonly string[] = ['schemas', 'editors', 'reducers'];
 
 async function runReducers(seed: number): Promise<Record<string, number>> {
   runAnyStates(seed);
+  runListTwins(seed);
   const styles = Object.keys(STYLES);
   return runTwins(seed, styles[seed % styles.length]!);
 }

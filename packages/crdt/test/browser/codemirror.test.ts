@@ -30,7 +30,8 @@ const PROGRAM = `
     const parent = globalThis.document.createElement('div');
     parent.id = name;
     globalThis.document.body.append(parent);
-    const extensions = [sharedText(document, ['notes', 0, 'note'], { room })];
+    const path = ['notes', document.keyOf(document.value.notes[0]), 'note'];
+    const extensions = [sharedText(document, path, { room })];
     const view = new EditorView({ parent, extensions });
     const note = () => document.value.notes.at(-1).note;
     const caret = () => view.state.selection.main.head;

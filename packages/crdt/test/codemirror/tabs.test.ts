@@ -19,7 +19,7 @@ async function shown(view: HeadlessView): Promise<HeadlessView> {
   return view;
 }
 
-it('a hidden state keeps its item, and a new state with its extension takes the one at the index', async () => {
+it('a hidden state keeps its item, and so does a new state with its extension', async () => {
   const document = twoFiles();
   const extension = sharedText(document, ['files', 1]);
   const tab = await shown(new HeadlessView(extension));
@@ -30,7 +30,7 @@ it('a hidden state keeps its item, and a new state with its extension takes the 
   for (const view of [await shown(tab), await shown(new HeadlessView(extension))]) {
     view.dispatch({ changes: { from: 0, insert: '!' } });
   }
-  expect(document.value.files).toEqual(['new', '!a', '!b']);
+  expect(document.value.files).toEqual(['new', 'a', '!!b']);
 });
 
 it('an extension keeps its item when a compartment returns to it, or its index is gone', async () => {

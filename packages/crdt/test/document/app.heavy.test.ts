@@ -119,7 +119,8 @@ describe('an entry of a map', () => {
 });
 
 it('lists and sets accept more elements than the argument limit', () => {
-  const a = open(1);
+  const schema = { todos: list({ title: '' }, { id: 'title' }), tags: set() };
+  const a = new Document({ replica: 1, schema });
   const all = Array.from({ length: 150_000 }, (_, nth) => `${nth}`);
   a.change((draft) => Object.assign(draft, { todos: all.map((title) => ({ title })), tags: all }));
   expect([a.value.todos.length, a.value.tags.length]).toEqual([all.length, all.length]);

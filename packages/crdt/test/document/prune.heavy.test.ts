@@ -2,7 +2,11 @@
 import { seededRandom } from '@ds/sim';
 import { describe, expect, it } from 'vitest';
 import { partsOf } from '../../src/document/api/document.ts';
-import { TextBinding, type TextEdit } from '../../src/document/bindings/text-binding.ts';
+import {
+  TextBinding,
+  type TextEdit,
+  textFieldAt,
+} from '../../src/document/bindings/text-binding.ts';
 import { runToCompletion } from '../../src/document/snapshots/cooperative-scheduling.ts';
 import { prune } from '../../src/document/snapshots/prune.ts';
 import {
@@ -197,7 +201,8 @@ describe('a pruned document', () => {
     old.apply(bob.updateSince(new Map(), 1));
     const [first] = old.value.todos;
     const key = old.keyOf(first as object);
-    const editor = new TextBinding(old as never, ['todos', 0, 'note']);
+    const path = ['todos', old.keyOf(old.value.todos[0]!), 'note'];
+    const editor = new TextBinding(old as never, textFieldAt(old as never, path));
     const edits: TextEdit[][] = [];
     editor.takeEdits();
     old.onChange(() => void edits.push([...editor.takeEdits()]));

@@ -19,6 +19,12 @@ function applied(before: string, edits: readonly TextEdit[]): string {
   return after + before.slice(at);
 }
 
+const firstNote = (document: Document<typeof schema>) => [
+  'notes',
+  document.keyOf(document.value.notes[0]!),
+  'note',
+];
+
 it('an editor that applies the reported edits mirrors the text through edits and undos', () => {
   for (let seed = 1; seed <= 20; seed += 1) {
     const random = seededRandom(seed, 'editor');
@@ -26,7 +32,7 @@ it('an editor that applies the reported edits mirrors the text through edits and
     const documents = [1, 2].map((replica) => new Document({ replica, schema }));
     const [one, two] = documents as [Document<typeof schema>, Document<typeof schema>];
     two.apply(one.change(({ notes }) => notes.push({ note: 'a text' }, { note: 'another' })));
-    const fields = documents.map((each) => textFieldAt(each, ['notes', 0, 'note']));
+    const fields = documents.map((each) => textFieldAt(each, firstNote(each)));
     const bound = documents.map((each, nth) => new TextBinding(each, fields[nth]!));
     const shown = bound.map((each) => `${each}`);
     bound.forEach((each, nth) => {
@@ -61,7 +67,7 @@ it('an editor that applies the reported edits mirrors the text through edits and
 it('reports only the changed ranges', () => {
   const document = new Document({ replica: 1, schema });
   document.change(({ notes }) => notes.push({ note: 'one two three' }));
-  const bound = new TextBinding(document, ['notes', 0, 'note']);
+  const bound = new TextBinding(document, textFieldAt(document, firstNote(document)));
   const told: unknown[] = [];
   bound.takeEdits();
   document.onChange(() => told.push(bound.takeEdits()));

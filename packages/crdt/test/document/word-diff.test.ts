@@ -6,8 +6,8 @@ import { content } from '../../src/prosemirror.ts';
 import { schema as editorSchema, p, start } from '../prosemirror/user.ts';
 
 /** Lists the edits in reading order, each as `deleted>inserted`. */
-function editsOf(before: string, after: string, transaction = {}): string[] {
-  return wordChanges(before, after, transaction, () => [])
+function editsOf(before: string, after: string): string[] {
+  return wordChanges(before, after)
     .map(({ position, deleted, inserted }) => `${before.substr(position, deleted)}>${inserted}`)
     .reverse();
 }
@@ -21,16 +21,16 @@ describe('the edits between two texts', () => {
     ['one letter, if nothing else differs', 'the cat sat', 'the car sat', ['t>r']],
     ['typed letters alone', 'one cat and one dog ran', 'one cats and one dogs ran', ['>s', '>s']],
     [
-      'a rewritten phrase in one piece',
+      'adjacent words in one piece',
       'X and we all saw big dogs in red cars today, said X',
       'Y and we all saw two cats in old vans today, said Y',
-      ['X>Y', 'big dogs in red cars>two cats in old vans', 'X>Y'],
+      ['X>Y', 'big dogs>two cats', 'red cars>old vans', 'X>Y'],
     ],
     [
-      'one edit, if most of the text goes',
+      'the differing words, even if most of the text goes',
       'alpha of beta',
       'gamut of iris',
-      ['alpha of beta>gamut of iris'],
+      ['alpha>gamut', 'beta>iris'],
     ],
     [
       'the differing words, even if most of the new text is new',
@@ -54,22 +54,28 @@ describe('the edits between two texts', () => {
       'apart from an inline node between two matches',
       'We bought from X.\uFFFCX will deliver, says Z',
       'We bought from Y.\uFFFCY will deliver, says Z',
-      ['X.>Y.', 'X>Y'],
+      ['X>Y', 'X>Y'],
     ],
     [
-      'one edit for a rewritten text, whose inline nodes would pass their links on',
+      'apart from an inline node in a rewritten text',
       'one\uFFFCtwo',
       'alpha\uFFFCbeta',
-      ['one\uFFFCtwo>alpha\uFFFCbeta'],
+      ['one>alpha', 'two>beta'],
     ],
     ['single ideographs', '甲公司的条款属于甲', '乙公司的条款属于乙', ['甲>乙', '甲>乙']],
   ])('are %s', (_, before, after, edits) => {
     expect(editsOf(before, after)).toEqual(edits);
   });
 
-  it('are one edit if finding more would take too long', () => {
-    expect(editsOf(textWith('X', 400), textWith('Y', 400)).length).toBeGreaterThan(400);
-    expect(editsOf(textWith('X', 2_000), textWith('Y', 2_000))).toHaveLength(1);
+  it('are the differing words of a text of any length', () => {
+    expect(new Set(editsOf(textWith('X', 2_000), textWith('Y', 2_000)))).toEqual(new Set(['X>Y']));
+  });
+
+  it('keep most words of a text that is too different to be compared whole', () => {
+    const lines = Array.from({ length: 3_000 }, (_, nth) => `one line${nth} page${nth} two`);
+    const swapped = lines.map((line) => line.replace(/one(.*)two/, 'two$1one'));
+    const deleted = editsOf(lines.join('\n'), swapped.join('\n')).map((edit) => edit.split('>')[0]);
+    expect(deleted.filter((part) => part?.includes('line')).length).toBeLessThan(30);
   });
 
   it('are the letters that all the words of a long text lose', () => {
@@ -77,11 +83,6 @@ describe('the edits between two texts', () => {
     const shortened = names.replaceAll('Invoice2026', 'Invoice26');
     const heading = 'These are the files that we have sent to you in this year\n';
     expect(editsOf(names, heading + shortened).length).toBeGreaterThan(99);
-
-    const large = {};
-    editsOf(textWith('X', 400), textWith('Y', 400), large);
-    expect(editsOf(names, heading + shortened, large).length).toBeGreaterThan(99);
-    expect(editsOf('one '.repeat(3_000), 'two '.repeat(3_000), large)).toHaveLength(1);
   });
 
   it('always lead to the new text, and split no surrogate pair', () => {
@@ -104,7 +105,7 @@ describe('the edits between two texts', () => {
       fc.property(texts, texts, texts, texts, texts, (a, b, common, c, d) => {
         let result = a + common.repeat(4) + b;
         const after = c + common.repeat(4) + d;
-        for (const { position, deleted, inserted } of wordChanges(result, after, {}, () => [])) {
+        for (const { position, deleted, inserted } of wordChanges(result, after)) {
           const parts = [result.slice(0, position), inserted, result.slice(position + deleted)];
           expect(parts.filter((part) => !part.isWellFormed())).toEqual([]);
           result = parts.join('');
@@ -158,9 +159,9 @@ describe.each(['a rich text', 'a block from a draft', 'a block from an editor'])
       );
     });
 
-    it('keeps no part of a link whose other words it replaces', async () => {
+    it('keeps the link of the words that stay', async () => {
       const after = 'We withdrew the report in May';
-      expect(await linkedAfter('Read the report', ['Read the report'], after)).toBe('');
+      expect(await linkedAfter('Read the report', ['Read the report'], after)).toBe(' the report');
     });
 
     it('keeps a link in which it fills a placeholder', async () => {

@@ -282,8 +282,7 @@ class SchemaProgram {
     const editor = openEditor(tab, field);
     await Promise.resolve();
     if (tab.valueAt(field.path) === undefined) {
-      if (field.kind === 'text') await this.#checkFirstEdit(field);
-      else editor.type('early');
+      editor.type('early');
       strictEqual(tab.edits, 0, 'an editor has written before its entry arrived');
       this.covered.earlyEditors += 1;
     }
@@ -298,15 +297,6 @@ class SchemaProgram {
       [`typed${before}`, `typed${before}`],
     );
     this.covered.editors += 1;
-  }
-
-  /** The first edit of a text creates the map entries on its path. */
-  async #checkFirstEdit(field: Place): Promise<void> {
-    const tab = this.#open();
-    const editor = openEditor(tab, field);
-    await Promise.resolve();
-    editor.type('early');
-    deepStrictEqual([editor.shown(), editor.storedIn(this.#open(tab))], ['early', 'early']);
   }
 
   /** The server and a client take turns, until the server has pruned the first edits of both. */
@@ -336,10 +326,13 @@ class SchemaProgram {
     };
 
     const owner = this.#open();
-    await rooms.change('room', this.#schema, (draft) =>
-      Object.assign(draft, this.#documents[0]!.value),
-    );
-    deepStrictEqual(rooms.value('room', this.#schema), this.#documents[0]!.value);
+    let model: Record<string, unknown> = owner.value;
+    await rooms.change('room', this.#schema, (draft) => {
+      for (let count = 0; count < 10; count += 1) {
+        model = this.shape.edit(this.#choose, draft, model);
+      }
+    });
+    deepStrictEqual(rooms.value('room', this.#schema), model);
     for (let period = 0; period < 4; period += 1) {
       await visit(owner);
       clock.advance(PRUNE_AFTER_MS);

@@ -3,12 +3,12 @@
  * other has written must keep its value.
  */
 import { deepStrictEqual, strictEqual } from 'node:assert';
-import { isDeepStrictEqual } from 'node:util';
 import type { Document, DocumentSchema, Path } from '../../src/document.ts';
 import { type Cells, cellAt, cellsOf, changedCells, deletedEntriesOf } from './cells.ts';
 import type { Choices } from './choices.ts';
+import { isRefused } from './refusals.ts';
 import { syncAll } from './replicas.ts';
-import { type documentShape, partAt } from './shapes.ts';
+import type { documentShape } from './shapes.ts';
 
 type AnyDocument = Document<DocumentSchema>;
 type Fields = Readonly<Record<string, unknown>>;
@@ -76,7 +76,10 @@ export function raceAssignment(program: Program, mine: AnyDocument, theirs: AnyD
   const { value } = mine;
   const base = cellsOf(mine);
   const fields = choose.oneIn(2) ? assignment.fields : structuredClone(assignment.fields);
-  mine.change((draft) => Object.assign(draft, fields));
+  if (isRefused(() => mine.change((draft) => Object.assign(draft, fields)))) {
+    deepStrictEqual(mine.value, value);
+    return false;
+  }
   // No assignment can lower a `max()`.
   if (kind !== 'restored' || !program.shape.name.includes('max')) {
     deepStrictEqual(mine.value, { ...mine.value, ...fields });
@@ -88,12 +91,7 @@ export function raceAssignment(program: Program, mine: AnyDocument, theirs: AnyD
   syncAll([mine, theirs]);
   const merged = cellsOf(mine);
 
-  const isCopy = kind === 'restored' || fields !== assignment.fields;
-  const isContested = contestedBy(
-    { ...assignment, isCopy },
-    { value, cells: base },
-    { edited, deleted },
-  );
+  const isContested = contestedBy(assignment, base, { edited, deleted });
   const checked = [...changedCells(base, edited)].filter((name) => !isContested(name));
   for (const name of checked) {
     const cell = edited.get(name) ?? base.get(name)!;
@@ -107,23 +105,17 @@ export function raceAssignment(program: Program, mine: AnyDocument, theirs: AnyD
 
 /** Returns a test of whether the assignment was meant to change a cell, or one around or inside it. */
 function contestedBy(
-  { intended, reordered, isCopy }: Assignment & { isCopy: boolean },
-  before: { value: unknown; cells: Cells },
+  { intended, reordered }: Assignment,
+  base: Cells,
   { edited, deleted }: { edited: Cells; deleted: readonly string[] },
 ): (name: string) => boolean {
-  const base = before.cells;
   const assigned = changedCells(base, intended);
   const around = new Set<string>();
   for (const name of [...assigned]) {
     const { containers, path } = (base.get(name) ?? intended.get(name)!).at;
     for (const container of containers) around.add(container);
-    // A copy of an array cannot tell which of two equal items is meant.
-    if (base.has(name) && hasTwin(before.value, path)) assigned.add(containers.at(-1)!);
-  }
-  // Nor can it be relied on to identify an edited item, once the length of its list has changed.
-  const resized = resizedLists(base, intended);
-  for (const name of around) {
-    if (isCopy && resized.has(base.get(name)?.at.containers.at(-1))) assigned.add(name);
+    // An object with a new id is a new item.
+    if (path.at(-1) === 'id') assigned.add(containers.at(-1)!);
   }
   // A move within a list changes no cell, but is an edit of all that contains the list.
   for (const [name, { at }] of base) {
@@ -143,23 +135,6 @@ function contestedBy(
     const containers = [base, edited].flatMap((cells) => cells.get(name)?.at.containers ?? []);
     return around.has(name) || [name, ...containers].some(isContested);
   };
-}
-
-function resizedLists(before: Cells, after: Cells): Set<string | undefined> {
-  const lists = new Set<string | undefined>();
-  for (const name of changedCells(before, after)) {
-    if (before.has(name) && after.has(name)) continue;
-    const { kind, at } = before.get(name) ?? after.get(name)!;
-    if (kind !== 'word' && typeof at.path.at(-1) === 'number') lists.add(at.containers.at(-1));
-  }
-  return lists;
-}
-
-function hasTwin(value: unknown, path: Path): boolean {
-  const index = path.at(-1);
-  if (typeof index !== 'number') return false;
-  const items = partAt(value, path.slice(0, -1)) as unknown[];
-  return items.some((each, nth) => nth !== index && isDeepStrictEqual(each, items[index]));
 }
 
 function fieldsThatDiffer(before: Fields, after: Fields): Fields {

@@ -6,6 +6,7 @@ import type { Node } from 'prosemirror-model';
 import type { Block, BlocksDraft, GivenBlock } from '../../src/editors/prosemirror/content.ts';
 import type { Choices } from './choices.ts';
 import { editorSchema, randomBlocks } from './editor-commands.ts';
+import { isRefused } from './refusals.ts';
 
 export interface PlainBlock {
   type: string;
@@ -118,8 +119,7 @@ export const DRAFT_COMMANDS: Readonly<Record<string, DraftCommand>> = {
 
   replaceInDraft: onBlock((choose, { list, index, which }) => {
     const block = newBlock(choose, list.type);
-    list.draft().set(which, block);
-    list.model[index] = block;
+    if (!isRefused(() => list.draft().set(which, block))) list.model[index] = block;
   }),
 
   typeInDraft: onBlock((choose, { list, index, which }) => {
@@ -148,7 +148,7 @@ export const DRAFT_COMMANDS: Readonly<Record<string, DraftCommand>> = {
 
   reverseInDraft(choose, lists) {
     const { value, model, assign } = choose.of(lists);
-    assign((choose.oneIn(2) ? value : structuredClone(value)).toReversed());
-    model.reverse();
+    const reversed = (choose.oneIn(2) ? value : structuredClone(value)).toReversed();
+    if (!isRefused(() => assign(reversed))) model.reverse();
   },
 };

@@ -13,7 +13,7 @@ simulation(
   'every schema works with every call',
   {
     seeds: 300,
-    minSeeds: 30,
+    minSeeds: 60,
     evidence: reaches(
       'moves',
       'anchors',

@@ -9,8 +9,8 @@ const TWINS = new URL('./reducer-twins.ts', import.meta.url);
 const PATCHES: Readonly<Record<string, Edit>> = {
   'assign writes an item with a new id over a removed one': {
     file: `${FIELDS}/list-diff.ts`,
-    find: 'ids.has(idOf(before[oldIndex]))',
-    replace: 'true',
+    find: 'if (this.list.isByIndex) for',
+    replace: 'for',
   },
   'assign recreates an item that changes lists': {
     file: `${FIELDS}/reconciler.ts`,

@@ -34,6 +34,7 @@ import {
 } from '../../src/prosemirror.ts';
 import { schema as editorSchema } from '../prosemirror/user.ts';
 import type { Choices } from './choices.ts';
+import { isRefused } from './refusals.ts';
 
 /** A field to which an editor can be bound, or a list. */
 export interface Place {
@@ -82,8 +83,7 @@ function editPart(
 ): unknown {
   if (shape.edit && !choose.oneIn(10)) return shape.edit(choose, part.draft(), value);
   const assigned = shape.create(choose);
-  part.assign(assigned);
-  return assigned;
+  return isRefused(() => part.assign(assigned)) ? value : assigned;
 }
 
 const counterShape: Shape<number, CounterDraft> = {
@@ -285,15 +285,16 @@ function mapOf(entry: Shape): Shape<Fields, MapDraft<unknown, unknown>> {
   };
 }
 
-function treeOf(data: Shape): Shape<unknown[], AnyListDraft> {
+function treeOf(fields: Readonly<Record<string, Shape>>): Shape<unknown[], AnyListDraft> {
+  const node = groupOf(fields);
   const shape: Shape<Fields[], AnyListDraft> = {
-    name: `tree(${data.name})`,
-    schema: tree({ data: data.schema }),
+    name: `tree(${node.name})`,
+    schema: tree(node.schema as Record<string, Schema>),
     create: (choose) => (choose.oneIn(2) ? [] : (nodes.create(choose) as Fields[])),
     edit: (choose, draft, value) => nodes.edit(choose, draft, value) as Fields[],
     places: (value, path) => nodes.places(value, path),
   };
-  const nodes = listOf(groupOf({ data, children: shape }));
+  const nodes = listOf(groupOf({ ...fields, children: shape }));
   return shape;
 }
 
@@ -309,19 +310,25 @@ const LEAVES: readonly Shape[] = [
   contentShape,
 ];
 
-/** Every field type inside every sequence of up to `depth` containers. */
-function nestings(depth: number): readonly Shape[] {
+const id: Shape = { name: 'id', schema: '', create: (choose) => `id${choose.serial()}` };
+
+/**
+ * Every field type inside every sequence of up to `depth` containers. Without ids, the lists refuse
+ * most assignments.
+ */
+function nestings(depth: number, hasIds: boolean): readonly Shape[] {
   if (depth === 0) return LEAVES;
   const containers = (inner: Shape): Shape[] => [
-    listOf(inner),
+    listOf(hasIds ? groupOf({ inner, id }) : inner),
     mapOf(inner),
-    treeOf(inner),
+    treeOf(hasIds ? { data: inner, id } : { data: inner }),
     groupOf({ inner }),
   ];
-  return [...LEAVES, ...nestings(depth - 1).flatMap(containers)];
+  return [...LEAVES, ...nestings(depth - 1, hasIds).flatMap(containers)];
 }
 
-const NESTINGS = nestings(3);
+const NESTINGS = nestings(3, false);
+const NESTINGS_WITH_IDS = nestings(3, true);
 /** Coprime with the number of nestings, so that a few consecutive seeds spread over all of them. */
 const STRIDE = 292;
 
@@ -329,6 +336,6 @@ const STRIDE = 292;
 export function documentShape(seed: number, choose: Choices): Required<Shape<Fields, Fields>> {
   return groupOf({
     main: NESTINGS[(seed * STRIDE) % NESTINGS.length]!,
-    other: choose.of(NESTINGS),
+    other: choose.of(NESTINGS_WITH_IDS),
   });
 }

@@ -3,6 +3,7 @@ import type { Node } from 'prosemirror-model';
 import { expect, it } from 'vitest';
 import { anchorAt, positionOf } from '../../src/document.ts';
 import type { GivenBlock } from '../../src/editors/prosemirror/content.ts';
+import { exportContent, importContent } from '../../src/prosemirror.ts';
 import { p, schema, start, sync, User } from './user.ts';
 
 const quote = (...children: readonly Node[]): Node => schema.node('quote', null, children);
@@ -110,21 +111,18 @@ it.each(['drafts', 'an editor'])(
     document.change(({ body }) => body.insert(0, quoted('q')));
     sync(ann, ben);
 
-    document.change((draft) => Object.assign(draft, document.at(version)));
+    const json = exportContent(document.at(version).body, schema);
+    document.change(({ body }) => importContent(body, json));
     ben.edit((tr) => tr.insertText('!', tr.doc.content.size - 1));
     sync(ann, ben);
     expect(ann.shown).toBe('p("a") p("b!")');
   },
 );
 
-it('a paragraph can be assigned over a container, and a container over a paragraph', async () => {
+it('a paragraph can be assigned over a container', async () => {
   const [ann] = await start([p('a'), quote(p('b'))]);
-  const [first, second] = structuredClone(ann.document.value.body) as never[];
-  ann.document.change(({ body }) => {
-    body.set(0, second!);
-    body.set(1, first!);
-  });
-  expect(ann.shown).toBe('quote(p("b")) p("a")');
+  ann.document.change(({ body }) => body.set(1, { type: 'p', text: 'c', children: [] }));
+  expect(ann.shown).toBe('p("a") p("c")');
 });
 
 it('an anchor resolves in a paragraph that a template left blank', async () => {

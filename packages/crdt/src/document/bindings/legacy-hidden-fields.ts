@@ -1,5 +1,5 @@
 /**
- * Keeps visible the texts that editors of releases up to 0.10.0 wrote to *hidden fields*.
+ * Keeps visible the texts that the editors of earlier releases wrote to *hidden fields*.
  *
  * If a map entry was absent when such an editor opened, the editor did not create the entry. It wrote
  * to a text that is named after the rest of its path, such as `files/a.js/code`, in the item that has
@@ -17,7 +17,7 @@ import {
 
 /**
  * Whether the hidden field stands in for an absent entry: it, or another hidden field of that entry,
- * was written to. Creating the entry would hide them all from releases up to 0.10.0.
+ * was written to.
  */
 export function usesHiddenField(state: State, { item, key, field, maps }: ResolvedPath): boolean {
   if (state.container(item, key)) return true;
