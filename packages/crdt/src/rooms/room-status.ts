@@ -11,6 +11,11 @@ export interface RoomStatus<P extends Presence = Presence> {
    * stays true after a disconnect.
    */
   readonly isLoaded: boolean;
+  /**
+   * Whether the local replica is loaded, or was received from a server on an earlier visit. While it
+   * is false, an empty document says nothing about the room's content.
+   */
+  readonly hasSynced: boolean;
   /** Whether every change in the local replica is durable on the server. */
   readonly isSaved: boolean;
   /** The granted access level. Undefined until the server responds. */

@@ -34,6 +34,19 @@ describe('isLoaded', () => {
   });
 });
 
+it('hasSynced tells an offline copy from a document that was never received', async () => {
+  const server = new TestServer();
+  await add(server, 'milk');
+  const first = server.page('a');
+  first.add('local');
+  expect(first.room.status.hasSynced).toBe(false);
+  await server.pass(100);
+  expect(first.room.status.hasSynced).toBe(true);
+
+  const copy = Document.load(first.document.save(), { replica: 2, schema });
+  expect(server.page('a', copy).room.status).toMatchObject({ isLoaded: false, hasSynced: true });
+});
+
 it('a client that opens too many rooms is told so, and joins after leaving one', async () => {
   const server = new TestServer({ maxRoomsPerPeer: 1 });
   const { room, transport } = server.page('a');
