@@ -34,12 +34,12 @@ export class DeletedNotes {
   }
 
   /** Records new deletions, and purges notes whose retention has expired. */
-  async sweep(rooms: Pick<Rooms, 'read' | 'delete'>): Promise<void> {
+  async sweep(rooms: Pick<Rooms, 'read' | 'change' | 'delete'>): Promise<void> {
     const saved = rooms.read(NOTEBOOK_ROOM);
     if (saved === undefined) return;
     const { store, keepMs, nowMs } = this.#options;
     const { notes } = Document.load(saved, { replica: 0, schema: NOTEBOOK }).value;
-    for (const { id, isDeleted } of notes) {
+    for (const { id, isDeleted, isPurged } of notes) {
       const [key, room] = [utf8.encode(PREFIX + id), roomOf(id)];
       const seen = store.get(key);
       if (!isDeleted) {
@@ -54,6 +54,14 @@ export class DeletedNotes {
         this.#gone.add(room);
         await rooms.delete(room);
       }
+      // Pages offer to restore a deleted note until they see this mark.
+      if (isPurged !== this.#gone.has(room)) await markPurged(rooms, id, !isPurged);
     }
   }
+}
+
+function markPurged(rooms: Pick<Rooms, 'change'>, id: string, isPurged: boolean): Promise<void> {
+  return rooms.change(NOTEBOOK_ROOM, NOTEBOOK, ({ notes }) => {
+    for (const note of notes) if (note.id === id) note.isPurged = isPurged;
+  });
 }

@@ -6,9 +6,15 @@ import { type Document, list, type ValueOf } from '@ds/crdt/document';
 
 /**
  * `title` is a copy of the note's title, for the list. Deletion sets a mark instead of removing the
- * entry, so two concurrent restores do not duplicate it.
+ * entry, so two concurrent restores do not duplicate it. The server sets `isPurged` when it has
+ * removed a deleted note's content.
  */
-type EntrySchema = { readonly id: ''; readonly title: ''; readonly isDeleted: false };
+type EntrySchema = {
+  readonly id: '';
+  readonly title: '';
+  readonly isDeleted: false;
+  readonly isPurged: false;
+};
 
 /** The names of the documents on the server. */
 export const NOTEBOOK_ROOM = 'notebook';
@@ -18,7 +24,7 @@ export function roomOf(noteId: string): string {
 
 /** The list of notes, most recently edited first. */
 export const NOTEBOOK: { readonly notes: ReturnType<typeof list<EntrySchema>> } = {
-  notes: list({ id: '', title: '', isDeleted: false }),
+  notes: list({ id: '', title: '', isDeleted: false, isPurged: false }),
 };
 
 export type LineKind = 'text' | 'heading' | 'bullet' | 'number' | 'task';

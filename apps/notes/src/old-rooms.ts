@@ -1,6 +1,6 @@
 /**
- * Earlier releases had one server, which kept its rooms in the store itself. They are moved to the
- * journal at the start. A room that cannot be moved stays in the store, where it can be repaired.
+ * Migrates rooms that are kept in the store itself, as a single server keeps them, to the journal.
+ * This runs at each start. A room that cannot be moved stays in the store, where it can be repaired.
  */
 import { CrdtError, importRooms, type RoomJournal } from '@ds/crdt/rooms';
 import type { KeyValueStore, Operation } from '@ds/storage';

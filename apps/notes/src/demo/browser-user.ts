@@ -88,12 +88,13 @@ export class BrowserUser {
   async follow({ page }: BrowserUser): Promise<void> {
     const { hash } = new URL(page.url());
     const link = `.notes a[href="${hash}"]`;
-    // A click is lost if the list changes between the press and the release, as for a new title.
+    // A click is lost if the list changes between the press and the release, as when it is reordered.
     await until(`${this.name} has opened the note`, async () => {
       await this.page.locator(link).click();
       return (await this.page.evaluate(() => location.hash)) === hash;
     });
     await this.page.locator(`${link}[aria-current]`).waitFor();
+    await this.page.locator('.ProseMirror').waitFor();
   }
 
   /** Writes at the end of the note. */
@@ -143,7 +144,7 @@ export class BrowserUser {
   }
 
   async isSaved(): Promise<void> {
-    await this.page.getByText('Saved', { exact: true }).waitFor();
+    await this.page.getByText('Saved', { exact: true }).filter({ visible: true }).waitFor();
   }
 
   async leave(): Promise<void> {

@@ -169,9 +169,9 @@ describe.skipIf(requireChromium() === undefined)('a page', () => {
     const { hash } = new URL(ada.page.url());
     const people = [ada, ben];
     const count = (): Promise<number[]> =>
-      Promise.all(people.map(({ page }) => page.locator(`.notes a[href="${hash}"]`).count()));
+      Promise.all(people.map(({ page }) => page.locator(`.kept a[href="${hash}"]`).count()));
     await ada.page.getByRole('button', { name: 'Delete' }).click();
-    const back = people.map(({ page }) => page.locator('.notice .act'));
+    const back = people.map(({ page }) => page.getByRole('button', { name: 'Restore' }));
     await Promise.all(back.map((button) => button.waitFor()));
     expect(await count()).toEqual([0, 0]);
     await Promise.all(people.map(({ page }) => page.context().setOffline(true)));
@@ -180,6 +180,132 @@ describe.skipIf(requireChromium() === undefined)('a page', () => {
     await Promise.all(people.map((person) => person.isSaved()));
     expect(await count()).toEqual([1, 1]);
     await agreement(people, 'olives');
+  });
+
+  const hashOf = ({ page }: BrowserUser): string => new URL(page.url()).hash;
+  const listed = ({ page }: BrowserUser, list: string): Promise<string[]> =>
+    page.locator(`${list} a > span`).allTextContents();
+
+  it('stays in its note while another user creates, edits and deletes notes', async () => {
+    await ben.page.goto(notes.url);
+    await agreement([ada, ben], 'olives');
+    const dinner = hashOf(ada);
+    await ben.write(' and');
+    await ada.begin('Lunch');
+    await ben.page.locator('.kept li:first-child', { hasText: 'Lunch' }).waitFor();
+    await ben.page.keyboard.type(' capers');
+    expect([(await ben.lines()).at(-1), await ada.lines()]).toEqual([
+      '[ ] olives and capers',
+      ['Lunch', ''],
+    ]);
+
+    await ada.follow(ben);
+    await ada.page.getByRole('button', { name: 'Delete' }).click();
+    await ben.page.getByText('This note is deleted').waitFor();
+    await ben.page.keyboard.type(' too');
+    await ada.page.getByRole('button', { name: 'Restore' }).click();
+    await agreement([ada, ben], 'olives and capers too');
+    await ben.page.getByText('is deleted').waitFor({ state: 'hidden' });
+    expect(hashOf(ben)).toBe(dinner);
+  });
+
+  it('deletes one note for a double click, and restores it after a reload', async () => {
+    const hash = hashOf(ada);
+    const { length } = await listed(ada, '.kept');
+    await ada.page.getByRole('button', { name: 'Delete' }).dblclick();
+    expect(await listed(ada, '.kept')).toHaveLength(length - 1);
+    expect(await ada.page.getByRole('button', { name: 'Restore' }).isVisible()).toBe(true);
+    await ada.isSaved();
+
+    await ben.page.goto(notes.url);
+    await ben.page.getByText('Recently deleted').click();
+    await ben.page.locator(`.bin a[href="${hash}"]`).click();
+    await ben.page.getByRole('button', { name: 'Restore' }).click();
+    await ada.page.locator(`.kept a[href="${hash}"]`).waitFor();
+    await agreement([ada, ben], 'olives');
+  });
+
+  it('says that a note which it has never had is not available offline', async () => {
+    await ada.begin('Unseen\nby Ben');
+    const link = ben.page.locator('.kept a', { hasText: 'Unseen' });
+    await link.waitFor();
+    await ben.goOffline();
+    await link.click();
+    await ben.page.getByText('not available offline').waitFor();
+    expect(await ben.page.locator('.ProseMirror').count()).toBe(0);
+    await ben.goOnline();
+    await agreement([ada, ben], 'Unseen\nby Ben');
+    expect(await link.count()).toBe(1);
+  });
+
+  it('lets a note be created offline, and written after a reload', async () => {
+    await ada.page.evaluate(() => navigator.serviceWorker.ready);
+    await ada.goOffline();
+    await ada.begin('On the train');
+    await ada.page.locator('.kept a', { hasText: 'On the train' }).waitFor();
+    await ada.page.locator('.side').getByText('Saved on this device').waitFor();
+    await ada.page.reload();
+    await ada.write('to Basel');
+    await ada.goOnline();
+    await ben.follow(ada);
+    await agreement([ada, ben], 'On the train\nto Basel');
+  });
+
+  it('gives no warning for typing while offline', async () => {
+    await ada.goOffline();
+    const banner = ada.page.locator('.offline');
+    await banner.evaluate((element: HTMLElement) => {
+      const record = (): void => {
+        element.dataset.seen += element.textContent;
+      };
+      new MutationObserver(record).observe(element, { childList: true });
+    });
+    await ada.write('\nbasil');
+    await ada.page.locator('.side').getByText('Saved on this device').waitFor();
+    const seen = await banner.getAttribute('data-seen');
+    expect(seen).toContain('is kept on this device');
+    expect(seen).not.toContain('keep this page open');
+    await ada.goOnline();
+  });
+
+  it('moves the same line again at each Alt+Up or Alt+Down, with its cursor', async () => {
+    await goTo(ada, 'olives', 2);
+    await ada.press('Alt+ArrowUp', 'Alt+ArrowUp', 'x');
+    await agreement([ada, ben], 'Dinner\n[ ] olxives\n[ ] bread\n[ ] tomatoes');
+    await ada.press('Alt+ArrowDown', 'Alt+ArrowDown', 'y');
+    await agreement([ada, ben], 'Dinner\n[ ] bread\n[ ] tomatoes\n[ ] olxyives');
+  });
+
+  it('changes and removes the whole link that the cursor is in', async () => {
+    const answers = ['https://example.org/a', 'https://example.org/b', ''];
+    const offered: string[] = [];
+    ada.page.on('dialog', (dialog) => {
+      offered.push(dialog.defaultValue());
+      void dialog.accept(answers.shift());
+    });
+    await goTo(ada, 'tomatoes', 1);
+    await ada.moveCursor(...Array.from({ length: 5 }, () => 'Shift+ArrowRight'));
+    await ada.press('Control+k');
+    await goTo(ada, 'tomatoes', 3);
+    await ada.press('Control+k');
+    const link = ben.page.locator('.ProseMirror a[href$="/b"]');
+    expect(await link.textContent()).toBe('omato');
+    await ada.press('Control+k');
+    await link.waitFor({ state: 'detached' });
+    await agreement([ada, ben], '[ ] tomatoes\n');
+    expect(offered).toEqual(['', 'https://example.org/a', 'https://example.org/b']);
+    ada.page.removeAllListeners('dialog');
+  });
+
+  it('fits its toolbar on a phone, and shows there that the note is saved', async () => {
+    const viewport = ada.page.viewportSize()!;
+    await ada.page.setViewportSize({ width: 320, height: 640 });
+    await ada.isSaved();
+    const rightmost = await ada.page
+      .locator('.bar button')
+      .evaluateAll((all) => Math.max(...all.map((one) => one.getBoundingClientRect().right)));
+    expect(rightmost).toBeLessThanOrEqual(320);
+    await ada.page.setViewportSize(viewport);
   });
 
   it('keeps what was written offline, for all tabs, until the server has it', async () => {

@@ -1,14 +1,19 @@
-/** The page: the list of notes, and the one that the address names. */
+/**
+ * The page: the list of notes, and the one that the address names.
+ *
+ * Only the user's own navigation changes the open note. Whatever others create, reorder or delete,
+ * the user's next keystroke goes where the previous one went.
+ */
 import './style/page.css';
 import './style/note.css';
-import { type Entry, NOTEBOOK, NOTEBOOK_ROOM } from '../../src/notebook.ts';
+import { NOTEBOOK, NOTEBOOK_ROOM } from '../../src/notebook.ts';
 import { isElsewhere } from './connection.ts';
 import { share } from './documents.ts';
 import { find } from './find.ts';
 import { NoteCache } from './note-cache.ts';
 import { NoteList } from './note-list.ts';
+import { NotePane } from './note-pane.ts';
 import { Notice } from './notice.ts';
-import { OpenNote } from './open-note.ts';
 import { Me, VISITOR } from './presence.ts';
 import { ServerPanel } from './server-panel.ts';
 import { StatusLine } from './status-line.ts';
@@ -17,72 +22,66 @@ const me = new Me();
 const notice = new Notice();
 const status = new StatusLine();
 const shelf = new NoteCache(status);
-const list = new NoteList();
+const keptList = new NoteList('.notes.kept');
+const deletedList = new NoteList('.bin .notes');
 const servers = new ServerPanel();
 const all = await share(NOTEBOOK_ROOM, NOTEBOOK, VISITOR);
 const notebook = all.document;
-let open: OpenNote | undefined;
-/** The note that is open or loading. */
-let openId: string | undefined;
-let shown: readonly Entry[] = [];
+const pane = new NotePane({ shelf, all, me });
 
-function create(event: Event): void {
+function create(event: MouseEvent): void {
   // Otherwise a space, typed before the editor has loaded, would press the button again.
   (event.currentTarget as HTMLElement).blur();
+  // A double click is one press.
+  if (event.detail > 1) return;
   const id = crypto.randomUUID();
+  shelf.create(id);
+  history.pushState(null, '', `#${id}`);
   notebook.change(({ notes }) => notes.insert(0, { id }));
-  location.hash = id;
 }
 
-/** Offers to restore the open note after a local or remote deletion. */
-function offerBack(entry: Entry): void {
-  notice.show(`“${entry.title.trim() || 'New note'}” is deleted.`, {
-    label: 'Undo',
-    run: () => {
-      // Idempotent, so a concurrent restore does not duplicate the note.
-      notebook.change(({ notes }) => notes.set(entry, { isDeleted: false }));
-      location.hash = entry.id;
-      notice.hide();
-    },
-  });
+/** Idempotent, so a double click deletes one note, and concurrent restores do not duplicate it. */
+function setDeleted(isDeleted: boolean): void {
+  const entry = notebook.value.notes.find(({ id }) => id === location.hash.slice(1));
+  if (entry !== undefined) notebook.change(({ notes }) => notes.set(entry, { isDeleted }));
 }
 
-/** Shows the note that the address names, or the first one where there is room for both. */
 function show(): void {
-  const notes = notebook.value.notes.filter(({ isDeleted }) => !isDeleted);
-  const before = shown.find(({ id }) => id === openId);
-  if (before !== undefined && !notes.some(({ id }) => id === openId)) offerBack(before);
-  shown = notes;
+  const notes = notebook.value.notes.filter(({ isDeleted, isPurged }) => !(isDeleted && isPurged));
+  const kept = notes.filter(({ isDeleted }) => !isDeleted);
+  const deleted = notes.filter(({ isDeleted }) => isDeleted);
+  // Where there is room for both, the first note opens beside the list, and the address then names it.
+  if (location.hash === '' && kept[0] !== undefined && matchMedia('(min-width: 720px)').matches) {
+    history.replaceState(null, '', `#${kept[0].id}`);
+  }
   const wanted = location.hash.slice(1);
-  const isWide = matchMedia('(min-width: 720px)').matches;
-  const entry = notes.find(({ id }) => id === wanted) ?? (isWide ? notes[0] : undefined);
-  document.body.classList.toggle('reading', entry !== undefined);
+  const entry = notes.find(({ id }) => id === wanted);
+
+  document.body.classList.toggle('reading', wanted !== '');
   document.title = entry?.title.trim() || 'Notes';
-  find('.empty').hidden = notes.length > 0;
-  find('.open').hidden = entry === undefined;
-  list.show(notes, entry?.id);
+  find('.empty').hidden = kept.length > 0 || wanted !== '';
+  find('.open').hidden = wanted === '';
+  find('.bin').hidden = deleted.length === 0;
+  keptList.show(kept, wanted);
+  deletedList.show(deleted, wanted);
   showPeople();
-  if (entry?.id === openId) return;
-  openId = entry?.id;
-  all.room.setPresence({ note: openId ?? '' });
-  open?.close();
-  open = undefined;
-  if (entry !== undefined) void openNote(entry.id);
+  pane.show(entry);
 }
 
-async function openNote(id: string): Promise<void> {
-  const note = await shelf.take(id);
-  // The user may have navigated to another note meanwhile.
-  if (openId === id) open = new OpenNote(id, note, notebook, me.person);
+/** Reloads the page without the address of its note. */
+function startAfresh(): void {
+  history.replaceState(null, '', location.pathname);
+  location.reload();
 }
 
 function showPeople(): void {
-  list.showPeople(all.room.status.others.filter(isElsewhere));
+  const people = all.room.status.others.filter(isElsewhere);
+  for (const list of [keptList, deletedList]) list.showPeople(people);
 }
 
 function tellName(): void {
   all.room.setPresence(me.person);
-  open?.tellName(me.person);
+  pane.tellName();
 }
 
 status.follow(all);
@@ -95,7 +94,7 @@ all.room.onStatus(() => {
   if (all.room.status.problem?.reason !== 'another-document') return;
   notice.show('The server has other notes now. Those that you see are on this device alone.', {
     label: 'Show the new ones',
-    run: () => void all.kept.delete().then(() => location.reload()),
+    run: () => void all.kept.delete().then(startAfresh),
   });
 });
 addEventListener('hashchange', show);
@@ -105,12 +104,8 @@ find('.new').removeAttribute('disabled');
 find('.back').addEventListener('click', () => {
   location.hash = '';
 });
-find('.delete').addEventListener('click', () => {
-  const entry = notebook.value.notes.find(({ id }) => id === openId);
-  if (entry !== undefined) {
-    notebook.change(({ notes }) => notes.set(entry, { isDeleted: true }));
-  }
-});
+find('.delete').addEventListener('click', () => setDeleted(true));
+find('.deleted .act').addEventListener('click', () => setDeleted(false));
 me.onRename(tellName);
 tellName();
 show();

@@ -12,16 +12,31 @@ import type { StatusLine } from './status-line.ts';
 export type OpenedNote = Shared<typeof NOTE, typeof WRITER>;
 
 const MAX_OPEN = 20;
+/** Prefixes of the marks in localStorage. */
 const UNSENT = 'notes.unsent.';
+const NEW = 'notes.new.';
 
 export class NoteCache {
   readonly #status: StatusLine;
   /** Least recently viewed first. */
   readonly #notes: Map<string, Promise<OpenedNote>> = new Map();
+  /** The notes that were created in this browser, and have never reached the server. */
+  readonly #created: Set<string> = new Set();
 
   constructor(status: StatusLine) {
     this.#status = status;
-    for (const id of unsent()) void this.take(id);
+    for (const id of marked(UNSENT)) void this.take(id);
+  }
+
+  /** Records that this browser has created the note, so that it can be written offline. */
+  create(id: string): void {
+    this.#created.add(id);
+    mark(NEW + id, true);
+  }
+
+  /** Whether the note was created in this browser, by any tab, and has never reached the server. */
+  isNew(id: string): boolean {
+    return this.#created.has(id) || marked(NEW).includes(id);
   }
 
   take(id: string): Promise<OpenedNote> {
@@ -35,7 +50,13 @@ export class NoteCache {
   async #open(id: string): Promise<OpenedNote> {
     const note = await share(roomOf(id), NOTE, WRITER);
     this.#status.follow(note);
-    const remember = (): void => mark(id, !note.room.status.isSaved);
+    const remember = (): void => {
+      const { isSaved, hasSynced } = note.room.status;
+      mark(UNSENT + id, !isSaved);
+      if (!hasSynced) return;
+      this.#created.delete(id);
+      mark(NEW + id, false);
+    };
     note.room.onStatus(remember);
     // Offline a note that was there before is unsaved from the start, and no change will say so.
     remember();
@@ -53,20 +74,20 @@ export class NoteCache {
   }
 }
 
-function unsent(): string[] {
+function marked(prefix: string): string[] {
   try {
-    const names = Object.keys(localStorage).filter((name) => name.startsWith(UNSENT));
-    return names.map((name) => name.slice(UNSENT.length));
+    const names = Object.keys(localStorage).filter((name) => name.startsWith(prefix));
+    return names.map((name) => name.slice(prefix.length));
   } catch {
     // Storage is blocked, so nothing was stored either.
     return [];
   }
 }
 
-function mark(id: string, isUnsent: boolean): void {
+function mark(name: string, isSet: boolean): void {
   try {
-    if (isUnsent) localStorage.setItem(UNSENT + id, '');
-    else localStorage.removeItem(UNSENT + id);
+    if (isSet) localStorage.setItem(name, '');
+    else localStorage.removeItem(name);
   } catch {
     // Storage is full. The status line warns the user to keep the page open.
   }

@@ -1,22 +1,35 @@
-/** The list of notes, with the users present in each. */
+/** A list of notes, with the users present in each. */
 import type { Entry } from '../../src/notebook.ts';
 import { find } from './find.ts';
 import { badges, type Visitor } from './presence.ts';
 
 export class NoteList {
-  readonly #list = find('.notes');
-  /** Entries that have not changed are the same objects, and keep their elements. */
-  readonly #items: WeakMap<Entry, HTMLLIElement> = new WeakMap();
+  readonly #list: HTMLElement;
+  /** The elements by note. They are kept, because replacing one under the pointer loses a click. */
+  #items: ReadonlyMap<string, HTMLLIElement> = new Map();
 
-  show(entries: readonly Entry[], openId: string | undefined): void {
+  constructor(selector: string) {
+    this.#list = find(selector);
+  }
+
+  show(entries: readonly Entry[], openId: string): void {
+    this.#items = new Map(entries.map(({ id }) => [id, this.#items.get(id) ?? createItem(id)]));
+    for (const { id, title } of entries) {
+      const link = this.#items.get(id)?.firstElementChild as HTMLElement;
+      const label = link.firstElementChild as HTMLElement;
+      const text = title.trim() || 'New note';
+      if (label.textContent !== text) label.textContent = text;
+      label.classList.toggle('untitled', title.trim() === '');
+      link.ariaCurrent = id === openId ? 'page' : null;
+    }
+
+    const items = [...this.#items.values()];
+    const { children } = this.#list;
+    if (items.length === children.length && items.every((item, nth) => item === children[nth])) {
+      return;
+    }
     const focused = document.activeElement;
-    const items = entries.map((entry) => this.#itemOf(entry));
     this.#list.replaceChildren(...items);
-    items.forEach((item, index) => {
-      const link = item.firstElementChild as HTMLElement;
-      if (entries[index]?.id === openId) link.setAttribute('aria-current', 'page');
-      else link.removeAttribute('aria-current');
-    });
     // Reinserting an element drops its focus.
     if (focused instanceof HTMLElement && this.#list.contains(focused)) focused.focus();
   }
@@ -29,20 +42,13 @@ export class NoteList {
       if (here.length > 0 || list.childElementCount > 0) list.replaceChildren(...badges(here));
     }
   }
+}
 
-  #itemOf(entry: Entry): HTMLLIElement {
-    let item = this.#items.get(entry);
-    if (item === undefined) {
-      item = document.createElement('li');
-      const [link, title, people] = ['a', 'span', 'ul'].map((tag) => document.createElement(tag));
-      (link as HTMLAnchorElement).href = `#${entry.id}`;
-      (title as HTMLElement).textContent = entry.title.trim() || 'New note';
-      (title as HTMLElement).classList.toggle('untitled', entry.title.trim() === '');
-      (people as HTMLElement).className = 'people';
-      link?.append(title as Node, people as Node);
-      item.append(link as Node);
-      this.#items.set(entry, item);
-    }
-    return item;
-  }
+function createItem(id: string): HTMLLIElement {
+  const link = Object.assign(document.createElement('a'), { href: `#${id}` });
+  const people = Object.assign(document.createElement('ul'), { className: 'people' });
+  link.append(document.createElement('span'), people);
+  const item = document.createElement('li');
+  item.append(link);
+  return item;
 }

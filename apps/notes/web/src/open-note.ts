@@ -28,7 +28,7 @@ function cursorsIn(room: OpenedNote['room']): SharedContentRoom {
 }
 
 export class OpenNote {
-  readonly id: string;
+  readonly #id: string;
   readonly #shared: OpenedNote;
   readonly #notebook: Notebook;
   readonly #editor: NoteEditor;
@@ -39,7 +39,7 @@ export class OpenNote {
   #timer: ReturnType<typeof setTimeout> | undefined;
 
   constructor(id: string, shared: OpenedNote, notebook: Notebook, me: Person) {
-    this.id = id;
+    this.#id = id;
     this.#shared = shared;
     this.#notebook = notebook;
     const { document: note, room } = shared;
@@ -51,15 +51,16 @@ export class OpenNote {
       note.onChange((_change, origin) => {
         const isOwn = origin === 'local';
         if (isOwn) this.#begin();
-        this.#tellTitle(isOwn ? OWN_TITLE_MS : OTHERS_TITLE_MS);
+        if (isOwn) this.#after(OWN_TITLE_MS, () => this.#copyTitle());
+        else this.#repairTitleLater();
       }),
     ];
     this.tellName(me);
     this.#toolbar.show();
     this.#showOthers();
-    this.#tellTitle(OTHERS_TITLE_MS);
-    // A note can open at any time, and looks untitled until it has loaded. Taking the focus from
-    // a text field would send the user's next keystrokes into the shared note.
+    this.#repairTitleLater();
+    // A note can open at any time. Taking the focus from a text field would send
+    // the user's next keystrokes into the shared note.
     const isTypingElsewhere = document.activeElement instanceof HTMLInputElement;
     if (titleOf(note) === '' && !isTypingElsewhere) this.#editor.focus();
   }
@@ -73,6 +74,7 @@ export class OpenNote {
     if (this.#hasBegun) this.#copyTitle();
     for (const end of this.#ends) end();
     this.#shared.room.setPresence({ isHere: false });
+    this.#people.replaceChildren();
     this.#toolbar?.close();
     this.#editor.close();
   }
@@ -83,7 +85,7 @@ export class OpenNote {
   }
 
   get #entry(): Entry | undefined {
-    return this.#notebook.value.notes.find(({ id }) => id === this.id);
+    return this.#notebook.value.notes.find(({ id }) => id === this.#id);
   }
 
   /** Moves a note to the top of the list on its first edit. */
@@ -95,9 +97,21 @@ export class OpenNote {
     this.#notebook.change(({ notes }) => notes.move(entry, 0));
   }
 
-  #tellTitle(afterMs: number): void {
+  /**
+   * Copies a title that its author did not copy, as when their page closed too early. A copy of the
+   * note that is offline, or still empty, may be older than the list, and must not rename it.
+   */
+  #repairTitleLater(): void {
+    this.#after(OTHERS_TITLE_MS, () => {
+      const { isConnected, isLoaded } = this.#shared.room.status;
+      const isCurrent = isConnected && isLoaded && titleOf(this.#shared.document) !== '';
+      if (isCurrent || this.#hasBegun) this.#copyTitle();
+    });
+  }
+
+  #after(ms: number, act: () => void): void {
     clearTimeout(this.#timer);
-    this.#timer = setTimeout(() => this.#copyTitle(), afterMs);
+    this.#timer = setTimeout(act, ms);
   }
 
   #copyTitle(): void {

@@ -2,7 +2,13 @@
  * Dragging of lines by their handle, with a mouse, pen or finger. Remote users may edit or drag the
  * same line concurrently.
  */
-import { type EditorState, Plugin, PluginKey, type Transaction } from 'prosemirror-state';
+import {
+  type EditorState,
+  Plugin,
+  PluginKey,
+  TextSelection,
+  type Transaction,
+} from 'prosemirror-state';
 import { Decoration, DecorationSet, type EditorView } from 'prosemirror-view';
 import { startOf } from './note-nodes.ts';
 
@@ -42,13 +48,24 @@ export const dragging: Plugin = new Plugin<Drag | null>({
   },
 });
 
-/** Moves a line before another. Reusing the node makes it a move, so it is never duplicated. */
-export function moveLine({ doc, tr }: EditorState, from: number, before: number): Transaction {
+/**
+ * Moves a line before another, with the cursor if it is in that line. Reusing the node makes it a
+ * move, so it is never duplicated.
+ */
+export function moveLine(state: EditorState, from: number, before: number): Transaction {
+  const { doc, selection, tr } = state;
   const to = Math.min(Math.max(before, 1), doc.childCount);
   if (to === from || to === from + 1) return tr;
-  const [line, start, end] = [doc.child(from), startOf(doc, from), startOf(doc, to)];
+  const [line, start] = [doc.child(from), startOf(doc, from)];
   tr.delete(start, start + line.nodeSize);
-  return tr.insert(tr.mapping.map(end), line);
+  const newStart = tr.mapping.map(startOf(doc, to));
+  tr.insert(newStart, line);
+
+  const { $anchor, $head } = selection;
+  if ($head.depth === 0 || $head.index(0) !== from) return tr;
+  const anchor = $anchor.sameParent($head) ? $anchor.pos : $head.pos;
+  const shift = newStart - start;
+  return tr.setSelection(TextSelection.create(tr.doc, anchor + shift, $head.pos + shift));
 }
 
 function follow(view: EditorView, start: number): void {

@@ -1,4 +1,5 @@
 /** Adding, changing, removing and following links. */
+import type { ResolvedPos } from 'prosemirror-model';
 import { type Command, Plugin } from 'prosemirror-state';
 import { safeAddress } from './link-address.ts';
 import { nodes } from './note-nodes.ts';
@@ -7,9 +8,11 @@ const { link } = nodes.marks;
 const QUESTION = 'Link address (leave empty to remove the link)';
 const REJECTION = 'The address must start with https://, http:// or mailto:';
 
-/** Asks for an address and links the selection. With no selection, inserts the address. */
+/** Asks for the address of the selection, or of the link at the cursor. Elsewhere, inserts it. */
 export const editLink: Command = ({ doc, selection, tr }, dispatch) => {
-  const { from, to, empty, $from } = selection;
+  const { $from } = selection;
+  const { from, to } = (selection.empty && linkAround($from)) || selection;
+  const empty = from === to;
   if (!$from.parent.type.allowsMarkType(link)) return false;
   if (dispatch === undefined) return true;
   const current = empty ? undefined : link.isInSet(doc.nodeAt(from)?.marks ?? []);
@@ -22,6 +25,21 @@ export const editLink: Command = ({ doc, selection, tr }, dispatch) => {
   else dispatch(tr.addMark(from, to, link.create({ href })));
   return true;
 };
+
+/** The range of the link that the position is in or touches. Other marks may split it into nodes. */
+function linkAround($at: ResolvedPos): { from: number; to: number } | undefined {
+  const mark =
+    link.isInSet($at.nodeAfter?.marks ?? []) ?? link.isInSet($at.nodeBefore?.marks ?? []);
+  if (mark === undefined) return undefined;
+  let [from, to] = [$at.start(), $at.start()];
+  for (const node of $at.parent.children) {
+    const isLinked = mark.isInSet(node.marks);
+    if (!isLinked && from < to && to >= $at.pos) break;
+    to += node.nodeSize;
+    if (!isLinked) from = to;
+  }
+  return { from, to };
+}
 
 /** A plain click places the cursor, so a click with Ctrl or Cmd follows the link. */
 export const followingLinks: Plugin = new Plugin({

@@ -29,7 +29,9 @@ export class NoteEditor {
       (way: -1 | 2): Command =>
       (state, dispatch) => {
         const index = state.selection.$head.index(0);
-        if (index > 0 && index + way > 0) dispatch?.(moveLine(state, index, index + way));
+        if (index > 0 && index + way > 0) {
+          dispatch?.(moveLine(state, index, index + way).scrollIntoView());
+        }
         return true;
       };
     const keys = { 'Alt-ArrowUp': step(-1), 'Alt-ArrowDown': step(2) };
