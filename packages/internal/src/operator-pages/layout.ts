@@ -60,12 +60,19 @@ async function post(body) {
   const token = sessionStorage.getItem(tokenKey) ?? '';
   const headers = { 'content-type': 'application/json', authorization: 'Bearer ' + token };
   const url = location.origin + location.pathname + location.search;
-  const response = await fetch(url, { method: 'POST', headers, body });
+  let response, answer;
+  try {
+    response = await fetch(url, { method: 'POST', headers, body, signal: AbortSignal.timeout(30000) });
+    // A proxy answers for a server that is down, but not with JSON.
+    answer = await response.json();
+  } catch (cause) {
+    const message = 'The server at ' + location.host + ' is down or unreachable. The page keeps trying.';
+    throw Object.assign(new Error(message, { cause }), { isDown: true });
+  }
   byId('login').hidden = response.status !== 401;
-  const answer = await response.json();
   if (response.ok) return answer;
   const message = response.status === 401 && token === '' ? 'Enter the token.' : answer.error;
-  throw Object.assign(new Error(message), { code: answer.code });
+  throw Object.assign(new Error(message), { code: answer.code, status: response.status });
 }`;
 
 const POLLING = `

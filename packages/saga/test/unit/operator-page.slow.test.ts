@@ -11,13 +11,13 @@ import { sweepValidation } from '@ds/internal/sweep';
 import { openJournal } from '@ds/journal';
 import { MemoryStore } from '@ds/storage/memory';
 import { build } from 'esbuild';
-import { type Browser, chromium } from 'playwright-core';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { type Browser, chromium, type Page } from 'playwright-core';
+import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 // @boundaries-ignore how programs are built for tests is decided once, at the root
 import program from '../../../../scripts/build/program.ts';
 // @boundaries-ignore how tests start Chromium is decided once, at the root
 import { CHROMIUM_ARGS } from '../../../../scripts/testing/chromium.ts';
-import { openSagas, type Sagas, saga } from '../../src/index.ts';
+import { NonRetryableError, openSagas, type Sagas, saga } from '../../src/index.ts';
 import * as operators from '../../src/operators.ts';
 
 const CANDIDATES = [process.env.CHROMIUM_PATH, '/usr/bin/chromium', '/usr/bin/chromium-browser'];
@@ -53,6 +53,28 @@ const upload = saga(
     throw new Error('the archive is damaged');
   },
 );
+const LONG_TEXT = 'x'.repeat(400);
+const payment = saga('payment').step('charge', {
+  run: () => ({ receipt: LONG_TEXT }),
+  compensate: () => {},
+});
+/** Has a child, and parks because a compensation fails. */
+const trip = saga('trip', async (ctx) => {
+  const refuse = (message: string) => (): never => {
+    throw new NonRetryableError(message);
+  };
+  await ctx.child('money', payment, undefined);
+  await ctx.step('hotel', { run: () => {}, compensate: refuse('the hotel keeps the room') });
+  await ctx.step('flight', { run: refuse('sold out') });
+});
+/** Reports its progress, and runs until it is cancelled. */
+const video = saga('video').step('transcode', {
+  run: async ({ progress, signal }) => {
+    await progress({ percent: 40 });
+    await new Promise((_, reject) => signal.addEventListener('abort', () => reject(signal.reason)));
+  },
+  compensate: () => {},
+});
 let sagas: Sagas;
 
 /** Starts two uploads of a tenant, of which the first parks. */
@@ -69,7 +91,10 @@ const park = async (id: string): Promise<void> => {
 };
 
 beforeAll(async () => {
-  sagas = await openSagas({ store: new MemoryStore(), sagas: [order, subscription, upload] });
+  sagas = await openSagas({
+    store: new MemoryStore(),
+    sagas: [order, subscription, upload, payment, trip, video],
+  });
   server = createServer(operatorPage({ sagas, token })).listen(0, '127.0.0.1');
   await new Promise((resolve) => server.on('listening', resolve));
   url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/`;
@@ -84,7 +109,7 @@ afterAll(async () => {
 const post = (body: string, secret = token): Promise<Response> =>
   fetch(url, { method: 'POST', body, headers: { authorization: `Bearer ${secret}` } });
 
-const options = { sagas: { show: () => {}, list: () => {} }, token };
+const options = { sagas: { describe: () => {}, list: () => {} }, token };
 const journal = await openJournal({ store: new MemoryStore() });
 afterAll(() => journal.close());
 sweepValidation(operators, {
@@ -206,6 +231,28 @@ describe.skipIf(executablePath === undefined)('the page', () => {
   });
   afterAll(() => browser.close());
 
+  const errors: string[] = [];
+  afterEach(async () => {
+    for (const context of browser.contexts()) await context.close();
+    expect(errors.splice(0)).toEqual([]);
+  });
+
+  const PATIENTLY = { timeout: 30_000 };
+  const visit = async (query: string, width = 1_100): Promise<Page> => {
+    const page = await browser.newPage({
+      viewport: { width, height: 700 },
+      timezoneId: 'Asia/Tokyo',
+      locale: 'en-GB',
+    });
+    page.on('pageerror', ({ message }) => errors.push(message));
+    await page.goto(`${url}?${query}#${token}`);
+    return page;
+  };
+  const rowsOf = (page: Page): Promise<string[]> =>
+    page.locator('#sagas :is(b, .badge)').allTextContents();
+  const buttonsOf = (page: Page): Promise<string[]> =>
+    page.locator('#problems button, #actions button').allTextContents();
+
   it('shows a parked saga, and compensates it', async () => {
     await park('order-3 <img src=x onerror=alert(1)>');
     const page = await browser.newPage({ viewport: { width: 1_000, height: 600 } });
@@ -222,13 +269,14 @@ describe.skipIf(executablePath === undefined)('the page', () => {
     if (process.env.DS_SCREENSHOT) await page.screenshot({ path: process.env.DS_SCREENSHOT });
     const undo = page.getByRole('button', { name: 'Compensate' });
     await undo.focus();
-    // The page polls every two seconds: first the list, and last the new history.
-    for (const call of ['"history"', '"list"']) {
+    // The page polls every two seconds, and then asks only for new events.
+    for (const call of ['"history"', '"actions"']) {
       const answer = await page.waitForResponse((each) => {
         return each.request().postData()?.includes(call) === true;
       });
       if (call === '"history"') expect(await answer.json()).toEqual({ result: [] });
     }
+    await page.waitForRequest((each) => each.postData()?.includes('"list"') === true);
     expect(await undo.evaluate((button) => button.matches(':focus'))).toBe(true);
     page.on('dialog', (dialog) => void dialog.accept('the customer left'));
     await undo.click();
@@ -255,12 +303,12 @@ describe.skipIf(executablePath === undefined)('the page', () => {
 
   it('abandons a function that waits after its pivot', async () => {
     await sagas.start(subscription, 'monthly');
-    const page = await browser.newPage({ viewport: { width: 1_000, height: 600 } });
-    await page.goto(`${url}#${token}`);
+    const page = await visit('');
     await page.getByRole('button', { name: 'waiting 1' }).click();
     await page.getByRole('button', { name: 'monthly' }).click();
     const abandon = page.getByRole('button', { name: 'Give up' });
     await abandon.waitFor();
+    expect(await buttonsOf(page)).toEqual(['Give up (abandon)']);
     if (process.env.DS_SCREENSHOT) await page.screenshot({ path: process.env.DS_SCREENSHOT });
     page.on('dialog', (dialog) => void dialog.accept('the customer left'));
     await abandon.click();
@@ -283,6 +331,106 @@ describe.skipIf(executablePath === undefined)('the page', () => {
     await expect.poll(() => page.locator('.problem').textContent()).toContain('archive is damaged');
   });
 
+  it('keeps a refusal until it is dismissed, and words it for an operator', async () => {
+    await park('raced');
+    const page = await visit('id=raced');
+    // Another operator is faster, while this one is asked for a reason.
+    page.on('dialog', async (dialog) => {
+      await sagas.abandon('raced');
+      await dialog.accept('');
+    });
+    await page.getByRole('button', { name: 'Compensate' }).click();
+    await page.locator('#state').getByText('abandoned').waitFor();
+    await page.waitForResponse((each) => each.request().postData()?.includes('"actions"') === true);
+    expect(await page.locator('#refusal p:visible').textContent()).toBe(
+      '“Compensate” on raced was refused: the saga has ended meanwhile, as abandoned.',
+    );
+    expect(await buttonsOf(page)).toEqual([]);
+    await page.getByRole('button', { name: 'Dismiss' }).click();
+    expect(await page.locator('#refusal').isVisible()).toBe(false);
+  });
+
+  it('puts an exact id first, tells endings apart, and keeps its view over a reload', async () => {
+    for (const id of ['end-10', 'end-11', 'end-12', 'end-1']) await park(id);
+    await sagas.compensate('end-11');
+    await sagas.abandon('end-12');
+    await sagas.skip('end-1', 'payment');
+    await Promise.allSettled([sagas.result('end-11'), sagas.result('end-1')]);
+    const page = await visit('');
+    await page.getByLabel('Search ids').fill('end-1');
+    const first = ['end-1', 'completed', 'end-10', 'parked'];
+    await expect
+      .poll(() => rowsOf(page), PATIENTLY)
+      .toEqual(expect.arrayContaining(['compensated', 'abandoned']));
+    expect((await rowsOf(page)).slice(0, 4)).toEqual(first);
+
+    await page.getByRole('button', { name: 'end-11' }).click();
+    await page.reload();
+    await page.getByRole('heading', { name: 'end-11' }).waitFor();
+    expect(await page.getByLabel('Search ids').inputValue()).toBe('end-1');
+    await expect.poll(() => rowsOf(page), PATIENTLY).toHaveLength(8);
+  });
+
+  it('shows priority and progress, and filters by name and prefix', async () => {
+    await sagas.start(video, 'acme/film', undefined, { priorityMs: 600_000 });
+    await sagas.start(video, 'other/film');
+    await park('acme/order');
+    const page = await visit('state=all');
+    await page.getByLabel('Filter by id prefix').fill('acme/');
+    await expect
+      .poll(() => rowsOf(page), PATIENTLY)
+      .toEqual(['acme/film', 'ready', 'acme/order', 'parked']);
+    await page.getByLabel('Filter by saga name').fill('video');
+    await expect.poll(() => rowsOf(page), PATIENTLY).toEqual(['acme/film', 'ready']);
+    await page.getByRole('button', { name: /acme\/film/ }).click();
+    for (const part of ['#sagas', '#facts']) {
+      await page.locator(part).getByText('ahead by 10 min').waitFor();
+      await page.locator(part).getByText('transcode: {"percent":40}').waitFor();
+    }
+    expect(await buttonsOf(page)).toEqual(['Cancel']);
+    for (const id of ['acme/film', 'other/film']) await sagas.cancel(id);
+  });
+
+  it('tells a history in sentences and local times, and on a phone after one tap', async () => {
+    await (await sagas.start(trip, 'rome')).result().catch(() => {});
+    const page = await visit('search=rome', 360);
+    await page.locator('#sagas button').first().click();
+    await page.getByText('Compensating hotel failed: the hotel keeps the room').waitFor();
+    expect((await page.locator('#title').boundingBox())!.y).toBeLessThan(200);
+    expect(await buttonsOf(page)).toEqual(['Mark as done', 'Retry', 'Give up (abandon)']);
+
+    for (const summary of await page.locator('summary').all()) await summary.click();
+    const text = await page.locator('#one').textContent();
+    expect(text).toContain(LONG_TEXT);
+    expect(text).not.toMatch(/money#start|recordedAt/);
+    const overflows = (all: Element[]) => all.filter((each) => each.scrollWidth > each.clientWidth);
+    expect(await page.locator('html, pre').evaluateAll(overflows)).toEqual([]);
+    const [{ recordedAt }] = await Readable.from(sagas.history('rome')).toArray();
+    const inTokyo = new Date(recordedAt).toLocaleString('en-GB', { timeZone: 'Asia/Tokyo' });
+    expect(await page.locator('#events time').first().getAttribute('title')).toBe(inTokyo);
+
+    const coloursOf = (selector: string): Promise<string[]> =>
+      page
+        .locator(selector)
+        .evaluateAll((all) => all.map((each) => getComputedStyle(each).backgroundColor));
+    expect(new Set(await coloursOf('#legend .dot')).size).toBe(6);
+    expect(await coloursOf('.bar[title^="Compensating hotel failed"]')).toEqual(
+      await coloursOf('#legend li:has-text("failed compensation") .dot'),
+    );
+    await page.goBack();
+    await page.locator('#sagas button').first().waitFor();
+  });
+
+  it('says that its server is down, also behind a proxy, and recovers', async () => {
+    const page = await visit('');
+    const problem = page.locator('#problem');
+    await page.route('**/*', (route) => route.fulfill({ status: 502, body: '<h1>Bad Gateway' }));
+    await page.getByRole('button', { name: 'Next' }).waitFor();
+    await problem.getByText(`The server at ${new URL(url).host} is down`).waitFor();
+    await page.unroute('**/*');
+    await expect.poll(() => problem.textContent(), PATIENTLY).toBe('');
+  });
+
   it('counts, pages and searches, and never shows the buttons of another saga', async () => {
     await Promise.all(Array.from({ length: 60 }, (_, i) => park(`bulk-${100 + i}`)));
     const { length } = await sagas.list({ state: 'parked' });
@@ -301,11 +449,11 @@ describe.skipIf(executablePath === undefined)('the page', () => {
     await page.getByText('Stack trace of payment').click();
     if (process.env.DS_SCREENSHOT) await page.screenshot({ path: process.env.DS_SCREENSHOT });
 
-    await page.route(url, (route) =>
+    await page.route('**/*', (route) =>
       route.request().postData()?.includes('bulk-151') ? route.abort() : route.continue(),
     );
     await page.getByRole('button', { name: 'bulk-151' }).click();
-    await page.locator('#problem:not(:empty)').waitFor();
+    await page.locator('#problem').getByText('is down').waitFor();
     expect(await page.getByText('Give up').isVisible()).toBe(false);
   });
 });
