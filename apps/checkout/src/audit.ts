@@ -16,21 +16,34 @@ export interface Accounts {
   readonly now: Readonly<Record<string, number>>;
 }
 
+/**
+ * What an operator did to an order that was parked at shipping. Either way it has its goods and its
+ * money, and has used no stamp. A `skipped` order completes; an `abandoned` one stays open.
+ */
+export type Intervention = 'skipped' | 'abandoned';
+
 /** Returns one message per discrepancy. */
-export function audit(asked: readonly Order[], books: Books): string[] {
+export function audit(
+  asked: readonly Order[],
+  books: Books,
+  interventions: ReadonlyMap<string, Intervention> = new Map(),
+): string[] {
+  const isAbandoned = (id: string): boolean => interventions.get(id) === 'abandoned';
   const faults: string[] = [];
   const byId = new Map(books.orders.map((each) => [each.id, each]));
   for (const { id } of asked) {
     const status = byId.get(id)?.status;
-    const hasEnded = status === 'completed' || status === 'cancelled';
+    const hasEnded = status === 'completed' || status === 'cancelled' || isAbandoned(id);
     if (!hasEnded)
       faults.push(`order ${id} has not ended: ${status ?? 'unknown to the order service'}`);
   }
   const completed = books.orders.filter(({ status }) => status === 'completed');
+  const paid = [...completed, ...asked.filter(({ id }) => isAbandoned(id))];
+  const shipped = completed.filter(({ id }) => !interventions.has(id));
   const expected = {
-    goods: taken(books.goods, completed, ({ item, quantity }) => [item, 'sold', quantity]),
-    money: taken(books.money, completed, ({ customer, cents }) => [customer, 'shop', cents]),
-    parcels: taken(books.parcels, completed, () => ['stamps', 'sent', 1]),
+    goods: taken(books.goods, paid, ({ item, quantity }) => [item, 'sold', quantity]),
+    money: taken(books.money, paid, ({ customer, cents }) => [customer, 'shop', cents]),
+    parcels: taken(books.parcels, shipped, () => ['stamps', 'sent', 1]),
   };
   for (const [name, accounts] of Object.entries(expected)) {
     const { now } = books[name as keyof typeof expected];

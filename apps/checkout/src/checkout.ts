@@ -2,8 +2,8 @@
  * The checkout saga: reserves goods, charges the customer and ships a parcel. If a step fails
  * before shipping, it refunds the money and restocks the goods.
  */
-import { type Definition, type FunctionSaga, saga } from '@ds/saga';
-import { ask, type Reach } from './http.ts';
+import { type Definition, type FunctionSaga, NonRetryableError, saga } from '@ds/saga';
+import { ask, type Reach, ServiceError } from './http.ts';
 
 export interface Order {
   readonly id: string;
@@ -28,19 +28,34 @@ export interface CheckoutSagas {
 const CHARGES = 3;
 const BETWEEN_CHARGES_MS = 300;
 
-/** @param attempts how often a step before shipping is tried, until the order is compensated */
+/** @param attempts how often a step is tried, until the order is compensated or, at shipping, parked */
 export function checkoutSagas(addresses: Addresses, attempts: number): CheckoutSagas {
   const retry = { attempts, maxMs: 5_000 };
-  const orders = (command: string, order: Order, { signal }: Reach): Promise<unknown> =>
-    ask(`${addresses.orders}/${command}`, order, signal);
+  const request = async (
+    service: keyof Addresses,
+    route: string,
+    body: object,
+    { signal }: Reach,
+  ): Promise<unknown> => {
+    try {
+      return await ask(`${addresses[service]}/${route}`, body, signal);
+    } catch (error) {
+      if (error instanceof NonRetryableError || signal.aborted) throw error;
+      // The message becomes the order's outcome, so it names the service instead of its socket.
+      const what = error instanceof ServiceError ? `failed: ${error.reason}` : 'did not answer';
+      throw Object.assign(error as Error, { message: `the ${service} service ${what}` });
+    }
+  };
+  const orders = (command: string, order: Order, call: Reach): Promise<unknown> =>
+    request('orders', command, order, call);
   const move = (
     ledger: 'goods' | 'money' | 'parcels',
     id: string,
     [from, to, amount]: readonly [string, string, number],
-    { signal }: Reach,
-  ): Promise<unknown> => ask(`${addresses[ledger]}/move`, { id, from, to, amount }, signal);
-  const back = (ledger: 'goods' | 'money', id: string, { signal }: Reach): Promise<unknown> =>
-    ask(`${addresses[ledger]}/back`, { id }, signal);
+    call: Reach,
+  ): Promise<unknown> => request(ledger, 'move', { id, from, to, amount }, call);
+  const back = (ledger: 'goods' | 'money', id: string, call: Reach): Promise<unknown> =>
+    request(ledger, 'back', { id }, call);
 
   /** Returns the id of the charge. A declined customer is tried again, as a refund may have arrived. */
   const payment = saga(
@@ -83,7 +98,10 @@ export function checkoutSagas(addresses: Addresses, attempts: number): CheckoutS
     await ctx.child('money', payment, order, {
       compensate: (call) => call.result && back('money', call.result, call),
     });
-    await ctx.pivot('parcel', { run: (call) => move('parcels', id, ['stamps', 'sent', 1], call) });
+    await ctx.pivot('parcel', {
+      run: (call) => move('parcels', id, ['stamps', 'sent', 1], call),
+      retry,
+    });
     await ctx.step('done', { run: (call) => orders('complete', order, call) });
   });
 

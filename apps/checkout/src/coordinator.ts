@@ -44,6 +44,13 @@ const routes = {
     );
     return (await Promise.all(statuses)).flat();
   },
+  /** Whether an operator has skipped a step of this order, or abandoned it. */
+  intervention: async ({ id }: Pick<Order, 'id'>) => {
+    for await (const { type } of sagas.history(id)) {
+      if (type === 'skipped' || type === 'abandoned') return type;
+    }
+    return null;
+  },
   retry: async ({ id }: Pick<Order, 'id'>) => {
     try {
       await sagas.retry(id);

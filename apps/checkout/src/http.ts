@@ -28,9 +28,12 @@ export class ServiceError extends Error {
   override readonly name = 'ServiceError';
   /** Whether a retry may succeed. */
   readonly isTransient: boolean;
+  /** What the service said, without its address. */
+  readonly reason: string;
 
-  constructor(message: string, status: number) {
-    super(message);
+  constructor(url: string, status: number, reason: string) {
+    super(`${url}: ${status} ${reason}`);
+    this.reason = reason;
     this.isTransient = status === 503;
   }
 }
@@ -62,7 +65,7 @@ async function post(
   const isJson = response.headers['content-type'] === 'application/json';
   const { result, error = 'refused' } = isJson ? JSON.parse(answer) : { error: answer };
   if (status === 409) throw new NonRetryableError(error);
-  if (status !== 200) throw new ServiceError(`${url}: ${status} ${error}`, status);
+  if (status !== 200) throw new ServiceError(url, status, error);
   return result;
 }
 

@@ -20,6 +20,7 @@ const ledger = await Ledger.open(store, JSON.parse(opening));
 const routes = {
   move: (move: Move) => ledger.move(move),
   back: (move: Move) => ledger.back(move),
+  fault: (fault: { id: string; message?: string }) => ledger.setFault(fault),
   balances: () => ledger.balances(),
 };
 process.send?.(await serve(routes, { port: Number(port), failures: Number(failures) }));

@@ -44,6 +44,8 @@ export class Ledger {
 
   /** @throws {Refused} permanently: a retry of the move fails even if funds have arrived since */
   async move({ id, from, to, amount }: Move): Promise<void> {
+    const fault = this.#store.get(bytes(`fault/${id}`));
+    if (fault) throw new Error(text(fault));
     const refused = bytes(`back/${id}`);
     await this.#once(`${id}/move`, { from, to, amount }, (own) => {
       if (own.get(refused)) return;
@@ -69,6 +71,19 @@ export class Ledger {
       add(own, from, amount);
       add(own, to, -amount);
     });
+  }
+
+  /** Fault injection: the move with this id fails with `message`, until this is called without one. */
+  async setFault({ id, message }: { id: string; message?: string }): Promise<void> {
+    const key = bytes(`fault/${id}`);
+    await this.#store.write(
+      [
+        message === undefined
+          ? { type: 'delete', key }
+          : { type: 'put', key, value: bytes(message) },
+      ],
+      { durable: true },
+    );
   }
 
   balances(): Record<string, number> {

@@ -1,7 +1,7 @@
 /** End-to-end test of the demo: real processes, killed at random, and the page in Chromium. */
 import { fileURLToPath } from 'node:url';
 import { demoRunner, requireChromium } from '@ds/demo/built';
-import { chromium } from 'playwright-core';
+import { chromium, type Page } from 'playwright-core';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { PROGRAMS } from '../programs.ts';
 import type { Result } from '../src/demo/scenario.ts';
@@ -25,40 +25,68 @@ it('exits with 2 and an error message for invalid options', async (context) => {
   expect([await demo.exited, demo.output]).toEqual([2, expect.stringMatching(/an integer/)]);
 });
 
-it.skipIf(executablePath === undefined)('has a page that kills processes', async (context) => {
-  const demo = run(context);
-  const browser = await chromium.launch({
-    executablePath: executablePath!,
-    args: ['--no-sandbox'],
-  });
-  onTestFinished(() => browser.close());
-  const page = await browser.newPage();
-  page.setDefaultTimeout(120_000);
-  const complaints: string[] = [];
-  page.on('pageerror', ({ message }) => complaints.push(message));
-  await page.goto(await demo.url());
-  await page.getByText(/^\d+ orders, and every cent is accounted for/).waitFor();
-  await page.locator('#latest .step.ended').first().waitFor();
-  await page.getByTitle('Kill money').click();
-  await page
-    .getByTitle('Kill money')
-    .getByText(/killed [1-9]/)
-    .waitFor();
-  await page.getByText('The total is unchanged').waitFor();
-  const sagas = (await page.locator('#sagas').getAttribute('href'))!;
-  // The coordinator, which serves this page, may be killed between any two steps.
-  const showEndedOrder = async (): Promise<void> => {
-    const soon = { timeout: 10_000 };
-    await page.goto(sagas, soon);
-    await page.getByRole('button', { name: 'ended' }).click(soon);
-    // The list is ordered by the time of ending, so no particular order need be on its first page.
-    await page.locator('#sagas button', { hasText: 'order-' }).first().click(soon);
+it.skipIf(!executablePath)(
+  'lets a visitor kill processes and resolve parked orders',
+  async (context) => {
+    const demo = run(context);
+    const browser = await chromium.launch({
+      executablePath: executablePath!,
+      args: ['--no-sandbox'],
+    });
+    onTestFinished(() => browser.close());
+    const page = await browser.newPage();
+    page.setDefaultTimeout(120_000);
+    const complaints: string[] = [];
+    page.on('pageerror', ({ message }) => complaints.push(message));
+    await page.goto(await demo.url());
+    await page.getByText(/^\d+ orders, and every cent is accounted for/).waitFor();
+    await page.locator('#latest .step.ended').first().waitFor();
+    await page.getByTitle('Kill money').click();
     await page
-      .getByText(/(checkout, version 2|payment, version 1): (completed|compensated)/)
-      .waitFor(soon);
-  };
-  await vi.waitFor(showEndedOrder, { timeout: 150_000, interval: 500 });
-  expect(complaints).toEqual([]);
-  demo.signal('SIGINT');
-  expect(await demo.exited).toBe(0);
-});
+      .getByTitle('Kill money')
+      .getByText(/killed [1-9]/)
+      .waitFor();
+    await page.getByText('The total is unchanged').waitFor();
+
+    const operator = await browser.newPage();
+    operator.on('pageerror', ({ message }) => complaints.push(message));
+    operator.on('dialog', (dialog) => void dialog.accept(''));
+    const token = (await page.locator('#token').textContent())!;
+    expect(demo.output).toContain(`its token is ${token}`);
+    let id = '';
+    for (const [action, ending] of [
+      ['Retry', 'completed'],
+      ['Mark as done', 'completed'],
+      ['Compensate', 'compensated'],
+      ['Give up', 'abandoned'],
+    ] as const) {
+      const link = page
+        .locator('#resolve')
+        .filter({ hasText: new RegExp(`^Resolve (?!it$|${id}$)`) });
+      const url = (await link.getAttribute('href'))!;
+      id = new URL(url).searchParams.get('id')!;
+      await resolve(operator, url, action, ending);
+    }
+    expect(await operator.locator('#one').textContent()).not.toContain('money#start');
+    expect(await page.locator('body').textContent()).not.toMatch(/ECONN|127\.0\.0\.1/);
+    expect(complaints).toEqual([]);
+
+    demo.signal('SIGINT');
+    expect([await demo.exited, demo.output]).toEqual([
+      0,
+      expect.stringContaining('You abandoned 1'),
+    ]);
+  },
+  600_000,
+);
+
+/** The coordinator, which serves the operator page, may be killed between any two steps. */
+async function resolve(page: Page, url: string, action: string, ending: string): Promise<void> {
+  const patiently = { timeout: 150_000, interval: 500 };
+  await vi.waitFor(() => page.goto(url), patiently);
+  const button = page.locator('#one').getByRole('button', { name: action });
+  await vi.waitFor(async () => {
+    if (await button.isVisible()) await button.click({ timeout: 5_000 });
+    await page.locator('#one .badge').getByText(ending).waitFor({ timeout: 5_000 });
+  }, patiently);
+}

@@ -1,4 +1,5 @@
 /** The checkout's sagas, against services that only note their calls. */
+import { freePorts } from '@ds/demo';
 import { openSagas } from '@ds/saga';
 import { MemoryStore } from '@ds/storage/memory';
 import { expect, it } from 'vitest';
@@ -26,7 +27,7 @@ async function shop(answer: (call: string) => unknown) {
     money: await service('money'),
     parcels: await service('parcels'),
   };
-  return { calls, ...checkoutSagas(addresses, 5) };
+  return { calls, addresses, ...checkoutSagas(addresses, 5) };
 }
 
 it('charges a declined customer again, and refunds that charge if shipping is refused', async () => {
@@ -40,6 +41,17 @@ it('charges a declined customer again, and refunds that charge if shipping is re
     ...['orders place o', 'goods move o', 'money move o/1', 'money move o/2', 'parcels move o'],
     ...['money back o/2', 'goods back o', 'orders cancel o'],
   ]);
+});
+
+it('names a service that is down, instead of its socket', async () => {
+  const [port] = await freePorts(1);
+  const { addresses } = await shop(() => {});
+  const { checkout, all } = checkoutSagas({ ...addresses, goods: `http://127.0.0.1:${port}` }, 1);
+  await using sagas = await openSagas({ store: new MemoryStore(), sagas: all });
+  // The saga never ends, because its compensation needs the same service.
+  await sagas.start(checkout, 'o', order);
+  const cause = async () => (await sagas.describe('o')).cause?.message;
+  await expect.poll(cause, { timeout: 30_000 }).toBe('the goods service did not answer');
 });
 
 it('finishes an order that version 1 has stored, under the id of its interrupted charge', async () => {

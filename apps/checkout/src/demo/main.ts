@@ -21,7 +21,7 @@ Usage: npm run demo -- checkout [options]
   --headless   place orders for up to ${DEFAULT_OPEN_MS / 1_000} seconds, then exit: 0 only if money and goods
                balance, and every order has ended
   --orders N   the number of orders, however long they take
-  --attempts N how often a step is tried before its order is compensated (default: ${DEFAULT_ATTEMPTS})
+  --attempts N how often a step is tried before its order is compensated or parked (default: ${DEFAULT_ATTEMPTS})
   --json       with --headless: print the result as one JSON document, as the last line
   --otlp URL   export traces and metrics to this OTLP/HTTP collector (default: none)
   --port PORT  the page's port (default: a free one)
@@ -50,10 +50,15 @@ async function run(options: DemoOptions<typeof OPTIONS>, terminal: Terminal): Pr
   impatience.addEventListener('abort', () => void shop.close());
   try {
     await shop.open(options.attempts ?? DEFAULT_ATTEMPTS);
-    const scenario = new Scenario(shop, plan);
+    const scenario = new Scenario(shop, { ...plan, parksAnOrder: !headless });
     const page = await openPage({ shop, scenario, directory, port });
     say(`The shop is open: ${page.url}`);
-    if (!headless) say('Kill a process on that page. Ctrl-C closes the shop and audits its books.');
+    if (!headless) {
+      say(`The sagas' operator page: ${shop.operatorPage} (its token is ${shop.token})`);
+      say(
+        'Kill a process, or resolve the parked order. Ctrl-C closes the shop and audits its books.',
+      );
+    }
     const progress = setInterval(
       () => {
         const { orders, unfinished } = scenario;
@@ -74,11 +79,12 @@ async function run(options: DemoOptions<typeof OPTIONS>, terminal: Terminal): Pr
 }
 
 function summaryOf(result: Result): string[] {
-  const { orders, completed, cancelled, deaths, helped, seconds, faults } = result;
+  const { orders, completed, cancelled, abandoned, deaths, helped, seconds, faults } = result;
   return [
     '',
     `${orders} orders in ${seconds} s: ${completed} completed, ${cancelled} compensated.`,
     `${deaths} processes killed; ${helped} parked sagas retried.`,
+    ...(abandoned > 0 ? [`You abandoned ${abandoned}: paid for, and never shipped.`] : []),
     ...faults.slice(0, 20),
     faults.length === 0
       ? 'Money, goods and parcels balance, and every order has ended.'

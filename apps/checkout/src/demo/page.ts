@@ -66,7 +66,7 @@ function refreshed<T>(initial: NoInfer<T>, read: () => Promise<T>): () => T {
 
 function summaryOf(
   shop: Shop,
-  { orders, unfinished }: Scenario,
+  { orders, unfinished, parked }: Scenario,
   books: Books,
 ): Omit<ViewModel, 'latest' | 'compensated'> {
   const { sales, goods, money } = books;
@@ -84,6 +84,8 @@ function summaryOf(
     shelves: goods.now,
     money: { customers: sum(money.now) - earned, shop: earned },
     isBalanced: sum(money.now) === sum(money.opening) && sum(goods.now) === sum(goods.opening),
-    sagas: `${shop.url('coordinator')}/sagas#${shop.token}`,
+    parked,
+    operatorPage: shop.operatorPage,
+    token: shop.token,
   };
 }

@@ -132,6 +132,10 @@ export class Shop {
     if (worker.isRunning) worker.kill();
   }
 
+  get operatorPage(): string {
+    return `${this.url('coordinator')}/sagas`;
+  }
+
   url(name: Name): string {
     return `http://127.0.0.1:${this.workers[name].port}`;
   }

@@ -14,8 +14,11 @@ export interface ViewModel {
   /** The newest orders, and the newest compensated ones. */
   readonly latest: readonly OrderProgress[];
   readonly compensated: readonly OrderProgress[];
-  /** The URL of the saga operator page. */
-  readonly sagas: string;
+  /** The order that waits for the visitor. */
+  readonly parked?: string | undefined;
+  /** The URL of the saga operator page, and its token. */
+  readonly operatorPage: string;
+  readonly token: string;
 }
 
 export interface OrderProgress {

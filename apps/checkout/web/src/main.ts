@@ -30,7 +30,7 @@ const euros = (cents: number): string =>
   `${(cents / 100).toLocaleString('en', { maximumFractionDigits: 0 })} €`;
 
 function show(picture: ViewModel): void {
-  const { orders, unfinished, money, isBalanced, sagas } = picture;
+  const { orders, unfinished, money, isBalanced, operatorPage, token } = picture;
   at('title').textContent = headline(picture);
   at('title').className = isBalanced ? '' : 'broken';
   showProcesses(picture);
@@ -46,7 +46,23 @@ function show(picture: ViewModel): void {
     `Customers have ${euros(money.customers)}, the shop ${euros(money.shop)}. ` +
     (isBalanced ? 'The total is unchanged.' : 'THE TOTAL HAS CHANGED');
   at('under').textContent = `${unfinished} of ${orders} orders are in progress`;
-  (at('sagas') as HTMLAnchorElement).href = sagas;
+  (at('sagas') as HTMLAnchorElement).href = `${operatorPage}?state=all#${token}`;
+  showParked(picture);
+}
+
+function showParked({ parked, operatorPage, token }: ViewModel): void {
+  const link = at('resolve') as HTMLAnchorElement;
+  setText(at('parked'), parked ? `${parked} is parked` : 'The next order is about to be parked');
+  setText(at('token'), token);
+  link.hidden = parked === undefined;
+  if (parked === undefined) return;
+  setText(link, `Resolve ${parked}`);
+  link.href = `${operatorPage}?id=${encodeURIComponent(parked)}#${token}`;
+}
+
+/** Leaves unchanged text alone, so that the visitor can select and copy it. */
+function setText(element: HTMLElement, text: string): void {
+  if (element.textContent !== text) element.textContent = text;
 }
 
 function headline({ processes, orders, isBalanced }: ViewModel): string {
@@ -85,9 +101,9 @@ function orderRow({ id, steps, direction, ending, cause }: OrderProgress): HTMLE
     const label = isUndoing ? 'compensating' : (STEP_LABELS[state] ?? state);
     return make('td', {}, make('span', { className: `step ${state}` }, label));
   });
-  const outcome = cause?.message ?? ending ?? 'in progress';
-  const text = outcome.includes('fetch failed') ? 'a service was down for too long' : outcome;
-  return make('tr', {}, make('td', {}, id), ...cells, make('td', { title: outcome }, text));
+  const isParked = Object.values(steps).includes('parked');
+  const outcome = cause?.message ?? ending ?? (isParked ? 'waits for an operator' : 'in progress');
+  return make('tr', {}, make('td', {}, id), ...cells, make('td', { title: outcome }, outcome));
 }
 
 function showSales({ sales }: ViewModel): void {
