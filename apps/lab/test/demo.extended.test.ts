@@ -149,8 +149,8 @@ describe.skipIf(executablePath === undefined)('the page', () => {
     await page.getByRole('button', { name: 'Write', exact: true }).click();
     await page.locator('.caption').getByText('You ask a to write').waitFor();
     await page.waitForURL((url) => url.hash.endsWith('seed=1&calls=2000.write.a&at=2000'));
-    await page.getByRole('combobox', { name: 'Disk' }).selectOption('full');
-    await page.locator('[data-node=a]').getByText('disk full').waitFor();
+    await page.getByRole('combobox', { name: 'Disk of a' }).selectOption('full');
+    await page.locator('[data-node=a]').getByText('a: disk full').waitFor();
     await page.waitForURL((url) => url.hash.includes('faults=2000.disk.a.full&calls=2000.write.a'));
     const replay = await headless('--link', page.url());
     expect(replay.result<Result>().runs).toMatchObject([{ traceHash: await hashOf(page) }]);

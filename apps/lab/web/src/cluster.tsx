@@ -127,8 +127,16 @@ export function Cluster(props: Props) {
             </span>
             {view?.timer && !isCrashed && <Timer timer={view.timer} atMs={atMs} />}
             <span class="badges">
-              {clock && <span class="badge">clock {CLOCKS[clock].label}</span>}
-              {disk && <span class="badge">disk {disk}</span>}
+              {clock && (
+                <span class="badge">
+                  {id}: clock {CLOCKS[clock].label}
+                </span>
+              )}
+              {disk && (
+                <span class="badge">
+                  {id}: disk {disk}
+                </span>
+              )}
             </span>
           </button>
         );

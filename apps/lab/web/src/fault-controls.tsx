@@ -89,7 +89,7 @@ export function FaultBar(props: BarProps) {
           ))}
         </span>
         <label class="setting">
-          <span>Clock</span>
+          <span>Clock of {node}</span>
           <select
             value={conditions.clocks.get(node) ?? 'correct'}
             onChange={({ currentTarget }) =>
@@ -105,7 +105,7 @@ export function FaultBar(props: BarProps) {
         </label>
         {diskFaults.length > 0 && (
           <label class="setting">
-            <span>Disk</span>
+            <span>Disk of {node}</span>
             <select
               value={conditions.disks.get(node) ?? 'healthy'}
               onChange={({ currentTarget }) =>
