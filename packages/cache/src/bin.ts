@@ -1,7 +1,13 @@
 #!/usr/bin/env node
 /** `npx @ds/cache simulate REQUESTS`: replays a request trace through every eviction policy. */
 import { readFileSync, writeFileSync } from 'node:fs';
-import { createProgram, integerFrom, runProgram, writeOut } from '@ds/internal/command';
+import {
+  createProgram,
+  encodingOption,
+  integerFrom,
+  runProgram,
+  writeOut,
+} from '@ds/internal/command';
 import { parseTrace } from './bin/trace-file.ts';
 import { curves, picture, report } from './simulation-report.ts';
 
@@ -15,15 +21,16 @@ program
   .argument('<requests>', 'a file with one key per line, plain or gzip; "-" for standard input')
   .requiredOption('--capacity <N>', 'the number of entries', integerFrom(1))
   .option('--svg <file>', 'also plot the hit rates')
+  .addOption(encodingOption())
   .action(simulate);
 void runProgram(program);
 
 async function simulate(
   file: string,
-  { capacity, svg }: { capacity: number; svg?: string },
+  { capacity, svg, encoding }: { capacity: number; svg?: string; encoding?: string },
 ): Promise<void> {
   const name = file === '-' ? 'standard input' : file;
-  const requests = parseTrace(readFileSync(file === '-' ? 0 : file), name);
+  const requests = parseTrace(readFileSync(file === '-' ? 0 : file), name, encoding);
   if (new Set(requests).size === requests.length) {
     console.error(`warning: no line of ${name} repeats: each line must hold only the key`);
   }

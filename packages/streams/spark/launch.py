@@ -19,7 +19,7 @@ from pathlib import Path
 from pyspark import SparkContext, StorageLevel
 
 END = "end"
-TUNING = ("export", "partitions", "memory-bytes", "split-bytes")
+TUNING = ("encoding", "export", "partitions", "memory-bytes", "split-bytes")
 
 
 def parse_arguments():

@@ -3,6 +3,7 @@
 import { argument, checkOptions } from '@ds/internal';
 import {
   createProgram,
+  encodingOption,
   integerFrom,
   note,
   onInterrupt,
@@ -31,6 +32,7 @@ const WRONG_ARGUMENTS = /^commander\.(help|unknownCommand|missingArgument|excess
 const count = integerFrom(0);
 const program = createProgram('ds-batch', DESCRIPTION)
   .option('--input <name=file>', 'a file, or a folder that ends in /; repeatable', repeated)
+  .addOption(encodingOption())
   .option('--output <file>', 'a .csv, .tsv, .jsonl, .json or .parquet file, replaced atomically')
   .option('--column <name:type>', 'string, number, boolean or timestamp; repeatable', repeated)
   .option('--export <name>', 'the export of the job to run (default: default)')
@@ -94,6 +96,7 @@ async function main(command: string, job: string): Promise<void> {
     job,
     objects,
     inputs,
+    encoding: values.encoding,
     exportName: values.export,
     threads: values.threads,
     partitions: values.partitions,
@@ -147,7 +150,9 @@ async function run(options: Parameters<typeof runDataset>[0]): Promise<void> {
       progress.show(`${tasksDone}/${tasks} tasks, ${rowsRead} rows read: ${stage}`),
   }).finally(() => progress.clear());
   for (const message of result.warnings) warn(message);
-  note(`read ${result.rowsRead} rows, and wrote ${result.rowsWritten} to ${options.output}`);
+  const { rowsRead, rowsSkipped, rowsWritten } = result;
+  const skipped = rowsSkipped === 0 ? '' : ` skipped ${rowsSkipped} title or header rows,`;
+  note(`read ${rowsRead} rows,${skipped} and wrote ${rowsWritten} to ${options.output}`);
 }
 
 async function* resultLines(): AsyncGenerator<Uint8Array> {

@@ -174,9 +174,10 @@ async function writeTable(random: Random, name: string): Promise<string> {
 }
 
 function queries(): [Dataset, string][] {
-  const [a, b] = ['a', 'b'].map((name) =>
-    dataset<Row>(name, { columns: COLUMNS, keepBlankRows: true }),
-  ) as [Dataset<Row>, Dataset<Row>];
+  const [a, b] = ['a', 'b'].map((name) => dataset<Row>(name, { columns: COLUMNS })) as [
+    Dataset<Row>,
+    Dataset<Row>,
+  ];
   const cells = ({ k, v }: Row) => [k, v];
   const joins = (['inner', 'left', 'right', 'full'] as const).flatMap((type) =>
     (['sort-merge', 'partitioned', 'broadcast'] as const)

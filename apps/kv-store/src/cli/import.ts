@@ -38,6 +38,7 @@ export interface ImportOptions {
   readonly format?: RecordFormat;
   /** Comma-separated column names. */
   readonly columns?: string;
+  readonly encoding?: string;
   readonly concurrency: number;
   readonly restart?: true;
 }
@@ -66,18 +67,24 @@ export async function runImport(
   const progress = new Progress();
   const failure = new AbortController();
   const stop = eitherSignal(signal, failure.signal);
-  const text = new DecodedText(
-    bytesOf(file, stop),
-    file === STANDARD_INPUT ? 'standard input' : file,
-  );
+  const text = new DecodedText(bytesOf(file, stop), {
+    name: file === STANDARD_INPUT ? 'standard input' : file,
+    encoding: options.encoding,
+    option: '--encoding',
+  });
   const running = new Set<Promise<void>>();
   const lastWriteByKey = new Map<string, Promise<void>>();
   const repeated = new RepeatedKeys();
   let number = 0;
+  let skipped = 0;
+  const onSkip = (): void => {
+    skipped += 1;
+  };
   const state = () => ({
     // The fraction of bytes read, scaled by the fraction of those records acknowledged.
     fraction: size && number && (text.bytesRead / size) * Math.min(1, watermark.done / number),
     records: watermark.done,
+    skipped,
     retries: client.counters.retries,
   });
   const save = async (): Promise<void> => checkpoint?.write(Math.max(resumed, watermark.done));
@@ -106,7 +113,7 @@ export async function runImport(
   };
   let savedMs = performance.now();
   try {
-    for await (const record of readRecords(text, recordsOptions(options))) {
+    for await (const record of readRecords(text, { ...recordsOptions(options), onSkip })) {
       stop.throwIfAborted();
       startWrite(number, record);
       if (running.size >= concurrency) await Promise.race(running);

@@ -1,7 +1,12 @@
 /** Defines the `dskv` commands, options and help. The sibling files implement the larger ones. */
 import { readFileSync } from 'node:fs';
 import { buffer } from 'node:stream/consumers';
-import { createProgram as emptyProgram, integerFrom, writeOut } from '@ds/internal/command';
+import {
+  createProgram as emptyProgram,
+  encodingOption,
+  integerFrom,
+  writeOut,
+} from '@ds/internal/command';
 import { type Command, Option } from 'commander';
 import { KvClient, type WriteCallOptions } from '../client/http-client.ts';
 import { KvError } from '../errors.ts';
@@ -175,6 +180,7 @@ function addImport(program: Command): void {
       ).choices(['jsonl', 'json', 'csv', 'tsv']),
     )
     .option('--columns <names>', 'comma-separated column names, for a file without a header')
+    .addOption(encodingOption())
     .option('-c, --concurrency <count>', 'maximum concurrent writes', positive, 64)
     .option('--restart', 'start from the first record instead of resuming')
     .addHelpText(

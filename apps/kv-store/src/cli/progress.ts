@@ -3,6 +3,8 @@ export interface ProgressState {
   /** Fraction of the source's bytes, from 0 to 1; `undefined` if the size is unknown. */
   readonly fraction: number | undefined;
   readonly records: number;
+  /** Titles, repeated headers and rows of empty cells. */
+  readonly skipped: number;
   readonly retries: number;
 }
 
@@ -34,12 +36,13 @@ export class Progress {
     if (this.#out.isTTY) this.#out.write('\n');
   }
 
-  #show({ fraction, records, retries }: ProgressState): void {
+  #show({ fraction, records, skipped, retries }: ProgressState): void {
     const seconds = (performance.now() - this.#startedMs) / 1_000;
     const perSecond = seconds > 0 ? Math.round(records / seconds) : 0;
     const percent = fraction === undefined ? '' : `${Math.floor(fraction * 100)}%  `.padStart(6);
     const retried = retries === 0 ? '' : `, ${retries} retries`;
-    const facts = `${percent}${records} records, ${perSecond}/s${retried}`;
+    const left = skipped === 0 ? '' : `, ${skipped} title, header or empty rows skipped`;
+    const facts = `${percent}${records} records, ${perSecond}/s${retried}${left}`;
     if (!this.#out.isTTY) {
       this.#out.write(`${facts}\n`);
       return;

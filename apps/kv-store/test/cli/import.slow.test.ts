@@ -49,13 +49,27 @@ it.each([
   ['spaces.csv', 'id, name\n1, "Zoë, B."\n'],
   ['carriage-returns.csv', 'id,name\r1,"Zoë, B."\r'],
   ['concatenated.csv', '\ufeff"id","name"\n"1","Zoë, B."\n\ufeff"id","name"\n'],
-  ['little-endian.tsv', utf16('\ufeffid\tname\r\n1\t"Zoë, B."\r\n')],
-  ['big-endian.csv', utf16('id\tname\n1\tZoë, B.').swap16()],
   ['quoted.tsv', '"id"\t"name"\n"1"\t"Zoë, B."\n'],
   ['blank-line.jsonl', ' \n{"id": "1", "name": "Zo\\u00eb, B."}\n\t\n'],
   ['array.json', '\ufeff[\n  {\n    "id": "1",\n    "name": "Zoë, B."\n  }\n]\n'],
 ])('%s gives the same record as a clean file', async (name, content) => {
   expect(await imported(name, content)).toEqual({ 1: '{"id":"1","name":"Zoë, B."}' });
+});
+
+it.each([
+  ['utf-16le', 'a.tsv', utf16('\ufeffid\tname\r\n1\t"Zoë, B."\r\n')],
+  ['utf-16be', 'a.csv', utf16('id\tname\n1\tZoë, B.').swap16()],
+  ['windows-1252', 'a.csv', Buffer.from('id;name\n1;Zoë, B.', 'latin1')],
+])('a file in %s needs --encoding', async (encoding, name, content) => {
+  await expect(imported(name, content)).rejects.toThrow('--encoding');
+  expect(await imported(name, content, { encoding })).toEqual({ 1: '{"id":"1","name":"Zoë, B."}' });
+});
+
+it('the summary counts titles, repeated headers and rows of empty cells', async () => {
+  await imported('a.csv', 'People,\n\nid,v\n1,a\n,\n\nid,v\n2,b\n,\n');
+  expect(process.stderr.write).toHaveBeenLastCalledWith(
+    expect.stringMatching(/ 2 records, .* 4 title, header or empty rows skipped/),
+  );
 });
 
 it('numbers keep their digits in keys, values and nested values', async () => {

@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs';
 import { request as httpRequest, type IncomingMessage } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import { createInterface } from 'node:readline';
-import { Semaphore } from '@ds/internal';
+import { decodeTextFile, Semaphore } from '@ds/internal';
 import type { Broker, TopicInfo } from '../index.ts';
 
 type Subject = { readonly queue?: string; readonly topic?: string };
@@ -61,11 +61,10 @@ function adminToken(): string {
 /** The error omits the path, which may be the secret itself, given by mistake. */
 function readSetting(variable: string): string {
   try {
-    const bytes = readFileSync(process.env[variable]!);
-    // PowerShell writes UTF-16.
-    return bytes.toString(bytes[0] === 0xff ? 'utf16le' : 'utf8');
+    return decodeTextFile(readFileSync(process.env[variable]!));
   } catch (error) {
-    throw new Error(`cannot read the file in ${variable}: ${(error as { code?: string }).code}`);
+    const { code, message } = error as Error & { code?: string };
+    throw new Error(`cannot read the file in ${variable}: ${code ?? message}`);
   }
 }
 

@@ -1,26 +1,14 @@
 /** Reads a request trace: text with one key per line, optionally compressed with gzip. */
-import { isUtf8 } from 'node:buffer';
 import { gunzipSync } from 'node:zlib';
-
-/** The first bytes of other compressed formats, and the command that unpacks each. */
-const PACKED = [
-  [/^fd377a585a00/, 'xz', 'xz -dc'],
-  [/^28b52ffd/, 'Zstandard', 'zstd -dc'],
-  [/^425a683.314159/, 'bzip2', 'bzip2 -dc'],
-  [/^504b0304/, 'zip', 'unzip -p'],
-] as const;
+import { containerOf, decodeTextFile } from '@ds/internal';
 
 /** Returns the requested keys in order. `name` identifies the file in error messages. */
-export function parseTrace(bytes: Buffer, name: string): string[] {
-  const start = bytes.toString('hex', 0, 8);
-  if (start.startsWith('1f8b')) return parseTrace(gunzip(bytes, name), name);
-  for (const [magic, format, command] of PACKED) {
-    if (!magic.test(start)) continue;
-    throw new Error(`${name} is compressed with ${format}: unpack it with "${command}" first`);
-  }
+export function parseTrace(bytes: Buffer, name: string, encoding?: string): string[] {
+  if (containerOf(bytes)?.name === 'gzip') return parseTrace(gunzip(bytes, name), name, encoding);
+  const decoded = decodeTextFile(bytes, { name, encoding, option: '--encoding' });
   // Ctrl-Z ends some files from Windows.
   // biome-ignore lint/suspicious/noControlCharactersInRegex: matches that end-of-file mark
-  const text = decode(bytes, start).replace(/\x1a$/, '');
+  const text = decoded.replace(/\x1a$/, '');
   // biome-ignore lint/suspicious/noControlCharactersInRegex: these identify binary data
   if (/[\0-\x08]/.test(text)) {
     throw new Error(`${name} contains binary data: convert it to UTF-8 text with one key per line`);
@@ -39,11 +27,4 @@ function gunzip(bytes: Buffer, name: string): Buffer {
   } catch (cause) {
     throw new Error(`${name} is not a valid gzip file: ${(cause as Error).message}`, { cause });
   }
-}
-
-function decode(bytes: Buffer, start: string): string {
-  if (start.startsWith('fffe')) return new TextDecoder('utf-16le').decode(bytes);
-  if (start.startsWith('feff')) return new TextDecoder('utf-16be').decode(bytes);
-  // Latin-1 keeps distinct keys distinct in any single-byte encoding.
-  return bytes.toString(isUtf8(bytes) ? 'utf8' : 'latin1');
 }

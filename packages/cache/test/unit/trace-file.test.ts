@@ -7,12 +7,14 @@ describe('a trace file', () => {
     ['CR line ends', Buffer.from('a\ré\ra\r')],
     ['a byte order mark', Buffer.from('\ufeffa\r\né\r\na')],
     ['blank lines and padding', Buffer.from('\na \n\n\té\n \na\n\n')],
-    ['UTF-16LE', Buffer.from('\ufeffa\né\na', 'utf16le')],
-    ['UTF-16BE', Buffer.from('\ufeffa\né\na', 'utf16le').swap16()],
-    ['Latin-1', Buffer.from('a\né\na', 'latin1')],
     ['gzip', gzipSync('a\né\na')],
   ])('gives the same keys with %s', (_, bytes) => {
     expect(parseTrace(bytes, 'trace')).toEqual(['a', 'é', 'a']);
+  });
+
+  it('is read in the given encoding, also if it is compressed', () => {
+    const bytes = gzipSync(Buffer.from('a\né', 'utf16le'));
+    expect(parseTrace(bytes, 'trace', 'utf-16le')).toEqual(['a', 'é']);
   });
 
   it('has "*" as a key only if it is not numeric', () => {
@@ -21,8 +23,9 @@ describe('a trace file', () => {
   });
 
   it.each([
-    ['xz -dc', Buffer.from('fd377a585a000004', 'hex')],
-    ['binary data', Buffer.from('000000010000000a', 'hex')],
+    ['compressed with xz', Buffer.from('fd377a585a000004', 'hex')],
+    ['binary data', Buffer.from('010203040a', 'hex')],
+    ['--encoding', Buffer.from('a\né', 'latin1')],
     ['not a valid gzip file', gzipSync('a\nb').subarray(0, 14)],
     ['no requests', Buffer.from('\n \n')],
   ])('is rejected with "%s"', (message, bytes) => {

@@ -18,7 +18,7 @@ function file(name: string, content: unknown): string {
 describe('the settings of a member', () => {
   it('come from the file, relative to it, and the environment takes precedence', async () => {
     const tokens = `\uFEFF${secret('a')}\r\n${secret('b')}\n`;
-    writeFileSync(join(directory, 'tokens'), tokens, 'utf16le');
+    writeFileSync(join(directory, 'tokens'), tokens);
     const given = { ...LEAST, self: 'a', keyFile: 'absent', adminTokenFile: 'tokens' };
     const settings = await loadSettings(file('member.json', `\uFEFF${JSON.stringify(given)}`), {
       DS_CLUSTER_SELF: 'b',
@@ -79,17 +79,17 @@ describe('the settings of a member', () => {
     [{ ...LEAST, key: secret('k'), keyFile: 'key' }, 'not both'],
     [{ ...LEAST, token: secret('t'), adminToken: secret('t') }, 'must differ'],
     [{ ...LEAST, tokenFile: 'absent' }, 'cannot read tokenFile'],
-    ['{ "key": hidden }', 'is not valid JSON at line 1, column 10: text must be in double quotes'],
+    ['{ "key": hidden }', 'is not valid JSON at line 1, column 10: Unexpected token'],
     [' \n', 'is empty; it must hold a JSON object'],
-    ['{\r\n  "a": "ws://b", // hidden\r\n}', 'line 2, column 18: JSON allows no comments'],
-    ['# hidden\n{}', 'line 1, column 1: JSON allows no comments'],
-    ['{ "key": "hidden",\n}', 'line 1, column 18: JSON allows no trailing comma'],
-    ['{ "key": , "a": "hidden" }', 'line 1, column 10: a value is missing'],
-    ['{ \u201ckey\u201d: "hidden" }', 'line 1, column 3: the character U+201C is outside a string'],
-    ['{ "key": "hidden\n}', 'line 1, column 10: the string has no closing quote'],
-    ['{ "key": "hidden"\n  "a": b }', "line 2, column 3: expected ',' or '}'"],
-    ['{ "directory": "C:\\hidden" }', 'line 1, column 20: a backslash must be doubled'],
-    ['{ "key": "hidden", "a":', 'line 1, column 24: it ends too early'],
+    ['{\r\n  "a": "ws://b", // hidden\r\n}', 'line 2, column 18: Expected double-quoted'],
+    ['# hidden\n{}', 'line 1, column 1: Unexpected token'],
+    ['{ "key": "hidden",\n}', 'line 2, column 1: Expected double-quoted'],
+    ['{ "key": , "a": "hidden" }', 'line 1, column 10: Unexpected token'],
+    ['{ \u201ckey\u201d: "hidden" }', 'line 1, column 3: Expected property name'],
+    ['{ "key": "hidden\n}', 'line 1, column 17: Bad control character'],
+    ['{ "key": "hidden"\n  "a": b }', "line 2, column 3: Expected ',' or '}'"],
+    ['{ "directory": "C:\\hidden" }', 'line 1, column 20: Bad escaped character'],
+    ['{ "key": "hidden", "a":', 'line 1, column 24: Unexpected end'],
     ['[]', 'must hold a JSON object'],
   ])('%j are rejected without showing a secret', async (given, message) => {
     const loading = loadSettings(file('bad.json', given), {});

@@ -10,9 +10,10 @@ import {
   Command,
   CommanderError,
   InvalidArgumentError,
-  type Option,
+  Option,
   type ParseOptionsResult,
 } from 'commander';
+import { ENCODING } from '../input-files/text-file.ts';
 import { escapeControls } from '../terminal.ts';
 import { OutputError } from './output.ts';
 
@@ -199,6 +200,15 @@ export function integerFrom(least: number, most?: number): (text: string) => num
     if (Number.isSafeInteger(value) && value >= least && value <= (most ?? value)) return value;
     throw new InvalidArgumentError(`It must be an integer ${range}.`);
   };
+}
+
+/** `--encoding`, for a command that reads users' tables. */
+export function encodingOption(): Option {
+  const help = 'of text input, such as windows-1252 or utf-16le (default: utf-8)';
+  return new Option('--encoding <name>', help).argParser((label) => {
+    if (ENCODING.accepts(label)) return label;
+    throw new InvalidArgumentError(`It must be ${ENCODING.words}.`);
+  });
 }
 
 /** Collects the values of an option that may be repeated. */

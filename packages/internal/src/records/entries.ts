@@ -1,7 +1,7 @@
 /** Turns a record into a key and a value, for the `import` commands. */
 import { Buffer } from 'node:buffer';
+import { InputError } from '../input-files/input-error.ts';
 import { isSameName } from './dialect.ts';
-import { InputError } from './input-error.ts';
 import type { DataRecord, Field, RecordFormat } from './records.ts';
 
 /** By the extension. `-`, which is standard input, has JSON lines. */

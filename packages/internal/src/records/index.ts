@@ -1,9 +1,11 @@
 /** Reads CSV, TSV and JSON files as people save them. A package that uses this depends on csv-parse. */
+
+export { InputError } from '../input-files/input-error.ts';
 export { containerOf, SIGNATURE_BYTES } from '../input-files/signatures.ts';
+export { ENCODING, encodingOf } from '../input-files/text-file.ts';
 export { DecodedText } from './decode.ts';
 export { isSameName } from './dialect.ts';
 export { entryOfRecord, formatOfFile } from './entries.ts';
-export { InputError } from './input-error.ts';
 export {
   type DataRecord,
   type Field,

@@ -4,8 +4,9 @@
  * This file only finds the boundaries of records and fields; `JSON.parse` validates them.
  * Invariant: numbers keep their source text, because a double would round a 19-digit id.
  */
+
+import { InputError } from '../input-files/input-error.ts';
 import { syntaxProblem } from '../json/json-syntax.ts';
-import { InputError } from './input-error.ts';
 import type { DataRecord, Field } from './records.ts';
 
 /** Fits the largest entry of `scan --json`: 1 MiB in which each byte is a six-character escape. */
@@ -85,7 +86,7 @@ class ObjectSplitter {
     try {
       JSON.parse(this.#source);
     } catch (error) {
-      throw this.#error(`is not JSON: ${syntaxProblem(this.#source, error as Error)}`);
+      throw this.#error(`is not JSON: ${syntaxProblem(error as Error)}`);
     }
     const json = compact(this.#source);
     return { line: this.#startLine, fields: fieldsOf(json), json };

@@ -30,20 +30,15 @@ export interface RecordsOptions {
   readonly key?: string | undefined;
   /** The only other column that is stored, if not the entire record. */
   readonly value?: string | undefined;
-  /** Whether a full row of blank cells is data if one of them is quoted, as in `"",,`. */
-  readonly keepsQuotedBlanks?: boolean;
-  /** Whether every full row of blank cells is data. */
-  readonly keepsBlanks?: boolean;
   /** Which rows that equal the header are data: all, or those with one more quoted cell. */
   readonly keepsHeaders?: 'all' | 'marked';
   /** Receives a message for each non-empty line that is skipped, or may not be data. */
   readonly warn?: (message: string) => void;
+  /** Called for each row that is skipped although it could be a record, such as a title. */
+  readonly onSkip?: () => void;
   /** How the user spells these options, for the remedies in error messages. */
   readonly spelling?: Readonly<
-    Record<'key' | 'columns' | 'csv' | 'tsv', string> & {
-      keepsHeaders?: string;
-      keepsBlanks?: string;
-    }
+    Record<'key' | 'columns' | 'csv' | 'tsv', string> & { keepsHeaders?: string }
   >;
 }
 

@@ -1,9 +1,14 @@
 /**
  * Streams the records of CSV and TSV files, parsed by csv-parse.
  *
- * Invariant: a cell is returned as written, or reading stops with its line and the cause.
+ * Invariants:
+ * - A cell is returned as written, or reading stops with its line and the cause.
+ * - Below the header, a row with the header's number of cells is a record, unless it repeats the
+ *   header. That includes a row of empty cells, which is how a database exports a row of nulls.
+ * - Every title and repeated header that is skipped is reported to `onSkip`.
  */
 import { CsvError, parse } from 'csv-parse';
+import { InputError } from '../input-files/input-error.ts';
 import {
   countFilled,
   type Dialect,
@@ -13,7 +18,6 @@ import {
   parserOptions,
   SEP_LINE,
 } from './dialect.ts';
-import { InputError } from './input-error.ts';
 import type { DataRecord, RecordsOptions, SourceText } from './records.ts';
 
 /** Bounds the memory that an unclosed quote takes. */
@@ -41,14 +45,20 @@ export interface TableRow extends Row {
   /** The same array for all rows of a file. */
   readonly names: readonly string[];
   readonly delimiter: string;
+  /** Whether all cells are empty, as in a row of nulls or in the padding of a spreadsheet. */
+  readonly isBlank: boolean;
 }
 
+/** The records of an import. A blank row has no key, so it is skipped, and reported to `onSkip`. */
 export async function* readTableRecords(
   text: SourceText,
   options: RecordsOptions,
 ): AsyncGenerator<DataRecord> {
   for await (const rows of readTable(text, options)) {
-    for (const row of rows) yield recordOf(row, options);
+    for (const row of rows) {
+      if (row.isBlank) options.onSkip?.();
+      else yield recordOf(row, options);
+    }
   }
 }
 
@@ -175,22 +185,8 @@ async function* dataRowsOf(
   let names = options.columns;
   let leadingRows = dialect.leadingRows;
   let number = 0;
+  let hasData = false;
   let header: ParsedRow | undefined;
-  /**
-   * The line of the first skipped blank row that has as many cells as a record, and so may have
-   * been data. The warning about it waits for a later data row, because blank rows at the end of a
-   * file are only padding.
-   */
-  let blankLine: number | undefined;
-  let hasWarnedOfBlanks = false;
-  function warnOfBlankRow(line: number): void {
-    const option = options.spelling?.keepsBlanks;
-    if (hasWarnedOfBlanks || option === undefined) return;
-    hasWarnedOfBlanks = true;
-    options.warn?.(
-      `line ${line}: skipped a blank row, and any later ones: pass ${option} if they are data`,
-    );
-  }
   function skipsAsHeader({ line, cells, raw }: ParsedRow): boolean {
     const { keepsHeaders, spelling, warn } = options;
     if (!header || keepsHeaders === 'all' || !isRepeatedHeader(cells, header.cells)) return false;
@@ -200,27 +196,27 @@ async function* dataRowsOf(
     }
     const remedy = spelling?.keepsHeaders ? `: pass ${spelling.keepsHeaders} if it is data` : '';
     warn?.(`line ${line}: skipped a repetition of the header${remedy}`);
+    options.onSkip?.();
     return true;
   }
   function* select(rows: Iterable<ParsedRow>): Generator<TableRow> {
     for (const row of rows) {
       const { line, cells } = row;
       const isBlank = names?.length === 1 ? cells.join('') === '' : countFilled(cells) === 0;
-      const isKept =
-        isBlank &&
-        cells.length === names?.length &&
-        (options.keepsBlanks || (options.keepsQuotedBlanks && row.raw.includes('"')));
-      if (leadingRows-- > 0 && !isKept) {
-        const isTitle = !isBlank && !(line === 1 && SEP_LINE.test(cells.join(delimiter)));
-        if (isTitle) options.warn?.(`line ${line}: skipped the title ${excerpt(cells.join(''))}`);
-      } else if (isBlank && !isKept) {
-        if (cells.length === names?.length) blankLine ??= line;
+      const isLeading = leadingRows-- > 0;
+      // An empty line, or a blank row above the header.
+      if (isBlank && cells.length !== names?.length) continue;
+
+      if (isLeading && !isBlank) {
+        if (line === 1 && SEP_LINE.test(cells.join(delimiter))) continue;
+        options.warn?.(`line ${line}: skipped the title ${excerpt(cells.join(''))}`);
+        options.onSkip?.();
       } else if (names === undefined) {
         header = row;
         names = cells;
       } else if (!skipsAsHeader(row)) {
         number += 1;
-        if (blankLine !== undefined) warnOfBlankRow(blankLine);
+        hasData ||= !isBlank;
         if (!dialect.hasQuoting && !options.isFormatExplicit) checkUnquoted(row, options);
         if (cells.length !== names.length) {
           const mayBeQuoted = !dialect.hasQuoting && cells.some((cell) => cell.startsWith('"'));
@@ -238,12 +234,12 @@ async function* dataRowsOf(
             `line ${line} looks like a total, but is read as data: leave it out if it is one`,
           );
         }
-        yield { line, cells, names, delimiter };
+        yield { line, cells, names, delimiter, isBlank };
       }
     }
   }
   for await (const rows of chunks) yield select(rows);
-  if (number === 0 && header !== undefined) checkHeader(header, options);
+  if (!hasData && header !== undefined) checkHeader(header, options);
 }
 
 /**

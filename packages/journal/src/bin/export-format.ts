@@ -188,7 +188,7 @@ function parseJson(text: string): unknown {
     return parseExactJson(text);
   } catch (cause) {
     if (!(cause instanceof SyntaxError)) throw cause;
-    const message = `invalid JSON (${syntaxProblem(text, cause)}); put one complete record on each line`;
+    const message = `invalid JSON (${syntaxProblem(cause)}); put one complete record on each line`;
     throw new SyntaxError(message, { cause });
   }
 }

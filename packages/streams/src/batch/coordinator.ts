@@ -50,6 +50,8 @@ export interface Progress {
 export interface BatchResult {
   /** Rows of the inputs. */
   readonly rowsRead: number;
+  /** Titles and repeated headers in CSV and TSV inputs, which `rowsRead` does not include. */
+  readonly rowsSkipped: number;
   /** Rows of the result. */
   readonly rowsWritten: number;
   /** The number of tasks in all stages. */
@@ -212,6 +214,7 @@ export class Coordinator {
     for (const text of outputs.flatMap((output) => output.warnings)) warnings.add(text);
     return {
       rowsRead: sum(outputs.map(({ rowsRead }) => rowsRead)),
+      rowsSkipped: sum(outputs.map(({ rowsSkipped = 0 }) => rowsSkipped)),
       rowsWritten: sum(byStage.at(-1)!.map(({ rowsWritten }) => rowsWritten)),
       tasks: outputs.length,
       localTasks,

@@ -21,6 +21,7 @@ import {
   type Validator,
   validator,
 } from '@ds/internal';
+import { ENCODING } from '@ds/internal/records';
 import type { Key } from './keys.ts';
 
 /**
@@ -75,11 +76,10 @@ export interface InputOptions {
   /** Reads CSV or TSV rows that equal the header as data, instead of skipping them. @default false */
   readonly keepRepeatedHeaders?: boolean | undefined;
   /**
-   * Reads CSV or TSV rows of only blank cells as data, instead of skipping them. An empty line is
-   * such a row only in a file of one column.
-   * @default false
+   * The encoding of text files, such as `'windows-1252'` or `'utf-16le'`: any label of `TextDecoder`.
+   * @default the run's `encoding`
    */
-  readonly keepBlankRows?: boolean | undefined;
+  readonly encoding?: string | undefined;
   /** Of numbers that are written as text. @default '.' */
   readonly decimalSeparator?: '.' | ',' | undefined;
   /** The cell that stands for `null`, such as `'NA'`. @default none */
@@ -238,7 +238,7 @@ const INPUT_FIELDS: Fields<InputOptions> = {
   columns: COLUMNS,
   header: flag,
   keepRepeatedHeaders: flag,
-  keepBlankRows: flag,
+  encoding: ENCODING,
   decimalSeparator: oneOf('.', ','),
   nullText: text,
 };

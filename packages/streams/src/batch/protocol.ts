@@ -8,6 +8,7 @@
 import type { Clock } from '@ds/clock';
 import { argument, name as nonEmpty, positive, validator } from '@ds/internal';
 import {
+  absentOr,
   among,
   bytes,
   natural as count,
@@ -20,6 +21,7 @@ import {
   tuple,
   within,
 } from '@ds/internal/calls';
+import { ENCODING } from '@ds/internal/records';
 import { Requests, type Transport, TransportError } from '@ds/transport';
 import { FORMAT } from './dataset.ts';
 import { BLOCKS_PER_READ, type Segment } from './segments.ts';
@@ -76,6 +78,7 @@ const TASK = record({
         size: count,
         version: text,
         format: FORMAT.accepts,
+        encoding: absentOr(ENCODING.accepts),
         start: count,
         end: count,
         rowGroups: optional(tuple(count, count)),
@@ -106,6 +109,7 @@ export const decodeResponse: (plain: unknown) => Response = decoder({
     runs: list(record({ partition: count, first: count, count })),
     digest: count,
     rowsRead: count,
+    rowsSkipped: absentOr(count),
     rowsWritten: count,
     bytes: count,
     spills: count,

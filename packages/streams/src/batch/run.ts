@@ -18,6 +18,7 @@ import {
   TRANSPORT,
   validator,
 } from '@ds/internal';
+import { ENCODING } from '@ds/internal/records';
 import type { WithTypedView } from '@ds/storage';
 import type { Transport } from '@ds/transport';
 import {
@@ -44,6 +45,8 @@ import { hostOf, WORKER_FIELDS, type WorkerOptions } from './worker-options.ts';
 export interface CollectOptions<Row = unknown> extends WorkerOptions<Row> {
   /** For each input of the job: a file or key, a folder or prefix that ends in `/`, or a list. */
   readonly inputs: Readonly<Record<string, InputKeys>>;
+  /** The encoding of the text files of each dataset that names none of its own. @default 'utf-8' */
+  readonly encoding?: string | undefined;
   /** The export of the job file. @default 'default' */
   readonly exportName?: string | undefined;
   /**
@@ -95,6 +98,7 @@ const NAMES = validator(
 export const COLLECT_FIELDS: Fields<CollectOptions> = {
   ...WORKER_FIELDS,
   inputs: required(recordOf(anyOf('a name or a list of names', nameKind, NAMES))),
+  encoding: ENCODING,
   exportName: nameKind,
   partitions: integer(1, MAX_PARTITIONS),
   memoryBytes: integer(1_024),
@@ -226,7 +230,8 @@ export async function specOf(
   const splits = new Map<number, PlacedSplit[]>();
   for (const [index, { source }] of plan.stages.entries()) {
     if (source.kind !== 'input') continue;
-    splits.set(index, await planSplits(objects, inputs[source.name]!, source.options, settings));
+    const input = { ...source.options, encoding: source.options.encoding ?? options.encoding };
+    splits.set(index, await planSplits(objects, inputs[source.name]!, input, settings));
   }
   return { plan, exportName, splits, partitions, memoryBytes, maxAttempts };
 }

@@ -50,6 +50,8 @@ export interface TaskOutput {
   /** A checksum of all that the attempt wrote. */
   readonly digest: number;
   readonly rowsRead: number;
+  /** Absent from a worker of the previous release. */
+  readonly rowsSkipped?: number;
   readonly rowsWritten: number;
   readonly bytes: number;
   readonly spills: number;
@@ -119,11 +121,16 @@ async function attempt(plan: Plan, task: Task, io: TaskIo): Promise<TaskOutput> 
   const runs: Run[] = [];
   const warnings = new Warnings();
   let rowsRead = 0;
+  let rowsSkipped = 0;
+  const onSkip = (): void => {
+    rowsSkipped += 1;
+  };
   const data: StageData = {
     async *rows() {
       if (source.kind !== 'input' || task.split === null) throw new Error('a task has no split');
       let reported = 0;
-      for await (const rows of readSplit(task.split, source.options, io.readObject, warnings.add)) {
+      const batches = readSplit(task.split, source.options, io.readObject, warnings.add, onSkip);
+      for await (const rows of batches) {
         rowsRead += rows.length;
         yield rows;
         if (rowsRead - reported >= ROWS_PER_REPORT) await io.progress((reported = rowsRead));
@@ -159,6 +166,7 @@ async function attempt(plan: Plan, task: Task, io: TaskIo): Promise<TaskOutput> 
     runs,
     digest,
     rowsRead,
+    rowsSkipped,
     rowsWritten,
     bytes,
     spills,

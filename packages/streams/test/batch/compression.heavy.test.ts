@@ -80,7 +80,7 @@ it.each([
 });
 
 it.each([
-  ['a.csv.bz2', '425a6839314159265359', /compressed with bzip2/],
+  ['a.csv.bz2', '425a6839314159265359c1c080e2', /compressed with bzip2/],
   ['a.jsonl.xz', 'fd377a585a000004e6d6', /compressed with xz/],
   ['a.csv', '504b0304140000000800', /ZIP archive/],
   ['a.jsonl', '504152311500152415', /a Parquet file, not text/],

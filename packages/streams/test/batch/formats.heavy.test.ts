@@ -29,6 +29,7 @@ function read(
 }
 
 const columns = { city: 'string', price: 'number' } as const;
+const UTF_16 = { encoding: 'utf-16le' };
 const cities = [
   { city: 'Köln', price: 1.5 },
   { city: 'Oslo', price: null },
@@ -37,13 +38,14 @@ const cities = [
 describe('files as people save them', () => {
   it.each<[string, string | Uint8Array, InputOptions?]>([
     ['a.csv', 'city,price\nKöln,1.5\nOslo,\n'],
-    ['a.csv', '\ufeff"Price","id","City"\r\n 1.50 ,1,"Köln"\r\n\r\n,,\r\n,2,Oslo'],
+    ['a.csv', '\ufeff"Price","id","City"\r\n 1.50 ,1,"Köln"\r\n\r\n,2,Oslo'],
     ['a.csv', 'city|price\rKöln|15e-1\rOslo|NA\r', { nullText: 'NA' }],
     ['a.csv', 'Prices;\n\ncity;price\nKöln;1,5\nOslo;\n', { decimalSeparator: ',' }],
     ['a.csv', 'Köln;1.5\nOslo;\n', { header: false }],
-    ['a.TSV', Buffer.from('\ufeffcity\tprice\r\nKöln\t1.5\r\nOslo\t\r\n', 'utf16le')],
+    ['a.TSV', Buffer.from('\ufeffcity\tprice\r\nKöln\t1.5\r\nOslo\t\r\n', 'utf16le'), UTF_16],
+    ['a.csv', Buffer.from('city,price\nKöln,1.5\nOslo,', 'latin1'), { encoding: 'windows-1252' }],
     ['a.jsonl', '\ufeff{"city":"Köln","price":"1.5"}\r\n\r\n{"City":"Oslo"}'],
-    ['a.ndjson', Buffer.from(`\ufeff${jsonLines(cities)}`, 'utf16le')],
+    ['a.ndjson', Buffer.from(`\ufeff${jsonLines(cities)}`, 'utf16le'), UTF_16],
     ['a.json', JSON.stringify(cities, null, 2)],
     ['a.txt', jsonLines(cities).replaceAll('\n', '\r'), { format: 'jsonl' }],
   ])('%s is read (%#)', async (key, content, options) => {
@@ -60,7 +62,12 @@ describe('files as people save them', () => {
     ['a.csv', 'city,price\na,9007199254740993\n', /cannot hold exactly/],
     ['a.csv', 'city,price\na,1,2\n', /line 2: record 1 has 3 fields/],
     ['a.csv', 'city,price\n"a,1\n', /inside a quoted field/],
-    ['a.csv', Buffer.from('city,price\nKöln,1\n', 'latin1'), /line 2 .* not valid UTF-8/],
+    [
+      'a.csv',
+      Buffer.from('city,price\nKöln,1\n', 'latin1'),
+      /line 2 .* not valid UTF-8.*--encoding/,
+    ],
+    ['a.jsonl', Buffer.from(jsonLines(cities), 'utf16le'), /--encoding/],
     ['a.csv', 'at\n01/02/2024\n', /ISO 8601/, { columns: { at: 'timestamp' } }],
     ['a.csv', 'at\n2023-02-30\n', /ISO 8601/, { columns: { at: 'timestamp' } }],
     ['a.jsonl', `${jsonLines([...cities, ...cities])}\n{"city":\n`, /line 6: this is not one JSON/],
@@ -78,6 +85,7 @@ describe('files as people save them', () => {
   it('skipped lines, totals, empty files and absent fields are reported', async () => {
     const titled = await read('a.csv', 'Prices\ncity,price\na,1\n', { columns });
     expect(titled.warnings).toEqual(["a.csv: line 1: skipped the title 'Prices'"]);
+    expect(titled).toMatchObject({ rowsRead: 1, rowsSkipped: 1 });
     const summed = await read('a.csv', 'city,price\na,1\nTotal,1\n', { columns });
     expect(summed.warnings).toEqual([expect.stringContaining('line 3 looks like a total')]);
     expect((await read('a.csv', '', { columns })).warnings).toEqual(['a.csv: the file is empty']);
@@ -93,23 +101,39 @@ describe('files as people save them', () => {
     expect([joined.warnings.length, joined.warnings.at(-1)]).toEqual([20, total]);
   });
 
-  it('repeated headers and blank rows are skipped, unless an option keeps them', async () => {
-    const text = 'a,b\na,b\n,\n\n"a","b"\nx,y\n';
+  it('repeated headers are skipped and counted, unless an option keeps them', async () => {
+    const text = 'a,b\na,b\n\n"a","b"\nx,y\n';
     const columns = { a: 'string' } as const;
-    const cells = async (options: InputOptions, content = text) =>
-      (await read('a.csv', content, { columns, ...options })).rows.map(({ a }) => a);
-    expect(await cells({})).toEqual(['x']);
-    expect((await read('a.csv', text, { columns })).warnings[0]).toMatch(/keepRepeatedHeaders/);
-    expect(await cells({ keepRepeatedHeaders: true })).toEqual(['a', 'a', 'x']);
-    expect(await cells({ keepBlankRows: true })).toEqual(['', 'x']);
-    expect(await cells({ keepBlankRows: true, header: false }, '\nx\n\n')).toEqual(['', 'x', '']);
+    const skipped = await read('a.csv', text, { columns });
+    expect(skipped).toMatchObject({ rows: [{ a: 'x' }], rowsSkipped: 2 });
+    expect(skipped.warnings[0]).toMatch(/keepRepeatedHeaders/);
+    const kept = await read('a.csv', text, { columns, keepRepeatedHeaders: true });
+    expect(kept).toMatchObject({ rows: [{ a: 'a' }, { a: 'a' }, { a: 'x' }], rowsSkipped: 0 });
   });
 
-  it('a skipped blank row is reported, unless it only pads the end', async () => {
-    expect((await read('a.csv', 'city,price\n,\na,1\n,\nb,2\n', { columns })).warnings).toEqual([
-      expect.stringMatching(/line 2: skipped a blank row.*keepBlankRows/),
-    ]);
-    expect((await read('a.csv', 'city,price\n\na,1\n,\n', { columns })).warnings).toEqual([]);
+  it("a row of empty cells is a record if it has the header's number of cells", async () => {
+    const { rows, warnings } = await read('a.csv', ',\ncity,price\n,\n\na,1\n,\n', { columns });
+    const empty = { city: '', price: null };
+    expect(rows).toEqual([empty, { city: 'a', price: 1 }, empty]);
+    expect(warnings).toEqual([expect.stringMatching(/line 3: rows of only empty cells .*\(2 in/)]);
+
+    const single = await read('a.csv', '\n1\n\n', { columns: { a: 'number' }, header: false });
+    expect(single.rows).toEqual([{ a: null }, { a: 1 }, { a: null }]);
+  });
+
+  it("a dataset's encoding takes precedence over the run's", async () => {
+    const text = 'city,price\nKöln,1.5\n';
+    const { rows } = await collectDataset({
+      job: dataset('old', { columns }).join(dataset('new', { columns, encoding: 'utf8' }), {
+        on: 'city',
+      }),
+      inputs: { old: 'old.csv', new: 'new.csv' },
+      objects: new MemoryObjects({ 'old.csv': Buffer.from(text, 'latin1'), 'new.csv': text }),
+      encoding: 'windows-1252',
+      scratch: new MemoryStore(),
+    });
+    expect(rows).toEqual([[cities[0], cities[0]]]);
+    expect(() => dataset('in', { encoding: 'ansi' })).toThrow(/encoding must be an encoding/);
   });
 
   it('a time has its offset, or else is UTC', async () => {
@@ -465,7 +489,6 @@ describe('output', () => {
     ['out.csv', [{ a: 1 }, { a: 1, b: 2 }], /the field 'b'/],
     ['out.csv', [['a', 1]], /outputColumns/],
     ['out.tsv', [{ a: 'x\ty' }], /write CSV/],
-    ['out.tsv', [{ a: ' ', b: null }], /only blank cells/],
     ['out.tsv', [{ a: 'a', b: 'b' }], /repeated header/],
     ['out.csv', [{ 'a,': 'a,', 'b,': 'b,' }], /repeated header/],
     ['out.parquet', [{ a: 1 }, { a: '1' }], /'a' is a number/],

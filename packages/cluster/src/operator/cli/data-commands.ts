@@ -1,5 +1,12 @@
 /** The commands that query, count, export and import the entries of a store. */
-import { integerFrom, note, syncOutput, writeAll, writeOut } from '@ds/internal/command';
+import {
+  encodingOption,
+  integerFrom,
+  note,
+  syncOutput,
+  writeAll,
+  writeOut,
+} from '@ds/internal/command';
 import { printableJson } from '@ds/internal/terminal';
 import { type Command, Option } from 'commander';
 import type { DataEntry, IndexBound } from '../admin/data-operations.ts';
@@ -59,6 +66,7 @@ export function addDataCommands(program: Command): void {
     .option('--value <field>', 'the one that becomes the value (default: the record, as JSON)')
     .option('--prefix <text>', 'put it before each key')
     .option('--columns <names>', 'comma-separated column names, for a file without a header')
+    .addOption(encodingOption())
     .addOption(
       new Option('--format <format>', '(default: by the extension)').choices([
         'jsonl',

@@ -16,6 +16,7 @@ import {
   formatOfFile,
   InputError,
   type RecordFormat,
+  type RecordsOptions,
   readRecords,
 } from '@ds/internal/records';
 import { escapeControls } from '@ds/internal/terminal';
@@ -33,6 +34,7 @@ export interface ImportOptions {
   readonly prefix?: string;
   readonly columns?: string;
   readonly format?: RecordFormat;
+  readonly encoding?: string;
 }
 
 const PAGE_ENTRIES = 512;
@@ -54,6 +56,10 @@ export async function importFile(
   const page = new Map<string, ImportedEntry>();
   const repeated = new RepeatedKeys();
   let [records, expired, characters, hasWritten] = [0, 0, 0, false];
+  let skipped = 0;
+  const onSkip = (): void => {
+    skipped += 1;
+  };
   const flush = async (): Promise<void> => {
     hasWritten = true;
     session.aftermath = aftermath;
@@ -67,9 +73,9 @@ export async function importFile(
     // Finds a wrong token or store, and a missing quorum, before a large file is read.
     await client.call('import', { store, entries: [] });
     if (file !== '-' && (await stat(file).catch(unreadable)).isFile()) {
-      for await (const _ of entriesOf(file, options, () => {}, signal));
+      for await (const _ of entriesOf(file, options, {}, signal));
     }
-    for await (const entry of entriesOf(file, options, warn, signal)) {
+    for await (const entry of entriesOf(file, options, { warn, onSkip }, signal)) {
       const { key, value, line } = entry;
       const shown = (): string => Buffer.from(key, 'base64').toString().slice(0, 80);
       repeated.add(key, () => `'${shown()}' on line ${line}`);
@@ -91,9 +97,10 @@ export async function importFile(
   if (repeated.summary)
     warn(`keys are repeated, and each holds its last record: ${repeated.summary}`);
   const imported = records - expired;
-  const skipped = expired === 0 ? '' : `, and left out ${expired} whose TTL has passed`;
-  const text = linesOf(`imported ${imported} records into ${store}${skipped}`);
-  await session.print({ imported, expired }, text);
+  const leftOut = expired === 0 ? '' : `, and left out ${expired} whose TTL has passed`;
+  const notRecords = skipped === 0 ? '' : `; skipped ${skipped} title, header or empty rows`;
+  const text = linesOf(`imported ${imported} records into ${store}${leftOut}${notRecords}`);
+  await session.print({ imported, expired, skipped }, text);
 }
 
 function unreadable(cause: Error): never {
@@ -111,11 +118,15 @@ async function* bytesOf(file: string, signal: AbortSignal): AsyncGenerator<Uint8
 async function* entriesOf(
   file: string,
   options: ImportOptions,
-  warn: (message: string) => void,
+  listeners: Pick<RecordsOptions, 'warn' | 'onSkip'>,
   signal: AbortSignal,
 ): AsyncGenerator<ImportedEntry> {
   const format = options.format ?? formatOfFile(file);
-  const text = new DecodedText(bytesOf(file, signal), file === '-' ? 'standard input' : file);
+  const text = new DecodedText(bytesOf(file, signal), {
+    name: file === '-' ? 'standard input' : file,
+    encoding: options.encoding,
+    option: '--encoding',
+  });
   const records = readRecords(text, {
     format,
     isFormatExplicit: options.format !== undefined,
@@ -123,7 +134,7 @@ async function* entriesOf(
     // The header of an export is recognised by its first column.
     key: options.key ?? 'key',
     value: options.value,
-    warn,
+    ...listeners,
     spelling: { key: '--key', columns: '--columns', csv: '--format csv', tsv: '--format tsv' },
   });
   const prefix = Buffer.from(options.prefix ?? '');

@@ -1,6 +1,7 @@
 /** What the remote commands share: the global options, the client, output and confirmation. */
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
+import { decodeTextFile } from '@ds/internal';
 import { integerFrom, onInterrupt, whyNoSecretFile, writeOut } from '@ds/internal/command';
 import { printableJson } from '@ds/internal/terminal';
 import type { Command } from 'commander';
@@ -84,11 +85,7 @@ export function action<Arguments extends unknown[]>(
 
 export function readText(what: string, path: string): string {
   try {
-    // Windows tools begin a file with a byte order mark, and PowerShell writes UTF-16.
-    const bytes = readFileSync(path);
-    const mark = bytes.toString('hex', 0, 2);
-    const encoding = mark === 'fffe' ? 'utf-16le' : mark === 'feff' ? 'utf-16be' : 'utf-8';
-    return new TextDecoder(encoding, { fatal: true, ignoreBOM: false }).decode(bytes);
+    return decodeTextFile(readFileSync(path));
   } catch (cause) {
     throw invalid(`cannot read ${what}: ${(cause as Error).message}`, cause);
   }

@@ -15,7 +15,7 @@ import { StreamsError } from '../../errors.ts';
 import type { Format, InputOptions } from '../dataset.ts';
 import { type BatchObjects, type ObjectVersion, objectReader, type ReadObject } from './objects.ts';
 import { parquetRanges, readParquet, translated } from './parquet.ts';
-import { isSplittable, readCsv, readJson, readJsonLines } from './text.ts';
+import { isSplittable, readCsv, readJson, readJsonLines, type TextObject } from './text.ts';
 
 export interface SplitRange {
   /** In bytes. */
@@ -27,6 +27,8 @@ export interface SplitRange {
 
 export interface FileSplit extends ObjectVersion, SplitRange {
   readonly format: Format;
+  /** Of a text file. Absent for the default, UTF-8. */
+  readonly encoding?: string;
 }
 
 /** The input of one task: a part of one file, or consecutive whole files. */
@@ -62,7 +64,12 @@ const CONCURRENT_FILES = 32;
  */
 const MAX_DESCRIPTION_BYTES = 24 * 1024;
 
-const TEXT_READERS = { csv: readCsv, tsv: readCsv, jsonl: readJsonLines, json: readJson };
+const TEXT_READERS: Readonly<Record<Exclude<Format, 'parquet'>, typeof readCsv>> = {
+  csv: readCsv,
+  tsv: readCsv,
+  jsonl: readJsonLines,
+  json: readJson,
+};
 
 /** A key, a prefix that ends in `/`, or a list of these. */
 export type InputKeys = string | readonly string[];
@@ -112,7 +119,8 @@ async function divide(
   options: InputOptions,
   splitBytes: number,
 ): Promise<PlacedFile[]> {
-  const object = { key, size, version };
+  const { encoding } = options;
+  const object = { key, size, version, ...(encoding !== undefined && { encoding }) };
   const format = options.format ?? formatOf(key);
   if (format === undefined) {
     const problem = 'its format is unknown: name it .csv, .tsv, .jsonl, .json or .parquet';
@@ -194,7 +202,7 @@ async function find(objects: BatchObjects, key: string): Promise<ObjectVersion[]
 }
 
 async function rangesOf(
-  object: ObjectVersion,
+  object: TextObject,
   format: Format,
   read: ReadObject,
   splitBytes: number,
@@ -209,12 +217,17 @@ async function rangesOf(
   });
 }
 
-/** Yields the rows of a split in batches. Calls `warn` for what it skips or rounds. */
+/**
+ * Yields the rows of a split in batches.
+ * @param warn receives a message for what is skipped, rounded or doubtful
+ * @param onSkip is called for each title and repeated header
+ */
 export async function* readSplit(
   split: Split,
   options: InputOptions,
   read: ReadObject,
   warn: (message: string) => void,
+  onSkip: () => void = () => {},
 ): AsyncGenerator<readonly unknown[]> {
   for (const file of split) {
     const { key, format } = file;
@@ -223,7 +236,7 @@ export async function* readSplit(
       if (format === 'parquet') yield* readParquet(file, options, read, warnOfFile);
       else {
         if (file.size === 0) warnOfFile('the file is empty');
-        yield* TEXT_READERS[format](file, options, read, warnOfFile);
+        yield* TEXT_READERS[format](file, options, read, warnOfFile, onSkip);
       }
     } catch (error) {
       throw named(key, error);

@@ -179,15 +179,11 @@ async function* encodeCsv(bytes: Bytes, table: Table, delimiter: string): Bytes 
         'rename a column, filter the row out, or write another format',
     );
   };
-  // A blank row looks like a spreadsheet's padding, which readers skip, unless it has quotes.
   const record = (texts: string[]): string => {
     if (isRepeatedHeader(texts, table.names!)) return markedRecord(texts);
-    const fields = texts.map(field);
-    const isBlank = fields.length === 1 ? fields[0] === '' : fields.every((it) => it.trim() === '');
-    if (isBlank && delimiter !== ',') {
-      throw invalid('TSV cannot hold a row of only blank cells: write CSV, or filter it out');
-    }
-    return `${(isBlank ? fields.with(0, `"${fields[0]}"`) : fields).join(delimiter)}\n`;
+    const line = texts.map(field).join(delimiter);
+    // Many CSV readers skip an empty line, so a row of one empty cell is quoted.
+    return line === '' && delimiter === ',' ? '""\n' : `${line}\n`;
   };
   let hasHeader = false;
   for await (const lines of linesOf(bytes)) {

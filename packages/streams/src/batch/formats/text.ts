@@ -3,6 +3,7 @@ import { isPlainObject, parseExactJson, show, syntaxProblem } from '@ds/internal
 import {
   containerOf,
   DecodedText,
+  encodingOf,
   InputError,
   isSameName,
   readRecords,
@@ -18,11 +19,12 @@ import { type ObjectVersion, type ReadObject, streamObject } from './objects.ts'
 
 type Warn = (message: string) => void;
 
+export type TextObject = ObjectVersion & Pick<FileSplit, 'encoding'>;
+
 const SPELLING = {
   key: 'the columns of dataset()',
   columns: 'header: false',
   keepsHeaders: 'keepRepeatedHeaders: true',
-  keepsBlanks: 'keepBlankRows: true',
   csv: "format: 'csv'",
   tsv: "format: 'tsv'",
 };
@@ -35,8 +37,12 @@ const MAX_LINE_LENGTH = 16 * 1024 * 1024;
 const MAY_BE_ROUNDED = /\d[\d.]{15}|\d[eE][+-]?\d{3}/;
 const ROWS_PER_BATCH = 1_000;
 
+function decoded(bytes: AsyncIterable<Uint8Array>, { encoding }: FileSplit): DecodedText {
+  return new DecodedText(bytes, { encoding, option: '--encoding or the option encoding' });
+}
+
 function textOf(split: FileSplit, read: ReadObject): DecodedText {
-  return new DecodedText(decompressed(streamObject(read, split)), 'the file');
+  return decoded(decompressed(streamObject(read, split)), split);
 }
 
 function atLine(line: number, error: unknown): unknown {
@@ -48,6 +54,7 @@ export async function* readCsv(
   options: InputOptions,
   read: ReadObject,
   warn: Warn,
+  onSkip: () => void,
 ): AsyncGenerator<unknown[]> {
   const { columns, header = true } = options;
   if (columns === undefined) {
@@ -61,10 +68,9 @@ export async function* readCsv(
     format: split.format === 'tsv' ? 'tsv' : 'csv',
     isFormatExplicit: options.format !== undefined,
     ...(header ? { key: names[0] } : { columns: names }),
-    keepsQuotedBlanks: true,
-    keepsBlanks: options.keepBlankRows === true,
     keepsHeaders: options.keepRepeatedHeaders ? 'all' : 'marked',
     warn,
+    onSkip,
     spelling: SPELLING,
   });
   const template = emptyRow(names);
@@ -75,10 +81,12 @@ export async function* readCsv(
       convert: converter(name, columns[name]!, options, first.delimiter),
     }));
   let fields: ReturnType<typeof fieldsOf> | undefined;
+  let blanks: { readonly firstLine: number; count: number } | undefined;
   for await (const chunk of table) {
     const rows: unknown[] = [];
     for (const each of chunk) {
       fields ??= fieldsOf(each);
+      if (each.isBlank) (blanks ??= { firstLine: each.line, count: 0 }).count += 1;
       const row = { ...template };
       try {
         for (const { name, index, convert } of fields) row[name] = convert(each.cells[index]);
@@ -89,6 +97,12 @@ export async function* readCsv(
     }
     yield rows;
   }
+
+  if (blanks === undefined) return;
+  warn(
+    `line ${blanks.firstLine}: rows of only empty cells are read as records (${blanks.count} in ` +
+      "this file): filter them out if they are a spreadsheet's empty rows",
+  );
 }
 
 /** Parses JSON values, and selects their declared columns. */
@@ -117,8 +131,7 @@ function jsonParser(options: InputOptions, warn: Warn) {
     } catch (error) {
       const { message } = error as Error;
       if (error instanceof RangeError) throw new InputError(message);
-      const problem =
-        text.trim() === '[' ? 'it starts an array' : syntaxProblem(text, error as Error);
+      const problem = text.trim() === '[' ? 'it starts an array' : syntaxProblem(error as Error);
       throw new InputError(
         `this is not one JSON value (${problem}): correct it, or pass format: 'json' for an ` +
           'array or for objects that span lines',
@@ -166,12 +179,13 @@ export async function* readJson(
 }
 
 /**
- * Whether a file can be split at any line feed byte. A UTF-16 or compressed file cannot, because
- * that byte value may occur inside a character or in compressed data.
+ * Whether a file can be split at any line feed byte. Only uncompressed UTF-8 is: elsewhere, that
+ * byte value may occur inside a character or in compressed data.
  */
-export async function isSplittable(object: ObjectVersion, read: ReadObject): Promise<boolean> {
+export async function isSplittable(object: TextObject, read: ReadObject): Promise<boolean> {
+  if (encodingOf(object.encoding) !== 'utf-8') return false;
   const head = await read(object, 0, Math.min(SIGNATURE_BYTES, object.size));
-  return containerOf(head) === undefined && head.every((byte) => byte !== 0 && byte < 0xfe);
+  return containerOf(head) === undefined;
 }
 
 export async function* readJsonLines(
@@ -197,9 +211,7 @@ export async function* readJsonLines(
     return rows;
   };
   const isWhole = split.start === 0 && split.end === split.size;
-  const texts = isWhole
-    ? textOf(split, read)
-    : new DecodedText(bytesOfLines(split, read), 'the file');
+  const texts = isWhole ? textOf(split, read) : decoded(bytesOfLines(split, read), split);
   let partial = '';
   try {
     for await (const text of texts) {
