@@ -32,12 +32,12 @@ await runTyped({
     open: "new (await import('classic-level')).ClassicLevel(path, { valueEncoding: 'json' })",
     key: textKey(0),
   },
-  async open(path) {
+  async open(path, { durable }) {
     const db = new ClassicLevel(path, { valueEncoding: 'json' });
     await db.open();
+    const options = durable ? { sync: true } : undefined;
     return {
-      put: (user, value) => db.put(textKey(user), value),
-      putDurable: (user, value) => db.put(textKey(user), value, { sync: true }),
+      put: (user, value) => db.put(textKey(user), value, options),
       batch: (rows) =>
         db.batch(rows.map(([user, value]) => ({ type: 'put', key: textKey(user), value }))),
       get: (user) => db.getSync(textKey(user)),

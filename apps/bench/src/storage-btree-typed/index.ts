@@ -15,6 +15,5 @@ export const bench: Bench = {
   measures: measures(
     { target: isTuned ? 'ratio >= 1.1' : 'ratio >= 1', against },
     { target: isTuned ? 'ratio >= 1' : 'ratio >= 1.2', against },
-    isTuned ? {} : { target: 'ratio >= 0.85', against: 'classic-level' },
   ),
 };

@@ -13,12 +13,6 @@ await runTyped({
     open: `(await import('@ds/storage-btree')).openBtree(path, { encoding: '${ENCODING}' })`,
     key: keyOf(0),
   },
-  async open(path) {
-    const db = await openBtree<Customer>(path, { encoding: ENCODING });
-    return {
-      ...databaseOf(db),
-      putDurable: (user, value) =>
-        db.transact((tx) => tx.put(keyOf(user), value), { durable: true }),
-    };
-  },
+  open: async (path, { durable }) =>
+    databaseOf(await openBtree<Customer>(path, { encoding: ENCODING, durable })),
 });

@@ -28,13 +28,12 @@ await runTyped({
   name: 'rocksdb-js',
   version: peerVersion(NAME),
   configuration: 'defaults, getSync',
-  open(path) {
+  open(path, { durable }) {
     const db = RocksDatabase.open(path);
     return {
-      put: (user, value) => db.put(keyOf(user), value),
-      async putDurable(user, value) {
+      async put(user, value) {
         await db.put(keyOf(user), value);
-        await db.syncWal();
+        if (durable) await db.syncWal();
       },
       batch: (rows) =>
         db.transaction((transaction) => {

@@ -24,14 +24,12 @@ export async function runLmdb(name: string, configuration: string, options: obje
     name,
     version: peerVersion('lmdb'),
     configuration,
-    awaitedPuts: 2_000,
-    open(path) {
-      const db = lmdb.open({ path, ...options });
+    open(path, { durable }) {
+      const db = lmdb.open({ path, noSync: !durable, ...options });
       return {
-        put: (user, value) => db.put(keyOf(user), value),
-        async putDurable(user, value) {
+        async put(user, value) {
           await db.put(keyOf(user), value);
-          await db.flushed;
+          if (durable) await db.flushed;
         },
         batch: (rows) =>
           db.batch(() => {

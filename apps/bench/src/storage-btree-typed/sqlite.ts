@@ -20,27 +20,19 @@ const { DatabaseSync } = await peer<{ DatabaseSync: new (path: string) => Sqlite
 await runTyped({
   name: 'node:sqlite',
   version: process.versions.sqlite ?? process.version,
-  // With its default journal, it would sync each put, which the other contenders do not wait for.
-  configuration: 'journal_mode wal, synchronous normal',
-  open(path) {
+  configuration: 'journal_mode wal, synchronous full or normal',
+  open(path, { durable }) {
     const db = new DatabaseSync(path);
-    db.exec('pragma journal_mode = wal; pragma synchronous = normal');
-    db.exec('create table kv (k text primary key, v text) without rowid');
+    db.exec(`pragma journal_mode = wal; pragma synchronous = ${durable ? 'full' : 'normal'}`);
+    db.exec('create table if not exists kv (k text primary key, v text) without rowid');
     const insert = db.prepare('insert or replace into kv values (?, ?)');
     const select = db.prepare('select v from kv where k = ?');
     const page = db.prepare('select k, v from kv where k >= ? order by k limit ?');
     const scan = db.prepare('select k, v from kv where k >= ? and k < ? order by k');
-    let syncsCommits = false;
     const put = (user: number, value: Customer): unknown =>
       insert.run(textKey(user), JSON.stringify(value));
     return {
       put,
-      putDurable(user, value) {
-        // The durable puts come last, so the setting can stay.
-        if (!syncsCommits) db.exec('pragma synchronous = full');
-        syncsCommits = true;
-        put(user, value);
-      },
       batch(rows) {
         db.exec('begin');
         for (const [user, value] of rows) put(user, value);

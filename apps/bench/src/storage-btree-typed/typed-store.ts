@@ -5,7 +5,6 @@ import { type Customer, type Database, keyOf, sumOfAges, USER_PREFIX } from './w
 export function databaseOf(db: TypedStore<Customer>): Database {
   return {
     put: (user, value) => db.put(keyOf(user), value),
-    putDurable: (user, value) => db.put(keyOf(user), value, { durable: true }),
     batch: (rows) =>
       db.write(rows.map(([user, value]) => ({ type: 'put', key: keyOf(user), value }))),
     get: (user) => db.get(keyOf(user)),

@@ -12,24 +12,28 @@ import { measureStartup, STARTUP_MEMORY, STARTUP_TIME, type StartupProgram } fro
 
 const BATCH = 1_000;
 const WRITERS = 64;
+const PUTS = 20_000;
 const CONCURRENT_PUTS = 64_000;
-const DURABLE_PUTS = 500;
+const DURABLE_PUTS = 2_000;
+const CONCURRENT_DURABLE_PUTS = 16_000;
 const PAGES = 10_000;
 const PAGE = 20;
+
+const LOAD = 'unsynced batches of 1,000';
 
 export const SETTINGS = { records: '200000', encoding: 'json', keys: 'tuple' } as const;
 
 type Aim = Pick<Measure, 'target' | 'against'>;
 
-export function measures(get: Aim, page: Aim, durable: Aim = {}): Measure[] {
+export function measures(get: Aim, page: Aim): Measure[] {
   const rate = (name: string): Measure => ({ name, unit: 'thousand/s', better: 'higher' });
   return [
     { ...rate('get'), ...get },
-    rate('awaited put'),
-    { ...rate('durable put'), ...durable },
+    { ...rate('durable put'), target: 'ratio >= 1' },
+    { ...rate('durable put, 64 writers'), target: 'ratio >= 2' },
+    ...['unsynced put', 'unsynced put, 64 writers', LOAD].map(rate),
     rate('prefix scan'),
     { ...rate('page of 20'), ...page },
-    ...['batches of 1,000', '64 writers'].map(rate),
     { name: 'peak memory', unit: 'MB', better: 'lower' },
     { name: STARTUP_TIME, unit: 'ms', better: 'lower' },
     { name: STARTUP_MEMORY, unit: 'MB', better: 'lower' },
@@ -47,8 +51,6 @@ export type Row = readonly [user: number, value: Customer];
 /** A user's key is {@link keyOf}, or {@link textKey} in a library without tuples. */
 export interface Database {
   put(user: number, value: Customer): unknown;
-  /** Returns or resolves once the put is synced. */
-  putDurable(user: number, value: Customer): unknown;
   batch(rows: readonly Row[]): unknown;
   get(user: number): Customer | undefined;
   /** Returns the sum of the ages of `limit` customers from `start` on. */
@@ -59,9 +61,8 @@ export interface Database {
 }
 
 export interface Contender extends Omit<RoundReport, 'figures'> {
-  open(path: string): Database | Promise<Database>;
-  /** Fewer, for a library that syncs each one. @default 20_000 */
-  readonly awaitedPuts?: number;
+  /** With `durable`, a put ends once it is synced. Without, no write may wait for a sync. */
+  open(path: string, settings: { readonly durable: boolean }): Database | Promise<Database>;
   readonly startup?: StartupProgram;
 }
 
@@ -78,17 +79,17 @@ export const ENCODING = values.encoding as 'json' | 'msgpack';
 const HAS_STRING_KEYS = values.keys === 'string';
 export const USER_PREFIX: string | [string] = HAS_STRING_KEYS ? 'user:' : ['user'];
 
-export async function runTyped({
-  open,
-  startup,
-  awaitedPuts = 20_000,
-  ...about
-}: Contender): Promise<void> {
+export async function runTyped({ open, startup, ...about }: Contender): Promise<void> {
   const directory = mkdtempSync(join(process.env.BENCH_TMP ?? tmpdir(), 'typed-bench-'));
   try {
-    const db = await open(join(directory, 'db'));
-    const figures = await measure(db, Number(values.records), awaitedPuts);
-    await db.close();
+    const records = Number(values.records);
+    const figures: Figures = {};
+    for (const durable of [false, true]) {
+      const db = await open(join(directory, 'db'), { durable });
+      await (durable ? measureDurable : measureUnsynced)(db, records, figures);
+      await db.close();
+    }
+    figures['peak memory'] = (process.resourceUsage().maxRSS * 1024) / 1e6;
     if (startup !== undefined && isSelected(STARTUP_TIME, STARTUP_MEMORY)) {
       Object.assign(figures, measureStartup(startup, join(directory, 'db')));
     }
@@ -98,35 +99,39 @@ export async function runTyped({
   }
 }
 
-async function measure(
-  db: Database,
-  records: number,
-  awaitedPuts: number,
-): Promise<Record<string, number>> {
-  const figures: Record<string, number> = {};
-  const timed = async (name: string, count: number, work: () => unknown): Promise<void> => {
+type Figures = Record<string, number>;
+
+function timerOf(figures: Figures) {
+  return async (name: string, count: number, work: () => unknown): Promise<void> => {
     // The other rows need the load.
-    if (!isSelected(name) && name !== 'batches of 1,000') return;
+    if (!isSelected(name) && name !== LOAD) return;
     const startMs = performance.now();
     await work();
     figures[name] = count / (performance.now() - startMs);
   };
+}
+
+/** Shares the calls of `put` with the numbers below `count` among `writers` concurrent loops. */
+function putAll(count: number, writers: number, put: (i: number) => unknown): Promise<unknown> {
+  const loop = async (_: unknown, writer: number): Promise<void> => {
+    for (let i = writer; i < count; i += writers) await put(i);
+  };
+  return Promise.all(Array.from({ length: writers }, loop));
+}
+
+async function measureUnsynced(db: Database, records: number, figures: Figures): Promise<void> {
+  const timed = timerOf(figures);
   const put = (id: number): unknown => db.put(userOf(id % records), customerOf(id % records));
 
-  await timed('batches of 1,000', records, async () => {
+  await timed(LOAD, records, async () => {
     for (let first = 0; first < records; first += BATCH) {
       const length = Math.min(BATCH, records - first);
       await db.batch(Array.from({ length }, (_, i) => [userOf(first + i), customerOf(first + i)]));
     }
   });
-  await timed('awaited put', awaitedPuts, async () => {
-    for (let i = 0; i < awaitedPuts; i += 1) await put(i * 7);
-  });
-  const write = async (_: unknown, writer: number): Promise<void> => {
-    for (let i = writer; i < CONCURRENT_PUTS; i += WRITERS) await put(i * 3);
-  };
-  await timed('64 writers', CONCURRENT_PUTS, () =>
-    Promise.all(Array.from({ length: WRITERS }, write)),
+  await timed('unsynced put', PUTS, () => putAll(PUTS, 1, (i) => put(i * 7)));
+  await timed('unsynced put, 64 writers', CONCURRENT_PUTS, () =>
+    putAll(CONCURRENT_PUTS, WRITERS, (i) => put(i * 3)),
   );
 
   await timed('get', records, () => {
@@ -145,18 +150,23 @@ async function measure(
   await timed('prefix scan', records, async () => {
     if ((await db.scan()) !== allAges) throw new Error('the scan missed customers');
   });
+}
 
-  // The first sync also covers all earlier writes, and so is not timed.
-  await db.putDurable(userOf(0), customerOf(1));
-  await timed('durable put', DURABLE_PUTS, async () => {
-    for (let id = 0; id < DURABLE_PUTS; id += 1) {
-      // New records, because SQLite does not write a page that stays the same.
-      await db.putDurable(userOf(records + id), customerOf(records + id));
-    }
-  });
+async function measureDurable(db: Database, records: number, figures: Figures): Promise<void> {
+  const timed = timerOf(figures);
+  // New records, because SQLite does not write a page that stays the same.
+  let id = records;
+  const put = (): unknown => {
+    id += 1;
+    return db.put(userOf(id), customerOf(id));
+  };
 
-  figures['peak memory'] = (process.resourceUsage().maxRSS * 1024) / 1e6;
-  return figures;
+  // The first sync may also cover the load, and so is not timed.
+  await put();
+  await timed('durable put', DURABLE_PUTS, () => putAll(DURABLE_PUTS, 1, put));
+  await timed('durable put, 64 writers', CONCURRENT_DURABLE_PUTS, () =>
+    putAll(CONCURRENT_DURABLE_PUTS, WRITERS, put),
+  );
 }
 
 export function sumOfAges(entries: Iterable<{ readonly value: Customer }>): number {

@@ -13,5 +13,6 @@ await runTyped({
     open: `(await import('@ds/storage-lsm')).openLsm(path, { encoding: '${ENCODING}' })`,
     key: keyOf(0),
   },
-  open: async (path) => databaseOf(await openLsm<Customer>(path, { encoding: ENCODING })),
+  open: async (path, { durable }) =>
+    databaseOf(await openLsm<Customer>(path, { encoding: ENCODING, durable })),
 });

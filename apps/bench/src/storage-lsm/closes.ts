@@ -24,7 +24,7 @@ function putsOf(length: number, keyOf: (index: number) => number) {
 
 export async function closes({ progress }: RunContext): Promise<object> {
   const directory = mkdtempSync(join(process.env.BENCH_TMP ?? tmpdir(), 'closes-'));
-  const open = () => openLsm(directory, { encoding: 'bytes' });
+  const open = () => openLsm(directory, { encoding: 'bytes', durable: false });
   try {
     progress('loading');
     const loaded = await open();

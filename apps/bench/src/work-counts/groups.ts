@@ -94,12 +94,12 @@ async function engine(
   const keyOf = (serial: number): [string, number] => ['user', scattered(serial, 4_000)];
   const userOf = (serial: number): object => ({ name: `User ${serial}`, age: serial % 90 });
   const filled = await open(join(folder, 'read'));
-  for (let i = 0; i < 4_000; i += 1) await filled.put(keyOf(i), userOf(i));
+  for (let i = 0; i < 4_000; i += 1) await filled.put(keyOf(i), userOf(i), { durable: false });
   await filled.close();
 
   const [reading, writing] = [await open(join(folder, 'read')), await open(join(folder, 'write'))];
   await row(`${name}: get`, 500, (i) => reading.get(keyOf(i)));
-  await row(`${name}: put`, 200, (i) => writing.put(keyOf(i), userOf(i)));
+  await row(`${name}: put`, 200, (i) => writing.put(keyOf(i), userOf(i), { durable: false }));
   await row(`${name}: durable put`, 16, (i) => writing.put(keyOf(i), userOf(i), { durable: true }));
   await row(`${name}: range of 100`, 8, () => [...reading.range({ prefix: ['user'], limit: 100 })]);
   await row(`${name}: open and close`, 1, async () => (await open(join(folder, 'empty'))).close());

@@ -19,10 +19,11 @@ export interface Subject {
   page?(from: string, limit: number): Promise<unknown[]>;
 }
 
-type Connect = (name: string) => Promise<TabStore<User, string>>;
+type Connect = (name: string, options: { durable: boolean }) => Promise<TabStore<User, string>>;
 
 async function ours(library: { connectBtree?: Connect; connectLsm?: Connect }): Promise<Subject> {
-  const db = await (library.connectBtree ?? library.connectLsm)!('bench');
+  // Chromium's IndexedDB does not wait for the disk by default either.
+  const db = await (library.connectBtree ?? library.connectLsm)!('bench', { durable: false });
   return {
     get: (key) => db.get(key),
     put: (key, value) => db.put(key, value),
