@@ -14,8 +14,8 @@ export const openPlatformFileSystem: OpenPlatformFileSystem = async (directory) 
   const fileSystem = await openOpfsFileSystem({ name });
   // An opener would not find a backup in this file system, and would create an empty store instead.
   const mkdir = fileSystem.mkdir.bind(fileSystem);
-  fileSystem.mkdir = (path) => {
-    if (`${name}/`.startsWith(['', ...segments(path), ''].join('/'))) return mkdir(path);
+  fileSystem.mkdir = (path, options) => {
+    if (`${name}/`.startsWith(['', ...segments(path), ''].join('/'))) return mkdir(path, options);
     throw new StorageError(
       'STORAGE_UNSUPPORTED',
       `${path} is outside the file system of the store ${directory}; pass the option fileSystem, from openOpfsFileSystem, to keep both in one`,

@@ -19,7 +19,12 @@ import {
   object,
   required,
 } from '@ds/internal';
-import type { FileSystem, KeyValueStore, WithTypedView } from '@ds/storage';
+import {
+  type FileSystem,
+  type KeyValueStore,
+  openDirectory,
+  type WithTypedView,
+} from '@ds/storage';
 import type { NodeId } from '@ds/transport';
 import {
   type ForceNewClusterResult,
@@ -188,6 +193,8 @@ interface Storage {
 async function openStorage(options: WithTypedView<ReplicaOptions>): Promise<Storage> {
   const { fileSystem, directory, self, clusterId, segmentBytes } = options;
   checkRestoreFinished(fileSystem, directory);
+  // As a mere parent of the store and the log, it would not be private.
+  await openDirectory(fileSystem, directory);
   const opened = await options.openStore({ fileSystem, directory: `${directory}/store` });
   argument('openStore: the result', opened, storeKind);
 

@@ -19,7 +19,7 @@ export function memberFileSystem(directory: string): FileSystem {
   const parent = dirname(shared.resolve(directory));
   // The directories above the member's belong to the application, so they follow the umask.
   fileSystem.mkdir = (path) => {
-    if (!existsSync(parent)) shared.mkdir(parent);
+    if (!existsSync(parent)) shared.mkdir(parent, { isParent: true });
     mkdir(path);
   };
   return fileSystem;
