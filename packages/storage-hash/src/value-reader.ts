@@ -41,6 +41,11 @@ export class ValueReader {
     return oldest === undefined || file.number < oldest.oldestFile;
   }
 
+  /** Whether a merged file with this number or a lower one is still on disk. */
+  keepsFileUpTo(number: number): boolean {
+    return this.#obsolete.some((file) => file.number <= number);
+  }
+
   /** Cost: one read call. @throws {StorageError} `STORAGE_CORRUPT` */
   read({ file: number, offset, length, checksum }: Location): Uint8Array {
     const value = readTarget(length);

@@ -2,7 +2,7 @@
  * Per-person encryption keys, and field encryption with them (AES-256-GCM).
  *
  * Invariants: a key is durable before any ciphertext made with it is returned, and is gone from the
- * store when `erase` resolves. Its ciphertexts then decrypt to `null` in every copy of the journal.
+ * store and its files when `erase` resolves. Its ciphertexts then decrypt to `null` in every copy of the journal.
  * Each ciphertext carries the key's fingerprint, which distinguishes erasure from corruption.
  */
 import { createCipheriv, createDecipheriv, createHash } from 'node:crypto';
@@ -47,7 +47,11 @@ export interface KeyVault {
   seal(person: string, value: unknown): Promise<Sealed>;
   /** Returns `data` with all sealed fields decrypted. Fields of erased people become `null`. */
   open<T = unknown>(data: unknown): T;
-  /** Deletes the person's key. Its bytes stay in old files until the store compacts them. */
+  /**
+   * Deletes the person's key, and removes its bytes from the store's files.
+   * @throws {StorageError} `STORAGE_BUSY` if an older snapshot, scan or read-only store stays open
+   *   for 30 seconds. The key is deleted by then; repeat the call to remove its bytes.
+   */
   erase(person: string): Promise<void>;
 }
 
@@ -116,6 +120,8 @@ class StoreKeyVault implements KeyVault {
     argument('erase: the person', person, shortWord);
     const key = nameKey(SPACE.person, person);
     await this.#serialized(() => this.#store.write([{ type: 'delete', key }], { durable: true }));
+    // Outside the queue, because it is slow, and leaves a key that was created meanwhile alone.
+    await this.#store.purge?.(key);
   }
 
   #serialized<T>(run: () => Promise<T>): Promise<T> {

@@ -2,7 +2,10 @@ import { randomBytes } from 'node:crypto';
 import { setImmediate } from 'node:timers/promises';
 import { eachRecord, openJournal } from '@ds/journal';
 import { openKeyVault } from '@ds/journal/crypto-shredding';
-import { MemoryStore } from '@ds/storage/memory';
+import { readWholeFile } from '@ds/storage/engine';
+import { MemoryFileSystem, MemoryStore } from '@ds/storage/memory';
+import { openBtree } from '@ds/storage-btree';
+import { openLsm } from '@ds/storage-lsm';
 import { expect, it } from 'vitest';
 
 it('erasing a person affects all of their records and no others', async () => {
@@ -36,6 +39,29 @@ it('erasing a person affects all of their records and no others', async () => {
   // A returning person gets a new key.
   await journal.append([{ stream: 'order/2', records: [await order('p-1', 'Ada L again')] }]);
   expect(await buyers()).toEqual([null, { name: 'Bob M' }, null, { name: 'Ada L again' }]);
+});
+
+it.each([
+  ['an LSM tree', openLsm],
+  ['a B+tree', openBtree],
+])('an erased key has left the files of %s', async (_, open) => {
+  const fileSystem = new MemoryFileSystem();
+  const key = randomBytes(32);
+  const isStored = (): boolean =>
+    fileSystem
+      .list('data')
+      .filter((name) => !name.includes('lock'))
+      .some((name) => Buffer.from(readWholeFile(fileSystem, `data/${name}`)).includes(key));
+  const store = await open('data', { fileSystem });
+  const vault = openKeyVault({
+    store,
+    randomBytes: (length) => (length === key.length ? key : randomBytes(length)),
+  });
+  await vault.seal('p-1', 'Ada');
+  expect(isStored()).toBe(true);
+  await vault.erase('p-1');
+  expect(isStored()).toBe(false);
+  await store.close();
 });
 
 it('concurrent first seals for a person share one key, even across vaults', async () => {

@@ -3,6 +3,7 @@ import { markCopyingWrite, show } from '@ds/internal';
 import {
   type Batch,
   checkBatch,
+  checkKey,
   type KeyValueStore,
   type Limits,
   type Operation,
@@ -107,6 +108,13 @@ export class NamedTree extends ForwardingReader implements KeyValueStore {
 
   sync(): Promise<void> {
     return this.write([], { durable: true });
+  }
+
+  /** See `BtreeStore.purge`, which covers the whole forest. */
+  async purge(key: Uint8Array): Promise<void> {
+    this.#check();
+    checkKey(key, this.#limits);
+    await this.#store.purge(key);
   }
 
   /** Closes this handle and its snapshots. The tree stays in its forest. */

@@ -18,6 +18,7 @@ export class PageWriter {
   readonly pager: Pager;
   readonly pageBytes: number;
   readonly #buffer: Uint8Array;
+  readonly #lastPage: Uint8Array;
   #firstId = 0;
   #gathered = 0;
   #written = 0;
@@ -29,6 +30,7 @@ export class PageWriter {
     this.pageBytes = pager.file.pageBytes;
     const pages = Math.max(1, Math.floor(WRITE_BATCH_BYTES / this.pageBytes));
     this.#buffer = new Uint8Array(pages * this.pageBytes);
+    this.#lastPage = new Uint8Array(this.pageBytes);
   }
 
   /** Pages written since opening, including overflow pages. */
@@ -76,7 +78,16 @@ export class PageWriter {
     const pages = Math.ceil(bytes.length / this.pageBytes);
     const first = this.space.allocateRun(pages);
     for (let id = first; id < first + pages; id += 1) this.pager.wrote(id, undefined);
-    this.pager.file.write(first, bytes);
+
+    // The last page is padded, or its rest would keep deleted data out of the reach of `purge`.
+    const wholePages = Math.floor(bytes.length / this.pageBytes);
+    const wholeBytes = wholePages * this.pageBytes;
+    if (wholePages > 0) this.pager.file.write(first, bytes.subarray(0, wholeBytes));
+    if (wholePages < pages) {
+      this.#lastPage.set(bytes.subarray(wholeBytes));
+      this.#lastPage.fill(0, bytes.length - wholeBytes);
+      this.pager.file.write(first + wholePages, this.#lastPage);
+    }
     this.#others += pages;
     return first;
   }

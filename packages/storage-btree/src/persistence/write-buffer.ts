@@ -130,6 +130,11 @@ export class WriteBuffer {
     return { memtable, segment: log.current };
   }
 
+  /** Makes the next `freeze` start a new log segment, even if the current one is empty. */
+  endSegment(): void {
+    this.#segmentStart = 0;
+  }
+
   /** Discards the frozen memtable, which must be fully applied to the tree. */
   dropFrozen(): void {
     this.#retire(this.#frozen);

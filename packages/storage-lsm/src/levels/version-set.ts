@@ -44,6 +44,8 @@ export class VersionSet {
   #flushedSequence: number;
   /** Tables that no pinned version references, awaiting removal. */
   #obsolete: TableFile[] = [];
+  /** The numbers of the tables that have left the current version, and whose files still exist. */
+  readonly #replaced = new Set<number>();
 
   constructor(options: VersionSetOptions) {
     this.#options = options;
@@ -120,6 +122,8 @@ export class VersionSet {
     const previous = this.#current;
     next.hold();
     this.#current = next;
+    for (const { number } of edit.removed ?? []) this.#replaced.add(number);
+    for (const { facts } of edit.added ?? []) this.#replaced.delete(facts.number);
     this.#logNumber = edit.logNumber ?? this.#logNumber;
     this.#flushedSequence = edit.flushedSequence ?? this.#flushedSequence;
     this.release(previous);
@@ -157,9 +161,16 @@ export class VersionSet {
       const table = this.#obsolete.pop()!;
       tables.close(table);
       fileSystem.remove(`${directory}/${tableName(table.facts.number)}`);
+      this.#replaced.delete(table.facts.number);
       if (removed % REMOVALS_PER_SLICE === 0) await fileSystem.syncDirectory(directory);
       onSlice?.();
     }
+  }
+
+  /** Returns a function that reports whether the tables replaced so far have all been removed. */
+  watchReplacedTables(): () => boolean {
+    const numbers = [...this.#replaced];
+    return () => !numbers.some((number) => this.#replaced.has(number));
   }
 
   close(): void {

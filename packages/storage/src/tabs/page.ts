@@ -24,7 +24,8 @@ import { StorageError } from '../errors.ts';
 import { translate } from '../opfs/opfs-errors.ts';
 import { fileSystemLockOf, fileSystemNameOf } from '../opfs/store-name.ts';
 import type { Key } from '../typed/keys.ts';
-import { ENCODING, type Encoding, type TypedOptions, type ValueOf } from '../typed/values.ts';
+import type { TypedStoreOptions } from '../typed/store.ts';
+import { ENCODING, type Encoding, type ValueOf } from '../typed/values.ts';
 import { StoreClient } from './client.ts';
 import {
   type ClientMessage,
@@ -53,7 +54,7 @@ export interface TabWorker {
 }
 
 /** The options of `connectBtree` and `connectLsm`. */
-export interface TabStoreOptions<E extends Encoding = Encoding> extends TypedOptions<E> {
+export interface TabStoreOptions<E extends Encoding = Encoding> extends TypedStoreOptions<E> {
   /** Rejects the writes of this connection. Other tabs may still write. @default false */
   readonly readOnly?: boolean | undefined;
   /**
@@ -91,6 +92,7 @@ export async function connectTabStore<V, K extends Key, E extends Encoding>(
 ): Promise<TabStore<ValueOf<E, V>, K>> {
   const fields: Fields<TabStoreOptions> = {
     encoding: ENCODING,
+    durable: flag,
     readOnly: flag,
     timeoutMs: positive,
     worker: callable,
@@ -98,7 +100,7 @@ export async function connectTabStore<V, K extends Key, E extends Encoding>(
   };
   argument(`${who}: the name`, directory, name);
   const given = checkOptions(who, options as TabStoreOptions | undefined, fields);
-  const { encoding = 'json', readOnly = false, timeoutMs = 30_000 } = given;
+  const { encoding = 'json', durable = true, readOnly = false, timeoutMs = 30_000 } = given;
   given.signal?.throwIfAborted();
 
   if (globalThis.document === undefined || globalThis.navigator?.locks === undefined) {
@@ -122,7 +124,7 @@ export async function connectTabStore<V, K extends Key, E extends Encoding>(
     throw error;
   }
   link.isConnected = true;
-  return new TabStore(client, directory, encoding, readOnly, () => link.stopHost());
+  return new TabStore(client, directory, { encoding, readOnly, durable }, () => link.stopHost());
 }
 
 /** A prerendered page cannot reach a host, but its timers run, so its calls would time out. */

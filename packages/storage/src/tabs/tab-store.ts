@@ -1,7 +1,6 @@
 /** The store that a page sees: checks and copies the arguments, and hands the call to its client. */
 import { argument, callable, checkOptions, flag, show } from '@ds/internal';
 import { StorageError } from '../errors.ts';
-import type { WriteOptions } from '../key-value-store.ts';
 import {
   encodeBounds,
   type Key,
@@ -10,14 +9,20 @@ import {
   type TypedKeyRange,
 } from '../typed/keys.ts';
 import type { TypedEntry } from '../typed/reader.ts';
-import type { TypedOperation } from '../typed/store.ts';
+import type { TypedOperation, TypedWriteOptions } from '../typed/store.ts';
 import type { Encoding } from '../typed/values.ts';
-import { checkBounds, isDurable } from '../validate.ts';
+import { checkBounds, durableByDefault, isDurable } from '../validate.ts';
 import type { StoreClient } from './client.ts';
 import type { WatchEvent } from './protocol.ts';
 import { copyKey, copyRange, toWireBatch } from './wire-batch.ts';
 
-type Durability = Pick<WriteOptions, 'durable'>;
+type Durability = Pick<TypedWriteOptions, 'durable'>;
+
+interface ConnectionSettings {
+  readonly encoding: Encoding;
+  readonly readOnly: boolean;
+  readonly durable: boolean;
+}
 
 /** The options of {@link TabStore.watch}. */
 export interface TabWatchOptions {
@@ -41,6 +46,7 @@ export class TabStore<V = unknown, K extends Key = Key> implements AsyncDisposab
   readonly #client: StoreClient;
   readonly #name: string;
   readonly #isReadOnly: boolean;
+  readonly #isDurable: boolean;
   readonly #stopHost: (() => Promise<void>) | undefined;
   #closing: Promise<void> | undefined;
 
@@ -48,14 +54,14 @@ export class TabStore<V = unknown, K extends Key = Key> implements AsyncDisposab
   constructor(
     client: StoreClient,
     name: string,
-    encoding: Encoding,
-    isReadOnly: boolean,
+    { encoding, readOnly, durable }: ConnectionSettings,
     stopHost?: () => Promise<void>,
   ) {
     this.#client = client;
     this.#name = name;
     this.encoding = encoding;
-    this.#isReadOnly = isReadOnly;
+    this.#isReadOnly = readOnly;
+    this.#isDurable = durable;
     this.#stopHost = stopHost;
   }
 
@@ -93,8 +99,8 @@ export class TabStore<V = unknown, K extends Key = Key> implements AsyncDisposab
   }
 
   /**
-   * Sets a key. Resolves when that would survive the crash of any tab or, with `durable`, a power
-   * loss.
+   * Sets a key. Resolves when that would survive a power loss or, with `durable: false`, the crash
+   * of any tab.
    */
   put(key: K, value: V, options?: Durability): Promise<void> {
     return this.write([{ type: 'put', key, value }], options);
@@ -113,7 +119,7 @@ export class TabStore<V = unknown, K extends Key = Key> implements AsyncDisposab
   /** Applies a batch atomically. An invalid batch changes nothing. */
   async write(batch: readonly TypedOperation<V, K>[], options?: Durability): Promise<void> {
     const client = this.#openForWriting();
-    const durable = isDurable(options);
+    const durable = this.#needsSync(options);
     await client.call({ type: 'write', batch: toWireBatch(this.encoding, batch), durable });
   }
 
@@ -134,7 +140,7 @@ export class TabStore<V = unknown, K extends Key = Key> implements AsyncDisposab
     const client = this.#openForWriting();
     argument('update: the function', change, callable);
     const copy = copyKey(key);
-    const write = { type: 'write', durable: isDurable(options) } as const;
+    const write = { type: 'write', durable: this.#needsSync(options) } as const;
     let value!: V;
     await client.call({ ...write, batch: [], condition: { key: copy } }, (current) => {
       value = change(current.value as V | undefined);
@@ -189,6 +195,10 @@ export class TabStore<V = unknown, K extends Key = Key> implements AsyncDisposab
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
+  }
+
+  #needsSync(options: Durability | undefined): boolean {
+    return isDurable(this.#isDurable ? durableByDefault(options) : options);
   }
 
   #open(): StoreClient {

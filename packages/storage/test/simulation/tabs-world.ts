@@ -96,7 +96,11 @@ export class World {
     this.clients.push(client);
     this.#hellos.push(sayHello);
     sayHello();
-    return new TabStore<V>(client, 'store', own.encoding, isReadOnly);
+    return new TabStore<V>(client, 'store', {
+      encoding: own.encoding,
+      readOnly: isReadOnly,
+      durable: true,
+    });
   }
 
   async deliver(queue: number): Promise<void> {

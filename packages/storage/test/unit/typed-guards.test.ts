@@ -81,7 +81,7 @@ describe('raw bytes', () => {
   ])('keep every typed call from their store: %j', async (entries) => {
     const store = await storeOf(entries as never);
     expect(() => typedStore(store)).toThrow(coded('WRONG_ENCODING'));
-    const db = new TypedStore(store, 'json');
+    const db = new TypedStore(store, { encoding: 'json', durable: true });
     expect(() => db.range()).toThrow('raw bytes');
     await expect(db.delete('k')).rejects.toThrow('raw bytes');
     expect(db.handOver()).toBe(store);
@@ -271,7 +271,7 @@ describe('a range', () => {
   it('of an LSM tree is compacted and measured within its bounds', async () => {
     const [approximateSize, compactRange] = [vi.fn(() => 7), vi.fn(async () => {})];
     const store = Object.assign(new MemoryStore(), { approximateSize });
-    const db = new TypedStore(store, 'json');
+    const db = new TypedStore(store, { encoding: 'json', durable: true });
     const [range, bytes] = [
       { gte: 'a', lt: 'b' },
       { gte: encodeKey('a'), lt: encodeKey('b') },
