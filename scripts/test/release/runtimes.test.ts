@@ -115,6 +115,13 @@ describe.each(Object.entries(RUNTIMES))('under %s', (runtime, [program, ...args]
     await run(cwd, program, ...args, write(cwd, 'main.mjs', lsmProgram(cwd, 'WebAssembly', true)));
   });
 
+  it("a helper's unhandled failure holds a saga's pivot", async (context) => {
+    need(program, context);
+    const cwd = join(project, runtime, 'saga-helpers');
+    const code = `${beside('runtime-saga-helpers.mjs')}await checkHelpers();`;
+    await run(cwd, program, ...args, write(cwd, 'main.mjs', code));
+  });
+
   it('the gateway proxies uploads and slow downloads over both protocols', async (context) => {
     need(program, context);
     const cwd = join(project, runtime, 'gateway');

@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { get } from 'node:http';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
+import { transform } from 'esbuild';
 import { afterAll, beforeAll, beforeEach, expect, it, vi } from 'vitest';
 import { capture } from '../../setup/child.mjs';
 import { ROOT } from '../../setup/workspace.mjs';
@@ -117,6 +118,12 @@ it('works from CommonJS', async () => {
 it("works under Jest's default settings", async () => {
   const test = `test('the cluster', async () => expect(await main()).toBe('${RESULT}'), ${TIMEOUT_MS});`;
   write(project, 'cluster.test.js', COMMONJS + application(port) + MAIN + test);
+  // Jest's promises belong to another realm than those of Node.
+  const helpers = readFileSync(new URL('runtime-saga-helpers.mjs', import.meta.url), 'utf8');
+  const { code } = await transform(`${helpers}test('helpers', checkHelpers, ${TIMEOUT_MS});`, {
+    format: 'cjs',
+  });
+  write(project, 'saga.test.js', code);
   await node(
     project,
     tool('jest/bin/jest.js'),
