@@ -7,7 +7,7 @@
  * of Raft.
  *
  * A new round truncates the history, so its `started` event carries the most recent keys. The key of a
- * signal that went through the inbox is kept there. The history carries only the last few of those.
+ * signal that went through the inbox is kept there, and is not carried.
  */
 import type { RunId } from './run-identity.ts';
 
@@ -16,12 +16,12 @@ export type CarriedKeys = Readonly<Record<RunId, readonly string[]>>;
 
 const USER = 'user:';
 const MAX_USER_KEYS = 256;
-const MAX_INBOX_KEYS = 8;
 const MAX_WORKERS = 32;
 
 /** The fields of a `started` event that carry keys. */
 export interface Carried {
   readonly keys?: CarriedKeys;
+  /** Those of `keys` that the inbox keeps too. Only stored histories have this field. */
   readonly inboxKeys?: readonly string[];
 }
 
@@ -70,17 +70,14 @@ export class RequestKeys {
   carried(unread: ReadonlySet<string | undefined>): Carried | undefined {
     const all = [...this.#latest.values()];
     const users = all.filter(({ key }) => key.startsWith(USER) && !unread.has(key));
-    const inInbox = users.filter(({ key }) => this.#inInbox.has(key)).slice(-MAX_INBOX_KEYS);
     const kept = [
       ...users.filter(({ key }) => !this.#inInbox.has(key)).slice(-MAX_USER_KEYS),
-      ...inInbox,
       ...all.filter(({ key }) => !key.startsWith(USER)).slice(-MAX_WORKERS),
     ];
     if (kept.length === 0) return undefined;
     const carried: Record<RunId, string[]> = {};
     for (const { key, run } of kept) (carried[run] ??= []).push(key);
-    if (inInbox.length === 0) return { keys: carried };
-    return { keys: carried, inboxKeys: inInbox.map(({ key }) => key) };
+    return { keys: carried };
   }
 }
 
