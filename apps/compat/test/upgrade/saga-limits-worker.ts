@@ -1,6 +1,6 @@
 /** A worker process for saga-limits.slow.test.ts. */
 import { setTimeout } from 'node:timers/promises';
-import { NonRetryableError, saga } from '@ds/saga';
+import { type Definition, NonRetryableError, type SagaContext, saga } from '@ds/saga';
 import { openPostgresSagas } from '@ds/saga/postgres';
 import pg from 'pg';
 
@@ -24,8 +24,15 @@ const job = saga(
   },
 );
 
+// Only the newer release has `order`, which needs a new version.
+const work = (ctx: SagaContext) => ctx.step('work', { run: () => setTimeout(40) });
+const ranked: Definition[] = [saga('ranked', { concurrency: { limit: 2 } }, work)];
+if (process.argv[3] === 'with priorities') {
+  ranked.push(saga('ranked', { version: 2, concurrency: { limit: 2, order: 'priority' } }, work));
+}
+
 const pool = new pg.Pool({ host: process.argv[2], user: 'postgres' }).on('error', () => {});
 const limits = { leaseMs: 1_500, timeoutMs: 30_000 };
-const sagas = await openPostgresSagas({ pool, sagas: [job], ...limits, onProblem() {} });
+const sagas = await openPostgresSagas({ pool, sagas: [job, ...ranked], ...limits, onProblem() {} });
 process.on('SIGTERM', () => sagas.close().then(() => process.exit()));
 process.send!('ready');

@@ -138,7 +138,8 @@ describeWithPostgres('concurrency limits on PostgreSQL', () => {
       });
       const replace = async (slot: number, program: string, signal: NodeJS.Signals = 'SIGTERM') => {
         if (workers[slot]?.kill(signal)) await once(workers[slot], 'exit');
-        workers[slot] = fork(program, [server.folder], { execArgv: [] });
+        const flags = program === programs.new ? ['with priorities'] : [];
+        workers[slot] = fork(program, [server.folder, ...flags], { execArgv: [] });
         await once(workers[slot], 'message');
       };
       for (const slot of [0, 1]) await replace(slot, programs.old);
@@ -146,6 +147,19 @@ describeWithPostgres('concurrency limits on PostgreSQL', () => {
       const options = { pool, leaseMs: 1_500, timeoutMs: 30_000, onProblem() {} };
       await using client = await current.openPostgresSagas({ ...options, sagas: [] });
       const ids: string[] = [];
+      const rankedIds: string[] = [];
+      /** Starts sagas that share one limit. Version 2 admits them by priority. */
+      const loadRanked = async (versions: number[]): Promise<void> => {
+        const starts = Array.from({ length: 40 }, (_, n) => {
+          const version = versions[n % versions.length]!;
+          const priorityMs = version === 2 && n % 3 === 0 ? 60_000 : 0;
+          rankedIds.push(`ranked-${rankedIds.length}`);
+          return client.startByName({ name: 'ranked', version }, rankedIds.at(-1)!, 0, {
+            priorityMs,
+          });
+        });
+        await Promise.all(starts);
+      };
       /** Starts jobs, of which some are slow enough to be marked, and returns while most of them wait. */
       const load = async (): Promise<void> => {
         const added = Array.from({ length: 40 }, (_, n) => `job-${ids.length + n}`);
@@ -161,24 +175,40 @@ describeWithPostgres('concurrency limits on PostgreSQL', () => {
           .toBe('ended');
       };
 
-      await load();
+      await Promise.all([load(), loadRanked([1])]);
       await replace(0, programs.new);
-      await load();
+      await Promise.all([load(), loadRanked([1, 2])]);
       await replace(1, programs.new, 'SIGKILL');
-      await load();
+      await Promise.all([load(), loadRanked([2])]);
       await replace(0, programs.old);
-      await load();
+      await Promise.all([load(), loadRanked([1, 2])]);
+      await replace(1, programs.old, 'SIGKILL');
       await Promise.all(ids.map((id) => client.result(id)));
 
+      // The previous release cannot run version 2, whose sagas wait for the next upgrade.
+      await replace(0, programs.new);
+      const unfinished = async () => {
+        const { sagas } = await client.find({ prefix: 'ranked-', limit: 1_000 });
+        return rankedIds.length - sagas.filter(({ ending }) => ending === 'completed').length;
+      };
+      await expect.poll(unfinished, { ...PATIENT, interval: 500 }).toBe(0);
+
       const model = new LimitModel(() => LIMIT);
+      const running = new Set<string>();
+      let mostRunning = 0;
       await using journal = await openPostgresJournal({ pool, schema: 'saga' });
       for await (const page of journal.read()) {
-        for (const record of page.filter(({ stream }) => stream.startsWith('saga:'))) {
+        for (const record of page.filter(({ stream }) => stream.startsWith('saga:job-'))) {
           model.observe(record.stream.slice('saga:'.length), record);
+        }
+        for (const { stream, type } of page.filter((it) => it.stream.startsWith('saga:ranked-'))) {
+          if (type === 'turn') mostRunning = Math.max(mostRunning, running.add(stream).size);
+          if (type === 'finished') running.delete(stream);
         }
       }
       expect(model.faults).toEqual([]);
       expect(model.counts).toMatchObject({ finished: ids.length });
+      expect(mostRunning).toBe(2);
     },
   );
 });
