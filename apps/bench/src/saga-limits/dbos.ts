@@ -3,7 +3,7 @@ import { peer, peerVersion } from '../contender.ts';
 import type { Dbos } from '../saga/dbos.ts';
 import { CONNECTIONS } from '../saga-orders/shop.ts';
 import { runDeployment } from './deployment.ts';
-import { LIMIT, type OpenQueue, work } from './process.ts';
+import { LIMIT, type OpenQueue, PAID, SHARED_LIMIT, work } from './process.ts';
 
 interface Sdk {
   readonly DBOS: Dbos & { registerQueue(name: string, options: object): Promise<unknown> };
@@ -15,14 +15,20 @@ interface Sdk {
 const SDK = '@dbos-inc/dbos-sdk';
 const queueName = 'jobs';
 
-const open: OpenQueue = async (role, url) => {
+const open: OpenQueue = async (role, url, order) => {
   const { DBOS, DBOSClient } = await peer<Sdk>(SDK);
   const database = { systemDatabaseUrl: url, systemDatabasePoolSize: CONNECTIONS };
   if (role === 'web') {
     const client = await DBOSClient.create(database);
     return {
-      enqueue: (workflowID, queuePartitionKey) =>
-        client.enqueue({ workflowName: 'job', queueName, workflowID, queuePartitionKey }),
+      enqueue(workflowID, tenant) {
+        // A lower number goes first.
+        const place =
+          order === 'priority'
+            ? { priority: tenant === PAID ? 1 : 2 }
+            : { queuePartitionKey: tenant };
+        return client.enqueue({ workflowName: 'job', queueName, workflowID, ...place });
+      },
     };
   }
 
@@ -31,7 +37,9 @@ const open: OpenQueue = async (role, url) => {
   const quiet = { logLevel: 'error', runAdminServer: false };
   DBOS.setConfig({ name: 'jobs', ...database, executorID, ...quiet });
   await DBOS.launch();
-  await DBOS.registerQueue(queueName, { partitionConcurrency: LIMIT, minPollingIntervalMs: 50 });
+  const limit =
+    order === 'priority' ? { globalConcurrency: SHARED_LIMIT } : { partitionConcurrency: LIMIT };
+  await DBOS.registerQueue(queueName, { ...limit, minPollingIntervalMs: 50 });
   return { enqueue: () => Promise.reject(new Error('only the web process enqueues')) };
 };
 

@@ -6,11 +6,23 @@ import type { RoundReport } from '../bench.ts';
 import { inFolder } from '../folder.ts';
 import { startPostgres } from '../saga/postgres.ts';
 import { replyOf } from '../saga-orders/deployments.ts';
-import { BLOCKED, type Command, type OpenQueue, type Sample, serve } from './process.ts';
+import {
+  BLOCKED,
+  type Command,
+  type OpenQueue,
+  type Order,
+  PAID,
+  type Sample,
+  serve,
+} from './process.ts';
 
-export const ROWS = { rate: 'jobs, 120 enqueued at once', queries: 'queries per job' } as const;
+export const ROWS = {
+  rate: 'jobs, 120 enqueued at once',
+  queries: 'queries per job',
+  priorities: 'jobs, a third of them with a priority',
+} as const;
 
-const TENANTS = ['acme', 'globex', 'initech'];
+const TENANTS = [PAID, 'globex', 'initech'];
 const BATCH = 120;
 const BACKLOG = 10_000;
 /** A multiple of our heartbeat interval. */
@@ -31,13 +43,15 @@ export async function runDeployment(
     console.log(JSON.stringify({ ...backlog, [name]: slow[ROWS.queries] }));
   } else {
     const figures = await measureOn({ workers: 2, stepMs: 0 }, jobRows);
+    const ranked = await measureOn({ workers: 2, stepMs: 0, order: 'priority' }, jobRows);
+    figures[ROWS.priorities] = ranked[ROWS.rate]!;
     console.log(JSON.stringify({ ...about, figures } satisfies RoundReport));
   }
 }
 
 /** @param measure gets the workers, followed by the web process */
 function measureOn(
-  { workers, stepMs }: { workers: number; stepMs: number },
+  { workers, stepMs, order = 'start' }: { workers: number; stepMs: number; order?: Order },
   measure: (processes: readonly ChildProcess[]) => Promise<Record<string, number>>,
 ): Promise<Record<string, number>> {
   return inFolder(async (folder) => {
@@ -47,7 +61,7 @@ function measureOn(
     try {
       for (const role of [...Array<string>(workers).fill('worker'), 'web']) {
         const execArgv = ['--no-deprecation', '--expose-gc'];
-        processes.push(fork(process.argv[1]!, [role, url, String(stepMs)], { execArgv }));
+        processes.push(fork(process.argv[1]!, [role, url, String(stepMs), order], { execArgv }));
         await replyOf(processes.at(-1)!);
       }
       return await measure(processes);

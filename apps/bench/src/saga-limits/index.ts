@@ -1,7 +1,8 @@
 /**
  * Jobs of one empty step under a limit of 2 for each of three tenants, against DBOS's partitioned queue.
  * A web process enqueues them, and two workers run them, on a private PostgreSQL.
- * `--costs` counts our queries behind a backlog and with five workers instead.
+ * `--costs` counts our queries behind a backlog and with five workers instead. `--paid` times paid
+ * jobs behind a backlog (paid.ts), and `--listing` times `find` and `watch` (listing.ts).
  */
 import type { Bench } from '../bench.ts';
 import { runProgram } from '../rounds.ts';
@@ -14,9 +15,14 @@ export const bench: Bench = {
   measures: [
     { name: ROWS.rate, unit: '1/s', better: 'higher', target: 'ratio >= 1.5' },
     { name: ROWS.queries, unit: 'queries', better: 'lower', target: 'ours <= 6' },
+    { name: ROWS.priorities, unit: '1/s', better: 'higher', target: 'ratio >= 1' },
   ],
   instead: {
     costs: async ({ folder }) =>
       JSON.parse(await runProgram([process.execPath, `${folder}/ours.js`, '--costs'])),
+    paid: async ({ folder }) =>
+      JSON.parse(await runProgram([process.execPath, `${folder}/paid.js`])),
+    listing: async ({ folder }) =>
+      JSON.parse(await runProgram([process.execPath, `${folder}/listing.js`])),
   },
 };

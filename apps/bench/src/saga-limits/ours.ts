@@ -4,7 +4,7 @@ import { openPostgresSagas, type PostgresPool } from '@ds/saga/postgres';
 import { ownVersion, peer } from '../contender.ts';
 import { CONNECTIONS } from '../saga-orders/shop.ts';
 import { runDeployment } from './deployment.ts';
-import { BLOCKED, LIMIT, type OpenQueue, work } from './process.ts';
+import { BLOCKED, LIMIT, type OpenQueue, PAID, SHARED_LIMIT, work } from './process.ts';
 
 const options = { concurrency: { limit: LIMIT, per: 'tenant' } } as const;
 const job = saga('job', options, async (ctx, { tenant }: { tenant: string }) => {
@@ -12,11 +12,20 @@ const job = saga('job', options, async (ctx, { tenant }: { tenant: string }) => 
   await ctx.step('work', { run: work });
 });
 
-const open: OpenQueue = async (role, connectionString) => {
+const byPriority = { concurrency: { limit: SHARED_LIMIT, order: 'priority' } } as const;
+const ranked = saga('job', byPriority, (ctx) => ctx.step('work', { run: work }));
+
+const open: OpenQueue = async (role, connectionString, order) => {
   const { Pool } = await peer<{ Pool: new (options: object) => PostgresPool }>('pg');
   const pool = new Pool({ connectionString, max: CONNECTIONS });
-  const sagas = await openPostgresSagas({ pool, sagas: role === 'web' ? [] : [job] });
-  return { enqueue: (id, tenant) => sagas.startByName('job', id, { tenant }) };
+  const definition = order === 'priority' ? ranked : job;
+  const sagas = await openPostgresSagas({ pool, sagas: role === 'web' ? [] : [definition] });
+  return {
+    enqueue(id, tenant) {
+      const priorityMs = order === 'priority' && tenant === PAID ? 600_000 : 0;
+      return sagas.startByName('job', id, { tenant }, { priorityMs });
+    },
+  };
 };
 
 const about = { name: '@ds/saga', version: ownVersion('@ds/saga'), configuration: 'defaults' };

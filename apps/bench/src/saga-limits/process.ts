@@ -7,7 +7,10 @@ export interface Queue {
 }
 
 /** A `web` process lacks the job's code. */
-export type OpenQueue = (role: 'web' | 'worker', url: string) => Promise<Queue>;
+export type OpenQueue = (role: 'web' | 'worker', url: string, order: Order) => Promise<Queue>;
+
+/** By `priority`, all tenants share one queue of `SHARED_LIMIT` places, and `PAID` goes first. */
+export type Order = 'start' | 'priority';
 
 export type Command =
   | { readonly do: 'enqueue'; readonly count: number; readonly tenants: readonly string[] }
@@ -21,6 +24,8 @@ export interface Sample {
 }
 
 export const LIMIT = 2;
+export const SHARED_LIMIT = 6;
+export const PAID = 'acme';
 /** The jobs of this tenant wait for a signal that never comes. */
 export const BLOCKED = 'blocked';
 
@@ -35,10 +40,15 @@ export async function work(): Promise<void> {
 
 export async function serve(open: OpenQueue): Promise<void> {
   process.on('disconnect', () => process.exit());
-  const [role, url, duration] = process.argv.slice(2) as ['web' | 'worker', string, string];
+  const [role, url, duration, order] = process.argv.slice(2) as [
+    'web' | 'worker',
+    string,
+    string,
+    Order,
+  ];
   stepMs = Number(duration);
   const queries = await countQueries();
-  const queue = await open(role, url);
+  const queue = await open(role, url, order);
 
   let jobs = 0;
   process.on('message', async (command: Command) => {
