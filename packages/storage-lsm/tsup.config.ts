@@ -9,7 +9,7 @@ import base from '../../scripts/build/package.ts';
 export default defineConfig(
   base({
     // The user's runtime or bundler chooses the version of this entry.
-    external: ['@ds/storage-lsm/platform'],
+    external: ['@ds/storage-lsm/internal/platform'],
     esbuildPlugins: [inlineWorkerForEsbuild],
     plugins: [withoutBareImports],
   }),

@@ -8,7 +8,7 @@ import base from '../../scripts/build/package.ts';
 // a worker has no import map, so a site without a bundler can load only the names of our packages.
 export default defineConfig(
   base({
-    external: ['@ds/storage/msgpack'],
+    external: ['@ds/storage/internal/msgpack'],
     noExternal: [/^msgpackr\b/],
     plugins: [withoutBareImports],
   }),

@@ -44,3 +44,11 @@ export function readJson(file) {
 export function tool(packageName, file) {
   return join(ROOT, 'node_modules', packageName, file);
 }
+
+/**
+ * Whether an entry point, such as `@ds/kv/internal` or `./internal/node`, is only for our own packages.
+ * @param {string} specifier
+ */
+export function isInternalEntry(specifier) {
+  return specifier.split('/').includes('internal');
+}

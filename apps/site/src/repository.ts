@@ -52,7 +52,7 @@ export function isPage(file: string): boolean {
   return file.endsWith('.md') && !API_INDEX.test(file);
 }
 
-/** The entry points of the public packages, each package's main one first. */
+/** The entry points of the public packages, each package's main one first, without `/internal`. */
 export function entryPoints(root: string): EntryPoint[] {
   return entriesOf(root, 'packages').flatMap(({ path: folder }) => {
     const manifestFile = join(root, folder, 'package.json');
@@ -61,7 +61,7 @@ export function entryPoints(root: string): EntryPoint[] {
     if (manifest.private) return [];
     return Object.entries(manifest.exports).flatMap(([subpath, target]) => {
       const source = typeof target === 'string' ? undefined : target['@ds/source'];
-      if (source === undefined) return [];
+      if (source === undefined || subpath.startsWith('./internal')) return [];
       const page = subpath === '.' ? 'index' : subpath;
       return {
         specifier: posix.join(manifest.name, subpath),

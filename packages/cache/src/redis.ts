@@ -1,5 +1,5 @@
 export { CacheError, type CacheErrorCode } from './errors.ts';
-export { instant, Lease } from './lease.ts';
+export { Lease } from './lease.ts';
 export type { RedisClient } from './redis/clients.ts';
 export { RedisTier, type RedisTierOptions } from './redis/redis-tier.ts';
 export type { Found, SetOptions, Stamp, StoreOptions, Taken, Tier } from './redis/tier.ts';

@@ -16,7 +16,8 @@
  * the database.
  */
 
-import { type Clock, recoveringClock } from '@ds/clock';
+import type { Clock } from '@ds/clock';
+import { recoveringClock } from '@ds/clock/internal';
 import {
   argument,
   backoffMs,

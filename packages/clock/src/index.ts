@@ -5,7 +5,7 @@ export {
   type TimeInterval,
   type TimeMeasurement,
 } from './bounded-clock.ts';
-export { type Clock, checkDelay, type Timer } from './clock.ts';
+export type { Clock, Timer } from './clock.ts';
 export {
   decodeCausalContext,
   decodeDottedVersionVector,
@@ -71,6 +71,5 @@ export {
 export { type SiblingEntry, SiblingSet } from './logical/sibling-set.ts';
 export { VectorClock, type VectorClockOptions } from './logical/vector-clock.ts';
 export { type DotRange, VersionVector } from './logical/version-vector.ts';
-export { recoveringClock } from './recovering.ts';
-export { systemClock, yieldingClock } from './system.ts';
+export { systemClock } from './system.ts';
 export { type Deadline, deadline, sleep } from './wait.ts';

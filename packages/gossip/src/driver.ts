@@ -10,13 +10,8 @@ import {
   signal,
   text,
 } from '@ds/internal';
-import {
-  type Channel,
-  copyPlain,
-  measurePlain,
-  type NodeId,
-  type Unsubscribe,
-} from '@ds/transport';
+import { type Channel, copyPlain, type NodeId, type Unsubscribe } from '@ds/transport';
+import { measurePlain } from '@ds/transport/internal';
 import { MAX_QUEUED_BROADCASTS } from './broadcast.ts';
 import { memberChanged, problemFound } from './diagnostics.ts';
 import { GossipError, type GossipErrorCode } from './errors.ts';

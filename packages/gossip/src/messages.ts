@@ -10,7 +10,8 @@ import {
   validator,
   word,
 } from '@ds/internal';
-import { checkNodeId, measurePlain, type NodeId } from '@ds/transport';
+import { checkNodeId, type NodeId } from '@ds/transport';
+import { measurePlain } from '@ds/transport/internal';
 import { GossipError } from './errors.ts';
 import {
   MAX_ADDRESS_BYTES,

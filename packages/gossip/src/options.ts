@@ -1,4 +1,5 @@
-import { type Clock, recoveringClock } from '@ds/clock';
+import type { Clock } from '@ds/clock';
+import { recoveringClock } from '@ds/clock/internal';
 import {
   anyOf,
   argument,

@@ -15,7 +15,7 @@ import {
   type Validator,
 } from '@ds/internal';
 import { type KeyValueStore, type Transaction, type TypedView, WriteSet } from '@ds/storage';
-import { writeLockOf } from '@ds/storage/engine';
+import { writeLockOf } from '@ds/storage/internal';
 
 /** The options of {@link commit} and of an index's own writes. */
 export interface CommitOptions {

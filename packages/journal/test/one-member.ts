@@ -2,12 +2,14 @@
 import { type Bounds, WriteSet } from '@ds/storage';
 import { MemoryStore } from '@ds/storage/memory';
 import {
-  applyJournal,
   type ConnectReplicatedJournalOptions,
-  type JournalMachine,
-  type ReplicatedJournalOptions,
   type ServedReads,
   serveReplicatedJournal,
+} from '../src/internal.ts';
+import {
+  applyJournal,
+  type JournalMachine,
+  type ReplicatedJournalOptions,
 } from '../src/machine.ts';
 
 export class OneMember implements JournalMachine {

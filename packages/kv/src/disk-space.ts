@@ -10,12 +10,8 @@
  */
 import type { Clock, Timer } from '@ds/clock';
 import { callable, checkOptions, object, required } from '@ds/internal';
-import {
-  type Batch,
-  isResourceExhausted,
-  type KeyValueStore,
-  type StorageError,
-} from '@ds/storage';
+import type { Batch, KeyValueStore, StorageError } from '@ds/storage';
+import { isResourceExhausted } from '@ds/storage/internal';
 import { KvError } from './errors.ts';
 import type { KvProblem } from './problem.ts';
 

@@ -11,7 +11,7 @@
  * plan. A rename across directories is not atomic under power loss, so it precedes the commit.
  */
 import { posix } from 'node:path';
-import { readWholeFile } from '@ds/storage/engine';
+import { readWholeFile } from '@ds/storage/internal';
 import type { Claim } from './converter.ts';
 import { MigrateError } from './errors.ts';
 import { child, type Host } from './host.ts';

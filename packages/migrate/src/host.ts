@@ -1,6 +1,6 @@
 /** The operations that a migration needs besides those of the `FileSystem` port. */
 import type { FileSystem } from '@ds/storage';
-import { readStart } from '@ds/storage/engine';
+import { readStart } from '@ds/storage/internal';
 
 /** The sorted names in a directory, by type. */
 export interface Listing {

@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import type { FileSystem, Reader } from '@ds/storage';
-import { readWholeFile } from '@ds/storage/engine';
+import { readWholeFile } from '@ds/storage/internal';
 import { openBtreeForest, openBtreeStore } from '@ds/storage-btree';
 import { type BlockCodec, openLsmStore } from '@ds/storage-lsm';
 import { deflateCodec } from '@ds/storage-lsm/node';

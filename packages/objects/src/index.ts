@@ -3,7 +3,6 @@ export {
   openDirectoryObjects,
 } from './directory/open-directory-objects.ts';
 export { ObjectsError, type ObjectsErrorCode, type ObjectsErrorOptions } from './errors.ts';
-export { type ListAllOptions, listAll } from './listing.ts';
 export type {
   Body,
   CallOptions,

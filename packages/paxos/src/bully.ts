@@ -10,7 +10,8 @@
  * The algorithm takes silence for a crash, so each side of a partition elects its own. The leader
  * is therefore a hint, never a lock.
  */
-import { type Clock, recoveringClock, type Timer } from '@ds/clock';
+import type { Clock, Timer } from '@ds/clock';
+import { recoveringClock } from '@ds/clock/internal';
 import { argument, callable, checkOptions, invokeSafely, syncFunction } from '@ds/internal';
 import { among, checked, record } from '@ds/internal/calls';
 import type { Channel, NodeId, Unsubscribe } from '@ds/transport';

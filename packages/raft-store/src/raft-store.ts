@@ -13,10 +13,10 @@
 
 import { orAborted } from '@ds/internal';
 import { createKv, type Guarantees, type Kv, KvError, type KvHealth } from '@ds/kv';
-import { raftKvGuarantees } from '@ds/raft/kv';
+import { raftKvGuarantees } from '@ds/raft/internal';
 import type { IndexQuery } from '@ds/shard';
 import { type Encoding, TxnError } from '@ds/txn';
-import { type BackendTransactions, runOnBackend } from '@ds/txn/backend';
+import { type BackendTransactions, runOnBackend } from '@ds/txn/internal';
 import { ChangeFeed, type FeedEvent, type FeedRequest } from './coordinator/change-feed.ts';
 import { CommittedReader } from './coordinator/committed-reader.ts';
 import { Committer } from './coordinator/committer.ts';

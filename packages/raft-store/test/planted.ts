@@ -4,7 +4,7 @@
  */
 
 import { fromBase64, toBase64Url } from '@ds/internal';
-import { decodeIndexKey, encodeIndexKey } from '@ds/shard/index-keys';
+import { decodeIndexKey, encodeIndexKey } from '@ds/shard/internal';
 import { type CaughtBug, findPlantedBug, type SoakOptions } from '@ds/sim';
 import { Driver } from '../src/alter/driver.ts';
 import { ShardWork } from '../src/alter/shard-work.ts';

@@ -8,4 +8,4 @@ export {
   type RaftGroups,
   type RaftGroupsOptions,
 } from './groups/raft-groups.ts';
-export { createRaftKv, type RaftKvOptions, raftKvGuarantees } from './kv/raft-kv.ts';
+export { createRaftKv, type RaftKvOptions } from './kv/raft-kv.ts';

@@ -6,7 +6,8 @@
  * One timer runs while the queue is not empty.
  */
 
-import { type Clock, recoveringClock } from '@ds/clock';
+import type { Clock } from '@ds/clock';
+import { recoveringClock } from '@ds/clock/internal';
 import {
   CLOCK,
   checkOptions,

@@ -1,5 +1,6 @@
 /** The options that every topology has. */
-import { type Clock, recoveringClock } from '@ds/clock';
+import type { Clock } from '@ds/clock';
+import { recoveringClock } from '@ds/clock/internal';
 import {
   CLOCK,
   callable,

@@ -2,7 +2,8 @@
  * Wraps a result that `retryOnResult` counts as a failure, such as a 503 response. The wrapper is
  * thrown, because the retry loop and the breaker react only to exceptions.
  */
-import { systemClock, yieldingClock } from '@ds/clock';
+import { systemClock } from '@ds/clock';
+import { yieldingClock } from '@ds/clock/internal';
 import { classifyError } from './classify-error.ts';
 
 /** Registered, because `require` and `import` load separate copies of this package. */

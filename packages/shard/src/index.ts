@@ -6,16 +6,7 @@ export type {
   BalancerOptions,
   HotKey,
 } from './balancer/methods.ts';
-export {
-  type BalancedMap,
-  type Goal,
-  type Loads,
-  nextStep,
-  type Policy,
-  type Sample,
-  type Step,
-  type StepOptions,
-} from './balancer/policy.ts';
+export type { Goal, Policy, Step } from './balancer/policy.ts';
 export type { Cut, CutMethods, CutOptions, ShardSnapshot } from './consistent-cut.ts';
 export { ShardError, type ShardErrorCode } from './errors.ts';
 export type { MapView } from './format/views.ts';

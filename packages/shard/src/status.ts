@@ -1,6 +1,7 @@
 /** The status of a router: what it last learned about each shard, and the problems that follow. */
 import { eitherSignal } from '@ds/internal';
-import { engineProblems, type KvHealth, type KvProblem } from '@ds/kv';
+import type { KvHealth, KvProblem } from '@ds/kv';
+import { engineProblems } from '@ds/kv/internal';
 import { headroomOf } from './backpressure.ts';
 import { hasCode, REBUILD_REMEDY, Refusal } from './errors.ts';
 import type { ShardEntry } from './format/map.ts';

@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 /** The commands `inspect` and `salvage` of `npx @ds/storage-btree`. */
 import { basename, dirname } from 'node:path';
-import { runInspect, runSalvage } from '@ds/storage/node';
+import { runInspect, runSalvage } from '@ds/storage/internal/node';
 import { DATA_NAME } from './file-names.ts';
 import { inspect } from './inspect.ts';
 import { salvageBtreeStore } from './salvage/salvage.ts';

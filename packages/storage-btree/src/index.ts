@@ -1,4 +1,4 @@
-export type { LostRange, SalvageReport } from '@ds/storage/engine';
+export type { LostRange, SalvageReport } from '@ds/storage/internal';
 export { type BtreeForest, type ForestOperation, openBtreeForest } from './forest/forest.ts';
 export type { ForestTransaction, TreeInTransaction } from './forest/forest-transaction.ts';
 export type { NamedTree } from './forest/named-tree.ts';

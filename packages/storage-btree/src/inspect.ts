@@ -14,7 +14,7 @@ import {
   readWholeFile,
   replayBatch,
   scanRecords,
-} from '@ds/storage/engine';
+} from '@ds/storage/internal';
 import { DATA_NAME, LOG_FORMAT, numbersOf } from './file-names.ts';
 import { loadNode } from './pages/node-cursor.ts';
 import { getU48 } from './pages/numbers.ts';

@@ -5,8 +5,12 @@
  * Invariants: a batch is in its file before the key directory points to it. The manifest names only
  * files that are durable.
  */
-import { isResourceExhausted } from '@ds/storage';
-import { type BoundedBatch, RECORD_HEADER_BYTES, type WriteAheadLog } from '@ds/storage/engine';
+import {
+  type BoundedBatch,
+  isResourceExhausted,
+  RECORD_HEADER_BYTES,
+  type WriteAheadLog,
+} from '@ds/storage/internal';
 import { type DataFile, type HintedFile, HintWriter, visitBatch, writeHintFile } from './hints.ts';
 import type { KeyDirectory } from './key-directory.ts';
 import type { Manifest } from './manifest.ts';

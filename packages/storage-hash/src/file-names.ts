@@ -1,5 +1,5 @@
 /** The format and name of each kind of file. A data file and its hint file share a number. */
-import { type FileFormat, fileName } from '@ds/storage/engine';
+import { type FileFormat, fileName } from '@ds/storage/internal';
 
 export const DATA_FORMAT: FileFormat = { magic: 'DSHSHDAT', version: 1, name: 'hash-data' };
 export const HINT_FORMAT: FileFormat = { magic: 'DSHSHHNT', version: 1, name: 'hash-hint' };

@@ -1,13 +1,13 @@
 /** Reads a whole data file, verifies its records and rebuilds its hints. */
-import { crc32 } from '@ds/storage';
 import {
   corrupt,
+  crc32,
   decodeFileHeader,
   type LogRecord,
   readWholeFile,
   replayBatch,
   scanRecordsInSlices,
-} from '@ds/storage/engine';
+} from '@ds/storage/internal';
 import { DATA_FORMAT, dataPath } from './file-names.ts';
 import { type DataFile, type HintedFile, HintWriter } from './hints.ts';
 import type { ResolvedOptions } from './options.ts';

@@ -13,18 +13,19 @@
  * ```
  */
 import { varintBytes } from '@ds/internal';
-import { crc32, type File, StorageError } from '@ds/storage';
+import { type File, StorageError } from '@ds/storage';
 import {
   type BoundedBatch,
   ByteReader,
   ByteWriter,
+  crc32,
   decodeFileHeader,
   encodeFileHeader,
   FILE_HEADER_BYTES,
   getU32,
   ignoreResourceExhaustion,
   readWholeFile,
-} from '@ds/storage/engine';
+} from '@ds/storage/internal';
 import { HINT_FORMAT, hintPath } from './file-names.ts';
 import type { Location } from './key-table.ts';
 import type { ResolvedOptions } from './options.ts';

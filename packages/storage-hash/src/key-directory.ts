@@ -7,7 +7,7 @@
  * Invariant: once the tree exists, it holds the same keys and locations as the table.
  */
 import { varintBytes } from '@ds/internal';
-import { FIRST_KEY, PersistentTree, successor, type TreeNode, walk } from '@ds/storage/engine';
+import { FIRST_KEY, PersistentTree, successor, type TreeNode, walk } from '@ds/storage/internal';
 import type { HintVisitor } from './hints.ts';
 import { KeyTable, type Location } from './key-table.ts';
 

@@ -8,7 +8,7 @@
  * Invariant: no empty slot lies between a key's home slot and its own.
  * Cost: about two cache misses per lookup, and nothing for the garbage collector to trace.
  */
-import { hashKey, type SortedEntries } from '@ds/storage/engine';
+import { hashKey, type SortedEntries } from '@ds/storage/internal';
 import { sortByKey } from './key-sort.ts';
 
 /** The place of a value in a data file. */

@@ -9,17 +9,19 @@
  * Invariants: the copy that is being written is never the only valid one, or the newer one. A data
  * file is removed only after both copies have stopped naming it.
  */
-import { crc32, type File, type FileSystem, StorageError } from '@ds/storage';
+
+import { type File, type FileSystem, StorageError } from '@ds/storage';
 import {
   ByteReader,
   ByteWriter,
   corrupt,
+  crc32,
   decodeFileHeader,
   encodeFileHeader,
   FILE_HEADER_BYTES,
   inPreallocatedSpace,
   readFirstBytes,
-} from '@ds/storage/engine';
+} from '@ds/storage/internal';
 import { MANIFEST_FORMAT, MANIFEST_NAME, NEW_MANIFEST_NAME } from './file-names.ts';
 
 const SECOND_COPY_AT = 4096;

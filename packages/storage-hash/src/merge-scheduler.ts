@@ -17,8 +17,8 @@
  * the next write. Any other error fails the store.
  */
 import { orAborted } from '@ds/internal';
-import { isResourceExhausted, type StorageError } from '@ds/storage';
-import { isFull, type SpaceReserve } from '@ds/storage/engine';
+import type { StorageError } from '@ds/storage';
+import { isFull, isResourceExhausted, type SpaceReserve } from '@ds/storage/internal';
 import type { DataFile } from './hints.ts';
 import { type MergeContext, mergeFile } from './merge.ts';
 

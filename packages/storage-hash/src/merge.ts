@@ -12,7 +12,7 @@
  * Source: Sheehy and Smith, "Bitcask" (2010); Rosenblum and Ousterhout, "The Design and
  * Implementation of a Log-Structured File System" (1992), on cleaning.
  */
-import { type BoundedBatch, type BoundedOperation, ByteReader } from '@ds/storage/engine';
+import { type BoundedBatch, type BoundedOperation, ByteReader } from '@ds/storage/internal';
 import type { DataLog } from './data-log.ts';
 import { dataPath } from './file-names.ts';
 import { scanCompleteFile } from './file-scan.ts';

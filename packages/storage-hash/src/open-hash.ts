@@ -1,7 +1,7 @@
 /** Opens a store of ordinary keys and values in one call. */
 import type { Encoding, Key, OpenerOptions, ValueOf } from '@ds/storage';
-import { openTyped, TypedStore } from '@ds/storage/engine';
-import { openPlatformFileSystem } from '@ds/storage/platform';
+import { openTyped, TypedStore } from '@ds/storage/internal';
+import { openPlatformFileSystem } from '@ds/storage/internal/platform';
 import { openHashStore } from './open.ts';
 import { FIELDS, type HashStoreOptions } from './options.ts';
 import type { HashStore } from './store.ts';

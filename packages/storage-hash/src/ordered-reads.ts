@@ -4,7 +4,6 @@
  */
 import {
   type Bounds,
-  checkBounds,
   checkKey,
   type Entry,
   type EntryRange,
@@ -13,13 +12,14 @@ import {
   StorageError,
 } from '@ds/storage';
 import {
+  checkBounds,
   copyOf,
   lookUp,
   type TreeNode,
   walk,
   type Yielder,
   YieldingIterator,
-} from '@ds/storage/engine';
+} from '@ds/storage/internal';
 import type { Location } from './key-table.ts';
 import type { ValueReader } from './value-reader.ts';
 

@@ -26,7 +26,7 @@ import {
   readWholeFile,
   WriteAheadLog,
   Yielder,
-} from '@ds/storage/engine';
+} from '@ds/storage/internal';
 import { DATA_FORMAT, dataPath, HINT_FORMAT } from './file-names.ts';
 import { type ScannedFile, scanFile } from './file-scan.ts';
 import { type DataFile, type HintedFile, readHintFile, visitHint, writeHintFile } from './hints.ts';

@@ -4,8 +4,9 @@
  * Invariants: a value is returned only if it matches the checksum in the key directory. A file
  * stays on disk while a snapshot or range that started before it was dropped is open.
  */
-import { crc32, type File, isResourceExhausted, StorageError } from '@ds/storage';
-import { corrupt, readTarget } from '@ds/storage/engine';
+
+import { type File, StorageError } from '@ds/storage';
+import { corrupt, crc32, isResourceExhausted, readTarget } from '@ds/storage/internal';
 import { dataPath, hintPath } from './file-names.ts';
 import type { DataFile } from './hints.ts';
 import type { Location } from './key-table.ts';

@@ -5,7 +5,7 @@
  * requested, and otherwise by the iterator, from a view.
  */
 import type { Entry } from '@ds/storage';
-import type { Yielder } from '@ds/storage/engine';
+import type { Yielder } from '@ds/storage/internal';
 import { AbstractIterator, AbstractKeyIterator, AbstractValueIterator } from 'abstract-level';
 import { StoreLevelError } from './errors.ts';
 import type { IteratorOptions } from './options.ts';

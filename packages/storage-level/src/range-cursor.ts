@@ -7,7 +7,8 @@
  *
  * Cost: one snapshot per iterator and one range per seek. Nothing is read before the first `next`.
  */
-import { type Bounds, type Entry, type Reader, withinBounds } from '@ds/storage';
+import type { Bounds, Entry, Reader } from '@ds/storage';
+import { withinBounds } from '@ds/storage/internal';
 import { levelError } from './errors.ts';
 
 export class RangeCursor {

@@ -33,7 +33,7 @@ import type {
   TypedView,
   WriteOptions,
 } from '@ds/storage';
-import { Yielder } from '@ds/storage/engine';
+import { Yielder } from '@ds/storage/internal';
 import {
   type AbstractBatchOperation,
   type AbstractBatchOptions,

@@ -8,7 +8,7 @@
  * Cost: usually one byte comparison. Only all-zero keys are copied.
  */
 
-import { successor } from '@ds/storage/engine';
+import { successor } from '@ds/storage/internal';
 
 /** Encodes a Level key for the store. */
 export function toStoredKey(key: Uint8Array): Uint8Array {

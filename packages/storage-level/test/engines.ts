@@ -7,7 +7,8 @@ import { MemoryFileSystem, MemoryStore } from '@ds/storage/memory';
 import { nodeFileSystem } from '@ds/storage/node';
 import { openBtreeStore } from '@ds/storage-btree';
 import { openLsmStore } from '@ds/storage-lsm';
-import { StoreLevel, type StoreLevelOptions, type StoreSource } from '../src/index.ts';
+import { StoreLevel, type StoreLevelOptions } from '../src/index.ts';
+import type { StoreSource } from '../src/store-level.ts';
 
 /** Creates databases on one engine, each in its own directory. */
 export interface Engine {

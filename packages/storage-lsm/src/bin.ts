@@ -1,6 +1,6 @@
 #!/usr/bin/env node
 /** The commands `inspect` and `salvage` of `npx @ds/storage-lsm`. */
-import { runInspect, runSalvage } from '@ds/storage/node';
+import { runInspect, runSalvage } from '@ds/storage/internal/node';
 import { inspect } from './maintenance/inspect.ts';
 import { salvageLsmStore } from './maintenance/salvage.ts';
 import { deflateCodec } from './node.ts';

@@ -5,7 +5,7 @@
 
 import { messageOf } from '@ds/internal';
 import type { FileSystem } from '@ds/storage';
-import { Memtable } from '@ds/storage/engine';
+import { Memtable } from '@ds/storage/internal';
 import { type BlockCodec, SNAPPY, STORED } from './block/block-codec.ts';
 import { type CompactionJob, runCompactionJob } from './compaction/compaction-job.ts';
 import type { CompactorEvent } from './compaction/compactor.ts';

@@ -8,12 +8,10 @@
 import {
   type Batch,
   type Bounds,
-  checkBatch,
   checkKey,
   type EntryRange,
   type File,
   type FileSystem,
-  isDurable,
   type KeyValueStore,
   type Limits,
   type Snapshot,
@@ -23,11 +21,13 @@ import {
 } from '@ds/storage';
 import {
   changed,
+  checkBatch,
   DeletedRangeCache,
+  isDurable,
   Memtable,
   readWhileWriterActive,
   Yielder,
-} from '@ds/storage/engine';
+} from '@ds/storage/internal';
 import { logName, tableName } from './files/file-names.ts';
 import { StructureFile } from './files/structure-file.ts';
 import { totalBytes } from './levels/version.ts';

@@ -1,4 +1,4 @@
-/** `@ds/storage/platform` on Node, Deno and Bun. */
+/** `@ds/storage/internal/platform` on Node, Deno and Bun. */
 import { nodeFileSystem } from './node-file-system.ts';
 import type { OpenPlatformFileSystem } from './platform-file-system.ts';
 

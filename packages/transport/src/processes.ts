@@ -1,12 +1,6 @@
 export type { IpcChannel } from './local/ipc-pipe.ts';
 export type { LocalTransportOptions } from './local/local-transport.ts';
 export {
-  openPrimaryTransport,
-  openWorkerTransport,
-  PRIMARY,
-  type PrimaryTransport,
-} from './local/primary-service.ts';
-export {
   openProcessTransport,
   ProcessRelay,
   type ProcessTransportOptions,

@@ -1,5 +1,6 @@
 /** Validation and defaults of the options that both kinds of transactions take. */
-import { type Clock, recoveringClock } from '@ds/clock';
+import type { Clock } from '@ds/clock';
+import { recoveringClock } from '@ds/clock/internal';
 import { CLOCK, callable, type Fields, flag, integer, oneOf, positive, signal } from '@ds/internal';
 import type {
   CommonOptions,

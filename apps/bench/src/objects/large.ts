@@ -13,7 +13,7 @@ import { Rendezvous } from '@ds/hashring';
 import { openKv } from '@ds/kv';
 import { type ObjectStore, openDirectoryObjects, openReplicatedObjects } from '@ds/objects';
 import { connectS3, s3Handler } from '@ds/objects/s3';
-import { crc32 } from '@ds/storage';
+import { crc32 } from '@ds/storage/internal';
 import { MemoryStore } from '@ds/storage/memory';
 import { openWebSocketTransport } from '@ds/transport-ws';
 

@@ -21,7 +21,7 @@ const COMPILER_OPTIONS: ts.CompilerOptions = {
 };
 
 /** Entry points that only `@ds/cluster` uses, and that say they may change in any release. */
-const UNSTABLE: readonly string[] = ['@ds/raft-store/host', '@ds/raft-store/legacy'];
+const UNSTABLE: readonly string[] = ['@ds/raft-store/internal', '@ds/raft-store/internal'];
 
 /** Users' programs, in a folder for the release that they were written against. */
 const PROGRAMS = join(import.meta.dirname, 'programs');

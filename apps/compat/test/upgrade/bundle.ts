@@ -61,7 +61,10 @@ export async function bundle(input: string, checkoutOrLink: string, file: string
   const checkout = realpathSync(checkoutOrLink);
   const entries = new Map(publicPackages(checkout).flatMap(({ entries }) => [...entries]));
   // The entries ignore the export condition `node`.
-  entries.set('@ds/storage/platform', join(checkout, 'packages/storage/src/node-platform.ts'));
+  for (const [id, file] of entries) {
+    if (file.endsWith('/storage/src/platform.ts'))
+      entries.set(id, join(file, '../node-platform.ts'));
+  }
   const resolveId = {
     // Without a filter, rolldown would call into JavaScript for each of thousands of imports.
     filter: { id: /^@ds\// },

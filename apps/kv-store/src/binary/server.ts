@@ -7,7 +7,7 @@
  * request, on top of the node's work.
  */
 import type { Clock } from '@ds/clock';
-import { decodeCommand } from '@ds/raft/coordination';
+import { decodeCommand } from '@ds/raft/internal';
 import { Requests, type Transport } from '@ds/transport';
 import { KvError } from '../errors.ts';
 import type { KvNode } from '../node/kv-node.ts';

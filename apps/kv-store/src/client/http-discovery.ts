@@ -6,7 +6,7 @@
  * is checked again after every poll, disconnection and connection failure.
  * Cost: one request per second, and one more while a discovered endpoint is in use.
  */
-import type { Failover } from '@ds/raft';
+import type { Failover } from '@ds/raft/internal';
 import { isDirectory, type MemberDirectory, mayDial } from '../formats/member-directory.ts';
 import { ConnectionError, Connections, type ConnectionsOptions } from './http-connection.ts';
 

@@ -11,7 +11,8 @@
  */
 import { setMaxListeners } from 'node:events';
 import type { Clock } from '@ds/clock';
-import { Failover, type Retry, type SessionTag } from '@ds/raft';
+import type { Retry, SessionTag } from '@ds/raft';
+import { Failover } from '@ds/raft/internal';
 import type { BackoffOptions } from '@ds/resilience';
 import { KvError } from '../errors.ts';
 

@@ -2,7 +2,8 @@
  * Encodes writes as batch commands of the @ds/raft coordination state machine, and reports invalid
  * input as `KvError`.
  */
-import { type DecodedOperation, encodeCommand, MAX_KEY_BYTES } from '@ds/raft/coordination';
+import { encodeCommand } from '@ds/raft/coordination';
+import { type DecodedOperation, MAX_KEY_BYTES } from '@ds/raft/internal';
 import { KvError } from '../errors.ts';
 
 export type KvOperation = DecodedOperation;

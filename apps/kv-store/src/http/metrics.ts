@@ -4,7 +4,7 @@
  * The node's own counters are copied at scrape time, so a request costs only one buffered sample.
  */
 
-import { addRaftMetrics, HistogramBuffer } from '@ds/cluster/metrics';
+import { addRaftMetrics, HistogramBuffer } from '@ds/cluster/internal';
 import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from 'prom-client';
 import type { KvNode } from '../node/kv-node.ts';
 

@@ -6,7 +6,7 @@
  * made conditional on the version that was read.
  */
 import type { IncomingHttpHeaders } from 'node:http';
-import type { Condition } from '@ds/raft/coordination';
+import type { Condition } from '@ds/raft/internal';
 import { KvError } from '../errors.ts';
 import type { KvNode } from '../node/kv-node.ts';
 import type { ConditionalWriteOptions } from '../node/kv-node-options.ts';

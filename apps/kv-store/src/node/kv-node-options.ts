@@ -1,7 +1,7 @@
 /** Options of `KvNode` and of its operations. */
-import type { CoreParts } from '@ds/cluster/core';
+import type { CoreParts } from '@ds/cluster/internal';
 import type { SessionTag } from '@ds/raft';
-import type { Condition } from '@ds/raft/coordination';
+import type { Condition } from '@ds/raft/internal';
 import type { Quota } from './quota.ts';
 
 export interface KvNodeOptions extends CoreParts, KvLimits {

@@ -2,7 +2,7 @@
  * Operators' requests to the `Membership` of `@ds/cluster`, with this store's timeouts and error
  * codes. Only the leader serves them.
  */
-import { type CoreParts, Membership } from '@ds/cluster/core';
+import { type CoreParts, Membership } from '@ds/cluster/internal';
 import { type Configuration, type MemberChange, RaftError, type RaftNode } from '@ds/raft';
 import { checkNodeId, type NodeId, TransportError } from '@ds/transport';
 import { KvError } from '../errors.ts';

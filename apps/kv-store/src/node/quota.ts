@@ -9,7 +9,8 @@
  * value per write.
  */
 import { type Clock, sleep } from '@ds/clock';
-import { type CoordinationMachine, decodeCommand } from '@ds/raft/coordination';
+import type { CoordinationMachine } from '@ds/raft/coordination';
+import { decodeCommand } from '@ds/raft/internal';
 import { KvError } from '../errors.ts';
 
 const ENTRIES_PER_TICK = 1_000;

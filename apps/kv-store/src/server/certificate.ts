@@ -9,7 +9,7 @@ import { createServer, type Server, type ServerOptions } from 'node:https';
 import type { TLSSocket } from 'node:tls';
 import { type Clock, systemClock } from '@ds/clock';
 import { whyNoSecretFile } from '@ds/internal/command';
-import { Certificates, type Pem } from '@ds/transport-ws';
+import { Certificates, type Pem } from '@ds/transport-ws/internal';
 import { UsageError } from '../errors.ts';
 import { watchFiles } from './file-watch.ts';
 import type { NodeLog } from './node-log.ts';

@@ -9,7 +9,7 @@
  */
 import type { RaftTransport } from '@ds/raft';
 import type { Channel, NodeId, PeerEvent, TransportStatus, Unsubscribe } from '@ds/transport';
-import { Listeners } from '@ds/transport';
+import { Listeners } from '@ds/transport/internal';
 
 export class IsolatingTransport implements RaftTransport, AsyncDisposable {
   readonly #inner: RaftTransport;

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { reservePorts } from '@ds/internal/reserve-ports';
-import { Failover } from '@ds/raft';
+import { Failover } from '@ds/raft/internal';
 import { openClientTransport } from '@ds/transport-ws';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { BinaryClient, openBinaryClient } from '../../src/client/binary-client.ts';

@@ -1,6 +1,6 @@
 /** Revoking a token ends the streams that were opened with it. */
 import { type IncomingMessage, request } from 'node:http';
-import { ClientTokens } from '@ds/transport-ws';
+import { ClientTokens } from '@ds/transport-ws/internal';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { parseTokenFile } from '../../src/server/token-file.ts';
 import { Cluster } from '../cluster.ts';

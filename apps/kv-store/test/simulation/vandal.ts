@@ -3,7 +3,8 @@
  * affecting other clients.
  */
 import { sleep } from '@ds/clock';
-import { encodeCommand, MAX_KEY_BYTES } from '@ds/raft/coordination';
+import { encodeCommand } from '@ds/raft/coordination';
+import { MAX_KEY_BYTES } from '@ds/raft/internal';
 import type { NodeEnvironment } from '@ds/sim';
 import { Requests } from '@ds/transport';
 import { BINARY_CHANNEL, type BinaryResponse, decodeResponse } from '../../src/binary/protocol.ts';

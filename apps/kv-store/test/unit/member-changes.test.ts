@@ -1,7 +1,7 @@
 /** The latest request for a node wins, and a node that is not connected is not added. */
 
 import { ManualClock } from '@ds/clock/memory';
-import type { CoreParts } from '@ds/cluster/core';
+import type { CoreParts } from '@ds/cluster/internal';
 import { type Configuration, type MemberChange, RaftError, type RaftStatus } from '@ds/raft';
 import { MemoryNetwork } from '@ds/transport/memory';
 import { expect, it } from 'vitest';

@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { ClientTokens } from '@ds/transport-ws';
+import { ClientTokens } from '@ds/transport-ws/internal';
 import { afterAll, expect, it } from 'vitest';
 import { watchTokens } from '../../src/server/start-server.ts';
 import { parseTokenFile } from '../../src/server/token-file.ts';

@@ -3,7 +3,7 @@
  * committed once all its parts are prepared. The script kills the coordinator twice, first when
  * both parts are prepared, and then when only one is.
  */
-import type { ShardServer } from '@ds/raft-store/host';
+import type { ShardServer } from '@ds/raft-store/internal';
 import type { Cell, Check } from '../recording.ts';
 import type { Scenario } from '../stage.ts';
 import { ACCOUNTS, addBank, balanceOf, OPENING } from './bank.ts';

@@ -11,7 +11,7 @@ import {
   openShard,
   RaftStore,
   type ShardServer,
-} from '@ds/raft-store/host';
+} from '@ds/raft-store/internal';
 import type { NodeEnvironment } from '@ds/sim';
 import { openStore, persist } from '../machine.ts';
 import type { Transactions } from './bank.ts';

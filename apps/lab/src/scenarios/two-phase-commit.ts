@@ -1,5 +1,5 @@
 /** Transfers between accounts on two shards, and audits that must always find the same total. */
-import { decodeStored, isReservedKey, type Stored } from '@ds/kv/intents';
+import { decodeStored, isReservedKey, type Stored } from '@ds/kv/internal';
 import type { NodeEnvironment } from '@ds/sim';
 import { openTransactions } from '@ds/txn';
 import { textOf } from '../machine.ts';

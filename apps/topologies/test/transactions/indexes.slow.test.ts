@@ -2,7 +2,7 @@ import { setImmediate } from 'node:timers/promises';
 import { sleep } from '@ds/clock';
 import { ManualClock } from '@ds/clock/memory';
 import { jsonKv, type Kv, KvError, openKv, type Write } from '@ds/kv';
-import { encodeEnvelope } from '@ds/kv/intents';
+import { encodeEnvelope } from '@ds/kv/internal';
 import { openIndexed, openSharded, type ShardedOptions } from '@ds/shard';
 import { simulation } from '@ds/sim/vitest';
 import { MemoryStore } from '@ds/storage/memory';

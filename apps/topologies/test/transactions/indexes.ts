@@ -8,7 +8,7 @@ import assert from 'node:assert/strict';
 import { sleep } from '@ds/clock';
 import { ManualClock } from '@ds/clock/memory';
 import { type Kv, openKv, type Write } from '@ds/kv';
-import { isReservedKey, peekStored } from '@ds/kv/intents';
+import { isReservedKey, peekStored } from '@ds/kv/internal';
 import { openSharded, type ShardedKv } from '@ds/shard';
 import { drawOne, type NodeEnvironment, seededRandom, World } from '@ds/sim';
 import { MemoryStore } from '@ds/storage/memory';

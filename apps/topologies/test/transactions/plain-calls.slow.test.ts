@@ -1,5 +1,5 @@
 import { connectKv, type Kv, KvError, serveKv, textKv, update } from '@ds/kv';
-import { asStored, encodeStored } from '@ds/kv/intents';
+import { asStored, encodeStored } from '@ds/kv/internal';
 import { simulation } from '@ds/sim/vitest';
 import { MemoryNetwork } from '@ds/transport/memory';
 import { describe, expect, it } from 'vitest';

@@ -14,7 +14,7 @@
  * Invariant: the runs cover every version from `replayFrom` to `through`. The index is derived from
  * the log alone and may lag behind it, so any process may extend it, and none has to.
  */
-import { murmur3 } from '@ds/hashring';
+import { murmur3 } from '@ds/hashring/internal';
 import type { TimeSlice } from '@ds/internal';
 import type { NewRecord } from '@ds/journal';
 import { BrokerError } from '../errors.ts';

@@ -12,15 +12,8 @@
  * Cost: O(log n) comparisons per key. A write may also copy its page, and a split shifts the list
  * of pages.
  */
-import {
-  type Bounds,
-  type Entry,
-  halfOpen,
-  type Operation,
-  type Reader,
-  StorageError,
-  withinBounds,
-} from '@ds/storage';
+import { type Bounds, type Entry, type Operation, type Reader, StorageError } from '@ds/storage';
+import { halfOpen, withinBounds } from '@ds/storage/internal';
 
 /** As in a `MemoryStore`. */
 const MAX_BYTES = 2 ** 30;

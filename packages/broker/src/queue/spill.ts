@@ -5,7 +5,8 @@
  */
 import type { Clock } from '@ds/clock';
 import { pooledText, sharedByCopies, TimeSlice } from '@ds/internal';
-import { type KeyValueStore, prefixBounds, WriteSet } from '@ds/storage';
+import { type KeyValueStore, WriteSet } from '@ds/storage';
+import { prefixBounds } from '@ds/storage/internal';
 import { PackedStore } from './packed-store.ts';
 
 const encoder = /* @__PURE__ */ new TextEncoder();

@@ -1,5 +1,5 @@
 /** Messages, and their mapping to partitions and journal records. */
-import { murmur3 } from '@ds/hashring';
+import { murmur3 } from '@ds/hashring/internal';
 import {
   checkOptions,
   exceedsJsonLength,

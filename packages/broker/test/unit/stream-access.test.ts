@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { isStepOfConsumer } from '../../src/access.ts';
+import { isStepOfConsumer } from '../../src/internal.ts';
 
 const commit = (job: object, more = {}) => ({
   counters: { sequence: 7 },

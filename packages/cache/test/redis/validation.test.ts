@@ -69,7 +69,6 @@ sweepValidation(redis, {
     },
   },
   CacheError: 'made by this package alone',
-  instant: 'private: for the tiers of other packages',
   Lease: 'private: for the tiers of other packages',
 });
 

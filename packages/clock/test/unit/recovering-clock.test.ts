@@ -1,5 +1,6 @@
 import { afterEach, expect, it, vi } from 'vitest';
-import { recoveringClock, sleep, systemClock } from '../../src/index.ts';
+import { sleep, systemClock } from '../../src/index.ts';
+import { recoveringClock } from '../../src/internal.ts';
 
 afterEach(() => {
   vi.useRealTimers();

@@ -1,7 +1,9 @@
 import { sweepValidation } from '@ds/internal/sweep';
+import { checkDelay } from '../../src/clock.ts';
 import * as conformance from '../../src/conformance.ts';
 import * as clocks from '../../src/index.ts';
 import * as memory from '../../src/memory.ts';
+import { recoveringClock } from '../../src/recovering.ts';
 
 const { CausalContext, DottedVersionVector, IntervalTreeClock, SiblingSet, VersionVector } = clocks;
 
@@ -22,7 +24,8 @@ const version = (): clocks.DottedVersionVector => DottedVersionVector.write('b',
 const asBytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 const asText = (bytes: Uint8Array): string => new TextDecoder().decode(bytes);
 
-sweepValidation(clocks, {
+const clocksAndInternals = { ...clocks, checkDelay, recoveringClock };
+sweepValidation(clocksAndInternals, {
   BoundedClock: {
     args: () => [{ clock: clock(), uncertaintyMs: 5, maxDriftPpm: 100, maxUncertaintyMs: 50 }],
     methods: {
@@ -172,7 +175,6 @@ sweepValidation(clocks, {
     close: (limit: clocks.Deadline) => limit[Symbol.dispose](),
   },
   recoveringClock: { args: () => [] },
-  yieldingClock: 'only our own packages call it, with a clock that they have validated',
   sleep: {
     // Not a plain object, so that the sweep does not mutate the clock's own fields.
     args: () => [Object.create(clocks.systemClock), 0, AbortSignal.timeout(50)],

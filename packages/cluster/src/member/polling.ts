@@ -1,7 +1,7 @@
 /** Polling and retrying, for the operations on stores that wait until the cluster allows them. */
 import { type Clock, sleep } from '@ds/clock';
 
-export { codeOf, isTransient, messageOf, within } from '@ds/raft-store/host';
+export { codeOf, isTransient, messageOf, within } from '@ds/raft-store/internal';
 
 const POLL_MS = 25;
 

@@ -15,9 +15,9 @@
  * because the members may accept the plain token again.
  */
 import { CacheError } from '@ds/cache';
+import { instant } from '@ds/cache/internal';
 import {
   type Found,
-  instant,
   Lease,
   type SetOptions,
   type Stamp,

@@ -4,7 +4,8 @@
  * Invariant: the opens, redefinitions and closes of one journal's sagas take turns.
  */
 import { sharedByCopies } from '@ds/internal';
-import { openSagas, redefineSagas, type Sagas, type SagasOptions } from '@ds/saga';
+import { openSagas, type Sagas, type SagasOptions } from '@ds/saga';
+import { redefineSagas } from '@ds/saga/internal';
 import type { ClusterHandle } from '../interfaces/cluster.ts';
 import { isOpenedAgain } from './module-reloads.ts';
 import { adopt } from './open-service.ts';

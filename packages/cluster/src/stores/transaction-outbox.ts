@@ -5,8 +5,8 @@
  */
 import { CLUSTER_TRANSACTION, crc32 } from '@ds/internal';
 import type { StreamWrite } from '@ds/journal';
-import { checkWrites } from '@ds/journal/machine';
-import type { JournalAppend } from '@ds/txn/backend';
+import { checkWrites } from '@ds/journal/internal';
+import type { JournalAppend } from '@ds/txn/internal';
 import type { ClusterJournal } from '../interfaces/cluster.ts';
 
 /** What a transaction's `tx` carries under {@link SCOPE}. A wrapper of `tx` copies it. */

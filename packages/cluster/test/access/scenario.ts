@@ -12,7 +12,7 @@
 
 import { byteString } from '@ds/internal';
 import { decodeResult, encodeCommand } from '@ds/raft/coordination';
-import { encodeIndexKey } from '@ds/shard/index-keys';
+import { encodeIndexKey } from '@ds/shard/internal';
 import { drawOne, seededRandom } from '@ds/sim';
 import { expect } from 'vitest';
 // @boundaries-ignore these tests write the wire format by hand

@@ -1,7 +1,8 @@
 /** A client that writes its requests by hand, and keeps everything that the members answer. */
 import { systemClock } from '@ds/clock';
 import { byteString } from '@ds/internal';
-import { createRemoteKv, type Guarantees, type Kv } from '@ds/kv';
+import type { Guarantees, Kv } from '@ds/kv';
+import { createRemoteKv } from '@ds/kv/internal';
 import { Requests, type Transport } from '@ds/transport';
 import { openClientTransport } from '@ds/transport-ws';
 // @boundaries-ignore these tests write the wire format by hand

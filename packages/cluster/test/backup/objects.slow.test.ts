@@ -6,7 +6,7 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { stallFreeClock as clock } from '@ds/internal/stall-free-clock';
-import { listAll } from '@ds/objects';
+import { listAll } from '@ds/objects/internal';
 import type { FileSystem } from '@ds/storage';
 import { MemoryFileSystem } from '@ds/storage/memory';
 import { MemoryNetwork } from '@ds/transport/memory';

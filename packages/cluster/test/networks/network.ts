@@ -1,7 +1,8 @@
 /** A simulated cluster with the timeouts and the peer monitor of `openCluster`. */
 import type { Clock } from '@ds/clock';
 import type { NodeEnvironment, WorldOptions } from '@ds/sim';
-import { Listeners, measurePlain, type PeerEvent, type Transport } from '@ds/transport';
+import type { PeerEvent, Transport } from '@ds/transport';
+import { Listeners, measurePlain } from '@ds/transport/internal';
 import { RemoteClient } from '../../src/api/client/remote-client.ts';
 import type { OpenMemberOptions } from '../../src/api/embedded/open-member.ts';
 import type { ClusterHandle, MemberHandle } from '../../src/index.ts';

@@ -5,7 +5,8 @@
 import assert from 'node:assert/strict';
 import { ManualClock } from '@ds/clock/memory';
 import { drawInteger, SimDisk, seededRandom } from '@ds/sim';
-import { type FileSystem, isResourceExhausted } from '@ds/storage';
+import type { FileSystem } from '@ds/storage';
+import { isResourceExhausted } from '@ds/storage/internal';
 import { Headroom } from '../../src/member/files/headroom.ts';
 
 const VOLUME_BYTES = 2 ** 18;

@@ -1,7 +1,8 @@
 import { ManualClock } from '@ds/clock/memory';
 import type { File, FileSystem } from '@ds/storage';
+import { hostAccessOf } from '@ds/storage/internal/node';
 import { MemoryFileSystem } from '@ds/storage/memory';
-import { hostAccessOf, nodeFileSystem } from '@ds/storage/node';
+import { nodeFileSystem } from '@ds/storage/node';
 import { expect, it, vi } from 'vitest';
 import { Headroom } from '../../src/member/files/headroom.ts';
 import { OwnDisk } from '../../src/member/health/own-disk.ts';

@@ -1,5 +1,5 @@
 import { type BatchOptions, Bookmark, createKv, type Guarantees, KvError } from '@ds/kv';
-import { raftKvGuarantees } from '@ds/raft/kv';
+import { raftKvGuarantees } from '@ds/raft/internal';
 import { describe, expect, it } from 'vitest';
 import { KeyQueue } from '../../src/stores/layered/key-queue.ts';
 import { PutBatcher } from '../../src/stores/layered/put-batcher.ts';

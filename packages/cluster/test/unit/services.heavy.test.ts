@@ -1,7 +1,7 @@
 /** `@ds/cluster/services`, on the members and clients of a simulated cluster. */
 import { sleep } from '@ds/clock';
 import { aggregate, projection } from '@ds/eventstore';
-import { reserve } from '@ds/ratelimit';
+import { reserve } from '@ds/ratelimit/internal';
 import { saga } from '@ds/saga';
 import { describe, expect, it } from 'vitest';
 import type { ClusterHandle, MemberHandle } from '../../src/index.ts';

@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { connect } from 'node:tls';
 import { ManualClock } from '@ds/clock/memory';
-import { Certificates } from '@ds/transport-ws';
+import { Certificates } from '@ds/transport-ws/internal';
 import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { connectWithClock } from '../../src/api/client/connect-cluster.ts';
 import { connectCluster, type MemberHandle, openCluster } from '../../src/index.ts';

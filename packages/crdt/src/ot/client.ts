@@ -3,7 +3,8 @@
  * clock: it sends the pending operation, feeds in commits in revision order, and repeats its
  * requests on each heartbeat and reconnect until they take effect.
  */
-import { type Clock, recoveringClock, type Timer } from '@ds/clock';
+import type { Clock, Timer } from '@ds/clock';
+import { recoveringClock } from '@ds/clock/internal';
 import {
   argument,
   callable,

@@ -2,7 +2,8 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { CrdtError, decode, encode } from '../../src/index.ts';
-import { DeltaReplica, decodeSyncMessage } from '../../src/sync.ts';
+import { decodeSyncMessage } from '../../src/sync/sync-message.ts';
+import { DeltaReplica } from '../../src/sync.ts';
 import { subjects } from './subjects.ts';
 
 function refused(act: () => void): boolean {

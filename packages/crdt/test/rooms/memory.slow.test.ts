@@ -4,7 +4,7 @@ import { describe, expect, it, vi } from 'vitest';
 import { OperationReader } from '../../src/document/history/operation.ts';
 import { Document, pruning } from '../../src/document.ts';
 import { Rooms } from '../../src/rooms.ts';
-import { encodeVersion } from '../../src/sync.ts';
+import { encodeVersion } from '../../src/sync/version-vector.ts';
 import { schema, TestServer } from './test-server.ts';
 
 describe('a pruning room', () => {

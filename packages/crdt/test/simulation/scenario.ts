@@ -7,11 +7,10 @@
  */
 import { chaos, drawFaults, type NodeEnvironment, seededRandom, World } from '@ds/sim';
 import { encode, pruning, Text, Undo } from '../../src/index.ts';
+import { decodeSyncMessage } from '../../src/sync/sync-message.ts';
+import { decodeVersion, encodeVersion } from '../../src/sync/version-vector.ts';
 import {
   DeltaReplica,
-  decodeSyncMessage,
-  decodeVersion,
-  encodeVersion,
   type Replicable,
   Replicator,
   type SyncChannel,

@@ -3,7 +3,8 @@ import { ManualClock } from '@ds/clock/memory';
 import { MemoryNetwork } from '@ds/transport/memory';
 import { expect, it } from 'vitest';
 import type { Text } from '../../src/index.ts';
-import { decodeSyncMessage, Replicator, type SyncChannel } from '../../src/sync.ts';
+import { decodeSyncMessage } from '../../src/sync/sync-message.ts';
+import { Replicator, type SyncChannel } from '../../src/sync.ts';
 import { drawnId, textBy } from '../text/many-writers.ts';
 
 interface Traffic {

@@ -8,7 +8,8 @@
 import { randomUUID } from 'node:crypto';
 import { Readable } from 'node:stream';
 import type { Clock } from '@ds/clock';
-import { listAll, type ObjectStore } from '@ds/objects';
+import type { ObjectStore } from '@ds/objects';
+import { listAll } from '@ds/objects/internal';
 
 /** After a failed write, such as on a full disk, large bodies bypass the cache for this long. */
 const PAUSE_MS = 10_000;

@@ -1,7 +1,8 @@
 /** The shortcuts of a ring's lookups give the results of the general code. */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { HashRing, murmur3, preferenceList } from '../../src/index.ts';
+import { HashRing, preferenceList } from '../../src/index.ts';
+import { murmur3 } from '../../src/internal.ts';
 
 const keys = fc.string({ unit: fc.constantFrom(...'abcdefgh:0\x7f\x80é😀', '\ud800') });
 

@@ -1,18 +1,10 @@
 /** Checks the hash functions against published vectors and two independent libraries. */
 import { createHash } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
+import { crc16 } from '../../src/hash/crc16.ts';
 import { md5 } from '../../src/hash/md5.ts';
-import {
-  crc16,
-  fnv1a,
-  fnv1a64,
-  fnv1a64Halves,
-  IncrementalXxh64,
-  murmur3,
-  xxh32,
-  xxh64,
-  xxh64Halves,
-} from '../../src/index.ts';
+import { xxh64Halves } from '../../src/hash/xxh64.ts';
+import { IncrementalXxh64, murmur3, xxh32, xxh64 } from '../../src/internal.ts';
 import { knownAnswers } from './known-answers.ts';
 
 interface Row {
@@ -26,16 +18,12 @@ const hex = (value: number | bigint, digits = 8): string =>
 describe('published vectors', () => {
   knownAnswers('hashes.json', (text) => {
     for (const row of (JSON.parse(text) as { rows: Row[] }).rows) {
-      expect({
-        s: row.s,
+      expect(row).toMatchObject({
         xxh32: hex(xxh32(row.s)),
         xxh64: hex(xxh64(row.s), 16),
-        xxh3_64: row.xxh3_64,
         murmur3_32: hex(murmur3(row.s)),
         murmur3_32_seed1: hex(murmur3(row.s, 1)),
-        fnv1a32: hex(fnv1a(row.s)),
-        fnv1a64: hex(fnv1a64(row.s), 16),
-      }).toEqual(row);
+      });
     }
   });
 
@@ -98,7 +86,7 @@ describe('keys', () => {
     'x'.repeat(5_000),
     'ß'.repeat(1_024),
   ];
-  const functions = { crc16, fnv1a, fnv1a64, murmur3, xxh32, xxh64 };
+  const functions = { crc16, murmur3, xxh32, xxh64 };
 
   it('a string and its UTF-8 bytes are one key', () => {
     for (const [name, hash] of Object.entries(functions)) {
@@ -118,13 +106,8 @@ describe('keys', () => {
   });
 
   it('the halves are the 64 bits', () => {
-    for (const [whole, halves] of [
-      [xxh64, xxh64Halves] as const,
-      [fnv1a64, fnv1a64Halves] as const,
-    ]) {
-      const [low = 0, high = 0] = halves('berlin', 5);
-      expect((BigInt(high) << 32n) + BigInt(low)).toBe(whole('berlin', 5));
-    }
+    const [low = 0, high = 0] = xxh64Halves('berlin', 5);
+    expect((BigInt(high) << 32n) + BigInt(low)).toBe(xxh64('berlin', 5));
   });
 
   it('invalid keys and seeds are rejected', () => {

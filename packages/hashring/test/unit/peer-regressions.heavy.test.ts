@@ -1,7 +1,7 @@
 /** Regression tests for bugs reported against other libraries. */
 import { describe, expect, it } from 'vitest';
+import { crc16 } from '../../src/hash/crc16.ts';
 import {
-  crc16,
   HashRing,
   Jump,
   nextView,

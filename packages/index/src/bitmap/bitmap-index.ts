@@ -5,13 +5,8 @@
  * Invariant: a row's number is in exactly one bitmap per column, that of the value in its record.
  */
 import { arrayOf, checkOptions, integer, required, show, validator, word } from '@ds/internal';
-import {
-  compareBytes,
-  type Entry,
-  type KeyRange,
-  type Transaction,
-  type WithTypedView,
-} from '@ds/storage';
+import type { Entry, KeyRange, Transaction, WithTypedView } from '@ds/storage';
+import { compareBytes } from '@ds/storage/internal';
 import { NUMBER_BYTES, RecordReader, RecordWriter } from '../encoding.ts';
 import { IndexError, invalidQuery, invalidValue } from '../errors.ts';
 import {

@@ -13,7 +13,8 @@
  * Cost: a listing marks one bit of memory per key, and writes nothing for an unchanged key.
  */
 import { toBase64Url } from '@ds/internal';
-import { compareBytes, type Entry, type Transaction } from '@ds/storage';
+import type { Entry, Transaction } from '@ds/storage';
+import { compareBytes } from '@ds/storage/internal';
 import { borrow, commitWrites } from '../commit.ts';
 import { decodeJson, encodeJson, SPACE, textOf } from '../encoding.ts';
 import type { Prepared } from '../stored-index.ts';

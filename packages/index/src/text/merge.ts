@@ -10,7 +10,9 @@
  * Invariant: every live posting is either in the output and at most `done`, or in an input and
  * after `done`. Inputs cover ascending documents, so merging a term is concatenation.
  */
-import { compareBytes, type Entry, type Transaction } from '@ds/storage';
+
+import type { Entry, Transaction } from '@ds/storage';
+import { compareBytes } from '@ds/storage/internal';
 import type { Keys } from '../encoding.ts';
 import type { LiveDocuments } from './live-documents.ts';
 import type { Manifest, Segment } from './manifest.ts';

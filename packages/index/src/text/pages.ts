@@ -5,13 +5,9 @@
  * Invariant: runs are ordered by term and then by document, and a page's key ends with its last
  * term and document. One forward seek therefore finds the first page that can hold a posting.
  */
-import {
-  compareBytes,
-  type Entry,
-  type KeyRange,
-  type Reader,
-  type Transaction,
-} from '@ds/storage';
+
+import type { Entry, KeyRange, Reader, Transaction } from '@ds/storage';
+import { compareBytes } from '@ds/storage/internal';
 import { type Keys, RecordWriter } from '../encoding.ts';
 import { corrupt } from '../errors.ts';
 import { type Position, TEXT } from './manifest.ts';

@@ -6,8 +6,8 @@
  * import that fails removes what it wrote. If the process crashes instead, the next import does so.
  */
 import { fromBase64, toBase64 } from '@ds/internal';
-import { compareBytes, type KeyValueStore, type Operation } from '@ds/storage';
-import { getU64 } from '@ds/storage/engine';
+import type { KeyValueStore, Operation } from '@ds/storage';
+import { compareBytes, getU64 } from '@ds/storage/internal';
 import { Appender, IMPORT_MARKER, readEnd } from '../embedded/appender.ts';
 import { encodeCheckpoint } from '../embedded/checkpoints.ts';
 import { isReservedKey, JOURNAL_KEY, nameKey, RESERVED_KEYS, SPACE } from '../embedded/keys.ts';

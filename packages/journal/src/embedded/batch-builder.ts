@@ -15,7 +15,7 @@
  * and type share one pair.
  */
 import { pooledBytes } from '@ds/internal';
-import { setU32 } from '@ds/storage/engine';
+import { setU32 } from '@ds/storage/internal';
 import type { EncodedRecord } from './encode-record.ts';
 
 export const HEAD_BYTES = 11;

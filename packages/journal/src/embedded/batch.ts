@@ -5,7 +5,7 @@
  * is found without a search. Addresses are ordered like positions.
  */
 import type { Reader } from '@ds/storage';
-import { getU32, setU32 } from '@ds/storage/engine';
+import { getU32, setU32 } from '@ds/storage/internal';
 import { JournalError } from '../errors.ts';
 import type { JournalRecord } from '../journal.ts';
 import { ENTRY_BYTES, HEAD_BYTES, MAX_OFFSET } from './batch-builder.ts';

@@ -1,6 +1,6 @@
 /** Stores consumer checkpoints: a position and an optional category per consumer. */
 import type { Reader } from '@ds/storage';
-import { getU64, setU64 } from '@ds/storage/engine';
+import { getU64, setU64 } from '@ds/storage/internal';
 import type { CheckpointUpdate } from '../journal.ts';
 import { nameKey, SPACE } from './keys.ts';
 

@@ -5,8 +5,8 @@
  * purged incrementally, so that deleting millions does not block writers; readers skip them in the
  * meantime. Each step is one commit, and after a crash the next open resumes the purge.
  */
-import { type Operation, prefixBounds, type Reader } from '@ds/storage';
-import { ByteReader } from '@ds/storage/engine';
+import type { Operation, Reader } from '@ds/storage';
+import { ByteReader, prefixBounds } from '@ds/storage/internal';
 import { DELETED_KEPT_MS } from '../journal.ts';
 import { categoryOf } from '../validate.ts';
 import { positionOf, runsAt } from './batch.ts';

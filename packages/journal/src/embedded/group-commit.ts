@@ -17,13 +17,12 @@
 import { CommitQueue } from '@ds/internal';
 import {
   type Bounds,
-  isResourceExhausted,
   type KeyValueStore,
   type Operation,
   type WriteOptions,
   WriteSet,
 } from '@ds/storage';
-import { type WriteLock, writeLockOf } from '@ds/storage/engine';
+import { isResourceExhausted, type WriteLock, writeLockOf } from '@ds/storage/internal';
 import { storageFailed } from '../diagnostics.ts';
 import { JournalError } from '../errors.ts';
 import { Appender, type Changed, type JournalEnd, readEnd } from './appender.ts';

@@ -19,7 +19,7 @@
  *
  * Numbers in keys are 7 bytes, big-endian, so that they sort numerically.
  */
-import { compareBytes } from '@ds/storage';
+import { compareBytes } from '@ds/storage/internal';
 
 /** The half-open key range reserved for the journal. */
 export const RESERVED_KEYS: { readonly first: Uint8Array; readonly behind: Uint8Array } = {

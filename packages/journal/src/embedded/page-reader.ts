@@ -6,7 +6,7 @@
  */
 import { offAbort, onAbort } from '@ds/internal';
 import type { Reader } from '@ds/storage';
-import type { Yielder } from '@ds/storage/engine';
+import type { Yielder } from '@ds/storage/internal';
 import { ahead, closed, removed, retained } from '../errors.ts';
 import { DELETED, type JournalRecord, type ReadOptions } from '../journal.ts';
 import type { AppendNotifier, Topic, Waiter } from './append-notifier.ts';

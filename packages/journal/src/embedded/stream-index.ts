@@ -10,7 +10,7 @@
  * along the list.
  */
 import type { Reader, Transaction } from '@ds/storage';
-import { ByteReader, ByteWriter } from '@ds/storage/engine';
+import { ByteReader, ByteWriter } from '@ds/storage/internal';
 import { positionOf } from './batch.ts';
 import { lastNumber, nameKey, numberKey, SPACE, type Space } from './keys.ts';
 

@@ -3,14 +3,8 @@
  * returns.
  */
 import { argument, bytes } from '@ds/internal';
-import {
-  type Bounds,
-  checkBounds,
-  compareBytes,
-  type Entry,
-  halfOpen,
-  type Transaction,
-} from '@ds/storage';
+import type { Bounds, Entry, Transaction } from '@ds/storage';
+import { checkBounds, compareBytes, halfOpen } from '@ds/storage/internal';
 import { isReservedKey, RESERVED_KEYS } from './keys.ts';
 
 /** The store's key and value size limits. */

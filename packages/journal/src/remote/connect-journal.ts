@@ -1,6 +1,7 @@
 /** The client of a journal that another process serves. */
 
-import { type Clock, recoveringClock } from '@ds/clock';
+import type { Clock } from '@ds/clock';
+import { recoveringClock } from '@ds/clock/internal';
 import {
   argument,
   CLOCK,

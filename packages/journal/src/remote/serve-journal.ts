@@ -1,6 +1,7 @@
 /** The server of the remote journal. It serves every peer that the transport authenticates. */
 
-import { type Clock, recoveringClock } from '@ds/clock';
+import type { Clock } from '@ds/clock';
+import { recoveringClock } from '@ds/clock/internal';
 import {
   assertArgument,
   CLOCK,
@@ -11,7 +12,8 @@ import {
   required,
   TRANSPORT,
 } from '@ds/internal';
-import { measurePlain, type NodeId, Requests, type Transport } from '@ds/transport';
+import { type NodeId, Requests, type Transport } from '@ds/transport';
+import { measurePlain } from '@ds/transport/internal';
 import { JournalError } from '../errors.ts';
 import type {
   CheckpointUpdate,

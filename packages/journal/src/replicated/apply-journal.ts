@@ -7,7 +7,8 @@
  * purge. Readers skip the deleted records in the meantime.
  */
 import { argument, bytes } from '@ds/internal';
-import { type Operation as Change, prefixBounds, type Transaction } from '@ds/storage';
+import type { Operation as Change, Transaction } from '@ds/storage';
+import { prefixBounds } from '@ds/storage/internal';
 import { Appender, readEnd } from '../embedded/appender.ts';
 import { encodeCheckpoint, readCheckpoint } from '../embedded/checkpoints.ts';
 import { clearDeleted, expireTombstones, pendingDeletions } from '../embedded/delete-stream.ts';

@@ -21,7 +21,7 @@ import {
   isPlainObject,
   pooledText,
 } from '@ds/internal';
-import { ByteReader, ByteWriter } from '@ds/storage/engine';
+import { ByteReader, ByteWriter } from '@ds/storage/internal';
 import { type EncodedRecord, KIND } from '../embedded/encode-record.ts';
 import { type PreparedWrite, prepare } from '../embedded/prepared-write.ts';
 import { JournalError } from '../errors.ts';

@@ -4,7 +4,7 @@
  */
 import { type Clock, systemClock } from '@ds/clock';
 import type { Reader } from '@ds/storage';
-import { Yielder } from '@ds/storage/engine';
+import { Yielder } from '@ds/storage/internal';
 import { AppendNotifier } from '../embedded/append-notifier.ts';
 import { readEnd } from '../embedded/appender.ts';
 import { batchesFrom } from '../embedded/batch.ts';

@@ -9,7 +9,7 @@
  * member.
  */
 import { argument, assertArgument, integer, isPlainObject } from '@ds/internal';
-import { ByteReader, ByteWriter } from '@ds/storage/engine';
+import { ByteReader, ByteWriter } from '@ds/storage/internal';
 import type { ReadCursor } from '../embedded/page-reader.ts';
 import type { JournalRecord, ReadOptions } from '../journal.ts';
 import { decodeError, encodeError, type Thrown } from '../remote/messages.ts';

@@ -1,7 +1,8 @@
 import { journalConformance } from '@ds/journal/conformance';
 import { describe, expect, it } from 'vitest';
 import type { Journal } from '../../src/index.ts';
-import { connectReplicatedJournal, openReplicatedJournal } from '../../src/machine.ts';
+import { connectReplicatedJournal } from '../../src/internal.ts';
+import { openReplicatedJournal } from '../../src/machine.ts';
 import { OneMember } from '../one-member.ts';
 
 interface Subject {

@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { setImmediate } from 'node:timers/promises';
 import { eachRecord, openJournal } from '@ds/journal';
 import { openKeyVault } from '@ds/journal/crypto-shredding';
-import { readWholeFile } from '@ds/storage/engine';
+import { readWholeFile } from '@ds/storage/internal';
 import { MemoryFileSystem, MemoryStore } from '@ds/storage/memory';
 import { openBtree } from '@ds/storage-btree';
 import { openLsm } from '@ds/storage-lsm';

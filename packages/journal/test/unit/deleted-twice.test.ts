@@ -1,6 +1,7 @@
 import { MemoryStore } from '@ds/storage/memory';
 import { expect, it } from 'vitest';
-import { DELETED, openJournal } from '../../src/index.ts';
+import { openJournal } from '../../src/index.ts';
+import { DELETED } from '../../src/internal.ts';
 
 it('a read during a purge also sees the earlier tombstone of the stream', async () => {
   await using journal = await openJournal({ store: new MemoryStore() });

@@ -1,5 +1,5 @@
 /** The replicated journal under malformed commands, long deletions and snapshot restores. */
-import { ByteWriter } from '@ds/storage/engine';
+import { ByteWriter } from '@ds/storage/internal';
 import { describe, expect, it } from 'vitest';
 import type { JournalRecord } from '../../src/index.ts';
 import { openReplicatedJournal } from '../../src/machine.ts';

@@ -1,6 +1,6 @@
 /** A `Kv` whose calls run on the servers of `serveKv`. */
 
-import { recoveringClock } from '@ds/clock';
+import { recoveringClock } from '@ds/clock/internal';
 import {
   arrayOf,
   checkOptions,

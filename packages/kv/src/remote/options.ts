@@ -3,14 +3,8 @@
 import type { Clock } from '@ds/clock';
 import { CLOCK, callable, type Fields, name, required, TRANSPORT } from '@ds/internal';
 import { CallChannel, type CallChannelOptions } from '@ds/internal/calls';
-import {
-  auxiliary,
-  measurePlain,
-  Requests,
-  type RequestsOptions,
-  type Transport,
-  TransportError,
-} from '@ds/transport';
+import { Requests, type Transport, TransportError } from '@ds/transport';
+import { auxiliary, measurePlain, type RequestsOptions } from '@ds/transport/internal';
 import {
   decodeFrame,
   decodeRequest,

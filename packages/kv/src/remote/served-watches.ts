@@ -15,7 +15,8 @@
  */
 import type { Clock, Timer } from '@ds/clock';
 import { byteString } from '@ds/internal';
-import { measurePlain, type NodeId } from '@ds/transport';
+import type { NodeId } from '@ds/transport';
+import { measurePlain } from '@ds/transport/internal';
 import { KvError } from '../errors.ts';
 import { asStored } from '../intents/as-stored.ts';
 import type { Entry, Kv } from '../kv.ts';

@@ -16,13 +16,8 @@
  */
 import type { Clock, Timer } from '@ds/clock';
 import { byteString, offAbort, onAbort } from '@ds/internal';
-import {
-  isResourceExhausted,
-  type KeyValueStore,
-  type Operation,
-  type Reader,
-  type Snapshot,
-} from '@ds/storage';
+import type { KeyValueStore, Operation, Reader, Snapshot } from '@ds/storage';
+import { isResourceExhausted } from '@ds/storage/internal';
 import type { CheckedWrite, WriteCall } from '../backend.ts';
 import { commitFailed } from '../diagnostics.ts';
 import type { DiskSpace } from '../disk-space.ts';

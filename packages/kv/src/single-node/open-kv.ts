@@ -4,7 +4,8 @@
  * A version is a sequence number and an incarnation, which is drawn at random on each open.
  * Versions therefore do not recur even after the engine is restored from a backup.
  */
-import { type Clock, recoveringClock } from '@ds/clock';
+import type { Clock } from '@ds/clock';
+import { recoveringClock } from '@ds/clock/internal';
 import {
   callable,
   checkOptions,

@@ -1,4 +1,4 @@
-import { compareBytes } from '@ds/storage';
+import { compareBytes } from '@ds/storage/internal';
 import { MemoryStore } from '@ds/storage/memory';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';

@@ -1,6 +1,7 @@
 import { MemoryStore } from '@ds/storage/memory';
 import { expect, it } from 'vitest';
-import { forwardGet, forwardPut, type Kv, openKv } from '../../src/index.ts';
+import { type Kv, openKv } from '../../src/index.ts';
+import { forwardGet, forwardPut } from '../../src/internal.ts';
 import { encodeFences, FenceDecoder } from '../../src/remote/fences.ts';
 
 const key = Uint8Array.of(0, 2, 0xff);

@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
-import { committedEvents, encodeStored, readThrough, recordKey } from '../../src/intents.ts';
+import { committedEvents } from '../../src/intents.ts';
+import { encodeStored, readThrough, recordKey } from '../../src/internal.ts';
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 const id = `000000001000-${'1'.repeat(24)}`;

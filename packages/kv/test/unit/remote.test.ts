@@ -2,14 +2,14 @@ import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { sleep, systemClock } from '@ds/clock';
 import { ManualClock } from '@ds/clock/memory';
 import { MemoryStore } from '@ds/storage/memory';
-import { measurePlain, Requests, type Transport } from '@ds/transport';
+import { Requests, type Transport } from '@ds/transport';
+import { measurePlain } from '@ds/transport/internal';
 import { MemoryNetwork } from '@ds/transport/memory';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import {
   Bookmark,
   type Change,
   connectKv,
-  createRemoteKv,
   expectGuarantees,
   type Kv,
   KvError,
@@ -17,6 +17,7 @@ import {
   scan,
   serveKv,
 } from '../../src/index.ts';
+import { createRemoteKv } from '../../src/internal.ts';
 
 const text = (bytes: Uint8Array | undefined) => bytes && new TextDecoder().decode(bytes);
 const turn = () => new Promise((resolve) => setImmediate(resolve));

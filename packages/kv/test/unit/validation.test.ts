@@ -8,8 +8,10 @@ import { MemoryNetwork } from '@ds/transport/memory';
 import { afterAll, beforeAll } from 'vitest';
 import * as etcd from '../../src/etcd.ts';
 import * as exported from '../../src/index.ts';
+import { decodeStored, isReservedKey, peekStored } from '../../src/intents/format.ts';
 import * as intents from '../../src/intents.ts';
 import * as postgres from '../../src/postgres.ts';
+import { createRemoteKv } from '../../src/remote/connect-kv.ts';
 
 /** A class instance, so that the sweep replaces the store as a whole and not member by member. */
 const open = async () =>
@@ -42,7 +44,8 @@ const client = async () => {
 let connects = 0;
 const connectTimeoutMs = () => (connects++ === 0 ? 20_000 : 200);
 
-sweepValidation(exported, {
+const exportedAndInternals = { ...exported, createRemoteKv };
+sweepValidation(exportedAndInternals, {
   serveKv: {
     args: async () => [await open(), endpoint(new MemoryNetwork(), 'a')],
     anyKey: ['0'],
@@ -108,13 +111,6 @@ sweepValidation(exported, {
   DiskSpace: {
     args: () => [{ store: new MemoryStore(), clock: new ManualClock(), onChange() {} }],
   },
-  engineProblems: 'receives only the failure that a topology has recorded',
-  hasCode: 'a predicate on any value',
-  holds: 'receives only a condition that createKv has validated',
-  conflict: 'receives only a key that createKv has validated',
-  fenced: 'as conflict',
-  forwardGet: 'receives only a call that createKv has validated',
-  forwardPut: 'as forwardGet',
   WatchHub: { args: () => [{ list: () => ({ entries: [], more: false }), maxBufferedBytes: 9 }] },
 });
 
@@ -156,20 +152,10 @@ sweepValidation(etcd, {
 
 const stored = () => [Uint8Array.of(1), Uint8Array.of(2)];
 
-sweepValidation(intents, {
+const intentsAndInternals = { ...intents, decodeStored, peekStored, isReservedKey };
+sweepValidation(intentsAndInternals, {
   committedEvents: { args: () => [[]] },
   decodeStored: { args: stored },
   peekStored: { args: stored },
   isReservedKey: { args: () => [Uint8Array.of(1)] },
-  isTransactionId: 'a predicate on any value',
-  encodeStored: 'receives only what decodeStored returns or a coordinator builds',
-  encodeEnvelope: 'as encodeStored',
-  recordKey: 'receives only a decoded intent',
-  asStored: 'receives only options that its caller has built',
-  isAsStored: 'receives only options that a store has checked',
-  committedPage: 'receives only a page that a store has returned',
-  mayBeInternal: 'as readThrough',
-  escaped: 'receives only a write that createKv has validated',
-  conditionalOn: 'as escaped',
-  readThrough: 'receives only an entry that a store has returned',
 });

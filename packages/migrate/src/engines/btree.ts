@@ -12,8 +12,9 @@
  * A branch's value starts with the child's page number and CRC. A large value is replaced by its
  * first overflow page, CRC and u48 length. Memory: the log, and one page per level.
  */
-import { crc32, type Entry, type File, type FileSystem } from '@ds/storage';
-import { getU32, getU64, readFirstBytes } from '@ds/storage/engine';
+
+import type { Entry, File, FileSystem } from '@ds/storage';
+import { crc32, getU32, getU64, readFirstBytes } from '@ds/storage/internal';
 import { corrupt } from '../errors.ts';
 import { isVersionOne } from './file-header.ts';
 import { liveEntries, type Version } from './merge.ts';

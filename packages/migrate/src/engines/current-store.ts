@@ -1,5 +1,7 @@
 /** Writes entries to a store of the current format, and verifies a store against entries. */
-import { compareBytes, type Entry, type KeyValueStore, type Operation } from '@ds/storage';
+
+import type { Entry, KeyValueStore, Operation } from '@ds/storage';
+import { compareBytes } from '@ds/storage/internal';
 import { openBtreeForest, openBtreeStore } from '@ds/storage-btree';
 import { type BlockCodec, openLsmStore } from '@ds/storage-lsm';
 import type { Conversion } from '../converter.ts';

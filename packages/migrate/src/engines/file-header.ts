@@ -7,8 +7,7 @@
  * 12  u32      file number      28  u32  CRC-32 of bytes 0 to 27
  * ```
  */
-import { crc32 } from '@ds/storage';
-import { getU32, getU64 } from '@ds/storage/engine';
+import { crc32, getU32, getU64 } from '@ds/storage/internal';
 
 export const HEADER_BYTES = 32;
 

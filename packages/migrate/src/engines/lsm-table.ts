@@ -10,8 +10,8 @@
  * ```
  */
 import { xxh32 } from '@ds/internal';
-import { crc32, type File, type FileSystem } from '@ds/storage';
-import { ByteReader, getU32, getU64 } from '@ds/storage/engine';
+import type { File, FileSystem } from '@ds/storage';
+import { ByteReader, crc32, getU32, getU64 } from '@ds/storage/internal';
 import type { BlockCodec } from '@ds/storage-lsm';
 import { corrupt, MigrateError } from '../errors.ts';
 import { HEADER_BYTES, readHeader } from './file-header.ts';

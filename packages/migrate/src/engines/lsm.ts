@@ -8,8 +8,16 @@
  * ```
  * Memory: the log, the range tombstones, and one index and block per sorted run.
  */
-import { compareBytes, crc32, type Entry, type FileSystem } from '@ds/storage';
-import { ByteReader, getU32, getU64, readWholeFile } from '@ds/storage/engine';
+
+import type { Entry, FileSystem } from '@ds/storage';
+import {
+  ByteReader,
+  compareBytes,
+  crc32,
+  getU32,
+  getU64,
+  readWholeFile,
+} from '@ds/storage/internal';
 import { corrupt } from '../errors.ts';
 import { isVersionOne, padded, readHeader } from './file-header.ts';
 import { type CodecLookup, type TableFile, tableTombstones, tableVersions } from './lsm-table.ts';

@@ -1,5 +1,7 @@
 /** Merges sorted runs of versioned keys into the entries that a reader of the store would see. */
-import { compareBytes, type Entry } from '@ds/storage';
+
+import type { Entry } from '@ds/storage';
+import { compareBytes } from '@ds/storage/internal';
 
 /** One write to a key; `value` is `undefined` for a deletion. */
 export interface Version {

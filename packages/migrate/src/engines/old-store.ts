@@ -1,6 +1,6 @@
 /** Recognizes a key-value store of format 1, of either engine, and reads its entries. */
 import type { Entry, FileSystem } from '@ds/storage';
-import { readFirstBytes } from '@ds/storage/engine';
+import { readFirstBytes } from '@ds/storage/internal';
 import type { BlockCodec } from '@ds/storage-lsm';
 import { deflateCodec } from '@ds/storage-lsm/node';
 import type { Claim, ScannedDirectory } from '../converter.ts';

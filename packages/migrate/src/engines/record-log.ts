@@ -10,8 +10,7 @@
  * The first invalid record ends the log. That is a torn write, unless a later record shows that the
  * missing sequence numbers had been synced: then it is corruption.
  */
-import { crc32 } from '@ds/storage';
-import { getU32, getU64 } from '@ds/storage/engine';
+import { crc32, getU32, getU64 } from '@ds/storage/internal';
 import { HEADER_BYTES } from './file-header.ts';
 
 const RECORD_HEADER_BYTES = 32;

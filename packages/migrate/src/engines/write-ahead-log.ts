@@ -7,7 +7,7 @@
  * Memory: the unflushed writes, which the old engine also kept in memory.
  */
 import type { FileSystem } from '@ds/storage';
-import { ByteReader, readWholeFile } from '@ds/storage/engine';
+import { ByteReader, readWholeFile } from '@ds/storage/internal';
 import { corrupt } from '../errors.ts';
 import { padded, readHeader } from './file-header.ts';
 import { compareVersions, type RangeTombstone, type Version } from './merge.ts';

@@ -6,7 +6,7 @@
  */
 import { dirname } from 'node:path';
 import type { Entry, FileSystem } from '@ds/storage';
-import { readFirstBytes, readWholeFile } from '@ds/storage/engine';
+import { readFirstBytes, readWholeFile } from '@ds/storage/internal';
 import type { Claim, Conversion, Converter, Scan, ScannedDirectory, Unit } from '../converter.ts';
 import { verifyStore, writeStore } from '../engines/current-store.ts';
 import { findOldStore, type OldStore } from '../engines/old-store.ts';

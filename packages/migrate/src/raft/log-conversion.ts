@@ -14,7 +14,7 @@ import {
   openRaftLog,
   type RaftLog,
 } from '@ds/raft';
-import { compareBytes, crc32 } from '@ds/storage';
+import { compareBytes, crc32 } from '@ds/storage/internal';
 import type { Conversion } from '../converter.ts';
 import { MigrateError } from '../errors.ts';
 import { tryParse } from './fields.ts';

@@ -9,7 +9,7 @@
 
 import { concat } from '@ds/internal';
 import type { Configuration } from '@ds/raft';
-import { crc32 } from '@ds/storage';
+import { crc32 } from '@ds/storage/internal';
 import { FieldReader, uint } from './fields.ts';
 
 const UTF8 = new TextEncoder();

@@ -9,8 +9,8 @@
  * Cost: all segments are held in memory, as they were when release 0.1.0 opened the log.
  */
 import type { EntryKind, HardState, LogEntry, LogPosition } from '@ds/raft';
-import { crc32, type FileSystem } from '@ds/storage';
-import { readWholeFile } from '@ds/storage/engine';
+import type { FileSystem } from '@ds/storage';
+import { crc32, readWholeFile } from '@ds/storage/internal';
 import { corrupt } from '../errors.ts';
 import { FieldReader, tryParse } from './fields.ts';
 

@@ -11,8 +11,8 @@
 
 import { concat } from '@ds/internal';
 import type { LogPosition } from '@ds/raft';
-import { crc32, type Entry, type FileSystem } from '@ds/storage';
-import { readFirstBytes } from '@ds/storage/engine';
+import type { Entry, FileSystem } from '@ds/storage';
+import { crc32, readFirstBytes } from '@ds/storage/internal';
 import { corrupt } from '../errors.ts';
 import { FieldReader, uint } from './fields.ts';
 import { HEADER_BYTES, readOwner, readPosition } from './old-log.ts';

@@ -11,7 +11,7 @@
  */
 
 import { countWhile } from '@ds/internal';
-import { crc32 } from '@ds/storage';
+import { crc32 } from '@ds/storage/internal';
 import { ByteReader, MAX_EVENTS, MAX_REPLICA, malformed } from './bytes.ts';
 import { decompress } from './decompress.ts';
 import { DELETE_BACKWARD, DELETE_FORWARD, type EventId, INSERT, type Segment } from './segment.ts';

@@ -1,6 +1,7 @@
 /** Finds files that hold a saved text of release 0.1.0, whatever their names. */
 import { join } from 'node:path';
-import { compareBytes, type FileSystem } from '@ds/storage';
+import type { FileSystem } from '@ds/storage';
+import { compareBytes } from '@ds/storage/internal';
 import type { Converter, Scan, Unit } from '../converter.ts';
 import { MigrateError } from '../errors.ts';
 import { HEADER_BYTES, isOldFormat, readArchive } from './archive.ts';

@@ -1,7 +1,7 @@
 import { readdirSync } from 'node:fs';
 import { seededRandom } from '@ds/sim';
 import type { FileSystem } from '@ds/storage';
-import { readWholeFile } from '@ds/storage/engine';
+import { readWholeFile } from '@ds/storage/internal';
 import { MemoryFileSystem } from '@ds/storage/memory';
 import { openBtreeForest, openBtreeStore } from '@ds/storage-btree';
 import { openLsmStore } from '@ds/storage-lsm';

@@ -13,7 +13,7 @@ import { hash } from 'node:crypto';
 import { type Clock, systemClock } from '@ds/clock';
 import { CLOCK, checkOptions, flag, name, required } from '@ds/internal';
 import type { FileSystem } from '@ds/storage';
-import { Yielder } from '@ds/storage/engine';
+import { Yielder } from '@ds/storage/internal';
 import { nodeFileSystem } from '@ds/storage/node';
 import {
   type Backend,

@@ -8,8 +8,8 @@
  * Cost: 4 bytes per 64 KiB. A ranged read touches only its own blocks and the footer.
  */
 import { isPlainObject } from '@ds/internal';
-import { crc32, type File } from '@ds/storage';
-import { getU32, setU32 } from '@ds/storage/engine';
+import type { File } from '@ds/storage';
+import { crc32, getU32, setU32 } from '@ds/storage/internal';
 import { ObjectsError } from '../errors.ts';
 
 export const BLOCK_BYTES: number = 64 * 1024;

@@ -5,7 +5,8 @@
  * Invariants: a file gets its name only after its bytes are durable, so a named file is complete.
  * Names are hashes and ids, never user text. A directory with another marker is not modified.
  */
-import { type File, type FileSystem, type Lock, openDirectory } from '@ds/storage';
+import type { File, FileSystem, Lock } from '@ds/storage';
+import { openDirectory } from '@ds/storage/internal';
 import { hasCode, ObjectsError } from '../errors.ts';
 import { type Footer, readFooter, writeBlocks } from './block-file.ts';
 

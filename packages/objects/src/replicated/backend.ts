@@ -5,7 +5,7 @@
  * Cost: a put of one chunk takes two writes and one read of the `Kv`; each further chunk, one write.
  */
 import type { Timer } from '@ds/clock';
-import { crc32 } from '@ds/storage';
+import { crc32 } from '@ds/storage/internal';
 import {
   type Backend,
   type ByteRange,

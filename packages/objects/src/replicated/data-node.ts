@@ -5,8 +5,8 @@
  * Invariant: it reports a copy as stored only after the file and its name are durable.
  */
 import type { Clock, Timer } from '@ds/clock';
-import { crc32, type File } from '@ds/storage';
-import { Yielder } from '@ds/storage/engine';
+import type { File } from '@ds/storage';
+import { crc32, Yielder } from '@ds/storage/internal';
 import { problem } from '../diagnostics.ts';
 import { hasCode, ObjectsError } from '../errors.ts';
 import { corrupt, readBlocks, readFooter, writeBlocks } from '../files/block-file.ts';

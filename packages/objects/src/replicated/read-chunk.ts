@@ -5,7 +5,7 @@
  * The record says where to look first. If none of its copies serves a piece, every node is asked for
  * copies of other generations, because a restored name node does not know of later repairs.
  */
-import { crc32 } from '@ds/storage';
+import { crc32 } from '@ds/storage/internal';
 import type { ByteRange } from '../create-store.ts';
 import { ObjectsError } from '../errors.ts';
 import { type Context, WINDOW_PIECES } from './context.ts';

@@ -4,7 +4,7 @@
  *
  * Source: K. Shvachko et al., "The Hadoop Distributed File System", MSST 2010.
  */
-import { crc32 } from '@ds/storage';
+import { crc32 } from '@ds/storage/internal';
 import { problem } from '../diagnostics.ts';
 import { ObjectsError } from '../errors.ts';
 import { type Context, WINDOW_PIECES } from './context.ts';

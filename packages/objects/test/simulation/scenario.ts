@@ -26,7 +26,8 @@ import {
 import type { FileSystem } from '@ds/storage';
 import { MemoryStore } from '@ds/storage/memory';
 import { hasCode } from '../../src/errors.ts';
-import { listAll, type ReplicatedObjects } from '../../src/index.ts';
+import type { ReplicatedObjects } from '../../src/index.ts';
+import { listAll } from '../../src/internal.ts';
 import { openReplicatedObjects } from '../../src/replicated/open-replicated-objects.ts';
 import { blobOf, type ChunkRecord, copyName, parseCopyName } from '../../src/replicated/records.ts';
 import { filesIn } from '../subjects.ts';

@@ -4,6 +4,7 @@ import { MemoryFileSystem, MemoryStore } from '@ds/storage/memory';
 import { MemoryNetwork } from '@ds/transport/memory';
 import * as conformance from '../../src/conformance.ts';
 import * as objects from '../../src/index.ts';
+import { listAll } from '../../src/listing.ts';
 import * as s3 from '../../src/s3.ts';
 import { CREDENTIALS, openInMemory, viewOf } from '../subjects.ts';
 
@@ -12,10 +13,11 @@ const close = (store: objects.ObjectStore) => store.close();
 /** The sweep replaces such an argument as a whole, and leaves its members alone. */
 const opaque = <T extends object>(port: T): T => Object.create(port);
 
-sweepValidation(objects, {
+const objectsAndInternals = { ...objects, listAll };
+sweepValidation(objectsAndInternals, {
   ObjectsError: 'made by stores alone',
   listAll: {
-    call: (...args: Parameters<typeof objects.listAll>) => objects.listAll(...args).next(),
+    call: (...args: Parameters<typeof listAll>) => listAll(...args).next(),
     args: async () => [opaque(await openInMemory()), { prefix: 'a', after: 'a', signal }],
   },
   openDirectoryObjects: {

@@ -11,11 +11,11 @@ import {
   type Batch,
   type Bounds,
   type Entry,
-  isResourceExhausted,
   type KeyValueStore,
   type Reader,
   WriteSet,
 } from '@ds/storage';
+import { isResourceExhausted } from '@ds/storage/internal';
 
 /** With more unwritten bytes than this, a member waits for its disk before it votes again. */
 const MAX_BACKLOG_BYTES = 32 * 2 ** 20;

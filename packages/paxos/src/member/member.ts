@@ -5,10 +5,12 @@
  * Invariants: a message is delivered only within one installation, and only to the run of the
  * process that it was meant for. A member whose engine fails stops, as if it had crashed.
  */
-import { type Clock, recoveringClock, type Timer } from '@ds/clock';
+import type { Clock, Timer } from '@ds/clock';
+import { recoveringClock } from '@ds/clock/internal';
 import { invokeSafely, Waiters } from '@ds/internal';
 import { among, checked, positive, record, type Shape } from '@ds/internal/calls';
-import { engineProblems, type KvProblem } from '@ds/kv';
+import type { KvProblem } from '@ds/kv';
+import { engineProblems } from '@ds/kv/internal';
 import type { Channel, NodeId, Transport } from '@ds/transport';
 import { PaxosError } from '../errors.ts';
 import { type PaxosOptions, sortedMembers } from '../options.ts';

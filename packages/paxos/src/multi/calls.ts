@@ -1,6 +1,7 @@
 /** Requests from one member to another, each executed at most once. */
 import { CallChannel, callDecoder, natural, positive, tuple } from '@ds/internal/calls';
-import { measurePlain, type NodeId } from '@ds/transport';
+import type { NodeId } from '@ds/transport';
+import { measurePlain } from '@ds/transport/internal';
 import type { Deadline, Member } from '../member/member.ts';
 import { type Message, REQUEST, RESPONSE, type Request, type Response } from './messages.ts';
 

@@ -9,10 +9,8 @@ import {
   type Bookmark,
   type Change,
   type CheckedWrite,
-  conflict,
   createKv,
   type Entry,
-  fenced,
   type Guarantees,
   type Kv,
   type KvBackend,
@@ -24,6 +22,7 @@ import {
   type Version,
   type WriteCall,
 } from '@ds/kv';
+import { conflict, fenced } from '@ds/kv/internal';
 import type { WithTypedView } from '@ds/storage';
 import type { NodeId } from '@ds/transport';
 import { PaxosError } from '../errors.ts';

@@ -8,13 +8,13 @@ import { pooledBytes } from '@ds/internal';
 import {
   type Entry,
   type Fence,
-  holds,
   MAX_PAGE_BYTES,
   type Page,
   type PageRequest,
   type Version,
   WatchHub,
 } from '@ds/kv';
+import { holds } from '@ds/kv/internal';
 import type { Disk } from '../member/disk.ts';
 import { encodeRecord, RecordReader } from '../member/records.ts';
 import type { Batch, Command } from './commands.ts';

@@ -4,7 +4,8 @@
  * Invariant: a promise or vote is durable before it is sent.
  */
 import { concat } from '@ds/internal';
-import { compareBytes, type KeyValueStore } from '@ds/storage';
+import type { KeyValueStore } from '@ds/storage';
+import { compareBytes } from '@ds/storage/internal';
 import type { NodeId } from '@ds/transport';
 import type { Member } from '../member/member.ts';
 import { encodeRecord, RecordReader } from '../member/records.ts';

@@ -1,7 +1,7 @@
 /** The records that one attempt of a transaction will append to the journal, if it commits. */
 import { byteString } from '@ds/internal';
 import { TxnError } from '@ds/txn';
-import type { JournalAppend } from '@ds/txn/backend';
+import type { JournalAppend } from '@ds/txn/internal';
 import { utf8 } from '../format/codec.ts';
 import { type Key, SPACE } from '../format/keys.ts';
 import type { Mutation } from '../format/operations.ts';

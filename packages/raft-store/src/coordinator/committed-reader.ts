@@ -6,7 +6,7 @@
  * absent. So a leader whose clock is behind cannot bring the key back, and a follower whose clock
  * is ahead cannot hide it.
  */
-import { isReservedKey, peekStored } from '@ds/kv/intents';
+import { isReservedKey, peekStored } from '@ds/kv/internal';
 import { type Item, isOverdue } from '../format/items.ts';
 import { type Key, userKeyOf } from '../format/keys.ts';
 import type { Level } from '../format/messages.ts';

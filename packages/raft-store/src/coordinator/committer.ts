@@ -13,7 +13,7 @@
 
 import { orAborted } from '@ds/internal';
 import { KvError } from '@ds/kv';
-import { compareBytes } from '@ds/storage';
+import { compareBytes } from '@ds/storage/internal';
 import type { Config } from '../format/config.ts';
 import { type Item, isOverdue } from '../format/items.ts';
 import type { Key } from '../format/keys.ts';

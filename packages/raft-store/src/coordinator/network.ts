@@ -2,7 +2,8 @@
 import type { Clock } from '@ds/clock';
 import { FailingPeers, pooledCopy } from '@ds/internal';
 import { CallChannel, type CallChannelOptions, type CallFailure } from '@ds/internal/calls';
-import { type Transport, zeroCopy } from '@ds/transport';
+import type { Transport } from '@ds/transport';
+import { zeroCopy } from '@ds/transport/internal';
 import { utf8 } from '../format/codec.ts';
 import {
   denied,

@@ -26,7 +26,7 @@ import type {
   Row as ResultRow,
   Scan,
   Value,
-} from '@ds/txn/backend';
+} from '@ds/txn/internal';
 import { encode, NOTHING, textOf } from '../format/codec.ts';
 import type { Layout } from '../format/config.ts';
 import type { Item } from '../format/items.ts';

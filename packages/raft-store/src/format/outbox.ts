@@ -10,7 +10,7 @@
 
 import { pooledText } from '@ds/internal';
 import type { NewRecord, StreamWrite } from '@ds/journal';
-import { RESERVED_PREFIX } from '@ds/kv/intents';
+import { RESERVED_PREFIX } from '@ds/kv/internal';
 import { Decoder, decode, type Encoder, encode, NOTHING, textOf } from './codec.ts';
 import { bytesOf, type Key, numberText, SPACE } from './keys.ts';
 

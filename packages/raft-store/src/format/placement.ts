@@ -7,7 +7,7 @@
  * placed by the first part of its index key, so that a query for that part asks one shard.
  */
 import { byteString } from '@ds/internal';
-import { decodeIndexKey, encodeLeadingParts } from '@ds/shard/index-keys';
+import { decodeIndexKey, encodeLeadingParts } from '@ds/shard/internal';
 import type { Config, Layout } from './config.ts';
 import type { Item } from './items.ts';
 import {

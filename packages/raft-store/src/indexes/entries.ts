@@ -8,7 +8,7 @@
  */
 import { byteString, showKey } from '@ds/internal';
 import type { IndexPart } from '@ds/shard';
-import { decodeIndexKey, encodeIndexKey } from '@ds/shard/index-keys';
+import { decodeIndexKey, encodeIndexKey } from '@ds/shard/internal';
 import { textOf, utf8 } from '../format/codec.ts';
 import type { IndexConfig } from '../format/config.ts';
 import {

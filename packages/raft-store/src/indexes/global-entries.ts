@@ -7,7 +7,7 @@
  */
 import { byteString, showKey } from '@ds/internal';
 import { KvError } from '@ds/kv';
-import { decodeIndexKey } from '@ds/shard/index-keys';
+import { decodeIndexKey } from '@ds/shard/internal';
 import type { Found } from '../coordinator/item-reader.ts';
 import type { Plan } from '../coordinator/plan.ts';
 import type { Config, IndexConfig } from '../format/config.ts';

@@ -22,7 +22,8 @@
  */
 
 import { byteString } from '@ds/internal';
-import { compareBytes, type Reader, type Transaction } from '@ds/storage';
+import type { Reader, Transaction } from '@ds/storage';
+import { compareBytes } from '@ds/storage/internal';
 import { type Decoder, decode, type Encoder, encode, utf8 } from '../format/codec.ts';
 import { bytesOf, type Key, NUMBER_BYTES, numberAt, numberText, SPACE } from '../format/keys.ts';
 import {

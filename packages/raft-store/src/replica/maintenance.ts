@@ -4,7 +4,8 @@
  * operation of a deposed driver (alter/driver.ts) has no effect.
  */
 
-import { compareBytes, type Transaction } from '@ds/storage';
+import type { Transaction } from '@ds/storage';
+import { compareBytes } from '@ds/storage/internal';
 import { decode } from '../format/codec.ts';
 import { decodeItem, readChange } from '../format/items.ts';
 import { bytesOf, type Key } from '../format/keys.ts';

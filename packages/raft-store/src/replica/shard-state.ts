@@ -6,7 +6,7 @@
  */
 
 import { byteString } from '@ds/internal';
-import { RESERVED_PREFIX } from '@ds/kv/intents';
+import { RESERVED_PREFIX } from '@ds/kv/internal';
 import type { Reader, Transaction } from '@ds/storage';
 import {
   type Decoder,

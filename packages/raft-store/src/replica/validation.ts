@@ -1,7 +1,8 @@
 /** Decides whether a commit may apply to the current state of a shard. It changes nothing. */
 
 import { showKey } from '@ds/internal';
-import { compareBytes, type Reader } from '@ds/storage';
+import type { Reader } from '@ds/storage';
+import { compareBytes } from '@ds/storage/internal';
 import { textOf } from '../format/codec.ts';
 import { type Item, isOverdue } from '../format/items.ts';
 import { type Key, userKeyOf } from '../format/keys.ts';

@@ -21,7 +21,8 @@
  * chained: each is XORed with the one stored before it, and a record counts only after its predecessor.
  */
 import { crc32 } from '@ds/internal';
-import { type File, type FileSystem, isResourceExhausted } from '@ds/storage';
+import type { File, FileSystem } from '@ds/storage';
+import { isResourceExhausted } from '@ds/storage/internal';
 import { type Checksum, sumWith } from '../state-machine/lineage.ts';
 import { type Code, isOtherCode, mustAgree } from './code.ts';
 import { RESTARTED_HASH } from './outcome-hash.ts';

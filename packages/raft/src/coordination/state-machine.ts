@@ -31,7 +31,8 @@ import {
   required,
 } from '@ds/internal';
 import type { KeyValueStore, Transaction, WithTypedView } from '@ds/storage';
-import { Listeners, type Unsubscribe } from '@ds/transport';
+import type { Unsubscribe } from '@ds/transport';
+import { Listeners } from '@ds/transport/internal';
 import type { Configuration } from '../configuration/configuration.ts';
 import { decodeConfiguration } from '../configuration/configuration-codec.ts';
 import type { RaftNode } from '../interfaces/node.ts';

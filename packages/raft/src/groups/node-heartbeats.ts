@@ -16,7 +16,7 @@
  * Cost: two messages of constant size per interval and direction, and O(groups) checks.
  */
 import type { Clock, Timer } from '@ds/clock';
-import { crc32 } from '@ds/storage';
+import { crc32 } from '@ds/storage/internal';
 import { type Channel, type NodeId, type Transport, TransportError } from '@ds/transport';
 import { isCount } from '../counts.ts';
 import type { RaftDriver } from '../driver/driver.ts';

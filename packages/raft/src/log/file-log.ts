@@ -17,8 +17,8 @@
  * Cost: one file write per `write`, one datasync per batch, 8 bytes of memory per entry.
  */
 import type { Timer } from '@ds/clock';
-import { type File, type FileSystem, isResourceExhausted, type Lock } from '@ds/storage';
-import { inPreallocatedSpace } from '@ds/storage/engine';
+import type { File, FileSystem, Lock } from '@ds/storage';
+import { inPreallocatedSpace, isResourceExhausted } from '@ds/storage/internal';
 import { RaftError } from '../errors.ts';
 import { entryBytes, type LogEntry } from './entry.ts';
 import { EntryWindow } from './entry-window.ts';

@@ -8,7 +8,7 @@
  * written record.
  */
 import type { FileSystem } from '@ds/storage';
-import { readFirstBytes, readWholeFile } from '@ds/storage/engine';
+import { readFirstBytes, readWholeFile } from '@ds/storage/internal';
 import type { Configuration } from '../configuration/configuration.ts';
 import { RaftError } from '../errors.ts';
 import type { LogEntry } from './entry.ts';

@@ -20,7 +20,7 @@
  */
 import { isErrorOf } from '@ds/internal';
 import type { File, FileSystem } from '@ds/storage';
-import { readFirstBytes, readWholeFile } from '@ds/storage/engine';
+import { readFirstBytes, readWholeFile } from '@ds/storage/internal';
 import { RaftError } from '../errors.ts';
 import { LogIndex } from './log-index.ts';
 import { segmentPath, segmentsOf } from './log-names.ts';

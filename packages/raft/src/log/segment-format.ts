@@ -6,7 +6,7 @@
  * 8-byte aligned, so recovery can scan for the next one after an invalid record. Numbers are
  * big-endian.
  */
-import { crc32 } from '@ds/storage';
+import { crc32 } from '@ds/storage/internal';
 import { readU64, writeU64 } from '../big-endian.ts';
 import { decodeConfiguration, encodeConfiguration } from '../configuration/configuration-codec.ts';
 import { RaftError } from '../errors.ts';

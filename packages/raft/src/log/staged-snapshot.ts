@@ -7,7 +7,8 @@
  * Cost: one chunk in memory while reading.
  */
 import { isErrorOf } from '@ds/internal';
-import { crc32, type File, type FileSystem, StorageError } from '@ds/storage';
+import { type File, type FileSystem, StorageError } from '@ds/storage';
+import { crc32 } from '@ds/storage/internal';
 import type { Configuration } from '../configuration/configuration.ts';
 import { decodeConfiguration, encodeConfiguration } from '../configuration/configuration-codec.ts';
 import { RaftError } from '../errors.ts';

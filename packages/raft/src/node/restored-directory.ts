@@ -8,7 +8,8 @@
  * a clone stop the original.
  */
 import { argument } from '@ds/internal';
-import { type FileSystem, openDirectory } from '@ds/storage';
+import type { FileSystem } from '@ds/storage';
+import { openDirectory } from '@ds/storage/internal';
 import type { NodeId } from '@ds/transport';
 import {
   type Configuration,

@@ -11,7 +11,9 @@
  *
  * Cost: `ANNOUNCEMENTS` small messages per connection.
  */
-import { auxiliary, type Channel, type NodeId, type Transport } from '@ds/transport';
+
+import type { Channel, NodeId, Transport } from '@ds/transport';
+import { auxiliary } from '@ds/transport/internal';
 
 export interface RingIdentity {
   /** The random id of the Raft group. */

@@ -19,12 +19,8 @@ import {
   object,
   required,
 } from '@ds/internal';
-import {
-  type FileSystem,
-  type KeyValueStore,
-  openDirectory,
-  type WithTypedView,
-} from '@ds/storage';
+import type { FileSystem, KeyValueStore, WithTypedView } from '@ds/storage';
+import { openDirectory } from '@ds/storage/internal';
 import type { NodeId } from '@ds/transport';
 import {
   type ForceNewClusterResult,

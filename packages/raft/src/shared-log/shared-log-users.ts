@@ -6,7 +6,7 @@
  * has failed.
  */
 import { isError } from '@ds/internal';
-import { isResourceExhausted } from '@ds/storage';
+import { isResourceExhausted } from '@ds/storage/internal';
 import { messageOf, RaftError } from '../errors.ts';
 import { SharedLog, type SharedLogOptions } from './shared-log.ts';
 

@@ -4,7 +4,7 @@
  * The id is a record that precedes all others, so the first chunk has it. Like the lineage, it is a cached
  * result of session 0, which no client has.
  */
-import { compareBytes } from '@ds/storage';
+import { compareBytes } from '@ds/storage/internal';
 import { readU64, writeU64 } from '../big-endian.ts';
 import { FIRST_KEY_OFFSET, type SnapshotRecord } from './machine-snapshot.ts';
 import { SPACE, u64Key } from './store-keys.ts';

@@ -15,12 +15,12 @@ import type { DiskSpace } from '@ds/kv';
 import {
   type Bounds,
   type Entry,
-  isResourceExhausted,
   type KeyValueStore,
   type Reader,
   type Snapshot,
   WriteSet,
 } from '@ds/storage';
+import { isResourceExhausted } from '@ds/storage/internal';
 import { ValueArena } from './value-arena.ts';
 import { type KeyChange, ownCopy } from './write-set.ts';
 

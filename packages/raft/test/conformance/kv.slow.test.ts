@@ -6,7 +6,8 @@ import { MemoryNetwork } from '@ds/transport/memory';
 import { describe, it } from 'vitest';
 import { openCoordinationMachine } from '../../src/coordination.ts';
 import { openRaftNode } from '../../src/index.ts';
-import { createRaftKv, raftKvGuarantees } from '../../src/kv.ts';
+import { raftKvGuarantees } from '../../src/internal.ts';
+import { createRaftKv } from '../../src/kv.ts';
 import { MemoryRaftLog } from '../../src/memory.ts';
 
 const MEMBERS = ['a', 'b', 'c'];

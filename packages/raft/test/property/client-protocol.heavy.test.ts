@@ -1,4 +1,4 @@
-import { measurePlain } from '@ds/transport';
+import { measurePlain } from '@ds/transport/internal';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import {

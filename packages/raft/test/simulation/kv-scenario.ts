@@ -1,7 +1,8 @@
 /** Raft behind the `Kv` port, reached through `connectKv`, under random faults. */
 import assert from 'node:assert/strict';
 import { sleep } from '@ds/clock';
-import { Bookmark, createRemoteKv, type Kv, KvError, serveKv } from '@ds/kv';
+import { Bookmark, type Kv, KvError, serveKv } from '@ds/kv';
+import { createRemoteKv } from '@ds/kv/internal';
 import {
   chaos,
   checkKv,
@@ -17,7 +18,8 @@ import {
 } from '@ds/sim';
 import { openCoordinationMachine } from '../../src/coordination.ts';
 import { openRaftLog, openRaftNode } from '../../src/index.ts';
-import { createRaftKv, raftKvGuarantees } from '../../src/kv.ts';
+import { raftKvGuarantees } from '../../src/internal.ts';
+import { createRaftKv } from '../../src/kv.ts';
 import { StoreDisk } from './crash-store.ts';
 
 const MEMBERS = ['a', 'b', 'c'];

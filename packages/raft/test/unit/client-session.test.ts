@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { ClientSession } from '../../src/index.ts';
+import { ClientSession } from '../../src/clients/client-session.ts';
 
 it('acknowledges only up to the first command that may still be sent again', () => {
   const session = new ClientSession(9);

@@ -2,7 +2,7 @@ import { ManualClock } from '@ds/clock/memory';
 import { textKv } from '@ds/kv';
 import { SimDisk } from '@ds/sim';
 import { type FileSystem, StorageError } from '@ds/storage';
-import { readWholeFile } from '@ds/storage/engine';
+import { readWholeFile } from '@ds/storage/internal';
 import { MemoryFileSystem, MemoryStore } from '@ds/storage/memory';
 import type { Transport } from '@ds/transport';
 import { MemoryNetwork } from '@ds/transport/memory';

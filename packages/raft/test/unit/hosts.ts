@@ -2,7 +2,8 @@
 import { ManualClock } from '@ds/clock/memory';
 import { seededRandom } from '@ds/sim';
 import { MemoryStore } from '@ds/storage/memory';
-import { measurePlain, type Transport } from '@ds/transport';
+import type { Transport } from '@ds/transport';
+import { measurePlain } from '@ds/transport/internal';
 import { MemoryNetwork } from '@ds/transport/memory';
 import {
   openKvStateMachine,

@@ -1,5 +1,5 @@
 import { World } from '@ds/sim';
-import { openDirectory } from '@ds/storage';
+import { openDirectory } from '@ds/storage/internal';
 import { expect, it } from 'vitest';
 
 it('a directory survives a power loss, even if the process that created it had crashed', async () => {

@@ -3,7 +3,8 @@ import { MemoryFileSystem, MemoryStore } from '@ds/storage/memory';
 import { MemoryNetwork } from '@ds/transport/memory';
 import { expect, it, vi } from 'vitest';
 import { openRaftLog, RaftError, type RaftStatus } from '../../src/index.ts';
-import { LeaderRouter, MemberChanger, openReplica } from '../../src/server.ts';
+import { LeaderRouter, MemberChanger } from '../../src/internal.ts';
+import { openReplica } from '../../src/server.ts';
 
 /** Node 'a' of a cluster whose leader the test chooses. */
 function stubNode(leader: string | undefined) {

@@ -1,5 +1,6 @@
 /** Calls as data, which a process makes on its limiter and a test on the model. */
-import { type RateLimiter, type Reservation, reserve } from '../../src/index.ts';
+import type { RateLimiter } from '../../src/index.ts';
+import { type Reservation, reserve } from '../../src/internal.ts';
 import { nextQuotaMs } from '../../src/next-quota.ts';
 import type { PostgresLimiter, PostgresLimiterOptions } from '../../src/postgres.ts';
 

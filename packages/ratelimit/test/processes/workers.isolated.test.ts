@@ -1,5 +1,5 @@
 import { setImmediate } from 'node:timers/promises';
-import { openPrimaryTransport } from '@ds/transport/processes';
+import { openPrimaryTransport } from '@ds/transport/internal/processes';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { nextQuotaMs } from '../../src/next-quota.ts';
 import { type Answer, type Batch, openExchange, SERVICE } from '../../src/processes/messages.ts';

@@ -20,7 +20,7 @@
 import type { Timer } from '@ds/clock';
 import { Waiters } from '@ds/internal';
 import { KvError } from '@ds/kv';
-import { compareBytes } from '@ds/storage';
+import { compareBytes } from '@ds/storage/internal';
 import type { NodeId } from '@ds/transport';
 import { publish } from '../diagnostics.ts';
 import { compareLogs } from '../log/epochs.ts';

@@ -3,7 +3,7 @@
  * the reader has seen), and a checksum that covers the key. The checksum stops a version from being
  * used with another key, where it would overwrite writes that the caller never saw.
  */
-import { xxh32 } from '@ds/hashring';
+import { xxh32 } from '@ds/hashring/internal';
 import { fromBase64, show, toBase64 } from '@ds/internal';
 import { decodeState, encodeState, isTombstone, type KeyState } from './key-state.ts';
 

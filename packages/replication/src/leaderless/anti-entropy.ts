@@ -7,8 +7,8 @@
  */
 import { byteString, successor } from '@ds/internal';
 import { KvError } from '@ds/kv';
-import { compareBytes } from '@ds/storage';
-import { measurePlain } from '@ds/transport';
+import { compareBytes } from '@ds/storage/internal';
+import { measurePlain } from '@ds/transport/internal';
 import { publish } from '../diagnostics.ts';
 import { FAN_OUT, LEAF_LEVEL } from './merkle-tree.ts';
 import { APPLIED, type Argument, type Method, type Result } from './messages.ts';

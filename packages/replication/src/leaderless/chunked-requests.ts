@@ -11,7 +11,8 @@
  */
 import type { Timer } from '@ds/clock';
 import { among, anything, checked, natural, sized, tuple, within } from '@ds/internal/calls';
-import { measurePlain, type Requests } from '@ds/transport';
+import type { Requests } from '@ds/transport';
+import { measurePlain } from '@ds/transport/internal';
 import { openRequests } from '../peer-requests.ts';
 import { decodeRequest, decodeResponse, type Request, type Response } from './messages.ts';
 import type { Settings } from './options.ts';

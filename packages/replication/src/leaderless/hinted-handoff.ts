@@ -7,7 +7,7 @@
  * away from that replica, after all the key's current replicas have.
  */
 import { successor } from '@ds/internal';
-import { compareBytes } from '@ds/storage';
+import { compareBytes } from '@ds/storage/internal';
 import { decodeState, EMPTY, encodeState, type KeyState } from '../conflicts/key-state.ts';
 import { publish } from '../diagnostics.ts';
 import { APPLIED, type Pair, REFUSED } from './messages.ts';

@@ -11,7 +11,7 @@
  * installation.
  */
 
-import { xxh64 } from '@ds/hashring';
+import { xxh64 } from '@ds/hashring/internal';
 import { KvError, type KvProblem } from '@ds/kv';
 import { foreignDisk, foreignPeer } from '../recovery/installation.ts';
 import { isInOldestForm, type Membership, parseMembership } from './membership.ts';

@@ -6,7 +6,7 @@
  */
 import { byteString, successor } from '@ds/internal';
 import type { Entry, PageRequest } from '@ds/kv';
-import { compareBytes } from '@ds/storage';
+import { compareBytes } from '@ds/storage/internal';
 import {
   decodeState,
   EMPTY,

@@ -15,7 +15,8 @@
 import { sleep } from '@ds/clock';
 import { byteString, prefixedKey, successor } from '@ds/internal';
 import { DiskSpace, type KvError, type PageRequest } from '@ds/kv';
-import { compareBytes, type Entry, isResourceExhausted, type Operation } from '@ds/storage';
+import type { Entry, Operation } from '@ds/storage';
+import { compareBytes, isResourceExhausted } from '@ds/storage/internal';
 import { decodeState, summarizeState, valuesOf } from '../conflicts/key-state.ts';
 import { storageFailure } from '../recovery/storage-failure.ts';
 import { leafOf } from './membership.ts';

@@ -10,7 +10,7 @@
  * the same commit that "sets it aside", which adds it to `lostWrites()`. Every step is idempotent,
  * and starts again after a crash.
  */
-import { compareBytes } from '@ds/storage';
+import { compareBytes } from '@ds/storage/internal';
 import {
   compareDots,
   decodeState,

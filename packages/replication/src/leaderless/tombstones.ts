@@ -16,7 +16,7 @@
  * disk from before that round's barrier.
  */
 import { successor } from '@ds/internal';
-import { compareBytes } from '@ds/storage';
+import { compareBytes } from '@ds/storage/internal';
 import { decodeState, encodeState, isTombstone, latestStamp } from '../conflicts/key-state.ts';
 import { publish } from '../diagnostics.ts';
 import type { AntiEntropy } from './anti-entropy.ts';

@@ -10,7 +10,7 @@
  * Invariant: a vector's size depends on the number of replicas and siblings, not on past restarts.
  * It grows beyond that only while a replica is down.
  */
-import { xxh64 } from '@ds/hashring';
+import { xxh64 } from '@ds/hashring/internal';
 import { type Dot, type KeyState, latestStamp } from '../conflicts/key-state.ts';
 
 /** Whether more writers are superseded than the replicas of a healthy cluster account for. */

@@ -1,7 +1,7 @@
 /** The keys and records of a replica log, and the wire form of entries. See docs/format.md. */
 import { ByteReader, ByteWriter, pooledBytes, varintBytes, writeVarint } from '@ds/internal';
 import { KvError } from '@ds/kv';
-import { crc32 } from '@ds/storage';
+import { crc32 } from '@ds/storage/internal';
 import type { EpochStart, LogChange, LogEntry } from './replica-log.ts';
 
 export const HEADER_KEY: Uint8Array = /* @__PURE__ */ new TextEncoder().encode('\0ds.log');

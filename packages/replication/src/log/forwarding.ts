@@ -24,7 +24,8 @@ import {
   type Version,
   type WriteCall,
 } from '@ds/kv';
-import { measurePlain, type NodeId, type Transport } from '@ds/transport';
+import type { NodeId, Transport } from '@ds/transport';
+import { measurePlain } from '@ds/transport/internal';
 import { overloaded } from './backpressure.ts';
 import {
   type Call,

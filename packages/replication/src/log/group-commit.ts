@@ -12,7 +12,8 @@
  */
 import { type Clock, sleep } from '@ds/clock';
 import { DiskSpace } from '@ds/kv';
-import { isResourceExhausted, type KeyValueStore, type Operation } from '@ds/storage';
+import type { KeyValueStore, Operation } from '@ds/storage';
+import { isResourceExhausted } from '@ds/storage/internal';
 import { publish } from '../diagnostics.ts';
 
 const RETRY_MS = 500;

@@ -1,6 +1,6 @@
 /** Identifies an engine as one replica's log. See docs/format.md. */
 import { KvError } from '@ds/kv';
-import { compareBytes } from '@ds/storage';
+import { compareBytes } from '@ds/storage/internal';
 import { Decoder, Encoder, HEADER_KEY } from './format.ts';
 import type { ReplicaLogOptions } from './replica-log.ts';
 

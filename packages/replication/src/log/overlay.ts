@@ -5,7 +5,8 @@
  * the versions of every key that an uncommitted or unsynced entry changes, and takes precedence.
  */
 import { byteString, InFlightMap } from '@ds/internal';
-import { compareBytes, type Reader } from '@ds/storage';
+import type { Reader } from '@ds/storage';
+import { compareBytes } from '@ds/storage/internal';
 import { DATA, dataKey, keyOf } from './format.ts';
 
 /** A data record, or undefined for an absent key. */

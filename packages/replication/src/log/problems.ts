@@ -1,5 +1,7 @@
 /** The parts of a store's status and API that the single-leader and chain topologies share. */
-import { engineProblems, type KvProblem } from '@ds/kv';
+
+import type { KvProblem } from '@ds/kv';
+import { engineProblems } from '@ds/kv/internal';
 import type { ReplicaLog } from './replica-log.ts';
 
 /** A write that a failover or a restore discarded. */

@@ -8,7 +8,7 @@
 
 import { countWhile } from '@ds/internal';
 import type { KeyValueStore, Operation } from '@ds/storage';
-import { FifoQueue } from '@ds/storage/engine';
+import { FifoQueue } from '@ds/storage/internal';
 import { corrupt, Decoder, Encoder, keyOf, META_KEY, numberInKey, SEGMENT } from './format.ts';
 import type { Image } from './overlay.ts';
 import type { LogChange, LogEntry } from './replica-log.ts';

@@ -6,7 +6,7 @@
  * since then, and then adds the next keys as of the new position. The sender therefore needs only
  * the part of its log since the previous chunk, however long the whole copy takes.
  */
-import { compareBytes } from '@ds/storage';
+import { compareBytes } from '@ds/storage/internal';
 import type { EpochTable } from './epoch-table.ts';
 import { epochAt } from './epochs.ts';
 import { Decoder, decodeRecord, Encoder, encodeRecord, META_KEY } from './format.ts';

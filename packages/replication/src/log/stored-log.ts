@@ -16,11 +16,8 @@ import {
   type Bookmark,
   type Change,
   type CheckedWrite,
-  conflict,
   type Entry,
   type Fence,
-  fenced,
-  holds,
   KvError,
   MAX_PAGE_BYTES,
   type Page,
@@ -28,8 +25,9 @@ import {
   type Version,
   WatchHub,
 } from '@ds/kv';
-import { compareBytes, type KeyValueStore, StorageError } from '@ds/storage';
-import { FifoQueue } from '@ds/storage/engine';
+import { conflict, fenced, holds } from '@ds/kv/internal';
+import { type KeyValueStore, StorageError } from '@ds/storage';
+import { compareBytes, FifoQueue } from '@ds/storage/internal';
 import { publish } from '../diagnostics.ts';
 import { claimEngine } from './engines.ts';
 import { EpochTable, KEPT_EPOCHS } from './epoch-table.ts';

@@ -1,5 +1,7 @@
 /** What `status().problems` reports. Each problem is derived from the current state, and ends with it. */
-import { engineProblems, type KvProblem } from '@ds/kv';
+
+import type { KvProblem } from '@ds/kv';
+import { engineProblems } from '@ds/kv/internal';
 import { foreignPeer } from '../recovery/installation.ts';
 import { covers, type Origin } from './causality.ts';
 import type { Peer, Peers } from './peers.ts';

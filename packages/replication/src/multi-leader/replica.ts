@@ -17,7 +17,8 @@ import {
   type PageRequest,
   WatchHub,
 } from '@ds/kv';
-import { isResourceExhausted, type Operation } from '@ds/storage';
+import type { Operation } from '@ds/storage';
+import { isResourceExhausted } from '@ds/storage/internal';
 import { HybridTime } from '../conflicts/hybrid-time.ts';
 import type { Dot } from '../conflicts/key-state.ts';
 import { Resolution } from '../conflicts/resolution.ts';

@@ -12,7 +12,8 @@
  */
 import { sleep } from '@ds/clock';
 import { KvError } from '@ds/kv';
-import { compareBytes, type KeyValueStore } from '@ds/storage';
+import type { KeyValueStore } from '@ds/storage';
+import { compareBytes } from '@ds/storage/internal';
 import { compareDots } from '../conflicts/key-state.ts';
 import { type Change, covers, joinValues, type Value, type Vector, vectorOf } from './causality.ts';
 import {

@@ -4,7 +4,8 @@
  * Invariant: nothing outside the transaction changes until its batch is durable.
  */
 import { byteString } from '@ds/internal';
-import { compareBytes, type Operation } from '@ds/storage';
+import type { Operation } from '@ds/storage';
+import { compareBytes } from '@ds/storage/internal';
 import {
   applyChange,
   type Change,

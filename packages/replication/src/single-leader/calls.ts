@@ -9,13 +9,13 @@ import {
   type BackendSnapshot,
   type Bookmark,
   type CheckedWrite,
-  hasCode,
   type KvBackend,
   KvError,
   type ReadCall,
   type Version,
   type WriteCall,
 } from '@ds/kv';
+import { hasCode } from '@ds/kv/internal';
 import type { NodeId } from '@ds/transport';
 import { awaitBacklog, isBacklogged } from '../log/backpressure.ts';
 import { covers } from '../log/epochs.ts';

@@ -4,7 +4,9 @@
  *
  * Invariant: one campaign or handover runs at a time, and only an operator's call forces one.
  */
-import { hasCode, KvError } from '@ds/kv';
+
+import { KvError } from '@ds/kv';
+import { hasCode } from '@ds/kv/internal';
 import type { NodeId } from '@ds/transport';
 import type { LeaderLock } from './api.ts';
 import type { Candidacy, Election } from './election.ts';

@@ -1,5 +1,7 @@
 /** Chain nodes and their authority, a single-node `Kv` behind the network, in a simulated world. */
-import { createRemoteKv, type Guarantees, openKv, serveKv } from '@ds/kv';
+
+import { type Guarantees, openKv, serveKv } from '@ds/kv';
+import { createRemoteKv } from '@ds/kv/internal';
 import type { NodeEnvironment, World } from '@ds/sim';
 import { type Chain, type ChainOptions, openChain } from '../../src/index.ts';
 import { Disk } from '../simulation/disk.ts';

@@ -1,5 +1,6 @@
 import { Bookmark, connectKv, serveKv } from '@ds/kv';
-import { measurePlain, type Transport } from '@ds/transport';
+import type { Transport } from '@ds/transport';
+import { measurePlain } from '@ds/transport/internal';
 import { expect, it } from 'vitest';
 import type { MultiLeader } from '../../src/index.ts';
 import { Leaders } from '../unit/leaders.ts';

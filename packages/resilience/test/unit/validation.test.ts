@@ -34,7 +34,4 @@ sweepValidation(resilience, {
   retry: {
     args: () => [() => 'done', { attempts: 2, deadlineMs: 50, backoff: { initialMs: 1 } }],
   },
-  exponentialMs: 'a formula over numbers that Backoff has checked',
-  fullJitterMs: 'a formula over numbers that Backoff has checked',
-  decorrelatedJitterMs: 'a formula over numbers that Backoff has checked',
 });

@@ -17,6 +17,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import program from '../../../../scripts/build/program.ts';
 // @boundaries-ignore how tests start Chromium is decided once, at the root
 import { CHROMIUM_ARGS } from '../../../../scripts/testing/chromium.ts';
+import { countSagaRequests, sagaCounter } from '../../src/api/operators/counter.ts';
 import { NonRetryableError, openSagas, type Sagas, saga } from '../../src/index.ts';
 import * as operators from '../../src/operators.ts';
 
@@ -112,7 +113,8 @@ const post = (body: string, secret = token): Promise<Response> =>
 const options = { sagas: { describe: () => {}, list: () => {} }, token };
 const journal = await openJournal({ store: new MemoryStore() });
 afterAll(() => journal.close());
-sweepValidation(operators, {
+const operatorsAndInternals = { ...operators, sagaCounter, countSagaRequests };
+sweepValidation(operatorsAndInternals, {
   operatorPage: { args: () => [options], anyKey: ['0.sagas'] },
   sagaCounter: { args: () => [{ read: () => {}, retain: () => {} }], anyKey: ['0'] },
   countSagaRequests: { args: () => [journal, 0] },

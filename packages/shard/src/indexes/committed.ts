@@ -9,7 +9,7 @@
  */
 
 import { toHex } from '@ds/internal';
-import { type Committed, isReservedKey, peekStored, readThrough } from '@ds/kv/intents';
+import { type Committed, isReservedKey, peekStored, readThrough } from '@ds/kv/internal';
 import { hasCode } from '../errors.ts';
 import type { StoredRecord } from '../format/envelope.ts';
 import { type IndexDefinition, indexKeysOf } from '../index-entries/definition.ts';

@@ -6,7 +6,7 @@
 
 import { toHex } from '@ds/internal';
 import { type Fence, KvError, MAX_PAGE_BYTES } from '@ds/kv';
-import type { Committed } from '@ds/kv/intents';
+import type { Committed } from '@ds/kv/internal';
 import { ShardError } from '../errors.ts';
 import { type Attachment, decodeRecord, type StoredRecord } from '../format/envelope.ts';
 import { compare, concat, EMPTY, showKey, startsWith, successor } from '../format/keys.ts';

@@ -11,7 +11,7 @@
 import { sleep } from '@ds/clock';
 import { toHex } from '@ds/internal';
 import { KvError } from '@ds/kv';
-import { peekStored } from '@ds/kv/intents';
+import { peekStored } from '@ds/kv/internal';
 import { compare, showKey, successor } from '../format/keys.ts';
 import {
   definitionOf,

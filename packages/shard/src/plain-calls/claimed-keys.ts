@@ -12,7 +12,7 @@
 import { deadline, sleep } from '@ds/clock';
 import { byteString, eitherSignal } from '@ds/internal';
 import { type CheckedWrite, KvError } from '@ds/kv';
-import { type Claim, Claims, LockNames, RESERVED_PREFIX } from '@ds/kv/intents';
+import { type Claim, Claims, LockNames, RESERVED_PREFIX } from '@ds/kv/internal';
 import { showKey, toBytes } from '../format/keys.ts';
 import { localIndexKeys } from '../indexes/transaction-hooks.ts';
 import type { Router } from '../routing/router.ts';

@@ -13,7 +13,7 @@
 import { sleep } from '@ds/clock';
 import { byteString, eitherSignal } from '@ds/internal';
 import type { Change } from '@ds/kv';
-import { isReservedKey, mayBeInternal, peekStored } from '@ds/kv/intents';
+import { isReservedKey, mayBeInternal, peekStored } from '@ds/kv/internal';
 import type { Router } from '../routing/router.ts';
 import { retry } from '../watch/watch.ts';
 import type { PlainCalls } from './plain-calls.ts';

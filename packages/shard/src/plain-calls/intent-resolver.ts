@@ -20,7 +20,7 @@ import {
   RESERVED_PREFIX,
   recordKey,
   TOMBSTONE,
-} from '@ds/kv/intents';
+} from '@ds/kv/internal';
 import { hasCode } from '../errors.ts';
 import { showKey, toBytes } from '../format/keys.ts';
 import type { Calls } from '../routing/pinned.ts';

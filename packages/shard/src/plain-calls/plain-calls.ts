@@ -40,7 +40,7 @@ import {
   RESERVED_PREFIX,
   readThrough,
   TOMBSTONE,
-} from '@ds/kv/intents';
+} from '@ds/kv/internal';
 import { hasCode } from '../errors.ts';
 import { showKey, successor } from '../format/keys.ts';
 import type { Calls } from '../routing/pinned.ts';

@@ -9,7 +9,7 @@
 
 import { orAborted, xxh32 } from '@ds/internal';
 import type { Entry, ReadCall } from '@ds/kv';
-import { isAsStored } from '@ds/kv/intents';
+import { isAsStored } from '@ds/kv/internal';
 
 /**
  * Up to `MAX_COUNTED` concurrent reads of a key are only counted, in a table indexed by the key's

@@ -1,16 +1,14 @@
 /** Routing of `get`, and the fenced reads that ranges and writes build on. */
 import {
   type Bookmark,
-  conflict,
   type Entry,
   type Fence,
-  fenced,
-  forwardGet,
   KvError,
   type ReadCall,
   type ReadOptions,
   type Version,
 } from '@ds/kv';
+import { conflict, fenced, forwardGet } from '@ds/kv/internal';
 import { hasCode } from '../errors.ts';
 import { decodeRecord, isEnvelope, NO_ATTACHMENTS, type StoredRecord } from '../format/envelope.ts';
 import { showKey } from '../format/keys.ts';

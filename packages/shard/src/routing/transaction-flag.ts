@@ -19,7 +19,7 @@
  */
 import { equalBytes, isWriteDenied, orAborted } from '@ds/internal';
 import { type Kv, KvError, type Write } from '@ds/kv';
-import { isAsStored } from '@ds/kv/intents';
+import { isAsStored } from '@ds/kv/internal';
 import { hasCode } from '../errors.ts';
 import { EMPTY } from '../format/keys.ts';
 import { FLAG_KEY, hasFlag, putControl, type Shard } from '../shards.ts';

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { encodeCursor, planQuery } from '../../src/index-keys.ts';
+import { encodeCursor, planQuery } from '../../src/internal.ts';
 
 const file = new URL('../golden/cursor-v2.json', import.meta.url);
 const { index, generation, position, forward, reverse } = JSON.parse(readFileSync(file, 'utf8'));

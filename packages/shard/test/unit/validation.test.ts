@@ -2,12 +2,14 @@ import { systemClock } from '@ds/clock';
 import { sweepValidation } from '@ds/internal/sweep';
 import { openKv } from '@ds/kv';
 import { MemoryStore } from '@ds/storage/memory';
+import { nextStep } from '../../src/balancer/policy.ts';
 import * as exported from '../../src/index.ts';
 
 /** The methods are inherited, so that the sweep treats the store as one value. */
 const node = async () => Object.create(await openKv({ store: new MemoryStore() }));
 
-sweepValidation(exported, {
+const exportedAndInternals = { ...exported, nextStep };
+sweepValidation(exportedAndInternals, {
   ShardError: 'an error class',
   openIndexed: {
     args: async () => [

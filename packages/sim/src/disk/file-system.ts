@@ -3,7 +3,7 @@
  * disk (disk.ts), so a test can inject a failure or crash into any call.
  */
 import { type File, type FileSystem, type Lock, type OpenOptions, StorageError } from '@ds/storage';
-import { checkOpening, checkPath, checkTransfer } from '@ds/storage/engine';
+import { checkOpening, checkPath, checkTransfer } from '@ds/storage/internal';
 import { DirectoryImage } from './disk-image.ts';
 import type { DiskFault, DiskOperation } from './disk-options.ts';
 import { FileImage } from './file-image.ts';

@@ -2,7 +2,8 @@
  * Runs a workload on a simulated machine, tracks which writes the store has acknowledged, and
  * checks that it retains them.
  */
-import { type Batch, isResourceExhausted, type KeyValueStore, type Snapshot } from '@ds/storage';
+import type { Batch, KeyValueStore, Snapshot } from '@ds/storage';
+import { isResourceExhausted } from '@ds/storage/internal';
 import { seededRandom } from '../kernel/random.ts';
 import type { Engine, StoreCopy } from './engine.ts';
 import type { FaultKind } from './fault-kinds.ts';

@@ -4,7 +4,8 @@
  * Invariant: a timer never fires before its delay has elapsed on the machine's own monotonic clock.
  * If that clock slows down in the meantime, the timer is rescheduled for the remainder.
  */
-import { type Clock, checkDelay, type Timer } from '@ds/clock';
+import type { Clock, Timer } from '@ds/clock';
+import { checkDelay } from '@ds/clock/internal';
 import type { Owner, SimEvent } from './event-queue.ts';
 import { ceilToTick, type Kernel, TICK_MS } from './kernel.ts';
 

@@ -1,7 +1,7 @@
 /** Injects each fault into each disk call of a close that does overdue housekeeping. */
 import { drawInteger, SimDisk, seededRandom } from '@ds/sim';
 import type { FileSystem, KeyValueStore, Operation } from '@ds/storage';
-import { readWholeFile } from '@ds/storage/engine';
+import { readWholeFile } from '@ds/storage/internal';
 import { MemoryStore } from '@ds/storage/memory';
 import { expect } from 'vitest';
 

@@ -1,6 +1,6 @@
 /** Typed records for the tests that damage each part of a store in turn. */
 import type { Encoding, FileSystem, TypedOperation, TypedReader } from '@ds/storage';
-import { isDamage, readWholeFile } from '@ds/storage/engine';
+import { isDamage, readWholeFile } from '@ds/storage/internal';
 import { MemoryFileSystem } from '@ds/storage/memory';
 import { expect } from 'vitest';
 

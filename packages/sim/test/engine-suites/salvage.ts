@@ -1,7 +1,7 @@
 /** What the salvage of every engine reports about its log, and leaves behind when it fails. */
 import { SimDisk, seededRandom } from '@ds/sim';
 import { type File, type FileSystem, type KeyValueStore, StorageError } from '@ds/storage';
-import { readWholeFile, type SalvageReport } from '@ds/storage/engine';
+import { readWholeFile, type SalvageReport } from '@ds/storage/internal';
 import { expect, it } from 'vitest';
 
 interface Place {

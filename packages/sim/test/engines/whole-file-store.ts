@@ -7,7 +7,6 @@
 import {
   type Batch,
   type Bounds,
-  crc32,
   type Entry,
   type File,
   type FileSystem,
@@ -17,6 +16,7 @@ import {
   type StoreStatus,
   type WriteOptions,
 } from '@ds/storage';
+import { crc32 } from '@ds/storage/internal';
 import { MemoryStore } from '@ds/storage/memory';
 
 const CHECKSUM_BYTES = 4;

@@ -4,7 +4,8 @@
  * replacing one.
  */
 import type { Call, History, NodeEnvironment, RegisterInput, RegisterOutput } from '@ds/sim';
-import { crc32, type File } from '@ds/storage';
+import type { File } from '@ds/storage';
+import { crc32 } from '@ds/storage/internal';
 import type { Channel, NodeId } from '@ds/transport';
 
 /** A value with its unique timestamp. Larger stamps are newer. */

@@ -2,7 +2,6 @@
 import { markCopyingWrite, show } from '@ds/internal';
 import {
   type Batch,
-  checkBatch,
   checkKey,
   type KeyValueStore,
   type Limits,
@@ -11,6 +10,7 @@ import {
   type StoreStatus,
   type WriteOptions,
 } from '@ds/storage';
+import { checkBatch } from '@ds/storage/internal';
 import { ForwardingReader } from '../read/forwarding-reader.ts';
 import { type BtreeSnapshot, HeldReader } from '../read/snapshot.ts';
 import type { BtreeReader } from '../read/view-reader.ts';

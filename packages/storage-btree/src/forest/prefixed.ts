@@ -6,16 +6,14 @@
 import {
   type Batch,
   type Bounds,
-  checkBounds,
   checkKey,
-  checkKeys,
   type Entry,
   type EntryRange,
-  halfOpen,
   type KeyRange,
   type Limits,
   type Operation,
 } from '@ds/storage';
+import { checkBounds, checkKeys, halfOpen } from '@ds/storage/internal';
 import type { BtreeReader } from '../read/view-reader.ts';
 
 export class Prefix {

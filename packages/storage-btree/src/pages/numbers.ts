@@ -1,5 +1,5 @@
-/** Little-endian 16-bit and 48-bit integers. `@ds/storage/engine` provides the other widths. */
-import { getU32, setU32 } from '@ds/storage/engine';
+/** Little-endian 16-bit and 48-bit integers. `@ds/storage/internal` provides the other widths. */
+import { getU32, setU32 } from '@ds/storage/internal';
 
 export function getU16(bytes: Uint8Array, at: number): number {
   return bytes[at]! | (bytes[at + 1]! << 8);

@@ -4,8 +4,7 @@
  * page, u32 CRC-32 of the value seeded with that page id, u48 length in bytes.
  */
 
-import { crc32 } from '@ds/storage';
-import { getU32, setU32 } from '@ds/storage/engine';
+import { crc32, getU32, setU32 } from '@ds/storage/internal';
 import type { SpaceMap } from '../persistence/space-map.ts';
 import { getU48, setU48 } from './numbers.ts';
 import { OVERFLOW_BYTES } from './page.ts';

@@ -1,5 +1,5 @@
 /** Encodes a list of segments as one page. See page.ts for the layout. */
-import { RangeCopier } from '@ds/storage/engine';
+import { RangeCopier } from '@ds/storage/internal';
 import { getU48, setU16, setU48 } from './numbers.ts';
 import {
   CHILD_BYTES,

@@ -6,8 +6,7 @@
  * `WRITE_BATCH_BYTES`.
  */
 
-import { crc32 } from '@ds/storage';
-import { setU32 } from '@ds/storage/engine';
+import { crc32, setU32 } from '@ds/storage/internal';
 import type { SpaceMap } from '../persistence/space-map.ts';
 import type { Pager } from './pager.ts';
 

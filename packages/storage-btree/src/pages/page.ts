@@ -26,7 +26,7 @@
  * Cost: O(log cells) per search, without allocation. Source: prefix B-trees, Bayer and Unterauer
  * (1977); counted B-trees, Knuth vol. 3, 6.2.3.
  */
-import { getU32 } from '@ds/storage/engine';
+import { getU32 } from '@ds/storage/internal';
 import { getU16, getU48 } from './numbers.ts';
 import { Separators } from './separators.ts';
 import type { TreeReference } from './tree-reference.ts';

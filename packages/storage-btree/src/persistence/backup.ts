@@ -8,8 +8,8 @@
  * Cost: one read and one write of the file. Pages freed during the backup cannot be reused until it
  * ends.
  */
-import { type FileSystem, openDirectory } from '@ds/storage';
-import { assertNoForeignFiles } from '@ds/storage/engine';
+import type { FileSystem } from '@ds/storage';
+import { assertNoForeignFiles, openDirectory } from '@ds/storage/internal';
 import { newDraft, type OpenedData, publish } from './data-file.ts';
 import { encodeMeta, type Meta } from './meta.ts';
 

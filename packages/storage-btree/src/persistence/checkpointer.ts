@@ -16,14 +16,15 @@
  * I/O failure all requests reject and nothing is retried. After resource exhaustion the waiting
  * requests reject, the data stays in the log, and the next checkpoint retries.
  */
-import { type Batch, isResourceExhausted, type StorageError } from '@ds/storage';
+import type { Batch, StorageError } from '@ds/storage';
 import {
   ignoreResourceExhaustion,
   isFull,
+  isResourceExhausted,
   type LogSegment,
   type SpaceReserve,
   type WriteAheadLog,
-} from '@ds/storage/engine';
+} from '@ds/storage/internal';
 import type { Changes } from '../write/changes.ts';
 import { changesOf } from '../write/memtable-changes.ts';
 import type { WorkingTree } from '../write/working-tree.ts';

@@ -1,6 +1,6 @@
 /** Adds the remedy to the errors of a damaged store. */
 import { StorageError } from '@ds/storage';
-import { isDamage } from '@ds/storage/engine';
+import { isDamage } from '@ds/storage/internal';
 
 const REMEDY =
   'Restore a backup, or copy what is intact with salvageBtreeStore or ' +

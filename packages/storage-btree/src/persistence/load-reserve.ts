@@ -7,7 +7,7 @@
  * pages of one step, and those of a checkpoint of deletions.
  */
 import { StorageError } from '@ds/storage';
-import { fileName, ignoreResourceExhaustion, SpaceReserve } from '@ds/storage/engine';
+import { fileName, ignoreResourceExhaustion, SpaceReserve } from '@ds/storage/internal';
 import { DATA_FORMAT } from '../file-names.ts';
 import type { ResolvedOptions } from '../options.ts';
 import type { OpenedData } from './data-file.ts';

@@ -15,19 +15,21 @@
  * If step 2 meets a damaged page, the log is replayed into memory instead. The store opens as
  * failed: it rejects writes, and everything outside that page can be read.
  */
-import { isResourceExhausted, type StorageError } from '@ds/storage';
+
+import type { StorageError } from '@ds/storage';
 import {
   corrupt,
   fileName,
   isDamage,
   isKnownToBeMadeByStore,
+  isResourceExhausted,
   type LogEnd,
   type LogReplay,
   type Memtable,
   removeBestEffort,
   replayIntactRecords,
   WriteAheadLog,
-} from '@ds/storage/engine';
+} from '@ds/storage/internal';
 import { LOG_FORMAT, numbersOf } from '../file-names.ts';
 import type { ResolvedOptions } from '../options.ts';
 import { changesOf } from '../write/memtable-changes.ts';

@@ -11,18 +11,19 @@
  * Invariants: at most one memtable is frozen; sequence numbers increase by one per operation, and
  * are contiguous across segments.
  */
-import { type Batch, isResourceExhausted } from '@ds/storage';
+import type { Batch } from '@ds/storage';
 import {
   bounded,
   DeletedRangeCache,
   insertBatch,
+  isResourceExhausted,
   type LogSegment,
   laterKey,
   Memtable,
   type MemtableMemory,
   successor,
   type WriteAheadLog,
-} from '@ds/storage/engine';
+} from '@ds/storage/internal';
 
 /**
  * Recovery reads a whole segment into memory, so its size is capped even if writes are not awaited.

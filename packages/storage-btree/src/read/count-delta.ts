@@ -10,8 +10,8 @@
  */
 
 import { countWhile } from '@ds/internal';
-import { compareBytes, type Entry } from '@ds/storage';
-import { copyOf, VisibleCursor } from '@ds/storage/engine';
+import type { Entry } from '@ds/storage';
+import { compareBytes, copyOf, VisibleCursor } from '@ds/storage/internal';
 import type { Pager } from '../pages/pager.ts';
 import { deletedRanges } from '../write/memtable-changes.ts';
 import { entryAt, hasKey, rankOf } from './tree-reader.ts';

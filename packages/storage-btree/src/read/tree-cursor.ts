@@ -6,7 +6,7 @@
  * before its caller has read the previous entry. Overflow values are read on demand. Cost per step:
  * one copy of the key suffix.
  */
-import { type Cursor, copyOf, type EntrySpans, viewOf } from '@ds/storage/engine';
+import { type Cursor, copyOf, type EntrySpans, viewOf } from '@ds/storage/internal';
 import { NodeCursor, release } from '../pages/node-cursor.ts';
 import { readOverflow } from '../pages/overflow.ts';
 import { OVERFLOW, PAGE_HEADER_BYTES, type Page } from '../pages/page.ts';

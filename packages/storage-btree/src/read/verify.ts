@@ -6,8 +6,9 @@
  * Cost: reads every page once, bypassing the cache, and keeps all page ids in memory. It yields to
  * the event loop, and checks one fixed tree version.
  */
-import { compareBytes } from '@ds/storage';
-import type { Yielder } from '@ds/storage/engine';
+
+import type { Yielder } from '@ds/storage/internal';
+import { compareBytes } from '@ds/storage/internal';
 import { overflowPages, readOverflow } from '../pages/overflow.ts';
 import { OVERFLOW, Page } from '../pages/page.ts';
 import type { Pager } from '../pages/pager.ts';

@@ -10,8 +10,9 @@
  * The bounds are keys of entries, because a branch's separators are shortened and mean nothing to the
  * user.
  */
-import { compareBytes, type Entry } from '@ds/storage';
-import { ifReadable, type LostRange, lossOf } from '@ds/storage/engine';
+
+import type { Entry } from '@ds/storage';
+import { compareBytes, ifReadable, type LostRange, lossOf } from '@ds/storage/internal';
 import { ofLevel } from '../pages/node-cursor.ts';
 import { readOverflow } from '../pages/overflow.ts';
 import { OVERFLOW, type Page } from '../pages/page.ts';

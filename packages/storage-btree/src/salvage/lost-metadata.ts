@@ -1,11 +1,14 @@
 /** Deals with lost entries on which intact ones depend: tree names and MessagePack's field names. */
-import { compareBytes, type Entry, withinBounds } from '@ds/storage';
+
+import type { Entry } from '@ds/storage';
 import {
+  compareBytes,
   type LostRange,
   MAX_STRUCTURES,
   structureKeys,
   structuresNeededBy,
-} from '@ds/storage/engine';
+  withinBounds,
+} from '@ds/storage/internal';
 import { CATALOG, catalogKey, numberIn, prefixOf } from '../forest/catalog.ts';
 import type { TreeCopy } from './tree-copy.ts';
 

@@ -3,7 +3,7 @@
  * so an interrupted salvage leaves no store that opens.
  */
 import type { Entry, File } from '@ds/storage';
-import { type Memtable, Yielder } from '@ds/storage/engine';
+import { type Memtable, Yielder } from '@ds/storage/internal';
 import { longestKey, type ResolvedOptions } from '../options.ts';
 import { type OpenedData, publish, readPages } from '../persistence/data-file.ts';
 import { encodeMeta, type Meta } from '../persistence/meta.ts';

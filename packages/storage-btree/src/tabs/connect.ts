@@ -1,6 +1,7 @@
 /** One call on a page's main thread, for a store that all tabs share. */
 import type { Encoding, Key, ValueOf } from '@ds/storage';
-import { connectTabStore, type TabStore, type TabStoreOptions } from '@ds/storage/tabs';
+import { connectTabStore } from '@ds/storage/internal/tabs';
+import type { TabStore, TabStoreOptions } from '@ds/storage/tabs';
 import { workerSource } from './worker-source.ts';
 
 /**

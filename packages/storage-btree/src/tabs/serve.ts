@@ -1,5 +1,5 @@
 /** The worker's side of `connectBtree`. */
-import { serveTabStore } from '@ds/storage/tabs';
+import { serveTabStore } from '@ds/storage/internal/tabs';
 import { openBtree } from '../open-btree.ts';
 
 /**

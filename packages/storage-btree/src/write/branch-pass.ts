@@ -1,5 +1,5 @@
 /** Propagates the page replacements of one level into the branches above it. */
-import { compareBytes } from '@ds/storage';
+import { compareBytes } from '@ds/storage/internal';
 import type { PageWriter } from '../pages/page-writer.ts';
 import type { TreeReference } from '../pages/tree-reference.ts';
 import { LevelPass, type Replacement } from './level-pass.ts';

@@ -8,8 +8,8 @@
  * once.
  */
 import { offAbort, onAbort } from '@ds/internal';
-import { checkKey, checkValue, type Entry, type Limits, StorageError } from '@ds/storage';
-import { ByteWriter, compareRanges } from '@ds/storage/engine';
+import { checkKey, type Entry, type Limits, StorageError } from '@ds/storage';
+import { ByteWriter, checkValue, compareRanges } from '@ds/storage/internal';
 import { type ChangeCursor, Changes } from './changes.ts';
 
 /** The options of {@link BtreeStore.bulkLoad}. */

@@ -5,7 +5,7 @@
  * It keeps its position, so a long list can be applied in slices. It comes from a memtable or a
  * bulk load.
  */
-import { compareBytes } from '@ds/storage';
+import { compareBytes } from '@ds/storage/internal';
 
 /** Point changes in key order, one per key. */
 export interface ChangeCursor {

@@ -7,7 +7,7 @@
  *
  * Invariant: it encodes the same page as `encodePage` would for the same cells.
  */
-import { RangeCopier } from '@ds/storage/engine';
+import { RangeCopier } from '@ds/storage/internal';
 import { PAGE_HEADER_BYTES, pageLimits, SLOT_BYTES, tagBytes } from '../pages/page.ts';
 import { putHeader, putPrefix, putTag, setSlot } from '../pages/page-encoder.ts';
 import { type Segment, sharedBytes, single } from '../pages/segment.ts';

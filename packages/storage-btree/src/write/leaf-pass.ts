@@ -1,5 +1,5 @@
 /** Merges puts, deletes and range deletions into the leaf level. */
-import { compareBytes } from '@ds/storage';
+import { compareBytes } from '@ds/storage/internal';
 import { freeOverflow, writeOverflow } from '../pages/overflow.ts';
 import { OVERFLOW, OVERFLOW_BYTES, type Page, pageLimits, tagBytes } from '../pages/page.ts';
 import type { PageWriter } from '../pages/page-writer.ts';

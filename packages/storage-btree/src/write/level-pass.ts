@@ -5,7 +5,7 @@
  * Cost: the modified pages, plus a few siblings used for rebalancing.
  */
 
-import { isDamage } from '@ds/storage/engine';
+import { isDamage } from '@ds/storage/internal';
 import { NodeCursor } from '../pages/node-cursor.ts';
 import type { Page } from '../pages/page.ts';
 import type { PageWriter } from '../pages/page-writer.ts';

@@ -2,8 +2,7 @@
  * Presents a memtable as a change list: the newest entry of each key in key order, and its range
  * deletions. No key or value is copied.
  */
-import { compareBytes } from '@ds/storage';
-import { type Cursor, FragmentProbe, type Memtable } from '@ds/storage/engine';
+import { type Cursor, compareBytes, FragmentProbe, type Memtable } from '@ds/storage/internal';
 import type { DeletedRange } from './changes.ts';
 import { type ChangeCursor, Changes } from './changes.ts';
 

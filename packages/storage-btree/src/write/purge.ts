@@ -2,7 +2,7 @@
  * Removes overwritten and deleted values from the files. They are in log segments and in pages that
  * the tree has replaced, so the segments are removed, and the pages are zeroed once they are free.
  */
-import { type StoreState, waitForOldReaders } from '@ds/storage/engine';
+import { type StoreState, waitForOldReaders } from '@ds/storage/internal';
 import type { ResolvedOptions } from '../options.ts';
 import type { Recovered } from '../persistence/recovery.ts';
 

@@ -12,7 +12,7 @@
  * Source: B*-trees, Knuth vol. 3, 6.2.4.
  */
 
-import { setU32 } from '@ds/storage/engine';
+import { setU32 } from '@ds/storage/internal';
 import { setU48 } from '../pages/numbers.ts';
 import { CHILD_BYTES, PAGE_HEADER_BYTES, type Page, SLOT_BYTES } from '../pages/page.ts';
 import { type EncodedPage, encodePage } from '../pages/page-encoder.ts';

@@ -7,7 +7,7 @@
  * the moved pages and their ancestors.
  */
 
-import { setU32 } from '@ds/storage/engine';
+import { setU32 } from '@ds/storage/internal';
 import { loadNode, release } from '../pages/node-cursor.ts';
 import { overflowPages, readOverflow, writeOverflow } from '../pages/overflow.ts';
 import { CHILD_BYTES, OVERFLOW, type Page } from '../pages/page.ts';

@@ -1,6 +1,6 @@
 /** Applying changes in slices of any size leaves a valid, correct tree after each slice. */
 import type { Batch, Operation } from '@ds/storage';
-import { bounded, Memtable, Yielder } from '@ds/storage/engine';
+import { bounded, Memtable, Yielder } from '@ds/storage/internal';
 import { MemoryFileSystem } from '@ds/storage/memory';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';

@@ -1,5 +1,6 @@
 /** Model-based test: after any operations, the store matches a sorted array and passes `verify`. */
-import { type Bounds, compareBytes, withinBounds } from '@ds/storage';
+import type { Bounds } from '@ds/storage';
+import { compareBytes, withinBounds } from '@ds/storage/internal';
 import { MemoryFileSystem } from '@ds/storage/memory';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';

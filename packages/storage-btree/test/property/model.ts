@@ -1,5 +1,6 @@
 /** Reference model of a store: a sorted array that each batch replaces. */
-import { type Batch, compareBytes, type Entry, withinBounds } from '@ds/storage';
+import type { Batch, Entry } from '@ds/storage';
+import { compareBytes, withinBounds } from '@ds/storage/internal';
 
 export class Model {
   readonly entries: readonly Entry[];

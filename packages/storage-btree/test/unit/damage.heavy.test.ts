@@ -1,4 +1,4 @@
-import { readWholeFile } from '@ds/storage/engine';
+import { readWholeFile } from '@ds/storage/internal';
 import { MemoryFileSystem } from '@ds/storage/memory';
 import { expect, it } from 'vitest';
 // @boundaries-ignore one suite for all engines of the repository

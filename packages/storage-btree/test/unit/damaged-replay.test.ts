@@ -1,6 +1,6 @@
 /** Opening a store whose log has a write that cannot be merged into the tree. */
 import { StorageError } from '@ds/storage';
-import { readWholeFile } from '@ds/storage/engine';
+import { readWholeFile } from '@ds/storage/internal';
 import { MemoryFileSystem } from '@ds/storage/memory';
 import { expect, it, vi } from 'vitest';
 import { openBtree } from '../../src/index.ts';

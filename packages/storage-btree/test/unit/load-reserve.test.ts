@@ -1,5 +1,5 @@
 import { StorageError } from '@ds/storage';
-import { SpaceReserve } from '@ds/storage/engine';
+import { SpaceReserve } from '@ds/storage/internal';
 import { expect, it } from 'vitest';
 import { LoadReserve } from '../../src/persistence/load-reserve.ts';
 

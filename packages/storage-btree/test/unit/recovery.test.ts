@@ -1,13 +1,14 @@
 import type { SimDisk } from '@ds/sim';
-import { crc32, type FileSystem } from '@ds/storage';
+import type { FileSystem } from '@ds/storage';
 import {
+  crc32,
   encodeFileHeader,
   FILE_HEADER_BYTES,
   fileName,
   RECORD_HEADER_BYTES,
   readWholeFile,
   setU32,
-} from '@ds/storage/engine';
+} from '@ds/storage/internal';
 import { describe, expect, it } from 'vitest';
 // @boundaries-ignore one suite for all engines of the repository
 import {

@@ -1,6 +1,7 @@
 /** Temporary exhaustion of disk space or file descriptors. */
 import { SimDisk, seededRandom } from '@ds/sim';
-import { compareBytes, type KeyValueStore, StorageError } from '@ds/storage';
+import { type KeyValueStore, StorageError } from '@ds/storage';
+import { compareBytes } from '@ds/storage/internal';
 import { describe, expect, it } from 'vitest';
 import { openBtreeStore } from '../../src/index.ts';
 

@@ -1,7 +1,7 @@
 /** Salvage after damage to every page, and to every pair of pages, of a store that has crashed. */
 import { isDeepStrictEqual } from 'node:util';
 import type { Encoding } from '@ds/storage';
-import { isDamage } from '@ds/storage/engine';
+import { isDamage } from '@ds/storage/internal';
 import { MemoryFileSystem } from '@ds/storage/memory';
 import { expect, it } from 'vitest';
 import { openBtree, salvageBtreeStore } from '../../src/index.ts';

@@ -1,6 +1,6 @@
 /** The files of a store in the directory `d`, as buffers that a test can damage. */
 import type { FileSystem } from '@ds/storage';
-import { readWholeFile } from '@ds/storage/engine';
+import { readWholeFile } from '@ds/storage/internal';
 import { MemoryFileSystem } from '@ds/storage/memory';
 
 export type Files = Map<string, Buffer>;

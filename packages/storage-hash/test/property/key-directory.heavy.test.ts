@@ -1,5 +1,5 @@
 import { drawInteger, seededRandom } from '@ds/sim';
-import { type TreeNode, walk } from '@ds/storage/engine';
+import { type TreeNode, walk } from '@ds/storage/internal';
 import { expect, it } from 'vitest';
 import { KeyDirectory } from '../../src/key-directory.ts';
 import type { Location } from '../../src/key-table.ts';

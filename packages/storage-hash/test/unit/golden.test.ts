@@ -5,7 +5,7 @@
  * `DS_WRITE_GOLDEN=1 npx vitest run packages/storage-hash/test/unit/golden.test.ts`
  */
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { readWholeFile } from '@ds/storage/engine';
+import { readWholeFile } from '@ds/storage/internal';
 import { MemoryFileSystem } from '@ds/storage/memory';
 import { expect, it } from 'vitest';
 import { readHintFile } from '../../src/hints.ts';

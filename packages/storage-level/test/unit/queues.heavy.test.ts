@@ -3,7 +3,7 @@
  * tombstones. The tests count the entries that scans step over.
  */
 import type { KeyValueStore, Operation, Snapshot } from '@ds/storage';
-import { DeletedRangeCache, MergeCursor } from '@ds/storage/engine';
+import { DeletedRangeCache, MergeCursor } from '@ds/storage/internal';
 import { MemoryFileSystem } from '@ds/storage/memory';
 import { openBtreeStore } from '@ds/storage-btree';
 import { openLsmStore } from '@ds/storage-lsm';

@@ -11,7 +11,7 @@
  *        · varint value length * 4 + kind (0 put, 1 delete) · unshared key bytes · value
  * ```
  */
-import { ByteWriter, type Cursor, RangeCopier, setVarint } from '@ds/storage/engine';
+import { ByteWriter, type Cursor, RangeCopier, setVarint } from '@ds/storage/internal';
 
 export const RESTART_INTERVAL = 8;
 /** Four varints. */

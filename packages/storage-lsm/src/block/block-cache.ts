@@ -11,7 +11,7 @@
  * Invariant: the segments never exceed the budget.
  */
 import { sharedByCopies } from '@ds/internal';
-import { NO_BYTES } from '@ds/storage/engine';
+import { NO_BYTES } from '@ds/storage/internal';
 import { inWords, NO_WORDS, rangeOf, type Words } from './xxhash32.ts';
 
 const MIB = 1024 * 1024;

@@ -9,7 +9,7 @@
  * forged bytes cannot allocate gigabytes.
  */
 import { StorageError } from '@ds/storage';
-import { ByteReader, type ByteWriter, corrupt } from '@ds/storage/engine';
+import { ByteReader, type ByteWriter, corrupt } from '@ds/storage/internal';
 import type { Kernel } from '../kernel/kernel.ts';
 import type { BlockBytes } from './block-cache.ts';
 import type { BlockSpace } from './block-space.ts';

@@ -8,7 +8,7 @@
  * Cost: O(unshared key bytes) per forward step, up to 8 forward steps per backward step, and O(log
  * n) per seek.
  */
-import { compareRanges, corrupt, getU32, NO_BYTES } from '@ds/storage/engine';
+import { compareRanges, corrupt, getU32, NO_BYTES } from '@ds/storage/internal';
 import type { BlockBytes } from './block-cache.ts';
 
 export class BlockCursor {

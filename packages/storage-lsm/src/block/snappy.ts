@@ -18,7 +18,7 @@
  *
  * Source: format_description.txt of google/snappy.
  */
-import { viewOf } from '@ds/storage/engine';
+import { viewOf } from '@ds/storage/internal';
 import type { Words } from './xxhash32.ts';
 
 const LITERAL = 0;

@@ -8,7 +8,7 @@
  * Cost: a directory listing per failed job.
  */
 import { type FileSystem, StorageError } from '@ds/storage';
-import { isKnownToBeMadeByStore } from '@ds/storage/engine';
+import { isKnownToBeMadeByStore } from '@ds/storage/internal';
 import { parseFileName } from '../files/file-names.ts';
 import type { CompactionJob } from './compaction-job.ts';
 import { isOfJob } from './compaction-result.ts';

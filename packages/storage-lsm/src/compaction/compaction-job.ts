@@ -7,7 +7,7 @@
  * files (see abandoned-jobs.ts).
  */
 import type { FileSystem } from '@ds/storage';
-import { MergeCursor, mergeFragments } from '@ds/storage/engine';
+import { MergeCursor, mergeFragments } from '@ds/storage/internal';
 import { type BlockCodec, SNAPPY, STORED } from '../block/block-codec.ts';
 import { endsBefore, type KeyExtent, unionOverlaps } from '../table/key-range.ts';
 import { RunCursor } from '../table/run-cursor.ts';

@@ -8,8 +8,10 @@
  *
  * Cost per table: opening it, reading two blocks, and a no-op sync.
  */
-import { compareBytes, StorageError } from '@ds/storage';
-import type { Cursor, TombstoneFragment } from '@ds/storage/engine';
+
+import { StorageError } from '@ds/storage';
+import type { Cursor, TombstoneFragment } from '@ds/storage/internal';
+import { compareBytes } from '@ds/storage/internal';
 import { contains, extentOf, type KeyExtent, overlap } from '../table/key-range.ts';
 import { RunCursor } from '../table/run-cursor.ts';
 import type { TableSet } from '../table/table-cache.ts';

@@ -14,7 +14,7 @@
  */
 import type { Timer } from '@ds/clock';
 import { type Batch, type FileSystem, StorageError } from '@ds/storage';
-import { Memtable } from '@ds/storage/engine';
+import { Memtable } from '@ds/storage/internal';
 import { BlockCursor } from '../block/block-cursor.ts';
 import { hasAt, type Layers } from '../read/read-view.ts';
 import type { Table } from '../table/table.ts';

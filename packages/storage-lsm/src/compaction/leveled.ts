@@ -9,7 +9,7 @@
  * Cost: each byte is rewritten about fan-out times per level. Source: O'Neil et al., "The
  * Log-Structured Merge-Tree" (1996); the leveled form is LevelDB's (Dean and Ghemawat, 2011).
  */
-import { compareBytes } from '@ds/storage';
+import { compareBytes } from '@ds/storage/internal';
 import { SNAPPY, STORED } from '../block/block-codec.ts';
 import { LEVELS, totalBytes, type Version, type VersionEdit } from '../levels/version.ts';
 import type { ResolvedOptions } from '../options.ts';

@@ -13,7 +13,7 @@ import {
   setU32,
   setVarint,
   viewOf,
-} from '@ds/storage/engine';
+} from '@ds/storage/internal';
 import { SNAPPY, STORED, unknownCodec } from '../block/block-codec.ts';
 import { MAX_EXPANSION } from '../block/snappy.ts';
 import type { BlockSource, TableLoop } from '../kernel/kernel.ts';

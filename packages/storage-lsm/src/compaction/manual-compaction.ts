@@ -8,7 +8,7 @@
  * With `rewrite`, each table that is older than the request and has survived that is then rewritten
  * within its level.
  */
-import { compareBytes } from '@ds/storage';
+import { compareBytes } from '@ds/storage/internal';
 import { LEVELS, type Version } from '../levels/version.ts';
 import { compareEnds, endsBefore, extentOf, type KeyExtent } from '../table/key-range.ts';
 import type { TableFile } from '../table/table-file.ts';

@@ -14,7 +14,7 @@ import {
   LastKey,
   startsBy,
   type TombstoneFragment,
-} from '@ds/storage/engine';
+} from '@ds/storage/internal';
 import type { KeyExtent } from '../table/key-range.ts';
 
 export interface RetentionOptions {

@@ -10,8 +10,14 @@
  * crosses a table boundary is split there.
  */
 import type { Timer } from '@ds/clock';
-import { compareBytes, type FileSystem, isResourceExhausted } from '@ds/storage';
-import { type Cursor, startsBy, type TombstoneFragment } from '@ds/storage/engine';
+import type { FileSystem } from '@ds/storage';
+import {
+  type Cursor,
+  compareBytes,
+  isResourceExhausted,
+  startsBy,
+  type TombstoneFragment,
+} from '@ds/storage/internal';
 import { tableName } from '../files/file-names.ts';
 import type { EncodedBlocks, TableLoop } from '../kernel/kernel.ts';
 import type { TableFacts } from '../table/table-file.ts';

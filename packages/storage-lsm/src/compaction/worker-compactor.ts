@@ -2,7 +2,7 @@
 import { type Clock, systemClock } from '@ds/clock';
 import { assertArgument, messageOf } from '@ds/internal';
 import type { FileSystem } from '@ds/storage';
-import { type HostAccess, hostAccessOf } from '@ds/storage/node';
+import { type HostAccess, hostAccessOf } from '@ds/storage/internal/node';
 import type { CompactionJob } from './compaction-job.ts';
 import type { Compactor, CompactorEvent } from './compactor.ts';
 import { type PooledJob, type ThreadPool, threadPoolFor } from './thread-pool.ts';

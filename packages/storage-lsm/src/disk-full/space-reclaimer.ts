@@ -6,8 +6,9 @@
  *    (trim-table.ts).
  * 3. The background loop allocates the reserve again. If that fails, it rejects the stalled puts.
  */
-import { isResourceExhausted, type StorageError } from '@ds/storage';
-import { isFull } from '@ds/storage/engine';
+
+import type { StorageError } from '@ds/storage';
+import { isFull, isResourceExhausted } from '@ds/storage/internal';
 import { type Compaction, compactionOf } from '../compaction/leveled.ts';
 import { LEVELS } from '../levels/version.ts';
 import type { TableFile } from '../table/table-file.ts';

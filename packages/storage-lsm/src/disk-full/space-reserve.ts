@@ -1,5 +1,5 @@
 /** Sizes the disk space that a store sets aside, so that it can delete on a full disk. */
-import { SpaceReserve } from '@ds/storage/engine';
+import { SpaceReserve } from '@ds/storage/internal';
 import { tableName } from '../files/file-names.ts';
 import type { ResolvedOptions } from '../options.ts';
 import type { Recovered } from '../recovery.ts';

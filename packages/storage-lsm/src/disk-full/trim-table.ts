@@ -7,7 +7,7 @@
  *
  * Cost: free space for one table, and reading the overlapping parts of the newer tables.
  */
-import { type Cursor, MergeCursor, mergeFragments } from '@ds/storage/engine';
+import { type Cursor, MergeCursor, mergeFragments } from '@ds/storage/internal';
 import { Retention } from '../compaction/retention.ts';
 import { TableOutput } from '../compaction/table-output.ts';
 import type { Version } from '../levels/version.ts';

@@ -1,5 +1,5 @@
 /** Magic, format version and name prefix of each file type. */
-import type { FileFormat } from '@ds/storage/engine';
+import type { FileFormat } from '@ds/storage/internal';
 
 export const LOG_FORMAT: FileFormat = { magic: 'DSLSMLOG', version: 2, name: 'lsm-log' };
 export const MANIFEST_FORMAT: FileFormat = {

@@ -1,4 +1,4 @@
-import { type FileFormat, fileName, numberIn } from '@ds/storage/engine';
+import { type FileFormat, fileName, numberIn } from '@ds/storage/internal';
 import { CURRENT_FORMAT, LOG_FORMAT, MANIFEST_FORMAT, TABLE_FORMAT } from './file-formats.ts';
 
 /** Builds and parses file names. Logs, tables and manifests share one number sequence. */

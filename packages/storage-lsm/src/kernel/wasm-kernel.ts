@@ -6,7 +6,7 @@
  * The copy costs little, because it fetches the block's cache lines in parallel.
  */
 import { fromBase64 } from '@ds/internal';
-import { viewOf } from '@ds/storage/engine';
+import { viewOf } from '@ds/storage/internal';
 import type { BlockBytes } from '../block/block-cache.ts';
 import { MAX_EXPANSION } from '../block/snappy.ts';
 import { rangeOf, type Words } from '../block/xxhash32.ts';

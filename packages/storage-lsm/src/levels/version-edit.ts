@@ -12,7 +12,7 @@
  * ```
  */
 import { StorageError } from '@ds/storage';
-import { ByteReader, type ByteWriter } from '@ds/storage/engine';
+import { ByteReader, type ByteWriter } from '@ds/storage/internal';
 import type { TableFacts } from '../table/table-file.ts';
 import { LEVELS, type VersionEdit } from './version.ts';
 

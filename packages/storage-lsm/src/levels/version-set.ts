@@ -4,8 +4,8 @@
  * Invariants: an edit is durable before its version becomes current. A table file is removed only
  * when no pinned version references it, and so never while the durable manifest does.
  */
-import { type FileSystem, isResourceExhausted } from '@ds/storage';
-import { ignoreResourceExhaustion } from '@ds/storage/engine';
+import type { FileSystem } from '@ds/storage';
+import { ignoreResourceExhaustion, isResourceExhausted } from '@ds/storage/internal';
 import { manifestName, tableName } from '../files/file-names.ts';
 import type { TableSet } from '../table/table-cache.ts';
 import type { TableFacts, TableFile } from '../table/table-file.ts';

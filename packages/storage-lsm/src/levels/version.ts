@@ -8,7 +8,7 @@
  * and each range scan pins the version that it reads. A table that no pinned version references can
  * be removed.
  */
-import { compareBytes } from '@ds/storage';
+import { compareBytes } from '@ds/storage/internal';
 import { endsBefore, type KeyExtent, overlap } from '../table/key-range.ts';
 import { SortedKeys } from '../table/sorted-keys.ts';
 import type { TableFacts, TableFile } from '../table/table-file.ts';

@@ -9,8 +9,13 @@
  *
  * Cost: one link per table, and one write and sync of the log.
  */
-import { type File, type FileSystem, openDirectory } from '@ds/storage';
-import { assertNoForeignFiles, type LogSegment, type WriteAheadLog } from '@ds/storage/engine';
+import type { File, FileSystem } from '@ds/storage';
+import {
+  assertNoForeignFiles,
+  type LogSegment,
+  openDirectory,
+  type WriteAheadLog,
+} from '@ds/storage/internal';
 import { logName, STRUCTURES_NAME, tableName } from '../files/file-names.ts';
 import { Manifest } from '../levels/manifest.ts';
 import type { Version } from '../levels/version.ts';

@@ -15,7 +15,7 @@ import {
   replayBatch,
   scanRecords,
   type TombstoneFragment,
-} from '@ds/storage/engine';
+} from '@ds/storage/internal';
 import type { BlockCodec } from '../block/block-codec.ts';
 import { LOG_FORMAT } from '../files/file-formats.ts';
 import { CURRENT_NAME, logName, parseFileName, tableName } from '../files/file-names.ts';

@@ -2,7 +2,8 @@
  * Removes a checkpoint or salvaged store that did not fit on the disk. Its files would block a
  * retry, and its hard links would keep the space of tables that the store has since removed.
  */
-import { type FileSystem, isResourceExhausted } from '@ds/storage';
+import type { FileSystem } from '@ds/storage';
+import { isResourceExhausted } from '@ds/storage/internal';
 
 /**
  * Runs `write`, which adds the path of each file that it has created to `created`. Resources can

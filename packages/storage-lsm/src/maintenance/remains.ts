@@ -24,7 +24,7 @@ import {
   replayBatch,
   scanRecords,
   type TombstoneFragment,
-} from '@ds/storage/engine';
+} from '@ds/storage/internal';
 import { BlockCursor } from '../block/block-cursor.ts';
 import { BlockSpace } from '../block/block-space.ts';
 import { LOG_FORMAT } from '../files/file-formats.ts';

@@ -14,7 +14,7 @@ import {
   type LogRecord,
   readWholeFile,
   scanRecordsInSlices,
-} from '@ds/storage/engine';
+} from '@ds/storage/internal';
 import { BlockSpace } from '../block/block-space.ts';
 import { LOG_FORMAT } from '../files/file-formats.ts';
 import { CURRENT_NAME, manifestName } from '../files/file-names.ts';

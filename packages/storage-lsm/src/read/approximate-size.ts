@@ -4,7 +4,8 @@
  *
  * Cost: a bounds check per table, and an index search in tables that contain an end of the range.
  */
-import { type Bounds, checkBounds, compareBytes, halfOpen } from '@ds/storage';
+import type { Bounds } from '@ds/storage';
+import { checkBounds, compareBytes, halfOpen } from '@ds/storage/internal';
 import type { Version } from '../levels/version.ts';
 import { endsBefore } from '../table/key-range.ts';
 import type { TableSet } from '../table/table-cache.ts';

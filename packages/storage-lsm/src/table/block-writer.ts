@@ -3,7 +3,7 @@
  * of about 256 KiB.
  */
 import type { File } from '@ds/storage';
-import { ByteWriter } from '@ds/storage/engine';
+import { ByteWriter } from '@ds/storage/internal';
 import { appendCompressed, appendSnappy, type BlockCodec, SNAPPY } from '../block/block-codec.ts';
 import { inWords, type Words } from '../block/xxhash32.ts';
 import { JAVASCRIPT_KERNEL } from '../kernel/javascript-kernel.ts';

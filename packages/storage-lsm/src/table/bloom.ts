@@ -15,7 +15,7 @@
  * Filters" (2007); block selection from Lemire, "Fast Random Integer Generation" (2019); the hash
  * is Appleby's MurmurHash3 (2011).
  */
-export { hashKey } from '@ds/storage/engine';
+export { hashKey } from '@ds/storage/internal';
 
 const BLOCK_BYTES = 64;
 const BLOCK_BITS = BLOCK_BYTES * 8;

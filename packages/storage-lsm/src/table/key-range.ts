@@ -4,7 +4,7 @@
  */
 
 import { countWhile } from '@ds/internal';
-import { compareBytes } from '@ds/storage';
+import { compareBytes } from '@ds/storage/internal';
 
 export interface KeyExtent {
   /** The first key of the range. */

@@ -6,7 +6,7 @@
  * seek do go through the cache, because short ranges are often reread.
  */
 
-import type { Cursor } from '@ds/storage/engine';
+import type { Cursor } from '@ds/storage/internal';
 import { BlockCursor } from '../block/block-cursor.ts';
 import { BlockSpace } from '../block/block-space.ts';
 import { endsBefore } from './key-range.ts';

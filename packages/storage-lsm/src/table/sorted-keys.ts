@@ -11,7 +11,7 @@
  *
  * Cost: 8.5 bytes per key; O(log n) without allocation.
  */
-import { compareRanges } from '@ds/storage/engine';
+import { compareRanges } from '@ds/storage/internal';
 
 const SAMPLE_INTERVAL = 16;
 

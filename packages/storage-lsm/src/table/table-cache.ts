@@ -4,7 +4,8 @@
  * A table is opened on first read and may be closed between any two calls, so readers must call
  * `reader` each time. That is free while the table is open.
  */
-import { type File, type FileSystem, isResourceExhausted } from '@ds/storage';
+import type { File, FileSystem } from '@ds/storage';
+import { isResourceExhausted } from '@ds/storage/internal';
 import { BlockCache, sharedBlockCache } from '../block/block-cache.ts';
 import { type BlockCodec, codecsByNumber } from '../block/block-codec.ts';
 import { tableName } from '../files/file-names.ts';

@@ -14,7 +14,7 @@ import {
   compareRanges,
   encodeFileHeader,
   type TombstoneFragment,
-} from '@ds/storage/engine';
+} from '@ds/storage/internal';
 import { BlockBuilder } from '../block/block-builder.ts';
 import { type BlockCodec, STORED } from '../block/block-codec.ts';
 import { TABLE_FORMAT } from '../files/file-formats.ts';

@@ -6,8 +6,12 @@
  *   · varint count of sequences, at least 1 · varint newest sequence · varint delta to each older
  * ```
  */
-import { compareBytes } from '@ds/storage';
-import { ByteReader, type ByteWriter, type TombstoneFragment } from '@ds/storage/engine';
+import {
+  ByteReader,
+  type ByteWriter,
+  compareBytes,
+  type TombstoneFragment,
+} from '@ds/storage/internal';
 
 export function encodeFragments(out: ByteWriter, fragments: readonly TombstoneFragment[]): void {
   out.varint(fragments.length);

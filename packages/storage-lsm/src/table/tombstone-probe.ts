@@ -7,7 +7,7 @@ import {
   type FoundRange,
   FragmentProbe,
   type TombstoneProbe,
-} from '@ds/storage/engine';
+} from '@ds/storage/internal';
 import type { TableSet } from './table-cache.ts';
 import type { TableFile } from './table-file.ts';
 

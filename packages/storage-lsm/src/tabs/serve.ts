@@ -1,5 +1,5 @@
 /** The worker's side of `connectLsm`. */
-import { serveTabStore } from '@ds/storage/tabs';
+import { serveTabStore } from '@ds/storage/internal/tabs';
 import { openLsm } from '../open-lsm.ts';
 
 /**

@@ -1,5 +1,5 @@
 /** Flushes a memtable to one level-0 table. */
-import { type Memtable, type MemtableImage, MergeCursor } from '@ds/storage/engine';
+import { type Memtable, type MemtableImage, MergeCursor } from '@ds/storage/internal';
 import type { JobShape } from '../compaction/compaction-job.ts';
 import { memtableLoop } from '../compaction/loop-inputs.ts';
 import { Retention } from '../compaction/retention.ts';

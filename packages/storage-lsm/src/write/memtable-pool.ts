@@ -8,7 +8,7 @@
  * written keys would otherwise all miss the block cache after each flush. No table has a newer
  * entry than that memtable, so it may be searched before them.
  */
-import { ABSENT, Memtable, type MemtableMemory } from '@ds/storage/engine';
+import { ABSENT, Memtable, type MemtableMemory } from '@ds/storage/internal';
 
 /** A hit saves a block read, which costs about as much as this many searches in vain. */
 const MISSES_PER_HIT = 4;

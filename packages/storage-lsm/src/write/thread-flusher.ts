@@ -7,8 +7,8 @@
  * busy, they are the bottleneck, and the calling thread has the time to flush.
  */
 import { type Clock, systemClock } from '@ds/clock';
-import type { MemtableImage } from '@ds/storage/engine';
-import type { HostAccess } from '@ds/storage/node';
+import type { MemtableImage } from '@ds/storage/internal';
+import type { HostAccess } from '@ds/storage/internal/node';
 import { SNAPPY } from '../block/block-codec.ts';
 import { shapeOf } from '../compaction/leveled.ts';
 import { type FlushMemory, threadPoolFor } from '../compaction/thread-pool.ts';

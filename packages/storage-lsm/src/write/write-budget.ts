@@ -7,7 +7,7 @@
  * RocksDB refills by time, at an estimated rate. This budget is refilled by finished background
  * work, which needs no estimate and no clock.
  */
-import { FifoQueue } from '@ds/storage/engine';
+import { FifoQueue } from '@ds/storage/internal';
 
 interface Waiter {
   /** The value of `#grantedBytes` that pays for this write. */

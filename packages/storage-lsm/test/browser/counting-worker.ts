@@ -1,7 +1,7 @@
 /** A host whose store counts how often each key was put, so that a repeated write shows. */
 import { sleep, systemClock } from '@ds/clock';
 import type { Operation } from '@ds/storage';
-import { serveTabStore } from '@ds/storage/tabs';
+import { serveTabStore } from '@ds/storage/internal/tabs';
 // @boundaries-ignore both engines are tested on the one set of pages
 import { openBtree } from '../../../storage-btree/src/index.ts';
 import { openLsm } from '../../src/index.ts';

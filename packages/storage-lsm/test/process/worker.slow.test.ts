@@ -9,8 +9,9 @@ import { promisify } from 'node:util';
 import type { Worker } from 'node:worker_threads';
 import { ManualClock } from '@ds/clock/memory';
 import type { Reader } from '@ds/storage';
+import { hostAccessOf } from '@ds/storage/internal/node';
 import { MemoryFileSystem } from '@ds/storage/memory';
-import { hostAccessOf, nodeFileSystem, privateFileSystem } from '@ds/storage/node';
+import { nodeFileSystem, privateFileSystem } from '@ds/storage/node';
 import { build } from 'esbuild';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 // @boundaries-ignore how tests build programs is decided once, at the root

@@ -1,6 +1,7 @@
 /** Writes, with flushes and compactions in a thread, until it is killed; run by kill-trial.ts. */
 import { writeUntilKilled } from '@ds/sim/kill-loop';
-import { hostAccessOf, nodeFileSystem } from '@ds/storage/node';
+import { hostAccessOf } from '@ds/storage/internal/node';
+import { nodeFileSystem } from '@ds/storage/node';
 import { workerCompactor } from '../../src/node.ts';
 import { openWithSettings } from '../../src/open.ts';
 import { resolveOptions } from '../../src/options.ts';

@@ -1,7 +1,7 @@
 /** The kernels in WebAssembly and in JavaScript agree on valid input, and on damaged blocks. */
 import { drawInteger, drawOne, seededRandom } from '@ds/sim';
 import { StorageError } from '@ds/storage';
-import { Memtable, readWholeFile, setU32 } from '@ds/storage/engine';
+import { Memtable, readWholeFile, setU32 } from '@ds/storage/internal';
 import { MemoryFileSystem } from '@ds/storage/memory';
 import { describe, expect, it, vi } from 'vitest';
 import { SNAPPY } from '../../src/block/block-codec.ts';

@@ -6,7 +6,7 @@ import { SimDisk, seededRandom } from '@ds/sim';
 import { type Engine, SEEDS_PER_WORKLOAD, sweep } from '@ds/sim/engines';
 import type { File, FileSystem } from '@ds/storage';
 import { fileSystemConformance } from '@ds/storage/conformance';
-import { readWholeFile } from '@ds/storage/engine';
+import { readWholeFile } from '@ds/storage/internal';
 import { MemoryFileSystem } from '@ds/storage/memory';
 import { describe, expect, it } from 'vitest';
 // @boundaries-ignore the device interface is private to that package

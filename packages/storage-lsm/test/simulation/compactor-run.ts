@@ -1,6 +1,7 @@
 /** A seeded run of a store with a remote compactor, checked against a plain map throughout. */
 import { drawInteger, seededRandom, type World } from '@ds/sim';
-import { compareBytes, type Operation, StorageError } from '@ds/storage';
+import { type Operation, StorageError } from '@ds/storage';
+import { compareBytes } from '@ds/storage/internal';
 import { parseFileName } from '../../src/files/file-names.ts';
 import type { LsmStore } from '../../src/index.ts';
 import { makeWorld } from './message-compactor.ts';

@@ -11,8 +11,8 @@ import {
   type CompactorEvent,
   type LsmStore,
   openLsmStore,
-  runJob,
 } from '../../src/index.ts';
+import { runJob } from '../../src/job-runner.ts';
 import { TINY } from '../tiny.ts';
 
 type Message = CompactionJob | CompactorEvent;

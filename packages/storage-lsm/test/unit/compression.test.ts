@@ -1,6 +1,6 @@
 /** Block compression, with zlib and with custom codecs. */
 import { type Batch, StorageError } from '@ds/storage';
-import { ByteWriter, FILE_HEADER_BYTES, setU32 } from '@ds/storage/engine';
+import { ByteWriter, FILE_HEADER_BYTES, setU32 } from '@ds/storage/internal';
 import { MemoryFileSystem } from '@ds/storage/memory';
 import { describe, expect, it } from 'vitest';
 import { appendCompressed, type BlockCodec, decompressed } from '../../src/block/block-codec.ts';

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import type { Encoding } from '@ds/storage';
-import { readWholeFile } from '@ds/storage/engine';
+import { readWholeFile } from '@ds/storage/internal';
 import { MemoryFileSystem } from '@ds/storage/memory';
 import { expect, it } from 'vitest';
 // @boundaries-ignore one suite for all engines of the repository

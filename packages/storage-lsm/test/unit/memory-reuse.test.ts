@@ -2,7 +2,7 @@
  * Reusing block and memtable buffers must never change data that a reader holds. Each property is
  * also checked against a mutant.
  */
-import type { Memtable } from '@ds/storage/engine';
+import type { Memtable } from '@ds/storage/internal';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { Table, TableLookup } from '../../src/table/table.ts';
 import { MemtablePool } from '../../src/write/memtable-pool.ts';

@@ -1,6 +1,7 @@
 /** Opening directories in various states. */
-import { crc32, StorageError } from '@ds/storage';
-import { FILE_HEADER_BYTES, setU32 } from '@ds/storage/engine';
+
+import { StorageError } from '@ds/storage';
+import { crc32, FILE_HEADER_BYTES, setU32 } from '@ds/storage/internal';
 import { MemoryFileSystem } from '@ds/storage/memory';
 import { describe, expect, it } from 'vitest';
 import { openLsmStore } from '../../src/index.ts';

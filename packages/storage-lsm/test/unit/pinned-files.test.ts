@@ -1,4 +1,4 @@
-import { WriteAheadLog } from '@ds/storage/engine';
+import { WriteAheadLog } from '@ds/storage/internal';
 import { MemoryFileSystem } from '@ds/storage/memory';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { parseFileName } from '../../src/files/file-names.ts';

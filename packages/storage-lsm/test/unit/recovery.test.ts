@@ -1,5 +1,5 @@
 import type { FileSystem } from '@ds/storage';
-import { FILE_HEADER_BYTES, RECORD_HEADER_BYTES, readWholeFile } from '@ds/storage/engine';
+import { FILE_HEADER_BYTES, RECORD_HEADER_BYTES, readWholeFile } from '@ds/storage/internal';
 import { describe, expect, it } from 'vitest';
 // @boundaries-ignore one suite for all engines of the repository
 import {

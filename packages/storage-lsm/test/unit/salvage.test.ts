@@ -2,8 +2,7 @@
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { drawInteger, drawOne, SimDisk, seededRandom } from '@ds/sim';
-import { compareBytes } from '@ds/storage';
-import { readWholeFile } from '@ds/storage/engine';
+import { compareBytes, readWholeFile } from '@ds/storage/internal';
 import type { MemoryFileSystem } from '@ds/storage/memory';
 import { describe, expect, it, onTestFinished } from 'vitest';
 // @boundaries-ignore one suite for all engines of the repository

@@ -1,6 +1,6 @@
 /** The copy of MessagePack's shared structures, when it is damaged or its disk fails. */
 import { StorageError } from '@ds/storage';
-import { FILE_HEADER_BYTES, readWholeFile } from '@ds/storage/engine';
+import { FILE_HEADER_BYTES, readWholeFile } from '@ds/storage/internal';
 import { MemoryFileSystem } from '@ds/storage/memory';
 import { expect, it, vi } from 'vitest';
 import { openLsm, salvageLsmStore } from '../../src/index.ts';

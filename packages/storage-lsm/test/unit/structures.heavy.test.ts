@@ -1,8 +1,14 @@
 /** Compares each data structure with a simple reference implementation. */
 
 import { drawInteger, seededRandom } from '@ds/sim';
-import { compareBytes } from '@ds/storage';
-import { ABSENT, ByteReader, ByteWriter, Memtable, runToCompletion } from '@ds/storage/engine';
+import {
+  ABSENT,
+  ByteReader,
+  ByteWriter,
+  compareBytes,
+  Memtable,
+  runToCompletion,
+} from '@ds/storage/internal';
 import { describe, expect, it } from 'vitest';
 import { BlockBuilder } from '../../src/block/block-builder.ts';
 import { BlockCursor } from '../../src/block/block-cursor.ts';

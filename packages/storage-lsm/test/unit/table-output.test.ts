@@ -1,7 +1,7 @@
 /** Table boundaries and syncs in compaction output. */
 
 import type { FileSystem } from '@ds/storage';
-import { Memtable } from '@ds/storage/engine';
+import { Memtable } from '@ds/storage/internal';
 import { MemoryFileSystem } from '@ds/storage/memory';
 import { expect, it } from 'vitest';
 import { Retention } from '../../src/compaction/retention.ts';

@@ -8,7 +8,8 @@
  * Cost: a subtraction per call, a clock read every 16 calls, and one event-loop turn every 5 ms.
  */
 
-import { type Clock, yieldingClock } from '@ds/clock';
+import type { Clock } from '@ds/clock';
+import { yieldingClock } from '@ds/clock/internal';
 import { TimeSlice } from '@ds/internal';
 
 /** The clock methods that a {@link Yielder} uses. */

@@ -4,7 +4,7 @@
  */
 import { messageOf, privateBytes } from '@ds/internal';
 // @boundaries-ignore this package's own entry, which bundlers leave out if nothing here is used
-import { createPacker, type Packer } from '@ds/storage/msgpack';
+import { createPacker, type Packer } from '@ds/storage/internal/msgpack';
 import { viewOf } from '../engine/slab-copy.ts';
 import { StorageError } from '../errors.ts';
 import { writtenAsRawBytes } from './keys.ts';

@@ -1,13 +1,13 @@
 import { crc32 as zlibCrc32 } from 'node:zlib';
+import { DEFAULT_LIMITS } from '@ds/storage';
 import {
   checkBatch,
   checkLimits,
   compareBytes,
   crc32,
-  DEFAULT_LIMITS,
   prefixBounds,
   withinBounds,
-} from '@ds/storage';
+} from '@ds/storage/internal';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { useHostCrc32 } from '../../src/checksum.ts';

@@ -1,4 +1,4 @@
-import { compareBytes } from '@ds/storage';
+import { compareBytes } from '@ds/storage/internal';
 import { describe, expect, it } from 'vitest';
 import { seeded } from '../../src/conformance/observe.ts';
 import { lookUp, type Node, PersistentTree, walk } from '../../src/persistent-tree.ts';

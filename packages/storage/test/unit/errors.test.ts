@@ -1,5 +1,5 @@
 import { StorageError } from '@ds/storage';
-import { inPreallocatedSpace } from '@ds/storage/engine';
+import { inPreallocatedSpace } from '@ds/storage/internal';
 import { expect, it } from 'vitest';
 
 it('names the cause and the remedy of a failed write within preallocated space', () => {

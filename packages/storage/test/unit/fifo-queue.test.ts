@@ -1,4 +1,4 @@
-import { FifoQueue } from '@ds/storage/engine';
+import { FifoQueue } from '@ds/storage/internal';
 import { expect, it } from 'vitest';
 
 it('a queue is FIFO under interleaved pushes, pops and shifts', () => {

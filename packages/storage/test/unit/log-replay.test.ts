@@ -6,7 +6,7 @@ import { encodeFileHeader, FILE_HEADER_BYTES, fileName } from '../../src/engine/
 import { type LogReplayOptions, replayLogs } from '../../src/engine/log-replay.ts';
 import type { Memtable } from '../../src/engine/memtable.ts';
 import { RECORD_HEADER_BYTES, sealRecord } from '../../src/engine/record-log.ts';
-import { crc32 } from '../../src/index.ts';
+import { crc32 } from '../../src/internal.ts';
 import { MemoryFileSystem } from '../../src/memory.ts';
 
 const format = { magic: 'DSTSTLOG', version: 1, name: 'log' };

@@ -1,7 +1,8 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { type FileSystem, openDirectory, StorageError } from '@ds/storage';
+import { type FileSystem, StorageError } from '@ds/storage';
+import { openDirectory } from '@ds/storage/internal';
 import { MemoryFileSystem } from '@ds/storage/memory';
 import { afterAll, expect, it } from 'vitest';
 import { compile } from './compiled.ts';

@@ -1,7 +1,7 @@
 /** A detached buffer slows every typed array of its process, so these tests have their own. */
 import { canSharePools } from '@ds/internal';
 import { expect, it } from 'vitest';
-import { copyOf, copyOfViewed, readTarget } from '../../src/engine.ts';
+import { copyOf, copyOfViewed, readTarget } from '../../src/internal.ts';
 
 const source = new Uint8Array(100).fill(7);
 

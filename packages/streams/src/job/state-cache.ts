@@ -11,7 +11,7 @@
  * Keys come from the input and may exceed a store's limit, so long ones are hashed. A stored value
  * is the comma-separated list of the entries that share its key.
  */
-import { murmur3 } from '@ds/hashring';
+import { murmur3 } from '@ds/hashring/internal';
 import type { Journal } from '@ds/journal';
 import type { KeyValueStore, Operation } from '@ds/storage';
 import { StreamsError } from '../errors.ts';

@@ -1,5 +1,5 @@
 /** Bad input, and commits that span several appends. */
-import { murmur3 } from '@ds/hashring';
+import { murmur3 } from '@ds/hashring/internal';
 import { type Journal, openJournal } from '@ds/journal';
 import { MemoryStore } from '@ds/storage/memory';
 import { expect, it, onTestFinished, vi } from 'vitest';

@@ -2,7 +2,7 @@
 
 import type { Codec } from '@ds/internal/frames';
 import { FrameReader } from '@ds/internal/frames';
-import { measurePlain } from '@ds/transport';
+import { measurePlain } from '@ds/transport/internal';
 import { Unpackr } from 'msgpackr';
 import { describe, expect, it } from 'vitest';
 import { ProtocolError } from '../../src/connection/close-reason.ts';

@@ -7,8 +7,8 @@ import {
   MAX_NUMBERED_CHANNELS,
   MsgpackReader,
 } from '@ds/internal/frames';
-import { measurePlain } from '@ds/transport';
 import { sameMessage } from '@ds/transport/conformance';
+import { measurePlain } from '@ds/transport/internal';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { codecs } from '../support/codecs.ts';

@@ -1,4 +1,4 @@
-import { zeroCopy } from '@ds/transport';
+import { zeroCopy } from '@ds/transport/internal';
 import { expect, it } from 'vitest';
 import { openClient, openListener } from '../support/clients.ts';
 import { until } from '../support/cluster.ts';

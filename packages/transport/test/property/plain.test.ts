@@ -1,7 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { sameMessage } from '../../src/conformance.ts';
-import { copyPlain, measurePlain } from '../../src/index.ts';
+import { copyPlain } from '../../src/index.ts';
+import { measurePlain } from '../../src/internal.ts';
 import { plainMessages, unplainMessages } from '../../src/plain-cases.ts';
 
 const plain = fc.letrec((tie) => ({

@@ -1,6 +1,6 @@
 import { ManualClock } from '@ds/clock/memory';
 import { expect, it } from 'vitest';
-import { auxiliary } from '../../src/index.ts';
+import { auxiliary } from '../../src/internal.ts';
 import { MemoryNetwork } from '../../src/memory.ts';
 
 it('an auxiliary channel and a channel of the same name both work, in either order', async () => {

@@ -5,11 +5,10 @@ import { ManualClock } from '@ds/clock/memory';
 import { afterEach, expect, it, onTestFinished, vi } from 'vitest';
 import {
   openPrimaryTransport,
-  openProcessTransport,
   openWorkerTransport,
   PRIMARY,
-  ProcessRelay,
-} from '../../src/processes.ts';
+} from '../../src/internal-processes.ts';
+import { openProcessTransport, ProcessRelay } from '../../src/processes.ts';
 import { Requests } from '../../src/requests.ts';
 import { settle } from '../local/endpoint.ts';
 import { type IpcEnd, ipcPair } from '../local/ipc.ts';

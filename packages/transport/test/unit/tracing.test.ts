@@ -2,7 +2,8 @@
 import { ManualClock } from '@ds/clock/memory';
 import { Tracer } from '@ds/internal/tracer';
 import { describe, expect, it } from 'vitest';
-import { measurePlain, Requests, type Transport } from '../../src/index.ts';
+import { Requests, type Transport } from '../../src/index.ts';
+import { measurePlain } from '../../src/internal.ts';
 import { MemoryNetwork } from '../../src/memory.ts';
 
 const [REQUEST, SERVE] = ['ds:transport:request', 'ds:transport:serve'];

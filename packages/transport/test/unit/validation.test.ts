@@ -1,11 +1,16 @@
 import { EventEmitter } from 'node:events';
 import { systemClock } from '@ds/clock';
 import { sweepValidation } from '@ds/internal/sweep';
+import { auxiliary } from '../../src/auxiliary-channel.ts';
+import { Listeners } from '../../src/channel-table.ts';
+import { isTracingRequests } from '../../src/diagnostics.ts';
 import * as transport from '../../src/index.ts';
 import * as memory from '../../src/memory.ts';
 import * as processes from '../../src/processes.ts';
 import * as tabs from '../../src/tabs.ts';
 import * as threads from '../../src/threads.ts';
+import { measurePlain } from '../../src/transport.ts';
+import { zeroCopy } from '../../src/zero-copy-channel.ts';
 
 const { MemoryNetwork } = memory;
 // Ports are implemented by users and may have extra members.
@@ -30,7 +35,15 @@ const channel = {
   isClosed: { args: () => [] },
 };
 
-sweepValidation(transport, {
+const transportAndInternals = {
+  ...transport,
+  Listeners,
+  auxiliary,
+  zeroCopy,
+  isTracingRequests,
+  measurePlain,
+};
+sweepValidation(transportAndInternals, {
   ChannelTable: {
     args: () => [{ maxMessageBytes: 1_000, submit: () => 'queued', onHandlerError: () => {} }],
     methods: { open: { args: () => ['chat', asIs] }, onPeer: listener },
@@ -135,8 +148,6 @@ sweepValidation(threads, {
 });
 
 sweepValidation(processes, {
-  openPrimaryTransport: 'private: for the services of other packages',
-  openWorkerTransport: 'private: for the services of other packages',
   ProcessRelay: {
     args: () => [],
     methods: { add: { args: () => [channelToRelay()] }, join: { args: () => [local()], close } },

@@ -3,7 +3,8 @@
  */
 import { ManualClock } from '@ds/clock/memory';
 import { describe, expect, it } from 'vitest';
-import { Requests, type RequestsOptions, TransportError } from '../../src/index.ts';
+import { Requests, TransportError } from '../../src/index.ts';
+import type { RequestsOptions } from '../../src/internal.ts';
 import { MemoryNetwork } from '../../src/memory.ts';
 import type { Transport } from '../../src/transport.ts';
 

@@ -1,5 +1,5 @@
 /** Describes what transactions have read in a bounded size, for a claim in the queue. */
-import { type Claim, Claims, LockNames } from '@ds/kv/intents';
+import { type Claim, Claims, LockNames } from '@ds/kv/internal';
 import type { Key, Span } from '../keys.ts';
 
 const MAX_KEYS = 256;

@@ -10,7 +10,7 @@
  */
 import { sleep } from '@ds/clock';
 import { eitherSignal, orAborted, SortedKeys } from '@ds/internal';
-import { LockNames } from '@ds/kv/intents';
+import { LockNames } from '@ds/kv/internal';
 import {
   type Attempt,
   type AttemptContext,

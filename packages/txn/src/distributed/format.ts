@@ -9,7 +9,7 @@ import {
   isTransactionId,
   RESERVED_PREFIX,
   type Stored,
-} from '@ds/kv/intents';
+} from '@ds/kv/internal';
 import type { TxnError } from '../errors.ts';
 import { bytesOfKey, type Key, keyError, keyOfBytes } from '../keys.ts';
 

@@ -18,8 +18,7 @@
 import { deadline, sleep } from '@ds/clock';
 import { backoffMs, isWriteDenied, orAborted } from '@ds/internal';
 import type { Entry, Version } from '@ds/kv';
-import { hasCode } from '@ds/kv';
-import { encodeEnvelope, type Intent } from '@ds/kv/intents';
+import { encodeEnvelope, hasCode, type Intent } from '@ds/kv/internal';
 import type { Value } from '../attempt.ts';
 import { publish } from '../diagnostics.ts';
 import { keyOfBytes } from '../keys.ts';

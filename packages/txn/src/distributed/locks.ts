@@ -11,7 +11,7 @@
  *   blocked on another key. A waiter is overtaken at most `MAX_BYPASSES` times.
  */
 import { orAborted } from '@ds/internal';
-import { LockNames } from '@ds/kv/intents';
+import { LockNames } from '@ds/kv/internal';
 import type { Key, Span } from '../keys.ts';
 
 const MAX_BYPASSES = 4;

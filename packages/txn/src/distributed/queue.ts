@@ -16,7 +16,7 @@
  */
 import { deadline, sleep } from '@ds/clock';
 import { eitherSignal, orAborted } from '@ds/internal';
-import { type Claim, Claims } from '@ds/kv/intents';
+import { type Claim, Claims } from '@ds/kv/internal';
 import { publish } from '../diagnostics.ts';
 import { bytesOfKey } from '../keys.ts';
 import { summarize } from './claims.ts';

@@ -7,7 +7,7 @@
 
 import { deadline } from '@ds/clock';
 import { eitherSignal, orAborted } from '@ds/internal';
-import { hasCode } from '@ds/kv';
+import { hasCode } from '@ds/kv/internal';
 import type { Context } from './context.ts';
 
 export const UNREACHABLE: unique symbol = Symbol('unreachable');

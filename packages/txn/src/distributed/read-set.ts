@@ -13,8 +13,8 @@
  */
 
 import type { Entry } from '@ds/kv';
-import { hasCode } from '@ds/kv';
-import { type IndexPosition, type IndexScan, LockNames } from '@ds/kv/intents';
+import type { IndexPosition, IndexScan } from '@ds/kv/intents';
+import { hasCode, LockNames } from '@ds/kv/internal';
 import {
   type Change,
   type IndexRow,

@@ -18,8 +18,7 @@
 
 import { SharedTimer } from '@ds/internal';
 import type { Condition, Version } from '@ds/kv';
-import { hasCode } from '@ds/kv';
-import { encodeStored } from '@ds/kv/intents';
+import { encodeStored, hasCode } from '@ds/kv/internal';
 import { TxnError } from '../errors.ts';
 import { bytesOfKey, type Key } from '../keys.ts';
 import type { Context } from './context.ts';

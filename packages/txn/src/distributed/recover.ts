@@ -1,6 +1,6 @@
 /** Removes the intents, records and tombstones that dead coordinators left. */
 import type { Entry, Version } from '@ds/kv';
-import { isTransactionId } from '@ds/kv/intents';
+import { isTransactionId } from '@ds/kv/internal';
 import { ALL_KEYS, type Key, keyOfBytes } from '../keys.ts';
 import type { Protocol } from './context.ts';
 import { corrupt, DEFAULT_HOME, decode, isReserved, type RecordName, timeOfId } from './format.ts';

@@ -1,16 +1,9 @@
 /** The `Kv` as the protocol uses it: linearizable reads, durable conditional writes, batch limits. */
 
 import { orAborted } from '@ds/internal';
-import {
-  type Ack,
-  type Condition,
-  type Entry,
-  hasCode,
-  type Kv,
-  KvError,
-  type Version,
-} from '@ds/kv';
-import { asStored, encodeStored, type TransactionHooks } from '@ds/kv/intents';
+import { type Ack, type Condition, type Entry, type Kv, KvError, type Version } from '@ds/kv';
+import type { TransactionHooks } from '@ds/kv/intents';
+import { asStored, encodeStored, hasCode } from '@ds/kv/internal';
 import type { Value } from '../attempt.ts';
 import { TxnError } from '../errors.ts';
 import { boundsOf, type Key, keyOfBytes, type Span } from '../keys.ts';

@@ -16,8 +16,9 @@
 
 import { deadline, type Timer } from '@ds/clock';
 import { orAborted } from '@ds/internal';
-import { hasCode, KvError, type Version } from '@ds/kv';
-import { encodeStored, type IndexScan, type Intent } from '@ds/kv/intents';
+import { KvError, type Version } from '@ds/kv';
+import type { IndexScan } from '@ds/kv/intents';
+import { encodeStored, hasCode, type Intent } from '@ds/kv/internal';
 import type { Value } from '../attempt.ts';
 import { TxnError } from '../errors.ts';
 import { bytesOfKey, type Key, keyError, keyOfBytes } from '../keys.ts';

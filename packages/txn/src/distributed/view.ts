@@ -10,7 +10,7 @@ import {
   type PageRequest,
   type ReadCall,
 } from '@ds/kv';
-import { asStored, decodeStored, isReservedKey, readThrough } from '@ds/kv/intents';
+import { asStored, decodeStored, isReservedKey, readThrough } from '@ds/kv/internal';
 import type { Value } from '../attempt.ts';
 import { publish } from '../diagnostics.ts';
 import { type Key, keyOfBytes } from '../keys.ts';

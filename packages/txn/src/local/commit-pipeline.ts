@@ -5,7 +5,9 @@
  * One batch is in flight at a time. Later commits may have read from it, so they must not reach the
  * store if it fails. After a crash the store therefore holds a prefix of the commit order.
  */
-import { isResourceExhausted, type KeyValueStore, type Operation, StorageError } from '@ds/storage';
+
+import { type KeyValueStore, type Operation, StorageError } from '@ds/storage';
+import { isResourceExhausted } from '@ds/storage/internal';
 import type { Value } from '../attempt.ts';
 import { publish } from '../diagnostics.ts';
 import { TxnError } from '../errors.ts';

@@ -15,7 +15,8 @@
  */
 
 import { SortedKeys } from '@ds/internal';
-import { compareBytes, type KeyValueStore } from '@ds/storage';
+import type { KeyValueStore } from '@ds/storage';
+import { compareBytes } from '@ds/storage/internal';
 import {
   type Attempt,
   type AttemptContext,

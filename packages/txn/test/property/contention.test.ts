@@ -1,4 +1,4 @@
-import { Claims, LockNames } from '@ds/kv/intents';
+import { Claims, LockNames } from '@ds/kv/internal';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { summarize } from '../../src/distributed/claims.ts';

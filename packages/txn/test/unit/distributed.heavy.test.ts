@@ -3,7 +3,7 @@ import { setImmediate } from 'node:timers/promises';
 import { sleep } from '@ds/clock';
 import { ManualClock } from '@ds/clock/memory';
 import { type Guarantees, type Kv, KvError, openKv, textKv, type Write } from '@ds/kv';
-import { encodeStored } from '@ds/kv/intents';
+import { encodeStored } from '@ds/kv/internal';
 import { MemoryStore } from '@ds/storage/memory';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { decode } from '../../src/distributed/format.ts';

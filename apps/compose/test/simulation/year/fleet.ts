@@ -1,10 +1,7 @@
 /** The shop's three servers and one client, on the shipped defaults, and the ways to deploy them. */
-import {
-  applyJournal,
-  connectReplicatedJournal,
-  openReplicatedJournal,
-  serveReplicatedJournal,
-} from '@ds/journal/machine';
+
+import { connectReplicatedJournal, serveReplicatedJournal } from '@ds/journal/internal';
+import { applyJournal, openReplicatedJournal } from '@ds/journal/machine';
 import { connectRaftGroup, openRaftMember, RaftClient } from '@ds/raft';
 import { openSagas, type Sagas, saga } from '@ds/saga';
 import { drawOne, type NodeEnvironment, type World } from '@ds/sim';

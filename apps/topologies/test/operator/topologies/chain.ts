@@ -1,5 +1,7 @@
 /** A chain of three nodes. Its authority is a machine of its own, which the faults also hit. */
-import { createRemoteKv, type Guarantees, type Kv, openKv, serveKv } from '@ds/kv';
+
+import { type Guarantees, type Kv, openKv, serveKv } from '@ds/kv';
+import { createRemoteKv } from '@ds/kv/internal';
 import { type Chain, openChain } from '@ds/replication';
 // @boundaries-ignore a planted bug replaces a private method
 import { Authority } from '../../../../../packages/replication/src/chain/authority.ts';

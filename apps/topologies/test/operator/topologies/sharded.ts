@@ -6,7 +6,8 @@
  * The faults follow the writes within milliseconds, so the routers use `watermarkIntervalMs: 0`.
  */
 import { sleep } from '@ds/clock';
-import { createRemoteKv, type Guarantees, type Kv, openKv, serveKv } from '@ds/kv';
+import { type Guarantees, type Kv, openKv, serveKv } from '@ds/kv';
+import { createRemoteKv } from '@ds/kv/internal';
 import { openSharded, rebuildMap, type ShardedKv, type ShardedOptions } from '@ds/shard';
 import { injectOperatorFault, type NodeEnvironment } from '@ds/sim';
 // @boundaries-ignore the planted bugs replace private methods

@@ -12,7 +12,8 @@ import {
   signal as signalKind,
   validator,
 } from '@ds/internal';
-import { type ClientTransport, openClientTransport, readPem } from '@ds/transport-ws';
+import { type ClientTransport, openClientTransport } from '@ds/transport-ws';
+import { readPem } from '@ds/transport-ws/internal';
 import { ClusterError, warn } from '../../errors.ts';
 import type { ClusterHandle } from '../../interfaces/cluster.ts';
 import { LEASE_TTL, ZONE } from '../../interfaces/validators.ts';

@@ -6,10 +6,11 @@
  */
 import type { Clock } from '@ds/clock';
 import { eitherSignal, WriteWindow } from '@ds/internal';
-import { createKv, createRemoteKv, type Kv, KvError } from '@ds/kv';
+import { createKv, type Kv, KvError } from '@ds/kv';
+import { createRemoteKv } from '@ds/kv/internal';
 import { RaftClient } from '@ds/raft';
-import { raftKvGuarantees } from '@ds/raft/kv';
-import { compareBytes } from '@ds/storage';
+import { raftKvGuarantees } from '@ds/raft/internal';
+import { compareBytes } from '@ds/storage/internal';
 import type { Transport } from '@ds/transport';
 import { isRefusal } from '../../errors.ts';
 import type { Change, ClusterJournal, Entry, LockHolder } from '../../interfaces/cluster.ts';

@@ -4,7 +4,8 @@
  * is `openBridge`.
  */
 import type { MessagePort } from 'node:worker_threads';
-import { copyPlain, measurePlain } from '@ds/transport';
+import { copyPlain } from '@ds/transport';
+import { measurePlain } from '@ds/transport/internal';
 import type { Tunnel } from '../../member/clients/client-tunnel.ts';
 import { Pipe } from './pipe.ts';
 import type { Frame } from './transport-bridge.ts';

@@ -1,7 +1,7 @@
 /** What the application's thread and the member's thread agree on. Both run the same release. */
 import type { MessagePort } from 'node:worker_threads';
 import type { ReplicatedObjectsStatus } from '@ds/objects';
-import type { CurrentRing } from '@ds/raft/ring';
+import type { CurrentRing } from '@ds/raft/internal';
 import type { TransportStatus } from '@ds/transport';
 import type { ClusterStatus, Members } from '../../interfaces/cluster.ts';
 import type { ReplicaStatus, StoresHandle } from '../../interfaces/store.ts';

@@ -13,10 +13,10 @@ import {
   type Channel,
   ChannelTable,
   copyPlain,
-  measurePlain,
   type Transport,
   type TransportStatus,
 } from '@ds/transport';
+import { measurePlain } from '@ds/transport/internal';
 import { Pipe } from './pipe.ts';
 
 export type Frame =

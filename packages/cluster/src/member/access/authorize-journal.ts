@@ -3,10 +3,10 @@
  * see only streams. `@ds/broker` and `@ds/saga` declare which of their resources a stream belongs to,
  * and which right a request needs. Every other stream, and the journal as a whole, is closed.
  */
-import { CATALOG, needOfAppend, needOfRegistration, needOfStream } from '@ds/broker/access';
+import { CATALOG, needOfAppend, needOfRegistration, needOfStream } from '@ds/broker/internal';
 import { show } from '@ds/internal';
-import { decodeJournalCommand, decodeJournalQuery } from '@ds/journal/machine';
-import { isSagaStream } from '@ds/saga/access';
+import { decodeJournalCommand, decodeJournalQuery } from '@ds/journal/internal';
+import { isSagaStream } from '@ds/saga/internal/access';
 import type { Need } from './grants.ts';
 import type { Rights } from './rights.ts';
 

@@ -15,16 +15,12 @@
 import { Buffer } from 'node:buffer';
 import { type Clock, deadline } from '@ds/clock';
 import { show } from '@ds/internal';
-import { notLaterThan, withoutContents } from '@ds/journal/machine';
+import { notLaterThan, withoutContents } from '@ds/journal/internal';
 import { type RaftClient, RaftError } from '@ds/raft';
-import {
-  type CoordinationMachine,
-  type DecodedOperation,
-  decodeCommand,
-  decodeResult,
-  encodeCommand,
-} from '@ds/raft/coordination';
-import { type ClientRequest, type ClientResponse, encodeResult } from '@ds/raft/server';
+import type { CoordinationMachine } from '@ds/raft/coordination';
+import { decodeResult, encodeCommand } from '@ds/raft/coordination';
+import { type DecodedOperation, decodeCommand, encodeResult } from '@ds/raft/internal';
+import type { ClientRequest, ClientResponse } from '@ds/raft/server';
 import { ClusterError } from '../../errors.ts';
 import { keyOf, LOCK_PREFIX, lockOfTicket, ownerOf, TICKET_PREFIX } from '../keys/value-format.ts';
 import {

@@ -1,7 +1,7 @@
 /** What one client may do, by the current grants of its named token. */
 import { byteString, show } from '@ds/internal';
-import type { StoreRights } from '@ds/raft-store/host';
-import { REQUESTS as SAGA_REQUESTS } from '@ds/saga/access';
+import type { StoreRights } from '@ds/raft-store/internal';
+import { REQUESTS as SAGA_REQUESTS } from '@ds/saga/internal/access';
 import type { ClusterError } from '../../errors.ts';
 import type { Actor, AuditLog } from './audit-log.ts';
 import { needOfOutbox } from './authorize-journal.ts';

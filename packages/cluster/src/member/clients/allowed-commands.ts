@@ -7,7 +7,8 @@
  */
 import { byteString, show } from '@ds/internal';
 import { RaftError } from '@ds/raft';
-import { type CoordinationMachine, decodeCommand } from '@ds/raft/coordination';
+import type { CoordinationMachine } from '@ds/raft/coordination';
+import { decodeCommand } from '@ds/raft/internal';
 import {
   KV_PREFIX,
   keyOf,

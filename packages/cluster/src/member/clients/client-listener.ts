@@ -5,12 +5,8 @@
  */
 import type { Clock } from '@ds/clock';
 import { orAborted } from '@ds/internal';
-import {
-  type ClientListener,
-  ClientTokens,
-  openClientListener,
-  type WebSocketTransport,
-} from '@ds/transport-ws';
+import { type ClientListener, openClientListener, type WebSocketTransport } from '@ds/transport-ws';
+import { ClientTokens } from '@ds/transport-ws/internal';
 import type { AccessControl } from '../access/access-control.ts';
 import type { AuditLog } from '../access/audit-log.ts';
 import { idOfToken } from '../access/token-format.ts';

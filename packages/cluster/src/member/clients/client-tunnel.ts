@@ -18,14 +18,13 @@
 import type { Clock, Timer } from '@ds/clock';
 import { anything, type Shape, tagged } from '@ds/internal/calls';
 import {
-  auxiliary,
   type Channel,
   ChannelTable,
-  measurePlain,
   type SendResult,
   type Transport,
   type Unsubscribe,
 } from '@ds/transport';
+import { auxiliary, measurePlain } from '@ds/transport/internal';
 import type { ClientTransport } from '../access/access-control.ts';
 import { decodeFragment, type Fragment, Fragmentation } from '../network/link-messages.ts';
 

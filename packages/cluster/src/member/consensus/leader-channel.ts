@@ -6,8 +6,9 @@
  */
 import { eitherSignal } from '@ds/internal';
 import { RaftError } from '@ds/raft';
-import { LeaderRouter, type RoutedCall } from '@ds/raft/server';
-import { type RequestContext, Requests, type RequestsOptions } from '@ds/transport';
+import { LeaderRouter, type RoutedCall } from '@ds/raft/internal';
+import { type RequestContext, Requests } from '@ds/transport';
+import type { RequestsOptions } from '@ds/transport/internal';
 import type { CoreParts } from './open-core.ts';
 
 /** @private */

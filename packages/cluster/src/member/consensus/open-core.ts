@@ -7,9 +7,9 @@ import type { RaftLog, RaftNode, RaftNodeOptions } from '@ds/raft';
 import {
   type CoordinationMachine,
   type CoordinationMachineOptions,
-  MAX_KEY_BYTES,
   openCoordinationMachine,
 } from '@ds/raft/coordination';
+import { MAX_KEY_BYTES } from '@ds/raft/internal';
 import { openReplica, type ReplicaOptions } from '@ds/raft/server';
 import type { KeyValueStore } from '@ds/storage';
 import type { Transport } from '@ds/transport';

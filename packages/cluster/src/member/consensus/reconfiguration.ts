@@ -5,7 +5,7 @@
 import { deadline } from '@ds/clock';
 import { eitherSignal } from '@ds/internal';
 import { type Configuration, type MemberChange, RaftError } from '@ds/raft';
-import { MemberChanger, type MemberChangerOptions } from '@ds/raft/server';
+import { MemberChanger, type MemberChangerOptions } from '@ds/raft/internal';
 import type { CoreParts } from './open-core.ts';
 import { RemovalDetector } from './removal-detector.ts';
 

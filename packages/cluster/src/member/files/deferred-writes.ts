@@ -13,7 +13,8 @@
  * Cost: at most the preallocated space, in memory.
  */
 import { type Clock, sleep } from '@ds/clock';
-import { type File, type FileSystem, isResourceExhausted, StorageError } from '@ds/storage';
+import { type File, type FileSystem, StorageError } from '@ds/storage';
+import { isResourceExhausted } from '@ds/storage/internal';
 
 export interface DeferredWritesOptions {
   readonly clock: Clock;

@@ -15,7 +15,7 @@
  */
 import type { Clock } from '@ds/clock';
 import { type File, type FileSystem, StorageError } from '@ds/storage';
-import { inheritHostAccess } from '@ds/storage/node';
+import { inheritHostAccess } from '@ds/storage/internal/node';
 
 /** Holds the engine's reserve and a few segments of the log. */
 const MAX_HEADROOM_BYTES = 64 * 2 ** 20;

@@ -6,7 +6,7 @@
  */
 import type { Clock, Timer } from '@ds/clock';
 import type { RaftNode } from '@ds/raft';
-import { decodeCommand } from '@ds/raft/coordination';
+import { decodeCommand } from '@ds/raft/internal';
 import { lockOfTicket, nameOf, TICKET_PREFIX } from '../keys/value-format.ts';
 import type { LockQueues } from './lock-queues.ts';
 

@@ -8,8 +8,9 @@
 import type { Clock } from '@ds/clock';
 import { MAX_VIEW_HISTORY } from '@ds/internal';
 import type { RaftClient, RaftNode } from '@ds/raft';
-import { type CoordinationMachine, encodeCommand } from '@ds/raft/coordination';
-import { CurrentRing, type Roster } from '@ds/raft/ring';
+import type { CoordinationMachine } from '@ds/raft/coordination';
+import { encodeCommand } from '@ds/raft/coordination';
+import { CurrentRing, type Roster } from '@ds/raft/internal';
 import { DOWN_MEMBERS_KEY, decodeValue, encodeValue } from '../keys/value-format.ts';
 
 export type { CurrentRing };

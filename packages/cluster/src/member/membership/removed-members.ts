@@ -5,7 +5,8 @@
  * A mark holds the cluster's group id, so that it lapses with `forceNewCluster` and a restore.
  */
 import type { RaftStatus } from '@ds/raft';
-import { type CoordinationMachine, encodeCommand } from '@ds/raft/coordination';
+import type { CoordinationMachine } from '@ds/raft/coordination';
+import { encodeCommand } from '@ds/raft/coordination';
 import { REMOVED_PREFIX } from '../keys/value-format.ts';
 
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true });

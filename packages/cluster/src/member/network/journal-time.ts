@@ -7,9 +7,10 @@
  * wrong: a client compares no clocks, and a member none before it has connected. The leader does.
  */
 import { Buffer } from 'node:buffer';
-import { notLaterThan } from '@ds/journal/machine';
+import { notLaterThan } from '@ds/journal/internal';
 import type { RaftNode } from '@ds/raft';
-import { decodeCommand, encodeCommand } from '@ds/raft/coordination';
+import { encodeCommand } from '@ds/raft/coordination';
+import { decodeCommand } from '@ds/raft/internal';
 import { withOverrides } from '../locks/deferred-joins.ts';
 import { type AgreedClock, CLOCK_TOLERANCE_MS } from './agreed-clock.ts';
 

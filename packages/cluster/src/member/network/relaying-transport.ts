@@ -18,15 +18,14 @@
  */
 import type { Clock } from '@ds/clock';
 import {
-  auxiliary,
   type Channel,
   ChannelTable,
-  Listeners,
   type SendResult,
   type Transport,
   type TransportStatus,
   type Unsubscribe,
 } from '@ds/transport';
+import { auxiliary, Listeners } from '@ds/transport/internal';
 import {
   decodeLinkMessage,
   Fragmentation,

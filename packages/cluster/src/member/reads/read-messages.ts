@@ -14,7 +14,7 @@
  *
  * Strings and values are length-prefixed. An empty value marks a deleted key.
  */
-import { ByteReader, ByteWriter } from '@ds/storage/engine';
+import { ByteReader, ByteWriter } from '@ds/storage/internal';
 import type { Change, Entry } from '../../interfaces/cluster.ts';
 import type { KeyLease } from '../keys/expiring-keys.ts';
 import { decodeValue } from '../keys/value-format.ts';

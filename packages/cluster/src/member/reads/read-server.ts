@@ -10,7 +10,7 @@
  */
 import { type Clock, deadline, type Timer } from '@ds/clock';
 import { offAbort, onAbort } from '@ds/internal';
-import { type ServedReads as JournalReads, serveReplicatedJournal } from '@ds/journal/machine';
+import { type ServedReads as JournalReads, serveReplicatedJournal } from '@ds/journal/internal';
 import type { CoordinationMachine } from '@ds/raft/coordination';
 import { keyLeaseIn } from '../keys/expiring-keys.ts';
 import { encodeValue, keyOf, lockOf, ownerOf } from '../keys/value-format.ts';

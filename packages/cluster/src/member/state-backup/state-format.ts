@@ -8,7 +8,7 @@
 import { sleep } from '@ds/clock';
 import { crc32 } from '@ds/internal';
 import type { KvStateMachineSnapshot, LogPosition, MachineSnapshot } from '@ds/raft';
-import { groupNamedIn } from '@ds/raft/server';
+import { groupNamedIn } from '@ds/raft/internal';
 import { ClusterError } from '../../errors.ts';
 import type { CoreParts } from '../consensus/open-core.ts';
 import { type Bytes, CLUSTER_MAGIC, encodeFrame, Input, RunningDigest, viewOf } from './framing.ts';

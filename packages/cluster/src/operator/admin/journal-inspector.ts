@@ -8,7 +8,7 @@
 import type { Broker, QueueCounts } from '@ds/broker';
 import type { Timer } from '@ds/clock';
 import type { Sagas } from '@ds/saga';
-import type { SagaRequestCounts } from '@ds/saga/operators';
+import type { SagaRequestCounts } from '@ds/saga/internal';
 import type { MemberHandle } from '../../interfaces/cluster.ts';
 import { messageOf } from '../../member/polling.ts';
 import { adopt, contextOf } from '../../services/open-service.ts';
@@ -113,7 +113,7 @@ class Inspector {
 
   async #survey(): Promise<WorkReport> {
     const broker = await this.broker();
-    const { countSagaRequests, sagaCounter } = await import('@ds/saga/operators');
+    const { countSagaRequests, sagaCounter } = await import('@ds/saga/internal');
     const journal = this.#currentJournal();
     this.#countSagas ??= sagaCounter(journal);
     const [sagas, sagaRequests, queueNames, topicInfos] = await Promise.all([

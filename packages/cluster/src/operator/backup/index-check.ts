@@ -8,7 +8,7 @@
  * The others are written, so that the cluster's clock decides on them, and not this process's.
  */
 import { byteString, showKey, xxh32 } from '@ds/internal';
-import { UnindexableError, type UniqueEntry, uniqueEntriesOf } from '@ds/raft-store/host';
+import { UnindexableError, type UniqueEntry, uniqueEntriesOf } from '@ds/raft-store/internal';
 import type { StoreDefinition } from '../../interfaces/store.ts';
 import { RELEASE } from '../../releases/features.ts';
 import type { StoreRecord } from '../../stores/backup-source/record-pages.ts';

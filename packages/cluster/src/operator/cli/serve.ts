@@ -5,7 +5,7 @@ import { createServer, type RequestListener, type Server } from 'node:http';
 import { createServer as createTlsServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { escapeControls } from '@ds/internal/terminal';
-import { Certificates } from '@ds/transport-ws';
+import { Certificates } from '@ds/transport-ws/internal';
 import { openCluster } from '../../api/open-cluster.ts';
 import type { MemberHandle } from '../../interfaces/cluster.ts';
 import type { AuditEntry } from '../../member/access/audit-log.ts';

@@ -110,7 +110,7 @@ async function* piecesOfStore(
   lost: string[],
   signal: AbortSignal,
 ): AsyncGenerator<ObjectPiece> {
-  const { listAll } = await import('@ds/objects');
+  const { listAll } = await import('@ds/objects/internal');
   const ahead: AsyncIterable<ObjectPiece>[] = [];
   for await (const { key } of listAll(source.store, { signal })) {
     ahead.push(started(piecesOfKey(source, key, lost, signal)));

@@ -11,7 +11,7 @@
  */
 import { type Clock, deadline, sleep } from '@ds/clock';
 import { type Entry, KvError, type Page } from '@ds/kv';
-import { decodeStored, isReservedKey, recordKey } from '@ds/kv/intents';
+import { decodeStored, isReservedKey, recordKey } from '@ds/kv/internal';
 import type { Cut, ShardedKv } from '@ds/shard';
 import type { ShardInfo, StoreDefinition, StoreInfo } from '../../interfaces/store.ts';
 import { recordOfEntry, type StoreRecord } from './record-pages.ts';

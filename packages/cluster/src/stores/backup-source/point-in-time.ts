@@ -4,7 +4,7 @@
  */
 import { KvError } from '@ds/kv';
 import type { KvStateMachineSnapshot } from '@ds/raft';
-import { type CutSource, takeCut } from '@ds/raft-store/host';
+import { type CutSource, takeCut } from '@ds/raft-store/internal';
 import type { Cut } from '@ds/shard';
 import type { StoreInfo } from '../../interfaces/store.ts';
 import { infoOf } from '../catalog-records.ts';

@@ -6,7 +6,7 @@
  */
 import { byteString } from '@ds/internal';
 import { type Entry, KvError } from '@ds/kv';
-import { isReservedKey } from '@ds/kv/intents';
+import { isReservedKey } from '@ds/kv/internal';
 import type { Cut } from '@ds/shard';
 import type { StoreStatus } from '../../interfaces/store.ts';
 import type { StoreRecord } from '../catalog-records.ts';

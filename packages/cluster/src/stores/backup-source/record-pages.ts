@@ -1,7 +1,7 @@
 /** Pages of records, as they are stored in a backup and sent between members (docs/format.md). */
 import { ByteReader, ByteWriter } from '@ds/internal';
 import type { Entry } from '@ds/kv';
-import { compareBytes } from '@ds/storage';
+import { compareBytes } from '@ds/storage/internal';
 
 /** A key and its concurrent values, of which the first is the one that `get` returns. */
 export interface StoreRecord {

@@ -7,7 +7,7 @@
  * change is a compare-and-set, so it is harmless if two members do for a while.
  */
 
-import { configureShards } from '@ds/raft-store/host';
+import { configureShards } from '@ds/raft-store/internal';
 import { messageOf } from '../../member/polling.ts';
 import { randomId, type StoreRecord, withoutShardsFrom } from '../catalog-records.ts';
 import type { StoreHost } from '../host/host.ts';

@@ -8,7 +8,7 @@
 import { deadline } from '@ds/clock';
 import { orAborted } from '@ds/internal';
 import { KvError } from '@ds/kv';
-import { flushAllOutboxes } from '@ds/raft-store/host';
+import { flushAllOutboxes } from '@ds/raft-store/internal';
 import { messageOf, until } from '../../member/polling.ts';
 import { hashOfStore } from '../transaction-outbox.ts';
 import type { StoreHost } from './host.ts';

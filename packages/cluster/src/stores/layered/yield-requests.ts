@@ -12,7 +12,7 @@
 import type { Clock } from '@ds/clock';
 import { byteString, crc32 } from '@ds/internal';
 import type { Kv } from '@ds/kv';
-import { RESERVED_PREFIX } from '@ds/kv/intents';
+import { RESERVED_PREFIX } from '@ds/kv/internal';
 import { pause } from '../../member/polling.ts';
 
 const SLOTS = 64;

@@ -31,7 +31,7 @@ import {
   shardSpansOf,
   spanOf,
   userKeyOf,
-} from '@ds/raft-store/legacy';
+} from '@ds/raft-store/internal';
 import type { AlteredRecord } from '../alteration.ts';
 import { changesShards } from '../alteration.ts';
 import { hasSameMembers, newShard, randomId, type StoreRecord } from '../catalog-records.ts';

@@ -4,7 +4,7 @@
  * continue through old-shard-view.ts.
  */
 import { Bookmark, type Kv, type ReadOptions } from '@ds/kv';
-import { parsePublicId, type RaftStore } from '@ds/raft-store/legacy';
+import { parsePublicId, type RaftStore } from '@ds/raft-store/internal';
 import type { Predecessor } from '../catalog-records.ts';
 import type { StoreAccess } from '../client/store-handle.ts';
 

@@ -10,7 +10,7 @@
  */
 import { byteString, concat, prefixEnd } from '@ds/internal';
 import type { PageRequest } from '@ds/kv';
-import { RESERVED_PREFIX } from '@ds/kv/intents';
+import { RESERVED_PREFIX } from '@ds/kv/internal';
 import {
   dataKey,
   layoutOf,
@@ -18,7 +18,7 @@ import {
   NOTHING,
   shardOf,
   utf8,
-} from '@ds/raft-store/legacy';
+} from '@ds/raft-store/internal';
 import {
   DATA_START,
   decodeEnvelope,
@@ -27,8 +27,8 @@ import {
   slotOf,
   slotStart,
   systemKey,
-} from '@ds/shard/stored';
-import { compareBytes } from '@ds/storage';
+} from '@ds/shard/internal';
+import { compareBytes } from '@ds/storage/internal';
 import { type Definition, partitionKeyOf } from '../definition.ts';
 import { MARKER } from '../layered/index.ts';
 import { isKey } from './seal.ts';

@@ -29,8 +29,8 @@ import {
   LEGACY,
   NOTHING,
   type StoredItem,
-} from '@ds/raft-store/legacy';
-import { compareBytes } from '@ds/storage';
+} from '@ds/raft-store/internal';
+import { compareBytes } from '@ds/storage/internal';
 import { pause } from '../../member/polling.ts';
 import type { CopyPosition } from '../alteration.ts';
 import type { OldShard } from './old-layout.ts';

@@ -1,7 +1,7 @@
 /** The interface between a member and the topology of one of its replicas. See `topologies/`. */
 import type { BackendSnapshot, Kv, KvProblem } from '@ds/kv';
 import type { RaftGroups } from '@ds/raft/kv';
-import type { ShardServer } from '@ds/raft-store/host';
+import type { ShardServer } from '@ds/raft-store/internal';
 import type { Conflicts } from '@ds/replication';
 import type { KeyValueStore } from '@ds/storage';
 import type { Transport } from '@ds/transport';

@@ -1,5 +1,6 @@
 /** Copies the rooms of a store to a journal. Each room is one atomic entry, so a rerun resumes. */
-import { type Clock, recoveringClock } from '@ds/clock';
+import type { Clock } from '@ds/clock';
+import { recoveringClock } from '@ds/clock/internal';
 import {
   byteStore,
   CLOCK,

@@ -1,6 +1,6 @@
 /** The checksums that S3 clients send in `x-amz-checksum-*` headers and trailers. */
 import { createHash } from 'node:crypto';
-import { crc32 } from '@ds/storage';
+import { crc32 } from '@ds/storage/internal';
 import { notImplemented } from './s3-error.ts';
 
 export interface Checksum {

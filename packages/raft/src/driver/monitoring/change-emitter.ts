@@ -1,7 +1,9 @@
 /**
  * Publishes changes of role, term, leader and configuration to listeners and diagnostics channels.
  */
-import { Listeners, type Unsubscribe } from '@ds/transport';
+
+import type { Unsubscribe } from '@ds/transport';
+import { Listeners } from '@ds/transport/internal';
 import type { Configuration } from '../../configuration/configuration.ts';
 import type { RaftCore } from '../../core/core.ts';
 import { diagnostics } from '../../diagnostics.ts';

@@ -9,7 +9,7 @@
  * `snapshotEveryBytes`, unless more entries are still needed.
  */
 import type { Timer } from '@ds/clock';
-import { isResourceExhausted } from '@ds/storage';
+import { isResourceExhausted } from '@ds/storage/internal';
 import type { RaftCore } from '../../core/core.ts';
 import type { RaftEvent } from '../../core/events.ts';
 import { diagnostics } from '../../diagnostics.ts';

@@ -5,7 +5,7 @@
  * the leader continues. A chunk with another leader, term or transfer id restarts the transfer, as
  * does the leader's retry after a disk-full error.
  */
-import { isResourceExhausted } from '@ds/storage';
+import { isResourceExhausted } from '@ds/storage/internal';
 import type { NodeId } from '@ds/transport';
 import type { RaftMessage, SnapshotMessage } from '../../core/message.ts';
 import type { LogBase, LogPosition, RaftLog, SnapshotStage } from '../../log/raft-log.ts';

@@ -5,7 +5,7 @@
  * Invariant: only operations that failed without any effect are retried.
  */
 import { type Clock, sleep } from '@ds/clock';
-import { isResourceExhausted } from '@ds/storage';
+import { isResourceExhausted } from '@ds/storage/internal';
 import type { OperatorAlerts } from '../monitoring/alerts.ts';
 
 export interface DiskFullRetryOptions {

@@ -6,7 +6,7 @@
  * that started after it.
  */
 import type { Clock } from '@ds/clock';
-import { isResourceExhausted } from '@ds/storage';
+import { isResourceExhausted } from '@ds/storage/internal';
 import type { RaftEvent, SequencedWrite } from '../../core/events.ts';
 import { diagnostics } from '../../diagnostics.ts';
 import type { RaftLog } from '../../log/raft-log.ts';

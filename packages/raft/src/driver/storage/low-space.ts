@@ -10,7 +10,8 @@
  * Invariant: these messages affect which proposals are admitted and who leads, never safety.
  */
 import type { Clock } from '@ds/clock';
-import { auxiliary, type Channel, type NodeId } from '@ds/transport';
+import type { Channel, NodeId } from '@ds/transport';
+import { auxiliary } from '@ds/transport/internal';
 import { majority } from '../../configuration/quorum.ts';
 import type { RaftCore } from '../../core/core.ts';
 import type { OperatorAlerts } from '../monitoring/alerts.ts';

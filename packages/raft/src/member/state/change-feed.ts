@@ -5,7 +5,8 @@
  * so a reset is delivered only between batches, when the state is the one that later changes build on.
  */
 import { invokeSafely } from '@ds/internal';
-import { Listeners, type Unsubscribe } from '@ds/transport';
+import type { Unsubscribe } from '@ds/transport';
+import { Listeners } from '@ds/transport/internal';
 
 /** An object's patches as one JSON text, or a store's keys and values in turn. */
 export type EncodedChanges = readonly Uint8Array[];

@@ -43,7 +43,7 @@
 import type { Clock } from '@ds/clock';
 import type { KvHealth } from '@ds/kv';
 import type { Bounds, Entry } from '@ds/storage';
-import { ignoreResourceExhaustion } from '@ds/storage/engine';
+import { ignoreResourceExhaustion } from '@ds/storage/internal';
 import type { Unsubscribe } from '@ds/transport';
 import type { GuardedMachine, Outcomes, Pause } from '../../apply/index.ts';
 import type { RaftNode } from '../../interfaces/node.ts';

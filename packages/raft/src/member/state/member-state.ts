@@ -4,12 +4,12 @@ import {
   type FileSystem,
   type Key,
   type KeyValueStore,
-  openDirectory,
   type Transaction,
   type TypedView,
   typedReader,
   typedTransaction,
 } from '@ds/storage';
+import { openDirectory } from '@ds/storage/internal';
 import { MemoryStore } from '@ds/storage/memory';
 import { type Outcomes, openOutcomes } from '../../apply/index.ts';
 import { RaftError } from '../../errors.ts';

@@ -10,17 +10,17 @@
  * Cost: `snapshot` and `sync` serialize the whole state, and block the process meanwhile.
  */
 import { argument, callable, concat, crc32, pooledText } from '@ds/internal';
+import type { Entry, FileSystem, Reader } from '@ds/storage';
 import {
   compareBytes,
-  type Entry,
-  type FileSystem,
   isResourceExhausted,
   openDirectory,
-  type Reader,
-} from '@ds/storage';
-import { readWholeFile, removeBestEffort } from '@ds/storage/engine';
+  readWholeFile,
+  removeBestEffort,
+} from '@ds/storage/internal';
 import { MemoryStore } from '@ds/storage/memory';
-import { Listeners, type Unsubscribe } from '@ds/transport';
+import type { Unsubscribe } from '@ds/transport';
+import { Listeners } from '@ds/transport/internal';
 import { hashPatches, type Outcomes, watchNames } from '../../apply/index.ts';
 import { RaftError } from '../../errors.ts';
 import type { ApplyResult } from '../../interfaces/state-machine.ts';

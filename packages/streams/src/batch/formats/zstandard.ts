@@ -6,7 +6,7 @@
  * content is verified.
  */
 import { Buffer } from 'node:buffer';
-import { IncrementalXxh64 } from '@ds/hashring';
+import { IncrementalXxh64 } from '@ds/hashring/internal';
 import { InputError } from '@ds/internal/records';
 
 type Bytes = AsyncIterable<Uint8Array>;

@@ -1,4 +1,8 @@
-/** For a server of the journal that enforces grants. It loads none of the broker's other code. */
+/**
+ * What `@ds/cluster` needs to enforce grants on a journal. It loads none of the broker's other code,
+ * and may change in any release.
+ */
+
 export {
   type BrokerNeed,
   isStepOfConsumer,

@@ -1,0 +1,3 @@
+/** What other `@ds` packages need from this one. It may change in any release. */
+
+export { type ListAllOptions, listAll } from './listing.ts';
