@@ -49,7 +49,7 @@ it.each([
   'Continue from a survivor',
   'Make one group of two',
 ])("an alert that names '%s' in Raft's runbook names a section of the cluster's manual", (name) => {
-  const raft = { configuration: { voters: [] } } as unknown as RaftStatus;
+  const raft = { configuration: { voters: [] }, problems: [] } as unknown as RaftStatus;
   const [, heading, page] = withCommands(`See "${name}" in @ds/raft/docs/runbook.md`, raft).split(
     '"',
   );

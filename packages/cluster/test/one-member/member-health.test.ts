@@ -34,7 +34,12 @@ function member(voters = ['a', 'b', 'c']) {
   };
   const space = { freeBytes: MIB, volumeBytes: 2 * MIB, headroomBytes: MIB / 8 };
   const sent = new Map<string, Condition>();
-  const channel = { onMessage: vi.fn(), send: sent.set.bind(sent), close() {} };
+  const channel = {
+    onMessage: vi.fn(),
+    send: sent.set.bind(sent),
+    isClosed: () => false,
+    close() {},
+  };
   const health = new MemberHealth({
     clock,
     isEnabled: true,
