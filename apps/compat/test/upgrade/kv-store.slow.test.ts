@@ -1,7 +1,7 @@
 /** Upgrades three `dskv-server` processes one at a time and rolls one back, with each of them as the leader in turn. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { reservePorts } from '@ds/internal/reserve-ports';
@@ -44,7 +44,6 @@ function start(node: string, version: string): void {
     ...['--id', node, '--data', join(work, node), '--key-file', join(work, 'key')],
     ...['--http', httpOf(node), '--listen', new URL(addresses[node]!).host],
     ...othersOf(node).flatMap((peer) => ['--peer', `${peer}=${addresses[peer]}`]),
-    ...(existsSync(join(work, node)) ? [] : ['--bootstrap']),
   ];
   running.set(node, spawn(process.execPath, args, { stdio: 'ignore' }));
 }
@@ -102,6 +101,7 @@ test(TITLE, { timeout: 600_000 }, async (context) => {
   await bundle(join(release, SERVER), release, join(work, 'old.mjs'));
   await bundle(join(ROOT, SERVER), ROOT, join(work, 'new.mjs'));
 
+  // The previous release founds a cluster without `--bootstrap`, and rejects that beside `--peer`.
   for (const node of NAMES) start(node, 'old');
   await writeUnderEachLeader('old');
   const steps = [...NAMES.map((node) => [node, 'new'] as const), ['a', 'old'] as const];
