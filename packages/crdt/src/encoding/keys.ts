@@ -51,9 +51,9 @@ export function readScalar(reader: ByteReader, head: number): Key {
 }
 
 /**
- * Throws for a key that an encoded map lists twice, unless it contains U+FFFD. Releases up to 0.6.0
- * kept keys apart that differed only in lone surrogates, and encoded each of those as U+FFFD. The
- * caller must merge the entries of such a key.
+ * Throws for a key that an encoded map lists twice, unless it contains U+FFFD. Stored data may have
+ * keys that differed only in lone surrogates, each of which was encoded as U+FFFD. The caller
+ * must merge the entries of such a key.
  */
 export function checkLegacyDuplicate(key: Key): void {
   if (!`${key}`.includes('\ufffd')) throw malformed('duplicate key');

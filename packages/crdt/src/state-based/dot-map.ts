@@ -141,8 +141,8 @@ export function dotMap<Name extends Key, Store>(
   }
 
   /**
-   * Only for data of releases up to 0.6.0, which encoded keys that differ only in lone surrogates as
-   * the same bytes. Returns the repeated entry as a map of its own, to be merged with the others so
+   * Stored data may have keys that differed only in lone surrogates, and were encoded as the same
+   * bytes. Returns the repeated entry as a map of its own, to be merged with the others so
    * that no dot is lost. Any other repeated key is malformed.
    */
   function readLegacyDuplicate(reader: ByteReader, key: Name, depth: number): Map<Name, Store> {

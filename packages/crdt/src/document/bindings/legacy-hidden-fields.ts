@@ -1,9 +1,9 @@
 /**
- * Keeps visible the texts that the editors of earlier releases wrote to *hidden fields*.
+ * Keeps visible the texts that stored documents may have in *hidden fields*.
  *
- * If a map entry was absent when such an editor opened, the editor did not create the entry. It wrote
- * to a text that is named after the rest of its path, such as `files/a.js/code`, in the item that has
- * the map. `value` does not show that text, but editors must (docs/format.md).
+ * A hidden field has what an editor once wrote for a map entry that was absent. It is a text that is
+ * named after the rest of the editor's path, such as `files/a.js/code`, in the item that has the map.
+ * `value` does not show that text, but editors must (docs/format.md).
  */
 import { TextField } from '../fields/text-field.ts';
 import type { Item } from '../state/contents.ts';

@@ -1,11 +1,11 @@
 /**
- * Repairs the invalid mark that releases up to 0.10.0 wrote when an editor moved a joined block
+ * Repairs the invalid mark that stored histories may have where an editor moved a joined block
  * (docs/format.md). After its item and field, the mark has either three zeros in place of two
  * references, or nothing more.
  *
  * The mark took one event and had no effect on its author's document. It is replaced by a write to the
  * same text field, which has no effect either. Every replica makes the same replacement, and stores and
- * forwards that, because earlier releases can decode it.
+ * forwards that.
  */
 import { ByteReader, ByteWriter } from '../../encoding/bytes.ts';
 import { readPlain, writePlain } from '../../encoding/plain.ts';
