@@ -23,7 +23,7 @@ const changes = (): string => audited.mock.calls.map(([action]) => action).join(
 const run = (...args: string[]) => dsCluster(site, ...args);
 const metrics = async (): Promise<string> => (await fetch(`${url}/metrics`)).text();
 
-function fileOf(name: string, text: string): string {
+function fileOf(name: string, text: string | Buffer): string {
   writeFileSync(join(directory, name), text);
   return join(directory, name);
 }
@@ -115,6 +115,16 @@ describe('export and import', () => {
     await member.store('edited', { topology: 'single' });
     await run('import', 'edited', fileOf('edited.csv', 'Key ,VALUE,Encoding\na,b,text\n'));
     expect((await run('get', 'edited', 'a')).stdout).toBe('b');
+  });
+
+  it('read a table in the given encoding, and count the rows that they skip', async () => {
+    await member.store('saved', { topology: 'single' });
+    const file = fileOf('saved.csv', Buffer.from('Cities;\nid;city\n1;Köln\n;\n', 'latin1'));
+    const importing = (...options: string[]) =>
+      run('import', 'saved', file, '--key', 'id', '--value', 'city', ...options);
+    await expect(importing()).rejects.toThrow('--encoding');
+    expect((await importing('--encoding', 'windows-1252')).stdout).toContain('skipped 2 title');
+    expect((await run('get', 'saved', '1')).stdout).toBe('Köln');
   });
 
   it('write no formula into CSV', async () => {

@@ -82,8 +82,9 @@ export class FileDecoder {
   /** The text before the first invalid byte, whose position the decoder does not report. */
   #validStart(bytes: Uint8Array): string {
     const replaced = new TextDecoder(this.#decoder.encoding, { ignoreBOM: false }).decode(bytes);
-    // The chunk may begin inside a character, which also decodes to U+FFFD here.
-    return /^\ufffd*[^\ufffd]*(?=\ufffd)/.exec(replaced)?.[0] ?? '';
+    // A later chunk may begin inside a character, which also decodes to U+FFFD here.
+    const text = this.#characters === 0 ? replaced : replaced.replace(/^\ufffd+/, '');
+    return text.slice(0, Math.max(0, text.indexOf('\ufffd')));
   }
 
   #invalid(line: number): InputError {

@@ -12,13 +12,13 @@ export function explainSyntaxError(text: string, error: Error): string {
   if (text.trim() === '') return 'is empty; it must hold a JSON object';
   const lines = text.slice(0, positionOf(text, error)).split(/\r\n?|\n/);
   const where = `line ${lines.length}, column ${lines.at(-1)!.length + 1}`;
-  const rules = 'JSON has no comments or trailing commas, and its text is in double quotes';
-  return `is not valid JSON at ${where}: ${syntaxProblem(error)}; ${rules}`;
+  return `is not valid JSON at ${where}: ${syntaxProblem(error)}`;
 }
 
 /** The cause alone, for a record whose line the caller knows. */
 export function syntaxProblem({ message }: Error): string {
-  return message.replace(EXCERPT, '').replace(POSITION, '') || 'Unexpected token';
+  const problem = message.replace(EXCERPT, '').replace(POSITION, '') || 'Unexpected token';
+  return `${problem}; JSON has no comments, trailing commas, NaN, Infinity or unquoted text`;
 }
 
 function positionOf(text: string, { message }: Error): number {

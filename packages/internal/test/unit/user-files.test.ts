@@ -49,14 +49,16 @@ describe('a text file', () => {
   it.each([
     ['Latin-1', undefined, Buffer.from('a\nKöln', 'latin1'), 2],
     ['a part of a character', undefined, Buffer.from('ö').subarray(0, 1), 1],
-    ['UTF-16', undefined, utf16('\ufeffid'), 1],
+    ['UTF-16', undefined, utf16('\ufeffid\nö'), 1],
     ['UTF-16 without a mark', undefined, utf16('\nid'), 1],
     ['UTF-16', 'windows-1252', utf16('\ufeffid'), 1],
     ['the other byte order', 'utf-16le', utf16('\ufeffid').swap16(), 1],
     ['UTF-32', 'utf-16le', Buffer.from('fffe000069000000', 'hex'), 1],
   ])('in %s is not read as %s, and the error names the flag', (_, encoding, bytes, line) => {
     expect(() => bytewise(bytes, encoding)).toThrow(new RegExp(`^line ${line} .* --encoding`));
-    expect(() => decodeTextFile(bytes, { encoding })).toThrow(/save it as UTF-8$/);
+    expect(() => decodeTextFile(bytes, { encoding })).toThrow(
+      new RegExp(`^line ${line} .* as UTF-8$`),
+    );
   });
 
   it.each(['utf-8', 'windows-1252'])('that is compressed is not read as %s', (encoding) => {

@@ -50,6 +50,18 @@ function dsBatch(args: readonly string[], input = '') {
   return spawnSync(process.execPath, command, { cwd: directory, encoding: 'utf8', input, env });
 }
 
+it('--encoding reaches the threads, and the summary counts a skipped title', () => {
+  writeFileSync(path('old.csv'), Buffer.from('Sales\nshop,price\n\x80 shop,1\n', 'latin1'));
+  const run = (...args: string[]) =>
+    dsBatch(['run', 'job.js', '--input', 'sales=old.csv', '--output', 'new.csv', ...args]);
+  expect(run().stderr).toMatch(/line 3 .* --encoding/);
+  expect(run('--encoding', 'ansi').stderr).toContain('--encoding must be an encoding');
+  expect(run('--encoding', 'windows-1252', '--threads', '1').stderr).toContain(
+    'read 1 rows, skipped 1 title or header rows, and wrote 1',
+  );
+  expect(readFileSync(path('new.csv'), 'utf8')).toContain('€ shop,1');
+});
+
 it('a job runs in threads, and a failed one leaves the output and no other file', () => {
   const run = (...args: string[]) =>
     dsBatch(['run', ...INPUT, '--output', 'out/totals.csv', ...args]);
