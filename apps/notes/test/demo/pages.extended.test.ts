@@ -288,7 +288,7 @@ describe.skipIf(requireChromium() === undefined)('a page', () => {
     await ada.press('Control+k');
     await goTo(ada, 'tomatoes', 3);
     await ada.press('Control+k');
-    const link = ben.page.locator('.ProseMirror a[href$="/b"]');
+    const link = ada.page.locator('.ProseMirror a[href$="/b"]');
     expect(await link.textContent()).toBe('omato');
     await ada.press('Control+k');
     await link.waitFor({ state: 'detached' });
