@@ -43,6 +43,17 @@ it('charges a declined customer again, and refunds that charge if shipping is re
   ]);
 });
 
+it('reports a charge that was declined as failed, and not as done', async () => {
+  const { checkout, all } = await shop((call) => {
+    if (call.startsWith('money move')) throw new Refused('no');
+  });
+  await using sagas = await openSagas({ store: new MemoryStore(), sagas: all });
+  const run = await sagas.start(checkout, 'o', order);
+  await expect(run.result()).rejects.toMatchObject({ code: 'SAGA_COMPENSATED' });
+  expect((await sagas.describe('o')).steps).toMatchObject({ goods: 'undone', money: 'failed' });
+  expect((await sagas.describe('o/money')).steps).toMatchObject({ charge: 'failed' });
+});
+
 it('names a service that is down, instead of its socket', async () => {
   const [port] = await freePorts(1);
   const { addresses } = await shop(() => {});
