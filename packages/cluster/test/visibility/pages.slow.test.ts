@@ -89,7 +89,8 @@ it.skipIf(hasNoBrowser)('the pages show faults, and data as text, at any width',
   await page.getByText('emails').first().waitFor();
   await expectIntact(page, 'queues');
   await signIn('sagas');
-  await page.getByText('order-1').first().waitFor();
+  await page.getByText('order-1').first().click();
+  await page.getByRole('button', { name: 'Give up' }).waitFor();
   await expectIntact(page, 'sagas');
   expect(errors).toEqual([]);
 });

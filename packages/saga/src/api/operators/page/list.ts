@@ -112,10 +112,10 @@ function rowOf(entry) {
   const { id, state, ending, saga, startedAtMs, priorityMs, progress, reason } = { ...entry, ...summaries.get(keyOf(entry)) };
   const minutes = Math.floor((Date.now() - startedAtMs) / 60000);
   const age = minutes < 1 ? 'under a minute' : minutes < 2 ? '1 min' : span(minutes * 60000);
-  const priority = priorityMs ? ', priority: ' + priorityOf(priorityMs) : '';
-  const summary = saga && saga + ', began ' + age + ' ago' + priority;
+  const priority = priorityMs ? 'priority: ' + priorityOf(priorityMs) : '';
+  const summary = saga && saga + ', began ' + age + ' ago';
   const due = state === 'asleep' && entry.atMs > 0 ? 'until ' + time(entry.atMs) : '';
-  return { id, state: ending ?? state, summary, progress: [due, progress].filter(Boolean).join('; '), reason };
+  return { id, state: ending ?? state, summary, priority, progress: [due, progress].filter(Boolean).join('; '), reason };
 }
 
 function drawStates() {
@@ -144,8 +144,8 @@ function drawRows(entries) {
   const rows = entries.map(rowOf);
   const line = (className, text) => (text ? el('small', { className, textContent: text, title: text }) : undefined);
   draw('sagas', [rows, view.id], () =>
-    rows.map(({ id, state, summary, progress, reason }) => {
-      const lines = [line('summary', summary), line('progress', progress), line('reason', reason)];
+    rows.map(({ id, state, summary, priority, progress, reason }) => {
+      const lines = [line('summary', summary), line('priority', priority), line('progress', progress), line('reason', reason)];
       const button = el('button', { onclick: () => choose(id) }, el('b', { textContent: id }), badge(state), ...lines);
       if (id === view.id) button.ariaCurrent = 'true';
       return el('li', {}, button);

@@ -14,7 +14,7 @@ import { STYLE } from './style.ts';
 import { WORDING } from './wording.ts';
 
 const BODY = `<div id="refusal" role="alert" hidden><p></p><button id="dismiss">Dismiss</button></div>
-<main><section id="many"><nav id="states"></nav>
+<main><nav id="states"></nav><section id="many">
 <div id="filters"><input id="search" type="search" placeholder="Search ids" aria-label="Search ids">
 <input id="saga" type="search" placeholder="Saga name" aria-label="Filter by saga name" list="names">
 <input id="prefix" type="search" placeholder="Id prefix" aria-label="Filter by id prefix">

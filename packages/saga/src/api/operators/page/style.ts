@@ -2,7 +2,8 @@
 export const STYLE = `
 body { max-width: 80rem }
 nav, #actions, #legend { display: flex; flex-wrap: wrap; align-items: baseline; gap: .4rem; margin: .6rem 0 }
-main { display: grid; grid-template-columns: minmax(17rem, 1fr) minmax(0, 1.9fr); gap: 2rem }
+main { display: grid; grid-template-columns: minmax(17rem, 1fr) minmax(0, 1.9fr); gap: .3rem 2rem }
+#states { grid-column: 1 / -1 }
 h3 { font-size: .95rem; margin: 1.4rem 0 .4rem }
 #login:not([hidden]) ~ * { display: none }
 #refusal:not([hidden]) { position: sticky; top: 0; z-index: 1; display: flex; align-items: center; gap: 1rem; padding: .5rem .8rem; margin: .5rem 0; border: 1px solid var(--bad); border-radius: .4rem; background: Canvas }
@@ -17,11 +18,12 @@ h3 { font-size: .95rem; margin: 1.4rem 0 .4rem }
 #sagas button { border: 0; border-bottom: 1px solid var(--line); border-radius: 0 }
 #sagas button:hover, #sagas [aria-current] { background: #8882 }
 #sagas b { font-weight: 500; overflow-wrap: anywhere }
-#sagas :is(.summary, .progress, .reason) { width: 100%; overflow: hidden; text-overflow: ellipsis; white-space: nowrap }
+#sagas small { width: 100%; overflow: hidden; text-overflow: ellipsis; white-space: nowrap }
 #sagas .reason { color: var(--bad) }
-#title { margin: .6rem 0 .2rem }
+#title { margin: 0 0 .2rem }
 #state { overflow-wrap: anywhere }
-#back { display: none }
+#back { display: none; margin-bottom: .6rem }
+#absent { margin-top: .2rem }
 #absent:empty { display: none }
 .problem { border-left: .3rem solid var(--bad); padding: .2rem .7rem; margin: .7rem 0; overflow-wrap: anywhere }
 #facts div { margin: .3rem 0; overflow-wrap: anywhere }
@@ -45,6 +47,8 @@ h3 { font-size: .95rem; margin: 1.4rem 0 .4rem }
 #events li { display: grid; grid-template-columns: 8.5rem minmax(0, 1fr); gap: 0 .7rem; padding: .25rem 0; border-bottom: 1px solid var(--line) }
 #events time, #events summary { color: var(--muted); font-size: .85em; font-variant-numeric: tabular-nums }
 #events time { padding-top: .15em }
+#events div { padding-left: 1.15em; overflow-wrap: anywhere }
+#events .dot { margin-left: -1.15em }
 #events details { margin: 0 }
 details { margin-top: 1rem }
 pre { white-space: pre-wrap; overflow-wrap: anywhere; font-size: .85em; margin: .3rem 0 }
@@ -52,7 +56,7 @@ pre { white-space: pre-wrap; overflow-wrap: anywhere; font-size: .85em; margin: 
 /* A phone shows either the list or the chosen saga. */
 @media (max-width: 45rem) {
   main, #events li { grid-template-columns: minmax(0, 1fr) }
-  .choosing #chosen, :not(.choosing) > #many { display: none }
+  .choosing #chosen, :not(.choosing) > :is(#states, #many) { display: none }
   #back { display: block }
   .lane { grid-template-columns: 1fr 4rem; row-gap: 0 }
   .lane span:first-child { grid-column: 1 / -1 }
