@@ -2,7 +2,7 @@
  * The saga coordinator process:
  * `node coordinator.js PORT DIRECTORY TOKEN ADDRESSES ATTEMPTS [COLLECTOR]`.
  */
-import { openSagas, SagaError } from '@ds/saga';
+import { openSagas, type RunStatus, SagaError } from '@ds/saga';
 import { operatorPage } from '@ds/saga/operators';
 import { nodeFileSystem } from '@ds/storage/node';
 import { openLsmStore } from '@ds/storage-lsm';
@@ -23,6 +23,14 @@ const { checkout, all } = checkoutSagas(JSON.parse(addresses), Number(attempts))
 const store = await openLsmStore({ directory, fileSystem: nodeFileSystem() });
 const sagas = await openSagas({ store, sagas: all, maxRunning: 64 });
 
+/** An order's status. If its payment has failed, the cause is the payment's own. */
+async function progressOf(id: string): Promise<RunStatus> {
+  const order = await sagas.describe(id);
+  const payment = order.children?.money;
+  if (order.steps.money !== 'failed' || payment === undefined) return order;
+  return { ...order, cause: (await sagas.describe(payment)).cause };
+}
+
 const STATES = ['ready', 'asleep', 'waiting', 'parked'] as const;
 const routes = {
   start: async (order: Order) => void (await sagas.start(checkout, order.id, order)),
@@ -37,7 +45,7 @@ const routes = {
   /** The saga status of those orders that have started. */
   progress: async ({ ids }: { ids: readonly string[] }) => {
     const statuses = ids.map((id) =>
-      sagas.describe(id).catch((error: unknown) => {
+      progressOf(id).catch((error: unknown) => {
         if (error instanceof SagaError && error.code === 'SAGA_NOT_FOUND') return [];
         throw error;
       }),

@@ -76,6 +76,7 @@ it.skipIf(!executablePath)(
       0,
       expect.stringContaining('You abandoned 1'),
     ]);
+    expect(demo.output).not.toContain('Warning');
   },
   600_000,
 );

@@ -1,4 +1,5 @@
 /** Places orders while killing processes at random, and then audits the books. */
+import { setMaxListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { eitherSignal } from '@ds/internal';
 import { audit, type Intervention } from '../audit.ts';
@@ -65,6 +66,8 @@ export class Scenario {
   /** @param closing stops new orders; those in progress are finished */
   async run(closing: AbortSignal): Promise<Result> {
     const beganAt = performance.now();
+    // Every customer listens to this signal while pausing.
+    setMaxListeners(0, closing);
     const over = new AbortController();
     const killing = this.#kill(eitherSignal(closing, over.signal));
     const customers = Array.from({ length: CONCURRENT_CUSTOMERS }, () => this.#order(closing));

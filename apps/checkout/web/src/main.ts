@@ -3,8 +3,14 @@ import './page.css';
 import type { OrderProgress, ViewModel } from '../../src/demo/view-model.ts';
 
 const EVERY_MS = 500;
-/** The steps of the checkout saga, in the order of the table's columns. */
-const STEPS = ['order', 'goods', 'money', 'parcel', 'done'];
+/** The steps of the checkout saga, in the order of the table's columns, with their short titles. */
+const STEPS = {
+  order: 'Place',
+  goods: 'Reserve',
+  money: 'Charge',
+  parcel: 'Ship',
+  done: 'Complete',
+};
 const STEP_LABELS: Readonly<Record<string, string>> = { ended: 'done', undone: 'compensated' };
 const DUTIES: Readonly<Record<string, string>> = {
   orders: 'keeps the order book',
@@ -95,11 +101,13 @@ function showOrders(id: string, orders: readonly OrderProgress[], whenEmpty: str
 }
 
 function orderRow({ id, steps, direction, ending, cause }: OrderProgress): HTMLElement {
-  const cells = STEPS.map((name) => {
+  const cells = Object.entries(STEPS).map(([name, title]) => {
     const state = steps[name] ?? '';
     const isUndoing = state === 'running' && direction === 'backward';
     const label = isUndoing ? 'compensating' : (STEP_LABELS[state] ?? state);
-    return make('td', {}, make('span', { className: `step ${state}` }, label));
+    const step = make('span', { className: `step ${state}` }, label);
+    step.dataset.title = title;
+    return make('td', {}, step);
   });
   const isParked = Object.values(steps).includes('parked');
   const outcome = cause?.message ?? ending ?? (isParked ? 'waits for an operator' : 'in progress');
