@@ -152,6 +152,7 @@ describe.skipIf(executablePath === undefined)('the dashboard, in Chromium', () =
     await shows('h1', 'No majority: writes wait');
     // A leader without a majority steps down. Until then it could append the removal.
     await expect.poll(() => leader().count(), WITHIN).toBe(0);
+    await shows('.headline dl', 'writes0/s');
     await press(`Remove ${removed}`);
     await shows('.headline', `and so does removing ${removed}`);
     expect(await saysOf(removed)).toContain('being removed');

@@ -4,6 +4,11 @@ export function count(value: number): string {
   return value.toLocaleString('en');
 }
 
+/** `1 read`, `1,200 reads`. */
+export function counted(value: number, noun: string): string {
+  return `${count(value)} ${noun}${value === 1 ? '' : 's'}`;
+}
+
 /** `4:07`, time since the demo started. */
 export function clock(atMs: number): string {
   const seconds = Math.floor(atMs / 1_000);

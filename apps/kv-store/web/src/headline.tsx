@@ -7,7 +7,8 @@ const RECENT_SAMPLES = 4;
 
 export function Headline({ state }: { state: DemoState }) {
   const { title, tone, detail } = summarize(state);
-  const recent = state.samples.slice(-RECENT_SAMPLES);
+  // An average would go on showing writes for seconds after the majority is lost.
+  const recent = state.samples.slice(tone === 'bad' ? -1 : -RECENT_SAMPLES);
   const mean = (pick: (sample: (typeof recent)[number]) => number): number =>
     recent.length === 0 ? 0 : recent.reduce((sum, one) => sum + pick(one), 0) / recent.length;
   const latencies = recent.flatMap((one) => (one.putP50Ms === null ? [] : [one.putP50Ms]));

@@ -40,7 +40,7 @@ export function ImportStrip({ progress, phase, nodes }: ImportStripProps) {
               title={`${node}: ${what} at record ${count(at)}`}
             >
               {MARKS[what]} {node}
-              {what === 'leader killed' ? ', leader' : ''}
+              {what === 'leader killed' && <span>, leader</span>}
             </span>
           ))}
         </div>

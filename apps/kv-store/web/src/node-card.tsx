@@ -2,7 +2,7 @@
 import { type DemoState, MIN_NODES, type NodeView } from '../../src/demo/state.ts';
 import { CommandButton } from './command-button.tsx';
 import type { Send } from './connection.ts';
-import { count } from './format.ts';
+import { count, counted } from './format.ts';
 
 interface NodeCardProps {
   readonly node: NodeView;
@@ -43,7 +43,8 @@ export function NodeCard({ node, demo: { nodes, phase }, send }: NodeCardProps) 
       <p class="facts">
         {status?.counters !== undefined && change?.kind !== 'joining' && (
           <span>
-            {count(status.counters.writes)} writes, {count(status.counters.reads)} reads served
+            {counted(status.counters.writes, 'write')}, {counted(status.counters.reads, 'read')}{' '}
+            served
           </span>
         )}
         {fact(node, longest) ?? `pid ${pid ?? '–'} · ${httpUrl.replace('http://', '')}`}
@@ -87,7 +88,7 @@ function Position({ name, at = 0, from = 0, of }: PositionProps) {
 
 /** A status line that replaces the pid and address, if there is one. */
 function fact({ state, status, change }: NodeView, longest: number): string | undefined {
-  if (change?.kind === 'leaving') return 'being removed from the cluster';
+  if (change?.kind === 'leaving') return 'being removed';
   if (state === 'killed' || state === 'stopped') return behind(status?.lastIndex, longest);
   return change?.kind === 'joining' ? joining(status?.appliedIndex ?? 0, longest) : undefined;
 }
