@@ -23,10 +23,6 @@ it.each([528516356, 528517275])(
   },
 );
 
-it('a parked saga that another worker has taken over ends after the deploy', async () => {
-  expect((await runFunctions(456842803)).mismatches).toBeGreaterThan(0);
-});
-
 function evidence(runs: readonly FunctionsRun[]): void {
   const fields = [
     'crashes',

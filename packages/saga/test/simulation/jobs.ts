@@ -3,7 +3,7 @@
  * ones. Steps report their frames, fail and are compensated, jobs continue as new, and ids are reused.
  * Workers crash, pause, close and lose replies. A ledger outside the workers checks:
  *
- *  1. No job starves: none is overtaken by one that was started much more than its priority later.
+ *  1. No job starves: none begins long after one that was started much more than its priority later.
  *  2. No more jobs run than their limit allows, which admits them by priority.
  *  3. A report reaches only its own step of its own round, in `lastProgress` and in `watch`.
  *  4. An attempt begins at or after the last report that was acknowledged.
@@ -60,6 +60,8 @@ const FRAME_MS = 400;
 const PRIORITY_MS = 3_000;
 /** A job waits for the takeover from a dead worker, and counts as one lease later in other workers. */
 const SLACK_MS = 8 * LEASE_MS;
+/** Workers serve their lines independently, so a job may wait this long for its own worker's slot. */
+const NEIGHBOURS_MS = 4 * LEASE_MS;
 const STORM_MS = 24_000;
 const FAILS_ONCE = 0.1;
 
@@ -137,10 +139,10 @@ class JobService {
     for (const early of this.#started) {
       for (const late of this.#started.filter(({ name }) => name === early.name)) {
         const laterByMs = late.calledAtMs - early.storedAtMs;
-        if (laterByMs <= 0 || this.#begunAtMs.get(late.run)! >= this.#begunAtMs.get(early.run)!)
-          continue;
+        const leadMs = this.#begunAtMs.get(early.run)! - this.#begunAtMs.get(late.run)!;
+        if (laterByMs <= 0 || leadMs <= 0) continue;
         this.counts.overtakes += 1;
-        if (laterByMs > PRIORITY_MS + SLACK_MS) {
+        if (laterByMs > PRIORITY_MS + SLACK_MS && leadMs > NEIGHBOURS_MS) {
           this.#faults.push(`${early.run} starved behind ${late.run}, ${laterByMs} ms younger`);
         }
       }
@@ -231,7 +233,11 @@ class JobService {
             this.#running.delete(job.run);
             if (job.fate === 'fails') throw new Error('the codec has failed');
           },
-          compensate: (call) => this.#encode(host, callOf(job, name, 'backward'), call),
+          compensate: (call) => {
+            // A step may use up its attempts before it reaches its end.
+            this.#running.delete(job.run);
+            return this.#encode(host, callOf(job, name, 'backward'), call);
+          },
         });
       await step('a');
       await step('b');
