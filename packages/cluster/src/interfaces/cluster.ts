@@ -486,6 +486,10 @@ export interface MemberHandle extends ClusterHandle {
   objects(name: string, options?: ObjectsOptions): Promise<ReplicatedObjects>;
   /** Adds a member, or changes whether it votes. The stores then spread over it. */
   add(node: string, options?: AddMemberOptions): Promise<void>;
-  /** Removes a member. If it is up, its replicas of stores move first; otherwise afterwards. */
+  /**
+   * Removes a member. If it is up, its replicas of stores move first; otherwise afterwards.
+   *
+   * @throws {ClusterError} `CLUSTER_UNSAFE_CHANGE` if a shard or an object would lose its only replica
+   */
   remove(node: string, options?: WaitOptions): Promise<void>;
 }

@@ -75,6 +75,32 @@ it('the only copies on a member move before it is removed', async () => {
   for (const key of keys) expect(await (await files.get(key))!.text()).toBe('content');
 });
 
+it('a stopped member with the only copy of an object is removed only once that is deleted', async () => {
+  const ids = ['a1', 'b1', 'c1'];
+  const [a, , c] = (await Promise.all(ids.map(starter(ids)))) as [
+    MemberHandle,
+    MemberHandle,
+    MemberHandle,
+  ];
+  const [files, copied] = [await a.objects('files', { replicas: 1 }), await a.objects('copied')];
+  await copied.put('safe', 'content');
+  const keys: string[] = [];
+  do await files.put(keys[keys.push(`k${keys.length}`) - 1]!, 'content');
+  while (!(await files.locate(keys.at(-1)!))![0]!.nodes.includes('c1'));
+  const endangered = keys.pop()!;
+  await c.close();
+
+  await expect(a.remove('c1')).rejects.toMatchObject({
+    code: 'CLUSTER_UNSAFE_CHANGE',
+    message: expect.stringContaining(`only copy of objects in 'files', such as "${endangered}"`),
+  });
+  expect(a.status().raft.members).toContain('c1');
+  await files.delete(endangered);
+  await a.remove('c1');
+  for (const key of keys) expect(await textOf(a, key)).toBe('content');
+  expect(await (await copied.get('safe'))!.text()).toBe('content');
+});
+
 it('a single member stores objects, and has them after a restart', async () => {
   const start = starter(['a1']);
   const first = await start('a1');
