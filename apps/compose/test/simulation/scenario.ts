@@ -32,6 +32,8 @@ export type Counts = Record<
 >;
 
 const CHAOS_MS = 2_000;
+/** Longer than an election and the lease of a saga worker together. */
+const LONG_OUTAGE_MS = 6_000;
 const USER = 'ada';
 /** Fixed owners keep the limiter's bound exact. ring-scenario.ts changes them under faults. */
 const RING = new HashRing({ epoch: 1, nodes: NODES });
@@ -67,6 +69,13 @@ export async function runShop(seed: number, mutant?: Mutant): Promise<Counts> {
     nemesis.stop();
     world.configureNetwork({ loss: 0 });
     audit.isCalling = false;
+    await world.runUntil(() => areUp() && audit.isIdle(), { withinMs: 60_000 });
+
+    // The outages so far were too short for another node to take over the open orders.
+    const absent = drawOne(world.fork('outage'), NODES);
+    world.crash(absent);
+    await world.runFor(LONG_OUTAGE_MS);
+    world.restart(absent);
     await world.runUntil(() => areUp() && audit.isIdle(), { withinMs: 60_000 });
     await runUntilSettled(world, audit.settle());
     return { ...audit.counts, crashes: world.counts().crashes };
