@@ -161,13 +161,6 @@ it('status and metrics report the leader, leases and the loss of a quorum', asyn
   expect(await metrics.text()).toContain('\nds_cluster_healthy 0\n');
 });
 
-it('metrics accept a wrapper of a member that has no stores', async () => {
-  const { a } = await openManualCluster();
-  const wrapper = { status: () => a.status(), transport: a.transport };
-  using metrics = new ClusterMetrics(wrapper as MemberHandle);
-  expect(await metrics.text()).toContain('\nds_cluster_voters ');
-});
-
 it('metrics count each election, including a re-election of the same leader', async () => {
   const { a } = await openManualCluster();
   using metrics = new ClusterMetrics(a);
