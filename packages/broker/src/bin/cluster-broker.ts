@@ -11,7 +11,7 @@ import type { Broker, TopicInfo } from '../index.ts';
 
 type Subject = { readonly queue?: string; readonly topic?: string };
 
-const BROKER_METHODS = ['queues', 'topics', 'streamJobs', 'deleteQueue', 'finishUpgrade'];
+const BROKER_METHODS = ['queues', 'topics', 'streamJobs', 'deleteQueue'];
 const TOPIC_METHODS = ['offsets', 'groups', 'resetGroup'];
 const QUEUE_METHODS = [
   ...['counts', 'list', 'deadLetters', 'schedules'],

@@ -8,13 +8,6 @@
  *
  * A record counts until its `keepUntil`, and only if `counters.archive` covers its sequence number.
  * Deleting the queue resets the counters, which voids all records atomically.
- *
- * Release 0.4.0 looks for completed jobs in the log only, and its readers leave no trace. Jobs
- * therefore move only while `counters.isArchiving` is set:
- *
- * 1. A new queue has it, unless the catalog shows that an earlier release has used the journal.
- * 2. A job or log record that an earlier release has written clears it.
- * 3. `Broker.finishUpgrade` sets it.
  */
 import { word } from '@ds/internal';
 import type { JournalRecord } from '@ds/journal';

@@ -122,7 +122,7 @@ export class Excerpt {
     const { backlog } = this.#log;
     if (!backlog.isExcerpt) return;
     const { replayFrom } = backlog;
-    // Without it, an earlier release has written the last record.
+    // Without it, the last record does not say where a replay must start.
     if (replayFrom === undefined) throw new ExcerptMiss();
     const missing = [...new Set(terms)].filter((term) => !this.#loaded.has(term));
     if (missing.length === 0) return;

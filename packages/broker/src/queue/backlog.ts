@@ -122,7 +122,6 @@ export class Backlog {
   readonly copies: SpillSet;
   readonly #keys: SpillMap<string, KeyGroup>;
   readonly #area: SpillArea;
-  readonly #startsArchiving: true | undefined;
   /** Sequence numbers by job id. Built on first use, so that workers do not pay for it. */
   #ids: SpillMap<string, number> | undefined;
   /** What `endPreview` restores. */
@@ -143,12 +142,9 @@ export class Backlog {
    */
   #changed: Map<number, JobState | null> | undefined;
 
-  /** @param startsArchiving whether a new or deleted queue archives its completed jobs */
-  constructor(area: SpillArea, startsArchiving: boolean) {
+  constructor(area: SpillArea) {
     this.#area = area;
     this.largeSize = Math.min(LARGE_SIZE, area.cacheBytes / 4);
-    this.#startsArchiving = startsArchiving || undefined;
-    this.counters.isArchiving = this.#startsArchiving;
     this.jobs = new SpillMap(
       area,
       'j',
@@ -273,7 +269,7 @@ export class Backlog {
   apply(version: number, changes: Changes, now: Instant): void {
     if (this.#changed) {
       for (const [sequence, state] of changes.update) this.#changed.set(sequence, state);
-      // Last, since a record of an earlier release may both update and remove a job.
+      // Last, since a record may both update and remove a job.
       for (const sequence of changes.remove) this.#changed.set(sequence, null);
     }
     for (const sequence of changes.remove) this.#remove(sequence, now);
@@ -294,7 +290,7 @@ export class Backlog {
     this.logSize += RECORD_OVERHEAD + CHANGE_SIZE * (changes.remove.length + changes.update.length);
     if (changes.counters.recent)
       this.window.observe(changes.counters.recent, now, this.isReplaying);
-    this.counters = this.#countersAfter(changes);
+    this.counters = changes.counters;
     this.format = changes.format;
     this.replayFrom = changes.replayFrom;
     this.tally = changes.tally;
@@ -324,14 +320,6 @@ export class Backlog {
     for (const map of [this.jobs, this.duplicates, this.deadIds, this.#keys]) map.evict();
     this.#ids?.evict();
     return this.#area.flush();
-  }
-
-  #countersAfter({ counters, isDeletion, replayFrom }: Changes): Counters {
-    if (isDeletion) {
-      return { ...counters, isArchiving: counters.isArchiving ?? this.#startsArchiving };
-    }
-    // Earlier releases write no `replayFrom`, and copy the counters that they do not know.
-    return replayFrom === undefined ? { ...counters, isArchiving: undefined } : counters;
   }
 
   #insert(entry: Entry, now: Instant): void {

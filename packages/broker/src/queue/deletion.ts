@@ -23,8 +23,6 @@ export async function deleteQueue(log: QueueLog): Promise<void> {
     const last = await log.record({ stream: log.stream, reverse: true });
     const changes = last && readChanges(last);
     const { sequence = 0, token = 0, admitted = 0 } = changes?.counters ?? {};
-    // An earlier release copies the flag without honouring it, and writes no `replayFrom`.
-    const isOfThisRelease = changes?.replayFrom !== undefined || changes?.isDeletion;
     // The newest records may be the lost ones. Each has issued fewer numbers than this.
     const lost = Math.max(0, version - (last?.version ?? 0)) * BATCH_SIZE;
     const counters = {
@@ -33,7 +31,7 @@ export async function deleteQueue(log: QueueLog): Promise<void> {
       admitted: Math.max(admitted, yielded),
       completed: 0,
       live: 0,
-      isArchiving: isOfThisRelease ? changes.counters.isArchiving : undefined,
+      isArchiving: true as const,
     };
     const data: Changes = {
       format: 2,

@@ -113,8 +113,6 @@ export class Admission {
         for (const completion of completions) decision.noteCommitted(completion);
         for (const job of jobs) decision.admit(job);
         decision.counters.admitted = version;
-        const hasOldProducer = jobs.some(({ addedAt }) => addedAt === undefined);
-        if (hasOldProducer) decision.counters.isArchiving = undefined;
       });
       jobs = [];
       completions = [];

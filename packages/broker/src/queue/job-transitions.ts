@@ -349,7 +349,6 @@ export class Decision {
 
   /** Moves completed jobs to the archive, as far as they fit. The others wait for a later append. */
   archive(): void {
-    if (!this.counters.isArchiving) return;
     const candidates = this.#backlog.completed.first(BATCH_JOBS).map(({ sequence }) => sequence);
     for (const [sequence, { keepUntil }] of this.#update) {
       if (keepUntil !== undefined) candidates.push(sequence);
@@ -403,11 +402,11 @@ export class Decision {
       this.#remove.size + this.#put.length + this.#update.size === 0 &&
       counters.admitted === before.admitted &&
       counters.isPaused === before.isPaused &&
-      counters.isArchiving === before.isArchiving &&
       // A lower count records that removed jobs have been skipped.
       counters.live >= before.live;
     if (isUnchanged && !this.#isClaim) return [];
     counters.admitted = Math.max(counters.admitted, scanned);
+    counters.isArchiving = true;
     const format = this.#format;
     const puts = chunk(this.#put, ({ job, state }) => sizeOf(job) + stateSizeOf(state));
     // Removals and updates come first, since they free deduplication ids that new jobs may take.

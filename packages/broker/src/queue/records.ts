@@ -30,8 +30,8 @@ export interface Submission {
   /** The data as JSON text, so that each delivery gets its own copy. */
   readonly json: string;
   /**
-   * When the job was added, by the wall clock. Absent in jobs that release 0.4.0 or earlier has
-   * added, and in the job templates of schedules.
+   * When the job was added, by the wall clock. Absent in the job templates of schedules, and in
+   * the oldest stored jobs.
    */
   readonly addedAt?: number | undefined;
   readonly priority?: number | undefined;
@@ -158,7 +158,7 @@ export interface Counters {
   /** Stored jobs and schedules after the append. A replay that finds fewer has missed records. */
   live: number;
   isPaused?: true | undefined;
-  /** No process of release 0.4.0 uses the queue, so completed jobs may leave the log (archive.ts). */
+  /** Always written and never read: the previous release archives completed jobs only if it is set. */
   isArchiving?: true | undefined;
   /**
    * Describes the completed jobs that have been archived since the queue was created or last
@@ -214,14 +214,14 @@ export interface Changes {
 export interface InboxJobs {
   readonly format: number;
   readonly jobs: readonly Submission[];
-  /** The jobs that a transaction has completed. Releases before 0.6.0 ignore it. */
+  /** The jobs that a transaction has completed. */
   readonly completed?: readonly Completion[] | undefined;
 }
 
 export interface Completion {
   readonly id: string;
   readonly sequence: number;
-  /** That of the worker. Like `result`, it is absent before 0.7.0. */
+  /** That of the worker. Stored records may lack it. */
   readonly retentionMs?: number | undefined;
   /** JSON text. */
   readonly result?: string | undefined;

@@ -60,7 +60,7 @@ export interface StateRun extends Directory {
   read(block: number): Promise<readonly IndexEntry[]>;
 }
 
-/** An update by release 0.4.0, which names neither the job's copy nor its priority. */
+/** A stored update that names neither the job's copy nor its priority. */
 interface BareUpdate {
   readonly version: number;
   readonly state: JobState;

@@ -5,15 +5,15 @@ import { ManualClock } from '@ds/clock/memory';
 import { openJournal } from '@ds/journal';
 import { MemoryStore } from '@ds/storage/memory';
 import { expect, it } from 'vitest';
-import { openBroker } from '../../src/index.ts';
+import { type Broker, openBroker, type Queue } from '../../src/index.ts';
 
 /** Runs one of two jobs, of 2 s each, while a batch of a topic has 7 s left. */
-async function startBusyBroker(owner: 'broker' | 'sibling') {
+async function startBusyBroker(owner: 'broker' | 'sibling', maxAttempts = 2) {
   const clock = new ManualClock();
   const journal = await openJournal({ store: new MemoryStore(), clock });
   const broker = await openBroker({ journal, clock });
   const host = owner === 'broker' ? broker : broker.sibling();
-  const queue = await host.queue('payouts', { maxAttempts: 1 });
+  const queue = await host.queue('payouts', { maxAttempts });
   const started: unknown[] = [];
   queue.work(({ data }, { signal }) => {
     started.push(data);
@@ -33,7 +33,7 @@ async function startBusyBroker(owner: 'broker' | 'sibling') {
 
   async function countsLeft() {
     await using next = await openBroker({ journal, clock });
-    return await (await next.queue('payouts', { maxAttempts: 1 })).counts();
+    return await (await next.queue('payouts', { maxAttempts })).counts();
   }
   return { clock, broker, started, printed, countsLeft };
 }
@@ -105,13 +105,14 @@ it.each([
 });
 
 it.each([
-  ['runs a job once if the consumer is closed first', true, 1],
-  ['aborts a running job, which a later waitFor runs again', false, 2],
-])('a close with a signal %s', async (_, closesConsumer, expectedRuns) => {
+  ['runs a job once if the consumer is closed first', true, 2, 1],
+  ['aborts a running job, which a later waitFor runs again', false, 2, 2],
+  ['runs a job with a single attempt once', false, 1, 1],
+])('a close with a signal %s', async (_, closesConsumer, maxAttempts, expectedRuns) => {
   const clock = new ManualClock();
   const journal = await openJournal({ store: new MemoryStore(), clock });
   const broker = await openBroker({ journal, clock });
-  const queue = await broker.queue('invoices', { maxAttempts: 1, retentionMs: 60_000 });
+  const queue = await broker.queue('invoices', { maxAttempts, retentionMs: 60_000 });
   let runs = 0;
   queue.work(async (_, { signal }) => {
     runs += 1;
@@ -134,4 +135,74 @@ it.each([
   await clock.run(10_000);
   await closed;
   expect(runs).toBe(expectedRuns);
+});
+
+/** A payout with a single attempt takes a minute, of which a second has passed. Another waits. */
+async function startPayout() {
+  const clock = new ManualClock();
+  const journal = await openJournal({ store: new MemoryStore(), clock });
+  const broker = await openBroker({ journal, clock });
+  const queue = await broker.queue('payouts');
+  const receipts = await broker.queue('receipts');
+  const signals: AbortSignal[] = [];
+  const refusals: unknown[] = [];
+  const pay = async (_: unknown, { signal }: { signal: AbortSignal }): Promise<void> => {
+    signals.push(signal);
+    await sleep(clock, 60_000, signal);
+    await receipts.add('paid').catch((error) => refusals.push(error));
+  };
+  queue.work(pay, { onError() {} });
+  await queue.addMany([1, 2].map((data) => ({ data, maxAttempts: 1 })));
+  await clock.run(1_000);
+
+  const reopen = async () => (await openBroker({ journal, clock })).queue('payouts');
+  return { clock, broker, queue, signals, refusals, reopen };
+}
+
+it.each<[string, (broker: Broker, queue: Queue) => Promise<void>]>([
+  ['the queue', (_, queue) => queue.close()],
+  ['the broker', (broker) => broker.close()],
+  [
+    'the broker, with a signal,',
+    (broker) => broker.close({ signal: new AbortController().signal }),
+  ],
+])('closing %s lets a started single attempt finish, beyond its first lease', async (_, close) => {
+  const { clock, broker, queue, signals, refusals, reopen } = await startPayout();
+  const closed = close(broker, queue).then(() => clock.monotonic());
+  await clock.run(70_000);
+  expect(await closed).toBe(60_000);
+  expect(signals.map(({ aborted }) => aborted)).toEqual([false]);
+  expect(refusals).toEqual([]);
+  expect(await (await reopen()).counts()).toMatchObject({ completed: 1, waiting: 1, dead: 0 });
+});
+
+it('an aborted close stops a single attempt, which becomes a dead letter and never runs again', async () => {
+  const { clock, broker, signals, reopen } = await startPayout();
+  const deadline = new AbortController();
+  const closed = broker.close({ signal: deadline.signal });
+  await clock.run(1_000);
+  deadline.abort();
+  await expect(closed).rejects.toMatchObject({ unconfirmed: 1 });
+  await turn();
+  expect(signals.map(({ aborted }) => aborted)).toEqual([true]);
+
+  const next = await reopen();
+  const ran: unknown[] = [];
+  next.work(({ data }) => ran.push(data));
+  await clock.run(60_000);
+  expect(ran).toEqual([2]);
+  expect(await next.deadLetters()).toMatchObject([{ data: 1 }]);
+});
+
+it('by default a job keeps its lease for an hour', async () => {
+  const clock = new ManualClock();
+  const journal = await openJournal({ store: new MemoryStore(), clock });
+  await using broker = await openBroker({ journal, clock });
+  const queue = await broker.queue('newsletters');
+  const startsMs: number[] = [];
+  const hang = () => new Promise(() => startsMs.push(clock.monotonic()));
+  queue.work(hang, { onError() {} });
+  await queue.add('January');
+  await clock.run(3_700_000);
+  expect(startsMs).toEqual([0, 3_600_000]);
 });

@@ -67,16 +67,12 @@ it('a new process reads the same amount however many jobs are retained', async (
   expect(bytes[1]).toBeLessThan(1.5 * bytes[0]!);
 });
 
-it('a producer of an earlier release stops archiving until the upgrade is finished', async () => {
+it('jobs that were stored without their time are archived too', async () => {
   const fixture = await setUp(RETAINED);
   const old = jobs(700).map(({ data }) => ({ id: `old-${data}`, json: `${data}` }));
   const records = [{ type: 'jobs', data: { format: 1, jobs: old } }];
   await fixture.journal.append([{ stream: 'ds-inbox/q', records }]);
   await complete(fixture, 0);
-  expect(await fixture.journal.head(ARCHIVE)).toBe(0);
-  const upgrade = (await fixture.start()).broker.finishUpgrade();
-  await fixture.clock.run(2_000);
-  await upgrade;
   expect(await fixture.journal.head(ARCHIVE)).toBe(700);
   const { queue } = await fixture.start();
   for (const limit of [100, 333]) {
@@ -85,23 +81,18 @@ it('a producer of an earlier release stops archiving until the upgrade is finish
   }
 });
 
-it.each(['empty', 'deleted', 'new'])(
-  'a process that started before the end of the upgrade archives in a queue that is %s',
-  async (kind) => {
-    const { journal, start, clock } = await setUp(RETAINED);
-    const records = [{ type: 'queue', id: 'queue/q', data: { format: 1, name: 'q' } }];
-    await journal.append([{ stream: 'ds-broker/catalog', records }]);
-    const running = await start();
-    const { broker: operator } = await start();
-    await operator.finishUpgrade();
-    if (kind === 'deleted') await operator.deleteQueue('q');
-    const queue = kind === 'new' ? await running.broker.queue('new', RETAINED) : running.queue;
-    await queue.addMany(jobs(3));
-    queue.work(() => 1);
-    await clock.run(100);
-    expect(await journal.head(`ds-completed/${queue.name}`)).toBe(3);
-  },
-);
+it('a journal with the oldest kind of catalog entry archives without an operator', async () => {
+  const { journal, start, clock, records } = await setUp(RETAINED);
+  const entry = { type: 'queue', id: 'queue/q', data: { format: 1, name: 'q' } };
+  await journal.append([{ stream: 'ds-broker/catalog', records: [entry] }]);
+  const { queue } = await start();
+  await queue.addMany(jobs(3));
+  queue.work(() => 1);
+  await clock.run(100);
+  expect(await journal.head(ARCHIVE)).toBe(3);
+  const last = (await records('ds-queue/q')).at(-1);
+  expect(last).toMatchObject({ data: { counters: { isArchiving: true } } });
+});
 
 it('jobs that are too large for the append that completes them are archived later', async () => {
   const { start, clock, journal } = await setUp(RETAINED);

@@ -34,7 +34,10 @@ async function setUp() {
         name === 'append' ? intercepted : Reflect.get(target, name).bind(target),
     });
     const broker = await openBroker({ journal: via, clock, ...ports });
-    onTestFinished(() => broker.close());
+    // A plain close would wait for the hanging jobs, which have a single attempt.
+    onTestFinished(async () => {
+      await Promise.allSettled([broker.close({ signal: AbortSignal.abort() })]);
+    });
     return broker.queue('q', { leaseMs: 1_000, maxAttempts: 1, ...options });
   };
   const limitedTo = (maxBytes: number): Process => ({

@@ -18,7 +18,6 @@ sweepValidation(exported, {
       topic: { args: () => ['orders', { partitions: 2 }] },
       queue: { args: () => ['mail', { leaseMs: 1_000 }], close },
       deleteQueue: { args: () => ['old'] },
-      finishUpgrade: { args: () => [] },
       assign: {
         args: () => [
           { group: 'g', partitions: 2, sessionTimeoutMs: 1_000, signal: AbortSignal.abort() },

@@ -29,12 +29,12 @@ export interface BrokerRequest {
 
 /** The methods that write. */
 const CHANGES: readonly string[] = [
-  ...['deleteQueue', 'finishUpgrade', 'resetGroup'],
+  ...['deleteQueue', 'resetGroup'],
   ...['retry', 'cancel', 'promote', 'pause', 'resume'],
 ];
 
 const METHODS = {
-  broker: oneOf('queues', 'topics', 'streamJobs', 'deleteQueue', 'finishUpgrade'),
+  broker: oneOf('queues', 'topics', 'streamJobs', 'deleteQueue'),
   topic: oneOf('offsets', 'groups', 'read', 'resetGroup'),
   queue: oneOf(
     ...['counts', 'list', 'deadLetters', 'schedules'],
