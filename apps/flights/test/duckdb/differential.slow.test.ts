@@ -66,13 +66,13 @@ async function expectValues(path: string, type: SqlType, values: unknown[], coun
   expect(wrong, type.name).toEqual([]);
 }
 
-/** Returns the values in the default representation, unless they are rounded or refused by name. */
+/** Returns the values in the default representation, unless they are refused by name. */
 async function checkScan(path: string, type: SqlType, count: number) {
   const read = async (opening?: OpenParquetOptions) =>
     (await scan(path, {}, opening)).map(({ value }) => value);
   let values: unknown[];
   try {
-    values = await read({ onProblem: (problem) => expect.fail(problem) });
+    values = await read();
   } catch (error) {
     expect((error as Error).message).toMatch(/^the column 'value' has .*cannot hold exactly/);
     expect(type.name).toMatch(/^DECIMAL\((18|28|38)/);
@@ -93,7 +93,7 @@ async function checkJob(path: string, type: SqlType, count: number): Promise<voi
     return values;
   };
   const refusal =
-    /the column 'value' (has .*cannot hold exactly|has ((0001|1582|9999)-.*|-?\d+\.\d+, which )was rounded|holds bytes that are not UTF-8)/;
+    /the column 'value' (has .*cannot hold exactly|holds bytes that are not UTF-8)/;
   let values: unknown[];
   try {
     values = await read();

@@ -54,23 +54,16 @@ const SPARK_DECIMAL = {
   scale: 18,
 } as const;
 
-const STRICT = {
-  onProblem(problem: string) {
-    throw new Error(problem);
-  },
-};
-
-it('a decimal that a number cannot hold is rounded, with one warning per column', async () => {
+it('a decimal that a number cannot hold is refused, unless readAs says how to read it', async () => {
   const third = 10n ** 18n / 3n;
   const data = [1999n * 10n ** 16n, third, null, -third];
   const file = fileOf([SPARK_DECIMAL], data, { rowGroupSize: 2 });
-  const problems: string[] = [];
-  const onProblem = (problem: string) => problems.push(problem);
-  expect(await valuesOf(file, {}, { onProblem })).toEqual([19.99, 1 / 3, null, -1 / 3]);
-  expect(problems).toEqual([expect.stringMatching(/'a' has 0\.3{18}, .*was rounded.*readAs/)]);
-  await expect(valuesOf(file, {}, STRICT)).rejects.toThrow(/was rounded/);
-  expect(await valuesOf(file, {}, { ...STRICT, readAs: { a: 'number' } })).toContain(1 / 3);
-  const texts = await valuesOf(file, {}, { ...STRICT, readAs: { a: 'string' } });
+  await expect(valuesOf(file)).rejects.toMatchObject({
+    code: 'INDEX_INEXACT_VALUE',
+    message: expect.stringMatching(/'a' has 0\.3{18}, .*readAs/),
+  });
+  expect(await valuesOf(file, {}, { readAs: { a: 'number' } })).toContain(1 / 3);
+  const texts = await valuesOf(file, {}, { readAs: { a: 'string' } });
   expect(texts).toContain('-0.333333333333333333');
 });
 
@@ -158,8 +151,8 @@ it.each<[RegExp, Uint8Array]>([
 it('a value in a row that the filter excludes causes no refusal', async () => {
   const type = { type: 'INT64', converted_type: 'DECIMAL', precision: 18, scale: 2 } as const;
   const decimals = fileOf([type], [10n ** 17n + 1n, 150n, null]);
-  expect(await valuesOf(decimals, [{ a: { lt: 2 } }, { a: null }], STRICT)).toEqual([1.5, null]);
-  await expect(valuesOf(decimals, { a: { gt: 1 } }, STRICT)).rejects.toThrow(/cannot hold exactly/);
+  expect(await valuesOf(decimals, [{ a: { lt: 2 } }, { a: null }])).toEqual([1.5, null]);
+  await expect(valuesOf(decimals, { a: { gt: 1 } })).rejects.toThrow(/cannot hold exactly/);
   const text = { type: 'BYTE_ARRAY', converted_type: 'UTF8' } as const;
   const strings = fileOf([text], ['zzz', 'good'], { codec: 'UNCOMPRESSED' });
   strings[strings.indexOf('zzz')] = 0xff;

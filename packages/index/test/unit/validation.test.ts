@@ -177,7 +177,6 @@ sweepValidation(
             compressors: { GZIP: () => {} },
             maxRowGroupValues: 9,
             readAs: { a: 'string' },
-            onProblem: () => {},
           },
         ];
       }),

@@ -330,30 +330,22 @@ describe('a Parquet column', () => {
     expect(await valuesOf(fine, 'timestamp')).toEqual([1_700_000_000_123]);
   });
 
-  it('of wide decimals needs no option, and a warning names one that is rounded', async () => {
+  it('of wide decimals is rounded only if its type is declared', async () => {
     const decimal = { type: 'INT64', converted_type: 'DECIMAL', precision: 18, scale: 18 } as const;
     const half = 5n * 10n ** 17n;
-    expect((await read('a.parquet', fileOf(decimal, [half]))).warnings).toEqual([]);
-    const wide = fileOf(decimal, [half + 1n, half + 2n]);
-    expect(await read('a.parquet', wide)).toMatchObject({
-      rows: [{ a: 0.5 }, { a: 0.5 }],
-      warnings: [expect.stringMatching(/'a' has 0\.500000000000000001, which was rounded/)],
-    });
-    expect((await read('a.parquet', wide, { columns: { a: 'number' } })).warnings).toEqual([]);
+    expect(await valuesOf(fileOf(decimal, [half]))).toEqual([0.5]);
+    const wide = fileOf(decimal, [half + 1n]);
+    await expect(valuesOf(wide)).rejects.toThrow(/'a' has 0\.500000000000000001, .*declare/);
+    expect(await valuesOf(wide, 'number')).toEqual([0.5]);
   });
 
-  it('of microseconds needs no option, and a warning names one that is rounded', async () => {
-    const times = (...us: bigint[]) =>
-      fileOf({ type: 'INT64', converted_type: 'TIMESTAMP_MICROS' }, us);
-    expect(await read('a.parquet', times(1_798_444_800_123_457n))).toMatchObject({
-      rows: [{ a: 1_798_444_800_123.457 }],
-      warnings: [],
-    });
-    const noEnd = times(253_402_300_799_999_999n, 253_402_300_799_999_998n);
-    const { rows, warnings } = await read('a.parquet', noEnd);
-    expect(rows[0]).toEqual({ a: 253_402_300_800_000 });
-    expect(warnings).toEqual([expect.stringMatching(/'a' has 9999-12-31T23:59:59\.999999Z, /)]);
-    expect((await read('a.parquet', noEnd, { columns: { a: 'timestamp' } })).warnings).toEqual([]);
+  it('of distant microseconds is rounded only if its type is declared', async () => {
+    const times = (us: bigint) =>
+      fileOf({ type: 'INT64', converted_type: 'TIMESTAMP_MICROS' }, [us]);
+    expect(await valuesOf(times(1_798_444_800_123_457n))).toEqual([1_798_444_800_123.457]);
+    const noEnd = times(253_402_300_799_999_999n);
+    await expect(valuesOf(noEnd)).rejects.toThrow(/'a' has 9999-12-31T23:59:59\.999999Z, /);
+    expect(await valuesOf(noEnd, 'timestamp')).toEqual([253_402_300_800_000]);
   });
 
   it('of JSON is never rounded', async () => {

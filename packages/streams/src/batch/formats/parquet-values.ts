@@ -2,8 +2,7 @@
  * Converts Parquet's values to the JSON data of a job's rows, and to their declared types.
  *
  * Invariant: no value is rounded silently. A column declared as `'number'` or `'timestamp'` has the
- * nearest number. An undeclared one is exact or rejected, except for distant microseconds and the
- * long fractions of a decimal column, which are rounded with a warning.
+ * nearest number. An undeclared one is exact or rejected.
  */
 import { decimalText } from '@ds/internal';
 import {
@@ -81,51 +80,15 @@ const QUOTED: ValueFormat = {
   },
 };
 
-/**
- * Converts the values of a column that has no declared type. Two kinds of value are rounded with a
- * warning instead of failing the job, because they are common:
- *
- * - Microsecond timestamps outside the years 1692 to 2248, which a number cannot hold exactly.
- *   DuckDB and Spark write microseconds by default, and 9999-12-31 23:59:59.999999 often means "no
- *   end".
- * - Decimals with a long fraction. Spark's default decimal has 18 digits after its point.
- */
-function undeclaredFormat(column: Column, warn: (message: string) => void): ValueFormat {
-  let hasWarned = false;
-  const warnOnce = (textOf: () => string, type: string): void => {
-    if (hasWarned) return;
-    hasWarned = true;
-    warn(
-      `the column '${column.name}' has ${textOf()}, which was rounded to the nearest number: ` +
-        `declare the column as '${type}' to accept that, or as 'string' for exact text`,
-    );
-  };
-  const timestamp: ValueFormat['timestamp'] = (ticks, digits) => {
-    const ms = millisecondsOf(ticks, digits);
-    if (ms !== undefined) return ms;
-    if (digits === 9 && ticks % 1_000n !== 0n) throw inexact(isoText(ticks, digits));
-    warnOnce(() => isoText(ticks, digits), 'timestamp');
-    return NEAREST.timestamp(ticks, digits);
-  };
-  const decimal: ValueFormat['decimal'] = (unscaled, scale, precision) => {
-    const nearest = NEAREST.decimal(unscaled, scale, precision);
-    const isRounded = !hasWarned && losslessDecimal(unscaled, scale) === undefined;
-    if (isRounded) warnOnce(() => decimalText(unscaled, scale), 'number');
-    return nearest;
-  };
-  return column.type?.kind === 'decimal' ? { ...EXACT, decimal } : { ...EXACT, timestamp };
-}
-
 /** How a column's values are decoded, and then converted to the declared type. */
 export function conversionOf(
   name: string,
   column: Column,
   options: InputOptions,
-  warn: (message: string) => void,
 ): { format: ValueFormat; convert: Convert } {
   const type = options.columns?.[name];
   if (type === undefined) {
-    return { format: undeclaredFormat(column, warn), convert: (value) => value ?? null };
+    return { format: EXACT, convert: (value) => value ?? null };
   }
   if (type === 'string' && (column.type === undefined || column.type.kind === 'interval')) {
     return { format: QUOTED, convert: (value) => nestedText(name, value) };

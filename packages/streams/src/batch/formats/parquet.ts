@@ -71,7 +71,6 @@ export async function* readParquet(
   split: FileSplit,
   options: InputOptions,
   read: ReadObject,
-  warn: (message: string) => void,
 ): AsyncGenerator<unknown[]> {
   const reader = await open(split, read);
   const stored = reader.columns.map(({ name }) => name);
@@ -80,7 +79,7 @@ export async function* readParquet(
   const storedNames = names.filter((name) => !partition.has(name));
   const fields = storedNames.map((name) => {
     const column = reader.columns[indexOfColumn(stored, name)]!;
-    return { name, column, ...conversionOf(name, column, options, warn) };
+    return { name, column, ...conversionOf(name, column, options) };
   });
   const template = emptyRow(names);
   for (const [name, text] of partition) {
