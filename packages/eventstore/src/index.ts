@@ -8,7 +8,6 @@ export {
 } from './aggregate.ts';
 export type { AsOf } from './aggregate-loader.ts';
 export type { Executed, ExecuteOptions } from './command-executor.ts';
-export * from './deprecated.ts';
 export {
   EventStoreError,
   type EventStoreErrorCode,

@@ -64,7 +64,7 @@ export class RetentionCheckpoint {
   readonly #options: RetentionCheckpointOptions;
   readonly #consumer: string;
   readonly #category: string | undefined;
-  /** The checkpoint that all processes shared in release 0.2.0, until it is removed. */
+  /** A checkpoint without a process's id, which an old journal may hold, until it is removed. */
   #legacyConsumer: string | undefined;
   #position = 0;
   #timer: SharedTimer | undefined;

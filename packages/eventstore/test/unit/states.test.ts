@@ -102,6 +102,46 @@ it('an explicit snapshot is used immediately', async () => {
   await second.close();
 });
 
+/** `evolve` has the same source text for every `fee`. */
+function account(fee: number, options: { revision?: number } = {}) {
+  const decide = () => ({ type: 'counted' }) as const;
+  const evolve = (balance: number) => balance + 10 - fee;
+  return aggregate('counter', { initialState: 0, decide, evolve, ...options });
+}
+
+async function inProcess<T>(store: MemoryStore, use: (events: EventStore) => Promise<T>) {
+  await using events = await openEventStore({ store });
+  return await use(events);
+}
+
+it.each([
+  ['is replayed by the corrected code', {}, {}, false, 150 * 9],
+  ['ignores the snapshots of a time when it had a revision', { revision: 0 }, {}, false, 150 * 9],
+  ['uses a snapshot that was asked for', {}, {}, true, 150 * 5],
+  ['gets snapshots with a revision', { revision: 0 }, { revision: 0 }, false, 100 * 5 + 50 * 9],
+])('an aggregate without options %s', async (_, before, after, asks, balance) => {
+  const store = new MemoryStore();
+  await inProcess(store, async (events) => {
+    const faulty = account(5, before);
+    await execute(events, faulty, 150);
+    if (asks) await events.snapshot(faulty, 'a');
+  });
+  const { state } = await inProcess(store, (events) => events.load(account(1, after), 'a'));
+  expect(state).toBe(balance);
+});
+
+it('a snapshot that stands for removed events is used and renewed without a revision', async () => {
+  const store = new MemoryStore();
+  await inProcess(store, (events) => execute(events, account(0, { revision: 0 }), 150));
+  for (let round = 0; round < 3; round += 1) {
+    await using journal = await openJournal({ store });
+    await journal.retain('counter/a', { maxRecords: 110 });
+    await using events = await openEventStore({ store, journal });
+    await execute(events, account(0), 100);
+    expect((await events.load(account(0), 'a')).state).toBe(2_500 + 1_000 * round);
+  }
+});
+
 it('a cached state is not used for a recreated stream', async () => {
   const store = new MemoryStore();
   const journal = await openJournal({ store });
