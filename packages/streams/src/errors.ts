@@ -3,6 +3,7 @@ import { CodedError } from '@ds/internal';
 /** Error codes of this package. Each is described in docs/errors.md. */
 export type StreamsErrorCode =
   | 'STREAMS_INVALID_TIMESTAMP'
+  | 'STREAMS_LATE_RECORDS'
   | 'STREAMS_FUNCTION_FAILED'
   | 'STREAMS_PIPELINE_CHANGED'
   | 'STREAMS_OFFSET_REMOVED'

@@ -21,15 +21,10 @@ export interface Operator {
   settle?(): void;
   /** Drops caches, because the task's state is leaving memory. */
   evict?(): void;
-  /** @deprecated Not called. Pass `reindex` to `state`. */
-  restored?(watermark: number): void;
 }
 
-/**
- * The members of an operator's context that appear in the released types of `Pipeline`. Adding one
- * here would change that public API, so add new members to the interface that extends this one.
- */
-interface BasicContext {
+/** What a task passes to `create`. */
+export interface OperatorContext {
   readonly emit: Emit;
   /** The named sink, which the node must list in `sinks`. */
   sink(name: string): Emit;
@@ -46,10 +41,6 @@ interface BasicContext {
    * so an operator that throws on an input must leave its state as it was.
    */
   readonly reject?: Reject | undefined;
-}
-
-/** What a task passes to `create`. */
-export interface OperatorContext extends BasicContext {
   /** A map that is derived from the state, and so is never committed. */
   index<V>(name: string): StateMap<V>;
   timers(name: string): Timers;
@@ -78,7 +69,7 @@ export interface NodeSpec {
   readonly source?: SourceSettings;
   /** The name under which the state map `<id>/rows` can be queried. */
   readonly name?: string | undefined;
-  create(context: BasicContext): Operator;
+  create(context: OperatorContext): Operator;
 }
 
 export interface GraphNode extends NodeSpec {

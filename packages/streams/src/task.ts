@@ -30,8 +30,8 @@ export interface TaskOptions {
   readonly sink: (name: string) => Emit;
   /** Called once per node. Returns a receiver of its output if another stage consumes it. */
   readonly forward?: (node: GraphNode) => Emit | undefined;
-  /** Receives the late records that have no sink. */
-  readonly dropped?: Emit;
+  /** Receives the late records of an operator that has no sink for them. */
+  readonly dropped?: (node: GraphNode) => Emit;
   /** Returns the receiver of the records on which a node fails. Without it, a failure throws. */
   readonly reject?: ((node: GraphNode) => Reject) | undefined;
   /** The number under which a node's state and watermark are stored. @default its index */
@@ -84,8 +84,8 @@ export class Task {
     const { nodes, sink, forward, dropped, reject, tracked = true } = options;
     const { idOf = (node: GraphNode) => node.id } = options;
     this.#maps.set(WATERMARKS, new StateMap(tracked));
-    const late = (name: string | undefined): Emit => {
-      const emit = name === undefined ? dropped : sink(name);
+    const lateAt = (node: GraphNode, name: string | undefined): Emit => {
+      const emit = name === undefined ? dropped?.(node) : sink(name);
       return (key, value, timestamp) => {
         this.lateRecords += 1;
         emit?.(key, value, timestamp);
@@ -107,6 +107,7 @@ export class Task {
       const isOwn = !external.includes(node);
       const forwarded = isOwn ? forward?.(node) : undefined;
       const emit = fanOut(forwarded ? [...targets, guard(node, forwarded)] : targets);
+      const late = (name: string | undefined): Emit => lateAt(node, name);
       const context = { emit, sink, late, reject: reject?.(node) };
       this.#ports[node.id] = {
         watermark: -Infinity,

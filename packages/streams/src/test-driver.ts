@@ -72,7 +72,7 @@ export function localRun(
       list.push({ key, value, timestamp });
     };
   };
-  const task = new Task({ nodes: [...nodes], sink, dropped: sink('late'), tracked: false });
+  const task = new Task({ nodes: [...nodes], sink, dropped: () => sink('late'), tracked: false });
   const sources = new Map(nodes.flatMap((node) => (node.source ? [[node.source.name, node]] : [])));
   return { task, sources, outputs, clock };
 }

@@ -92,8 +92,7 @@ async function checkJob(path: string, type: SqlType, count: number): Promise<voi
     if (warnings.length > 0) throw new Error(warnings[0]);
     return values;
   };
-  const refusal =
-    /the column 'value' (has .*cannot hold exactly|holds bytes that are not UTF-8)/;
+  const refusal = /the column 'value' (has .*cannot hold exactly|holds bytes that are not UTF-8)/;
   let values: unknown[];
   try {
     values = await read();

@@ -279,7 +279,7 @@ export class NameNode {
     }
   }
 
-  /** Up to `limit` blobs that died before `beforeMs`. Releases before 0.11.0 recorded no such time. */
+  /** Up to `limit` blobs that died before `beforeMs`. A tombstone may lack its time. */
   async deadBefore(beforeMs: number, limit: number, signal: AbortSignal): Promise<BlobRecord[]> {
     const dead: BlobRecord[] = [];
     for await (const entry of this.#scan('g', signal)) {

@@ -180,7 +180,7 @@ export interface Dataset<Row = unknown> {
   ): Dataset<Row>;
   /** Pairs rows with equal keys. The hash joins keep `right` in memory. */
   join<Right, Kind extends JoinKind = 'inner'>(
-    right: Dataset<Right> | ForeignDataset<Right>,
+    right: Dataset<Right>,
     options: DatasetJoinOptions<Row, Right, Kind>,
   ): Dataset<JoinedRow<Row, Right, Kind>>;
   /** These rows, and then those of `other`. Like SQL's `UNION ALL`, it keeps duplicates. */
@@ -192,14 +192,6 @@ export interface Dataset<Row = unknown> {
   distinct(key?: KeyOf<Row>): Dataset<Row>;
   /** Keeps the first `count` rows, in their order. A task stops reading once it has that many. */
   limit(count: number): Dataset<Row>;
-}
-
-/** A dataset from another copy of this package, whose release may have fewer methods. */
-interface ForeignDataset<Row> {
-  /** All that a join reads. */
-  readonly lineage: unknown;
-  /** Gives the type of the rows. */
-  filter(keep: (row: Row) => unknown): unknown;
 }
 
 /**

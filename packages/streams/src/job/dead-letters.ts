@@ -29,13 +29,13 @@ export interface DeadLetter {
   readonly origin?: RecordOrigin;
 }
 
-/** Records of one commit that reached no sink of the user's. */
+/** Records of one commit that became dead letters although no function failed. */
 export interface Dropped {
   /** The name of the job. */
   readonly job: string;
-  /** The task that dropped them, as `<stage>.<partition>`. */
+  /** The task that set them aside, as `<stage>.<partition>`. */
   readonly task: string;
-  /** Late without a `late` sink, or in `job.deadLetters()` because a sink rejected their key. */
+  /** They were late and had no `late` sink, or a sink rejected their key. */
   readonly reason: 'late' | 'key';
   /** The number of records. */
   readonly count: number;

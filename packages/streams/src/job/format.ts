@@ -5,7 +5,7 @@ import type { ClockHistory } from './watermark-bound.ts';
 
 /**
  * The version of the storage format for new jobs. A job that was created in format 1 stays in it,
- * so that workers of release 0.3.0 can still run that job.
+ * because its workers could not all change their cursors at one moment.
  */
 export const FORMAT = 2;
 

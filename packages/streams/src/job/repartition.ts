@@ -167,7 +167,7 @@ export class Backpressure {
     ]);
     let consumed = (ack?.data as number[] | undefined)?.[index] ?? 0;
     if (manifest.format === 1) {
-      // A receiver of 0.3.0 acknowledges only by removing records.
+      // In this format, a stored acknowledgement may be only the removal of the records.
       for await (const [first] of journal.read({ stream, limit: 1, signal })) {
         consumed = Math.max(consumed, first!.version - 1);
       }

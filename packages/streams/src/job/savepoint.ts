@@ -240,7 +240,7 @@ export class SavepointCall {
     const job = this.#job;
     const abort = (reason: unknown) => this.#abort.abort(reason);
     const fail = (reason: string) => abort(savepointFailed(this.#name, reason));
-    const advice = 'check that every task has a running worker of 0.4.0 or later, and try again';
+    const advice = 'check that every task has a running worker, and try again';
     const timer = job.clock.setTimer(timeoutMs, () =>
       fail(`did not complete within ${timeoutMs} ms; ${advice}`),
     );

@@ -17,8 +17,8 @@ export interface WindowOptions {
   /** How long a window stays open after the watermark has reached its end. @default 0 */
   readonly allowedLatenessMs?: number | undefined;
   /**
-   * The sink for records whose windows have all closed. Without it, a test driver or batch run
-   * returns them under `late`, and a job counts and reports them.
+   * The sink for records whose windows have all closed. Without it, a job makes them dead
+   * letters, a batch run rejects, and a test driver returns them under `late`.
    */
   readonly late?: string | undefined;
   /**

@@ -50,7 +50,7 @@ it('a replay judges the future by the append time, not by its own clock', async 
   expect(await valuesOf(out)).toEqual([{ reason: 'future', value: 1 }]);
 });
 
-it('a dropped late record is logged, reported and durably counted', async () => {
+it('a late record without a sink is logged, reported and durably counted', async () => {
   const warn = vi.spyOn(console, 'warn').mockImplementation(() => {});
   onTestFinished(() => warn.mockRestore());
   const { broker, input, finish } = await brokered();
@@ -62,6 +62,22 @@ it('a dropped late record is logged, reported and durably counted', async () => 
   await finish(counting, { onDropped: (dropped) => reports.push(dropped) });
   expect(reports).toEqual([{ job: 'job', task: '1.0', reason: 'late', count: 2 }]);
   expect(await broker.streamJobs()).toMatchObject([{ name: 'job', lag: 0, dropped: 3 }]);
+});
+
+it('a late record without a sink becomes a dead letter, with or without deadLetters', async () => {
+  const { broker, input, open, finish } = await brokered();
+  const dead = await broker.topic<DeadLetter>('dead');
+  const late = { error: 'the record was late', key: 'a', origin: { source: 'in' } };
+  await input.publish([event(20), event(1)]);
+  await finish(counting, { deadLetters: dead, onDropped() {} });
+  expect(await valuesOf(dead)).toMatchObject([{ ...late, value: 1, timestamp: 1 }]);
+
+  await input.publish([event(2)]);
+  await using job = await open(counting, { onDropped() {} });
+  await job.caughtUp();
+  const letters = [];
+  for await (const letter of job.deadLetters()) letters.push(letter);
+  expect(letters).toMatchObject([{ ...late, value: 2 }]);
 });
 
 const summing = {

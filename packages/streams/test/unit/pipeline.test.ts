@@ -38,13 +38,20 @@ it('results that waited for allowed lateness are not late downstream', async () 
   expect(late).toBeUndefined();
 });
 
-it('a batch returns late records, and reads asynchronous input like an array', async () => {
+it('a batch rejects if a late record has no sink', async () => {
+  await expect(runBatch(counts(10), { in: at(1, 15, 2, 3) })).rejects.toMatchObject({
+    code: 'STREAMS_LATE_RECORDS',
+    message: expect.stringMatching(/2 records were late, .* timestamp 2; .*maxOutOfOrderMs/),
+  });
+});
+
+it('a batch reads asynchronous input like an array', async () => {
   async function* input(): AsyncGenerator<{ value: number }> {
-    yield* at(1, 15, 2);
+    yield* at(1, 2, 15);
   }
   const outputs = await runBatch(counts(10), { in: input() });
-  expect(outputs).toEqual(await runBatch(counts(10), { in: at(1, 15, 2) }));
-  expect(outputs.late).toEqual(at(2));
+  expect(outputs.out).toHaveLength(2);
+  expect(outputs).toEqual(await runBatch(counts(10), { in: at(1, 2, 15) }));
 });
 
 it('a missing or future timestamp is rejected and leaves the watermark unchanged', () => {

@@ -55,7 +55,7 @@ interface ChosenPart extends ObjectSummary {
 
 interface Description extends Attributes, ChecksumSettings {
   readonly key: string;
-  /** The access key id of its creator. Uploads of release 0.5.0 and earlier have none. */
+  /** The access key id of its creator. A stored upload may lack it. */
   readonly initiator?: string;
 }
 

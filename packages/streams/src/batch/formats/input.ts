@@ -219,7 +219,7 @@ async function rangesOf(
 
 /**
  * Yields the rows of a split in batches.
- * @param warn receives a message for what is skipped, rounded or doubtful
+ * @param warn receives a message for what is skipped or doubtful
  * @param onSkip is called for each title and repeated header
  */
 export async function* readSplit(
@@ -233,7 +233,7 @@ export async function* readSplit(
     const { key, format } = file;
     try {
       const warnOfFile = (message: string): void => warn(`${key}: ${message}`);
-      if (format === 'parquet') yield* readParquet(file, options, read, warnOfFile);
+      if (format === 'parquet') yield* readParquet(file, options, read);
       else {
         if (file.size === 0) warnOfFile('the file is empty');
         yield* TEXT_READERS[format](file, options, read, warnOfFile, onSkip);
