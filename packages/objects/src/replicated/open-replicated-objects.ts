@@ -1,5 +1,13 @@
 /** Assembles one node of a replicated object store: a client, a data node and a repairer. */
-import { signal as abortSignal, argument, checkOptions, flag, number } from '@ds/internal';
+import { deadline } from '@ds/clock';
+import {
+  signal as abortSignal,
+  argument,
+  checkOptions,
+  flag,
+  number,
+  waitUnless,
+} from '@ds/internal';
 import { nodeFileSystem } from '@ds/storage/node';
 import { createStore, Lifetime } from '../create-store.ts';
 import { translate } from '../errors.ts';
@@ -14,6 +22,9 @@ import { type ReplicatedObjectsOptions, type Settings, settingsOf } from './opti
 import { Peers } from './peers.ts';
 import type { RepairReport } from './repair-pass.ts';
 import { Repairer } from './scrub-and-repair.ts';
+
+/** How long an open waits for the removal of overdue garbage, which then goes on in the background. */
+const OVERDUE_WAIT_MS = 1_000;
 
 /** Options of {@link ReplicatedObjects.repair}. */
 export interface RepairOptions extends CallOptions {
@@ -61,7 +72,8 @@ export interface ReplicatedObjects extends ObjectStore {
 }
 
 /**
- * Opens this node's part of a replicated store, and creates the store if `kv` has none.
+ * Opens this node's part of a replicated store, and creates the store if `kv` has none. It spends up
+ * to a second on removing the files of objects that were deleted long ago.
  *
  * @throws {ObjectsError} `OBJECTS_FOREIGN` if the directory belongs to another store or node
  * @throws {KvError} `KV_UNSUPPORTED` if `kv` is too weak to be a name node
@@ -96,7 +108,10 @@ export async function openReplicatedObjects(
     const background = { scrubShare, retentionMs, lostAfterMs, removeOrphans: false };
     repairer.start(repairIntervalMs, background, lifetime.signal);
     // Running nodes need up to one interval to see a tombstone, and one more to remove its blob.
-    void repairer.collectOverdue(retentionMs + 2 * repairIntervalMs, lifetime.signal);
+    const overdue = repairer.collectOverdue(retentionMs + 2 * repairIntervalMs, lifetime.signal);
+    // The process may close right after its work, and a close waits for no other node.
+    using limit = deadline(clock, OVERDUE_WAIT_MS);
+    await waitUnless(limit.signal, overdue);
   }
 
   const backend = new ReplicatedBackend(context, async () => {

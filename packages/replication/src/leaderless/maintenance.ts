@@ -3,8 +3,8 @@
  *
  * Invariant: at most one task of each kind runs, and a failed one is retried at the next heartbeat.
  */
-import type { Timer } from '@ds/clock';
-import { jitterMs } from '@ds/internal';
+import { deadline, type Timer } from '@ds/clock';
+import { jitterMs, waitUnless } from '@ds/internal';
 import type { AntiEntropy } from './anti-entropy.ts';
 import type { HintedHandoff } from './hinted-handoff.ts';
 import type { LocalNode } from './node.ts';
@@ -12,6 +12,9 @@ import type { Peers } from './peers.ts';
 import type { SetAside } from './set-aside.ts';
 import type { TombstoneCollector } from './tombstones.ts';
 import type { ViewChanges } from './view-changes.ts';
+
+/** For how long after its start an overdue collection of tombstones holds up deletes. */
+const OVERDUE_WAIT_MS = 1_000;
 
 interface Tasks {
   readonly antiEntropy: AntiEntropy;
@@ -30,6 +33,8 @@ export class Maintenance {
   #repairAt: number;
   /** Whether the node had tombstones at its start, and has not begun to collect them. */
   #isCollectionOverdue: boolean;
+  /** Set while that collection holds up deletes. */
+  #overdueCollection: Promise<void> | undefined;
   #announced = '';
 
   constructor(node: LocalNode, peers: Peers, tasks: Tasks) {
@@ -49,6 +54,15 @@ export class Maintenance {
 
   stop(): void {
     this.#timer?.cancel();
+  }
+
+  /**
+   * What a delete waits for before it returns. A process may close right after its work, and a close
+   * abandons the collection. A job that deletes a key in each run would then keep all its tombstones.
+   */
+  overdueCollection(): Promise<void> | undefined {
+    this.#collectIfOverdue();
+    return this.#overdueCollection;
   }
 
   /** One round with every reachable node. Throws the first failure after trying all. */
@@ -137,7 +151,17 @@ export class Maintenance {
     if (!this.#isCollectionOverdue) return;
     if (!this.#node.placement.nodes.every((id) => this.#peers.isReady(id))) return;
     this.#isCollectionOverdue = false;
-    this.#run('repair', () => this.#tasks.collector.collect());
+    this.#run('repair', () => {
+      const collected = this.#tasks.collector.collect();
+      const limit = deadline(this.#node.settings.clock, OVERDUE_WAIT_MS);
+      this.#overdueCollection = waitUnless(limit.signal, Promise.allSettled([collected])).then(
+        () => {
+          limit[Symbol.dispose]();
+          this.#overdueCollection = undefined;
+        },
+      );
+      return collected;
+    });
   }
 
   #run(name: string, task: () => Promise<void>): void {
