@@ -22,7 +22,7 @@ it('writes the documented layout (docs/format.md)', async () => {
   await events.model(sales, { after: position });
   await events.snapshot(order, '17');
   expect(contentOf(store).map((line) => line.replace(/"by":"[^"]+"/, '"by":"..."'))).toEqual([
-    'ff 65 01 order/17: {"state":"placed","version":1,"position":1,"by":"..."}',
+    'ff 65 01 order/17: {"state":"placed","version":1,"position":1,"by":"...","isRequested":true}',
     'ff 65 02 order-details: 1',
     'ff 65 02 sales-per-day: 2',
     'ff 65 03 00 00 00 01 : 1',

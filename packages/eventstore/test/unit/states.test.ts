@@ -137,8 +137,9 @@ it('a snapshot that stands for removed events is used and renewed without a revi
     await using journal = await openJournal({ store });
     await journal.retain('counter/a', { maxRecords: 110 });
     await using events = await openEventStore({ store, journal });
-    await execute(events, account(0), 100);
-    expect((await events.load(account(0), 'a')).state).toBe(2_500 + 1_000 * round);
+    const plain = account(0);
+    await execute(events, plain, 100);
+    expect((await events.load(plain, 'a')).state).toBe(2_500 + 1_000 * round);
   }
 });
 
