@@ -77,6 +77,30 @@ export function withNewIndexes(config: Config, definition: Definition): Config {
   return withIndexes({ ...config, lastIndexId }, indexes);
 }
 
+/** Gives every index of several fields `hasNullElements`. Returns `config` if all have it. */
+export function withNullElements(config: Config): Config {
+  const changed = config.indexes.filter(
+    (index) => index.fields.length > 1 && !index.hasNullElements,
+  );
+  if (changed.length === 0) return config;
+
+  const indexes = config.indexes.map((index) =>
+    changed.includes(index) ? { ...index, hasNullElements: true, needsBackfill: true } : index,
+  );
+  const changesGlobal = changed.some(({ scope }) => scope === 'global');
+  return { ...config, indexes, indexEpoch: config.indexEpoch + Number(changesGlobal) };
+}
+
+/** Records that all records have their entries. */
+export function asBackfilled(config: Config): Config {
+  return { ...config, indexes: config.indexes.map(({ needsBackfill: _, ...index }) => index) };
+}
+
+/** Whether an alteration would add the entries of null elements to an index. */
+export function lacksNullElements(config: Config): boolean {
+  return withNullElements(config).indexes.some(({ needsBackfill }) => needsBackfill);
+}
+
 /** The successor of `config` with exactly the indexes and the feed of `definition`. */
 export function asDefined(config: Config, definition: Definition): Config {
   const specs = Object.entries(definition.indexes ?? {});

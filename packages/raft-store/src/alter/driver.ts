@@ -4,7 +4,8 @@
  *
  * 1. Start the new shards, which own nothing yet.
  * 2. Configure every shard to maintain the new indexes and, for a move, to log its changes.
- * 3. Backfill the new indexes. A duplicate or an unindexable value cancels the alteration.
+ * 3. Backfill the new indexes, and those that lack the entries of null elements.
+ *    A duplicate or an unindexable value cancels the alteration.
  * 4. Copy the keys that move, and replay the logged changes until little is left.
  * 5. Commit, by one write of the record. Until then a cancel leads straight to step 8.
  * 6. Cut over: every shard stops serving the keys that move, and the rest of the logs is replayed.
@@ -22,6 +23,7 @@ import { flushOutboxes } from '../coordinator/flush-outboxes.ts';
 import type { Config, Layout } from '../format/config.ts';
 import type { RaftStore } from '../raft-store.ts';
 import {
+  asBackfilled,
   asDefined,
   dropsIndex,
   layoutOf,
@@ -29,6 +31,7 @@ import {
   movesKeys,
   withNewIndexes,
   withNewShards,
+  withNullElements,
   withRetiredIndexes,
 } from './configuration.ts';
 import type { Alteration, AlterationPhase, ProgressRecord } from './progress.ts';
@@ -53,15 +56,26 @@ export class Driver {
     this.#work = new ShardWork(store, signal);
   }
 
-  /** Steps 2 to 5. The record has all shards of the target. */
-  async prepare(): Promise<void> {
+  /**
+   * Steps 2 to 5. The record has all shards of the target.
+   * @param knowsNullElements whether every member can derive the entries of null elements
+   */
+  async prepare({
+    knowsNullElements,
+  }: {
+    readonly knowsNullElements?: boolean;
+  } = {}): Promise<void> {
     const { target } = this.#alteration;
     const isMoving = movesKeys(this.#config, target);
     const grown = withNewShards(this.#config, await this.#createdShards());
-    await this.#install({ ...withNewIndexes(grown, target), isMoving });
+    const indexed = withNewIndexes(grown, target);
+    const upgraded = knowsNullElements ? withNullElements(indexed) : indexed;
+    // The passes of an earlier driver have not written the additional entries.
+    if (upgraded !== indexed) await this.#forgetPasses();
+    await this.#install({ ...upgraded, isMoving });
     await this.#backfill();
     const config = this.#config;
-    let committed = withRetiredIndexes(config, target);
+    let committed = withRetiredIndexes(asBackfilled(config), target);
     if (isMoving) {
       const layout = await this.#copy();
       committed = { ...committed, layout, previous: config.layout };
@@ -137,7 +151,7 @@ export class Driver {
 
   async #backfill(): Promise<void> {
     const config = this.#config;
-    for (const index of config.indexes.filter(({ isReady }) => !isReady)) {
+    for (const index of config.indexes.filter((each) => !each.isReady || each.needsBackfill)) {
       const shards = index.scope === 'local' ? config.layout.shards : 1;
       for (let shard = 0; shard < shards; shard += 1) {
         await this.#resumable('indexing', [0, index.id, shard], (from, done) =>
@@ -210,6 +224,13 @@ export class Driver {
     return this.#record.update((record, alteration) => ({
       ...record,
       alteration: { ...alteration, offsets },
+    }));
+  }
+
+  #forgetPasses(): Promise<void> {
+    return this.#record.update((record, alteration) => ({
+      ...record,
+      alteration: { ...alteration, resume: undefined },
     }));
   }
 

@@ -29,6 +29,8 @@ export interface Plan {
   readonly indexEpoch?: number | undefined;
   /** Whether any of those global indexes has `pairsElements`. */
   readonly pairsElements?: boolean | undefined;
+  /** Whether any has `hasNullElements`. */
+  readonly hasNullElements?: boolean | undefined;
   /** Whether even a commit on one shard records its outcome, for `resolveTransaction`. */
   readonly isRecorded?: boolean | undefined;
   readonly isLegacy?: boolean | undefined;
@@ -101,6 +103,7 @@ export function commitOf(
     layoutEpoch: plan.layoutEpoch ?? 0,
     indexEpoch: plan.indexEpoch ?? 0,
     pairsElements: plan.pairsElements,
+    hasNullElements: plan.hasNullElements,
     checks,
     spans,
     writes,

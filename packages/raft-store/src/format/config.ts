@@ -46,7 +46,17 @@ export interface IndexConfig {
    * the store had no `release` lacks this, and has an entry for every combination of elements.
    */
   readonly pairsElements?: boolean | undefined;
+  /**
+   * Whether an array element that lacks the later fields has an entry with nulls there. An index of
+   * several fields gets this once every member can derive such entries.
+   */
+  readonly hasNullElements?: boolean | undefined;
+  /** Whether records from before `hasNullElements` may still lack those entries. */
+  readonly needsBackfill?: boolean | undefined;
 }
+
+/** How index entries are derived from arrays. */
+export type DerivationRules = Pick<IndexConfig, 'pairsElements' | 'hasNullElements'>;
 
 export interface Config {
   /**
@@ -78,7 +88,7 @@ export interface Config {
   /** The highest id that an index has had. */
   readonly lastIndexId: number;
   /**
-   * Rises when a global index is added or dropped. Coordinators compute the entries of global
+   * Rises when a global index is added, changed or dropped. Coordinators compute the entries of global
    * indexes, so a shard uses this to detect a commit that was computed for other indexes.
    * Without `release`, it also rises when any index is retired; see indexes/retired.ts.
    */
@@ -121,6 +131,8 @@ const isIndex = record({
   scope: among('local', 'global'),
   isReady: flag,
   pairsElements: absentOr(flag),
+  hasNullElements: absentOr(flag),
+  needsBackfill: absentOr(flag),
 });
 
 const isConfig = record({

@@ -84,6 +84,8 @@ export interface Commit {
   readonly indexEpoch: number;
   /** Whether the coordinator has derived those entries by `IndexConfig.pairsElements`. */
   readonly pairsElements?: boolean | undefined;
+  /** The same for `IndexConfig.hasNullElements`. */
+  readonly hasNullElements?: boolean | undefined;
   readonly checks: readonly Check[];
   readonly spans: readonly SpanCheck[];
   readonly writes: readonly Mutation[];
@@ -148,6 +150,7 @@ const HAS_TRANSACTION = 4;
 /** The commit also carries reads, which the replica must validate. Most commits only write. */
 const HAS_READS = 8;
 const PAIRS_ELEMENTS = 16;
+const HAS_NULL_ELEMENTS = 32;
 const NONE: readonly never[] = [];
 
 export function writeOperation(out: Encoder, operation: Operation): void {
@@ -185,7 +188,8 @@ export function writeCommit(out: Encoder, commit: Commit): void {
       (commit.useReserve ? USES_RESERVE : 0) |
       (transaction ? HAS_TRANSACTION : 0) |
       (hasReads ? HAS_READS : 0) |
-      (commit.pairsElements ? PAIRS_ELEMENTS : 0),
+      (commit.pairsElements ? PAIRS_ELEMENTS : 0) |
+      (commit.hasNullElements ? HAS_NULL_ELEMENTS : 0),
   );
   if (transaction) {
     out.key(transaction.id);
@@ -269,6 +273,7 @@ export function readCommit(input: Decoder): Commit {
     isLegacy: (flags & IS_LEGACY) !== 0,
     useReserve: (flags & USES_RESERVE) !== 0,
     pairsElements: (flags & PAIRS_ELEMENTS) !== 0 || undefined,
+    hasNullElements: (flags & HAS_NULL_ELEMENTS) !== 0 || undefined,
     transaction: flags & HAS_TRANSACTION ? readTransaction(input) : undefined,
     claim: hasReads ? input.integer() : NO_CLAIM,
     layoutEpoch: hasReads ? input.integer() : 0,

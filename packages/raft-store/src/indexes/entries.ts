@@ -10,7 +10,7 @@ import { byteString, showKey } from '@ds/internal';
 import type { IndexPart } from '@ds/shard';
 import { decodeIndexKey, encodeIndexKey } from '@ds/shard/internal';
 import { textOf, utf8 } from '../format/codec.ts';
-import type { IndexConfig } from '../format/config.ts';
+import type { DerivationRules, IndexConfig } from '../format/config.ts';
 import {
   bytesOf,
   INDEX_PREFIX_BYTES,
@@ -23,6 +23,8 @@ import {
 import { indexKeysIn, type Paths, parsePaths } from './index-keys.ts';
 
 const MAX_ENTRIES_PER_INDEX = 1_000;
+/** Nulls multiply the entries of nested and combined arrays, so they need a bound too. */
+const MAX_ENTRIES_WITH_NULLS = 4_000;
 
 export interface IndexEntry {
   readonly key: Key;
@@ -141,16 +143,25 @@ export function indexKeyOf(entry: Key): IndexPart[] {
   return decodeIndexKey(bytesOf(entry, INDEX_PREFIX_BYTES)).parts;
 }
 
-/** Whether mixing the elements of arrays, as without `pairsElements`, would derive other entries. */
-export function dependsOnPairing(
+/** Whether a coordinator that knows only the `rules` would derive other entries. */
+export function derivesDifferently(
+  rules: DerivationRules,
   index: IndexConfig,
   key: Key,
   value: Uint8Array | undefined,
 ): boolean {
-  if (!index.pairsElements || !pathsOf(index).haveCommonStart) return false;
-  const paired = storedEntriesOf([index], key, value);
-  const mixed = storedEntriesOf([{ ...index, pairsElements: false }], key, value);
-  return paired.length !== mixed.length || missingFrom(paired, mixed).length > 0;
+  const mixes = index.pairsElements && !rules.pairsElements && pathsOf(index).haveCommonStart;
+  const skipsNulls = index.hasNullElements && !rules.hasNullElements;
+  if (!mixes && !skipsNulls) return false;
+
+  const pairsElements = index.pairsElements && rules.pairsElements;
+  const right = storedEntriesOf([index], key, value);
+  const derived = storedEntriesOf(
+    [{ ...index, pairsElements, hasNullElements: false }],
+    key,
+    value,
+  );
+  return right.length !== derived.length || missingFrom(right, derived).length > 0;
 }
 
 /** The entries of `some` that `others` lacks. */
@@ -183,7 +194,7 @@ function entriesIn(index: IndexConfig, key: Key, document: unknown): IndexEntry[
     throw new UnindexableError(`${subject}, because ${problem}; shorten the indexed fields`);
   };
   const indexKeys =
-    indexKeysIn(document, pathsOf(index), MAX_ENTRIES_PER_INDEX) ??
+    limitedKeysIn(document, index) ??
     reject(`its arrays give more than ${MAX_ENTRIES_PER_INDEX} entries`);
   return indexKeys.map((parts) => {
     const encoded = encodeIndexKey(parts);
@@ -196,6 +207,15 @@ function entriesIn(index: IndexConfig, key: Key, document: unknown): IndexEntry[
   });
 }
 
+/** Null elements do not count towards the limit, or a record that was stored within it could exceed it. */
+function limitedKeysIn(document: unknown, index: IndexConfig): IndexPart[][] | undefined {
+  const keys = indexKeysIn(document, pathsOf(index), MAX_ENTRIES_PER_INDEX);
+  if (keys !== undefined || !index.hasNullElements) return keys;
+  const withoutNulls = parsePaths(index.fields, index.pairsElements === true);
+  if (indexKeysIn(document, withoutNulls, MAX_ENTRIES_PER_INDEX) === undefined) return undefined;
+  return indexKeysIn(document, pathsOf(index), MAX_ENTRIES_WITH_NULLS);
+}
+
 function mixesElements(index: IndexConfig): boolean {
   return !index.pairsElements && pathsOf(index).haveCommonStart;
 }
@@ -203,7 +223,7 @@ function mixesElements(index: IndexConfig): boolean {
 function pathsOf(index: IndexConfig): Paths {
   let paths = parsedPaths.get(index);
   if (paths === undefined) {
-    paths = parsePaths(index.fields, index.pairsElements === true);
+    paths = parsePaths(index.fields, index.pairsElements === true, index.hasNullElements);
     parsedPaths.set(index, paths);
   }
   return paths;

@@ -102,9 +102,17 @@ export async function withEntries(
     if (!added.has(key)) for (const record of records) writes.push(unlink(key, record));
   }
   const pairsElements = indexes.some((index) => index.pairsElements);
+  const hasNullElements = indexes.some((index) => index.hasNullElements);
   const checks = [...plan.checks, ...ownChecks, ...uniqueChecks.keys()];
   return {
-    plan: { ...plan, checks, writes, indexEpoch: config.indexEpoch, pairsElements },
+    plan: {
+      ...plan,
+      checks,
+      writes,
+      indexEpoch: config.indexEpoch,
+      pairsElements,
+      hasNullElements,
+    },
     ownChecks,
     uniqueChecks,
   };

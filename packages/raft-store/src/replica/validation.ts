@@ -16,7 +16,7 @@ import {
 import { type Invalid, NEEDS_ENTRIES, type Refusal, type Unsettled } from '../format/outcomes.ts';
 import { isInLayout, serves } from '../format/placement.ts';
 import {
-  dependsOnPairing,
+  derivesDifferently,
   entriesOf,
   isCovered,
   missingFrom,
@@ -101,8 +101,8 @@ export function refusedWrite(
     const added = entriesOf(indexes, key, type === 'put' ? write.value : undefined);
     if (!isCovered(state.globalIndexes, key)) continue;
     if (commit.indexEpoch !== 0) {
-      const mixed = commit.pairsElements ? undefined : mixedEntries(state, reader, write);
-      if (mixed) return mixed;
+      const outdated = outdatedEntries(state, reader, commit, write);
+      if (outdated) return outdated;
       continue;
     }
     const before = storedEntriesOf(
@@ -168,22 +168,26 @@ function hasChanged(state: ShardState, reader: Reader, span: SpanCheck): boolean
   return count !== span.count;
 }
 
-/** Refuses a write whose global entries were derived without pairing the elements of arrays. */
-function mixedEntries(
+/** Refuses a write whose global entries were derived by older rules for arrays, if that matters. */
+function outdatedEntries(
   state: ShardState,
   reader: Reader,
+  commit: Commit,
   { type, key, value }: Mutation,
 ): Invalid | undefined {
-  const paired = state.globalIndexes.filter(({ pairsElements }) => pairsElements);
-  if (paired.length === 0) return undefined;
+  const newer = state.globalIndexes.filter(
+    ({ pairsElements, hasNullElements }) =>
+      (pairsElements && !commit.pairsElements) || (hasNullElements && !commit.hasNullElements),
+  );
+  if (newer.length === 0) return undefined;
+
   const values = [indexedValueOf(state.item(reader, key)), type === 'put' ? value : undefined];
-  const index = paired.find((each) => values.some((one) => dependsOnPairing(each, key, one)));
+  const index = newer.find((each) =>
+    values.some((one) => derivesDifferently(commit, each, key, one)),
+  );
   if (index === undefined) return undefined;
-  const problem = `index '${index.name}' pairs the fields of each array element of ${showKey(userKeyOf(key))}`;
-  return {
-    status: 'invalid',
-    reason: `${problem}; upgrade the client`,
-  };
+  const problem = `this client would give the arrays of ${showKey(userKeyOf(key))} the wrong entries in index '${index.name}'`;
+  return { status: 'invalid', reason: `${problem}; upgrade the client` };
 }
 
 function notACounter(key: Key): Invalid {

@@ -1,11 +1,14 @@
-/** What an index holds, and the rules that must not change for replicas and clients of 0.5.0. */
+/** What an index holds, and the rules that must not change for stored indexes and logs. */
 import { MemoryStore } from '@ds/storage/memory';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import {
+  asBackfilled,
   asDefined,
   initialConfig,
+  lacksNullElements,
   withNewIndexes,
+  withNullElements,
   withRetiredIndexes,
 } from '../../src/alter/configuration.ts';
 import type { Definition } from '../../src/definition.ts';
@@ -14,7 +17,12 @@ import type { Config } from '../../src/format/config.ts';
 import { spanOf } from '../../src/format/keys.ts';
 import { type Commit, put } from '../../src/format/operations.ts';
 import { SpanSet } from '../../src/format/span-set.ts';
-import { entryPrefix, indexKeyOf, matchingEntriesOf } from '../../src/indexes/entries.ts';
+import {
+  entriesOf,
+  entryPrefix,
+  indexKeyOf,
+  matchingEntriesOf,
+} from '../../src/indexes/entries.ts';
 import { indexKeysIn, parsePaths } from '../../src/indexes/index-keys.ts';
 import { ShardState } from '../../src/replica/shard-state.ts';
 import { failedRead, refusedWrite } from '../../src/replica/validation.ts';
@@ -96,6 +104,53 @@ it('an index without pairing has an entry for every combination of its fields, a
     );
   });
   fc.assert(property, { seed: 1, numRuns: 1_500 });
+});
+
+const SHIPPED = ['customer', 'items.on'];
+const PARTLY_SHIPPED = { customer: 'ada', items: [{ on: 12 }, { on: null }, {}] };
+
+it('an element without a later field has an entry with null, once the index says so', () => {
+  const keysOf = (fields: string[], hasNullElements: boolean) =>
+    indexKeysIn(PARTLY_SHIPPED, parsePaths(fields, true, hasNullElements), 10)?.map(String);
+  expect(keysOf(SHIPPED, true)).toEqual(['ada,12', 'ada,']);
+  expect(keysOf(SHIPPED, false)).toEqual(['ada,12']);
+  expect(keysOf(['items.on', 'customer'], true)).toEqual(['12,ada']);
+});
+
+it('null elements are switched on once, and only for indexes of several fields', () => {
+  expect(lacksNullElements(initialConfig(definitionOf(['tags']), 8))).toBe(false);
+  const before = initialConfig(definitionOf(SHIPPED), 8);
+  const switched = withNullElements(before);
+  expect([before, switched, asBackfilled(switched)].map(lacksNullElements)).toEqual([
+    true,
+    true,
+    false,
+  ]);
+  expect(switched.indexEpoch).toBe(before.indexEpoch + 1);
+  expect(withNullElements(switched)).toBe(switched);
+});
+
+it('a null element does not take a record over the limit of entries', () => {
+  const { indexes } = withNullElements(initialConfig(definitionOf(SHIPPED), 8));
+  const entriesWith = (length: number) => {
+    const items = [...Array.from({ length }, (_, on) => ({ on })), {}];
+    return entriesOf(indexes, 'dk', utf8(JSON.stringify({ customer: 'ada', items })));
+  };
+  expect(entriesWith(1_000)).toHaveLength(1_001);
+  expect(() => entriesWith(1_001)).toThrow(/more than 1000 entries/);
+});
+
+it('a coordinator that skips null elements is refused only where its entries would be wrong', () => {
+  const config = withNullElements(initialConfig(definitionOf(SHIPPED), 8));
+  const refusalOf = (value: object, hasNullElements: boolean) => {
+    const writes = [put('dk', utf8(JSON.stringify(value)))];
+    const rules = { pairsElements: true, hasNullElements };
+    const commit = { ...COMMIT, indexEpoch: config.indexEpoch, ...rules, writes };
+    return refusedWrite(stateOf(config), new MemoryStore(), commit, 1)?.status;
+  };
+  expect(refusalOf(PARTLY_SHIPPED, false)).toBe('invalid');
+  expect(refusalOf(PARTLY_SHIPPED, true)).toBeUndefined();
+  expect(refusalOf({ customer: 'ada', items: [{ on: 12 }] }, false)).toBeUndefined();
 });
 
 it('a query of an index without pairing leaves out the entries that mix elements', () => {

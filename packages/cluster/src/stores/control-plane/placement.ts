@@ -23,9 +23,19 @@
  * the sums of squares of a shard's replicas per zone, a store's replicas per member, all replicas per
  * member, and the leaders per member.
  */
+import {
+  asBackfilled,
+  type Config,
+  initialConfig,
+  withNullElements,
+} from '@ds/raft-store/internal';
 import { MAX_LISTED_REPLICAS } from '../../member/health/conditions.ts';
 import type { MemberSpace } from '../../member/health/member-health.ts';
-import { FIRST_CONFIGURED_RELEASE, LAST_CONFIGURED_RELEASE } from '../../releases/features.ts';
+import {
+  FIRST_CONFIGURED_RELEASE,
+  LAST_CONFIGURED_RELEASE,
+  NULL_ELEMENTS_RELEASE,
+} from '../../releases/features.ts';
 import {
   type HostRecord,
   isMoving,
@@ -67,6 +77,17 @@ export function commonRelease({ members, hosts }: Layout): number | undefined {
   return lowest < FIRST_CONFIGURED_RELEASE ? undefined : lowest;
 }
 
+/** Whether every member can derive the index entries of array elements with null. */
+export function knowsNullElements({ members, hosts }: Layout): boolean {
+  return members.every((member) => (hosts.get(member)?.release ?? 0) >= NULL_ELEMENTS_RELEASE);
+}
+
+/** The configuration of a new Raft store, with every feature that all members have. */
+export function firstConfig(definition: Definition, layout: Layout): Config {
+  const config = initialConfig(definition, commonRelease(layout));
+  return knowsNullElements(layout) ? asBackfilled(withNullElements(config)) : config;
+}
+
 type Cost = [isFull: number, inZone: number, inStore: number, total: number];
 
 type Placeable = Pick<StoreRecord, 'definition' | 'config'>;
@@ -86,9 +107,11 @@ export function eligibleFor(
   { members, hosts }: Layout,
 ): string[] {
   const merge = mergeOf(definition);
+  const hasNullElements = config?.indexes.some((index) => index.hasNullElements);
+  const release = hasNullElements ? NULL_ELEMENTS_RELEASE : (config?.release ?? 0);
   return members.filter((member) => {
     const host = hosts.get(member);
-    if ((host?.release ?? 0) < (config?.release ?? 0)) return false;
+    if ((host?.release ?? 0) < release) return false;
     return host?.state === 'active' && (merge === undefined || host.merges.includes(merge));
   });
 }

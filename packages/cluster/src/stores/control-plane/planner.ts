@@ -7,14 +7,20 @@
  * change is a compare-and-set, so it is harmless if two members do for a while.
  */
 
-import { configureShards } from '@ds/raft-store/internal';
+import { configureShards, lacksNullElements } from '@ds/raft-store/internal';
 import { messageOf } from '../../member/polling.ts';
 import { randomId, type StoreRecord, withoutShardsFrom } from '../catalog-records.ts';
 import type { StoreHost } from '../host/host.ts';
 import { createRouter, gateOf } from '../layered/index.ts';
 import { AlterationRunner } from './alter-runner.ts';
 import { CAN_PLAN } from './heartbeats.ts';
-import { commonRelease, type Layout, nextPlacement, placeStore } from './placement.ts';
+import {
+  commonRelease,
+  knowsNullElements,
+  type Layout,
+  nextPlacement,
+  placeStore,
+} from './placement.ts';
 
 /** The time for a member that has appeared to open its replicas, and to send its next report. */
 const MEASURING_MS = 3_000;
@@ -48,6 +54,7 @@ export class Planner {
       if (this.#isShrinkDue(store)) this.#start('shrink', () => this.#shrink(store));
       if (isUpgradeDue(store, layout))
         this.#start(`upgrade ${store.id}`, () => this.#upgrade(store));
+      if (isRepairDue(store, layout)) this.#start('repair', () => this.#beginRepair(store));
       if (!store.isReady) this.#start(store.id, () => this.#create(store));
       // One store at a time, because each plan counts the replicas of all.
       else if (nextPlacement(store, layout) !== store) this.#start('move', () => this.#move(store));
@@ -124,6 +131,22 @@ export class Planner {
     await catalog.updateStore(name, confirm, closed);
   }
 
+  /** Begins an alteration that changes nothing, and so only gives the indexes their missing entries. */
+  async #beginRepair({ name }: StoreRecord): Promise<void> {
+    const host = this.#host;
+    const id = randomId(host.parts.random);
+    const begin = (store: StoreRecord | undefined): StoreRecord | undefined => {
+      if (store === undefined || !isRepairDue(store, host.layout())) return store;
+      const { definition, shards } = store;
+      const unchanged = { former: definition, target: definition, formerShards: shards.length };
+      return {
+        ...store,
+        alteration: { id, ...unchanged, repairs: true, phase: 'starting', keys: 0 },
+      };
+    };
+    await host.catalog.updateStore(name, begin, host.closed);
+  }
+
   async #move({ name }: StoreRecord): Promise<void> {
     const host = this.#host;
     const edit = (store: StoreRecord | undefined) => store && nextPlacement(store, this.#layout());
@@ -184,4 +207,10 @@ export class Planner {
 function isUpgradeDue({ isReady, config, alteration }: StoreRecord, layout: Layout): boolean {
   if (!isReady || config === undefined || alteration !== undefined) return false;
   return (config.release ?? 0) < (commonRelease(layout) ?? 0);
+}
+
+function isRepairDue(store: StoreRecord, layout: Layout): boolean {
+  const { isReady, config, alteration } = store;
+  if (!isReady || config === undefined || alteration !== undefined) return false;
+  return !isUpgradeDue(store, layout) && knowsNullElements(layout) && lacksNullElements(config);
 }
