@@ -5,7 +5,6 @@ import type { Exported } from './exports.ts';
 const LABELS: Readonly<Record<string, string>> = {
   advanced: '**Advanced use:**',
   default: '**Default:**',
-  deprecated: '**Deprecated:**',
   example: '**Example:**',
   param: '**Parameter**',
   returns: '**Returns:**',

@@ -8,14 +8,12 @@ import { ts } from './typescript.ts';
 
 const MAX_COLUMNS = 100;
 
-export const KINDS = ['Functions', 'Classes', 'Constants', 'Types', 'Deprecated'] as const;
+export const KINDS = ['Functions', 'Classes', 'Constants', 'Types'] as const;
 export type Kind = (typeof KINDS)[number];
 
 type Callable = TypeScript.SignatureDeclaration & { readonly body?: TypeScript.Node | undefined };
 
-export function kindOf({ comment, declarations, isTypeOnly }: Exported): Kind {
-  // An export is current if only one of its overloads is deprecated.
-  if (/@deprecated\b/.test(comment.split('*/')[0]!)) return 'Deprecated';
+export function kindOf({ declarations, isTypeOnly }: Exported): Kind {
   if (isTypeOnly) return 'Types';
   if (declarations.some(ts.isFunctionDeclaration)) return 'Functions';
   if (declarations.some(ts.isClassDeclaration)) return 'Classes';
@@ -37,8 +35,7 @@ export function methodNames({ declarations }: Exported): string[] {
   const methods = publicMembers(declarations).filter(
     (each) => ts.isMethodDeclaration(each) || ts.isMethodSignature(each),
   );
-  const current = methods.filter((each) => !/@deprecated\b/.test(commentOf(each)));
-  return [...new Set(current.flatMap(({ name }) => (ts.isIdentifier(name) ? name.text : [])))];
+  return [...new Set(methods.flatMap(({ name }) => (ts.isIdentifier(name) ? name.text : [])))];
 }
 
 /** The export as TypeScript. Members keep their doc comments. */

@@ -66,7 +66,7 @@ export class ExportReader {
             : this.#local(file, original);
           const above = commentOf(statement);
           // Unless it has a tag, the comment that opens a file of re-exports describes the file.
-          const isOfFile = statement.pos === 0 && !/@(private|deprecated)\b/.test(above);
+          const isOfFile = statement.pos === 0 && !/@private\b/.test(above);
           const own = (isOfFile ? '' : above) + commentOf(element);
           const typeOnly = (statement.isTypeOnly || element.isTypeOnly) && { isTypeOnly: true };
           found.set(

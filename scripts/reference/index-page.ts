@@ -85,7 +85,7 @@ function entryBlocks(api: Package, entry: Entry, tiers: Tiers): string[] {
   };
   const sections = grouped(api, entry, tiers).flatMap(([tier, group]) => {
     const heading = `### ${TIER_TEXTS[tier].title}`;
-    if (tier === 'plumbing' || tier === 'deprecated') return [heading, group.map(link).join(', ')];
+    if (tier === 'plumbing') return [heading, group.map(link).join(', ')];
     // The name of an options or result type says as much as its first sentence.
     const plain = group.filter((each) => kindOf(each) === 'Types' && isPlainData(each));
     const items = group.filter((each) => !plain.includes(each)).map(item);

@@ -20,7 +20,6 @@ const LABELS: Readonly<Record<string, string>> = {
   '@advanced': 'Advanced use',
   '@default': 'Default',
   '@defaultValue': 'Default',
-  '@deprecated': 'Deprecated',
   '@returns': 'Returns',
   '@see': 'See',
   '@throws': 'Throws',
@@ -206,7 +205,6 @@ function targetOf(reflection: DeclarationReflection): DeclarationReflection {
 
 function kindOf(exported: DeclarationReflection): Export['kind'] {
   const reflection = targetOf(exported);
-  if (exported.isDeprecated() || reflection.isDeprecated()) return 'Deprecated';
   if (reflection.kindOf(ReflectionKind.Function)) return 'Functions';
   if (reflection.kindOf(ReflectionKind.Class)) return 'Classes';
   if (reflection.kindOf(ReflectionKind.Interface)) return 'Interfaces';

@@ -22,10 +22,9 @@ export function partsOf(url: string, { exports }: Module): Part[] {
   const groups = new Map(exports.map((each) => [each, [each]]));
   const groupOf = (each: Export): Export[] =>
     [...groups.values()].find((group) => group.includes(each))!;
-  const current = exports.filter(({ kind }) => kind !== 'Deprecated');
-  const named = new Map(current.map((each) => [each, typeNamesIn(each)]));
-  for (const type of current.filter(({ kind }) => kind === 'Interfaces' || kind === 'Types')) {
-    const users = current.filter((each) => each !== type && named.get(each)!.has(type.name));
+  const named = new Map(exports.map((each) => [each, typeNamesIn(each)]));
+  for (const type of exports.filter(({ kind }) => kind === 'Interfaces' || kind === 'Types')) {
+    const users = exports.filter((each) => each !== type && named.get(each)!.has(type.name));
     if (users.length !== 1) continue;
     const [own, host] = [groupOf(type), groupOf(users[0]!)];
     if (own === host || linesOf([...host, ...own]) > MAX_PAGE_LINES) continue;

@@ -64,7 +64,7 @@ export function withTiers(
   }
 
   const assign = (each: Export, tier: Tier): void => {
-    if (each.kind === 'Deprecated' || tiers.has(idOf(each))) return;
+    if (tiers.has(idOf(each))) return;
     if (tier === 'everyday' && isAdvanced(each)) {
       seeds.push([each, 'extension']);
       return;
@@ -83,19 +83,17 @@ export function withTiers(
       .toSorted((a, b) => uses.get(b)! - uses.get(a)!)
       .map((each) => ({
         ...each,
-        tier: each.kind === 'Deprecated' ? 'deprecated' : (tiers.get(idOf(each)) ?? 'plumbing'),
+        tier: tiers.get(idOf(each)) ?? 'plumbing',
         members: byUse(each.members, calls),
       })),
   }));
 }
 
-/** The constructor and the properties keep their order. Then come the methods, `close`, and what is deprecated. */
+/** The constructor and the properties keep their order. Then come the methods, and last `close`. */
 function byUse(members: readonly Declaration[], calls: Counts): readonly Declaration[] {
   if (members.length <= MAX_UNSORTED_MEMBERS) return members;
-  const groupOf = (each: Declaration): number => {
-    if (each.markdown.includes('**Deprecated')) return 3;
-    return each.name === 'close' ? 2 : Number(isMethod(each));
-  };
+  const groupOf = (each: Declaration): number =>
+    each.name === 'close' ? 2 : Number(isMethod(each));
   const callsOf = (each: Declaration): number => (isMethod(each) && calls.get(each.name)) || 0;
   return members.toSorted((a, b) => groupOf(a) - groupOf(b) || callsOf(b) - callsOf(a));
 }

@@ -5,7 +5,7 @@ import type { PackageOrder } from './navigation.ts';
 import type { Part } from './reference-parts.ts';
 import type { EntryPoint } from './repository.ts';
 
-export const TIERS = ['everyday', 'extension', 'plumbing', 'deprecated'] as const;
+export const TIERS = ['everyday', 'extension', 'plumbing'] as const;
 export type Tier = (typeof TIERS)[number];
 
 export const KINDS = ['Functions', 'Classes', 'Constants', 'Interfaces', 'Types'] as const;
@@ -52,7 +52,7 @@ export interface Call {
 }
 
 export interface Export extends Declaration {
-  readonly kind: (typeof KINDS)[number] | 'Deprecated';
+  readonly kind: (typeof KINDS)[number];
   readonly call?: Call | undefined;
   /** Given by reference-tiers.ts. */
   readonly tier?: Tier;
@@ -109,7 +109,6 @@ export const TIER_TEXTS: Readonly<Record<Tier, { title: string; note: string }>>
     note: 'For replacing a part, testing your own, or a less common task.',
   },
   plumbing: { title: 'Plumbing', note: 'Building blocks that most programs never import.' },
-  deprecated: { title: 'Deprecated', note: 'These keep working. Each names its replacement.' },
 };
 
 interface KindGroup {
@@ -118,9 +117,9 @@ interface KindGroup {
 }
 
 function byKind(all: readonly Export[]): KindGroup[] {
-  return [...KINDS, 'Deprecated' as const]
-    .map((kind) => ({ kind, exports: all.filter((each) => each.kind === kind) }))
-    .filter(({ exports }) => exports.length > 0);
+  return KINDS.map((kind) => ({ kind, exports: all.filter((each) => each.kind === kind) })).filter(
+    ({ exports }) => exports.length > 0,
+  );
 }
 
 export function isMethod({ name, signatures }: Declaration): boolean {
@@ -137,7 +136,7 @@ function isSupportingType(type: Export, all: readonly Export[]): boolean {
   const follows = (kind: Export['kind'], separator: string): boolean =>
     all
       .filter((each) => each.kind === kind)
-      // A later overload only keeps the type of an earlier release.
+      // The first overload is the one that a newcomer calls.
       .flatMap(({ signatures }) => signatures.slice(0, 1))
       .some((text) => text.split(separator).slice(1).at(-1)?.split(/\W+/).includes(type.name));
   const isBase = follows('Interfaces', ' extends ');
@@ -145,7 +144,7 @@ function isSupportingType(type: Export, all: readonly Export[]): boolean {
   return isBase && !isReturned;
 }
 
-/** A section for each tier. Plumbing and deprecated names are folded, unless the page has nothing else. */
+/** A section for each tier. Plumbing is folded, unless the page has nothing else. */
 function tierSections(all: readonly Export[], write: (exports: Export[]) => string): string {
   const tiers = TIERS.map((tier) => ({
     tier,
@@ -202,7 +201,6 @@ class PageWriter {
       `<p class="contents names">${exports.map(linkTo).join(' ')}</p>`;
     const list = ({ kind, exports }: KindGroup): string => {
       const heading = `<h3>${kind}</h3>`;
-      if (kind === 'Deprecated') return names(exports);
       if (kind === 'Constants') return `${heading}\n${names(exports)}`;
       const rows = exports.map((each) => {
         const summary = this.#comment(firstSentence(each.markdown), each.file);
@@ -380,7 +378,7 @@ export function referenceIndex(
     );
   return `# API reference
 
-These pages are generated from the doc comments that your editor also shows. Each page starts with the everyday API, which the guides use. Extension points follow, and plumbing and deprecated names are folded away.
+These pages are generated from the doc comments that your editor also shows. Each page starts with the everyday API, which the guides use. Extension points follow, and plumbing is folded away.
 
 ## The nine
 

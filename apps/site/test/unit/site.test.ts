@@ -254,12 +254,11 @@ describe('the tiers of the reference', () => {
     declare('Kv', { kind: 'Interfaces', members: methods.map((name) => declare(name)) }),
     declare('createKv'),
     declare('encodeKey'),
-    declare('open', { kind: 'Deprecated' }),
     declare('openKv', { types: { Kv: '/api/kv.html#Kv', BareKv: '/api/kv.html#BareKv' } }),
     declare('BareKv', { kind: 'Interfaces', markdown: '**Advanced use:** For mocks.' }),
     declare('packKey', { markdown: '**Advanced use**' }),
   ];
-  const example = "import { open, openKv } from '@ds/kv';\nkv.get('a');\nkv.close();";
+  const example = "import { openKv } from '@ds/kv';\nkv.get('a');\nkv.close();";
   const manual = Object.entries({
     'docs/tutorial/first.md': `\`\`\`ts\n${example}\n\`\`\``,
     'packages/kv/docs/adapters.md': 'Wrap your own store with `createKv`.',
@@ -270,7 +269,6 @@ describe('the tiers of the reference', () => {
 
   it('follow the use in the manual, pass on to types, and lose no export', () => {
     expect(tiered.map(({ name, tier }) => `${name} ${tier}`)).toEqual([
-      'open deprecated',
       'openKv everyday',
       'Kv everyday',
       'createKv extension',
