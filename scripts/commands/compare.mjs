@@ -52,8 +52,7 @@ function understood(args) {
   const text = /** @type {const} */ ({ type: 'string' });
   let parsed;
   try {
-    // `--pairs` is ignored, because counts need no repetition.
-    parsed = parseArgs({ args, allowPositionals: true, options: { only: text, pairs: text } });
+    parsed = parseArgs({ args, allowPositionals: true, options: { only: text } });
   } catch (error) {
     throw new Stop(`${error.message}\n${USAGE}`);
   }

@@ -103,15 +103,11 @@ export function parse(args) {
     if (name === 'build:packages') {
       return publicPackages().map(({ manifest }) => `${manifest.name}#build`);
     }
-    // The remaining names are the steps that `npm test` accepted in earlier releases.
-    if (name === 'tests') return everyTest;
-    if (name === 'build') return ['build'];
-    if (['publishing', 'readme', 'install', 'runtimes'].includes(name)) return ['//#test:installs'];
     throw new Stop(`Unknown check or package '${name}'.\n${usage}`);
   };
-  const defaults = release ? ['tests'] : [...CHECKS, 'tests'];
-  const names = parsed.positionals.length > 0 ? parsed.positionals : defaults;
-  return { selection: shardOf(names.flatMap(tasksOf), shard), force, json, verbose };
+  const defaults = release ? everyTest : [...CHECKS.flatMap(tasksOf), ...everyTest];
+  const tasks = parsed.positionals.length > 0 ? parsed.positionals.flatMap(tasksOf) : defaults;
+  return { selection: shardOf(tasks, shard), force, json, verbose };
 }
 
 /**
