@@ -55,7 +55,7 @@ beforeAll(async () => {
 }, TIMEOUT_MS);
 afterAll(() => browser?.close(), TIMEOUT_MS);
 
-// Service files and scripts name `dist/bin.js`, which was the command itself up to 0.9.0.
+// A service file or a script may start `dist/bin.js` directly, without the launcher.
 it.each(packages.filter(({ manifest }) => manifest.bin))(
   'the tarball of $name has an executable dist/bin.js',
   async ({ manifest }) => {

@@ -4,7 +4,7 @@
  * - `--help` prints to standard output, and exits with 0.
  * - A failure prints its message to standard error. A usage error adds the usage line.
  * - A reader that closes standard output early, as `head` does, is not a failure.
- * - Syntax, exit codes and the form of errors have been released, so each command chooses its own.
+ * - Each command chooses its own syntax, exit codes and form of errors.
  */
 import {
   Command,
