@@ -186,8 +186,8 @@ export interface Tally {
 
 /**
  * A change of a job's state. The last two items, the log version of the job's copy and its
- * priority, let the stored index list the job without reading that copy. Earlier releases write
- * neither. For a schedule, the version is 0.
+ * priority, let the stored index list the job without reading that copy. A stored record may
+ * lack both. For a schedule, the version is 0.
  */
 export type Update = readonly [
   sequence: number,
@@ -324,7 +324,7 @@ export function readArchived(record: JournalRecord): StoredJob | undefined {
   return data;
 }
 
-/** Its record has the type `end`, which earlier releases skip. */
+/** Its record has the type `end`, which a reader of jobs skips. */
 export function readDuplicate({ type, data }: JournalRecord): Duplicate | undefined {
   return type === 'end' && typeof Object(data).of === 'string' ? (data as Duplicate) : undefined;
 }

@@ -77,7 +77,7 @@ export class StateIndexBuilder {
   readonly #jobs = new Map<number, (readonly [Section, IndexEntry])[]>();
   /**
    * The jobs whose last change is a *bare* update: one that does not say which log record holds the
-   * job, as earlier releases write. They are in the section `unknown` until that record is found.
+   * job, as the oldest stored records do. They are in the section `unknown` until that record is found.
    */
   readonly #bare = new Map<number, BareUpdate>();
   #absorbed: readonly Range[] = [];

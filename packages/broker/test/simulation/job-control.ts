@@ -5,7 +5,7 @@
  */
 import { sleep } from '@ds/clock';
 import { drawOne } from '@ds/sim';
-import type { Job, JobInfo, Queue, QueueOptions, RunningJobContext } from '../../src/index.ts';
+import type { Job, JobContext, JobInfo, Queue, QueueOptions } from '../../src/index.ts';
 import type { Changes } from '../../src/queue/records.ts';
 import {
   type Coverage,
@@ -80,11 +80,7 @@ export async function simulateJobControl(seed: number, tamper?: Tamper): Promise
     runs.push(run);
   }
 
-  async function handle(
-    process: Process,
-    job: Job<Task>,
-    context: RunningJobContext,
-  ): Promise<number> {
+  async function handle(process: Process, job: Job<Task>, context: JobContext): Promise<number> {
     const { clock, random } = process;
     const { signal } = context;
     const run: Run = { job, process, signal, hasReturned: false };

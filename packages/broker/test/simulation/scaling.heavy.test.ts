@@ -4,7 +4,7 @@ import { type Journal, openJournal } from '@ds/journal';
 import { World } from '@ds/sim';
 import { MemoryStore } from '@ds/storage/memory';
 import { expect, it } from 'vitest';
-import { openBroker, type QueueOptions, type RunningJobContext } from '../../src/index.ts';
+import { type JobContext, openBroker, type QueueOptions } from '../../src/index.ts';
 import type { LockStream } from '../../src/queue/commit-lock.ts';
 import type { Changes } from '../../src/queue/records.ts';
 import { advisoryLock } from './advisory-lock.ts';
@@ -21,7 +21,7 @@ interface Load {
   /** Whether each job adds one for much later, with a call that must win an append. */
   readonly addsJobs?: boolean;
   /** Runs at the start of each job. */
-  readonly before?: (data: number, context: RunningJobContext, clock: Clock) => Promise<void>;
+  readonly before?: (data: number, context: JobContext, clock: Clock) => Promise<void>;
 }
 
 /** @param gapMs the time between two jobs; without it, all arrive at once */

@@ -1,4 +1,4 @@
-import type { FullJobContext } from '@ds/broker';
+import type { JobContext } from '@ds/broker';
 import { expect, it } from 'vitest';
 import { openQueue } from '../../src/services.ts';
 import { SimulatedCluster } from '../stores/simulated-cluster.ts';
@@ -13,7 +13,7 @@ it('the duplicate of one job does not complete another job of its transaction', 
   } as const;
   const shop = await cluster.run(member.store('shop', definition, { encoding: 'json' }));
   const queue = await cluster.run(openQueue<string>(member, 'mails'));
-  let completeFirst: FullJobContext['complete'] | undefined;
+  let completeFirst: JobContext['complete'] | undefined;
   let hasSecondEnded = false;
   const until = async (holds: () => boolean): Promise<void> => {
     while (!holds()) await new Promise<void>((resolve) => cluster.world.after(10, resolve));
