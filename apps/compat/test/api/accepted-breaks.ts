@@ -1,46 +1,9 @@
-/**
- * The breaks that stand, by release. Each maps the location that the comparison reports to the text
- * by which the upgrade guide names it.
- */
-export const ACCEPTED_BREAKS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
-  '0.1.0': {
-    '@ds/crdt/sync SyncMessage.bytes': '`SyncMessage`',
-    '@ds/crdt/sync SyncMessage.known': '`SyncMessage`',
-    '@ds/crdt/sync SyncMessage.update': '`SyncMessage`',
-    '@ds/raft Configuration.group': '`Configuration`',
-    '@ds/raft Configuration.places': '`Configuration`',
-    '@ds/raft Configuration.votersNext': '`Configuration`',
-    '@ds/raft MachineSnapshot.entries': '`MachineSnapshot`',
-    '@ds/raft MachineSnapshot.get': '`MachineSnapshot`',
-    '@ds/raft MachineSnapshot.lookup': '`MachineSnapshot`',
-    '@ds/raft MachineSnapshot.range': '`MachineSnapshot`',
-    '@ds/raft RaftStatus.applicants': '`RaftStatus`',
-    '@ds/raft/coordination CoordinationEvent.grownBytes': '`CoordinationEvent`',
-    '@ds/raft/coordination CoordinationMachine.entries': '`CoordinationMachine`',
-    '@ds/raft/coordination CoordinationMachine.isRestoring': '`CoordinationMachine`',
-    '@ds/raft/coordination CoordinationMachine.lookup(0)': '`CoordinationMachine`',
-    '@ds/raft/coordination CoordinationMachine.onApplied': '`CoordinationMachine`',
-    '@ds/raft/coordination CoordinationMachine.watch(1)': '`CoordinationMachine`',
-    '@ds/storage Bounds.limit': '`limit`',
-    '@ds/storage Bounds.reverse': '`reverse`',
-    '@ds/storage Bounds.views': '`views`',
-    '@ds/storage FileSystem.resolve': '`FileSystem`',
-    '@ds/storage Lock.id': '`Lock`',
-    '@ds/storage-btree BtreeReader.range()': '`BtreeReader`',
-    '@ds/storage-btree BtreeStore.verify()': 'BtreeStore.verify',
-    '@ds/storage-btree Transaction.deleteRange(0)': 'Transaction.deleteRange',
-    '@ds/storage-btree Transaction.deleteRange(0) | undefined': 'Transaction.deleteRange',
-    '@ds/storage-btree TreeInTransaction.deleteRange(0)': 'TreeInTransaction.deleteRange',
-    '@ds/storage-lsm JobShape.storeId': '`JobShape`',
-    '@ds/storage/engine Cursor.newest': '`Cursor`',
-    '@ds/storage/engine FILE_HEADER_BYTES': '`FILE_HEADER_BYTES`',
-    '@ds/storage/engine FileFormat.name': '`FileFormat`',
-    '@ds/storage/engine FileHeader.storeId': '`FileHeader`',
-    '@ds/storage/engine TombstoneProbe.found': '`TombstoneProbe`',
-    '@ds/transport Channel.isClosed': 'isClosed',
-  },
-  '0.6.0': {
-    '@ds/cluster Collection.scan': '`Collection` or `CollectionReader` in TypeScript, add `scan`',
-    '@ds/cluster CollectionReader.scan': '`CollectionReader` in TypeScript, add `scan`',
-  },
-};
+/** An intended break of the previous release's API, which UPGRADING.md must list. */
+export interface AcceptedBreak {
+  /** The locations that the comparison reports. */
+  readonly at: RegExp;
+  /** The words by which UPGRADING.md lists it. */
+  readonly listedAs: string;
+}
+
+export const ACCEPTED_BREAKS: readonly AcceptedBreak[] = [];

@@ -38,7 +38,6 @@ const OPAQUE: ReadonlySet<string> = new Set([
   '@ds/crdt/document Type.bind',
   '@ds/sim SimNode.held',
   '@ds/sim SimNode.life',
-  '@ds/storage-lsm/platform defaultFlusher().flush(2).options',
 ]);
 
 /** Builders, which work only if their package has made them. */
@@ -49,9 +48,6 @@ const SEALED: ReadonlySet<string> = new Set([
   '@ds/streams Table',
   '@ds/streams/batch Dataset',
 ]);
-
-/** Handles that may gain members. Every parameter must still accept their released shape. */
-const EXTENSIBLE: ReadonlySet<string> = new Set(['@ds/cluster Cluster']);
 
 export class Comparison {
   readonly #program: ts.Program;
@@ -70,19 +66,18 @@ export class Comparison {
     this.#checker = program.getTypeChecker();
   }
 
-  run(pairs: readonly EntryPair[]): Break[] {
+  /** An export that fails `isShown` may go, and is compared only where a shown one refers to it. */
+  run(pairs: readonly EntryPair[], isShown: (entry: string, name: string) => boolean): Break[] {
     const checker = this.#checker;
     const kept: { at: string; was: ts.Symbol; is: ts.Symbol }[] = [];
     for (const { entry, released, current } of pairs) {
-      if (current === undefined) {
-        this.#report(entry, 'removed');
-        continue;
-      }
-      const exports = new Map(this.#exportsOf(current).map((symbol) => [symbol.name, symbol]));
+      const symbols = current === undefined ? [] : this.#exportsOf(current);
+      const exports = new Map(symbols.map((symbol) => [symbol.name, symbol]));
       for (const was of this.#exportsOf(released)) {
         const at = `${entry} ${was.name}`;
         const is = exports.get(was.name);
         if (!this.#names.has(this.#resolve(was))) this.#names.set(this.#resolve(was), at);
+        if (!isShown(entry, was.name)) continue;
         if (is === undefined) this.#report(at, 'removed');
         else kept.push({ at, was, is });
       }
@@ -102,7 +97,7 @@ export class Comparison {
         continue;
       }
       const before = checker.getDeclaredTypeOfSymbol(was);
-      const flows = EXTENSIBLE.has(at) ? undefined : this.#flows.get(before);
+      const flows = this.#flows.get(before);
       // Options that are only a part of a parameter's type have no flow of their own.
       const fallback: Flow = at.endsWith('Options') ? 'in' : 'out';
       for (const flow of [...(flows ?? [fallback])]) {
@@ -130,13 +125,6 @@ export class Comparison {
     // An unexported class is public only where the package hands out its instances.
     const isHidden = isClass && !this.#names.has(was.symbol) && direction === 'in';
     if (isHidden && is.symbol?.flags & SymbolFlags.Class && !this.#isForeign(was)) return;
-    // An input may widen from a class to some of its members. The class itself is compared elsewhere.
-    const isPicked = is.aliasSymbol?.name === 'Pick';
-    const picked = isPicked ? is.aliasTypeArguments?.[0]?.symbol : undefined;
-    if (isClass && direction === 'in' && picked?.name === was.symbol.name) {
-      const members = this.#membersOf(was);
-      if ([...this.#membersOf(is).keys()].every((name) => members.has(name))) return;
-    }
     if (was.flags & (STRUCTURED | TypeFlags.Union)) {
       this.#flows.set(was, (this.#flows.get(was) ?? new Set<Flow>()).add(flow));
       const key = `${this.#idOf(was)} ${this.#idOf(is)} ${flow}`;
@@ -160,9 +148,6 @@ export class Comparison {
   #compareInstantiations(was: ts.Type, is: ts.Type, flow: Flow, at: string): boolean {
     const [before, after] = [this.#instantiationOf(was), this.#instantiationOf(is)];
     if (before === undefined || after === undefined) return false;
-    // This alias maps the options that are its argument, so only its members can be compared.
-    const isWidened = ({ aliasSymbol }: ts.Type): boolean => aliasSymbol?.name === 'WithTypedView';
-    if (isWidened(was) !== isWidened(is)) return false;
     const isOurs = !this.#isForeign(before.generic) && !this.#isForeign(after.generic);
     if (before.generic !== after.generic && !isOurs) return false;
     // An output may narrow to a subclass, whose type parameters may have tighter constraints.
@@ -171,10 +156,7 @@ export class Comparison {
     for (const [index, argument] of before.arguments.entries()) {
       const other = after.arguments[index];
       if (other === undefined) this.#report(`${at}<${index}>`, 'removed');
-      else {
-        const comparable = addsFields(argument) ? other : withoutAddedFields(other);
-        this.#compare(argument, comparable, flow, `${at}<${index}>`);
-      }
+      else this.#compare(argument, other, flow, `${at}<${index}>`);
     }
     return true;
   }
@@ -450,18 +432,6 @@ export class Comparison {
 
 function variantsOf(type: ts.Type): readonly ts.Type[] {
   return type.isUnion() ? type.types : [type];
-}
-
-function addsFields(type: ts.Type): boolean {
-  return type.aliasSymbol?.name === 'WithFields';
-}
-
-/**
- * `WithFields<T, …>` adds members to the `T` that a callback receives, which breaks no callback of
- * a release that passed a plain `T`.
- */
-function withoutAddedFields(type: ts.Type): ts.Type {
-  return addsFields(type) ? type.aliasTypeArguments![0]! : type;
 }
 
 function isObject(type: ts.Type): boolean {

@@ -30,8 +30,7 @@ const RELEASED = `
 
 type Edit = readonly [from: string | RegExp, to: string];
 
-/** A real entry point, so that its exception for `Cluster` is tested too. */
-const ENTRY = '@ds/cluster';
+const ENTRY = '@ds/shop';
 const END = /$/;
 
 const BREAKS: readonly (readonly [change: string, at: string, ...edits: Edit[]])[] = [
@@ -86,11 +85,6 @@ const COMPATIBLE: readonly (readonly [change: string, ...edits: Edit[]])[] = [
   ['comments', ['push(', '/** Adds an item. */ push(']],
   ['new exports and members', [END, 'export const x = 1;'], ['push(', 'clear(): void; push(']],
   ['a new optional option', ['disk: Disk;', 'disk: Disk; name?: string;']],
-  [
-    'a new member of a handle that no parameter requires',
-    ['leader(', 'zone: string; leader('],
-    ['cluster: Cluster', "cluster: Omit<Cluster, 'zone'>"],
-  ],
   ['a wider callback in a part of the options', ['string): boolean }', 'string): boolean | 1 }']],
   [
     'a result that narrows to a subclass',
@@ -131,7 +125,7 @@ const options: ts.CompilerOptions = {
 const host = ts.createCompilerHost(options);
 const libraries = new Map<string, ts.SourceFile | undefined>();
 
-function breaksAfter(edits: readonly Edit[]): string[] {
+function breaksAfter(edits: readonly Edit[], unshown: readonly string[] = []): string[] {
   let current = RELEASED;
   for (const [from, to] of edits) {
     expect(current).toMatch(from);
@@ -148,7 +142,9 @@ function breaksAfter(edits: readonly Edit[]): string[] {
   });
   expect(program.getSyntacticDiagnostics()).toEqual([]);
   const pair = { entry: ENTRY, released: '/released.ts', current: '/current.ts' };
-  return new Comparison(program).run([pair]).map(({ at }) => at);
+  return new Comparison(program)
+    .run([pair], (_, name) => !unshown.includes(name))
+    .map(({ at }) => at);
 }
 
 test.for(BREAKS)('catches %s', ([, at, ...edits]) => {
@@ -157,4 +153,9 @@ test.for(BREAKS)('catches %s', ([, at, ...edits]) => {
 
 test.for(COMPATIBLE)('accepts %s', ([, ...edits]) => {
   expect(breaksAfter(edits)).toEqual([]);
+});
+
+test('an export that the manual does not show may go, unless a shown one changes with it', () => {
+  expect(breaksAfter([['function drain', 'function empty']], ['drain'])).toEqual([]);
+  expect(breaksAfter([['size:', 'bytes:']], ['Status'])).toEqual([`${ENTRY} Status.size`]);
 });

@@ -11,8 +11,6 @@ const releases = [...page.matchAll(/^\| (\d+\.\d+\.\d+) \| ([0-9a-f]{7,40}) \|$/
 /** The last release in docs/compatibility.md, which the current sources must talk to. */
 export const PREVIOUS_RELEASE: string = releases.at(-1)![1]!;
 
-export const minorOf = (version: string): number => Number(version.split('.')[1]);
-
 /** The commit of a released version, from the table in docs/compatibility.md. */
 export function commitOf(version: string): string {
   const commit = releases.find((row) => row[1] === version)?.[2];

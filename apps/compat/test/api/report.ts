@@ -1,49 +1,32 @@
 /**
  * The API report of a release: the rolled-up declarations of every entry point without comments,
- * and an index of entry points and commands.
+ * and an index of entry points, commands, and the names that the manual shows.
  */
-import { existsSync, readFileSync } from 'node:fs';
+import { mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import ts from 'typescript';
-import {
-  type FileTree,
-  packedReleases,
-  packPath,
-  readPack,
-  writePack,
-  writeTree,
-} from '../packs/pack.ts';
-import { publicPackages, ROOT } from './releases.ts';
+import { type FileTree, packPath, readPack, writePack, writeTree } from '../packs/pack.ts';
+import { publicPackages } from './releases.ts';
+import { shownNames } from './shown-names.ts';
 
-const GOLDEN = join(ROOT, 'apps/compat/test/api/golden');
+const GOLDEN = join(import.meta.dirname, 'golden');
 
 export interface Report {
-  readonly release: string;
   readonly directory: string;
   /** The declaration file of each entry point, relative to `directory`. */
   readonly entries: Readonly<Record<string, string>>;
+  /** By package, like `shown`. */
   readonly commands: Readonly<Record<string, readonly string[]>>;
+  readonly shown: Readonly<Record<string, readonly string[]>>;
 }
 
-export function reportedReleases(): string[] {
-  return packedReleases(GOLDEN);
-}
-
-/** Extracts every report into a folder of `parent`, where the compiler can read it. */
-export function extractReports(parent: string): Report[] {
-  return reportedReleases().map((release) => {
-    const directory = join(parent, release);
-    writeTree(directory, readPack(packPath(GOLDEN, release)));
-    const index = JSON.parse(readFileSync(join(directory, 'index.json'), 'utf8'));
-    return { release, directory, ...index };
-  });
+/** Extracts a report into `directory`, where the compiler can read it. */
+export function extractReport(release: string, directory: string): Report {
+  writeTree(directory, readPack(packPath(GOLDEN, release)));
+  return { directory, ...JSON.parse(readFileSync(join(directory, 'index.json'), 'utf8')) };
 }
 
 export async function recordReport(release: string, checkout: string): Promise<void> {
-  const pack = packPath(GOLDEN, release);
-  if (existsSync(pack)) {
-    throw new Error(`${pack} exists and reports are never replaced: choose another name`);
-  }
   const [{ rolldown }, { dts }] = await Promise.all([
     import('rolldown'),
     import('rolldown-plugin-dts'),
@@ -56,7 +39,7 @@ export async function recordReport(release: string, checkout: string): Promise<v
     const folder = name.replace('@ds/', '');
     const input: Record<string, string> = {};
     for (const [specifier, source] of found.entries) {
-      const entry = specifier.slice(name.length + 1) || 'index';
+      const entry = specifier.slice(name.length + 1).replace('/', '-') || 'index';
       input[entry] = source;
       entries[specifier] = `${folder}/${entry}.d.ts`;
     }
@@ -71,6 +54,8 @@ export async function recordReport(release: string, checkout: string): Promise<v
       files.set(`${folder}/${chunk.fileName}`, Buffer.from(printer.printFile(source)));
     }
   }
-  files.set('index.json', Buffer.from(`${JSON.stringify({ entries, commands }, null, 2)}\n`));
-  writePack(pack, files);
+  const index = { entries, commands, shown: shownNames(checkout) };
+  files.set('index.json', Buffer.from(`${JSON.stringify(index, null, 2)}\n`));
+  mkdirSync(GOLDEN, { recursive: true });
+  writePack(packPath(GOLDEN, release), files);
 }

@@ -1,16 +1,13 @@
 /** No default changes, and no limit tightens, unless the upgrade guide says so. */
-import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { RECORDED_CHECKOUT, RECORDED_RELEASE, ROOT } from '../api/releases.ts';
-import { wholeUpgradeGuide } from '../api/upgrade-guide.ts';
+import { PREVIOUS_RELEASE, RECORDED_CHECKOUT, RECORDED_RELEASE, ROOT } from '../api/releases.ts';
+import { missingFromUpgradeGuide } from '../api/upgrade-guide.ts';
 import { changesSince, extract, extractFile, type Recording } from './extract.ts';
 
-/** The changes that harm no program, each with the text by which the upgrade guide names it. */
-const ACCEPTED: Readonly<Record<string, string>> = {
-  '@ds/cluster RestoreStoresOptions.objects': 'skippedObjectStores',
-  '@ds/crdt ReplicatorOptions.batchMs': 'batchMs: 20',
-};
+/** The intended changes, each with the words by which UPGRADING.md lists it. */
+const ACCEPTED: Readonly<Record<string, string>> = {};
 const GOLDEN = join(import.meta.dirname, 'golden');
 
 if (RECORDED_RELEASE !== undefined) {
@@ -21,10 +18,13 @@ if (RECORDED_RELEASE !== undefined) {
 
 const current = extract(ROOT);
 
-test.for(readdirSync(GOLDEN))('the defaults and limits in %s still hold', (file) => {
-  const recorded: Recording = JSON.parse(readFileSync(join(GOLDEN, file), 'utf8'));
-  const changes = Object.entries(changesSince(recorded, current));
-  expect(changes.filter(([name]) => !Object.hasOwn(ACCEPTED, name))).toEqual([]);
+test(`the defaults and limits of ${PREVIOUS_RELEASE} hold, apart from the accepted changes`, () => {
+  const file = join(GOLDEN, `${PREVIOUS_RELEASE}.json`);
+  const recorded: Recording = JSON.parse(readFileSync(file, 'utf8'));
+  const changes = changesSince(recorded, current);
+  expect(Object.keys(changes).sort(), JSON.stringify(changes)).toEqual(
+    Object.keys(ACCEPTED).sort(),
+  );
   // A declaration that is renamed escapes the comparison, so most must still be found.
   for (const kind of ['defaults', 'maximums', 'minimums'] as const) {
     const names = Object.keys(recorded[kind]);
@@ -34,8 +34,7 @@ test.for(readdirSync(GOLDEN))('the defaults and limits in %s still hold', (file)
 });
 
 test('the upgrade guide names every accepted change', () => {
-  const guide = wholeUpgradeGuide();
-  expect(Object.values(ACCEPTED).filter((text) => !guide.includes(text))).toEqual([]);
+  expect(missingFromUpgradeGuide(Object.values(ACCEPTED))).toEqual([]);
 });
 
 test('a changed default and a tighter limit are found, and a looser limit is not', () => {

@@ -1,4 +1,4 @@
-/** Scenarios from the manuals of releases: their settings files, and the runbooks of a cluster. */
+/** Scenarios from a release's manual: its settings files, and the runbooks of a cluster. */
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { reservePorts } from '@ds/internal/reserve-ports';
@@ -8,7 +8,7 @@ import {
   CERTIFICATE,
   CERTIFICATE_KEY,
 } from '../../../../packages/gateway/test/support/certificate.ts';
-import { minorOf } from '../api/releases.ts';
+import { PREVIOUS_RELEASE, RECORDED_RELEASE } from '../api/releases.ts';
 import type { Transcript } from './transcript.ts';
 
 type Settings = Record<string, unknown>;
@@ -37,16 +37,9 @@ export function recordSettings(release: string, checkout: string): void {
 }
 
 function examplesOf(command: 'gateway' | 'cluster'): [name: string, settings: Settings][] {
-  return readdirSync(GOLDEN)
-    .sort((a, b) => minorOf(a) - minorOf(b))
-    .flatMap((file) =>
-      Object.entries<Settings>(JSON.parse(readFileSync(join(GOLDEN, file), 'utf8')))
-        .filter(([page]) => page.startsWith(command))
-        .map(([page, settings]): [string, Settings] => [
-          `${file.replace('.json', '')} ${page}`,
-          settings,
-        ]),
-    );
+  const file = join(GOLDEN, `${RECORDED_RELEASE ?? PREVIOUS_RELEASE}.json`);
+  const examples: Record<string, Settings> = JSON.parse(readFileSync(file, 'utf8'));
+  return Object.entries(examples).filter(([page]) => page.startsWith(command));
 }
 
 /** Most examples show one part of a file. This adds the other parts. */
@@ -67,8 +60,6 @@ function completed(example: Settings): Settings {
 /** The examples name other hosts, so they are only checked, and no gateway is started. */
 export async function gatewaySettings(t: Transcript): Promise<void> {
   t.write('key', SECRET);
-  // Most examples are the same in several releases, and are checked once.
-  const checked = new Set<string>();
   for (const [name, example] of examplesOf('gateway')) {
     const isSidecar = name.includes('sidecar');
     const text = JSON.stringify(isSidecar ? example : completed(example));
@@ -77,12 +68,9 @@ export async function gatewaySettings(t: Transcript): Promise<void> {
     }
     t.write('example.json', text.replace('"keyHash":"..."', `"keyHash":"${'0'.repeat(64)}"`));
     const who = isSidecar ? 'sidecar' : 'g1 --key-file key';
-    if (!checked.has(who + text)) {
-      const { exitCode } = await t.programs.run(`gateway ${who} --settings example.json --check`);
-      expect(exitCode, name).toBe(0);
-      checked.add(who + text);
-    }
-    t.note(name, { exitCode: 0 });
+    const { exitCode } = await t.programs.run(`gateway ${who} --settings example.json --check`);
+    expect(exitCode, name).toBe(0);
+    t.note(name, { exitCode });
   }
 }
 
@@ -98,7 +86,7 @@ export async function clusterRunbooks(t: Transcript): Promise<void> {
   t.write('admin-token', `admin-${SECRET}`);
   const serve = (self: string, { isFirstStart = true } = {}) => {
     const at = names.indexOf(self);
-    // The members take turns at the examples of the newest releases.
+    // The members take turns at the examples.
     const [, example] = examples.at(-1 - (at % examples.length))!;
     const local = {
       name: 'shop',

@@ -165,8 +165,8 @@ async function server(t: Transcript): Promise<void> {
   // With --help the flags are parsed, and then nothing is started.
   await t.command(
     'dskv-server --id x --data x --http x --listen x --address x --peer x --key-file x --binary x ' +
-      '--token-file x --cert x --cert-key x --ca x --cluster x --election-timeout x --join --begin ' +
-      '--continue-alone --lease-reads --snapshot-entries x --quota x --engine x --log x --config x ' +
+      '--token-file x --cert x --cert-key x --ca x --cluster x --election-timeout x --join --bootstrap ' +
+      '--force-new-cluster --lease-reads --snapshot-entries x --quota x --engine x --log x --config x ' +
       '--supervised --help',
   );
   await t.command('dskv-server -h');
@@ -191,13 +191,13 @@ async function server(t: Transcript): Promise<void> {
     engine: 'btree',
     log: 'json',
   });
-  const node = await startNode(t, '--config node.json --begin');
+  const node = await startNode(t, '--config node.json --bootstrap');
   t.variables.TAKEN = new URL(node.url).host;
   await t.command('dskv-server --id n2 --data other --http $TAKEN');
   await t.command('dskv-server --config node.json');
   t.note('SIGTERM', { exitCode: await node.stop() });
   await t.command('dskv-server --config node.json --id n2');
-  await t.command('dskv-server --config node.json --continue-alone');
+  await t.command('dskv-server --config node.json --force-new-cluster');
   await t.command('storage-btree inspect server/store --entries');
 }
 

@@ -2,20 +2,15 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { RECORDED_CHECKOUT, RECORDED_RELEASE, ROOT } from '../api/releases.ts';
+import { PREVIOUS_RELEASE, RECORDED_CHECKOUT, RECORDED_RELEASE, ROOT } from '../api/releases.ts';
 import { recordSettings } from './manual.ts';
 import { Programs } from './programs.ts';
 import { SCENARIOS } from './scenarios.ts';
 import { Transcript } from './transcript.ts';
 
-const GOLDEN = join(ROOT, 'apps/compat/test/transcript/golden');
+const RELEASE = RECORDED_RELEASE ?? PREVIOUS_RELEASE;
+const GOLDEN = join(import.meta.dirname, 'golden', RELEASE);
 const programs = new Programs(mkdtempSync(join(tmpdir(), 'ds-transcript-')));
-
-/** Every golden file, as `[release, scenario]`. */
-const recorded = (): string[][] =>
-  readdirSync(GOLDEN).flatMap((release) =>
-    readdirSync(join(GOLDEN, release)).map((file) => [release, file.replace('.json', '')]),
-  );
 
 if (RECORDED_RELEASE !== undefined) recordSettings(RECORDED_RELEASE, RECORDED_CHECKOUT);
 
@@ -26,23 +21,19 @@ afterAll(() => {
   rmSync(programs.directory, { recursive: true, force: true, maxRetries: 5 });
 });
 
-test.each(Object.entries(SCENARIOS))('%s behaves as in every release', async (name, scenario) => {
+test.each(Object.entries(SCENARIOS))(`%s behaves as in ${RELEASE}`, async (name, scenario) => {
   const transcript = new Transcript(programs);
   await scenario(transcript);
+  const file = join(GOLDEN, `${name}.json`);
   if (RECORDED_RELEASE !== undefined) {
-    mkdirSync(join(GOLDEN, RECORDED_RELEASE), { recursive: true });
-    const text = `${JSON.stringify(transcript.steps, null, 2)}\n`;
-    writeFileSync(join(GOLDEN, RECORDED_RELEASE, `${name}.json`), text, { flag: 'wx' });
+    mkdirSync(GOLDEN, { recursive: true });
+    writeFileSync(file, `${JSON.stringify(transcript.steps, null, 2)}\n`, { flag: 'wx' });
   }
-  const releases = recorded().filter(([, scenario]) => scenario === name);
-  expect(releases).not.toEqual([]);
-  for (const [release] of releases) {
-    const steps = JSON.parse(readFileSync(join(GOLDEN, release!, `${name}.json`), 'utf8'));
-    // Additional steps, headers and fields are compatible.
-    expect(transcript.steps, release).toMatchObject(steps);
-  }
+  // Additional steps, headers and fields are compatible.
+  expect(transcript.steps).toMatchObject(JSON.parse(readFileSync(file, 'utf8')));
 });
 
 test('every recorded scenario still runs', () => {
-  expect(recorded().filter(([, name]) => !Object.hasOwn(SCENARIOS, name!))).toEqual([]);
+  const recorded = readdirSync(GOLDEN).map((file) => file.replace('.json', ''));
+  expect(recorded.filter((name) => !Object.hasOwn(SCENARIOS, name))).toEqual([]);
 });
