@@ -62,9 +62,14 @@ export function peerVersion(name: string): string {
   return versionIn(join(PEERS, 'node_modules', name));
 }
 
+/** The path of a file in one of our own packages. */
+export function ownFile(path: string): string {
+  return join(BENCH, 'node_modules', path);
+}
+
 /** The version of one of our own packages. */
 export function ownVersion(name: string): string {
-  return versionIn(join(BENCH, 'node_modules', name));
+  return versionIn(ownFile(name));
 }
 
 function versionIn(folder: string): string {
