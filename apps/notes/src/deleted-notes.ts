@@ -38,8 +38,8 @@ export class DeletedNotes {
     const saved = rooms.read(NOTEBOOK_ROOM);
     if (saved === undefined) return;
     const { store, keepMs, nowMs } = this.#options;
-    const { notes } = Document.load(saved, { replica: 0, schema: NOTEBOOK }).value;
-    for (const { id, isDeleted, isPurged } of notes) {
+    const { notes, purged } = Document.load(saved, { replica: 0, schema: NOTEBOOK }).value;
+    for (const { id, isDeleted } of notes) {
       const [key, room] = [utf8.encode(PREFIX + id), roomOf(id)];
       const seen = store.get(key);
       if (!isDeleted) {
@@ -55,13 +55,9 @@ export class DeletedNotes {
         await rooms.delete(room);
       }
       // Pages offer to restore a deleted note until they see this mark.
-      if (isPurged !== this.#gone.has(room)) await markPurged(rooms, id, !isPurged);
+      const isPurged = this.#gone.has(room);
+      if (isPurged === (purged[id] === true)) continue;
+      await rooms.change(NOTEBOOK_ROOM, NOTEBOOK, (notebook) => notebook.purged.set(id, isPurged));
     }
   }
-}
-
-function markPurged(rooms: Pick<Rooms, 'change'>, id: string, isPurged: boolean): Promise<void> {
-  return rooms.change(NOTEBOOK_ROOM, NOTEBOOK, ({ notes }) => {
-    for (const note of notes) if (note.id === id) note.isPurged = isPurged;
-  });
 }

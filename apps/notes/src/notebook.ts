@@ -2,18 +2,16 @@
  * The shared documents: one notebook that lists the notes, and one document per note. A client
  * loads only the notebook and the notes that its user opens.
  */
-import { type Document, list, type ValueOf } from '@ds/crdt/document';
+import { type Document, list, map, type ValueOf } from '@ds/crdt/document';
 
 /**
  * `title` is a copy of the note's title, for the list. Deletion sets a mark instead of removing the
- * entry, so two concurrent restores do not duplicate it. The server sets `isPurged` when it has
- * removed a deleted note's content.
+ * entry, so two concurrent restores do not duplicate it.
  */
 type EntrySchema = {
   readonly id: '';
   readonly title: '';
   readonly isDeleted: false;
-  readonly isPurged: false;
 };
 
 /** The names of the documents on the server. */
@@ -22,9 +20,14 @@ export function roomOf(noteId: string): string {
   return `note ${noteId}`;
 }
 
-/** The list of notes, most recently edited first. */
-export const NOTEBOOK: { readonly notes: ReturnType<typeof list<EntrySchema>> } = {
-  notes: list({ id: '', title: '', isDeleted: false, isPurged: false }),
+export const NOTEBOOK: {
+  /** Most recently edited first. */
+  readonly notes: ReturnType<typeof list<EntrySchema>>;
+  /** By id: whether the server has removed the content of a deleted note. */
+  readonly purged: ReturnType<typeof map<false>>;
+} = {
+  notes: list({ id: '', title: '', isDeleted: false }),
+  purged: map(false),
 };
 
 export type LineKind = 'text' | 'heading' | 'bullet' | 'number' | 'task';

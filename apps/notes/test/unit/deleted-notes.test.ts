@@ -42,11 +42,11 @@ it('are purged after the retention period, unless they are restored first', asyn
   await deleted.sweep(rooms);
   expect([...'abc'].map((id) => rooms.read(roomOf(id)) !== undefined)).toEqual([false, true, true]);
   expect([...'abc'].map((id) => deleted.has(roomOf(id)))).toEqual([true, false, false]);
-  const { notes } = Document.load(rooms.read(NOTEBOOK_ROOM)!, {
+  const { purged } = Document.load(rooms.read(NOTEBOOK_ROOM)!, {
     replica: 2,
     schema: NOTEBOOK,
   }).value;
-  expect(notes.map(({ isPurged }) => isPurged)).toEqual([true, false, false]);
+  expect(purged).toEqual({ a: true });
   await rooms.close();
 });
 
@@ -62,8 +62,6 @@ it('are not duplicated by concurrent restores', () => {
   one.apply(back[1] as Uint8Array);
   two.apply(back[0] as Uint8Array);
   for (const page of pages) {
-    expect(page.value.notes).toEqual([
-      { id: 'a', title: 'Plans', isDeleted: false, isPurged: false },
-    ]);
+    expect(page.value.notes).toEqual([{ id: 'a', title: 'Plans', isDeleted: false }]);
   }
 });

@@ -47,7 +47,8 @@ function setDeleted(isDeleted: boolean): void {
 }
 
 function show(): void {
-  const notes = notebook.value.notes.filter(({ isDeleted, isPurged }) => !(isDeleted && isPurged));
+  const { notes: entries, purged } = notebook.value;
+  const notes = entries.filter(({ id, isDeleted }) => !(isDeleted && purged[id] === true));
   const kept = notes.filter(({ isDeleted }) => !isDeleted);
   const deleted = notes.filter(({ isDeleted }) => isDeleted);
   // Where there is room for both, the first note opens beside the list, and the address then names it.
