@@ -7,7 +7,6 @@ export {
 } from './editors/prosemirror/content.ts';
 export { exportContent, importContent, type NodeJson } from './editors/prosemirror/json.ts';
 export {
-  blockAt,
   redo,
   type SharedContentOptions,
   type SharedContentRoom,

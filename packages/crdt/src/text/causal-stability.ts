@@ -28,7 +28,7 @@ import type { VersionVector } from './update.ts';
 export function stableCut(
   { graph, reaches, promises }: Pick<History, 'graph' | 'reaches' | 'promises'>,
   reports: ReadonlyMap<number, VersionVector>,
-  replica: number | undefined,
+  replica: number,
 ): number {
   for (const [reporter, report] of reports) {
     for (const [author, count] of report) {
@@ -41,7 +41,7 @@ export function stableCut(
   const joins = joiningRuns(graph);
   // The oldest event that may still be undone, or that a later event has as a direct parent.
   let oldest = graph.length;
-  for (const living of replica === undefined ? promises.keys() : [replica, ...reports.keys()]) {
+  for (const living of [replica, ...reports.keys()]) {
     const kept = graph.eventOf(living, promises.get(living)?.first ?? Number.POSITIVE_INFINITY);
     if (kept !== BEGINNING) oldest = Math.min(oldest, kept - 1);
   }

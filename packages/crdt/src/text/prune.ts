@@ -26,10 +26,9 @@ import type { CharacterRun, VersionVector } from './update.ts';
 export interface Pruning {
   /**
    * Returns the history of `replica` without the events that `reports` show to be stable, or
-   * `history` itself if there are none. Without `replica`, retains the edits that any replica may
-   * still undo.
+   * `history` itself if there are none.
    */
-  forget(history: History, reports: ReadonlyMap<number, VersionVector>, replica?: number): History;
+  forget(history: History, reports: ReadonlyMap<number, VersionVector>, replica: number): History;
   /**
    * Applies a received snapshot. Returns the new history, or `history` if it covers the snapshot,
    * and the text change.

@@ -15,7 +15,6 @@ sweepValidation(prosemirror, {
   },
   exportContent: { args: () => [[], editing], anyKey: ['1'] },
   importContent: 'takes a draft, which exists only inside a change: see prosemirror/json.test.ts',
-  blockAt: 'takes objects supplied by ProseMirror',
   undo: 'a command, which ProseMirror calls',
   redo: 'a command, which ProseMirror calls',
 });
