@@ -3,6 +3,7 @@ import { simulation } from '@ds/sim/vitest';
 import { expect, it } from 'vitest';
 import { runSchema } from './any-schema.ts';
 import { runEditors } from './editor-session.ts';
+import { runOlderEditor } from './older-editor.ts';
 
 function reaches(...names: readonly string[]) {
   return (runs: readonly Record<string, number>[]): void =>
@@ -49,6 +50,20 @@ simulation(
   },
   (seed) => runEditors(seed),
 );
+
+simulation(
+  'an editor with an older schema destroys no unknown node, whatever another edits meanwhile',
+  { seeds: 200, evidence: reaches('stored', 'refused') },
+  (seed) => runOlderEditor(seed),
+);
+
+it.each([
+  ['Enter in text that survived a deletion keeps it in its unknown container', 29],
+  ['a cut in one half of a split quote keeps the unknown list in it', 113],
+  ['a quote is not dragged out of an unknown container', 857],
+])('%s', async (_, seed) => {
+  expect((await runOlderEditor(seed)).stored).toBeGreaterThan(0);
+});
 
 it.each([
   ['an empty content field has a key in its list', 281],
