@@ -1,6 +1,6 @@
 /** An editor stays with its item, and is read-only without it. */
-import { Compartment, EditorState } from '@codemirror/state';
-import { EditorView } from '@codemirror/view';
+import { Compartment, EditorState, type Extension } from '@codemirror/state';
+import { EditorView, keymap } from '@codemirror/view';
 import { expect, it } from 'vitest';
 import { sharedText } from '../../src/codemirror.ts';
 import { Document, list, map, text } from '../../src/document.ts';
@@ -83,4 +83,14 @@ it('the editor of an item whose creation was undone can redo it', async () => {
   document.undo();
   view.press('Mod-y');
   expect([view.state.readOnly, view.state.sliceDoc()]).toEqual([false, 'c']);
+});
+
+it('the undo key precedes that of a history which is listed earlier', async () => {
+  const document = twoFiles();
+  const otherHistory = keymap.of([{ key: 'Mod-z', run: () => true }]);
+  const extensions = [otherHistory, ...(sharedText(document, ['files', 0]) as Extension[])];
+  const view = await shown(new HeadlessView(extensions));
+  view.dispatch({ changes: { from: 0, insert: '!' } });
+  view.press('Mod-z');
+  expect(document.value.files).toEqual(['a', 'b']);
 });

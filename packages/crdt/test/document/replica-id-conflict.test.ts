@@ -2,7 +2,7 @@
 import { ManualClock } from '@ds/clock/memory';
 import { MemoryNetwork } from '@ds/transport/memory';
 import { describe, expect, it } from 'vitest';
-import { Document, list } from '../../src/document.ts';
+import { Document, list, multiValue } from '../../src/document.ts';
 import { replicate, type SyncTransport } from '../../src/sync.ts';
 
 const schema = { todos: list({ title: '' }) };
@@ -89,4 +89,18 @@ describe('two document writers with one replica id', () => {
     for (const { document } of pages) expect(titles(document)).toEqual(all);
     expect(pages.map(({ renewals }) => renewals > 0)).toEqual([false, true]);
   });
+});
+
+it('withNewReplicaId keeps a write that has replaced several concurrent values', () => {
+  const schema = { place: multiValue('') };
+  const tab = new Document({ replica: 3, schema });
+  for (const replica of [1, 2]) {
+    tab.apply(new Document({ replica, schema }).change(({ place }) => place.set(`${replica}`)));
+  }
+  const duplicate = Document.load(tab.save(), { replica: 3, schema });
+  duplicate.change(({ place }) => place.set('Oslo'));
+  const conflicting = tab.change(({ place }) => place.set('Bern'));
+
+  expect(() => duplicate.apply(conflicting)).toThrow();
+  expect(duplicate.withNewReplicaId({ replica: 4 }).value.place).toEqual(['Oslo']);
 });

@@ -1,10 +1,16 @@
 /** Concurrent structural edits, schemas, editor state, and the API over edited content. */
 import { readFileSync } from 'node:fs';
 import { type Node, Schema } from 'prosemirror-model';
-import { type EditorState, NodeSelection, Plugin, TextSelection } from 'prosemirror-state';
+import {
+  type EditorState,
+  NodeSelection,
+  Plugin,
+  TextSelection,
+  type Transaction,
+} from 'prosemirror-state';
 import { addColumnAfter, addRowAfter, tableEditing, tableNodes } from 'prosemirror-tables';
 import { Decoration, DecorationSet } from 'prosemirror-view';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { anchorAt, positionOf } from '../../src/document.ts';
 import type { Block } from '../../src/prosemirror.ts';
 import { type Edit, older, olderSpec, p, schema, start, sync, User } from './user.ts';
@@ -306,6 +312,24 @@ describe('other plugins and schemas', () => {
     for (const state of held) ben.updateState(state);
     expect(ben.shown).toBe('p("cba")');
     expect(ben.document.version()).toEqual(ann.document.version());
+  });
+
+  it('writes nothing from a read-only editor to whose late renderings a plugin appends', async () => {
+    const trailing = new Plugin({
+      appendTransaction: (_, __, { doc, tr }) =>
+        doc.lastChild?.childCount ? tr.insert(doc.content.size, p()) : null,
+    });
+    const [ann, ben] = await start([p()], new User(1), new User(2, schema, [trailing]));
+    ben.editable = false;
+    for (const text of ['a', 'b', 'c']) {
+      const held: Transaction[] = [];
+      const late = vi.spyOn(ben, 'dispatch').mockImplementation((change) => void held.push(change));
+      ann.edit((tr) => tr.insertText(text, 1));
+      sync(ann, ben);
+      for (const change of held) ben.updateState(ben.state.apply(change));
+      late.mockRestore();
+    }
+    expect([ben.document.edits, ben.shown]).toEqual([0, 'p("cba") p']);
   });
 
   it('settles a table after a concurrent new row and new column', async () => {
