@@ -1,4 +1,4 @@
-/** A client of a room. The tests also bundle this file against an earlier release. */
+/** A client of a room. The tests also bundle this file against the previous release. */
 import { Document, list } from '@ds/crdt/document';
 import { joinRoom, type Room } from '@ds/crdt/rooms';
 import { openBrowserTransport } from '@ds/transport-ws/browser';

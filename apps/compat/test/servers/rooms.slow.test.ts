@@ -1,7 +1,7 @@
 /**
- * Three room servers in processes of their own share a journal, and are killed in turn while clients
- * edit over WebSockets. One server and one client are those of release 0.8.0, and one client is that of
- * 0.7.0, if the git history has them.
+ * Three room servers in processes of their own share a journal, while clients edit over WebSockets. They
+ * begin on the previous release, if the git history has it. Each in turn is killed and upgraded, and then
+ * killed and rolled back. One client stays on the previous release.
  */
 import { type ChildProcess, fork } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
@@ -19,7 +19,7 @@ import {
   describeWithPostgres,
   startPostgres,
 } from '../../../../packages/journal/test/postgres/server.ts';
-import { ROOT } from '../api/releases.ts';
+import { PREVIOUS_RELEASE, ROOT } from '../api/releases.ts';
 import { bundle, extractRelease, hasRelease } from '../upgrade/bundle.ts';
 import { openRoomClient, type RoomClient } from './room-client.ts';
 import type { RoomServerSettings } from './room-server.ts';
@@ -31,7 +31,6 @@ const source = (name: string): string => fileURLToPath(new URL(name, import.meta
 const program = join(directory, 'server.mjs');
 const previousProgram = join(directory, 'previous-server.mjs');
 let openPreviousClient: typeof openRoomClient;
-let openOldClient: typeof openRoomClient;
 
 function checkoutOf(version: string): string {
   if (!hasRelease(version) && process.env.CI !== 'true') return ROOT;
@@ -47,16 +46,15 @@ async function clientOf(checkout: string, name: string): Promise<typeof openRoom
 }
 
 beforeAll(async () => {
-  const previous = checkoutOf('0.8.0');
+  const previous = checkoutOf(PREVIOUS_RELEASE);
   await bundle(source('room-server.ts'), ROOT, program);
   await bundle(source('room-server.ts'), previous, previousProgram);
   openPreviousClient = await clientOf(previous, 'previous-client.mjs');
-  openOldClient = await clientOf(checkoutOf('0.7.0'), 'old-client.mjs');
 }, TIMEOUT_MS);
 
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
-async function survivesKills(
+async function upgradesAndRollsBack(
   settingsOf: (nth: number) => Omit<RoomServerSettings, 'port'>,
 ): Promise<void> {
   const ports = await reservePorts(3);
@@ -65,9 +63,8 @@ async function survivesKills(
     new Promise((resolve, reject) => {
       server.once('message', resolve).once('exit', (code) => reject(new Error(`exit ${code}`)));
     });
-  const start = (nth: number) => {
+  const start = (nth: number, file: string) => {
     const settings = JSON.stringify({ port: ports[nth], ...settingsOf(nth) });
-    const file = nth === 2 ? previousProgram : program;
     return answerOf((servers[nth] = fork(file, [settings], { execArgv: [] })));
   };
   const kill = async (nth: number) => {
@@ -87,14 +84,10 @@ async function survivesKills(
   const namesAt = ({ document }: RoomClient) => document.value.items.map(({ name }) => name);
   const all = [0, 1, 2];
   onTestFinished(async () => void (await Promise.all(all.map(kill))));
-  await Promise.all(all.map(start));
+  await Promise.all(all.map((nth) => start(nth, previousProgram)));
   await Promise.all(servers.map((server) => server.send('apply the template') && answerOf(server)));
 
-  const clients = [
-    connect('old', 0, openOldClient),
-    connect('ada', 1, openPreviousClient),
-    connect('ben', 2),
-  ];
+  const clients = [connect('cem', 0), connect('ada', 1, openPreviousClient), connect('ben', 2)];
   const written = ['template'];
   const write = ({ document }: RoomClient, content = '') => {
     written.push(`edit ${written.length}`);
@@ -113,15 +106,17 @@ async function survivesKills(
   // 10 MB that do not compress. Each value is larger than one append to a cluster.
   const contents = Array.from({ length: 5 }, () => randomBytes(1_500_000).toString('base64'));
   for (const [nth, content] of contents.entries()) write(clients[nth % 3]!, content);
-  for (const victim of all) {
-    await type();
-    await kill(victim);
-    await type();
-    await start(victim);
-  }
   const states = () =>
     clients.map((client) => [client.room.status.isSaved, namesAt(client).length]);
-  await expect.poll(states, PATIENCE).toEqual(clients.map(() => [true, written.length]));
+  for (const file of [program, previousProgram]) {
+    for (const victim of all) {
+      await type();
+      await kill(victim);
+      await Promise.all([type(), start(victim, file)]);
+    }
+    await type();
+    await expect.poll(states, PATIENCE).toEqual(clients.map(() => [true, written.length]));
+  }
   const agreed = namesAt(clients[0]!);
   expect(clients.map(namesAt)).toEqual([agreed, agreed, agreed]);
   expect(agreed.toSorted()).toEqual(written.toSorted());
@@ -129,8 +124,8 @@ async function survivesKills(
   // From here on only the journal has the document.
   await Promise.all(clients.map((client) => client.close()));
   await Promise.all(all.map(kill));
-  await Promise.all(all.map(start));
-  const late = connect('late', 0, openOldClient);
+  await Promise.all(all.map((nth) => start(nth, program)));
+  const late = connect('late', 0);
   await expect.poll(() => late.room.status.isLoaded, PATIENCE).toBe(true);
   expect(namesAt(late)).toEqual(agreed);
   const stored = new Set(late.document.value.items.map(({ content }) => content));
@@ -138,14 +133,16 @@ async function survivesKills(
 }
 
 describeWithPostgres('rooms on PostgreSQL', () => {
-  it('keep a document of 10 MB while servers are killed', { timeout: TIMEOUT_MS }, async () => {
+  it('keep a document of 10 MB through an upgrade and a rollback', {
+    timeout: TIMEOUT_MS,
+  }, async () => {
     const server = await startPostgres();
     onTestFinished(() => server.stop());
-    await survivesKills(() => ({ postgres: server.folder }));
+    await upgradesAndRollsBack(() => ({ postgres: server.folder }));
   });
 });
 
-it('rooms on a cluster keep a document of 10 MB while members are killed', {
+it('rooms on a cluster keep a document of 10 MB through an upgrade and a rollback', {
   timeout: TIMEOUT_MS,
 }, async () => {
   const ports = await reservePorts(3);
@@ -153,7 +150,7 @@ it('rooms on a cluster keep a document of 10 MB while members are killed', {
     ports.map((port, nth) => [`m${nth}`, `ws://127.0.0.1:${port}`]),
   );
   const key = randomBytes(16).toString('hex');
-  await survivesKills((nth) => ({
+  await upgradesAndRollsBack((nth) => ({
     cluster: {
       name: 'rooms',
       bootstrap: true,

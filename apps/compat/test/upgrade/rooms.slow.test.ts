@@ -1,4 +1,4 @@
-/** Room servers and clients of earlier releases beside the current ones. 0.9.0 knows no compression. */
+/** Room servers and clients of the previous release beside the current ones. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -8,25 +8,25 @@ import { openJournal } from '@ds/journal';
 import { MemoryStore } from '@ds/storage/memory';
 import { MemoryNetwork } from '@ds/transport/memory';
 import { beforeAll, describe, expect, it } from 'vitest';
+import { PREVIOUS_RELEASE } from '../api/releases.ts';
 import { bundle, extractRelease, hasRelease } from './bundle.ts';
 import * as current from './released-rooms.ts';
 
 type Release = typeof current;
 
-const RELEASES = ['0.9.0', '0.10.0'];
 /** Typed key by key, its history is large enough to be compressed. */
 const PAGE = 'Some ordinary words. '.repeat(150);
 
-const isSkipped = !RELEASES.every(hasRelease) && process.env.CI !== 'true';
+const isSkipped = !hasRelease(PREVIOUS_RELEASE) && process.env.CI !== 'true';
 
-describe.skipIf(isSkipped).each(RELEASES)('rooms of %s', (version) => {
+describe.skipIf(isSkipped)('rooms of the previous release', () => {
   let released: Release;
 
   beforeAll(async () => {
     const directory = mkdtempSync(join(tmpdir(), 'ds-released-rooms-'));
-    const checkout = join(directory, version);
+    const checkout = join(directory, PREVIOUS_RELEASE);
     const file = join(directory, 'rooms.mjs');
-    extractRelease(version, checkout);
+    extractRelease(PREVIOUS_RELEASE, checkout);
     await bundle(fileURLToPath(new URL('released-rooms.ts', import.meta.url)), checkout, file);
     released = await import(pathToFileURL(file).href);
     return () => rmSync(directory, { recursive: true, force: true });
