@@ -12,14 +12,13 @@ import {
   UPGRADES,
 } from './stream-names.ts';
 
-/** @private */
 export interface BrokerNeed {
   readonly access: 'read' | 'write';
   readonly resource: 'queue' | 'topic';
   readonly name: string;
 }
 
-/** One stream of an append, as the server has decoded it. `text` is a JSON list that starts with the data. @private */
+/** One stream of an append, as the server has decoded it. `text` is a JSON list that starts with the data. */
 export interface ReceivedWrite {
   readonly stream: string;
   readonly expectedVersion?: number | 'exists' | undefined;
@@ -37,10 +36,7 @@ const UNREACHABLE_VERSION = 2 ** 52;
 /** The records that delete a queue are much shorter. */
 const MAX_DELETION_LENGTH = 1_000;
 
-/**
- * `'shared'` for what every user of the broker reads, and undefined for what no grant opens.
- * @private
- */
+/** `'shared'` for what every user of the broker reads, and undefined for what no grant opens. */
 export function needOfStream(
   access: BrokerNeed['access'],
   stream: string,
@@ -61,7 +57,6 @@ export function needOfStream(
 /**
  * An append that can never take effect only reads: it is how `QueueLog.findVersion` looks up a
  * finished job by its id.
- * @private
  */
 export function needOfAppend(write: ReceivedWrite): ReturnType<typeof needOfStream> {
   const { stream, records, expectedVersion } = write;
@@ -75,7 +70,6 @@ export function needOfAppend(write: ReceivedWrite): ReturnType<typeof needOfStre
 /**
  * For a record of the catalog. Undefined if it is malformed, which would keep every client from
  * opening its queues.
- * @private
  */
 export function needOfRegistration(
   record: ReceivedWrite['records'][number],
@@ -98,7 +92,6 @@ export function needOfRegistration(
 /**
  * Whether this is one of the small records that `deleteQueue` appends before it frees a queue's
  * space. A server must admit them while its disk is full.
- * @private
  */
 export function isStepOfQueueDeletion(write: ReceivedWrite): boolean {
   const [record, ...others] = write.records;
@@ -121,7 +114,6 @@ export function isStepOfQueueDeletion(write: ReceivedWrite): boolean {
 /**
  * Whether this write belongs to the workers of a queue or to the consumers of a topic. A server that
  * holds back producers for lack of space admits it, because retention frees only what is consumed.
- * @private
  */
 export function isStepOfConsumer({ stream, records }: ReceivedWrite): boolean {
   const [kind = ''] = stream.split('/', 1);

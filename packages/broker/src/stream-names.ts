@@ -22,7 +22,7 @@ export const GROUP_STREAMS = {
   groups: 'ds-groups',
 } as const;
 
-/** The names of all queues and topics. @private */
+/** The names of all queues and topics. */
 export const CATALOG = 'ds-broker/catalog';
 /** Only the previous release reads it. */
 export const UPGRADES = 'ds-broker/upgrades';

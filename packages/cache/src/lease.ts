@@ -16,10 +16,7 @@ export interface Instant {
   readonly wallMs: number;
 }
 
-/**
- * Reads both clocks, for `Lease.extend`.
- * @private
- */
+/** Reads both clocks, for `Lease.extend`. */
 export function instant(clock: Clock): Instant {
   return { monotonicMs: clock.monotonic(), wallMs: clock.now() };
 }

@@ -41,10 +41,7 @@ export interface Clock {
   setTimer(delayMs: number, fire: () => void): Timer;
 }
 
-/**
- * Returns `delayMs`, or throws the `RangeError` of rule 6.
- * @advanced For implementing a clock.
- */
+/** Returns `delayMs`, or throws the `RangeError` of rule 6. */
 export function checkDelay(delayMs: number): number {
   if (!(Number.isFinite(delayMs) && delayMs >= 0)) {
     throw new RangeError(`a timer's delay must be finite and not negative, ${got(delayMs)}`);

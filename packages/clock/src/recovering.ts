@@ -31,10 +31,7 @@ const OVERDUE_MS = 20;
 /** The timers that the program started with. */
 const initialHost = /* @__PURE__ */ timerHost();
 
-/**
- * Returns the default clock for an object with periodic work.
- * @private
- */
+/** Returns the default clock for an object with periodic work. */
 export function recoveringClock(): Clock {
   const isRequestScoped = isWorkerd();
   let watched: WatchedTimers | undefined;

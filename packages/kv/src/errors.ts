@@ -54,24 +54,21 @@ export class KvError extends CodedError<KvErrorCode> {
   }
 }
 
-/** @private */
 export function hasCode(error: unknown, ...codes: KvErrorCode[]): error is KvError {
   return error instanceof KvError && codes.includes(error.code);
 }
 
-/** Whether `condition` holds for a key that has `version`, or is absent. @private */
+/** Whether `condition` holds for a key that has `version`, or is absent. */
 export function holds(condition: Condition, version: Version | undefined): boolean {
   if (condition === 'exists') return version !== undefined;
   return version === (condition === 'absent' ? undefined : condition.version);
 }
 
-/** @private */
 export function conflict(key: Uint8Array, version: Version | undefined, index?: number): KvError {
   const message = `condition failed: ${state(key, version)}; read the key again and retry`;
   return new KvError('KV_CONFLICT', message, { key, version, index });
 }
 
-/** @private */
 export function fenced(key: Uint8Array, version: Version | undefined): KvError {
   const message = `fence failed: ${state(key, version)}; the call had no effect`;
   return new KvError('KV_FENCED', message, { key, version });

@@ -36,11 +36,7 @@ export interface KvProblem {
   readonly remedy: string;
 }
 
-/**
- * The problems of a store that `failure` has stopped. Being closed is not one.
- *
- * @private
- */
+/** The problems of a store that `failure` has stopped. Being closed is not one. */
 export function engineProblems(failure: Error | undefined): KvProblem[] {
   const code = failure instanceof KvError ? failure.code : undefined;
   if (failure === undefined || code === 'KV_CLOSED') return [];

@@ -19,7 +19,7 @@ export function groupAt(nowMs: number): number {
   return Math.floor(nowMs / 1_000);
 }
 
-/** A decision that, if it allowed the request, may hold a reservation. @private */
+/** A decision that, if it allowed the request, may hold a reservation. */
 export interface Reservation extends Decision {
   /** Call it once, when the request has ended and after any refund. */
   readonly release?: () => void | Promise<void>;
@@ -27,7 +27,6 @@ export interface Reservation extends Decision {
   readonly group?: number;
 }
 
-/** @private */
 export type Reserve = (key: string, cost: number) => Reservation | Promise<Reservation>;
 
 /** Registered globally, because the limiter may come from another copy of this package. */
@@ -54,7 +53,6 @@ interface Provided {
  * A subclass or proxy may change the key or the decision, so a reservation goes through the public
  * `decide` too. The limiter's own `decide` first calls the returned function, which reserves if that
  * call is still on the stack. An override that awaits something before it gets a plain decision.
- * @private
  */
 export function provideReserve(limiter: AsyncLimiter, reserve: Reserve): ReserveIfAsked {
   let collecting: ReturnType<Reserve>[] | undefined;
@@ -89,12 +87,12 @@ async function holdingAll(
   return { ...(await answer), release };
 }
 
-/** Releases a reservation of a `RateLimiter` by its key, for a request of another process. @private */
+/** Releases a reservation of a `RateLimiter` by its key, for a request of another process. */
 export function release(limiter: AsyncLimiter, key: string, group: number): void {
   hookOf<Provided>(limiter, RESERVE)?.release?.(key, group);
 }
 
-/** Like `limiter.decide`, for a request that may be refunded. @private */
+/** Like `limiter.decide`, for a request that may be refunded. */
 export function reserve(limiter: AsyncLimiter, key: string, cost: number): ReturnType<Reserve> {
   const provided = hookOf<Provided>(limiter, RESERVE);
   return provided ? provided(key, cost, limiter) : limiter.decide(key, cost);

@@ -26,7 +26,7 @@ import { isOutage, type Update } from './fallback.ts';
 import type { Decision } from './limiter.ts';
 import { SEND_ANYWAY } from './reservations.ts';
 
-/** Tells the caller of a failed call what became of it. @private */
+/** Tells the caller of a failed call what became of it. */
 export interface Delivery {
   /** Set by the backend if the server will never apply the call, as when it was not sent. */
   isHeldBack: boolean;

@@ -30,10 +30,7 @@ export interface RunJobOptions {
   goesOn?(): boolean;
 }
 
-/**
- * Runs a job, reporting its progress and outcome. Resolves afterwards and never rejects.
- * @advanced For implementing a compactor.
- */
+/** Runs a job, reporting its progress and outcome. Resolves afterwards and never rejects. */
 export async function runJob(job: CompactionJob, options: RunJobOptions): Promise<void> {
   const { fileSystem, codecs = [], sliceBytes = SLICE_BYTES, report, goesOn } = options;
   const tables = new TableSet({

@@ -62,10 +62,7 @@ export function isResourceExhausted(error: unknown): error is StorageError {
   );
 }
 
-/**
- * Whether `error` reports a damaged part of a file, which leaves the other parts readable.
- * @private
- */
+/** Whether `error` reports a damaged part of a file, which leaves the other parts readable. */
 export function isDamage(error: unknown): error is StorageError {
   if (!(error instanceof StorageError)) return false;
   // A file's first eight bytes are its magic number.
@@ -76,7 +73,6 @@ export function isDamage(error: unknown): error is StorageError {
 /**
  * Whether `error` only ends the optional work of a close, which then succeeds. Missing resources, damage
  * and an unknown codec change no file, and are reported to the reads and writes that meet them.
- * @private
  */
 export function postponesHousekeeping(error: unknown): boolean {
   const isUnknownFormat = error instanceof StorageError && error.code === 'STORAGE_FORMAT';

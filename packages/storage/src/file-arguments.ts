@@ -5,18 +5,12 @@ import { checkInteger } from './limits.ts';
 
 const MODE = { mode: required(oneOf('read', 'write', 'create')) };
 
-/**
- * @throws {TypeError} if `path` is not a string
- * @private
- */
+/** @throws {TypeError} if `path` is not a string */
 export function checkPath(path: string): string {
   return argument('a path', path, text);
 }
 
-/**
- * @throws {TypeError} for an unknown option; a {@link RangeError} for an unknown mode
- * @private
- */
+/** @throws {TypeError} for an unknown option; a {@link RangeError} for an unknown mode */
 export function checkOpening(path: string, options: OpenOptions): OpenOptions {
   checkPath(path);
   return checkOptions('open', options, MODE);
@@ -25,7 +19,6 @@ export function checkOpening(path: string, options: OpenOptions): OpenOptions {
 /**
  * Validates the arguments of a read or write.
  * @throws {RangeError} for an invalid position; a {@link TypeError} if `data` is not a `Uint8Array`
- * @private
  */
 export function checkTransfer(position: number, data: Uint8Array): void {
   checkInteger('a position', position, 0);

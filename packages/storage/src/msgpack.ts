@@ -5,7 +5,6 @@
 /*! Includes msgpackr: MIT License, Copyright (c) 2020 Kris Zyp; see THIRD-PARTY-NOTICES of @ds/storage. */
 import { Packr, RESET_BUFFER_MODE, REUSE_BUFFER_MODE } from 'msgpackr/pack';
 
-/** @private */
 export interface PackerOptions {
   /** The field names of the objects that values may refer to by number. */
   readonly structures: readonly (readonly string[])[];
@@ -19,7 +18,6 @@ export interface PackerOptions {
 
 type Packed = Uint8Array & { readonly start: number; readonly end: number };
 
-/** @private */
 export interface Packer {
   /** The content is from `start` to `end`. Valid until the next call. */
   pack(value: unknown): Packed;
@@ -30,7 +28,6 @@ export interface Packer {
 /** The structures that the first byte of a reference can select. */
 const FIRST_BYTE_STRUCTURES = 64;
 
-/** @private */
 export function createPacker(options: PackerOptions): Packer {
   let { structures } = options;
   const settings = {

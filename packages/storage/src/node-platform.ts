@@ -2,7 +2,6 @@
 import { nodeFileSystem } from './node-file-system.ts';
 import type { OpenPlatformFileSystem } from './platform-file-system.ts';
 
-/** @private */
 export const openPlatformFileSystem: OpenPlatformFileSystem = async () => ({
   fileSystem: nodeFileSystem(),
   close: async () => {},

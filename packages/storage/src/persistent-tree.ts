@@ -39,10 +39,7 @@ export interface Branch<V = Uint8Array> {
   readonly children: Node<V>[];
 }
 
-/**
- * The root of a tree, or of a part of one; treat as opaque.
- * @private
- */
+/** The root of a tree, or of a part of one; treat as opaque. */
 export type Node<V = Uint8Array> = Leaf<V> | Branch<V>;
 
 export interface TreeEntry<V> {
@@ -50,10 +47,7 @@ export interface TreeEntry<V> {
   readonly value: V;
 }
 
-/**
- * Entries in ascending order of their distinct keys. They must never change.
- * @private
- */
+/** Entries in ascending order of their distinct keys. They must never change. */
 export interface SortedEntries<V> {
   readonly length: number;
   /** The tree keeps the returned array. */
@@ -67,7 +61,6 @@ interface Split<V> {
   readonly right: Node<V>;
 }
 
-/** @private */
 export class PersistentTree<V = Uint8Array> {
   #edition = 0;
   #root: Node<V> = { edition: 0, keys: [], values: [] };
@@ -266,10 +259,7 @@ function inEvenGroups<T>(count: number, nodeOf: (start: number, end: number) => 
   return Array.from({ length }, (_, group) => nodeOf(startOf(group), startOf(group + 1)));
 }
 
-/**
- * The value of `key` under `root`.
- * @private
- */
+/** The value of `key` under `root`. */
 export function lookUp<V>(root: Node<V>, key: Uint8Array): V | undefined {
   let node = root;
   while (node.children) node = node.children[upperBound(node.keys, key)]!;
@@ -278,10 +268,7 @@ export function lookUp<V>(root: Node<V>, key: Uint8Array): V | undefined {
   return node.values[at];
 }
 
-/**
- * Iterates over the entries of a frozen `root` within `bounds`, without copying them.
- * @private
- */
+/** Iterates over the entries of a frozen `root` within `bounds`, without copying them. */
 export function* walk<V>(root: Node<V>, bounds: Bounds): Generator<TreeEntry<V>, void, undefined> {
   let left = bounds.limit ?? Number.POSITIVE_INFINITY;
   if (left === 0) return;

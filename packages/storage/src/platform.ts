@@ -5,10 +5,7 @@ import { openOpfsFileSystem } from './opfs/opfs-file-system.ts';
 import { fileSystemNameOf } from './opfs/store-name.ts';
 import type { OpenPlatformFileSystem } from './platform-file-system.ts';
 
-/**
- * Each store gets a file system of its own, so that different tabs can open different stores.
- * @private
- */
+/** Each store gets a file system of its own, so that different tabs can open different stores. */
 export const openPlatformFileSystem: OpenPlatformFileSystem = async (directory) => {
   const name = fileSystemNameOf(directory);
   const fileSystem = await openOpfsFileSystem({ name });

@@ -17,7 +17,6 @@ const MARK = /* @__PURE__ */ Symbol.for('@ds/transport/auxiliary');
 /**
  * Wraps a decode function to mark its channel as auxiliary. If the application opens a channel of
  * the same name, the auxiliary one is renamed instead of causing an error.
- * @private
  */
 export function auxiliary<M>(decode: (plain: unknown) => M): (plain: unknown) => M {
   argument('auxiliary: decode', decode, callable);

@@ -11,10 +11,7 @@ import { argument, callable } from '@ds/internal';
 /** Registered, because a process may load several copies of this package. */
 const MARK = /* @__PURE__ */ Symbol.for('@ds/transport/zero-copy');
 
-/**
- * Wraps a decode function to mark its channel as one that accepts views of frames.
- * @private
- */
+/** Wraps a decode function to mark its channel as one that accepts views of frames. */
 export function zeroCopy<M>(decode: (plain: unknown) => M): (plain: unknown) => M {
   argument('zeroCopy: decode', decode, callable);
   return Object.assign((plain: unknown) => decode(plain), { [MARK]: true });

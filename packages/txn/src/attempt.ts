@@ -7,46 +7,28 @@ import type { Isolation } from './transactions.ts';
 /** A result that is a native promise only if the call has to wait. */
 export type Maybe<T> = T | Promise<T>;
 
-/**
- * A value, or `undefined` for an absent or deleted key. Never modified once created.
- *
- * @private
- */
+/** A value, or `undefined` for an absent or deleted key. Never modified once created. */
 export type Value = Uint8Array | undefined;
 
-/** @private */
 export type Row = readonly [key: Key, value: Uint8Array];
 
-/**
- * What a store with TTLs adds to the row of a key that expires.
- *
- * @private
- */
+/** What a store with TTLs adds to the row of a key that expires. */
 export interface Expiring {
   readonly expiresAtMs?: number | undefined;
 }
 
 export type Change = readonly [key: Key, value: Value];
 
-/**
- * A validated range: `span` is not empty, and `limit` is at least 1, possibly `Infinity`.
- *
- * @private
- */
+/** A validated range: `span` is not empty, and `limit` is at least 1, possibly `Infinity`. */
 export interface Scan {
   readonly span: Span;
   readonly limit: number;
   readonly reverse: boolean;
 }
 
-/** @private */
 export type IndexRow = readonly [key: Key, value: Uint8Array, indexKey: readonly unknown[]];
 
-/**
- * A query of an index. The store validates `bounds`.
- *
- * @private
- */
+/** A query of an index. The store validates `bounds`. */
 export interface IndexRequest extends Pick<Scan, 'limit' | 'reverse'> {
   readonly index: string;
   readonly bounds: object;
@@ -55,8 +37,6 @@ export interface IndexRequest extends Pick<Scan, 'limit' | 'reverse'> {
 /**
  * Validated records for the journal that belongs to the store. Those with one `orderKey` reach it in
  * the order of their commits.
- *
- * @private
  */
 export interface JournalAppend {
   readonly writes: readonly {
@@ -72,8 +52,6 @@ export interface JournalAppend {
  * One execution of a transaction's function. It buffers its writes, and its reads see them.
  * Arguments are validated copies. Any error aborts the attempt; after `TXN_CONFLICT` and
  * `TXN_DEADLOCK` the function runs again.
- *
- * @private
  */
 export interface Attempt {
   /** How long the transaction has waited, in all its attempts, in a queue that was advancing. */
@@ -112,7 +90,6 @@ export interface Attempt {
   end?(reason?: unknown): void;
 }
 
-/** @private */
 export interface AttemptContext {
   readonly isolation: Isolation;
   /** 1 for the first attempt. */
@@ -125,7 +102,6 @@ export interface AttemptContext {
   readonly previous: Attempt | undefined;
 }
 
-/** @private */
 export interface Backend {
   readonly maxKeyBytes: number;
   readonly maxValueBytes: number;

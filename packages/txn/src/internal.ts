@@ -25,11 +25,7 @@ export type {
   Value,
 } from './attempt.ts';
 
-/**
- * The transactions of one backend and encoding.
- *
- * @private
- */
+/** The transactions of one backend and encoding. */
 export interface BackendTransactions<E extends Encoding> {
   run<T>(
     body: (tx: DistributedTransaction<E>) => T | PromiseLike<T>,
@@ -38,11 +34,7 @@ export interface BackendTransactions<E extends Encoding> {
   close(): Promise<void>;
 }
 
-/**
- * Runs transactions on `backend`. The caller has validated `options`.
- *
- * @private
- */
+/** Runs transactions on `backend`. The caller has validated `options`. */
 export function runOnBackend<E extends Encoding>(
   backend: Backend,
   options: CommonOptions<E>,

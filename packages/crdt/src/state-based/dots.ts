@@ -67,10 +67,7 @@ export function valuesInOrder<Value>({ dots, values }: ValuedDots<Value>): Value
   return inOrder(dots).map((at) => values[at / 2] as Value);
 }
 
-/**
- * The dot store that holds bare dots, as the flags do and an OR-Set does per element.
- * @advanced For implementing a CRDT.
- */
+/** The dot store that holds bare dots, as the flags do and an OR-Set does per element. */
 export const dotSet: StoreType<Dots> = {
   empty: () => [],
   copy: (dots) => dots.slice(),

@@ -27,10 +27,7 @@ export interface SyncMessage {
 
 const KINDS = ['exchange', 'entries', 'request', 'update', 'part', 'next'] as const;
 
-/**
- * Validates an untrusted message. Use it as in `transport.channel(name, decodeSyncMessage)`.
- * @advanced For your own sync protocol.
- */
+/** Validates an untrusted message. Use it as in `transport.channel(name, decodeSyncMessage)`. */
 export function decodeSyncMessage(plain: unknown): SyncMessage {
   if (typeof plain !== 'object' || plain === null) throw malformed('a message must be an object');
   const { kind, bytes } = plain as Partial<SyncMessage>;

@@ -14,10 +14,7 @@ import type { ReplicaId } from '../state-based/crdt.ts';
 /** A version vector: the number of known changes of each replica. */
 export type VersionVector = ReadonlyMap<ReplicaId, number>;
 
-/**
- * Encodes a version vector as pairs of replica and count, for storing or sending it.
- * @advanced For your own sync protocol.
- */
+/** Encodes a version vector as pairs of replica and count, for storing or sending it. */
 export function encodeVersion(version: VersionVector): Uint8Array {
   for (const [replica, count] of argument('encodeVersion: the version', version, versionVector)) {
     argument('encodeVersion: a replica', replica, replicaId);
@@ -28,10 +25,7 @@ export function encodeVersion(version: VersionVector): Uint8Array {
   return writer.take();
 }
 
-/**
- * Decodes the result of {@link encodeVersion}.
- * @advanced For your own sync protocol.
- */
+/** Decodes the result of {@link encodeVersion}. */
 export function decodeVersion(bytes: Uint8Array): VersionVector {
   return readVersion(new ByteReader(argument('decodeVersion: the bytes', bytes, bytesKind)));
 }

@@ -1,10 +1,7 @@
 /** CRC-16/XMODEM (polynomial 0x1021, initial value 0), which Redis Cluster uses for key slots. */
 import { byteLength, bytesOf, type Key } from './key.ts';
 
-/**
- * The CRC-16 of Redis Cluster. Seed 0 gives the standard checksum.
- * @advanced Placements hash their keys themselves.
- */
+/** The CRC-16 of Redis Cluster. Seed 0 gives the standard checksum. */
 export function crc16(key: Key, seed = 0): number {
   const bytes = bytesOf(key, seed);
   let crc = seed & 0xffff;

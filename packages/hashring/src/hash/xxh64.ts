@@ -15,18 +15,12 @@ const LANE = 2;
 const LANES = [4, 6, 8, 10] as const;
 const state = new Uint32Array(12);
 
-/**
- * The 64-bit xxHash. {@link xxh64Halves} avoids allocating the bigint.
- * @advanced Placements hash their keys themselves.
- */
+/** The 64-bit xxHash. {@link xxh64Halves} avoids allocating the bigint. */
 export function xxh64(key: Key, seed = 0): bigint {
   return toBigInt(xxh64Halves(key, seed), HASH);
 }
 
-/**
- * {@link xxh64} as `[low, high]` words, in a shared array that the next call overwrites.
- * @advanced Placements hash their keys themselves.
- */
+/** {@link xxh64} as `[low, high]` words, in a shared array that the next call overwrites. */
 export function xxh64Halves(key: Key, seed = 0): Uint32Array {
   const bytes = bytesOf(key, seed);
   const length = byteLength;
@@ -38,10 +32,7 @@ export function xxh64Halves(key: Key, seed = 0): Uint32Array {
   return finish(bytes, striped, length, length, seed);
 }
 
-/**
- * {@link xxh64} with the seed 0, of bytes that arrive in parts. It keeps fewer than 32 of them.
- * @advanced Placements hash their keys themselves.
- */
+/** {@link xxh64} with the seed 0, of bytes that arrive in parts. It keeps fewer than 32 of them. */
 export class IncrementalXxh64 {
   readonly #state: Uint32Array;
   /** The bytes after the last whole stripe. */

@@ -8,7 +8,6 @@ const decoder = /* @__PURE__ */ new TextDecoder('utf-8', { ignoreBOM: true });
 /**
  * Lists the streams of the journal that is embedded in a store, in the order of their names' bytes. It
  * reads only the keys that it returns.
- * @private
  */
 export function listStreams(
   store: Reader,

@@ -6,17 +6,12 @@
  */
 const AS_STORED = /* @__PURE__ */ Symbol.for('@ds/kv/as-stored');
 
-/**
- * Adds the mark to options that the caller owns, and returns them.
- *
- * @private
- */
+/** Adds the mark to options that the caller owns, and returns them. */
 export function asStored<const Options extends object>(options: Options): Options {
   (options as Record<symbol, true>)[AS_STORED] = true;
   return options;
 }
 
-/** @private */
 export function isAsStored(options: object | undefined): boolean {
   return options !== undefined && AS_STORED in options;
 }

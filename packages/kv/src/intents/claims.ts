@@ -13,19 +13,13 @@ import type { IndexedAs } from './hooks.ts';
 /**
  * A range from `lower` up to `upper` that a transaction has claimed. It is a range of keys or, if
  * `lower` is a lock name, a range of lock names.
- *
- * @private
  */
 export interface ClaimedSpan {
   readonly lower: string;
   readonly upper: string | undefined;
 }
 
-/**
- * What some transactions of one process read. Later writers must not write it.
- *
- * @private
- */
+/** What some transactions of one process read. Later writers must not write it. */
 export interface Claim {
   readonly id: string;
   /** Changes with every heartbeat. */
@@ -54,11 +48,7 @@ function isClaim({ id, beat, decided = 0, keys, spans }: Claim): boolean {
   );
 }
 
-/**
- * The value of the queue key: the claims of waiting processes, in order.
- *
- * @private
- */
+/** The value of the queue key: the claims of waiting processes, in order. */
 export const Claims = {
   hash: (key: string): number => crc32(Uint8Array.from(key, (each) => each.charCodeAt(0))),
 
@@ -87,11 +77,7 @@ export const Claims = {
   },
 };
 
-/**
- * The names for the effects of a write. They are never stored as keys.
- *
- * @private
- */
+/** The names for the effects of a write. They are never stored as keys. */
 export const LockNames = {
   is: (key: string): boolean => key.startsWith(LOCKS),
 

@@ -9,11 +9,7 @@ import { argument, ByteReader, ByteWriter, byteString, bytes, crc32, show } from
 import { showKey } from '../bytes.ts';
 import { KvError } from '../errors.ts';
 
-/**
- * Replaces a key's value while the transaction `id` commits. Undefined means absent.
- *
- * @private
- */
+/** Replaces a key's value while the transaction `id` commits. Undefined means absent. */
 export interface Intent {
   readonly type: 'intent';
   readonly id: string;
@@ -25,11 +21,7 @@ export interface Intent {
   readonly leavesTombstone?: true;
 }
 
-/**
- * A decoded value of a store that `@ds/txn` writes to.
- *
- * @private
- */
+/** A decoded value of a store that `@ds/txn` writes to. */
 export type Stored =
   | { readonly type: 'value'; readonly value: Uint8Array }
   | Intent
@@ -41,11 +33,7 @@ export type Stored =
   /** Format 2: an absent key that keeps a version. */
   | { readonly type: 'tombstone' };
 
-/**
- * The prefix of the transaction protocol's keys.
- *
- * @private
- */
+/** The prefix of the transaction protocol's keys. */
 export const RESERVED_PREFIX = '\0txn/';
 const RECORD_PREFIX = '\0txn/r/';
 const ID_LENGTH = 37;
@@ -62,11 +50,7 @@ function hasAt(data: Uint8Array, offset: number, text: string): boolean {
   return true;
 }
 
-/**
- * Whether `id` has the form of a transaction's id.
- *
- * @private
- */
+/** Whether `id` has the form of a transaction's id. */
 export function isTransactionId(id: unknown): id is string {
   return typeof id === 'string' && /^[0-9a-f]{12}-[0-9a-f]{24}$/.test(id);
 }
@@ -82,21 +66,13 @@ export function isReservedKey(key: Uint8Array): boolean {
   );
 }
 
-/**
- * The key of the record that decides an intent.
- *
- * @private
- */
+/** The key of the record that decides an intent. */
 export function recordKey({ id, anchor }: Pick<Intent, 'id' | 'anchor'>): Uint8Array {
   if (!isTransactionId(id)) throw new TypeError(`id must be a transaction id, got ${show(id)}`);
   return Uint8Array.of(...(anchor ?? []), ...ascii(RECORD_PREFIX + id));
 }
 
-/**
- * Returns a value itself, unless it could be mistaken for an envelope.
- *
- * @private
- */
+/** Returns a value itself, unless it could be mistaken for an envelope. */
 export function encodeStored(stored: Stored): Uint8Array {
   if (stored.type === 'value' && !hasAt(stored.value, 0, MAGIC)) return stored.value;
   return encodeEnvelope(stored);
@@ -107,11 +83,7 @@ function formatOf(stored: Stored): number {
   return isExtended || stored.type === 'tombstone' ? 2 : 1;
 }
 
-/**
- * Like {@link encodeStored}, but wraps every value.
- *
- * @private
- */
+/** Like {@link encodeStored}, but wraps every value. */
 export function encodeEnvelope(stored: Stored): Uint8Array {
   const type = TYPES.indexOf(stored?.type);
   if (type < 0) throw new TypeError(`type must be one of ${TYPES}, got ${show(stored?.type)}`);
@@ -190,7 +162,6 @@ class EnvelopeReader extends ByteReader {
  * Decodes a stored value, which may be an envelope.
  *
  * @throws {KvError} `KV_CORRUPT`
- * @private
  */
 export function decodeStored(key: Uint8Array, value: Uint8Array): Stored {
   argument('decodeStored: the key', key, bytes);
@@ -212,8 +183,6 @@ export function decodeStored(key: Uint8Array, value: Uint8Array): Stored {
  * Like {@link decodeStored}, but returns a malformed transaction value as a plain value instead of
  * throwing. It is for stores that may be used without transactions, in which any bytes are a legal
  * value.
- *
- * @private
  */
 export function peekStored(key: Uint8Array, value: Uint8Array): Stored {
   try {

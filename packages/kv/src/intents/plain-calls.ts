@@ -4,16 +4,15 @@ import { conflict, holds } from '../errors.ts';
 import type { Entry, Page } from '../kv.ts';
 import { encodeStored, peekStored } from './format.ts';
 
-/** @private */
 export const TOMBSTONE: Uint8Array = /* @__PURE__ */ encodeStored({ type: 'tombstone' });
 const MIN_REFILL_ENTRIES = 100;
 
-/** A cheap test that every envelope and every reserved key passes. @private */
+/** A cheap test that every envelope and every reserved key passes. */
 export function mayBeInternal({ key, value }: Entry): boolean {
   return value[0] === TOMBSTONE[0] || key[0] === 0;
 }
 
-/** The user's view of a stored page. `committed` returns undefined to hide an entry. @private */
+/** The user's view of a stored page. `committed` returns undefined to hide an entry. */
 export async function committedPage(
   first: Page,
   limit: number,
@@ -37,13 +36,13 @@ export async function committedPage(
   }
 }
 
-/** Wraps a value that could be mistaken for an envelope. @private */
+/** Wraps a value that could be mistaken for an envelope. */
 export function escaped(write: CheckedWrite): CheckedWrite {
   if (write.type !== 'put' || write.value[0] !== TOMBSTONE[0]) return write;
   return { ...write, value: encodeStored({ type: 'value', value: write.value }) };
 }
 
-/** Evaluates the caller's condition, and replaces it by the version of `entry`. @private */
+/** Evaluates the caller's condition, and replaces it by the version of `entry`. */
 export function conditionalOn(
   entry: Entry | undefined,
   write: CheckedWrite,

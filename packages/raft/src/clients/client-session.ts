@@ -28,7 +28,6 @@ const ID = integer(1);
  * await leader.propose(command, { tag: session.tag(sequence) });
  * session.settle(sequence); // members may now discard the cached result
  * ```
- * @advanced For writing your own client.
  */
 export class ClientSession {
   /** The id returned by `registerSession`. */

@@ -26,10 +26,7 @@ import { checkIdentity } from '../log/segment-format.ts';
 import { nodeId } from '../validators.ts';
 import { Markers, type NodeDirectory, namesIn, ORIGIN_MARKER, RESTORE_MARKER } from './markers.ts';
 
-/**
- * Options of {@link restoreReplica}. The new log starts after `index`, in the backup's `term`.
- * @private
- */
+/** Options of {@link restoreReplica}. The new log starts after `index`, in the backup's `term`. */
 export interface RestoreReplicaOptions extends NodeDirectory, LogPosition {
   readonly self: NodeId;
   readonly clusterId: string;
@@ -48,7 +45,6 @@ const FIRST_SEGMENT_BYTES = 2 ** 16;
 /**
  * Creates the directory of a new group's first member. No node opens it until that is complete.
  * @throws {RaftError} `RAFT_WRONG_IDENTITY` if the directory has a log or a store
- * @private
  */
 export async function restoreReplica(options: RestoreReplicaOptions): Promise<void> {
   const { fileSystem, self, clusterId, members, index, term, random = Math.random } = options;
@@ -87,10 +83,7 @@ export async function restoreReplica(options: RestoreReplicaOptions): Promise<vo
   await markers.set(RESTORE_MARKER, false);
 }
 
-/**
- * Refuses the voters of a restore if no node could be opened with them.
- * @private
- */
+/** Refuses the voters of a restore if no node could be opened with them. */
 export function checkNewMembers(who: string, self: NodeId, members: readonly NodeId[]): void {
   for (const id of members) argument(`${who}: each of the members`, id, nodeId);
   if (!members.includes(self)) {

@@ -18,11 +18,7 @@ import { clock } from '../validators.ts';
 
 const RETRY_MS = 20;
 
-/**
- * Options of `LeaderRouter`.
- *
- * @private
- */
+/** Options of `LeaderRouter`. */
 export interface LeaderRouterOptions {
   readonly node: Pick<RaftNode, 'self' | 'status' | 'onChange'>;
   readonly clock: Clock;
@@ -32,11 +28,7 @@ export interface LeaderRouterOptions {
   readonly translateError?: ((error: unknown) => unknown) | undefined;
 }
 
-/**
- * A pending call. Its owner enforces the deadline, by settling it.
- *
- * @private
- */
+/** A pending call. Its owner enforces the deadline, by settling it. */
 export interface RoutedCall<T> {
   /** Whether it has settled, which ends the retries. */
   readonly done: boolean;
@@ -58,11 +50,7 @@ const FIELDS: Fields<LeaderRouterOptions> = {
   translateError: callable,
 };
 
-/**
- * Whether `error` proves that a write was not appended, so that it is safe to send it again.
- *
- * @private
- */
+/** Whether `error` proves that a write was not appended, so that it is safe to send it again. */
 export function isNotAppended(error: unknown): boolean {
   if (error instanceof RaftError) return error.code === 'RAFT_NOT_LEADER';
   if (!(error instanceof TransportError)) return false;
@@ -76,8 +64,6 @@ export function isNotAppended(error: unknown): boolean {
 /**
  * Runs a call on the leader, or forwards it there. It waits for elections and repeats an attempt
  * whose error is retryable. The caller owns the deadline and the wire format, and needs no session.
- *
- * @private
  */
 export class LeaderRouter {
   readonly #options: LeaderRouterOptions;

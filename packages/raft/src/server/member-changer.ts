@@ -23,11 +23,7 @@ import type { RaftNode, WaitOptions } from '../interfaces/node.ts';
 import { checkedChanges } from '../node/validate.ts';
 import { clock, transport, WAIT } from '../validators.ts';
 
-/**
- * Options of `MemberChanger`.
- *
- * @private
- */
+/** Options of `MemberChanger`. */
 export interface MemberChangerOptions {
   readonly node: Pick<RaftNode, 'changeMembers' | 'status' | 'onChange'>;
   readonly transport: Transport;
@@ -56,8 +52,6 @@ const FIELDS: Fields<MemberChangerOptions> = {
 /**
  * `changeMembers` with two guards: a new node must connect first, and a later conflicting request
  * for a node cancels the earlier one.
- *
- * @private
  */
 export class MemberChanger {
   readonly #options: MemberChangerOptions;

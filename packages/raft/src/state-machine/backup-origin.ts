@@ -23,10 +23,7 @@ export function* namingGroup(
   for (const record of records) if (compareBytes(record.key, KEY) !== 0) yield record;
 }
 
-/**
- * The group that a snapshot names, if any.
- * @private
- */
+/** The group that a snapshot names, if any. */
 export function groupNamedIn(firstChunk: Uint8Array): number | undefined {
   const valueAt = FIRST_KEY_OFFSET + KEY.length;
   const isNamed = compareBytes(firstChunk.subarray(FIRST_KEY_OFFSET, valueAt), KEY) === 0;

@@ -42,11 +42,7 @@ export function isEnvelope(stored: Uint8Array): boolean {
   return startsWith(stored, MAGIC);
 }
 
-/**
- * Returns `value` itself if it needs no envelope.
- *
- * @private
- */
+/** Returns `value` itself if it needs no envelope. */
 export function encodeEnvelope({ value, version, attachments }: Envelope): Uint8Array {
   if (value && version === undefined && attachments.length === 0 && !isEnvelope(value))
     return value;
@@ -70,11 +66,7 @@ export function encodeEnvelope({ value, version, attachments }: Envelope): Uint8
   return writer.take();
 }
 
-/**
- * @throws {KvError} `KV_CORRUPT`
- *
- * @private
- */
+/** @throws {KvError} `KV_CORRUPT` */
 export function decodeEnvelope(stored: Uint8Array): Envelope {
   if (!isEnvelope(stored)) return { value: stored, attachments: NO_ATTACHMENTS };
   try {

@@ -27,35 +27,22 @@ export const TAG = {
   removal: 17,
   transactions: 18,
 } as const;
-/**
- * The smallest placement key, and the start of the first range of every map.
- *
- * @private
- */
+/** The smallest placement key, and the start of the first range of every map. */
 export const DATA_START: Uint8Array = /* @__PURE__ */ Uint8Array.of(0, 0xff);
 /** A placement key is at most this much longer than the user's key. */
 export const KEY_OVERHEAD_BYTES = 2;
 export const MAX_SLOTS = 16_384;
 
-/** @private */
 export function systemKey(tag: keyof typeof TAG, ...parts: readonly Uint8Array[]): Uint8Array {
   return concat(Uint8Array.of(0, TAG[tag]), ...parts);
 }
 
-/**
- * The smallest placement key of a slot, and the prefix of all its keys.
- *
- * @private
- */
+/** The smallest placement key of a slot, and the prefix of all its keys. */
 export function slotStart(slot: number): Uint8Array {
   return Uint8Array.of(1 + (slot >> 8), slot & 0xff);
 }
 
-/**
- * The slot of a placement key or boundary of a hash layout.
- *
- * @private
- */
+/** The slot of a placement key or boundary of a hash layout. */
 export function slotOf(placed: Uint8Array): number {
   return placed[0] === 0 ? 0 : ((placed[0]! - 1) << 8) | placed[1]!;
 }
@@ -67,7 +54,6 @@ export interface LayoutOptions {
   readonly partitionKey?: ((key: Uint8Array) => Input) | undefined;
 }
 
-/** @private */
 export class Layout {
   readonly by: 'range' | 'hash';
   readonly slots: number;

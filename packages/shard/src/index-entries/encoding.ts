@@ -19,22 +19,13 @@ export type IndexKey = IndexPart | readonly IndexPart[];
  * Encodes a whole key.
  *
  * @throws {TypeError | RangeError} for a part that has no place in the order, such as NaN
- * @private
  */
 export const encodeIndexKey: (key: IndexKey) => Uint8Array = encodeOrderedKey;
 
-/**
- * The bytes that begin the encoding of `key`, and of each key with these leading parts.
- *
- * @private
- */
+/** The bytes that begin the encoding of `key`, and of each key with these leading parts. */
 export const encodeLeadingParts: (key: IndexKey) => Uint8Array = encodeKeyParts;
 
-/**
- * Decodes the key at offset `start`, and returns the bytes after it as `rest`.
- *
- * @private
- */
+/** Decodes the key at offset `start`, and returns the bytes after it as `rest`. */
 export const decodeIndexKey: (
   bytes: Uint8Array,
   start?: number,

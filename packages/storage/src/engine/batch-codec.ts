@@ -22,7 +22,6 @@ export const KIND_DELETE_RANGE = 2;
 
 const MAX_VARINT_BYTES = 8;
 
-/** @private */
 export function encodeBatch(out: ByteWriter, batch: BoundedBatch): void {
   out.varint(batch.length);
   for (const operation of batch) {
@@ -52,10 +51,7 @@ function encodePut(out: ByteWriter, key: Uint8Array, value: Uint8Array): void {
   out.length = at + valueLength;
 }
 
-/**
- * Replays an encoded batch into `memtable`, and returns its number of operations.
- * @private
- */
+/** Replays an encoded batch into `memtable`, and returns its number of operations. */
 export function replayBatch(
   bytes: Uint8Array,
   { start, end, path }: { start: number; end: number; path: string },

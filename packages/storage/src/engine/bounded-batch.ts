@@ -26,7 +26,6 @@ export type BoundedOperation = Exclude<Operation, DeleteRange> | BoundedRange;
  */
 export type BoundedBatch = readonly BoundedOperation[];
 
-/** @private */
 export const FIRST_KEY: Uint8Array = new Uint8Array(0);
 
 /**
@@ -42,10 +41,7 @@ export function bounded(batch: Batch, endOfKeys: () => Uint8Array): BoundedBatch
   return batch as BoundedBatch;
 }
 
-/**
- * Applies a batch to a memtable, with one sequence number for each operation.
- * @private
- */
+/** Applies a batch to a memtable, with one sequence number for each operation. */
 export function insertBatch(
   memtable: Memtable,
   batch: BoundedBatch,

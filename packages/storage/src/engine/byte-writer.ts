@@ -7,7 +7,6 @@
 import { grow, writeVarint } from '@ds/internal';
 import { viewOf } from './slab-copy.ts';
 
-/** @private */
 export class ByteWriter {
   bytes: Uint8Array;
   length = 0;
@@ -76,7 +75,6 @@ export class ByteWriter {
   }
 }
 
-/** @private */
 export function setU32(bytes: Uint8Array, at: number, value: number): void {
   bytes[at] = value;
   bytes[at + 1] = value >>> 8;
@@ -84,7 +82,6 @@ export function setU32(bytes: Uint8Array, at: number, value: number): void {
   bytes[at + 3] = value >>> 24;
 }
 
-/** @private */
 export function getU32(bytes: Uint8Array, at: number): number {
   return (
     (bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24)) >>> 0
@@ -93,19 +90,13 @@ export function getU32(bytes: Uint8Array, at: number): number {
 
 const TWO_TO_32 = 0x1_0000_0000;
 
-/**
- * `value` must be a non-negative integer below 2^53.
- * @private
- */
+/** `value` must be a non-negative integer below 2^53. */
 export function setU64(bytes: Uint8Array, at: number, value: number): void {
   setU32(bytes, at, value % TWO_TO_32);
   setU32(bytes, at + 4, Math.floor(value / TWO_TO_32));
 }
 
-/**
- * Exact for values below 2^53, the limit of `setU64`.
- * @private
- */
+/** Exact for values below 2^53, the limit of `setU64`. */
 export function getU64(bytes: Uint8Array, at: number): number {
   const low = getU32(bytes, at);
   const high = getU32(bytes, at + 4);
@@ -115,8 +106,6 @@ export function getU64(bytes: Uint8Array, at: number): number {
 
 /**
  * Writes `value` as a varint at offset `at`, using up to 8 bytes, and returns the offset after it.
- *
- * @private
  */
 export function setVarint(bytes: Uint8Array, at: number, value: number): number {
   return writeVarint(bytes, at, value);

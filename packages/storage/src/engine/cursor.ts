@@ -40,19 +40,12 @@ export interface Cursor {
   previous(): void;
 }
 
-/**
- * A cursor as a parameter type. Without `newest`, its entries may have any sequence.
- * @private
- */
+/** A cursor as a parameter type. Without `newest`, its entries may have any sequence. */
 export type CursorInput = Omit<Cursor, 'newest'> & { readonly newest?: number };
 
-/** @private */
 export const NO_BYTES: Uint8Array = new Uint8Array(0);
 
-/**
- * Orders `a[aStart, aEnd)` and `b[bStart, bEnd)` as unsigned bytes.
- * @private
- */
+/** Orders `a[aStart, aEnd)` and `b[bStart, bEnd)` as unsigned bytes. */
 export function compareRanges(
   a: Uint8Array,
   aStart: number,
@@ -71,10 +64,7 @@ export function compareRanges(
   return aLength - bLength;
 }
 
-/**
- * Compares the current entries of two cursors: by key, then newest first.
- * @private
- */
+/** Compares the current entries of two cursors: by key, then newest first. */
 export function compareEntries(a: CursorInput, b: CursorInput): number {
   return (
     compareRanges(a.keyBytes, a.keyStart, a.keyEnd, b.keyBytes, b.keyStart, b.keyEnd) ||

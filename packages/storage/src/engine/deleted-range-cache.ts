@@ -38,7 +38,6 @@ const WORTH_OF_RANGE = 1024;
 /** Above this many gaps, those of at most average weight are evicted. */
 const MAX_GAPS = 4096;
 
-/** @private */
 export class DeletedRangeCache {
   #gaps: DeletedRange[] = [];
   /** The sequence of the latest write. */

@@ -3,7 +3,6 @@
  *
  * `Array.prototype.shift` is O(n) on large arrays. At 200,000 items one call takes 0.3 ms, and
  * draining them would block the thread for a minute.
- * @private
  */
 export class FifoQueue<T> {
   #items: (T | undefined)[] = [];

@@ -11,7 +11,6 @@ import {
   type TombstoneFragment,
 } from './range-tombstones.ts';
 
-/** @private */
 export interface TombstoneProbe {
   /**
    * Sequence of the newest tombstone visible at `sequence` that covers `bytes[start, end)`, or 0.
@@ -21,10 +20,7 @@ export interface TombstoneProbe {
   readonly found: FoundRange | undefined;
 }
 
-/**
- * Keys from `start` up to but not including `end`, deleted at `sequence`.
- * @private
- */
+/** Keys from `start` up to but not including `end`, deleted at `sequence`. */
 export interface FoundRange {
   readonly start: Uint8Array;
   readonly end: Uint8Array;
@@ -35,8 +31,6 @@ export interface FoundRange {
  * Checks whether a range deletion hides an entry. Returns the first probe with a range tombstone
  * that covers the key, is visible to a reader at `sequence`, and is newer than the entry, whose
  * sequence is `found`.
- *
- * @private
  */
 export function coverOf(
   probes: readonly TombstoneProbe[],
@@ -50,7 +44,6 @@ export function coverOf(
   return undefined;
 }
 
-/** @private */
 export class FragmentProbe implements TombstoneProbe {
   readonly #fragments: readonly TombstoneFragment[];
   #index = 0;

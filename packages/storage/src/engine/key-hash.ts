@@ -1,7 +1,4 @@
-/**
- * MurmurHash3_x86_32 (Appleby, 2011). With seed 0 it is part of the LSM tree's file format.
- * @private
- */
+/** MurmurHash3_x86_32 (Appleby, 2011). With seed 0 it is part of the LSM tree's file format. */
 export function hashKey(key: Uint8Array, start = 0, end: number = key.length, seed = 0): number {
   let hash = seed | 0;
   let at = start;

@@ -3,7 +3,6 @@ import type { Cursor } from './cursor.ts';
 
 type Key = Pick<Cursor, 'keyBytes' | 'keyStart' | 'keyEnd'>;
 
-/** @private */
 export class LastKey {
   bytes: Uint8Array = new Uint8Array(64);
   /** -1 until a key is set. */

@@ -6,7 +6,6 @@
  */
 import { type Cursor, compareEntries, compareRanges } from './cursor.ts';
 
-/** @private */
 export class MergeCursor {
   readonly #heap: Cursor[];
   readonly #reverse: boolean;

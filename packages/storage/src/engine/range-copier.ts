@@ -10,10 +10,7 @@ import { copyBetween, MAX_VIEW_COPY_BYTES, viewOf } from './slab-copy.ts';
 /** After this many copies in a row from one source, a `DataView` of it is worth creating. */
 const COPIES_BEFORE_VIEW = 8;
 
-/**
- * It references the buffers of its last copy, so it must not outlive them.
- * @private
- */
+/** It references the buffers of its last copy, so it must not outlive them. */
 export class RangeCopier {
   #source = NO_BYTES;
   #sourceView: DataView | undefined;

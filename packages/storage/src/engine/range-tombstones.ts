@@ -11,7 +11,6 @@
 import { compareBytes } from '../bytes.ts';
 import { compareRanges } from './cursor.ts';
 
-/** @private */
 export interface TombstoneFragment {
   readonly start: Uint8Array;
   /** Exclusive. */
@@ -23,7 +22,6 @@ export interface TombstoneFragment {
 /** Maximum number of fragments to spread into the arguments of `splice`. */
 const MANY = 1000;
 
-/** @private */
 export const NO_FRAGMENTS: readonly TombstoneFragment[] = [];
 
 /** The index of the first fragment that does not end at or before `bytes[start, end)`. */
@@ -44,10 +42,7 @@ export function fragmentIndex(
   return low;
 }
 
-/**
- * Whether the fragment starts at or before the key `bytes[start, end)`.
- * @private
- */
+/** Whether the fragment starts at or before the key `bytes[start, end)`. */
 export function startsBy(
   { start: first }: TombstoneFragment,
   bytes: Uint8Array,
@@ -57,19 +52,13 @@ export function startsBy(
   return compareRanges(first, 0, first.length, bytes, start, end) <= 0;
 }
 
-/**
- * The newest of descending `sequences` that is not newer than `sequence`; 0 for none.
- * @private
- */
+/** The newest of descending `sequences` that is not newer than `sequence`; 0 for none. */
 export function newestVisible(sequences: readonly number[], sequence: number): number {
   for (const each of sequences) if (each <= sequence) return each;
   return 0;
 }
 
-/**
- * The newest tombstone over `key` that is not newer than `sequence`; 0 for none.
- * @private
- */
+/** The newest tombstone over `key` that is not newer than `sequence`; 0 for none. */
 export function coveringSequence(
   fragments: readonly TombstoneFragment[],
   key: Uint8Array,
@@ -86,7 +75,6 @@ export function coveringSequence(
  *
  * Cost: an insert is O(log fragments) plus shifting the later array elements. Older tombstones that
  * no reader can distinguish from it are merged into it. Arrays returned by `view` never change.
- * @private
  */
 export class RangeTombstones {
   #fragments: TombstoneFragment[] = [];
@@ -143,10 +131,7 @@ export class RangeTombstones {
   }
 }
 
-/**
- * Builds a sorted fragment list, coalescing adjacent fragments that have the same sequences.
- * @private
- */
+/** Builds a sorted fragment list, coalescing adjacent fragments that have the same sequences. */
 export class FragmentRun {
   readonly fragments: TombstoneFragment[] = [];
 
@@ -162,10 +147,7 @@ export class FragmentRun {
   }
 }
 
-/**
- * Merges the fragments of several sources into one list. Cost: O(n log n) plus the overlaps.
- * @private
- */
+/** Merges the fragments of several sources into one list. Cost: O(n log n) plus the overlaps. */
 export function mergeFragments(
   sources: readonly (readonly TombstoneFragment[])[],
 ): readonly TombstoneFragment[] {

@@ -28,33 +28,23 @@ export interface SalvageReport {
   readonly warnings?: readonly string[];
 }
 
-/**
- * What a salvage has found so far.
- * @private
- */
+/** What a salvage has found so far. */
 export interface SalvageFindings {
   readonly lost: LostRange[];
   readonly warnings: string[];
 }
 
-/** @private */
 export function salvageReport(entries: number, { lost, warnings }: SalvageFindings): SalvageReport {
   return { entries, lost: lost.map(withTypedBounds), ...(warnings.length > 0 && { warnings }) };
 }
 
-/**
- * Describes damage as the loss of all keys. Rethrows an error that does not indicate damage.
- * @private
- */
+/** Describes damage as the loss of all keys. Rethrows an error that does not indicate damage. */
 export function lossOf(error: unknown, path: string): LostRange {
   if (!(error instanceof StorageError) || !isUnreadable(error)) throw error;
   return { gte: undefined, lte: undefined, path: error.path ?? path, reason: error.message };
 }
 
-/**
- * Returns `undefined` if `read` meets damage, and rethrows any other error.
- * @private
- */
+/** Returns `undefined` if `read` meets damage, and rethrows any other error. */
 export function ifReadable<T>(read: () => T): T | undefined {
   try {
     return read();
@@ -73,7 +63,6 @@ function isUnreadable({ code, offset, cause }: StorageError): boolean {
   return code === 'STORAGE_CORRUPT' || code === 'STORAGE_NOT_FOUND';
 }
 
-/** @private */
 export function withTypedBounds(range: LostRange): SalvageReport['lost'][number] {
   return { ...range, typed: { gte: typedKeyOf(range.gte), lte: typedKeyOf(range.lte) } };
 }

@@ -22,10 +22,7 @@ let pool: ArrayBuffer | undefined;
 let poolView: DataView | undefined;
 let used = POOL_BYTES;
 
-/**
- * Copies `source[start, end)`. The result may share its `buffer` with other copies.
- * @private
- */
+/** Copies `source[start, end)`. The result may share its `buffer` with other copies. */
 export function copyOf(source: Uint8Array, start: number, end: number): Uint8Array {
   const length = end - start;
   if (length >= OWN_FROM_BYTES) return source.slice(start, end);
@@ -35,10 +32,7 @@ export function copyOf(source: Uint8Array, start: number, end: number): Uint8Arr
   return copy;
 }
 
-/**
- * A faster {@link copyOf}, for a caller that has `view`, a `DataView` of `source`.
- * @private
- */
+/** A faster {@link copyOf}, for a caller that has `view`, a `DataView` of `source`. */
 export function copyOfViewed(
   source: Uint8Array,
   view: DataView,
@@ -55,18 +49,12 @@ export function copyOfViewed(
   return new Uint8Array(pool!, at, length);
 }
 
-/**
- * `source.subarray(start, end)` at half the cost.
- * @private
- */
+/** `source.subarray(start, end)` at half the cost. */
 export function viewOf(source: Uint8Array, start: number, end: number): Uint8Array {
   return new Uint8Array(source.buffer, source.byteOffset + start, end - start);
 }
 
-/**
- * An array for a file read to fill. It may share its `buffer` with other copies.
- * @private
- */
+/** An array for a file read to fill. It may share its `buffer` with other copies. */
 export function readTarget(length: number): Uint8Array {
   // Never on the JavaScript heap, from where a read would first have to move it.
   return length >= OWN_FROM_BYTES ? new Uint8Array(length) : fromPool(length);

@@ -26,7 +26,6 @@ const DELETION_AMPLIFICATION = 4;
  */
 const CONTROL_BYTES = 32 * 1024;
 
-/** @private */
 export interface SpaceReserveOptions {
   readonly fileSystem: FileSystem;
   readonly directory: string;
@@ -45,15 +44,11 @@ export interface SpaceReserveOptions {
   newName(): string;
 }
 
-/**
- * Whether `error` is `STORAGE_FULL`.
- * @private
- */
+/** Whether `error` is `STORAGE_FULL`. */
 export function isFull(error: unknown): error is StorageError {
   return isResourceExhausted(error) && error.code === 'STORAGE_FULL';
 }
 
-/** @private */
 export class SpaceReserve {
   readonly #options: SpaceReserveOptions;
   #file: File | undefined;

@@ -15,7 +15,6 @@ import type { MergeCursor } from './merge-cursor.ts';
 /** Try to skip after this many deleted keys, and then after every 16. */
 const FIRST_LOOK = 4;
 
-/** @private */
 export class TombstoneSkipper {
   readonly #gaps: DeletedRangeCache;
   readonly #sequence: number;

@@ -14,7 +14,6 @@ import { LastKey } from './last-key.ts';
 import { MergeCursor } from './merge-cursor.ts';
 import type { TombstoneSkipper } from './tombstone-skipper.ts';
 
-/** @private */
 export class VisibleCursor {
   readonly #merge: MergeCursor;
   readonly #probes: readonly TombstoneProbe[];

@@ -53,10 +53,7 @@ export class Yielder {
   }
 }
 
-/**
- * Async iterator over a synchronous one that periodically yields to the event loop.
- * @private
- */
+/** Async iterator over a synchronous one that periodically yields to the event loop. */
 export class YieldingIterator<T> implements AsyncIterableIterator<T> {
   readonly #entries: Iterator<T>;
   readonly #yielder: Yielder;

@@ -21,7 +21,6 @@ import {
   type WorkerMessage,
 } from './protocol.ts';
 
-/** @private */
 export type OpenTabEngine = (
   directory: string,
   options: { readonly fileSystem: FileSystem; readonly encoding: Encoding },
@@ -29,10 +28,7 @@ export type OpenTabEngine = (
 
 const tellPage = (message: HostMessage | WorkerMessage): void => globalThis.postMessage(message);
 
-/**
- * Makes this worker host the store that its page names.
- * @private
- */
+/** Makes this worker host the store that its page names. */
 export function serveTabStore(engine: string, open: OpenTabEngine): void {
   if (!('DedicatedWorkerGlobalScope' in globalThis)) {
     const message = 'a store must be served in a dedicated worker; see the option worker';

@@ -72,7 +72,6 @@ export interface TabStoreOptions<E extends Encoding = Encoding> extends TypedSto
   readonly signal?: AbortSignal | undefined;
 }
 
-/** @private */
 export interface TabEngine {
   /** The name of the calling function, for error messages. */
   readonly who: string;
@@ -81,10 +80,7 @@ export interface TabEngine {
   workerSource(): string;
 }
 
-/**
- * Connects this page to the store `directory`, and resolves once a host has answered.
- * @private
- */
+/** Connects this page to the store `directory`, and resolves once a host has answered. */
 export async function connectTabStore<V, K extends Key, E extends Encoding>(
   directory: string,
   options: TabStoreOptions<E> | undefined,

@@ -7,13 +7,13 @@ import { type LocalTransportOptions, openLocalTransport } from './local-transpor
 import { type Cluster, closedOnDisconnect, mediumOn } from './process-medium.ts';
 import { Relay } from './relay.ts';
 
-/** @private The id of the primary on the transports of {@link openPrimaryTransport}. */
+/** The id of the primary on the transports of {@link openPrimaryTransport}. */
 export const PRIMARY = 'primary';
 
 /** The limits of a service's messages, which both of its ends must pass. */
 type ServiceLimits = Pick<LocalTransportOptions, 'maxMessageBytes' | 'maxQueuedBytes'>;
 
-/** @private The primary's end of a service for its workers. */
+/** The primary's end of a service for its workers. */
 export interface PrimaryTransport extends AsyncDisposable {
   readonly transport: Transport;
   /** Its timers do not keep the primary alive once its workers have ended. */
@@ -23,7 +23,7 @@ export interface PrimaryTransport extends AsyncDisposable {
 }
 
 /**
- * @private Connects the primary of `node:cluster` with all its present and future workers. Each
+ * Connects the primary of `node:cluster` with all its present and future workers. Each
  * service has a relay of its own, apart from any `ProcessRelay` of the application.
  * @param who the public function to name in errors
  */
@@ -67,7 +67,7 @@ export async function openPrimaryTransport(
 }
 
 /**
- * @private The worker's end of {@link openPrimaryTransport}, under an id that is never reused.
+ * The worker's end of {@link openPrimaryTransport}, under an id that is never reused.
  * @param serve the public function that the primary must have called
  */
 export async function openWorkerTransport(

@@ -11,7 +11,6 @@ import { type RequestContext, Requests } from '@ds/transport';
 import type { RequestsOptions } from '@ds/transport/internal';
 import type { CoreParts } from './open-core.ts';
 
-/** @private */
 export interface LeaderProtocol<Request, Response>
   extends Omit<RequestsOptions<Request, Response>, 'transport' | 'clock' | 'random'> {
   /** Answers a forwarded request. It must not forward it again, even if this member is deposed. */
@@ -26,7 +25,6 @@ export interface LeaderProtocol<Request, Response>
   readonly translateError?: ((error: unknown) => unknown) | undefined;
 }
 
-/** @private */
 export interface ChannelCall<Result> extends RoutedCall<Result> {
   /** The deadline on the monotonic clock. @default 60 seconds for each attempt */
   readonly endsMs?: number | undefined;
@@ -37,7 +35,6 @@ export interface ChannelCall<Result> extends RoutedCall<Result> {
 /** One attempt may include transferring the whole state to a new node. */
 const ATTEMPT_MS = 60_000;
 
-/** @private */
 export class LeaderChannel<Request, Response> {
   /** Knows the leader, and schedules retries. */
   readonly router: LeaderRouter;

@@ -15,7 +15,6 @@ import type { KeyValueStore } from '@ds/storage';
 import type { Transport } from '@ds/transport';
 import { view } from '../transport-view.ts';
 
-/** @private */
 export interface CoreOptions extends ReplicaOptions {
   /**
    * The initial voters, including this member and the same on all of them; empty for a member that
@@ -31,11 +30,7 @@ export interface CoreOptions extends ReplicaOptions {
   readonly raft?: Partial<RaftNodeOptions> | undefined;
 }
 
-/**
- * What a member is assembled from. The member closes `node`, and then `store`.
- *
- * @private
- */
+/** What a member is assembled from. The member closes `node`, and then `store`. */
 export interface CoreParts {
   readonly node: RaftNode;
   readonly machine: CoordinationMachine;
@@ -58,8 +53,6 @@ const KEY_OVERHEAD_BYTES = 10;
  * Recovers or initializes `directory`, and resolves with the member that `assemble` builds on it.
  * With `raft.bootstrap`, empty members found a cluster when all of `members` are up. A failure leaves
  * only the transport open.
- *
- * @private
  */
 export async function openCore<Member>(
   options: CoreOptions,

@@ -9,7 +9,6 @@ import { MemberChanger, type MemberChangerOptions } from '@ds/raft/internal';
 import type { CoreParts } from './open-core.ts';
 import { RemovalDetector } from './removal-detector.ts';
 
-/** @private */
 export interface MembershipOptions
   extends Pick<MemberChangerOptions, 'connectTimeoutMs' | 'supersededError'> {
   /** How long a change may take, including the catch-up of a new node. @default no timeout */
@@ -18,7 +17,6 @@ export interface MembershipOptions
   readonly removalChannel?: string | undefined;
 }
 
-/** @private */
 export class Membership {
   readonly #parts: CoreParts;
   readonly #changeTimeoutMs: number | undefined;

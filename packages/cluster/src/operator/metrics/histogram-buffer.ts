@@ -6,11 +6,7 @@
  */
 const MAX_WAITING = 256;
 
-/**
- * Adds latency samples to a histogram in batches.
- *
- * @private
- */
+/** Adds latency samples to a histogram in batches. */
 export class HistogramBuffer {
   readonly #observe: (seconds: number) => void;
   readonly #waiting = new Float64Array(MAX_WAITING);
