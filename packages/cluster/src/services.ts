@@ -1,3 +1,4 @@
+export type { SharedLimiter, SharedLimiterStatus } from '@ds/ratelimit';
 export {
   type ClusterEventStoreOptions,
   type ClusterSagasOptions,
@@ -8,8 +9,6 @@ export {
 } from './services/journal-services.ts';
 export {
   openRateLimiter,
-  type SharedLimiter,
   type SharedLimiterOptions,
-  type SharedLimiterStatus,
 } from './services/limiter-client.ts';
 export { openCache, type SharedCacheOptions } from './services/open-cache.ts';

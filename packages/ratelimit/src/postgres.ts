@@ -3,7 +3,5 @@ export type { WhenUnavailable } from './fallback.ts';
 export type { PostgresClient, PostgresPool } from './postgres/database.ts';
 export {
   openPostgresLimiter,
-  type PostgresLimiter,
   type PostgresLimiterOptions,
-  type PostgresLimiterStatus,
 } from './postgres/open-postgres-limiter.ts';

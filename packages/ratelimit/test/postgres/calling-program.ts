@@ -1,10 +1,11 @@
 /** One of several processes that share limits. It makes the calls of each message concurrently. */
 import pg from 'pg';
-import { openPostgresLimiter, type PostgresLimiter } from '../../src/postgres.ts';
+import type { SharedLimiter } from '../../src/index.ts';
+import { openPostgresLimiter } from '../../src/postgres.ts';
 import { type Caller, callerOf, type Order } from './calls.ts';
 
 const pool = new pg.Pool(JSON.parse(process.argv[2]!));
-let limiter: PostgresLimiter;
+let limiter: SharedLimiter;
 let caller: Caller;
 
 process.on('message', async (order: Order) => {

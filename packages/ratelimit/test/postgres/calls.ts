@@ -1,8 +1,8 @@
 /** Calls as data, which a process makes on its limiter and a test on the model. */
-import type { RateLimiter } from '../../src/index.ts';
+import type { RateLimiter, SharedLimiter } from '../../src/index.ts';
 import { type Reservation, reserve } from '../../src/internal.ts';
 import { nextQuotaMs } from '../../src/next-quota.ts';
-import type { PostgresLimiter, PostgresLimiterOptions } from '../../src/postgres.ts';
+import type { PostgresLimiterOptions } from '../../src/postgres.ts';
 
 export interface Call {
   readonly operation:
@@ -21,7 +21,7 @@ export type Order = { readonly open: Policy } | { readonly calls: readonly Call[
 export type Caller = (call: Call) => Promise<unknown>;
 
 /** A `RateLimiter` completes each call before the caller returns. */
-export function callerOf(limiter: RateLimiter | PostgresLimiter): Caller {
+export function callerOf(limiter: RateLimiter | SharedLimiter): Caller {
   const reservations = new Map<number | undefined, Reservation>();
 
   return async ({ operation, key, amount, id }) => {
