@@ -23,8 +23,6 @@ export interface BuildFiles {
 export interface Build {
   /** Differs between builds, even if they have the same `BUILD_ID` and `deploymentId`. */
   readonly id: string;
-  /** False for a build of 0.9.0, whose page keys the servers of that release read too. */
-  readonly hasFingerprint: boolean;
   /** When the prerendering began. If that is unknown, 1, which precedes every revalidation. */
   readonly startedAtMs: number;
   /** `startedAtMs` if it is known, or else a file's time. A page's `revalidate` counts from it. */
@@ -57,8 +55,8 @@ interface PrerenderManifest {
 const START_FILE = 'pages/ds-cache-build-time.txt';
 
 /**
- * Tells this build from others with its name. A build of 0.9.0 has only the file above, and keeps the
- * keys under which its pages are cached.
+ * Tells this build from others with its name. A build that has only the file above gets no
+ * fingerprint, so that it keeps the keys under which its pages are cached.
  */
 const FINGERPRINT_FILE = 'pages/ds-cache-build-fingerprint.txt';
 
@@ -158,7 +156,6 @@ export async function readBuild(
   return {
     id:
       id.trim() + (deploymentId ? `/${deploymentId}` : '') + (fingerprint ? `@${fingerprint}` : ''),
-    hasFingerprint: Boolean(fingerprint),
     startedAtMs: startedAtMs || 1,
     // Reproducible images date their files at 0, which Next.js would take for "now".
     lastModified: startedAtMs || (await files.modifiedAtMs('../BUILD_ID')) || 1,

@@ -1,19 +1,16 @@
 /** What the handler of Next.js needs from its cache. */
 import type { TieredCache } from '../redis/tiered-cache.ts';
 
-/**
- * The members that `TieredCache` has only for the handler. The two may come from different releases
- * of this package, so these names must stay, and those that 0.8.0 lacks are optional.
- */
+/** The members that `TieredCache` has only for the handler. */
 interface HandlerSupport {
   /** The default time to live. */
   readonly ttlMs: number;
   /** Stores `value`, unless a greater one is stored. */
   setMax(key: string, value: number, ttlMs?: number): Promise<void>;
   /** Bounds memory in bytes, unless the cache has a `maxWeight`. */
-  limitBytes?(maxWeight: number): void;
+  limitBytes(maxWeight: number): void;
   /** Calls `listener` when the store may have lost all its keys. */
-  onReset?(listener: () => void): void;
+  onReset(listener: () => void): void;
 }
 
 export type HandlerCache = HandlerSupport &

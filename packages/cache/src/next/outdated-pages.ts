@@ -24,7 +24,7 @@ export class OutdatedPages {
 
   constructor(cache: HandlerCache) {
     this.#cache = cache;
-    cache.onReset?.(() => this.#scheduleRestore());
+    cache.onReset(() => this.#scheduleRestore());
   }
 
   /** Like {@link record}, but only in this server's memory. Returns the latest known time. */
@@ -39,15 +39,14 @@ export class OutdatedPages {
    * any server has recorded. A write that Redis misses is repeated until it succeeds.
    */
   async record(tag: string, atMs: number): Promise<number> {
-    // Servers of 0.9.0 read and write only the second key.
-    const keys = [`${DURABLE}next1:built-tag:${tag}`, `next1:built-tag:${tag}`];
+    const key = `next1:built-tag:${tag}`;
+    // A record that was stored under the ordinary key counts too, and is made durable here.
+    const keys = [DURABLE + key, key];
     const times = await Promise.all(keys.map((key) => readTimeMs(this.#cache, key)));
     const latestMs = this.remember(tag, Math.max(atMs, ...times));
 
     try {
-      for (const [at, key] of keys.entries()) {
-        if (latestMs > times[at]!) await this.#cache.setMax(key, latestMs, LASTING_MS);
-      }
+      if (latestMs > times[0]!) await this.#cache.setMax(DURABLE + key, latestMs, LASTING_MS);
     } catch (error) {
       if (Object(error).code !== 'CACHE_TIER_AWAY') throw error;
       this.#scheduleRestore();

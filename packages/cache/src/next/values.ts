@@ -20,7 +20,7 @@ export interface StoredEntry {
   readonly tags: readonly (readonly [tag: string, sinceMs: number])[];
   /** Whether it is a copy of the build's files. */
   readonly isBuilt?: true;
-  /** Marks a build's data that its servers may use. A build before 0.12.0 marks none. */
+  /** Marks a build's data that its servers may use. */
   readonly isForServers?: true;
 }
 

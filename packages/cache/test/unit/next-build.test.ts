@@ -55,10 +55,7 @@ it('a revalidation lasts for the tags of the build, but not for a later build', 
   const cache = new SharedMap();
   await startServer(cache).revalidateTag(['posts', 'other']);
   expireOrdinaryKeys(cache);
-  expect([...cache.entries.keys()]).toEqual([
-    '@ds/durable:next1:built-tag:posts',
-    'next1:built-tag:posts',
-  ]);
+  expect([...cache.entries.keys()]).toEqual(['@ds/durable:next1:built-tag:posts']);
   expect(await startServer(cache).get('/index')).toBeNull();
   expect(
     await startServer(cache, { [START]: `${Date.now() + 60_000}` }).get('/index'),
@@ -101,20 +98,16 @@ it('`next build` gives its build a fingerprint', async () => {
   expect(files[FINGERPRINT]).toMatch(/^\d{13}$/);
 });
 
-it.each([
-  ['a marker, with a fingerprint', '7', 0],
-  [
-    'a copy that 0.9.0 can read, without one',
-    undefined,
-    expect.objectContaining({ isBuilt: true }),
-  ],
-])('a built page is stored as %s', async (_, fingerprint, stored) => {
-  const cache = new SharedMap();
-  const fetch = vi.spyOn(cache, 'fetch');
-  const page = await startServer(cache, { [FINGERPRINT]: fingerprint }).get('/index');
-  expect(page).toMatchObject({ value: { html: 'home' } });
-  expect(fetch).toHaveNthResolvedWith(1, stored);
-});
+it.each(['7', undefined])(
+  'a built page is stored as a marker (fingerprint: %s)',
+  async (fingerprint) => {
+    const cache = new SharedMap();
+    const fetch = vi.spyOn(cache, 'fetch');
+    const page = await startServer(cache, { [FINGERPRINT]: fingerprint }).get('/index');
+    expect(page).toMatchObject({ value: { html: 'home' } });
+    expect(fetch).toHaveNthResolvedWith(1, 0);
+  },
+);
 
 it('the data of a build reaches only its own workers and servers', async () => {
   onTestFinished(() => void vi.unstubAllEnvs());

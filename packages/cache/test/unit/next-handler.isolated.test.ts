@@ -141,10 +141,7 @@ it('lost records of outdated pages are written back, with one attempt a second',
   for (const tag of 'aab') await outdated.record(tag, 5);
   const tenYearsMs = 3_650 * 86_400_000;
   expect(setMax.mock.calls).toEqual(
-    [...'ab'].flatMap((tag) => [
-      [`@ds/durable:next1:built-tag:${tag}`, 5, tenYearsMs],
-      [`next1:built-tag:${tag}`, 5, tenYearsMs],
-    ]),
+    [...'ab'].map((tag) => [`@ds/durable:next1:built-tag:${tag}`, 5, tenYearsMs]),
   );
 
   cache.entries.clear();
@@ -155,7 +152,7 @@ it('lost records of outdated pages are written back, with one attempt a second',
   await fireOnlyTimer();
   expect(cache.entries.size).toBe(0);
   await fireOnlyTimer();
-  expect(cache.entries.size).toBe(4);
+  expect(cache.entries.size).toBe(2);
 
   setMax.mockRejectedValueOnce(new Error('a bug'));
   await expect(outdated.record('a', 6)).rejects.toThrow('a bug');

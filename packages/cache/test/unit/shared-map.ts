@@ -25,6 +25,10 @@ export class SharedMap {
     await this.set(key, Math.max(value, Number(this.entries.get(key)?.value ?? 0)));
   }
 
+  limitBytes(): void {}
+
+  onReset(): void {}
+
   async delete(key: string): Promise<void> {
     this.entries.delete(key);
   }

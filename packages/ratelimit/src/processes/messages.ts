@@ -34,8 +34,8 @@ export type Answer =
       nextQuotaMs: number,
       /** Of a reservation, and the amount of its `release`. Otherwise 0. */
       group: number,
-      /** For how long the key is denied whatever the cost. A primary of 0.8.0 omits it. */
-      blockedMs?: number,
+      /** For how long the key is denied whatever the cost. */
+      blockedMs: number,
     ]
   | null;
 

@@ -33,7 +33,7 @@ async function startSlow(options?: Partial<WorkerLimiterOptions>) {
   const primary = await cluster.inPrimary(() => openPrimaryTransport('test', SERVICE));
   onTestFinished(() => primary.close());
   const held: (Batch & { answer(): void; refuse(): void })[] = [];
-  const allowed: Answer = [true, 0, 0, 0, 0, 0];
+  const allowed: Answer = [true, 0, 0, 0, 0, 0, 0];
   openExchange(primary.transport, primary.clock).serve(async (_, batch) => {
     if (batch.calls.length === 0) return [];
     await new Promise<void>((answer, reject) =>
