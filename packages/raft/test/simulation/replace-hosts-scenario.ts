@@ -17,7 +17,8 @@ export interface Replacement {
     | 'removed together'
     | 'removed after a transfer'
     | 'closed'
-    | 'killed';
+    | 'killed'
+    | 'killed while idle';
   /** The links between the old and the new hosts. With it, the state is large, and its snapshot is timed. */
   readonly kilobitsPerSecond?: number;
   /** Which remedy the operator applies if calls fail with `RAFT_DIVERGED`. */
@@ -45,6 +46,7 @@ const OLD_HOSTS = ['a', 'b', 'c'];
 const NEW_HOSTS = ['x', 'y', 'z'];
 const PAGES = 12;
 const LARGE_PAGE_BYTES = 100_000;
+const LONGER_THAN_A_COPY_MS = 20_000;
 
 function sell(shop: Shop, command: Command, price: number): number {
   if (typeof command === 'number') return shop.catalog.push('x'.repeat(command));
@@ -73,6 +75,7 @@ export async function runReplacement(
   let orders = 0;
   let slowdown = 0;
   let remedies = 0;
+  let isIdle = false;
 
   const release =
     (acceptNewOutcomes = false) =>
@@ -105,6 +108,7 @@ export async function runReplacement(
       onProblem() {},
     });
     for (let n = 0; ; n += 1) {
+      while (isIdle) await sleep(clock, 100);
       try {
         told[`o${n}`] = await group.propose(`o${n}`);
         orders += 1;
@@ -172,6 +176,13 @@ export async function runReplacement(
       await moreOrders();
       open.delete(id);
       world.crash(id, { disk: 'process' });
+    } else if (exit === 'killed while idle') {
+      // Without new orders, the followers' copies of the leader's state stay current.
+      isIdle = true;
+      await world.runFor(LONGER_THAN_A_COPY_MS);
+      open.delete(id);
+      world.crash(id, { disk: 'process' });
+      isIdle = false;
     } else if (exit === 'closed') {
       await stop(id);
     } else if (exit === 'demoted') {
