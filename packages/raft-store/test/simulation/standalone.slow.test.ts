@@ -10,7 +10,6 @@ const indexes = { byEmail: { fields: 'email', unique: true } };
 function opener(changed: Partial<OpenRaftStoreOptions<'json'>> = {}, alerts: string[] = []) {
   return async ({ transport, fileSystem, clock, random }: NodeEnvironment) => {
     const groups = createRaftGroups({
-      bootstrap: true,
       clusterId: 'test',
       transport,
       fileSystem,
@@ -22,7 +21,7 @@ function opener(changed: Partial<OpenRaftStoreOptions<'json'>> = {}, alerts: str
       openStore: (location) => openLsmStore({ ...location, logPreallocateBytes: 4_096 }),
     });
     const options = { name: 's', members, transport, groups, clock, random, shards: 2, indexes };
-    return openRaftStore({ ...options, encoding: 'json', ...changed }).then(
+    return openRaftStore({ ...options, encoding: 'json', bootstrap: true, ...changed }).then(
       (store) => ({ store, error: undefined }),
       (error) => ({ store: undefined as never, error }),
     );
@@ -88,18 +87,16 @@ it('no alert advises to remove a member that has lost its disk, because the memb
   expect(alerts.join('\n')).not.toMatch(/remove|forceNewCluster/i);
 });
 
-it('with bootstrap: false, members that have all lost their disks create no empty store', async () => {
+it('only bootstrap: true creates a store, also if it was left out at first', async () => {
   const world = new World({ seed: 1 });
   const alerts: string[] = [];
   const states = () => world.nodes.map(({ state }) => state === 'running');
-  for (const id of members) world.addNode(id, opener({ bootstrap: false }, alerts));
+  for (const id of members) world.addNode(id, opener({ bootstrap: undefined }, alerts));
   await world.runFor(15_000);
   expect(states()).toEqual([false, false, false]);
-  expect(alerts).toContainEqual(expect.stringContaining('because of bootstrap: false'));
+  expect(alerts).toContainEqual(expect.stringContaining('pass bootstrap: true'));
 
-  // An absent flag of `parseArgs` founds, with a warning.
-  for (const id of members) world.restart(id, opener({ bootstrap: undefined }, alerts));
+  for (const id of members) world.restart(id, opener({ bootstrap: true }, alerts));
   await world.runFor(10_000);
   expect(states()).toEqual([true, true, true]);
-  expect(alerts).toContainEqual(expect.stringContaining('bootstrap is undefined'));
 });

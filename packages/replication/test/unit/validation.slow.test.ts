@@ -83,6 +83,7 @@ sweepValidation(exported, {
         transport: new MemoryNetwork().join('a'),
         store: new MemoryStore(),
         replicas: ['a'],
+        bootstrap: true,
         mode: 'semi-synchronous',
         writeQuorum: 1,
         leader: 'a',
