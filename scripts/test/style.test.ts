@@ -18,6 +18,7 @@ describe('the style rules', () => {
   it.each([
     '// TODO: the rest',
     '// @ts-nocheck',
+    '/** @deprecated Use `open`. */',
     '/** Mutation tests override it. */',
     '// Only a planted bug passes false.',
     'const leftOut = !process.env.CI;',
@@ -33,9 +34,8 @@ describe('the style rules', () => {
     expect(faults('', `packages/raft/src/${name}.ts`)).toHaveLength(1);
   });
 
-  it.each(['sim/src/hunt.ts', 'raft/src/deprecated.ts', 'raft/test/planted.ts'])(
-    'accept a mutant in %s',
-    (file) => expect(faults('// a mutant', `packages/${file}`)).toEqual([]),
+  it.each(['sim/src/hunt.ts', 'raft/test/planted.ts'])('accept a mutant in %s', (file) =>
+    expect(faults('// a mutant', `packages/${file}`)).toEqual([]),
   );
 
   it('accept conditional tests and explicit decoders', () => {
