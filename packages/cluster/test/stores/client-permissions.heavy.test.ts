@@ -3,7 +3,7 @@ import { type CoordinationCommand, encodeCommand } from '@ds/raft/coordination';
 import { expect, it } from 'vitest';
 import { nameOf } from '../../src/member/keys/value-format.ts';
 import { MemberRestoreTarget } from '../../src/operator/backup/restore-stores-target.ts';
-import { storesBeingRestored } from '../../src/stores/host/held-stores.ts';
+import { storesBeingRestored } from '../../src/stores/control-plane/store-status.ts';
 import { storeHostOf } from '../../src/stores/lazy-stores.ts';
 import { apart, MEMBERS } from '../simulated-member.ts';
 import { SimulatedCluster } from './simulated-cluster.ts';
