@@ -14,5 +14,5 @@ export { type SalvageOptions, salvageBtreeStore } from './salvage/salvage.ts';
 export type { BtreeStatus } from './status.ts';
 export type { BtreeStore } from './store.ts';
 export type { Savepoint, Transaction } from './transactions/transaction.ts';
-export type { TypedBtree, TypedBtreeTransaction } from './typed.ts';
+export type { ReadOnlyTypedBtree, TypedBtree, TypedBtreeTransaction } from './typed.ts';
 export type { BulkLoadOptions } from './write/bulk-load.ts';

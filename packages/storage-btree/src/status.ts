@@ -1,5 +1,5 @@
 /** The result of `BtreeStore.status()`. */
-import type { StoreStatus } from '@ds/storage';
+import type { ReaderStatus, StoreStatus, VisibleClaim } from '@ds/storage';
 import type { Recovered } from './persistence/recovery.ts';
 import type { WriteBuffer } from './persistence/write-buffer.ts';
 
@@ -21,6 +21,8 @@ export interface BtreeStatus extends StoreStatus {
   readonly heldByOldestReaderBytes: number;
   /** Open snapshots and range iterators. */
   readonly readers: number;
+  /** The read-only stores on this directory, in any process. */
+  readonly readOnlyStores: readonly ReaderStatus[];
   /** The height of the tree. A lookup reads one page per level. */
   readonly levels: number;
   /** Memory used by the page cache. */
@@ -45,6 +47,7 @@ export interface BtreeStatus extends StoreStatus {
 export function statusOf(
   { data, working, log }: Recovered,
   buffer: WriteBuffer,
+  claims: readonly VisibleClaim[],
   whole: Pick<BtreeStatus, 'state' | 'freeBytes' | 'snapshots' | 'syncs'>,
 ): BtreeStatus {
   const { pager, writer, readers, checkpoints } = data;
@@ -65,6 +68,10 @@ export function statusOf(
     waitingPages: space.waitingPages,
     heldByOldestReaderBytes: space.waitingAfter(readers.oldest) * pageBytes,
     readers: readers.count,
+    readOnlyStores: claims.map(({ owner, bytes }) => ({
+      owner,
+      heldBytes: space.parkedAmong(bytes) * pageBytes,
+    })),
     levels: tree.page === 0 ? 0 : tree.level + 1,
     cachedBytes: pager.cachedBytes,
     pagesRead: pager.reads,

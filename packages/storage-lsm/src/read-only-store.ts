@@ -1,17 +1,15 @@
 /**
- * A read-only store: a point-in-time view of the files as they were when it was opened.
+ * A read-only store, which shows the state at the time of opening or of the last `refresh`.
  *
- * No file is created, modified, removed or locked. The logs are replayed into memory, and every
- * table file is kept open so that it stays readable after a concurrent writer removes it. If a
- * writer is active, opening retries until it has read a consistent set of files.
+ * It takes no lock, and changes none of the store's files. The logs are replayed into memory, and
+ * the tables are kept open: see follower.ts.
  */
+import { checkOptions, signal } from '@ds/internal';
 import {
   type Batch,
   type Bounds,
   checkKey,
   type EntryRange,
-  type File,
-  type FileSystem,
   type KeyValueStore,
   type Limits,
   type Snapshot,
@@ -22,23 +20,24 @@ import {
 import {
   changed,
   checkBatch,
-  DeletedRangeCache,
   isDurable,
-  Memtable,
+  offerInPlace,
   readWhileWriterActive,
+  StoreState,
+  type ValueSpan,
   Yielder,
 } from '@ds/storage/internal';
-import { logName, tableName } from './files/file-names.ts';
+import { logName } from './files/file-names.ts';
 import { StructureFile } from './files/structure-file.ts';
-import { totalBytes } from './levels/version.ts';
+import { Follower } from './follower.ts';
+import { writeBackup } from './maintenance/backup.ts';
 import { type VerifyOptions, type VerifyReport, verifyFiles } from './maintenance/verification.ts';
 import type { ResolvedOptions, Settings } from './options.ts';
 import { approximateSize } from './read/approximate-size.ts';
-import { Range, type RangeSource } from './read/range.ts';
-import { getAt, hasAt, type Layers } from './read/read-view.ts';
+import { Range } from './read/range.ts';
+import { getAt, hasAt, spanAt } from './read/read-view.ts';
 import { snapshotHandle } from './read/snapshots.ts';
-import { type DirectoryState, findStoreId, readDirectory } from './recovery.ts';
-import { TableSet } from './table/table-cache.ts';
+import { findStoreId, readDirectory } from './recovery.ts';
 
 /**
  * @throws {StorageError} `STORAGE_NOT_FOUND`, `STORAGE_CHANGED`, `STORAGE_CORRUPT`,
@@ -47,58 +46,14 @@ import { TableSet } from './table/table-cache.ts';
 export function openReadOnly(settings: Settings): ReadOnlyLsmStore {
   const { fileSystem } = settings;
   const directory = fileSystem.resolve(settings.directory);
-  return readWhileWriterActive(directory, () => {
-    const storeId = findStoreId(fileSystem, directory) ?? 0;
-    const options = { ...settings, directory, storeId };
-    const state = readDirectory(options);
-    if (state.manifestNumber === undefined) {
-      const message = `${directory} holds no store, and readOnly does not create one`;
-      throw new StorageError('STORAGE_NOT_FOUND', message, { path: directory });
-    }
-    return new ReadOnlyStore(options, state, new TableFiles(options, state));
-  });
+  const storeId = readWhileWriterActive(directory, () => findStoreId(fileSystem, directory)) ?? 0;
+  const options = { ...settings, directory, storeId };
+  return new ReadOnlyStore(options, new Follower(options));
 }
 
-/** Keeps all table files open for the lifetime of the store. */
-class TableFiles implements Pick<FileSystem, 'open'> {
-  readonly #files = new Map<string, File>();
-
-  constructor({ fileSystem, directory }: ResolvedOptions, { version }: DirectoryState) {
-    try {
-      for (const { facts } of version.levels.flat()) {
-        const path = `${directory}/${tableName(facts.number)}`;
-        this.#files.set(path, fileSystem.open(path, { mode: 'read' }));
-      }
-    } catch (error) {
-      this.close();
-      throw error;
-    }
-  }
-
-  /** Returns a borrowed handle whose `close` is a no-op. */
-  open(path: string): File {
-    const file = this.#files.get(path)!;
-    return {
-      path,
-      read: (position, target) => file.read(position, target),
-      write: (position, data) => file.write(position, data),
-      truncate: (size) => file.truncate(size),
-      preallocate: (size) => file.preallocate(size),
-      size: () => file.size(),
-      datasync: () => file.datasync(),
-      close: () => {},
-    };
-  }
-
-  close(): void {
-    for (const file of this.#files.values()) file.close();
-  }
-}
-
-/** A store that was opened with `readOnly: true`. It reads the state at the time of opening. */
+/** A store that was opened with `readOnly: true`. Its state changes only with `refresh`. */
 export interface ReadOnlyLsmStore extends Pick<ReadOnlyStore, keyof ReadOnlyStore> {}
 
-/** Its public type is structural, so that a writable store fits it too. */
 class ReadOnlyStore implements KeyValueStore {
   readonly maxKeyBytes: number;
   readonly maxValueBytes: number;
@@ -106,49 +61,42 @@ class ReadOnlyStore implements KeyValueStore {
   readonly structureBackup: StructureFile;
   readonly #options: ResolvedOptions;
   readonly #limits: Limits;
-  readonly #state: DirectoryState;
-  readonly #files: TableFiles;
-  readonly #tables: TableSet;
-  readonly #layers: Layers;
-  readonly #sequence: number;
-  readonly #deletedRanges: DeletedRangeCache;
+  readonly #follower: Follower;
+  readonly #state: StoreState;
   readonly #yielder: Yielder;
+  readonly #check = (): void => this.#state.checkReadable();
   #snapshots = 0;
-  #isClosed = false;
 
   /** @internal Use `openLsmStore` with `readOnly: true`. */
-  constructor(options: ResolvedOptions, state: DirectoryState, files: TableFiles) {
+  constructor(options: ResolvedOptions, follower: Follower) {
+    offerInPlace(ReadOnlyStore.prototype.get, ReadOnlyStore.#getInPlace);
     this.maxKeyBytes = options.maxKeyBytes;
     this.maxValueBytes = options.maxValueBytes;
     this.#limits = { maxKeyBytes: options.maxKeyBytes, maxValueBytes: options.maxValueBytes };
     this.#options = options;
-    this.#state = state;
-    this.structureBackup = new StructureFile(options);
-    this.#files = files;
-    this.#tables = new TableSet({ ...options, fileSystem: files }, options.fileSystem.memoryBytes);
-    const { version, replay } = this.#state;
-    this.#sequence = replay.lastSequence;
-    this.#deletedRanges = new DeletedRangeCache(replay.lastSequence);
+    this.#follower = follower;
+    this.#state = new StoreState(options.directory, () => {});
     this.#yielder = new Yielder(options.fileSystem.clock);
-    this.#layers = {
-      memtable: new Memtable(replay.lastSequence + 1, 0),
-      immutables: replay.memtables.map((memtable) => ({ memtable })),
-      version,
-      tables: this.#tables,
-    };
+    this.structureBackup = new StructureFile(options);
   }
 
   get(key: Uint8Array): Uint8Array | undefined {
-    this.#check();
-    checkKey(key, this.#limits);
-    return getAt(this.#layers, key, this.#sequence);
+    this.#checkKey(key);
+    const { layers, sequence } = this.#follower.shown;
+    return getAt(layers, key, sequence);
+  }
+
+  static #getInPlace(store: ReadOnlyStore, key: Uint8Array): ValueSpan | undefined {
+    store.#checkKey(key);
+    const { layers, sequence } = store.#follower.shown;
+    return spanAt(layers, key, sequence);
   }
 
   /** See `LsmStore.has`. */
   has(key: Uint8Array): boolean {
-    this.#check();
-    checkKey(key, this.#limits);
-    return hasAt(this.#layers, key, this.#sequence);
+    this.#checkKey(key);
+    const { layers, sequence } = this.#follower.shown;
+    return hasAt(layers, key, sequence);
   }
 
   /** See `LsmStore.getMany`. */
@@ -157,24 +105,63 @@ class ReadOnlyStore implements KeyValueStore {
   }
 
   range(bounds: Bounds = {}): EntryRange {
-    return new Range(
-      this.#rangeSource(() => this.#check()),
-      bounds,
-    );
+    const open = () => this.#follower.hold();
+    return new Range({ check: this.#check, open, pace: this.#yielder }, bounds);
   }
 
-  /** The store itself never changes, so it is its own snapshot. */
+  /**
+   * Moves to the current state, which has every write that had resolved in any process before the
+   * call. Open snapshots and scans keep theirs. Returns whether the state may differ.
+   * Cost: reading the writes since the previous call.
+   */
+  refresh(): boolean {
+    this.#check();
+    return this.#follower.refresh();
+  }
+
   snapshot(): Snapshot {
     this.#check();
+    const held = this.#follower.hold();
+    // The snapshot already holds this state, and its ranges end when it is released.
+    const open = () => ({ ...held, release: () => {} });
     this.#snapshots += 1;
     return snapshotHandle({
-      check: () => this.#check(),
-      get: (key) => this.get(key),
-      range: (bounds, check) => new Range(this.#rangeSource(check), bounds),
+      check: this.#check,
+      get: (key) => {
+        checkKey(key, this.#limits);
+        return getAt(held.layers, key, held.sequence);
+      },
+      range: (bounds, check) => new Range({ check, open, pace: this.#yielder }, bounds),
       onRelease: () => {
         this.#snapshots -= 1;
+        held.release();
       },
     });
+  }
+
+  /**
+   * Copies the state that this store shows into `directory`, which must be empty or absent, and may
+   * be on another device. Resolves once the copy is durable. An incomplete copy does not open.
+   * Cost: one read of the store, and one write of its live data.
+   * @throws {StorageError} `STORAGE_EXISTS` if the directory holds a store, `STORAGE_CLOSED`,
+   *   `STORAGE_CORRUPT`, or any file system error
+   */
+  async backup(
+    directory: string,
+    options?: {
+      /** Aborts the backup. */
+      readonly signal?: AbortSignal | undefined;
+    },
+  ): Promise<void> {
+    const given = checkOptions('backup', options, { signal });
+    this.#check();
+    given.signal?.throwIfAborted();
+    const { layers, release } = this.#follower.holdFrozen();
+    try {
+      await writeBackup(layers, this.#options, directory, given.signal);
+    } finally {
+      release();
+    }
   }
 
   /** Always rejects, with `STORAGE_READ_ONLY` or with the validation error of an invalid batch. */
@@ -196,80 +183,57 @@ class ReadOnlyStore implements KeyValueStore {
   /** See `LsmStore.approximateSize`. */
   approximateSize(bounds: Bounds = {}): number {
     this.#check();
-    return approximateSize(this.#state.version, this.#tables, bounds);
+    const { version, tables } = this.#follower.shown.layers;
+    return approximateSize(version, tables, bounds);
   }
 
   /** See `LsmStore.verify`. May reject with `STORAGE_CHANGED` if a writer is active. */
   async verify(options: VerifyOptions = {}): Promise<VerifyReport> {
     this.#check();
-    try {
-      return await this.#verify(options);
-    } catch (error) {
-      if (error instanceof StorageError && this.#hasChanged()) {
-        throw changed(this.#options.directory, error);
-      }
-      throw error;
-    }
-  }
-
-  #verify(options: VerifyOptions): Promise<VerifyReport> {
-    const { version, manifestNumber = 0, logs } = this.#state;
     const { fileSystem, directory, storeId } = this.#options;
-    return verifyFiles(
-      {
+    const { manifestNumber, logs } = this.#follower.files;
+    const { layers, release } = this.#follower.hold();
+    try {
+      const source = {
         fileSystem,
         directory,
         storeId,
         manifestNumbers: [manifestNumber],
-        tables: this.#tables,
-        levels: version.levels,
+        tables: layers.tables,
+        levels: layers.version.levels,
         // A crash can leave a torn tail, so no end offset is required. Replay has already verified
         // the valid records.
         logs: logs.map((number) => ({ path: `${directory}/${logName(number)}`, number })),
-        check: () => this.#check(),
-      },
-      options,
-    );
+        check: this.#check,
+      };
+      return await verifyFiles(source, options);
+    } catch (error) {
+      if (!(error instanceof StorageError)) throw error;
+      const now = readWhileWriterActive(directory, () => readDirectory(this.#options));
+      const hasChanged = now.manifestNumber !== manifestNumber || now.logs.join() !== logs.join();
+      throw hasChanged ? changed(directory, error) : error;
+    } finally {
+      release();
+    }
   }
 
   status(): StoreStatus {
-    const { levels } = this.#state.version;
-    return {
-      state: this.#isClosed ? 'closed' : 'open',
-      bytes: levels.reduce((sum, each) => sum + totalBytes(each), 0),
-      snapshots: this.#snapshots,
-    };
+    const { bytes } = this.#follower.shown.layers.version;
+    return { state: this.#state.state, bytes, snapshots: this.#snapshots };
   }
 
   async close(): Promise<void> {
-    if (!this.#isClosed) this.#files.close();
-    this.#isClosed = true;
+    this.#state.beginClosing();
     this.#yielder.end();
-    this.#tables.closeAll();
+    this.#follower.close();
   }
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
   }
 
-  #rangeSource(check: () => void): RangeSource {
-    const opened = { layers: this.#layers, sequence: this.#sequence, release: () => {} };
-    return { check, open: () => opened, gaps: this.#deletedRanges, pace: this.#yielder };
-  }
-
-  /** Whether the manifest or the set of logs has changed since opening. */
-  #hasChanged(): boolean {
-    const { directory } = this.#options;
-    const now = readWhileWriterActive(directory, () => readDirectory(this.#options));
-    const { manifestNumber, logs } = this.#state;
-    return now.manifestNumber !== manifestNumber || now.logs.join() !== logs.join();
-  }
-
-  #check(): void {
-    if (!this.#isClosed) return;
-    const { directory } = this.#options;
-    throw new StorageError('STORAGE_CLOSED', `the store in ${directory} is closed`, {
-      path: directory,
-    });
+  #checkKey(key: Uint8Array): void {
+    this.#state.checkReadable();
+    checkKey(key, this.#limits);
   }
 }

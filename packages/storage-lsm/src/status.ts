@@ -1,5 +1,5 @@
 /** The result of `LsmStore.status()`. */
-import type { StoreStatus } from '@ds/storage';
+import type { ReaderStatus, StoreStatus } from '@ds/storage';
 import { type CompactionLimits, debtBytes } from './compaction/leveled.ts';
 import { totalBytes } from './levels/version.ts';
 import type { Recovered } from './recovery.ts';
@@ -25,6 +25,8 @@ export interface LsmStatus extends StoreStatus, Readonly<ReadStatistics> {
    * writes are stalled and queued, because the memtables or level 0 are full.
    */
   readonly writers: 'flowing' | 'slowed' | 'held';
+  /** The read-only stores on this directory, in any process. */
+  readonly readOnlyStores: readonly ReaderStatus[];
   /** Number of batches that a stall has queued. */
   readonly heldBatches: number;
   /** The backlogs that cause throttling or stalls. */
@@ -73,7 +75,7 @@ export interface LsmStatus extends StoreStatus, Readonly<ReadStatistics> {
 type StoreFields = Pick<
   LsmStatus,
   | ('state' | 'snapshots' | 'lastSequence' | 'memtableBytes' | 'immutableMemtables' | 'syncs')
-  | 'freeBytes'
+  | ('freeBytes' | 'readOnlyStores')
   | ('task' | 'merge' | 'flushes' | 'merges' | 'moves' | 'failedJobs' | 'lastJobFailure')
 >;
 

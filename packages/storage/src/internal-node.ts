@@ -1,5 +1,6 @@
 /** The part of `@ds/storage/internal` that needs Node. */
 
+export { runBackup } from './node-backup.ts';
 export {
   type HostAccess,
   hostAccessOf,

@@ -12,8 +12,9 @@ import { checkOptions, integer } from '@ds/internal';
 import { DirectoryTree } from './directory-tree.ts';
 import { StorageError } from './errors.ts';
 import { checkPath, checkTransfer } from './file-arguments.ts';
-import type { File, FileSystem, Lock, OpenOptions } from './file-system.ts';
+import type { Claim, File, FileSystem, Lock, OpenOptions, VisibleClaim } from './file-system.ts';
 import { checkInteger } from './limits.ts';
+import { MemoryClaims } from './memory-claims.ts';
 import { PagedContent } from './paged-content.ts';
 
 /** The options of `new MemoryFileSystem`. */
@@ -35,6 +36,7 @@ interface MemoryFile {
 export class MemoryFileSystem implements FileSystem {
   readonly #maxBytes: number;
   readonly #tree = new DirectoryTree<MemoryFile>((file) => this.#freeIfUnused(file));
+  readonly #claims = new MemoryClaims();
   #bytes = 0;
   #locksTaken = 0;
 
@@ -93,6 +95,14 @@ export class MemoryFileSystem implements FileSystem {
     }
     this.#locksTaken += 1;
     return lock;
+  }
+
+  claim(prefix: string): Claim {
+    return this.#claims.add(prefix, 'this process');
+  }
+
+  claims(prefix: string): VisibleClaim[] {
+    return this.#claims.read(prefix);
   }
 
   async syncDirectory(directory: string): Promise<void> {

@@ -16,18 +16,28 @@ export function runSalvage(
   salvage: (paths: { directory: string; target: string }) => Promise<SalvageReport>,
   flags: readonly string[] = [],
 ): void {
+  const paths = parsePaths(usage, flags);
+  if (paths === undefined) return;
+
+  salvage(paths).then((report) => {
+    if (report.lost.length > 0) process.exitCode = 3;
+    printLines(describe(report, paths.target));
+  }, reportFailure);
+}
+
+/** Returns the two paths after the command's name, or prints `usage` and sets the exit code 2. */
+export function parsePaths(
+  usage: string,
+  flags: readonly string[] = [],
+): { directory: string; target: string } | undefined {
   const paths = process.argv.slice(3).filter((each) => !flags.includes(each));
   const [directory, target] = paths;
   if (!directory || !target || paths.length > 2 || paths.some((path) => path.startsWith('-'))) {
     console.error(usage);
     process.exitCode = 2;
-    return;
+    return undefined;
   }
-
-  salvage({ directory, target }).then((report) => {
-    if (report.lost.length > 0) process.exitCode = 3;
-    printLines(describe(report, target));
-  }, reportFailure);
+  return { directory, target };
 }
 
 function* describe(

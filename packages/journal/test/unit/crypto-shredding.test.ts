@@ -42,8 +42,8 @@ it('erasing a person affects all of their records and no others', async () => {
 });
 
 it.each([
-  ['an LSM tree', openLsm],
-  ['a B+tree', openBtree],
+  ['an LSM tree', (fileSystem: MemoryFileSystem) => openLsm('data', { fileSystem })],
+  ['a B+tree', (fileSystem: MemoryFileSystem) => openBtree('data', { fileSystem })],
 ])('an erased key has left the files of %s', async (_, open) => {
   const fileSystem = new MemoryFileSystem();
   const key = randomBytes(32);
@@ -52,7 +52,7 @@ it.each([
       .list('data')
       .filter((name) => !name.includes('lock'))
       .some((name) => Buffer.from(readWholeFile(fileSystem, `data/${name}`)).includes(key));
-  const store = await open('data', { fileSystem });
+  const store = await open(fileSystem);
   const vault = openKeyVault({
     store,
     randomBytes: (length) => (length === key.length ? key : randomBytes(length)),

@@ -92,6 +92,8 @@ export class SimDisk implements Device {
   #options: DiskOptions;
   #decide: ((call: DiskCall) => DiskFault | 'ok') | undefined;
   #view: SimFileSystem;
+  /** The views of the living processes of `startProcess`. */
+  readonly #otherViews = new Set<SimFileSystem>();
   #calls = 0;
   #crashes = 0;
   #failures = 0;
@@ -118,6 +120,16 @@ export class SimDisk implements Device {
   /** Returns the file system, which is valid until the next crash. */
   fileSystem(): FileSystem {
     return this.#view;
+  }
+
+  /**
+   * Starts a further process on this disk. `kill` ends only that one: its file system, files, locks
+   * and claims stop working, and what it has written stays in the page cache. A crash ends it too.
+   */
+  startProcess(): { readonly fileSystem: FileSystem; kill(): void } {
+    const fileSystem = new SimFileSystem(this, this.#root, `process ${this.newId()}`);
+    this.#otherViews.add(fileSystem);
+    return { fileSystem, kill: () => void this.#otherViews.delete(fileSystem) };
   }
 
   /** Injects `fault` into the call with this index. */
@@ -155,6 +167,7 @@ export class SimDisk implements Device {
   crash(loss: Loss = 'random'): void {
     argument('crash: the loss', loss, oneOf('random', 'none', 'process', 'lost'));
     this.#crashes += 1;
+    this.#otherViews.clear();
     this.#onCrash?.(loss);
     if (loss === 'lost') this.#root = new DirectoryImage();
     else if (loss !== 'process') {
@@ -219,7 +232,12 @@ export class SimDisk implements Device {
 
   /** @private */
   isCurrent(view: SimFileSystem): boolean {
-    return this.#view === view;
+    return this.#view === view || this.#otherViews.has(view);
+  }
+
+  /** @private */
+  views(): SimFileSystem[] {
+    return [this.#view, ...this.#otherViews];
   }
 
   /** @private */
@@ -321,7 +339,8 @@ export class SimDisk implements Device {
   }
 
   #usedBytes(): number {
-    return totalBytes([...this.#root.files(), ...this.#view.openFiles.values()]);
+    const open = this.views().flatMap(({ openFiles }) => [...openFiles.values()]);
+    return totalBytes([...this.#root.files(), ...open]);
   }
 
   #find(path: string): FileImage | undefined {

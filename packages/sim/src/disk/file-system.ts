@@ -2,8 +2,16 @@
  * The FileSystem port on a simulated disk, valid between two crashes. Every call first consults the
  * disk (disk.ts), so a test can inject a failure or crash into any call.
  */
-import { type File, type FileSystem, type Lock, type OpenOptions, StorageError } from '@ds/storage';
-import { checkOpening, checkPath, checkTransfer } from '@ds/storage/internal';
+import {
+  type Claim,
+  type File,
+  type FileSystem,
+  type Lock,
+  type OpenOptions,
+  StorageError,
+  type VisibleClaim,
+} from '@ds/storage';
+import { checkOpening, checkPath, checkTransfer, MemoryClaims } from '@ds/storage/internal';
 import { DirectoryImage } from './disk-image.ts';
 import type { DiskFault, DiskOperation } from './disk-options.ts';
 import { FileImage } from './file-image.ts';
@@ -12,8 +20,10 @@ import { FileImage } from './file-image.ts';
 export interface Device {
   /** Counts a call and returns its fault, or 'ok'. */
   admit(operation: DiskOperation, path: string): DiskFault | 'ok';
-  /** Whether `view` was created after the latest crash. */
+  /** Whether the process of `view` lives: it started after the latest crash, and was not killed. */
   isCurrent(view: SimFileSystem): boolean;
+  /** The views of the living processes. A dead one's locks and claims no longer count. */
+  views(): Iterable<SimFileSystem>;
   /** Returns a unique id. */
   newId(): number;
   /** Simulates a power loss. */
@@ -41,11 +51,14 @@ export interface Device {
 export class SimFileSystem implements FileSystem {
   readonly #device: Device;
   readonly #root: DirectoryImage;
+  readonly #owner: string;
   readonly #locks = new Map<string, Lock>();
+  readonly #claims = new MemoryClaims();
   /** @internal An open file keeps its space after it is removed, as in POSIX. */
   readonly openFiles: Map<File, FileImage> = new Map();
 
-  constructor(device: Device, root: DirectoryImage) {
+  constructor(device: Device, root: DirectoryImage, owner = 'the main process') {
+    this.#owner = owner;
     this.#device = device;
     this.#root = root;
   }
@@ -145,7 +158,7 @@ export class SimFileSystem implements FileSystem {
     return this.call('lock', path, () => {
       this.#resolve(path);
       const key = split(path).join('/');
-      if (this.#locks.has(key)) {
+      if ([...this.#device.views()].some((view) => view.#locks.has(key))) {
         throw failure('STORAGE_LOCKED', 'is locked by this machine already', path);
       }
       const lock: Lock = {
@@ -158,6 +171,16 @@ export class SimFileSystem implements FileSystem {
       this.#locks.set(key, lock);
       return lock;
     });
+  }
+
+  /** Claims are no files here, so they make no disk call, and take no space. */
+  claim(prefix: string): Claim {
+    this.checkAlive(prefix);
+    return this.#claims.add(prefix, this.#owner);
+  }
+
+  claims(prefix: string): VisibleClaim[] {
+    return [...this.#device.views()].flatMap((view) => view.#claims.read(prefix));
   }
 
   syncDirectory(directory: string): Promise<void> {

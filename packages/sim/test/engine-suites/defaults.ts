@@ -190,7 +190,7 @@ function describePurge(open: Defaults<TypedStore>['openTiny']): void {
   );
 }
 
-function temporaryDirectory(): string {
+export function temporaryDirectory(): string {
   const directory = mkdtempSync(join(tmpdir(), 'ds-defaults-'));
   onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
   return directory;

@@ -1,6 +1,6 @@
 /**
- * The data file that a salvage writes. Like a backup, it has a temporary name until it is complete,
- * so an interrupted salvage leaves no store that opens.
+ * The data file that a salvage, or the backup of a read-only store, writes. It has a temporary name
+ * until it is complete, so an interruption leaves no store that opens.
  */
 import type { Entry, File } from '@ds/storage';
 import { type Memtable, Yielder } from '@ds/storage/internal';
@@ -54,7 +54,7 @@ export class TreeCopy {
 
   /** Adds entries with ascending keys. */
   async load(entries: Iterable<Entry>): Promise<void> {
-    // The damaged store may have been opened with any `maxValueBytes`.
+    // The source may have been opened with any `maxValueBytes`.
     const limits = {
       maxKeyBytes: longestKey(this.#data.meta.pageBytes),
       maxValueBytes: Number.MAX_SAFE_INTEGER,

@@ -14,12 +14,13 @@ import { damaged, diskWith, filesOf } from './store-files.ts';
 const KEYS = Array.from({ length: 30 }, (_, i) => `${Math.floor(i / 5)}${'-'.repeat(96)}${i % 5}`);
 const UNREADABLE = Symbol('unreadable');
 
-const open = (
-  directory: string,
-  fileSystem: MemoryFileSystem,
-  encoding: Encoding,
-  readOnly = true,
-) => openBtree<unknown, string, Encoding>(directory, { ...TINY, fileSystem, encoding, readOnly });
+const open = (directory: string, fileSystem: MemoryFileSystem, encoding: Encoding) =>
+  openBtree<unknown, string, Encoding>(directory, {
+    ...TINY,
+    fileSystem,
+    encoding,
+    readOnly: true,
+  });
 
 /** Its tree has outdated leaves and an overflow value, and its log has each kind of write. */
 async function crashedStore(encoding: Encoding) {
@@ -28,7 +29,11 @@ async function crashedStore(encoding: Encoding) {
     return { json: { padded }, msgpack: { padded }, text: padded, bytes: text(padded) }[encoding];
   };
   const fileSystem = new MemoryFileSystem();
-  await using db = await open('d', fileSystem, encoding, false);
+  await using db = await openBtree<unknown, string, Encoding>('d', {
+    ...TINY,
+    fileSystem,
+    encoding,
+  });
   await db.bulkLoad(KEYS.map((key, i) => ({ key, value: valueFor(`loaded ${i}`) })));
   await db.put(KEYS[12]!, valueFor('overflow', 600));
   await db.delete(KEYS[13]!);

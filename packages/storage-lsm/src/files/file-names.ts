@@ -25,6 +25,8 @@ export const newCurrentName = (number: number): string => fileName(CURRENT_FORMA
 
 export const CURRENT_NAME = 'lsm-current';
 export const LOCK_NAME = 'lsm-lock';
+/** Starts the name of the file in which a read-only store lists its tables. */
+export const CLAIM_PREFIX = 'lsm-reader-';
 export const STRUCTURES_NAME = 'lsm-structures';
 
 /** Parses a file name; returns `undefined` if this engine does not use such a name. */

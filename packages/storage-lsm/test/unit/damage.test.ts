@@ -42,7 +42,7 @@ it.each(ENCODINGS)('with %s, any damaged table costs only its own records', asyn
         const lost = unreadable(db, DAYS.flat());
         expect(DAYS[day]).toEqual(expect.arrayContaining(lost));
         expect(lost).not.toEqual([]);
-        if (!readOnly) await db.write([putOf(encoding, 99, 'other')]);
+        if (!readOnly && 'write' in db) await db.write([putOf(encoding, 99, 'other')]);
       }
       await salvageLsmStore({ fileSystem, directory: 'd', target: 'saved' });
       await using saved = await openLsm('saved', { fileSystem, encoding });

@@ -109,6 +109,7 @@ it('reads a checkpoint, and a store beside its writer, with readOnly', async () 
   for (const directory of ['d', 'copy']) {
     await using db = await openLsm(directory, { ...options, readOnly: true });
     expect([...db.range()]).toEqual([{ key: 'k', value: { at: new Date(1) } }]);
+    // @ts-expect-error: JavaScript can still call them
     for (const call of [() => db.put('k', { other: 1 }), () => db.compactRange()]) {
       await expect(call()).rejects.toMatchObject({ code: 'STORAGE_READ_ONLY' });
     }

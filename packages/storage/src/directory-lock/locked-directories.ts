@@ -55,6 +55,11 @@ export class LockedDirectories {
     return way;
   }
 
+  /** Like {@link find}, but returns `path` where that would throw. For calls that must not fail. */
+  findUnchecked(path: string): string {
+    return this.#pinned.get(dirname(path))?.descriptor === undefined ? path : this.find(path);
+  }
+
   /** Maps `path` into the directory that it referred to when that directory was locked. */
   find(path: string): string {
     if (this.#pinned.size === 0) return path;

@@ -196,7 +196,7 @@ const LOCAL_FILE_SYSTEMS: ReadonlySet<number> = new Set([
 ]);
 
 /** Returns `null` if the file system type is unknown. */
-function isSharedByHosts(directory: string): boolean | null {
+export function isSharedByHosts(directory: string): boolean | null {
   if (process.platform === 'darwin') {
     // macOS takes its host name from the network, so the name may change over a reboot, and it
     // helps to know that the disk is local. macOS has no fixed numbers for file system types, but

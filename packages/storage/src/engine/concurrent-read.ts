@@ -43,6 +43,6 @@ export function readWhileWriterActive<T>(directory: string, read: () => T): T {
 export function changed(directory: string, cause?: unknown): StorageError {
   const message =
     `${directory} was changed by its writer during the read; nothing is corrupt. ` +
-    'Reopen it to read the current data';
+    'Refresh or reopen it to read the current data';
   return new StorageError('STORAGE_CHANGED', message, { path: directory, cause });
 }

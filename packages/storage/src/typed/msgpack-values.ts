@@ -72,6 +72,11 @@ export class MsgpackValues {
     this.#load(this.structures!);
   }
 
+  /** Whether the structures have been read. */
+  get isLoaded(): boolean {
+    return this.#packer !== undefined;
+  }
+
   #packerFor(count: number, checksum: number): Packer {
     if (count === 0 && checksum === 0) return this.#inline();
     const packer = this.structures && this.#load(this.structures);

@@ -97,7 +97,7 @@ describe('the sources', () => {
         return /['"]node:|\bprocess\.|\bBuffer\b|'\.\.?\/(node-|directory-lock)/.test(code);
       });
     expect(touching.length).toBeGreaterThan(3);
-    const behindEntry = /^(node(-[\w-]+)?\.ts$|directory-lock\b)/;
+    const behindEntry = /^(node(-[\w-]+)?\.ts$|internal-node\.ts$|directory-lock\b)/;
     expect(touching.filter((name) => !behindEntry.test(name))).toEqual([]);
   });
 });
