@@ -1,12 +1,11 @@
 /**
- * Acquires a directory lock that release 0.1.0 created, in that release's file layout. The lock `P`
- * is a file that holds the number of the latest owner (the floor of protocol.ts). Each owner's
- * record is a file `P.<generation>` beside it.
+ * Acquires a directory lock in the flat layout, which the oldest stores have. The lock `P` is a file
+ * that holds the number of the latest owner (the floor of protocol.ts). Each owner's record is a
+ * file `P.<generation>` beside it.
  *
- * Such a lock is not converted to the current layout, a directory. Both releases run
- * {@link ./protocol.ts} over the same files, so its proof covers an old process that holds or
- * contends for the lock, and the old release can take the lock again. New locks never get the old
- * layout: it needs hard links, and reserves no space for a full disk.
+ * Such a lock is not converted to a directory. No call replaces a file by a directory atomically, so
+ * a contender could take the lock in between, and the proof of {@link ./protocol.ts} would not hold.
+ * New locks never get this layout: it needs hard links, and reserves no space for a full disk.
  */
 
 import { randomUUID } from 'node:crypto';

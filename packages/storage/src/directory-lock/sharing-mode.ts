@@ -10,7 +10,7 @@
  */
 import { closeSync, constants, fstatSync, openSync, realpathSync, writeSync } from 'node:fs';
 
-/** The last field of a new record. Earlier releases ignore it. */
+/** The last field of a new record, which a reader may ignore. */
 export const UNMARKED: { readonly open?: 0 } = process.platform === 'win32' ? { open: 0 } : {};
 /** `UV_FS_O_EXLOCK` in libuv's uv/win.h: open with a sharing mode of 0. Node does not export it. */
 const O_EXLOCK = 0x10000000;

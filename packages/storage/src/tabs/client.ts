@@ -72,7 +72,6 @@ export class StoreClient {
   /** The last update that this session was sent. While it is pending, later calls are held back. */
   #lastUpdate = 0;
   #session: string | undefined;
-  #hostChecksConditions = false;
   #storeId: string | undefined;
   /** The latest count that a host has reported (rule 6). */
   #writtenByOthers: number | undefined;
@@ -178,7 +177,7 @@ export class StoreClient {
     this.#pending.delete(number);
   }
 
-  #join({ session, storeId, kind, checksConditions, writtenByOthers }: Welcome): void {
+  #join({ session, storeId, kind, writtenByOthers }: Welcome): void {
     if (session === this.#session) return;
     // The host of a damaged store may not know its id.
     this.#storeId ||= storeId;
@@ -187,7 +186,6 @@ export class StoreClient {
     else if (mismatch !== undefined) this.fail(mismatch);
     else {
       this.#session = session;
-      this.#hostChecksConditions = checksConditions === true;
       this.#lastUpdate = 0;
       this.#silentMs = 0;
       this.#withdrawIfOvertaken(writtenByOthers);
@@ -242,10 +240,7 @@ export class StoreClient {
       const pending = this.#pending.get(number);
       if (pending !== undefined && number >= limit) break;
       unsent.shift();
-      if (pending?.retry !== undefined) {
-        this.#lastUpdate = number;
-        if (!this.#hostChecksConditions) withdraw(pending, hostTooOld(this.#options.name));
-      }
+      if (pending?.retry !== undefined) this.#lastUpdate = number;
       if (pending !== undefined) calls.push(pending.call);
       // Any other call has timed out.
       else if (type === 'watch' || type === 'unwatch') calls.push(call);
@@ -311,11 +306,6 @@ function withdraw(pending: Pending, error: StorageError): void {
 function overtaken(path: string): StorageError {
   const message = `a write to ${path} was not applied, because the page was left or frozen first, and the store may have changed since; read the current value, and write again if needed`;
   return new StorageError('STORAGE_ABORTED', message, { path });
-}
-
-function hostTooOld(path: string): StorageError {
-  const message = `an update was not applied, because a tab of release 0.8.0 serves ${path}; reload or close the older tabs`;
-  return new StorageError('STORAGE_UNSUPPORTED', message, { path });
 }
 
 function mismatchOf(

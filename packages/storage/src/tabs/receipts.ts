@@ -30,7 +30,7 @@ export interface Receipt {
   last: number;
   /** The writes that failed, and whose errors the client may not have received. */
   refused: (readonly [number: number, error: WireError])[];
-  /** How many of the store's operations were this client's. A host before 0.11.0 drops the count. */
+  /** How many of the store's operations were this client's. A stored receipt may lack the count. */
   operations?: number | undefined;
 }
 

@@ -128,8 +128,7 @@ export class TabStore<V = unknown, K extends Key = Key> implements AsyncDisposab
    * `change` gets `undefined` for an absent key. It is called again whenever another tab has changed
    * the key first, so it must be synchronous and have no side effects. If it throws, nothing is
    * written. Later calls of this connection wait for the update.
-   * @throws {StorageError} as {@link put} does, or `STORAGE_UNSUPPORTED` while a tab of release 0.8.0
-   *   hosts the store
+   * @throws {StorageError} as {@link put} does
    * @example
    * ```ts
    * const db = await connectBtree<number>('counters');

@@ -137,19 +137,6 @@ it('an update that fails changes nothing, and holds no later call back', async (
   expect(await world.finish(db.keys())).toEqual([]);
 });
 
-it('a host that checks no conditions only reports whether an update was applied', async () => {
-  const { world, db } = await started();
-  const calls = [1, 2].map(() => db.update('a', increment).catch(({ code }) => code));
-  for (const queue of [0, 1, 0]) await world.deliver(queue);
-  await settle();
-  const client = world.clients[0]!;
-  const receive = client.receive.bind(client);
-  client.receive = (message) => receive({ ...Object(message), checksConditions: undefined });
-  await world.handOver();
-  expect(await world.finish(Promise.all(calls))).toEqual([1, 'STORAGE_UNSUPPORTED']);
-  expect(typedStore(world.store).get('a')).toBe(1);
-});
-
 it('a late conflict does not revive an update that was withdrawn', async () => {
   const { world, db } = await started();
   const change = vi.fn(increment);
