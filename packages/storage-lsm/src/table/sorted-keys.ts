@@ -9,45 +9,36 @@
  * The last key is left out of all that, and compared on its own. It is often unlike the others, as a
  * reserved key at the end of a store is, and would then leave no common prefix.
  *
+ * Packing reads every key, which a process that looks up a few would not earn back. So the first
+ * searches compare only bytes.
+ *
  * Cost: 8.5 bytes per key; O(log n) without allocation.
  */
 import { compareRanges } from '@ds/storage/internal';
 
 const SAMPLE_INTERVAL = 16;
+/** A search by bytes costs about as much as packing this many keys. */
+const KEYS_PER_PLAIN_SEARCH = 32;
+const NO_WORDS = new Float64Array(0);
 
 export class SortedKeys {
   readonly #bytes: Uint8Array;
   /** Key `i` is `#bytes[#starts[i], #ends[i])`. */
   readonly #starts: Int32Array;
   readonly #ends: Int32Array;
-  readonly #words: Float64Array;
+  #plainSearchesLeft: number;
+  #words = NO_WORDS;
   /** The word of the last key of each complete group of {@link SAMPLE_INTERVAL} keys. */
-  readonly #samples: Float64Array;
+  #samples = NO_WORDS;
   /** Length of the prefix common to all keys but the last. */
-  readonly #prefixLength: number;
+  #prefixLength = 0;
 
   /** Key `i` is `bytes[starts[i], ends[i])`. Keys must be ascending. */
   constructor(bytes: Uint8Array, starts: Int32Array, ends: Int32Array) {
     this.#bytes = bytes;
     this.#starts = starts;
     this.#ends = ends;
-    const count = Math.max(0, starts.length - 1);
-    let shared = 0;
-    if (count > 0) {
-      const first = starts[0]!;
-      const last = starts[count - 1]!;
-      const limit = Math.min(ends[0]! - first, ends[count - 1]! - last);
-      while (shared < limit && bytes[first + shared] === bytes[last + shared]) shared += 1;
-    }
-    this.#prefixLength = shared;
-    this.#words = new Float64Array(count);
-    for (let i = 0; i < count; i += 1) {
-      this.#words[i] = wordOf(bytes, starts[i]! + shared, ends[i]!);
-    }
-    this.#samples = new Float64Array(Math.floor(count / SAMPLE_INTERVAL));
-    for (let i = 0; i < this.#samples.length; i += 1) {
-      this.#samples[i] = this.#words[(i + 1) * SAMPLE_INTERVAL - 1]!;
-    }
+    this.#plainSearchesLeft = Math.ceil(starts.length / KEYS_PER_PLAIN_SEARCH);
   }
 
   static of(keys: readonly Uint8Array[]): SortedKeys {
@@ -66,9 +57,45 @@ export class SortedKeys {
 
   /** Index of the first key at or after `key`, or the number of keys if there is none. */
   indexFor(key: Uint8Array): number {
+    if (this.#plainSearchesLeft > 0) return this.#plainIndexFor(key);
     const index = this.#indexBeforeLast(key);
     const isLast = index === this.#starts.length - 1;
     return isLast && this.#isBefore(index, key) ? index + 1 : index;
+  }
+
+  #plainIndexFor(key: Uint8Array): number {
+    this.#plainSearchesLeft -= 1;
+    if (this.#plainSearchesLeft === 0) this.#pack();
+    let low = 0;
+    for (let high = this.#starts.length; low < high; ) {
+      const middle = (low + high) >>> 1;
+      if (this.#isBefore(middle, key)) low = middle + 1;
+      else high = middle;
+    }
+    return low;
+  }
+
+  #pack(): void {
+    const bytes = this.#bytes;
+    const starts = this.#starts;
+    const ends = this.#ends;
+    const count = Math.max(0, starts.length - 1);
+    let shared = 0;
+    if (count > 0) {
+      const first = starts[0]!;
+      const last = starts[count - 1]!;
+      const limit = Math.min(ends[0]! - first, ends[count - 1]! - last);
+      while (shared < limit && bytes[first + shared] === bytes[last + shared]) shared += 1;
+    }
+    this.#prefixLength = shared;
+    this.#words = new Float64Array(count);
+    for (let i = 0; i < count; i += 1) {
+      this.#words[i] = wordOf(bytes, starts[i]! + shared, ends[i]!);
+    }
+    this.#samples = new Float64Array(Math.floor(count / SAMPLE_INTERVAL));
+    for (let i = 0; i < this.#samples.length; i += 1) {
+      this.#samples[i] = this.#words[(i + 1) * SAMPLE_INTERVAL - 1]!;
+    }
   }
 
   #indexBeforeLast(key: Uint8Array): number {
