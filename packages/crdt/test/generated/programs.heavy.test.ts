@@ -84,3 +84,7 @@ it('deleting the block between a list and its trailing delimiters adds no blank 
   const steps = await runEditors(49_485_183, undefined, ['cancel', 'filterInDraft']);
   expect(steps.survivingText).toBeGreaterThan(1);
 });
+
+it('a container stays when a draft empties it, whatever delimiters it has left', async () => {
+  expect((await runEditors(1_007)).deleteInDraft).toBe(2);
+});
