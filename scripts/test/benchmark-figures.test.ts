@@ -31,7 +31,7 @@ const HEADLINES: Readonly<Record<string, Headline>> = {
   cache: { main: '`fetch`, hit', weakest: '`fetch`, miss whose loader reads `signal` (ratio 2)' },
   'storage-lsm': {
     main: '`put`, each awaited',
-    weakest: '`openLsm`, ms',
+    weakest: 'run with `openLsm`',
     alsoIn: ['storage-btree', /openLsm/],
   },
   'storage-btree': { main: '`get`', weakest: '`openBtree`, ms', unrelated: /openLsm/ },
