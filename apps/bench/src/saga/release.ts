@@ -1,9 +1,8 @@
-/** The sagas of an earlier release. `--checkout` names an installed, built checkout of it. */
+/** The sagas of the previous release. `--checkout` names an installed, built checkout of it. */
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
-import { isSelected } from '../contender.ts';
 import { type Kit, measureSagas, orderFunction } from './sagas.ts';
 
 const { checkout } = parseArgs({ options: { checkout: { type: 'string' } } }).values;
@@ -19,10 +18,8 @@ const entries = [
 const modules = entries.map((entry) => import(pathToFileURL(pathOf(`${entry}.js`)).href));
 const kit: Kit = Object.assign({}, ...(await Promise.all(modules)));
 const { version } = JSON.parse(readFileSync(pathOf('saga/package.json'), 'utf8'));
-// Releases before 0.8.0 have no functions, and can run only the other rows.
-const needsFunction = isSelected('f. functions, 64 in flight', 'g. functions, both on PostgreSQL');
 await measureSagas(
   kit,
   { name: 'release', version, configuration: 'on storage-lsm, defaults' },
-  needsFunction ? orderFunction(kit.saga) : undefined,
+  orderFunction(kit.saga),
 );

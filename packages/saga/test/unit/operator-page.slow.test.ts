@@ -217,6 +217,21 @@ describe('the command line', () => {
     await expect(run('retry')).rejects.toThrow(/usage/);
   });
 
+  it('finds sagas by prefix and name, and shows priority and progress', async () => {
+    await sagas.start(video, 'globex/clip', undefined, { priorityMs: 60_000 });
+    await park('globex/order');
+    for await (const { stepProgress } of sagas.watch('globex/clip')) if (stepProgress) break;
+
+    expect(await run('find', '--prefix', 'globex/', '--saga', 'video')).toMatch(
+      /^.* ready +globex\/clip {2}\(video, priority 60000 ms\)\n$/,
+    );
+    expect(await run('show', 'globex/clip')).toMatch(
+      /priority: 60000 ms\n.* transcode: \{"percent":40\}/,
+    );
+    await sagas.cancel('globex/clip');
+    await sagas.abandon('globex/order');
+  });
+
   it('shows which saga holds the place that another waits for', async () => {
     await block('acme');
     const shown = 'waits for a place for the key "acme", behind 1\n  held by acme-1 (parked)';
