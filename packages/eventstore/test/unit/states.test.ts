@@ -130,9 +130,9 @@ it.each([
   expect(state).toBe(balance);
 });
 
-it('a snapshot that stands for removed events is used and renewed without a revision', async () => {
+it('a snapshot that stands for removed events is written, used and renewed without a revision', async () => {
   const store = new MemoryStore();
-  await inProcess(store, (events) => execute(events, account(0, { revision: 0 }), 150));
+  await inProcess(store, (events) => execute(events, account(0), 150));
   for (let round = 0; round < 3; round += 1) {
     await using journal = await openJournal({ store });
     await journal.retain('counter/a', { maxRecords: 110 });
