@@ -70,17 +70,13 @@ it('a hidden field stands in until its entry exists, and a schema can still read
   expect(hidden.valueAt(PATH)).toBe('1old');
 });
 
-it('the hidden field of an entry lets editors write its other texts there too', () => {
+it('an editor shows a stored hidden field, and starts no new one beside it', () => {
   const file = { code: text(), notes: text() };
   const hidden = new Document({ replica: 2, schema: { app: { files: { a: file } } } });
   const document = new Document({ replica: 1, schema: { app: { files: map(file) } } });
   document.apply(hidden.change(({ app }) => app.files.a.code.set('old')));
-  const notesOf = (name: string) => bindingOf(document, ['app', 'files', name, 'notes']);
-  notesOf('a').edit([{ from: 0, to: 0, insert: 'new' }], false);
-
-  hidden.apply(document.updateSince());
-  expect(hidden.value.app.files).toEqual({ a: { code: 'old', notes: 'new' } });
-  expect(notesOf('ab').isEditable).toBe(false);
+  const editorOf = (name: string) => bindingOf(document, ['app', 'files', 'a', name]);
+  expect([`${editorOf('code')}`, editorOf('notes').isEditable]).toEqual(['old', false]);
 });
 
 it('an editor creates no entry, and is read-only until one arrives', async () => {
