@@ -176,7 +176,7 @@ export function sumOfAges(entries: Iterable<{ readonly value: Customer }>): numb
 }
 
 /** Scatters the ids over the key space. */
-function userOf(id: number): number {
+export function userOf(id: number): number {
   return (id * 2654435761) % 1000000007;
 }
 
@@ -198,7 +198,7 @@ function ageOf(id: number): number {
 }
 
 /** About 190 bytes of JSON. */
-function customerOf(id: number): Customer {
+export function customerOf(id: number): Customer {
   return {
     id,
     name: `Customer number ${id}`,
