@@ -1,6 +1,7 @@
 /** Runs the fault tests of `@ds/sim/engines` on the engines of this repository. */
 import type { DiskCall } from '@ds/sim';
 import {
+  type Action,
   callKind,
   callsOf,
   type Engine,
@@ -10,7 +11,7 @@ import {
   SEEDS_PER_WORKLOAD,
   sweep,
 } from '@ds/sim/engines';
-import type { KeyValueStore } from '@ds/storage';
+import { type KeyValueStore, StorageError } from '@ds/storage';
 import { describe, expect, it } from 'vitest';
 import type { EngineBugs } from './planted.ts';
 
@@ -21,6 +22,17 @@ export interface Trials<Store extends KeyValueStore> {
   /** Kinds of call that the workloads must make, such as `'write log'`. */
   readonly calls: readonly string[];
 }
+
+/** Purges a key during a workload. Without a clock, it does not wait for an open snapshot. */
+const PURGE: Action = {
+  async run(store) {
+    try {
+      await store.purge!(new TextEncoder().encode('key 07'));
+    } catch (error) {
+      if (!(error instanceof StorageError && error.code === 'STORAGE_BUSY')) throw error;
+    }
+  },
+};
 
 /**
  * Injects power losses, kills, I/O errors, full disks and corruption into the disk calls of a
@@ -37,6 +49,14 @@ export function describeFaults<Store extends KeyValueStore>({
       const seed = number * (SEEDS_PER_WORKLOAD + 1);
       it(`under every disk and machine fault (seed ${seed})`, async () => {
         const { points } = await sweep(engine, seed);
+        expect(points).toBeGreaterThan(100);
+      });
+    }
+
+    for (const number of seedsFrom(1, 3)) {
+      const seed = number * (SEEDS_PER_WORKLOAD + 1);
+      it(`under every fault during a purge (seed ${seed})`, async () => {
+        const { points } = await sweep({ ...engine, actions: { purge: PURGE } }, seed);
         expect(points).toBeGreaterThan(100);
       });
     }

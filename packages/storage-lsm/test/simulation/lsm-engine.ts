@@ -92,7 +92,6 @@ export function lsmEngine(plant: Plant = {}, strategy: Strategy = 'leveled'): En
         afterSnapshot: true,
         run: (store) => store.compactRange({ gte: text('key 03'), lt: text('key 19') }),
       },
-      purge: { run: (store) => store.purge(text('key 07')) },
     },
     copy: {
       make: (store, directory) => store.checkpoint(directory),
