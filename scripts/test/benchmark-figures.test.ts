@@ -34,7 +34,7 @@ const HEADLINES: Readonly<Record<string, Headline>> = {
     weakest: 'run with `openLsm`',
     alsoIn: ['storage-btree', /openLsm/],
   },
-  'storage-btree': { main: '`get`', weakest: '`openBtree`, ms', unrelated: /openLsm/ },
+  'storage-btree': { main: '`get`', weakest: '`refresh` and `get`', unrelated: /openLsm/ },
 };
 
 const FIGURE = /[\d.]+ \([\d.]+ to [\d.]+\)/g;
