@@ -10,7 +10,7 @@ import {
   withinBounds,
 } from '@ds/storage/internal';
 import { CATALOG, catalogKey, numberIn, prefixOf } from '../forest/catalog.ts';
-import type { TreeCopy } from './tree-copy.ts';
+import type { TreeCopy } from '../tree-copy.ts';
 
 /**
  * Gives the name `salvaged-<id>` to each tree of a forest whose catalog entry is lost. Otherwise its

@@ -4,15 +4,15 @@
  */
 import type { Entry, File } from '@ds/storage';
 import { type Memtable, Yielder } from '@ds/storage/internal';
-import { longestKey, type ResolvedOptions } from '../options.ts';
-import { type OpenedData, publish, readPages } from '../persistence/data-file.ts';
-import { encodeMeta, type Meta } from '../persistence/meta.ts';
-import { TreeCursor } from '../read/tree-cursor.ts';
-import { hasKey } from '../read/tree-reader.ts';
-import { bulkLoad } from '../write/bulk-load.ts';
-import type { Changes } from '../write/changes.ts';
-import { changesOf } from '../write/memtable-changes.ts';
-import { WorkingTree } from '../write/working-tree.ts';
+import { longestKey, type ResolvedOptions } from './options.ts';
+import { type OpenedData, publish, readPages } from './persistence/data-file.ts';
+import { encodeMeta, type Meta } from './persistence/meta.ts';
+import { TreeCursor } from './read/tree-cursor.ts';
+import { hasKey } from './read/tree-reader.ts';
+import { bulkLoad } from './write/bulk-load.ts';
+import type { Changes } from './write/changes.ts';
+import { changesOf } from './write/memtable-changes.ts';
+import { WorkingTree } from './write/working-tree.ts';
 
 /** The leaves that are written between two checks of the disk and the signal. */
 const STEP_PAGES = 256;
