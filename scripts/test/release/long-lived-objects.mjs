@@ -104,7 +104,12 @@ export const OBJECTS = {
     const network = new MemoryNetwork();
     const members = ['a', 'b', 'c'];
     const open = (id) =>
-      openPaxos({ transport: network.join(id), store: new MemoryStore(), members, bootstrap: true });
+      openPaxos({
+        transport: network.join(id),
+        store: new MemoryStore(),
+        members,
+        bootstrap: true,
+      });
     const group = await Promise.all(members.map(open));
     const proposeAll = () => Promise.all(group.map((paxos, at) => paxos.propose('order', `${at}`)));
     return () => eventually(proposeAll);

@@ -31,6 +31,7 @@ function member(voters = ['a', 'b', 'c']) {
     configuration: { voters },
     appliedIndex: 5,
     commitIndex: 5,
+    problems: [],
   };
   const space = { freeBytes: MIB, volumeBytes: 2 * MIB, headroomBytes: MIB / 8 };
   const sent = new Map<string, Condition>();
