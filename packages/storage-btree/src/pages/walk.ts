@@ -28,7 +28,7 @@ export function pagesOf(tree: TreeReference, pager: Pager): Iterable<number> {
 
 export class Walk {
   readonly #pager: Pager;
-  readonly seen = new Set<number>();
+  readonly seen: Set<number> = new Set();
   #entries = 0;
   #leaves = 0;
   #branches = 0;
