@@ -25,8 +25,8 @@ import { attempt, node, PNPM, run, TIMEOUT_MS, temporaryDirectory, write } from 
 import { importAll, linkDependencies, linkOptionalPeers, userOptions } from './user-types.ts';
 
 const ENTRIES = [...entryPoints().keys()].map((path) => `@ds/kit/${path}`);
-/** vitest refuses to be loaded by `require`, or outside a test run. */
-const LOADABLE = ENTRIES.filter((entry) => entry !== '@ds/kit/sim/vitest');
+/** vitest refuses to be loaded by `require`, or outside a test run. `storage/tabs` has only types. */
+const LOADABLE = ENTRIES.filter((entry) => !/\/(sim\/vitest|storage\/tabs)$/.test(entry));
 
 const scratch = temporaryDirectory();
 const clone = join(scratch, 'clone');
@@ -185,10 +185,8 @@ describe('npm run pack', { timeout: TIMEOUT_MS }, () => {
     write(project, 'example.mjs', firstExample(join(ROOT, 'packages/raft')));
     await runWith(manager, project, printed.find((each) => each.startsWith(addCommand(manager)))!);
     await node(project, 'example.mjs');
-    for (const name of ['ds-raft', 'raft']) {
-      const { output } = await attempt(project, `node_modules/.bin/${name}`);
-      expect(output).toContain('inspect DIRECTORY');
-    }
+    const { output } = await attempt(project, 'node_modules/.bin/ds-raft');
+    expect(output).toContain('inspect DIRECTORY');
   });
 
   it('prints relative paths within a project, and packs no file of an earlier build', async () => {

@@ -22,7 +22,7 @@ function removeScratch(): void {
 
 beforeAll(() => {
   removeScratch();
-  for (const folder of ['.', 'packages/otel', 'packages/crdt']) {
+  for (const folder of ['.', 'packages/otel', 'packages/crdt', 'packages/storage']) {
     linkPackages(scratchOf(join(ROOT, folder)));
   }
 });
