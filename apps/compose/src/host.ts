@@ -8,7 +8,9 @@ export interface Host {
   readonly transport: Transport;
   readonly fileSystem: FileSystem;
   readonly directory: string;
-  /** Whether empty directories may found the ring and the groups. Only the first start may. @default true */
+  /** Where other nodes reach this one, on a transport that dials. A node gets no vote without it. */
+  readonly address?: string | undefined;
+  /** Whether empty directories may found the ring and the groups. Only the first start may. @default false */
   readonly bootstrap?: boolean | undefined;
   readonly clock: Clock;
   readonly random: () => number;

@@ -24,7 +24,8 @@ let close: () => Promise<void>;
 let isClosed = false;
 
 async function open(settings: Settings): Promise<void> {
-  const { self, directory } = settings;
+  const { self, directory, network } = settings;
+  const address = network !== 'cluster' && 'peers' in network ? network.peers[self] : undefined;
   const ports = {
     transport: await openTransport(settings),
     fileSystem: nodeFileSystem(),
@@ -33,7 +34,7 @@ async function open(settings: Settings): Promise<void> {
   };
   const bootstrap = process.argv.includes('--init');
   const onProblem = (problem: string): void => console.warn(`${self}: ${problem}`);
-  const node = await openNode({ self, directory, bootstrap, ...ports, onProblem });
+  const node = await openNode({ self, directory, address, bootstrap, ...ports, onProblem });
   shop = new Shop(node);
   close = async () => {
     await node.close({ signal: AbortSignal.timeout(CLOSE_TIMEOUT_MS) });

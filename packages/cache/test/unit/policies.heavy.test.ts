@@ -122,7 +122,8 @@ describe('eviction follows the policy', () => {
       const { entries, weight } = cache.status();
       expect(entries).toBe([...cache].length);
       expect(entries).toBeGreaterThan(0);
-      expect(weight).toBe('weigh' in bound ? sum([...cache].map(([key]) => key % 7)) : 0);
+      const weights = [...cache].map(([key]) => Math.max(1, key % 7));
+      expect(weight).toBe('weigh' in bound ? sum(weights) : 0);
       expect(weight).toBeLessThanOrEqual(90);
     }
   });

@@ -58,7 +58,7 @@ sweepValidation(cluster, {
       opened += 1;
       const file = join(data, `${opened}.backup`);
       await writeFile(file, served.backup());
-      return [{ file, name: 'shop', self: 'a', directory: join(data, String(opened)) }];
+      return [{ file, name: 'shop', directory: join(data, String(opened)) }];
     },
   },
   connectCluster: {

@@ -235,7 +235,9 @@ describe('the memory of a server', () => {
       .join('eve')
       .channel('rooms', (plain) => plain as { bytes?: Uint8Array });
     const document = new Document({ replica: 7, schema });
-    document.change(({ todos }) => todos.push({ title: 'x'.repeat(100_000) }));
+    // Random text, because the server compresses what it sends.
+    const title = Array.from({ length: 20_000 }, () => Math.random().toString(36).slice(2, 7));
+    document.change(({ todos }) => todos.push({ title: title.join('') }));
     channel.send('server', {
       room: 'a',
       kind: 'join',

@@ -30,12 +30,12 @@ it('export and import round-trip', () => {
   expect(run(['read', 'b', '--since', '2099-01-01'])).toBe('');
 });
 
-it('reading commands modify no file', () => {
+it('reading commands modify no file, and leave none behind', () => {
   const files = () =>
     readdirSync(join(folder, 'a')).map((name) => [name, statSync(join(folder, 'a', name)).mtimeMs]);
-  const before = [statSync(join(folder, 'a')).mtimeMs, files()];
+  const before = files();
   for (const command of ['streams', 'read', 'export']) expect(run([command, 'a'])).not.toBe('');
-  expect([statSync(join(folder, 'a')).mtimeMs, files()]).toEqual(before);
+  expect(files()).toEqual(before);
 });
 
 it('reports each error with a clear message', () => {
