@@ -3,8 +3,9 @@
  *
  * Every table of a state in use is kept open, so that it stays readable after the writer has removed
  * it. To move to a newer state, the follower reads on in the log, and then reads the manifest. The
- * writer recycles a segment only after the manifest has named a later one. So if it still names the
- * segment at which the replay began, the log was complete. Otherwise the replay starts over.
+ * writer recycles a segment only after the manifest has named a later one. So the log was complete
+ * unless the manifest has passed the segment at which the reading ended. Once it has passed the one
+ * at which the replay began, the next refresh starts over, to drop the writes that tables now hold.
  *
  * Cost: one file descriptor per table.
  */
@@ -105,26 +106,28 @@ export class Follower {
     for (const { file } of this.#open.values()) file.close();
   }
 
-  /** @throws {StorageError} `STORAGE_CHANGED` if the writer has flushed meanwhile */
+  /** @throws {StorageError} `STORAGE_CHANGED` if the writer may have recycled an unread segment */
   readonly #catchUp = (): void => {
-    if (this.#newest !== undefined && this.#followLog(this.#newest)) return;
+    const before = this.#newest;
+    if (before !== undefined && this.#followLog(before) === before.logs[0]) return;
     this.#replay();
-    if (!this.#followLog(this.#newest!)) throw changed(this.#options.directory);
+    const oldestSegment = this.#followLog(this.#newest!);
+    if (this.#newest!.log.segment < oldestSegment) throw changed(this.#options.directory);
   };
 
-  /** Returns `false` if the manifest names another log by now. */
-  #followLog(newest: Newest): boolean {
+  /** Reads on, and returns the number of the oldest segment that the writer still keeps. */
+  #followLog(newest: Newest): number {
     // The writer neither recycles a segment nor frees a table without changing the directory.
     if (newest.log.catchUp()) this.#mustReadManifest = true;
-    if (!this.#mustReadManifest) return true;
+    if (!this.#mustReadManifest) return newest.logs[0]!;
 
     const { fileSystem, directory } = this.#options;
     const manifestNumber = readCurrent(fileSystem, directory).number;
     const { version, logNumber } = foldEdits(readManifest(this.#options, manifestNumber));
-    if (logNumber !== newest.logs[0]) return false;
+    if (logNumber !== newest.logs[0]) return logNumber;
     this.#adopt({ ...newest, version, manifestNumber });
     this.#mustReadManifest = false;
-    return true;
+    return logNumber;
   }
 
   #replay(): void {
