@@ -1,4 +1,4 @@
-/** Bundles the package's Node entry for child processes, because Node 20 cannot load TypeScript. */
+/** Bundles one of the package's Node entries for child processes, because Node 20 cannot load TypeScript. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -6,16 +6,16 @@ import { pathToFileURL } from 'node:url';
 import { buildSync } from 'esbuild';
 
 export interface Compiled {
-  /** The URL of the module with `nodeFileSystem`. */
+  /** The URL of the bundle. */
   readonly node: string;
   dispose(): void;
 }
 
-export function compile(): Compiled {
+export function compile(entry = 'node.ts'): Compiled {
   const directory = mkdtempSync(join(tmpdir(), 'ds-storage-compiled-'));
   const outfile = join(directory, 'node.mjs');
   buildSync({
-    entryPoints: [join(import.meta.dirname, '../../src/node.ts')],
+    entryPoints: [join(import.meta.dirname, '../../src', entry)],
     outfile,
     bundle: true,
     platform: 'node',

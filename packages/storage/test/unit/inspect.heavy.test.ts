@@ -18,7 +18,7 @@ const PROGRAM = (node: string): string => `
   });`;
 
 beforeAll(() => {
-  compiled = compile();
+  compiled = compile('internal-node.ts');
   directory = mkdtempSync(join(tmpdir(), 'ds-storage-inspect-'));
   writeFileSync(join(directory, 'program.mjs'), PROGRAM(compiled.node));
 });
