@@ -171,7 +171,7 @@ function measure<Document>(library: Library<Document>, name: Name, workload: Wor
   library.keepUndo?.(local, name);
   for (const each of history) edit(local, each);
   const remote = library.load(library.save(local));
-  for (const document of [local, remote]) read(document, history.at(-1) as Edit);
+  for (const document of [local, remote]) read(document, history.at(-1) ?? first);
 
   const check = (document: Document, made: Edit): void => {
     if (read(document, made) !== made.value) throw new Error(`${name}: a read lacks its edit`);
