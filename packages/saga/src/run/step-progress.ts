@@ -8,7 +8,7 @@ import type { Timer } from '@ds/clock';
 import { freshFrozenCopy } from '@ds/internal';
 import type { StreamWrite } from '@ds/journal';
 import { recordable } from '../core/history.ts';
-import { asMisuse } from '../core/misuse.ts';
+import { asMisuse, reportingMisuse } from '../core/misuse.ts';
 import type { RunCore } from '../core/run-core.ts';
 import { isTransient } from '../store/history-store.ts';
 import {
@@ -63,7 +63,7 @@ export class StepProgress<Tx> {
    * @throws {RangeError} if it is too long
    */
   report(scope: string, step: string, given: unknown): PromiseLike<void> {
-    const value = recordable('progress: the value', given) ?? null;
+    const value = reportingMisuse(recordable)('progress: the value', given) ?? null;
     const { length } = JSON.stringify([step, value]);
     let total = length;
     for (const [other, report] of this.#latest) if (other !== step) total += report.length;
