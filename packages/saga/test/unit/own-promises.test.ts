@@ -73,8 +73,12 @@ it('a later pivot is held too', async () => {
   expect([outcome, isShipped]).toEqual(['SAGA_PARKED', false]);
 });
 
-it("a helper's own error holds the end of a saga", async () => {
-  expect(await outcomeOf((ctx) => [reworded(ctx), slow(ctx)][1])).toBe('SAGA_PARKED');
+it.each<[string, Body]>([
+  ["a helper's own error", reworded],
+  ["a step's failure in a helper", helper],
+  ['a dropped then', (ctx) => bad(ctx).then(() => 1)],
+])('the end of a saga is held by %s', async (_, dropped) => {
+  expect(await outcomeOf((ctx) => [dropped(ctx), slow(ctx)][1])).toBe('SAGA_PARKED');
 });
 
 it('a function must not end while its pivot waits for other steps', async () => {
