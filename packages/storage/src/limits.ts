@@ -13,15 +13,6 @@ export interface Limits {
 /** The defaults of the engines: keys of up to 16 KiB, values of up to 64 MiB. */
 export const DEFAULT_LIMITS: Limits = { maxKeyBytes: 16 * 1024, maxValueBytes: 64 * 1024 * 1024 };
 
-/**
- * Validates an engine's key and value limits.
- * @throws {RangeError} unless both are integers, `maxKeyBytes` >= 1 and `maxValueBytes` >= 0
- */
-export function checkLimits({ maxKeyBytes, maxValueBytes }: Limits): void {
-  checkInteger('maxKeyBytes', maxKeyBytes, 1);
-  checkInteger('maxValueBytes', maxValueBytes, 0);
-}
-
 /** @throws {RangeError} unless `value` is an integer of at least `least` */
 export function checkInteger(name: string, value: number, least: number): void {
   if (!(Number.isSafeInteger(value) && value >= least)) {

@@ -96,8 +96,6 @@ export interface AttemptContext {
   readonly attempt: number;
   /** Unique per `run` and the same for all its attempts. Lower is older. */
   readonly age: number;
-  /** When the `run` times out at the earliest, on the monotonic clock. */
-  readonly deadlineMs: number;
   /** The failed attempt before this one. */
   readonly previous: Attempt | undefined;
 }

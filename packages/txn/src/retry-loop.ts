@@ -199,7 +199,6 @@ export class Runner {
       isolation: call.options.isolation ?? this.#settings.isolation,
       attempt: call.attempts,
       age: call.age,
-      deadlineMs: call.deadlineMs,
       previous: call.execution?.attempt,
     };
     let attempt: Attempt;

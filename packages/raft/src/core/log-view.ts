@@ -40,10 +40,6 @@ export class LogView {
     return this.#terms.lastTerm;
   }
 
-  get cachedBytes(): number {
-    return this.#cachedBytes;
-  }
-
   /** Index of the first cached entry. */
   get cachedFrom(): number {
     return this.#terms.lastIndex - (this.#entries.length - this.#head) + 1;

@@ -72,10 +72,6 @@ export class PageRebalancer {
     this.keep = this.#level > 0;
   }
 
-  get isEmpty(): boolean {
-    return this.#count === 0;
-  }
-
   /** Pages written since `begin`. */
   get written(): number {
     return this.#children.length;

@@ -1,13 +1,6 @@
 import { crc32 as zlibCrc32 } from 'node:zlib';
 import { DEFAULT_LIMITS } from '@ds/storage';
-import {
-  checkBatch,
-  checkLimits,
-  compareBytes,
-  crc32,
-  prefixBounds,
-  withinBounds,
-} from '@ds/storage/internal';
+import { checkBatch, compareBytes, crc32, prefixBounds, withinBounds } from '@ds/storage/internal';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { useHostCrc32 } from '../../src/checksum.ts';
@@ -102,14 +95,6 @@ describe('the bounds of a prefix', () => {
 });
 
 describe('input validation', () => {
-  it('rejects a key limit below 1, and limits that are not numbers', () => {
-    expect(() => checkLimits(DEFAULT_LIMITS)).not.toThrow();
-    for (const maxKeyBytes of [0, -1, 1.5, Number.NaN, Number.POSITIVE_INFINITY]) {
-      expect(() => checkLimits({ maxKeyBytes, maxValueBytes: 1 })).toThrow(RangeError);
-    }
-    expect(() => checkLimits({ maxKeyBytes: 1, maxValueBytes: -1 })).toThrow(RangeError);
-  });
-
   it('rejects an unknown operation', () => {
     const batch = [{ type: 'merge', key: Uint8Array.of(1) }] as never;
     expect(() => checkBatch(batch, DEFAULT_LIMITS)).toThrow('unknown operation type "merge"');
