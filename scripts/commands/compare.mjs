@@ -1,6 +1,7 @@
 // `npm run compare [-- COMMIT] [--only PREFIX,...]`: counts the instructions and allocated bytes of
-// the main calls, in the work tree and in a commit, by default the last release. It fails if a count
-// has risen by over 3%. The calls and the counting are in apps/bench/src/work-counts.
+// the main calls, in the work tree and in a commit, by default the one that set the current version.
+// It fails if a count has risen by over 3%. The calls and the counting are in
+// apps/bench/src/work-counts.
 import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -58,21 +59,27 @@ function understood(args) {
   }
   const { values, positionals } = parsed;
   if (positionals.length > 1) throw new Stop(USAGE);
-  return { commit: resolved(positionals[0] ?? lastRelease()), groups: groupsNamed(values.only) };
+  return {
+    commit: positionals.length > 0 ? resolved(positionals[0]) : lastBump(),
+    groups: groupsNamed(values.only),
+  };
 }
 
-/** The commit of the last row in the table of releases. */
-function lastRelease() {
-  const page = readFileSync(join(ROOT, 'docs/compatibility.md'), 'utf8');
-  return [...page.matchAll(/^\| \d+\.\d+\.\d+ \| ([0-9a-f]{7,40}) \|$/gm)].at(-1)[1];
+/** The commit that set the current version, so that each release is the baseline of the next. */
+function lastBump() {
+  return git('log', '-1', '--format=%H', '-G^  "version":', '--', 'package.json').stdout.trim();
 }
 
 function resolved(commit) {
-  const args = ['rev-parse', '--verify', `${commit}^{commit}`];
-  const { error, status, stdout } = spawnSync('git', args, { cwd: ROOT, encoding: 'utf8' });
-  if (error) throw new Stop('This needs git, which is not on the PATH.');
+  const { status, stdout } = git('rev-parse', '--verify', `${commit}^{commit}`);
   if (status !== 0) throw new Stop(`${USAGE}\nThis repository has no commit '${commit}'.`);
   return stdout.trim();
+}
+
+function git(...args) {
+  const result = spawnSync('git', args, { cwd: ROOT, encoding: 'utf8' });
+  if (result.error) throw new Stop('This needs git, which is not on the PATH.');
+  return result;
 }
 
 /** @param {string | undefined} prefixes separated by commas */
