@@ -2,7 +2,7 @@
 import type { Node } from 'prosemirror-model';
 import { expect, it } from 'vitest';
 import { anchorAt, positionOf } from '../../src/document.ts';
-import type { GivenBlock } from '../../src/editors/prosemirror/content.ts';
+import type { BlocksDraft, GivenBlock } from '../../src/editors/prosemirror/content.ts';
 import { exportContent, importContent } from '../../src/prosemirror.ts';
 import { p, schema, start, sync, User } from './user.ts';
 
@@ -135,4 +135,43 @@ it('an anchor resolves in a paragraph that a template left blank', async () => {
 
   const path = ['body', 0, 'text'];
   expect(positionOf(document, anchorAt(document, path, 2))).toEqual({ path, position: 2 });
+});
+
+const refill = (body: BlocksDraft, text: string): void => {
+  body.at(0).children.delete(0);
+  body.at(0).children.push({ type: 'p', text });
+};
+
+it.each<[string, (body: BlocksDraft) => void, object]>([
+  ['refill', (body) => refill(body, 'n'), { children: { length: 2 } }],
+  ['child', (body) => body.at(0).children.push({ type: 'p' }), { children: { length: 2 } }],
+  ['attribute', (body) => body.at(0).attrs.set('cite', 'x'), { attrs: { cite: 'x' } }],
+])(
+  'a container that one change empties and refills keeps a concurrent %s',
+  async (_, edit, kept) => {
+    const [ann, ben] = await start([quote(p('a')), p('b')]);
+    ann.document.change(({ body }) => refill(body, 'n'));
+    ben.document.change(({ body }) => edit(body));
+    sync(ann, ben);
+    expect(ann.document.value.body).toMatchObject([{ type: 'quote', ...kept }, { type: 'p' }]);
+    expect(ben.document.value).toEqual(ann.document.value);
+  },
+);
+
+it('a container keeps its key, and the edits made while it was empty, when it is refilled', async () => {
+  const [ann] = await start([quote(p('a')), quote(p('b'))]);
+  const { document } = ann;
+  const first = document.value.body[0]!;
+  document.change(({ body }) => {
+    const container = body.at(first);
+    container.children.delete(0);
+    container.type = 'aside';
+    body.at(1).children.move(first, 1);
+    container.children.push({ type: 'p', text: 'n' });
+  });
+  expect(ann.shown).toBe('quote(p("b"), aside(p("n")))');
+  expect(document.keyOf(document.value.body[0]!.children[1]!)).toBe(document.keyOf(first));
+
+  document.undo();
+  expect(ann.shown).toBe('quote(p("a")) quote(p("b"))');
 });
