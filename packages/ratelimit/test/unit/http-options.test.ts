@@ -24,7 +24,7 @@ const key = async (): Promise<string> => 'a';
 type Start = (
   by: RequestLimit<object>,
   options: GateOptions<object>,
-  trust?: string | true,
+  trust?: string | true | ((address: string, hop: number) => boolean),
 ) => Promise<string>;
 const respond = ({ url }: Request): Response =>
   new Response('served', { status: Number(url.slice(-3)) });
@@ -128,6 +128,17 @@ describe.each([
       (await fetch(`${url}/200`, { headers: { 'x-forwarded-for': address } })).status;
     expect([await from('192.0.2.1'), await from('192.0.2.2')]).toEqual([200, second]);
     expect(warn.mock.calls).toEqual(warnings.map((text) => [expect.stringContaining(text)]));
+  });
+
+  it.each([2, 3, 10])('%i trusted hops tell the clients behind them apart', async (hops) => {
+    const url = await start({ limit: 1, per: 'hour' }, {}, (_, hop) => hop < hops);
+    const from = async (address: string) => {
+      const headers = { 'x-forwarded-for': address + ', 10.0.0.1'.repeat(hops - 1) };
+      return (await fetch(`${url}/200`, { headers })).status;
+    };
+    expect(await from('192.0.2.1')).toBe(200);
+    expect(await from('192.0.2.2')).toBe(200);
+    expect(await from('198.51.100.1, 192.0.2.2')).toBe(429);
   });
 
   it('true means one proxy', async () => {
