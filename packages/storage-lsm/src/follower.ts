@@ -7,11 +7,15 @@
  * unless the manifest has passed the segment at which the reading ended. Once it has passed the one
  * at which the replay began, the next refresh starts over, to drop the writes that tables now hold.
  *
+ * A restore brings other files under the same numbers. The follower then starts over too, or throws
+ * if it has a table of such a number open.
+ *
  * Cost: one file descriptor per table.
  */
 import { type File, StorageError } from '@ds/storage';
 import {
   changed,
+  checkNotDisplaced,
   DeletedRangeCache,
   LogFollower,
   Memtable,
@@ -49,6 +53,7 @@ export class Follower {
   #newest: Newest | undefined;
   #mustReadManifest = true;
   #shown: HeldLayers | undefined;
+  #shownLog: LogFollower | undefined;
 
   constructor(options: ResolvedOptions) {
     const { fileSystem, directory } = options;
@@ -90,11 +95,13 @@ export class Follower {
     const { version, log } = this.#newest!;
     const sequence = log.lastSequence;
     const before = this.#shown;
-    if (before?.layers.version === version && before.sequence === sequence) return false;
+    const isSameLog = log === this.#shownLog && before?.sequence === sequence;
+    if (isSameLog && before.layers.version === version) return false;
 
     const immutables = log.memtables.map((memtable) => ({ memtable })).reverse();
     const layers = { memtable: this.#noWrites, immutables, version, tables: this.tables };
     this.#shown = this.#held({ layers, sequence, gaps: new DeletedRangeCache(sequence) });
+    this.#shownLog = log;
     before?.release();
     return true;
   }
@@ -109,7 +116,8 @@ export class Follower {
   /** @throws {StorageError} `STORAGE_CHANGED` if the writer may have recycled an unread segment */
   readonly #catchUp = (): void => {
     const before = this.#newest;
-    if (before !== undefined && this.#followLog(before) === before.logs[0]) return;
+    const isFollowed = before !== undefined && this.#followLog(before) === before.logs[0];
+    if (isFollowed && !before.log.isDisplaced) return;
     this.#replay();
     const oldestSegment = this.#followLog(this.#newest!);
     if (this.#newest!.log.segment < oldestSegment) throw changed(this.#options.directory);
@@ -148,6 +156,11 @@ export class Follower {
   }
 
   #adopt(found: Newest): void {
+    for (const table of found.version.levels.flat()) {
+      const known = this.#open.get(this.#pathOf(table));
+      if (known !== undefined) checkNotDisplaced(known.file);
+    }
+
     const before = this.#newest;
     if (before !== undefined && haveSameTables(before.version, found.version)) {
       this.#newest = { ...found, version: before.version };

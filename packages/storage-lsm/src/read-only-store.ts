@@ -113,6 +113,7 @@ class ReadOnlyStore implements KeyValueStore {
    * Moves to the current state, which has every write that had resolved in any process before the
    * call. Open snapshots and scans keep theirs. Returns whether the state may differ.
    * Cost: reading the writes since the previous call.
+   * @throws {StorageError} `STORAGE_NOT_FOUND` if it cannot follow a restore; open the store again
    */
   refresh(): boolean {
     this.#check();

@@ -112,6 +112,16 @@ export class NodeFile implements File {
     }
   }
 
+  isDisplaced(): boolean {
+    this.#checkOpen();
+    return withStorageErrors('stat', this.path, () => {
+      // No other file can get the number of an open one.
+      const { ino, dev } = fs.fstatSync(this.#descriptor, { bigint: true });
+      const there = fs.statSync(this.path, { bigint: true, throwIfNoEntry: false });
+      return there?.ino !== ino || there.dev !== dev;
+    });
+  }
+
   close(): void {
     if (this.#closed) return;
     this.#closed = true;

@@ -6,10 +6,11 @@
  * 3. It costs at most one copy of the data for each state, and the writer's status shows that.
  * 4. A dead reader's claim goes by itself.
  * 5. On a full disk the writer comes first: a read may throw `STORAGE_CHANGED`, but is never wrong.
+ * 6. After a restore, `refresh` shows the restored store or throws.
  */
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { writeFileSync } from 'node:fs';
+import { cpSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { SimDisk } from '@ds/sim';
@@ -26,6 +27,44 @@ export function describeReaders<Store extends Writer>(
   engine: SharedEngine<Store>,
   seeds: readonly number[],
 ): void {
+  // Windows cannot replace the files that a reader has open.
+  it.skipIf(process.platform === 'win32').each([
+    ['renamed', true],
+    ['renamed', false],
+    ['emptied', true],
+    ['emptied', false],
+  ])('a refresh never shows a replaced store (%s, compacted: %s)', async (how, isCompacted) => {
+    const root = temporaryDirectory();
+    const [directory, backup] = [join(root, 'data'), join(root, 'backup')];
+    const place = { directory, fileSystem: nodeFileSystem() };
+    const key = Uint8Array.of(1);
+    const put = async (value: number): Promise<void> => {
+      await using writer = await engine.openWriter(place);
+      await writer.write([{ type: 'put', key, value: Uint8Array.of(value) }]);
+      if (isCompacted) await engine.compact(writer);
+    };
+    await put(1);
+    cpSync(directory, backup, { recursive: true });
+    await put(2);
+    await using reader = await engine.openReader(place);
+
+    if (how === 'renamed') renameSync(directory, join(root, 'replaced'));
+    else
+      for (const name of readdirSync(directory)) rmSync(join(directory, name), { recursive: true });
+    cpSync(backup, directory, { recursive: true });
+    await put(3);
+
+    for (let attempt = 0; attempt < 2; attempt += 1) {
+      try {
+        reader.refresh();
+      } catch (error) {
+        expect(error).toMatchObject({ code: 'STORAGE_NOT_FOUND' });
+        continue;
+      }
+      expect(reader.get(key)).toEqual(Uint8Array.of(3));
+    }
+  });
+
   it.each([
     ['in memory', () => ({ root: '', fileSystem: new MemoryFileSystem() })],
     ['on disk', () => ({ root: temporaryDirectory(), fileSystem: nodeFileSystem() })],

@@ -4,7 +4,7 @@
  * page, u32 CRC-32 of the value seeded with that page id, u48 length in bytes.
  */
 
-import { crc32, getU32, setU32 } from '@ds/storage/internal';
+import { crc32, getU32, inPreallocatedSpace, setU32 } from '@ds/storage/internal';
 import type { SpaceMap } from '../persistence/space-map.ts';
 import { getU48, setU48 } from './numbers.ts';
 import { OVERFLOW_BYTES } from './page.ts';
@@ -38,6 +38,16 @@ export function readOverflow(bytes: Uint8Array, at: number, pager: Pager): Uint8
     throw pager.corruption(first, 'an overflow value does not match its checksum');
   }
   return value;
+}
+
+/** Zeroes the rest of the value's last page, in place: no checksum covers it, and nothing reads it. */
+export function padOverflow(bytes: Uint8Array, at: number, { file }: Pager): void {
+  const length = getU48(bytes, at + 8);
+  const end = file.offsetOf(getU32(bytes, at)) + length;
+  const rest = new Uint8Array(Math.ceil(length / file.pageBytes) * file.pageBytes - length);
+  file.file.read(end, rest);
+  if (rest.every((byte) => byte === 0)) return;
+  inPreallocatedSpace(file.path, () => file.file.write(end, rest.fill(0)));
 }
 
 /** Returns the page range of the overflow reference at `at`. */

@@ -3,7 +3,7 @@
  *
  * The backup registers as a reader, so the pages of a durable checkpoint are not overwritten while
  * it copies them in chunks. The meta pages are written last, and the file is then renamed to
- * `tree.data`. An incomplete backup therefore cannot be opened.
+ * `tree.data`. Until then, a marker in the target keeps it from opening as a new store.
  *
  * Cost: one read and one write of the file. Pages freed during the backup cannot be reused until it
  * ends.

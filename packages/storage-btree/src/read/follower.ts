@@ -18,6 +18,7 @@
 import { type File, StorageError } from '@ds/storage';
 import {
   changed,
+  checkNotDisplaced,
   DeletedRangeCache,
   LogFollower,
   ReaderClaim,
@@ -116,7 +117,8 @@ export class Follower {
 
   /** Steps 3 and 4. Returns the meta page if it is not that of the newest tree. */
   #metaAfterLog(): Meta | undefined {
-    this.#newest?.log?.catchUp();
+    const haveFilesChanged = this.#newest?.log?.catchUp() ?? true;
+    if (haveFilesChanged) checkNotDisplaced(this.#file);
     return this.#metaOtherThan(this.#newest?.data);
   }
 

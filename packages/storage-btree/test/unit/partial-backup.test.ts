@@ -2,7 +2,7 @@ import { SimDisk, seededRandom } from '@ds/sim';
 import { expect, it } from 'vitest';
 import { openBtree } from '../../src/index.ts';
 
-it('a backup that does not fit leaves no file behind, whichever call finds the disk full', async () => {
+it('a backup that does not fit leaves no data behind, whichever call finds the disk full', async () => {
   const disk = new SimDisk({ random: seededRandom(1) });
   const fileSystem = disk.fileSystem();
   await using db = await openBtree('d', { fileSystem });
@@ -16,7 +16,31 @@ it('a backup that does not fit leaves no file behind, whichever call finds the d
     disk.onCall(undefined);
     if (Object(error).code !== 'STORAGE_FULL') continue;
     refusals += 1;
-    expect(fileSystem.list(target)).toEqual([]);
+    expect(fileSystem.list(target).filter((name) => name !== 'salvage-incomplete')).toEqual([]);
   }
   expect(refusals).toBeGreaterThan(2);
 });
+
+it.each([false, true])(
+  'the target of a failed backup does not open until one succeeds (readOnly: %s)',
+  async (readOnly) => {
+    const disk = new SimDisk({ random: seededRandom(1) });
+    const fileSystem = disk.fileSystem();
+    await using writer = await openBtree('d', { fileSystem });
+    await writer.put('key', 'value');
+    await using reader = await openBtree('d', { fileSystem, readOnly: true });
+    const { store } = readOnly ? reader : writer;
+
+    disk.onCall(({ path }) => (path.includes('copy/tree-new') ? 'full' : 'ok'));
+    await expect(store.backup('copy')).rejects.toMatchObject({ code: 'STORAGE_FULL' });
+    disk.onCall(undefined);
+    await expect(openBtree('copy', { fileSystem })).rejects.toMatchObject({
+      code: 'STORAGE_CORRUPT',
+      message: expect.stringContaining('did not finish'),
+    });
+
+    await store.backup('copy');
+    await using copy = await openBtree('copy', { fileSystem });
+    expect(copy.get('key')).toBe('value');
+  },
+);

@@ -2,7 +2,7 @@
  * The backup of a read-only store. Its writer may have removed the tables, so they cannot be linked
  * as in a checkpoint. Their live entries are copied instead, which also verifies each block.
  */
-import { assertNoForeignFiles, openDirectory } from '@ds/storage/internal';
+import { assertNoForeignFiles, markedAsIncomplete, openDirectory } from '@ds/storage/internal';
 import type { ResolvedOptions } from '../options.ts';
 import type { Layers } from '../read/read-view.ts';
 import { RunCursor } from '../table/run-cursor.ts';
@@ -34,7 +34,10 @@ export async function writeBackup(
     ...memtables.map(({ tombstones }) => tombstones.view()),
     ...withRanges.map((table) => tables.reader(table).tombstones()),
   ];
-  await removingPartialCopy(fileSystem, (created) =>
-    writeStore({ cursors, fragments, structures: [] }, { ...options, directory }, signal, created),
+  const contents = { cursors, fragments, structures: [] };
+  await markedAsIncomplete(fileSystem, directory, () =>
+    removingPartialCopy(fileSystem, (created) =>
+      writeStore(contents, { ...options, directory }, signal, created),
+    ),
   );
 }

@@ -37,3 +37,17 @@ it.each(['checkpoint', 'salvage'])('a %s that does not fit leaves no data behind
   }
   expect(refusals).toBeGreaterThan(3);
 });
+
+it('the target of a backup that does not fit does not open as an empty store', async () => {
+  const disk = new SimDisk({ random: seededRandom(1) });
+  const options = { ...TINY, directory: 'd', fileSystem: disk.fileSystem() };
+  await using writer = await openLsmStore(options);
+  await writer.write([{ type: 'put', key: text('key'), value: text('value') }]);
+  await using reader = await openLsmStore({ ...options, readOnly: true });
+
+  disk.onCall(({ path }) => (path.includes('copy/lsm-table') ? 'full' : 'ok'));
+  await expect(reader.backup('copy')).rejects.toMatchObject({ code: 'STORAGE_FULL' });
+  disk.onCall(undefined);
+  const opening = openLsmStore({ ...options, directory: 'copy' });
+  await expect(opening).rejects.toMatchObject({ code: 'STORAGE_CORRUPT' });
+});

@@ -7,6 +7,7 @@
  * retried, and an error is reported only if it repeats unchanged several times.
  */
 import { StorageError } from '../errors.ts';
+import type { File } from '../file-system.ts';
 
 /** An error that repeats this many times in a row is reported. */
 const MAX_SAME = 5;
@@ -45,4 +46,15 @@ export function changed(directory: string, cause?: unknown): StorageError {
     `${directory} was changed by its writer during the read; nothing is corrupt. ` +
     'Refresh or reopen it to read the current data';
   return new StorageError('STORAGE_CHANGED', message, { path: directory, cause });
+}
+
+/**
+ * For an open file that the store still needs, and that its writer would therefore not have removed.
+ * @private
+ */
+export function checkNotDisplaced(file: File): void {
+  if (!file.isDisplaced?.()) return;
+  const { path } = file;
+  const message = `${path} was removed or replaced, as by a restore; open the store again`;
+  throw new StorageError('STORAGE_NOT_FOUND', message, { path });
 }

@@ -6,7 +6,7 @@
  */
 import type { File } from '../file-system.ts';
 
-export type DeviceFile = Omit<Required<File>, 'path' | 'datasync'>;
+export type DeviceFile = Omit<Required<File>, 'path' | 'datasync' | 'isDisplaced'>;
 
 export interface Device {
   /** For error messages. */
