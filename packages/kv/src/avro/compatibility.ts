@@ -64,11 +64,11 @@ export function incompatibilities(reader: Schema, writer: Schema): Incompatibili
   return resolution.faults;
 }
 
-/** The fields of `writer`, as `Record.field`, that `reader` skips. */
-export function skippedFields(reader: Schema, writer: Schema): string[] {
+/** The fields, enum symbols and values of `writer` that `reader` skips, replaces or rounds. */
+export function lostParts(reader: Schema, writer: Schema): string[] {
   const resolution = new Resolution();
   resolution.check(reader, writer, '');
-  return resolution.skipped;
+  return resolution.lost;
 }
 
 /** The logical types of Avro 1.12. The specification has readers ignore any other. */
@@ -89,9 +89,11 @@ export function describe(faults: readonly Incompatibility[]): string {
   return shown.join('; ') + (faults.length > 3 ? `; and ${faults.length - 3} more` : '');
 }
 
+const INEXACT_PROMOTION = /^(int float|long float|long double|bytes string)$/;
+
 class Resolution {
   readonly faults: Incompatibility[] = [];
-  readonly skipped: string[] = [];
+  readonly lost: string[] = [];
   readonly #visited = new Set<string>();
   readonly #meaningOf: (logicalType: string) => string | undefined;
 
@@ -129,16 +131,19 @@ class Resolution {
       );
     } else if (reader.kind === 'fixed' && writer.kind === 'fixed' && reader.size !== writer.size) {
       this.#fail(`${path}/size`, `${writer.size} bytes cannot be read as ${reader.size}`);
-    } else if (reader.kind === 'enum' && writer.kind === 'enum' && !reader.hasDefault) {
+    } else if (reader.kind === 'enum' && writer.kind === 'enum') {
       const known = new Set(reader.symbols);
       const missing = writer.symbols.filter((symbol) => !known.has(symbol));
-      if (missing.length === 0) return;
+      for (const symbol of missing) this.lost.push(`${writer.name}.${symbol}`);
+      if (missing.length === 0 || reader.hasDefault) return;
       this.#fail(
         `${path}/symbols`,
         `${reader.name} has no default and lacks ${missing.join(', ')}`,
       );
     } else if (reader.kind === 'record' && writer.kind === 'record') {
       this.#checkFields(reader, writer, path);
+    } else if (INEXACT_PROMOTION.test(`${writer.kind} ${reader.kind}`)) {
+      this.lost.push(`${writer.kind} at ${path}`);
     }
   }
 
@@ -157,7 +162,7 @@ class Resolution {
 
     const read = new Set(reader.fields.flatMap(({ name, aliases }) => [name, ...aliases]));
     for (const name of written.keys()) {
-      if (!read.has(name)) this.skipped.push(`${writer.name}.${name}`);
+      if (!read.has(name)) this.lost.push(`${writer.name}.${name}`);
     }
   }
 

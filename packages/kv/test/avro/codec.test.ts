@@ -63,6 +63,20 @@ describe('a write never drops a field', () => {
     expect((await newer.get('ada'))!.value).toEqual(ADA);
   });
 
+  const plan = (...symbols: string[]) => ({ type: 'enum', name: 'Plan', symbols, default: 'NONE' });
+  it.each([
+    ['an enum symbol', plan('NONE'), plan('NONE', 'PAID'), 'PAID'],
+    ['bytes', 'string', 'bytes', Buffer.of(0xff)],
+    ['a long', 'double', 'long', 2n ** 53n + 1n],
+  ])('or %s that only a later version can hold', async (_, before, after, field) => {
+    const older = avroKv(registry, await open(record({ name: 'field', type: before })));
+    const later = await open(record({ name: 'field', type: after }), { compatibility: 'forward' });
+    const newer = avroKv(registry, later);
+    await newer.put('ada', { field });
+    await expect(update(older, 'ada', (user) => user)).rejects.toThrow(coded('KV_INVALID_VALUE'));
+    expect((await newer.get('ada'))!.value).toEqual({ field });
+  });
+
   it('unless the latest version has removed it', async () => {
     await open(V1);
     await avroKv(registry, await open(V2)).put('ada', ADA);
