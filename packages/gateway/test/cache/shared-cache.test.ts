@@ -153,6 +153,17 @@ describe('validation', () => {
     expect(await edge.text('/a')).toBe('3');
   });
 
+  it.each([{}, { cookie: 'theme=dark' }, { 'cf-ray': '1' }])(
+    'stale-while-revalidate ends once the service has deleted the page, for %j',
+    async (headers) => {
+      replyWith({ 'cache-control': 's-maxage=60, stale-while-revalidate=3600' });
+      await edge.get('/a', headers);
+      edges.skip(61);
+      replyWith({}, 404);
+      await vi.waitFor(async () => expect((await edge.get('/a', headers)).status).toBe(404));
+    },
+  );
+
   it('stale-if-error hides failures for its duration, unless revalidation is required', async () => {
     const control = 'max-age=60, stale-if-error=60';
     edges.reply = ({ path }) => ({
