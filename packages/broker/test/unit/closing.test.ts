@@ -152,23 +152,30 @@ async function startPayout() {
     await receipts.add('paid').catch((error) => refusals.push(error));
   };
   queue.work(pay, { onError() {} });
-  await queue.addMany([1, 2].map((data) => ({ data, maxAttempts: 1 })));
+  const ids = await queue.addMany([1, 2].map((data) => ({ data, maxAttempts: 1 })));
   await clock.run(1_000);
 
   const reopen = async () => (await openBroker({ journal, clock })).queue('payouts');
-  return { clock, broker, queue, signals, refusals, reopen };
+  return { clock, broker, queue, ids, signals, refusals, reopen };
 }
 
-it.each<[string, (broker: Broker, queue: Queue) => Promise<void>]>([
+it.each<[string, (broker: Broker, queue: Queue, id: string) => Promise<void>]>([
   ['the queue', (_, queue) => queue.close()],
   ['the broker', (broker) => broker.close()],
+  [
+    'the broker, during a waitFor,',
+    (broker, queue, id) => {
+      queue.waitFor(id).catch(() => {});
+      return broker.close();
+    },
+  ],
   [
     'the broker, with a signal,',
     (broker) => broker.close({ signal: new AbortController().signal }),
   ],
 ])('closing %s lets a started single attempt finish, beyond its first lease', async (_, close) => {
-  const { clock, broker, queue, signals, refusals, reopen } = await startPayout();
-  const closed = close(broker, queue).then(() => clock.monotonic());
+  const { clock, broker, queue, ids, signals, refusals, reopen } = await startPayout();
+  const closed = close(broker, queue, ids[0]!).then(() => clock.monotonic());
   await clock.run(70_000);
   expect(await closed).toBe(60_000);
   expect(signals.map(({ aborted }) => aborted)).toEqual([false]);
