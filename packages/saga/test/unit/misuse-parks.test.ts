@@ -30,7 +30,7 @@ describe.each(
     "a transaction's result": (ctx) => ctx.transaction('load', { run: date }),
     'an async transaction': (ctx) => ctx.transaction('load', { async run() {} }),
     "a step's report": (ctx) =>
-      ctx.step('load', { ...down, run: ({ progress }) => progress(date()) }),
+      ctx.step('load', { ...down, run: ({ progress }) => void progress(date()) }),
     attempts: (ctx) => ctx.step('load', { run() {}, retry: { attempts: Infinity } }),
     'a sleep': (ctx) => ctx.sleep(Number.NaN),
     'a time': (ctx) => ctx.sleepUntil(-1),
