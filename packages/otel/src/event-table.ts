@@ -314,7 +314,12 @@ export const EVENTS: Readonly<Record<string, EventMapping>> = {
   ),
   'ds:streams:dropped': event(
     JOB,
-    count('streams.dropped', 'record', 'Records that reached no sink.', 'count'),
+    count(
+      'streams.dropped',
+      'record',
+      'Dead letters that were late or had a rejected key.',
+      'count',
+    ),
   ),
   'ds:streams:retry': event(JOB, count('streams.retries', 'retry', 'Retries of tasks.')),
   'ds:streams:error': event(

@@ -59,7 +59,7 @@ export interface Job extends AsyncDisposable {
    * @throws {StreamsError} `STREAMS_SAVEPOINT_FAILED`; the job then continues
    */
   savepoint(name: string, options?: SavepointOptions): Promise<void>;
-  /** The results whose key a sink rejected, if the job has no `deadLetters` sink. */
+  /** The late records, and the results whose key a sink rejected, if the job has no `deadLetters` sink. */
   deadLetters(options?: WaitOptions): AsyncIterable<DeadLetter>;
   /**
    * Returns the state of this worker and its tasks. `broker.streamJobs()` lists the lag of every
