@@ -1,6 +1,6 @@
 /**
- * Decides when the objects that a logged command assigns need the guard of draft/assigned-objects.ts.
- * Under `execute` they always have it.
+ * Decides when the objects that `apply` assigns need the guard of draft/assigned-objects.ts, also while
+ * the same function is `execute`. Under any other `execute` they always have it.
  *
  * A log must replay as it first ran, and `apply` ran with ordinary objects: with a `constructor`, methods
  * and the usual prototype. A guarded object cannot have those. But the guard matters only if a name of

@@ -148,7 +148,7 @@ export function memberState(who: string, options: StateOptions): MemberState {
         ? answerWith((machine, asked) => query(readOnlyState(objectOf(machine)), asked))
         : // The state may be deeper than a result of `query` may be.
           (machine) => encodeState(objectOf(machine)),
-      tip: (machine) => new ObjectTip(objectOf(machine), run),
+      tip: (machine) => new ObjectTip(objectOf(machine), run, runCommand === apply),
       changesOf: objectChanges,
     };
   }
