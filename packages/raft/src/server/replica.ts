@@ -160,9 +160,13 @@ export async function forceNewReplica(
   }
 }
 
+/** The latest replay on a disk. The host's file systems are separate objects, but share a clock. */
+const replays = /* @__PURE__ */ new WeakMap<object, Promise<void>>();
+
 /**
  * If the replica is a group of `createRaftGroups` whose process crashed, its last entries are only in
  * the node's shared log. Groups that are running hold that log's lock, and have already replayed it.
+ * Another replay holds the lock too, but has not finished, so replays take turns.
  */
 async function replaySharedLog(options: WithTypedView<ReplicaOptions>): Promise<void> {
   const { fileSystem, self, segmentBytes = 2 ** 20 } = options;
@@ -170,9 +174,17 @@ async function replaySharedLog(options: WithTypedView<ReplicaOptions>): Promise<
   if (clusterId === undefined || !options.directory.endsWith(`/${group}`)) return;
   const directory = options.directory.slice(0, -`/${group}`.length);
   const shared = new SharedLog({ fileSystem, directory, clusterId, self, segmentBytes });
+
+  const disk = fileSystem.clock ?? fileSystem;
+  const replay = Promise.allSettled([replays.get(disk)]).then(() => replayFor(group!, shared));
+  replays.set(disk, replay);
+  await replay;
+}
+
+async function replayFor(group: string, shared: SharedLog): Promise<void> {
   try {
     await shared.recover();
-    if (shared.isStranded(group!)) await shared.detach(group!);
+    if (shared.isStranded(group)) await shared.detach(group);
   } catch (error) {
     if (Object(error).code !== 'STORAGE_LOCKED') throw error;
   } finally {

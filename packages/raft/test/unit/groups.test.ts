@@ -1,3 +1,4 @@
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { ManualClock } from '@ds/clock/memory';
 import { textKv } from '@ds/kv';
 import { SimDisk } from '@ds/sim';
@@ -265,6 +266,35 @@ describe('createRaftGroups', () => {
     });
     onTestFinished(() => node.close());
     expect(node.status().lastIndex).toBe(lastIndex);
+
+    // The call that comes second must not take the first one's lock for that of running groups.
+    const crashed = copyOf(disks[0]!.fileSystem(), '/groups');
+    const open = crashed.open.bind(crashed);
+    crashed.open = (path, options) => {
+      const file = open(path, options);
+      const datasync = file.datasync.bind(file);
+      if (path.includes('/shared.')) file.datasync = () => nextTurn().then(datasync);
+      return file;
+    };
+    const force = (name: string) =>
+      forceNewReplica({
+        fileSystem: crashed,
+        self: 'a',
+        clusterId: `test/${name}`,
+        directory: `/groups/${name}`,
+        openStore: async () => new MemoryStore(),
+      });
+    await Promise.all([force('wxyz'[(quiet + 1) % 4]!), force('wxyz'[quiet]!)]);
+    const second = await openRaftLog({
+      ...replica,
+      fileSystem: crashed,
+      directory: `${directory}/log`,
+    });
+    onTestFinished(() => second.close());
+    expect(second.read(lastIndex, lastIndex + 1, 2 ** 20).map(({ kind }) => kind)).toEqual([
+      'command',
+      'configuration',
+    ]);
   });
 
   it('keeps the heartbeats of each group with a peer that ignores those of the node', async () => {
