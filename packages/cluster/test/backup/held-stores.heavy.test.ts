@@ -306,6 +306,28 @@ describe('a restore into a running cluster', () => {
     },
   );
 
+  it.each([RAFT, { topology: 'chain' }] as const)(
+    'lets no transaction of %j commit that began before the hold',
+    async (definition) => {
+      await using cluster = new SimulatedCluster();
+      const [a, b] = [await cluster.member('a'), await cluster.member('b')];
+      const store = await cluster.run(b.store('accounts', definition, { encoding: 'json' }));
+      let proceed = (): void => {};
+      const held = new Promise<void>((resolve) => (proceed = resolve));
+      const booking = store.transaction(async (tx) => {
+        await held;
+        await tx.put('ada', Number((await tx.get('ada')) ?? 0) + 5);
+      });
+      const restore = await paused(cluster, a, backup);
+      proceed();
+      await cluster.world.runFor(1_000);
+
+      expect(await restore.finish()).toBe('restored');
+      await cluster.run(booking);
+      expect((await cluster.run(store.get('ada')))?.value).toBe(105);
+    },
+  );
+
   it('that was dropped writes nothing into the restore of another backup', async () => {
     await using cluster = new SimulatedCluster({ members: ['a'] });
     const a = await cluster.member('a');
