@@ -82,6 +82,10 @@ describe.each<[string, (run: (context: { attempt: number }) => never) => Definit
       }),
     );
     expect(await outcome(sagas.startByName('order', 's'))).toBe(code);
+    const { cause, parked } = await sagas.describe('s');
+    expect((cause ?? parked[0]!.error).message).toMatch(
+      refusedAt === 1 ? /^declined$/ : /^declined; .* an earlier one may have had an effect/,
+    );
   });
 });
 
