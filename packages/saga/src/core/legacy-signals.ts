@@ -23,7 +23,7 @@ export function successorEvents(ended: RunCore, atMs: number): SagaEvent[] | und
   const { restart, ...used } = first;
   // The successor may end on an earlier signal, and so leave this one unread in turn. The signal
   // keeps its right to a start only while the runs read some, or they could follow each other forever.
-  const keepsRight = first !== inherited[0] && ended.hasReadSignal;
+  const keepsRight = first !== inherited[0] && ended.signals.hasConsumedAny;
   const { name: saga, version } = successor;
   const { input = ended.firstInput } = restart!;
   const start = {

@@ -64,7 +64,7 @@ function mustReadInbox<Tx>(saga: LoadedSaga<Tx>, isRequested: boolean, isShared:
   // A saga that was loaded from its history may have got messages while it was not in memory.
   if (wasRead) return hasInbox(core.definition);
   // A new saga has none, unless it is a builder's with `continueAsNew`. That inherits the unread messages
-  // of an expired saga with its id.
+  // that an earlier release has kept for the next start under its id.
   return isEndless(core.definition.steps);
 }
 

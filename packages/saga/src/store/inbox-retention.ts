@@ -1,6 +1,6 @@
 /**
  * What retention does with the signals of an expired saga. It removes the history, and the inbox only if
- * that has no unread message. Those wait for the next start, however late it comes.
+ * that has no unread message. An earlier release may have kept some for the next start, however late it comes.
  */
 import type { StreamWrite } from '@ds/journal';
 import type { RunCore } from '../core/run-core.ts';

@@ -121,8 +121,10 @@ describe('unread signals', () => {
     return { booked, account, place, sagas };
   }
 
-  it('outlive retention, and are then removed with the next run', async () => {
-    const { booked, account, place } = await withBacklog(1, -1, 2, 3);
+  it('are refused when their saga ends, and removed with it', async () => {
+    const { booked, account, place, sagas: first } = await withBacklog(1, -1, 2, 3);
+    await place.clock.run(1_000);
+    expect(await place.until(first.receipt('a', 'k2'))).toMatchObject({ status: 'refused' });
     await place.clock.run(40 * DAY);
     const sagas = await place.open();
     expect((await errorOf(sagas.describe('a'))).code).toBe('SAGA_NOT_FOUND');
@@ -130,7 +132,7 @@ describe('unread signals', () => {
     await place.until(sagas.signal('a', 'entry', -2));
     await place.clock.run(40 * DAY);
     await place.open();
-    expect(booked).toEqual([1, 2, 3]);
+    expect(booked).toEqual([1]);
     const keys = Array.from(place.store.range(), ({ value }) => new TextDecoder().decode(value));
     expect(keys.filter((each) => /isChecked|"seen"/.test(each))).toEqual([]);
   });

@@ -313,6 +313,22 @@ describe.each([false, true])('signals that share keys (in transactions: %s)', (i
     },
   );
 
+  it('are refused beyond eight corrections that wait for their check', async () => {
+    const single = saga('single', { signals: { item: even } }, (ctx) => ctx.receive('item'));
+    const { join, send, until, skip, sender } = await withoutOwner(single);
+    const sendItem = (item: number) =>
+      send((options) => sender.signal('s', 'item', item, { ...options, idempotencyKey: 'k' }));
+    // The last two only repeat earlier ones.
+    for (const odd of [1, 3, 5, 7, 9, 11, 13, 15, 17, 1, 17]) await sendItem(odd);
+    const error = await sendItem(2).catch((thrown) => thrown);
+    await skip(2_000);
+    await join([single]);
+    const receipt = await until(sender.receipt('s', 'k'));
+    expect((error ?? Object(receipt).error).message).toMatch(/has yet to check 9 other signals/);
+    await sendItem(2);
+    expect(await until(sender.result('s'))).toBe(2);
+  });
+
   it('give each handle the run that reads its key, also if they are sent together', async () => {
     const single = saga('single', { signals: { item: even } }, (ctx) => ctx.receive('item'));
     const { join, send, until, skip, sender } = await withoutOwner(single);

@@ -129,17 +129,18 @@ describe('a cart that collects signals', () => {
     );
   });
 
-  it('keeps a plain signal that it had accepted for the next start', async () => {
+  it('refuses a plain signal that it had accepted, and keeps it from the next start', async () => {
     const { place, send, sagas } = await shop();
     const first = await send(sagas, 'book');
     await place.until(
       Promise.all(['ink', 'checkout', 'pen'].map((item) => sagas.signal('c', 'item', item))),
     );
     expect((await place.until(first.result())).paid).toEqual(['book', 'ink']);
-    expect((await place.until((await send(sagas, 'checkout')).result())).paid).toEqual(['pen']);
+    expect((await place.until(sagas.describe('c'))).refusedSignals).toMatchObject([{ count: 1 }]);
+    expect((await place.until((await send(sagas, 'checkout')).result())).paid).toEqual([]);
   });
 
-  it('passes a signal on again if the successor ends on an earlier one', async () => {
+  it('starts a successor with a signal that follows a refused one', async () => {
     const { place, send, sagas } = await shop();
     await send(sagas, 'book');
     await place.until(
