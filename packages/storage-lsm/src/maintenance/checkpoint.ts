@@ -4,8 +4,8 @@
  * Tables are immutable, so they are hard-linked. Only the write-ahead log, which is bounded by the
  * memtables' size, is copied. The set of files is chosen synchronously and pinned against removal
  * by flushes and compactions. The rest runs in slices: first the data files, then the manifest,
- * then `lsm-current`. A directory without `lsm-current` does not open, so an interrupted checkpoint
- * is never mistaken for a complete one.
+ * then `lsm-current`. Until then the directory does not open, and a marker keeps it from opening as
+ * a new store, so an interrupted checkpoint is never mistaken for a complete one.
  *
  * Cost: one link per table, and one write and sync of the log.
  */
@@ -13,6 +13,7 @@ import type { File, FileSystem } from '@ds/storage';
 import {
   assertNoForeignFiles,
   type LogSegment,
+  markedAsIncomplete,
   openDirectory,
   type WriteAheadLog,
 } from '@ds/storage/internal';
@@ -44,7 +45,9 @@ export async function writeCheckpoint(source: CheckpointSource, target: string):
   const { fileSystem } = source;
   const directory = await openDirectory(fileSystem, target);
   assertNoForeignFiles(fileSystem, directory, 'STORAGE_EXISTS');
-  await removingPartialCopy(fileSystem, (created) => writeFiles(source, directory, created));
+  await markedAsIncomplete(fileSystem, directory, () =>
+    removingPartialCopy(fileSystem, (created) => writeFiles(source, directory, created)),
+  );
 }
 
 async function writeFiles(

@@ -38,15 +38,16 @@ it.each(['checkpoint', 'salvage'])('a %s that does not fit leaves no data behind
   expect(refusals).toBeGreaterThan(3);
 });
 
-it('the target of a backup that does not fit does not open as an empty store', async () => {
+it.each(['backup', 'checkpoint'])('a failed %s does not open as an empty store', async (kind) => {
   const disk = new SimDisk({ random: seededRandom(1) });
   const options = { ...TINY, directory: 'd', fileSystem: disk.fileSystem() };
   await using writer = await openLsmStore(options);
   await writer.write([{ type: 'put', key: text('key'), value: text('value') }]);
   await using reader = await openLsmStore({ ...options, readOnly: true });
 
-  disk.onCall(({ path }) => (path.includes('copy/lsm-table') ? 'full' : 'ok'));
-  await expect(reader.backup('copy')).rejects.toMatchObject({ code: 'STORAGE_FULL' });
+  disk.onCall(({ path }) => (/copy\/lsm-(table|log)/.test(path) ? 'full' : 'ok'));
+  const copying = kind === 'backup' ? reader.backup('copy') : writer.checkpoint('copy');
+  await expect(copying).rejects.toMatchObject({ code: 'STORAGE_FULL' });
   disk.onCall(undefined);
   const opening = openLsmStore({ ...options, directory: 'copy' });
   await expect(opening).rejects.toMatchObject({ code: 'STORAGE_CORRUPT' });
