@@ -183,6 +183,22 @@ it.each<[string, (broker: Broker, queue: Queue, id: string) => Promise<void>]>([
   expect(await (await reopen()).counts()).toMatchObject({ completed: 1, waiting: 1, dead: 0 });
 });
 
+it('single attempts that start during the close, for a waitFor, can still add jobs', async () => {
+  const { clock, broker, queue, refusals, reopen } = await startPayout();
+  const receipts = await broker.queue('receipts');
+  const neverDue = await queue.add(3, { delayMs: 3_600_000 });
+  const waited = queue.waitFor(neverDue).catch((error) => error.code);
+  const closed = broker.close().then(() => clock.monotonic());
+  queue.work(async () => {
+    await sleep(clock, 90_000);
+    await receipts.add('paid').catch((error) => refusals.push(error));
+  });
+  await clock.run(100_000);
+  expect([await closed, await waited]).toEqual([91_000, 'BROKER_CLOSED']);
+  expect(refusals).toEqual([]);
+  expect(await (await reopen()).counts()).toMatchObject({ completed: 2, dead: 0 });
+});
+
 it('an aborted close stops a single attempt, which becomes a dead letter and never runs again', async () => {
   const { clock, broker, signals, reopen } = await startPayout();
   const deadline = new AbortController();
