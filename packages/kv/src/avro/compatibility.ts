@@ -64,11 +64,18 @@ export function incompatibilities(reader: Schema, writer: Schema): Incompatibili
   return resolution.faults;
 }
 
-/** The fields, enum symbols and values of `writer` that `reader` skips, replaces or rounds. */
-export function lostParts(reader: Schema, writer: Schema): string[] {
+/** What a reader cannot hold of a writer's values. */
+export interface LostParts {
+  /** The fields that it skips, and the types that it rounds. */
+  readonly lost: readonly string[];
+  /** The symbols, as `Enum.SYMBOL`, that it replaces by its default. */
+  readonly unknownSymbols: readonly string[];
+}
+
+export function lostParts(reader: Schema, writer: Schema): LostParts {
   const resolution = new Resolution();
   resolution.check(reader, writer, '');
-  return resolution.lost;
+  return { lost: resolution.lost, unknownSymbols: [...resolution.unknownSymbols] };
 }
 
 /** The logical types of Avro 1.12. The specification has readers ignore any other. */
@@ -94,6 +101,7 @@ const INEXACT_PROMOTION = /^(int float|long float|long double|bytes string)$/;
 class Resolution {
   readonly faults: Incompatibility[] = [];
   readonly lost: string[] = [];
+  readonly unknownSymbols = new Set<string>();
   readonly #visited = new Set<string>();
   readonly #meaningOf: (logicalType: string) => string | undefined;
 
@@ -134,7 +142,7 @@ class Resolution {
     } else if (reader.kind === 'enum' && writer.kind === 'enum') {
       const known = new Set(reader.symbols);
       const missing = writer.symbols.filter((symbol) => !known.has(symbol));
-      for (const symbol of missing) this.lost.push(`${writer.name}.${symbol}`);
+      for (const symbol of missing) this.unknownSymbols.add(`${writer.name}.${symbol}`);
       if (missing.length === 0 || reader.hasDefault) return;
       this.#fail(
         `${path}/symbols`,

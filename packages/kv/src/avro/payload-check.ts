@@ -23,8 +23,11 @@ export class PayloadCheck {
   #valuesLeft: number;
   /** The fields around the failure, from the innermost. */
   #failedFields: string[] | undefined;
+  readonly #symbols: Set<string> | undefined;
 
-  constructor(bytes: Uint8Array, start: number, maxValues: number) {
+  /** @param symbols receives the value's enum symbols, as `Enum.SYMBOL` */
+  constructor(bytes: Uint8Array, start: number, maxValues: number, symbols?: Set<string>) {
+    this.#symbols = symbols;
     this.#bytes = bytes;
     this.#at = start;
     this.#valuesLeft = maxValues;
@@ -69,9 +72,11 @@ export class PayloadCheck {
       case 'union':
         this.#value(schema.branches[this.#index(schema.branches.length)]!, depth);
         break;
-      case 'enum':
-        this.#index(schema.symbols.length);
+      case 'enum': {
+        const index = this.#index(schema.symbols.length);
+        this.#symbols?.add(`${schema.name}.${schema.symbols[index]}`);
         break;
+      }
       case 'array':
       case 'map':
         this.#blocks(schema.items, schema.kind === 'map', depth + 1);

@@ -77,6 +77,17 @@ describe('a write never drops a field', () => {
     expect((await newer.get('ada'))!.value).toEqual({ field });
   });
 
+  it('but a record without the new enum symbol can be written back', async () => {
+    const plans = (items: object) => record({ name: 'plans', type: { type: 'array', items } });
+    const older = avroKv(registry, await open(plans(plan('NONE', 'FREE'))));
+    const newer = avroKv(registry, await open(plans(plan('PAID', 'NONE', 'FREE'))));
+    await newer.put('ada', { plans: ['FREE', 'PAID'] });
+    await newer.put('bob', { plans: ['FREE', 'NONE'] });
+    await expect(update(older, 'ada', (user) => user)).rejects.toThrow(/Plan\.PAID/);
+    await update(older, 'bob', (user) => user);
+    expect((await newer.get('bob'))!.value).toEqual({ plans: ['FREE', 'NONE'] });
+  });
+
   it('unless the latest version has removed it', async () => {
     await open(V1);
     await avroKv(registry, await open(V2)).put('ada', ADA);
