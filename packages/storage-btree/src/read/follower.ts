@@ -26,13 +26,12 @@ import {
 } from '@ds/storage/internal';
 import { CLAIM_PREFIX, DATA_NAME, LOG_FORMAT } from '../file-names.ts';
 import type { ResolvedOptions } from '../options.ts';
-import { getU48 } from '../pages/numbers.ts';
 import { Pager } from '../pages/pager.ts';
 import { TreeFile } from '../pages/tree-file.ts';
 import { has, union } from '../persistence/bitmap.ts';
 import { withRemedy } from '../persistence/damage.ts';
 import { type OpenedData, readMetaPages, readSpaceMap } from '../persistence/data-file.ts';
-import { type Meta, VERSION_AT } from '../persistence/meta.ts';
+import { COMMIT_BYTES, describesCommit, type Meta } from '../persistence/meta.ts';
 import { replay } from '../persistence/recovery.ts';
 import type { View } from './view.ts';
 
@@ -48,7 +47,7 @@ export class Follower {
   readonly #options: ResolvedOptions;
   readonly #file: File;
   readonly #claim: ReaderClaim;
-  readonly #versionBytes = new Uint8Array(6);
+  readonly #metaStart = new Uint8Array(COMMIT_BYTES);
   /** The trees in use, oldest first, and how many hold each. */
   readonly #holds = new Map<OpenedData, number>();
   /** The newest tree that was read, and its log. After a failed refresh they are not yet shown. */
@@ -115,19 +114,22 @@ export class Follower {
     if (this.#metaAfterLog() !== undefined) throw changed(this.#options.directory);
   };
 
-  /** Steps 3 and 4. Returns the meta page if it is not that of the newest tree. */
+  /** Steps 3 and 4. Returns the meta page if it may not be that of the newest tree. */
   #metaAfterLog(): Meta | undefined {
-    const haveFilesChanged = this.#newest?.log?.catchUp() ?? true;
+    const log = this.#newest?.log;
+    const haveFilesChanged = log?.catchUp() ?? true;
     if (haveFilesChanged) checkNotDisplaced(this.#file);
+    // After a restore, even the same tree may have another log.
+    if (log?.isDisplaced) return readMetaPages(this.#file).meta;
     return this.#metaOtherThan(this.#newest?.data);
   }
 
   #metaOtherThan(data: OpenedData | undefined): Meta | undefined {
-    // Usually the version is the same, which saves reading and checking both meta pages.
-    this.#file.read(VERSION_AT, this.#versionBytes);
-    if (getU48(this.#versionBytes, 0) === data?.meta.version) return undefined;
-    const { meta } = readMetaPages(this.#file);
-    return meta.version === data?.meta.version ? undefined : meta;
+    // Usually the commit is the same, which saves reading and checking both meta pages.
+    this.#file.read(0, this.#metaStart);
+    if (data !== undefined && describesCommit(this.#metaStart, data.meta)) return undefined;
+    const { meta, bytes } = readMetaPages(this.#file);
+    return data !== undefined && describesCommit(bytes, data.meta) ? undefined : meta;
   }
 
   #adopt(meta: Meta): void {
@@ -138,7 +140,9 @@ export class Follower {
     // An intermediate commit keeps the position in the log.
     const { logNumber, appliedSequence } = before?.data.meta.log ?? {};
     const isSameLog =
-      logNumber === meta.log.logNumber && appliedSequence === meta.log.appliedSequence;
+      logNumber === meta.log.logNumber &&
+      appliedSequence === meta.log.appliedSequence &&
+      !before?.log?.isDisplaced;
     this.#newest = { data, log: isSameLog ? before!.log : this.#replay(meta) };
     if (!isSameLog) before?.log?.close();
 
