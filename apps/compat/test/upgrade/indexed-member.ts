@@ -1,6 +1,7 @@
 /**
  * A cluster member that keeps rewriting its own orders in a store with indexed arrays, and reports
- * each acknowledged write. It is bundled twice: against a release and against this checkout.
+ * each acknowledged write. The run 'idle' writes nothing. It is bundled twice: against a release
+ * and against this checkout.
  */
 import { setTimeout as wait } from 'node:timers/promises';
 import { type OpenClusterOptions, openCluster } from '@ds/cluster';
@@ -14,25 +15,28 @@ export interface Order {
 export type Written = readonly [key: string, order?: Order | undefined];
 
 const [run, options] = JSON.parse(process.argv[2]!) as [string, OpenClusterOptions];
-const cluster = await openCluster({ ...options, onProblem: () => {} });
+const onProblem = (problem: string) => process.send!(problem);
+const cluster = await openCluster({ ...options, onProblem });
 const fields = ['customer', 'items.shippedOn'];
 const indexes = { local: { fields, scope: 'local' }, global: { fields, scope: 'global' } } as const;
 const definition = { topology: 'raft', shards: 2, indexes } as const;
-const orders = await cluster.store<Order>('orders', definition, { encoding: 'json' });
+let isWriting = run !== 'idle';
+const orders = isWriting
+  ? await cluster.store<Order>('orders', definition, { encoding: 'json' })
+  : undefined;
 
 const DAYS = [[12, null], [null, null], [12, 13], [null, 14], undefined];
 
 /** A restart of a leader can fail a call. Repeating it is harmless. */
 async function write([key, order]: Written): Promise<void> {
   try {
-    await (order ? orders.put(key, order) : orders.delete(key));
+    await (order ? orders!.put(key, order) : orders!.delete(key));
   } catch (error) {
     if (!/^KV_(UNCERTAIN|UNAVAILABLE)$/.test(Object(error).code)) throw error;
     await write([key, order]);
   }
 }
 
-let isWriting = true;
 const writer = (async () => {
   for (let serial = 0; isWriting; serial += 1) {
     const key = `${run}-${serial % 12}`;
@@ -44,8 +48,16 @@ const writer = (async () => {
   }
 })();
 
+process.send!('started');
 process.on('disconnect', () => process.exit(1));
-process.on('message', async (command: 'rest' | 'exit') => {
+process.on('message', async (command: 'rest' | 'exit' | object) => {
+  if (typeof command === 'object') {
+    await cluster.stores.alter('orders', command);
+    while ((await cluster.stores.status()).stores[0]!.problems.length > 0) await wait(100);
+    process.send!(`altered ${JSON.stringify(command)}`);
+    return;
+  }
+
   isWriting = false;
   await writer;
   if (command === 'rest') {

@@ -1,9 +1,14 @@
 /** Translates a store's definition into the configuration of its shards. Pure. */
 import type { Definition, IndexSpec } from '../definition.ts';
 import { utf8 } from '../format/codec.ts';
-import type { Config, IndexConfig, Layout } from '../format/config.ts';
+import { type Config, hasNullElements, type IndexConfig, type Layout } from '../format/config.ts';
 import { dataKey } from '../format/keys.ts';
 import { partitionEnd } from '../format/placement.ts';
+
+/** The first release whose replicas derive index entries for array elements with null. */
+export const NULL_ELEMENTS_RELEASE = 15;
+/** The `release` that has every feature but those entries. */
+const RELEASE_WITHOUT_NULL_ELEMENTS = 8;
 
 /** @param release as in `Config`; it decides the format of the indexes */
 export function initialConfig(definition: Definition, release?: number): Config {
@@ -77,7 +82,10 @@ export function withNewIndexes(config: Config, definition: Definition): Config {
   return withIndexes({ ...config, lastIndexId }, indexes);
 }
 
-/** Gives every index of several fields `hasNullElements`. Returns `config` if all have it. */
+/**
+ * Gives every index of several fields `hasNullElements`. Returns `config` if all have it. The `release`
+ * tells a planner of any release to place no replica on an older member.
+ */
 export function withNullElements(config: Config): Config {
   const changed = config.indexes.filter(
     (index) => index.fields.length > 1 && !index.hasNullElements,
@@ -88,7 +96,8 @@ export function withNullElements(config: Config): Config {
     changed.includes(index) ? { ...index, hasNullElements: true, needsBackfill: true } : index,
   );
   const changesGlobal = changed.some(({ scope }) => scope === 'global');
-  return { ...config, indexes, indexEpoch: config.indexEpoch + Number(changesGlobal) };
+  const indexEpoch = config.indexEpoch + Number(changesGlobal);
+  return { ...config, indexes, indexEpoch, release: NULL_ELEMENTS_RELEASE };
 }
 
 /** Records that all records have their entries. */
@@ -99,6 +108,11 @@ export function asBackfilled(config: Config): Config {
 /** Whether an alteration would add the entries of null elements to an index. */
 export function lacksNullElements(config: Config): boolean {
   return withNullElements(config).indexes.some(({ needsBackfill }) => needsBackfill);
+}
+
+/** Whether `release` still excludes older members, although the indexes that needed this are gone. */
+export function hasNeedlessRelease(config: Config): boolean {
+  return config.release === NULL_ELEMENTS_RELEASE && !hasNullElements(config);
 }
 
 /** The successor of `config` with exactly the indexes and the feed of `definition`. */
@@ -136,7 +150,8 @@ function withIndexes(config: Config, indexes: readonly IndexConfig[]): Config {
   const isRetired = ({ id, isReady }: IndexConfig): boolean =>
     isReady && !indexes.some((index) => index.id === id && index.isReady);
   const retires = config.release === undefined && config.indexes.some(isRetired);
-  return { ...config, indexes, indexEpoch: config.indexEpoch + (isSame && !retires ? 0 : 1) };
+  const next = { ...config, indexes, indexEpoch: config.indexEpoch + (isSame && !retires ? 0 : 1) };
+  return hasNeedlessRelease(next) ? { ...next, release: RELEASE_WITHOUT_NULL_ELEMENTS } : next;
 }
 
 function isDefinedAs(index: IndexConfig, name: string, spec: IndexSpec): boolean {

@@ -15,6 +15,7 @@
 
 import { DeadlineTimer, finalCauseOf, messageOf, offAbort, onAbort } from '@ds/internal';
 import { Decoder, encode, NOTHING, textOf } from '../format/codec.ts';
+import { guardOf } from '../format/downgrade-guard.ts';
 import type { Key } from '../format/keys.ts';
 import { type Progress, type Reply, readDenial, readProgress } from '../format/messages.ts';
 import {
@@ -249,8 +250,11 @@ export class Batcher implements Sender {
       out.integer(sequence);
       out.integer(session.inFlight.values().next().value! - 1);
       out.byte(Number(batch.some(({ operation }) => operation.type === 'configure')));
-      out.integer(batch.length);
-      for (const { operation } of batch) writeOperation(out, operation);
+      out.integer(operationsIn(batch));
+      for (const { operation } of batch) {
+        for (const guard of guardOf(operation)) writeOperation(out, guard);
+        writeOperation(out, operation);
+      }
     }, undefined);
     this.#batchesInFlight += 1;
     this.#bytesInFlight += bytes;
@@ -294,9 +298,12 @@ export class Batcher implements Sender {
     if (progress.position > this.progress.position || progress.epoch > this.progress.epoch) {
       this.progress = progress;
     }
-    if (input.integer() !== batch.length) throw new RangeError('the reply lacks outcomes');
+    if (input.integer() !== operationsIn(batch)) throw new RangeError('the reply lacks outcomes');
     this.#refusals = 0;
-    for (const pending of batch) succeed(pending, readOutcome(input, pending.operation.type));
+    for (const pending of batch) {
+      for (const { type } of guardOf(pending.operation)) readOutcome(input, type);
+      succeed(pending, readOutcome(input, pending.operation.type));
+    }
   }
 
   /**
@@ -345,6 +352,10 @@ export class Batcher implements Sender {
     this.#queue = this.#queue.filter(({ state }) => state !== 'settled');
     this.#queuedBytes = this.#queue.reduce((sum, { bytes }) => sum + bytes, 0);
   }
+}
+
+function operationsIn(batch: readonly Pending[]): number {
+  return batch.reduce((count, { operation }) => count + guardOf(operation).length + 1, 0);
 }
 
 function pendingOf(

@@ -103,6 +103,11 @@ export interface Config {
   readonly feed?: { readonly epoch: number; readonly retentionMs: number } | undefined;
 }
 
+/** Whether a replica must run 0.15.0 or later. See downgrade-guard.ts. */
+export function hasNullElements(config: Config | undefined): boolean {
+  return config?.indexes.some((index) => index.hasNullElements) === true;
+}
+
 const absentOr =
   (shape: Shape): Shape =>
   (value) =>

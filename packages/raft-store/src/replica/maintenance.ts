@@ -7,6 +7,7 @@
 import type { Transaction } from '@ds/storage';
 import { compareBytes } from '@ds/storage/internal';
 import { decode } from '../format/codec.ts';
+import { GUARD_EPOCH } from '../format/downgrade-guard.ts';
 import { decodeItem, readChange } from '../format/items.ts';
 import { bytesOf, type Key } from '../format/keys.ts';
 import type { Configure, Import, Sweep } from '../format/operations.ts';
@@ -42,6 +43,7 @@ export function configure(
   if (config.epoch < epoch) return STALE;
   if (config.epoch === epoch) return DONE;
   if (!state.locks.isEmpty) return CONTENDED;
+  if (config.epoch === GUARD_EPOCH) return STALE;
   state.configure(changes, config, timeMs);
   return DONE;
 }

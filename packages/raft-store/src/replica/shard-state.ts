@@ -18,7 +18,7 @@ import {
   textOf,
   utf8,
 } from '../format/codec.ts';
-import { type Config, checkConfig, type IndexConfig } from '../format/config.ts';
+import { type Config, checkConfig, hasNullElements, type IndexConfig } from '../format/config.ts';
 import { decodeItem, type Item, writeChange, writeItem } from '../format/items.ts';
 import { bytesOf, type Key, numberText, SPACE, type Span, userKeyOf } from '../format/keys.ts';
 import type { Commit } from '../format/operations.ts';
@@ -53,6 +53,8 @@ export interface Row {
 }
 
 const FORMAT = 1;
+/** Differs only in its number, which 0.14.0 refuses. See format/downgrade-guard.ts. */
+const GUARDED_FORMAT = 2;
 /**
  * The prefix of the records of legacy transactions. Each is deleted after its transaction.
  * Users cannot read these keys, so such a deletion does not advance `lastDeletion`.
@@ -79,6 +81,8 @@ export class ShardState {
   nextExpiryMs = 0;
   /** Counts the writes of keys with a TTL. Not stored; it paces their deletion. */
   ttlWrites = 0;
+  /** Whether the log may hold a downgrade guard that the configuration no longer needs. Not stored. */
+  hasObsoleteGuard = false;
   /** Undefined while the shard has no watch. */
   events: ShardEvent[] | undefined;
 
@@ -101,7 +105,7 @@ export class ShardState {
   }
 
   saveCounters(changes: Transaction): void {
-    changes.put(COUNTERS_KEY, scratch.encode(writeCounters, this.counters));
+    changes.put(COUNTERS_KEY, scratch.encode(writeCounters, this));
     this.outbox.save(changes);
   }
 
@@ -112,6 +116,7 @@ export class ShardState {
     assert(this.locks.isEmpty, 'the configuration changes only while no part is prepared');
     changes.put(CONFIG_KEY, utf8(JSON.stringify(config)));
     this.#adopt(config);
+    this.hasObsoleteGuard ||= hasNullElements(former) && !hasNullElements(config);
     this.counters.sequence = Math.max(this.counters.sequence, config.minVersion);
     if (former === undefined || former.layout.epoch === config.layout.epoch) return;
     this.#log(changes, SPACE.config, utf8(JSON.stringify(config.layout)), timeMs);
@@ -263,8 +268,8 @@ function freshCounters(): Counters {
   return { sequence: 0, logStart: 0, logEnd: 0, mayExpire: false, mayHaveLegacyIntents: false };
 }
 
-function writeCounters(out: Encoder, counters: Counters): void {
-  out.byte(FORMAT);
+function writeCounters(out: Encoder, { counters, config }: ShardState): void {
+  out.byte(hasNullElements(config) ? GUARDED_FORMAT : FORMAT);
   out.integer(counters.sequence);
   out.integer(counters.logStart);
   out.integer(counters.logEnd);
@@ -274,7 +279,7 @@ function writeCounters(out: Encoder, counters: Counters): void {
 
 function readCounters(input: Decoder): Counters {
   const format = input.byte();
-  if (format !== FORMAT)
+  if (format !== FORMAT && format !== GUARDED_FORMAT)
     throw new RangeError(`the shard has format ${format}; upgrade this member`);
   return {
     sequence: input.integer(),

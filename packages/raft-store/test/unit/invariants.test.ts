@@ -1,9 +1,10 @@
 import { ManualClock } from '@ds/clock/memory';
 import { MemoryStore } from '@ds/storage/memory';
 import { expect, it, onTestFinished } from 'vitest';
-import { initialConfig } from '../../src/alter/configuration.ts';
+import { asDefined, initialConfig, withNullElements } from '../../src/alter/configuration.ts';
 import { encode, utf8 } from '../../src/format/codec.ts';
-import { SPACE, spanOf } from '../../src/format/keys.ts';
+import { guardOf } from '../../src/format/downgrade-guard.ts';
+import { bytesOf, SPACE, spanOf } from '../../src/format/keys.ts';
 import {
   type Commit,
   type Operation,
@@ -18,7 +19,7 @@ import { ShardMachine } from '../../src/replica/machine.ts';
 function entryOf(index: number, operation: Operation) {
   const command = encode((out) => {
     writeHeader(out, { timeMs: 1, mayAdminister: true, refused: [] });
-    out.list([operation], writeOperation);
+    out.list([...guardOf(operation), operation], writeOperation);
   }, undefined);
   return { index, term: 1, kind: 'command', tag: undefined, command } as const;
 }
@@ -56,6 +57,25 @@ it('a violated invariant stops the replica with its cause, and its batch is not 
   await machine.close();
   expect(machine.appliedIndex).toBe(2);
   expect([...store.range()]).toEqual(before);
+});
+
+it('a shard excludes older releases exactly while an index has null elements', async () => {
+  const machine = await ShardMachine.open(new MemoryStore(), 0, new ManualClock());
+  onTestFinished(() => machine.close());
+  const { reader, state } = machine;
+  const marks = () => [reader.get(bytesOf(SPACE.counters))![0], state.config!.release];
+  const by = { fields: ['a', 'b'], prefix: '', unique: false, scope: 'local' } as const;
+  const guarded = withNullElements(initialConfig({ shards: 1, indexes: { by } }, 8));
+
+  await machine.apply([entryOf(1, { type: 'configure', config: guarded })]);
+  expect(state.config).toEqual(guarded);
+  expect(marks()).toEqual([2, 15]);
+  expect([...reader.range({ prefix: bytesOf(SPACE.transaction) })]).toEqual([]);
+
+  const dropped = { ...asDefined(guarded, { shards: 1 }), epoch: 2 };
+  await machine.apply([entryOf(2, { type: 'configure', config: dropped })]);
+  expect(marks()).toEqual([1, 8]);
+  expect(state.hasObsoleteGuard).toBe(true);
 });
 
 /** A part with two appends under one order key. */

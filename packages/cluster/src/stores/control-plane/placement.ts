@@ -27,15 +27,12 @@ import {
   asBackfilled,
   type Config,
   initialConfig,
+  NULL_ELEMENTS_RELEASE,
   withNullElements,
 } from '@ds/raft-store/internal';
 import { MAX_LISTED_REPLICAS } from '../../member/health/conditions.ts';
 import type { MemberSpace } from '../../member/health/member-health.ts';
-import {
-  FIRST_CONFIGURED_RELEASE,
-  LAST_CONFIGURED_RELEASE,
-  NULL_ELEMENTS_RELEASE,
-} from '../../releases/features.ts';
+import { FIRST_CONFIGURED_RELEASE, LAST_CONFIGURED_RELEASE } from '../../releases/features.ts';
 import {
   type HostRecord,
   isMoving,
@@ -107,11 +104,9 @@ export function eligibleFor(
   { members, hosts }: Layout,
 ): string[] {
   const merge = mergeOf(definition);
-  const hasNullElements = config?.indexes.some((index) => index.hasNullElements);
-  const release = hasNullElements ? NULL_ELEMENTS_RELEASE : (config?.release ?? 0);
   return members.filter((member) => {
     const host = hosts.get(member);
-    if ((host?.release ?? 0) < release) return false;
+    if ((host?.release ?? 0) < (config?.release ?? 0)) return false;
     return host?.state === 'active' && (merge === undefined || host.merges.includes(merge));
   });
 }

@@ -7,7 +7,7 @@
  * change is a compare-and-set, so it is harmless if two members do for a while.
  */
 
-import { configureShards, lacksNullElements } from '@ds/raft-store/internal';
+import { configureShards, hasNeedlessRelease, lacksNullElements } from '@ds/raft-store/internal';
 import { messageOf } from '../../member/polling.ts';
 import { randomId, type StoreRecord, withoutShardsFrom } from '../catalog-records.ts';
 import type { StoreHost } from '../host/host.ts';
@@ -206,7 +206,9 @@ export class Planner {
 
 function isUpgradeDue({ isReady, config, alteration }: StoreRecord, layout: Layout): boolean {
   if (!isReady || config === undefined || alteration !== undefined) return false;
-  return (config.release ?? 0) < (commonRelease(layout) ?? 0);
+  const release = commonRelease(layout);
+  // A planner of 0.14.0 that drops indexes does not lower the release.
+  return release !== undefined && ((config.release ?? 0) < release || hasNeedlessRelease(config));
 }
 
 function isRepairDue(store: StoreRecord, layout: Layout): boolean {
