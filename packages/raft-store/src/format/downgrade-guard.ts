@@ -17,7 +17,7 @@ import { numberText, SPACE } from './keys.ts';
 import type { Operation } from './operations.ts';
 
 /** No real configuration has this epoch. */
-export const GUARD_EPOCH = 2 ** 46;
+export const GUARD_EPOCH: number = 2 ** 46;
 
 const PART = { id: 'downgrade-guard', part: 0 };
 /** A part's record: its time, its version, no participants, and a commit without flags or writes. */
