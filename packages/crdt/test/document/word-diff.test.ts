@@ -78,6 +78,15 @@ describe('the edits between two texts', () => {
     expect(deleted.filter((part) => part?.includes('line')).length).toBeLessThan(30);
   });
 
+  it('keep most words of such a text if a word has moved from its middle to its start', () => {
+    const lines = Array.from({ length: 1_500 }, (_, nth) => `one line${nth} page${nth} two`);
+    const swapped = lines.map((line) => line.replace(/one(.*)two/, 'two$1one'));
+    const before = lines.toSpliced(750, 0, 'moved').join('\n');
+    const after = ['moved', ...swapped].join('\n');
+    const deleted = editsOf(before, after).map((edit) => edit.split('>')[0]);
+    expect(deleted.join().split('line').length).toBeLessThan(30);
+  });
+
   it('are the letters that all the words of a long text lose', () => {
     const names = Array.from({ length: 100 }, (_, nth) => `Invoice2026${nth}.pdf`).join('\n');
     const shortened = names.replaceAll('Invoice2026', 'Invoice26');
