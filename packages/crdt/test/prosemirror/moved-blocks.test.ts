@@ -6,7 +6,7 @@ import { Layout } from '../../src/editors/prosemirror/layout.ts';
 import { LAST } from '../../src/editors/prosemirror/sequence.ts';
 import { SequenceWriter } from '../../src/editors/prosemirror/sequence-writer.ts';
 import { content } from '../../src/prosemirror.ts';
-import { type Edit, schema, User } from './user.ts';
+import { type Edit, p, schema, User } from './user.ts';
 
 async function open(saved?: Uint8Array): Promise<User> {
   const user = new User(9, schema, [], saved);
@@ -123,4 +123,19 @@ describe.each([
     for (const update of arriving()) user.document.apply(update);
     expect([user.shown, await reloaded(user)]).toEqual([expected, expected]);
   });
+});
+
+it('a move and a new container survive a change of the replica id', async () => {
+  const user = await drafted('a', 'b');
+  const twin = await open(user.document.save());
+  const version = twin.document.version();
+  twin.edit((tr) => tr.insertText('x', 1));
+  user.edit(dragFirstToEnd);
+  user.edit((tr) => tr.insert(0, schema.node('quote', null, p('c'))));
+  expect(() => user.document.apply(twin.document.updateSince(version))).toThrow(
+    expect.objectContaining({ code: 'CRDT_REPLICA_TAKEN' }),
+  );
+
+  twin.document.apply(user.document.withNewReplicaId({ replica: 10 }).updateSince(version));
+  expect(twin.shown).toBe('quote(p("c")) p("b") p("xa")');
 });

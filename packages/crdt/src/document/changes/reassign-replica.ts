@@ -10,10 +10,13 @@
  * This file performs the operations of the rejected commits again, in the replacement. An operation
  * refers to items and characters by *event number*: the index, in one history, of the event that
  * created them. The two histories number their events differently, so every reference is translated.
+ * That includes the event ids that a `content()` field stores as values.
  */
+import type { Plain } from '../../encoding/plain.ts';
 import type { EventId } from '../../text/update.ts';
 import type { Commits } from '../history/commits.ts';
-import { eventsOf, type Operation, REVERT, WRITE } from '../history/operation.ts';
+import { eventsOf, MARK, type Operation, REVERT, WRITE } from '../history/operation.ts';
+import { MOVE_MARK, PARENT_KEY } from './frames.ts';
 
 /** The part of a transaction on the replacement that a replay uses. */
 export interface Replayer {
@@ -46,12 +49,19 @@ export function replayUnderNewId(
   const replayed: ReplayedEvents = new Map();
   const translate = (oldEvent: number): number | undefined =>
     replayed.get(oldEvent) ?? findSharedEvent(old, replacement, oldEvent);
+  const translateId = (id: Plain): Plain => {
+    const [replica = -1, sequence = -1] = typeof id === 'string' ? id.split('.').map(Number) : [];
+    const event = replayed.get(old.graph.eventOf(replica, sequence));
+    const { graph } = replacement;
+    return event === undefined ? id : `${graph.replicaOf(event)}.${graph.sequenceOf(event)}`;
+  };
 
   for (const operations of rejectedCommits(old, firstRejected)) {
     transact((transaction) => {
       for (const operation of operations) {
         if (!isReplayable(operation, replayed)) continue;
-        const firstNewEvent = transaction.replay(operation, translate);
+        const value = translatedValue(operation, translateId);
+        const firstNewEvent = transaction.replay({ ...operation, value }, translate);
         if (firstNewEvent !== undefined) recordReplay(replayed, operation, firstNewEvent);
       }
     });
@@ -79,6 +89,16 @@ function isReplayable({ kind, key, ranges }: Operation, replayed: ReplayedEvents
   if (kind === REVERT) return ranges.every(({ start }) => replayed.has(start));
 
   return true;
+}
+
+/** A block names its container by an event id, and a moved text its destination. */
+function translatedValue(
+  { kind, key, value }: Operation,
+  translateId: (id: Plain) => Plain,
+): Plain {
+  if (kind !== MARK) return key === PARENT_KEY ? translateId(value) : value;
+  const mark = value as readonly Plain[];
+  return mark[0] === MOVE_MARK ? mark.with(1, translateId(mark[1] as Plain)) : mark;
 }
 
 /** An operation takes consecutive event numbers: one for each typed character, or else just one. */
