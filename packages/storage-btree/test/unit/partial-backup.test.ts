@@ -44,3 +44,15 @@ it.each([false, true])(
     expect(copy.get('key')).toBe('value');
   },
 );
+
+it('the target of a backup that a close has interrupted does not open', async () => {
+  const fileSystem = new SimDisk({ random: seededRandom(1) }).fileSystem();
+  const db = await openBtree('d', { fileSystem });
+  await db.put('key', 'value');
+  const copying = db.store.backup('copy').catch((error) => error.code);
+  await db.close();
+  expect(await copying).toBe('STORAGE_CLOSED');
+  await expect(openBtree('copy', { fileSystem })).rejects.toMatchObject({
+    code: 'STORAGE_CORRUPT',
+  });
+});
