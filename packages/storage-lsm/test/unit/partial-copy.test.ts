@@ -1,5 +1,6 @@
 /** A checkpoint or salvage that finds the disk full, at each of its disk calls in turn. */
 import { SimDisk, seededRandom } from '@ds/sim';
+import { MemoryFileSystem } from '@ds/storage/memory';
 import { expect, it } from 'vitest';
 import { openLsmStore, salvageLsmStore } from '../../src/index.ts';
 import { text } from '../text.ts';
@@ -51,4 +52,20 @@ it.each(['backup', 'checkpoint'])('a failed %s does not open as an empty store',
   disk.onCall(undefined);
   const opening = openLsmStore({ ...options, directory: 'copy' });
   await expect(opening).rejects.toMatchObject({ code: 'STORAGE_CORRUPT' });
+});
+
+it('a close lets a running checkpoint finish', async () => {
+  const fileSystem = new MemoryFileSystem();
+  const syncDirectory = fileSystem.syncDirectory.bind(fileSystem);
+  fileSystem.syncDirectory = async (path) => {
+    if (path.endsWith('copy')) for (let tick = 0; tick < 1_000; tick += 1) await undefined;
+    await syncDirectory(path);
+  };
+  const options = { ...TINY, directory: 'd', fileSystem };
+  const store = await openLsmStore(options);
+  await store.write([{ type: 'put', key: text('key'), value: text('value') }]);
+  await Promise.all([store.checkpoint('copy'), store.close()]);
+
+  await using copy = await openLsmStore({ ...options, directory: 'copy' });
+  expect(copy.get(text('key'))).toEqual(text('value'));
 });
