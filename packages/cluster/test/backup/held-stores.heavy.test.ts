@@ -264,6 +264,12 @@ async function paused(cluster: SimulatedCluster, member: MemberHandle, from: Uin
   };
 }
 
+function gate() {
+  let open = (): void => {};
+  const opened = new Promise<void>((resolve) => (open = resolve));
+  return { opened, open };
+}
+
 describe('a restore into a running cluster', () => {
   it('holds the stores that it creates', async () => {
     await using cluster = new SimulatedCluster();
@@ -307,24 +313,38 @@ describe('a restore into a running cluster', () => {
   );
 
   it.each([RAFT, { topology: 'chain' }] as const)(
-    'lets no transaction of %j commit that began before the hold',
+    'fails a transaction of %j that began before the hold, or whose timeoutMs has passed',
     async (definition) => {
       await using cluster = new SimulatedCluster();
       const [a, b] = [await cluster.member('a'), await cluster.member('b')];
       const store = await cluster.run(b.store('accounts', definition, { encoding: 'json' }));
-      let proceed = (): void => {};
-      const held = new Promise<void>((resolve) => (proceed = resolve));
+      await cluster.run(store.put('busy', 0));
+      const [conflict, hold] = [gate(), gate()];
+      // Its second attempt may lock the key that the restore must write.
       const booking = store.transaction(async (tx) => {
-        await held;
-        await tx.put('ada', Number((await tx.get('ada')) ?? 0) + 5);
+        const balance = Number((await tx.get('ada')) ?? 0);
+        await ((await tx.get('busy')) === undefined ? hold : conflict).opened;
+        await tx.put('ada', balance + 5);
       });
+      const booked = booking.catch((error: unknown) => error);
+      await cluster.world.runFor(500);
+      await cluster.run(store.delete('busy'));
+      conflict.open();
+      await cluster.world.runFor(500);
       const restore = await paused(cluster, a, backup);
-      proceed();
-      await cluster.world.runFor(1_000);
+      await cluster.world.runFor(500);
+      hold.open();
+      expect(await cluster.run(booked)).toMatchObject({ code: 'TXN_UNAVAILABLE' });
 
+      const body = vi.fn();
+      await expect(cluster.run(store.transaction(body, { timeoutMs: 500 }))).rejects.toMatchObject({
+        code: 'TXN_UNAVAILABLE',
+      });
+      expect(body).not.toHaveBeenCalled();
+
+      const later = store.transaction((tx) => tx.get('ada'));
       expect(await restore.finish()).toBe('restored');
-      await cluster.run(booking);
-      expect((await cluster.run(store.get('ada')))?.value).toBe(105);
+      expect(await cluster.run(later)).toBe(100);
     },
   );
 
