@@ -5,6 +5,7 @@
 
 import { type Decoder, type Encoder, NOTHING, textOf, utf8 } from './codec.ts';
 import { type Config, checkConfig, MAX_SHARDS } from './config.ts';
+import { GUARD_EPOCH } from './downgrade-guard.ts';
 import { decodeItem, readStored, type StoredItem, writeStored } from './items.ts';
 import { type Key, MAX_USER_KEY_BYTES, SPACE, type Span } from './keys.ts';
 import { type Resolution, resolutionOf, writeResolution } from './outcomes.ts';
@@ -405,7 +406,7 @@ export function bytesOfMutation({ key, value }: Mutation): number {
 
 /** Whether a shard with a full disk must refuse the operation. */
 export function addsData(operation: Operation): boolean {
-  if (operation.type === 'import') return true;
+  if (operation.type === 'import') return operation.epoch !== GUARD_EPOCH;
   if (operation.type === 'sweep') return operation.task === 'backfill';
   if (operation.type !== 'commit' || operation.useReserve) return false;
   return operation.writes.some(({ type }) => type !== 'delete' && type !== 'unlink');
