@@ -87,6 +87,17 @@ describe('the edits between two texts', () => {
     expect(deleted.join().split('line').length).toBeLessThan(30);
   });
 
+  it('keep most words of such a text if its only unique word moves from its start to its end', () => {
+    const lines = Array.from(
+      { length: 1_500 },
+      (_, nth) => `one line${nth % 7} page${nth % 9} two`,
+    );
+    const swapped = lines.map((line) => line.replace(/one(.*)two/, 'two$1one'));
+    const edits = editsOf(['moved', ...lines].join('\n'), [...swapped, 'moved'].join('\n'));
+    const deleted = edits.map((edit) => edit.split('>')[0]);
+    expect(deleted.join().split('line').length).toBeLessThan(30);
+  });
+
   it('are the letters that all the words of a long text lose', () => {
     const names = Array.from({ length: 100 }, (_, nth) => `Invoice2026${nth}.pdf`).join('\n');
     const shortened = names.replaceAll('Invoice2026', 'Invoice26');
