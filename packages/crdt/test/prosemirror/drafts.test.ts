@@ -158,6 +158,25 @@ it.each<[string, (body: BlocksDraft) => void, object]>([
   },
 );
 
+it('a container keeps a concurrent attribute and child while a move swaps its only block', async () => {
+  const [ann, ben] = await start([quote(p('a')), p('b')]);
+  const [container, outside] = ann.document.value.body;
+  ann.document.change(({ body }) => {
+    body.move(container!.children[0]!, 2);
+    body.at(0).children.move(outside!, 0);
+  });
+  expect(ann.shown).toBe('quote(p("b")) p("a")');
+  ben.document.change(({ body }) => {
+    body.at(0).attrs.set('cite', 'x');
+    body.at(0).children.push({ type: 'p', text: 'c' });
+  });
+  sync(ann, ben);
+  expect(ann.document.value.body).toMatchObject([
+    { attrs: { cite: 'x' }, children: { length: 2 } },
+    { type: 'p' },
+  ]);
+});
+
 it('a container keeps its key, and the edits made while it was empty, when it is refilled', async () => {
   const [ann] = await start([quote(p('a')), quote(p('b'))]);
   const { document } = ann;
