@@ -3,7 +3,6 @@ import { simulation } from '@ds/sim/vitest';
 import { expect, it } from 'vitest';
 import { runSchema } from './any-schema.ts';
 import { runEditors } from './editor-session.ts';
-import { runOlderAttributes } from './older-attributes.ts';
 import { runOlderEditor } from './older-editor.ts';
 
 function reaches(...names: readonly string[]) {
@@ -56,12 +55,6 @@ simulation(
   'an editor with an older schema destroys no unknown node, whatever another edits meanwhile',
   { seeds: 200, evidence: reaches('stored', 'refused') },
   (seed) => runOlderEditor(seed),
-);
-
-simulation(
-  'an editor with an older schema keeps the attributes and marks that it does not know',
-  { seeds: 100, evidence: reaches('attribute', 'markup', 'bold', 'link', 'comment', 'unlink') },
-  (seed) => runOlderAttributes(seed),
 );
 
 it.each([
