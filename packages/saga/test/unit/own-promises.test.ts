@@ -76,9 +76,21 @@ it('a later pivot is held too', async () => {
 it.each<[string, Body]>([
   ["a helper's own error", reworded],
   ["a step's failure in a helper", helper],
+  ['a dropped step', bad],
   ['a dropped then', (ctx) => bad(ctx).then(() => 1)],
 ])('the end of a saga is held by %s', async (_, dropped) => {
   expect(await outcomeOf((ctx) => [dropped(ctx), slow(ctx)][1])).toBe('SAGA_PARKED');
+});
+
+it('a saga ends beside a failed step that is optional, or that an operator skips', async () => {
+  expect(await outcomeOf((ctx) => [bad(ctx).catch(() => {}), slow(ctx)][1])).toBeUndefined();
+
+  const order = saga('order', (ctx) => [bad(ctx), slow(ctx)][1]!.then(() => 'done'));
+  await using sagas = await openMemorySagas({ sagas: [order] });
+  const run = await sagas.start(order, 'o');
+  await expect(run.result()).rejects.toThrow("it must not end, because 'bad' has failed");
+  await sagas.skip('o', 'bad');
+  expect(await sagas.result('o')).toBe('done');
 });
 
 it('a function must not end while its pivot waits for other steps', async () => {
