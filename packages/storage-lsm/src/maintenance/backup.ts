@@ -7,11 +7,11 @@ import type { ResolvedOptions } from '../options.ts';
 import type { Layers } from '../read/read-view.ts';
 import { RunCursor } from '../table/run-cursor.ts';
 import { removingPartialCopy } from './partial-copy.ts';
-import { writeStore } from './write-store.ts';
+import { type StoreContents, writeStore } from './write-store.ts';
 
 /** The memtables of `layers` must not change until this has ended. */
 export async function writeBackup(
-  { immutables, version, tables }: Layers,
+  layers: Layers,
   options: ResolvedOptions,
   target: string,
   signal: AbortSignal | undefined,
@@ -19,7 +19,15 @@ export async function writeBackup(
   const { fileSystem } = options;
   const directory = await openDirectory(fileSystem, target);
   assertNoForeignFiles(fileSystem, directory, 'STORAGE_EXISTS');
+  await markedAsIncomplete(fileSystem, directory, () =>
+    removingPartialCopy(fileSystem, (created) =>
+      writeStore(contentsOf(layers), { ...options, directory }, signal, created),
+    ),
+  );
+}
 
+/** Reads the first block of each run, so it fails if that is corrupt or the store has closed. */
+function contentsOf({ immutables, version, tables }: Layers): StoreContents {
   const memtables = immutables.map(({ memtable }) => memtable);
   const [levelZero, ...deeper] = version.levels;
   const runs = [...levelZero!.map((table) => [table]), ...deeper];
@@ -34,10 +42,5 @@ export async function writeBackup(
     ...memtables.map(({ tombstones }) => tombstones.view()),
     ...withRanges.map((table) => tables.reader(table).tombstones()),
   ];
-  const contents = { cursors, fragments, structures: [] };
-  await markedAsIncomplete(fileSystem, directory, () =>
-    removingPartialCopy(fileSystem, (created) =>
-      writeStore(contents, { ...options, directory }, signal, created),
-    ),
-  );
+  return { cursors, fragments, structures: [] };
 }

@@ -54,6 +54,20 @@ it.each(['backup', 'checkpoint'])('a failed %s does not open as an empty store',
   await expect(opening).rejects.toMatchObject({ code: 'STORAGE_CORRUPT' });
 });
 
+it("the target of a reader's backup that a close has interrupted does not open", async () => {
+  const options = { ...TINY, directory: 'd', fileSystem: new MemoryFileSystem() };
+  await using writer = await openLsmStore(options);
+  await writer.write([{ type: 'put', key: text('key'), value: text('value') }]);
+  await writer.compactRange();
+  const reader = await openLsmStore({ ...options, readOnly: true });
+
+  const copying = reader.backup('copy').catch((error) => error.code);
+  await reader.close();
+  expect(await copying).toBe('STORAGE_CLOSED');
+  const opening = openLsmStore({ ...options, directory: 'copy' });
+  await expect(opening).rejects.toMatchObject({ code: 'STORAGE_CORRUPT' });
+});
+
 it('a close lets a running checkpoint finish', async () => {
   const fileSystem = new MemoryFileSystem();
   const syncDirectory = fileSystem.syncDirectory.bind(fileSystem);
