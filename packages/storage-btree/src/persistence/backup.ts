@@ -24,14 +24,14 @@ const SLICE_BYTES = 1024 * 1024;
 
 /**
  * Writes a durable copy of the checkpoint `meta` into the empty directory `target`. The caller must
- * keep the checkpoint's pages from being reused.
+ * keep the checkpoint's pages from being reused, or else throw from `check`, which precedes each read.
  * @throws {StorageError} on a file system error
  */
 export async function writeBackup(
   { data, fileSystem }: { readonly data: OpenedData; readonly fileSystem: FileSystem },
   meta: Meta,
   target: string,
-  { signal }: BackupOptions,
+  check: () => void,
 ): Promise<void> {
   const { file } = data.pager.file;
   const copy = newDraft(fileSystem, target);
@@ -39,7 +39,7 @@ export async function writeBackup(
     const buffer = new Uint8Array(SLICE_BYTES);
     const end = data.pager.file.offsetOf(meta.end);
     for (let at = data.pager.file.offsetOf(1); at < end; at += buffer.length) {
-      signal?.throwIfAborted();
+      check();
       const piece = buffer.subarray(0, Math.min(buffer.length, end - at));
       const read = file.read(at, piece);
       copy.write(at, piece.subarray(0, read));

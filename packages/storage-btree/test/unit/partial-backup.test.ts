@@ -1,4 +1,5 @@
 import { SimDisk, seededRandom } from '@ds/sim';
+import { MemoryFileSystem } from '@ds/storage/memory';
 import { expect, it } from 'vitest';
 import { openBtree } from '../../src/index.ts';
 
@@ -55,4 +56,41 @@ it('the target of a backup that a close has interrupted does not open', async ()
   await expect(openBtree('copy', { fileSystem })).rejects.toMatchObject({
     code: 'STORAGE_CORRUPT',
   });
+});
+
+it('a backup fails if a close shrinks the file under it', async () => {
+  const fileSystem = new MemoryFileSystem();
+  const db = await openBtree('d', { fileSystem });
+  const keys = Array.from({ length: 20 }, (_, i) => `key ${i}`);
+  for (const key of keys) await db.put(key, 'v'.repeat(100_000));
+
+  // The backup pauses after its first slice, and ends while the close syncs the shrunken store.
+  let resume: (() => void) | undefined;
+  const open = fileSystem.open.bind(fileSystem);
+  const paused = new Promise<void>((onPause) => {
+    fileSystem.open = (path, options) => {
+      const file = open(path, options);
+      if (!path.includes('copy/tree-new')) return file;
+      const datasync = async (): Promise<void> => {
+        onPause();
+        if (resume === undefined) await new Promise<void>((resolve) => (resume = resolve));
+      };
+      return { ...file, datasync };
+    };
+  });
+  const copying = db.store.backup('copy').catch((error) => error.code);
+  await paused;
+  for (const key of keys) await db.delete(key);
+  await db.store.checkpoint();
+  const data = open('d/tree.data', { mode: 'read' });
+  const bytes = data.size();
+  fileSystem.syncDirectory = async (path) => {
+    if (path.endsWith('copy') || data.size() >= bytes) return;
+    resume!();
+    await copying;
+  };
+  await db.close();
+  data.close();
+  resume!();
+  expect(await copying).toBe('STORAGE_CLOSED');
 });
