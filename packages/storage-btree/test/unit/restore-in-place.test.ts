@@ -1,6 +1,7 @@
 import { copyFileSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
+// @boundaries-ignore one helper for all engines of the repository
 import { temporaryDirectory } from '../../../sim/test/engine-suites/defaults.ts';
 import { openBtree } from '../../src/index.ts';
 

@@ -207,7 +207,7 @@ export class Planner {
 function isUpgradeDue({ isReady, config, alteration }: StoreRecord, layout: Layout): boolean {
   if (!isReady || config === undefined || alteration !== undefined) return false;
   const release = commonRelease(layout);
-  // A planner of 0.14.0 that drops indexes does not lower the release.
+  // A planner of the previous release that drops indexes does not lower the release.
   return release !== undefined && ((config.release ?? 0) < release || hasNeedlessRelease(config));
 }
 
