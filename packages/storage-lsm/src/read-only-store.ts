@@ -4,7 +4,7 @@
  * It takes no lock, and changes none of the store's files. The logs are replayed into memory, and
  * the tables are kept open: see follower.ts.
  */
-import { checkOptions, signal } from '@ds/internal';
+import { checkOptions, eitherSignal, signal } from '@ds/internal';
 import {
   type Batch,
   type Bounds,
@@ -65,6 +65,8 @@ class ReadOnlyStore implements KeyValueStore {
   readonly #state: StoreState;
   readonly #yielder: Yielder;
   readonly #check = (): void => this.#state.checkReadable();
+  /** Aborts the running backups, which then remove their tables. */
+  readonly #closing = new AbortController();
   #snapshots = 0;
 
   /** @internal Use `openLsmStore` with `readOnly: true`. */
@@ -159,7 +161,8 @@ class ReadOnlyStore implements KeyValueStore {
     given.signal?.throwIfAborted();
     const { layers, release } = this.#follower.holdFrozen();
     try {
-      await writeBackup(layers, this.#options, directory, given.signal);
+      const aborted = eitherSignal(given.signal, this.#closing.signal);
+      await writeBackup(layers, this.#options, directory, aborted);
     } finally {
       release();
     }
@@ -225,6 +228,7 @@ class ReadOnlyStore implements KeyValueStore {
 
   async close(): Promise<void> {
     this.#state.beginClosing();
+    this.#closing.abort(this.#state.closed());
     this.#yielder.end();
     this.#follower.close();
   }

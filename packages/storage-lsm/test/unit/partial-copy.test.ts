@@ -68,6 +68,28 @@ it("the target of a reader's backup that a close has interrupted does not open",
   await expect(opening).rejects.toMatchObject({ code: 'STORAGE_CORRUPT' });
 });
 
+it("a reader's backup that a close interrupts in mid-table can be repeated", async () => {
+  const fileSystem = new MemoryFileSystem();
+  const options = { ...TINY, directory: 'd', fileSystem };
+  await using writer = await openLsmStore(options);
+  for (let i = 0; i < KEYS; i += 1) {
+    await writer.write([{ type: 'put', key: text(`key ${i}`), value: new Uint8Array(100) }]);
+  }
+  await writer.compactRange();
+  const reader = await openLsmStore({ ...options, readOnly: true });
+  const syncDirectory = fileSystem.syncDirectory.bind(fileSystem);
+  fileSystem.syncDirectory = async (path) => {
+    if (path.endsWith('copy') && fileSystem.list(path).length > 1) await reader.close();
+    await syncDirectory(path);
+  };
+  await expect(reader.backup('copy')).rejects.toMatchObject({ code: 'STORAGE_CLOSED' });
+
+  await using reopened = await openLsmStore({ ...options, readOnly: true });
+  await reopened.backup('copy');
+  await using copy = await openLsmStore({ ...options, directory: 'copy' });
+  expect([...copy.range()]).toHaveLength(KEYS);
+});
+
 it('a close lets a running checkpoint finish', async () => {
   const fileSystem = new MemoryFileSystem();
   const syncDirectory = fileSystem.syncDirectory.bind(fileSystem);
