@@ -1,11 +1,18 @@
 import { simulation } from '@ds/sim/vitest';
-import { expect } from 'vitest';
+import { expect, it } from 'vitest';
 import { type JobsRun, runJobs } from './jobs.ts';
 
 simulation(
   'no job starves, exceeds its limit or gets a foreign report, under overload and faults',
   { seeds: 30, minSeeds: 3, evidence },
   runJobs,
+);
+
+it.each([1024694833, 1024694859, 1024694893])(
+  "an offer of an id's earlier run does not move its next run ahead (seed %i)",
+  async (seed) => {
+    expect((await runJobs(seed)).reused).toBeGreaterThan(0);
+  },
 );
 
 function evidence(runs: readonly JobsRun[]): void {
