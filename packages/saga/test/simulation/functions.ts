@@ -26,6 +26,7 @@ type Operation =
   | { do: 'all'; branches: Operation[][] }
   | { do: 'receive'; names: string[]; timeoutMs: number }
   | { do: 'child'; name: string; body: Operation[] }
+  | { do: 'optional'; body: Operation[] }
   | { do: 'sleep' | 'pivot' | 'patch' | 'throw'; name: string };
 
 interface Plan {
@@ -181,6 +182,9 @@ async function run(world: World, crashAt: number | undefined): Promise<Functions
           case 'all':
             await Promise.all(operation.branches.map((branch) => perform(ctx, round, branch)));
             break;
+          case 'optional':
+            void perform(ctx, round, operation.body).catch(() => {});
+            break;
           case 'receive':
             await ctx.receive(operation.names, { timeoutMs: operation.timeoutMs });
             break;
@@ -265,10 +269,16 @@ async function run(world: World, crashAt: number | undefined): Promise<Functions
     return promise;
   };
   const serial = { next: 0 };
+  const helpers = world.fork('helpers');
   const use = async (id: string): Promise<void> => {
     const bodies = Array.from({ length: random() < 0.3 ? 2 : 1 }, () =>
       drawBody(random, 0, serial),
     );
+    // Some rounds return while an optional helper is still at work.
+    for (const body of bodies.filter(() => helpers() < 0.3)) {
+      if (body.some((each) => each.do === 'pivot')) continue;
+      body.push({ do: 'optional', body: drawBody(helpers, 1, serial, true) });
+    }
     await client.startByName('random', id, { label: id, rounds: bodies });
     const cancel = async (): Promise<void> => {
       await elapse(random() * 400);

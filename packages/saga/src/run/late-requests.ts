@@ -1,0 +1,40 @@
+/**
+ * What a function's async helpers ask for after the function has returned.
+ *
+ * The saga's result is fixed by then, so nothing more is run. But a helper that was dropped, as by
+ * `items.forEach(async …)`, has work left that somebody expects, while one that has lost a race or has a
+ * `catch` does not. So a late step or child is rejected, and only a dropped helper leaves that rejection
+ * unhandled, which parks the saga (function-replay.ts). A late sleep or `receive` never settles.
+ */
+import type { Operation } from '../core/history.ts';
+import { SagaError } from '../definition/errors.ts';
+
+/** A `finally` block may answer a rejection with another request, and a loop may do so for ever. */
+const MAX_ROUNDS = 10;
+
+export class LateRequests {
+  #open: { readonly step: string; readonly reject: (error: Error) => void }[] = [];
+  #rounds = 0;
+
+  /** Whether `rejectAll` has something to do. */
+  get areOpen(): boolean {
+    return this.#open.length > 0 && this.#rounds < MAX_ROUNDS;
+  }
+
+  add({ step, kind }: Operation): Promise<never> {
+    return new Promise((_, reject) => {
+      if (kind !== 'sleep' && kind !== 'receive') this.#open.push({ step, reject });
+    });
+  }
+
+  /** @param onError is told of each error first */
+  rejectAll(onError: (error: Error) => void): void {
+    this.#rounds += 1;
+    for (const { step, reject } of this.#open.splice(0)) {
+      const message = `'${step}' was not run, because the saga's function had already returned`;
+      const error = new SagaError('SAGA_NOT_POSSIBLE', message, { step });
+      onError(error);
+      reject(error);
+    }
+  }
+}
