@@ -166,7 +166,8 @@ const replays = /* @__PURE__ */ new WeakMap<object, Promise<void>>();
 /**
  * If the replica is a group of `createRaftGroups` whose process crashed, its last entries are only in
  * the node's shared log. Groups that are running hold that log's lock, and have already replayed it.
- * Another replay holds the lock too, but has not finished, so replays take turns.
+ * Another replay holds the lock too, but has not finished. So replays take a second lock, which makes
+ * that of another process fail with `STORAGE_LOCKED`, and those of this process take turns.
  */
 async function replaySharedLog(options: WithTypedView<ReplicaOptions>): Promise<void> {
   const { fileSystem, self, segmentBytes = 2 ** 20 } = options;
@@ -182,13 +183,14 @@ async function replaySharedLog(options: WithTypedView<ReplicaOptions>): Promise<
 }
 
 async function replayFor(group: string, shared: SharedLog): Promise<void> {
+  const lock = shared.lockReplay();
   try {
     await shared.recover();
     if (shared.isStranded(group)) await shared.detach(group);
   } catch (error) {
     if (Object(error).code !== 'STORAGE_LOCKED') throw error;
   } finally {
-    await shared.close();
+    await shared.close().finally(() => lock?.release());
   }
 }
 

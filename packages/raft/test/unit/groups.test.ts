@@ -276,15 +276,24 @@ describe('createRaftGroups', () => {
       if (path.includes('/shared.')) file.datasync = () => nextTurn().then(datasync);
       return file;
     };
-    const force = (name: string) =>
+    const force = (name: string, fileSystem = crashed) =>
       forceNewReplica({
-        fileSystem: crashed,
+        fileSystem,
         self: 'a',
         clusterId: `test/${name}`,
         directory: `/groups/${name}`,
         openStore: async () => new MemoryStore(),
       });
-    await Promise.all([force('wxyz'[(quiet + 1) % 4]!), force('wxyz'[quiet]!)]);
+    const ofOtherProcess = new Proxy(crashed, {
+      get: (target, name) => Reflect.get(target, name)?.bind(target),
+    });
+    await Promise.all([
+      force('wxyz'[(quiet + 1) % 4]!),
+      force('wxyz'[quiet]!),
+      expect(force('wxyz'[(quiet + 2) % 4]!, ofOtherProcess)).rejects.toMatchObject({
+        code: 'STORAGE_LOCKED',
+      }),
+    ]);
     const second = await openRaftLog({
       ...replica,
       fileSystem: crashed,
