@@ -24,7 +24,7 @@ const ENDINGS = {
   date: 'compensated',
   refusal: 'completed',
   helper: 'compensated',
-  shipping: 'completed',
+  shipping: 'abandoned',
   builder: 'completed',
   retried: 'completed',
   'null-input': 'completed',
@@ -88,12 +88,14 @@ describeWithPostgres('sagas that were killed on the previous release', () => {
 
       const [, after] = await launch(ROOT, 'works');
       await using sagas = await current.openPostgresSagas(options);
-      // The previous release would have undone the first order, and shipped the second.
-      for (const id of ['refusal', 'helper']) {
+      // The previous release would have undone the first order, and completed the others, whose
+      // reservations have failed. The pivot of the last one was running, and so ends first.
+      for (const id of ['refusal', 'helper', 'shipping']) {
         await expect(sagas.result(id)).rejects.toMatchObject({ code: 'SAGA_PARKED' });
       }
       await sagas.skip('refusal', 'charge');
       await sagas.compensate('helper');
+      await sagas.abandon('shipping');
 
       for (const [id, ending] of Object.entries(ENDINGS)) {
         await expect.poll(() => sagas.describe(id), PATIENT).toMatchObject({ id, ending });
