@@ -19,7 +19,7 @@ import {
   object,
   required,
 } from '@ds/internal';
-import type { FileSystem, KeyValueStore, WithTypedView } from '@ds/storage';
+import { type FileSystem, type KeyValueStore, StorageError, type WithTypedView } from '@ds/storage';
 import { openDirectory } from '@ds/storage/internal';
 import type { NodeId } from '@ds/transport';
 import {
@@ -160,20 +160,21 @@ export async function forceNewReplica(
   }
 }
 
+const PARENT_AND_NAME = /^(.*)[\\/]([^\\/]+)[\\/]*$/;
+
 /** The latest replay on a disk. The host's file systems are separate objects, but share a clock. */
 const replays = /* @__PURE__ */ new WeakMap<object, Promise<void>>();
 
 /**
  * If the replica is a group of `createRaftGroups` whose process crashed, its last entries are only in
- * the node's shared log. Groups that are running hold that log's lock, and have already replayed it.
- * Another replay holds the lock too, but has not finished. So replays take a second lock, which makes
- * that of another process fail with `STORAGE_LOCKED`, and those of this process take turns.
+ * the node's shared log. So the replica opens only once that log holds no writes of it. The replays
+ * of one process take turns.
  */
 async function replaySharedLog(options: WithTypedView<ReplicaOptions>): Promise<void> {
   const { fileSystem, self, segmentBytes = 2 ** 20 } = options;
   const [, clusterId, group] = /^(.+)\/([^/]+)$/.exec(options.clusterId) ?? [];
-  if (clusterId === undefined || !options.directory.endsWith(`/${group}`)) return;
-  const directory = options.directory.slice(0, -`/${group}`.length);
+  const [, directory, name] = PARENT_AND_NAME.exec(fileSystem.resolve(options.directory)) ?? [];
+  if (clusterId === undefined || directory === undefined || name !== group) return;
   const shared = new SharedLog({ fileSystem, directory, clusterId, self, segmentBytes });
 
   const disk = fileSystem.clock ?? fileSystem;
@@ -183,14 +184,17 @@ async function replaySharedLog(options: WithTypedView<ReplicaOptions>): Promise<
 }
 
 async function replayFor(group: string, shared: SharedLog): Promise<void> {
-  const lock = shared.lockReplay();
   try {
     await shared.recover();
     if (shared.isStranded(group)) await shared.detach(group);
   } catch (error) {
     if (Object(error).code !== 'STORAGE_LOCKED') throw error;
+    if (shared.hasWritesOf(group)) {
+      const text = `the last entries of group '${group}' are in the node's shared log, which is in use; close the group where it is open, or try again once that log has been replayed`;
+      throw new StorageError('STORAGE_LOCKED', text, { cause: error });
+    }
   } finally {
-    await shared.close().finally(() => lock?.release());
+    await shared.close();
   }
 }
 

@@ -250,7 +250,8 @@ describe('createRaftGroups', () => {
     const fileSystem = copyOf(disks[0]!.fileSystem(), '/groups');
     const replica = { fileSystem, self: 'a', clusterId: `test/${'wxyz'[quiet]}` };
     const directory = `/groups/${'wxyz'[quiet]}`;
-    await forceNewReplica({ ...replica, directory, openStore: async () => new MemoryStore() });
+    const openStore = async () => new MemoryStore();
+    await forceNewReplica({ ...replica, directory: `${directory}/`, openStore });
     const log = await openRaftLog({ ...replica, directory: `${directory}/log` });
     onTestFinished(() => log.close());
     expect(log.read(lastIndex, lastIndex, 1)[0]).toMatchObject({ kind: 'command' });
@@ -290,9 +291,7 @@ describe('createRaftGroups', () => {
     await Promise.all([
       force('wxyz'[(quiet + 1) % 4]!),
       force('wxyz'[quiet]!),
-      expect(force('wxyz'[(quiet + 2) % 4]!, ofOtherProcess)).rejects.toMatchObject({
-        code: 'STORAGE_LOCKED',
-      }),
+      expect(force('wxyz'[quiet]!, ofOtherProcess)).rejects.toThrow("in the node's shared log"),
     ]);
     const second = await openRaftLog({
       ...replica,
