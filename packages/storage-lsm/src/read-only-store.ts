@@ -67,6 +67,7 @@ class ReadOnlyStore implements KeyValueStore {
   readonly #check = (): void => this.#state.checkReadable();
   /** Aborts the running backups, which then remove their tables. */
   readonly #closing = new AbortController();
+  readonly #backups = new Set<Promise<void>>();
   #snapshots = 0;
 
   /** @internal Use `openLsmStore` with `readOnly: true`. */
@@ -160,10 +161,13 @@ class ReadOnlyStore implements KeyValueStore {
     this.#check();
     given.signal?.throwIfAborted();
     const { layers, release } = this.#follower.holdFrozen();
+    const aborted = eitherSignal(given.signal, this.#closing.signal);
+    const backup = writeBackup(layers, this.#options, directory, aborted);
+    this.#backups.add(backup);
     try {
-      const aborted = eitherSignal(given.signal, this.#closing.signal);
-      await writeBackup(layers, this.#options, directory, aborted);
+      await backup;
     } finally {
+      this.#backups.delete(backup);
       release();
     }
   }
@@ -231,6 +235,8 @@ class ReadOnlyStore implements KeyValueStore {
     this.#closing.abort(this.#state.closed());
     this.#yielder.end();
     this.#follower.close();
+    // An aborted backup removes its files first. Its caller gets the error.
+    await Promise.allSettled(this.#backups);
   }
 
   [Symbol.asyncDispose](): Promise<void> {

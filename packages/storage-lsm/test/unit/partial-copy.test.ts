@@ -78,11 +78,15 @@ it("a reader's backup that a close interrupts in mid-table can be repeated", asy
   await writer.compactRange();
   const reader = await openLsmStore({ ...options, readOnly: true });
   const syncDirectory = fileSystem.syncDirectory.bind(fileSystem);
+  let leftAtClose: Promise<string[]> | undefined;
   fileSystem.syncDirectory = async (path) => {
-    if (path.endsWith('copy') && fileSystem.list(path).length > 1) await reader.close();
+    if (path.endsWith('copy') && fileSystem.list(path).length > 1) {
+      leftAtClose ??= reader.close().then(() => fileSystem.list(path));
+    }
     await syncDirectory(path);
   };
   await expect(reader.backup('copy')).rejects.toMatchObject({ code: 'STORAGE_CLOSED' });
+  expect(await leftAtClose).not.toContainEqual(expect.stringContaining('table'));
 
   await using reopened = await openLsmStore({ ...options, readOnly: true });
   await reopened.backup('copy');
