@@ -3,8 +3,11 @@
  *
  * The saga's result is fixed by then, so nothing more is run. But a helper that was dropped, as by
  * `items.forEach(async …)`, has work left that somebody expects, while one that has lost a race or has a
- * `catch` does not. So a late step or child is rejected, and only a dropped helper leaves that rejection
- * unhandled, which parks the saga (function-replay.ts). A late sleep or `receive` never settles.
+ * `catch` does not. So a late step or child is rejected, and only a dropped helper passes that rejection
+ * on to a promise that nothing handles, which parks the saga (function-replay.ts).
+ *
+ * A late sleep or `receive` never settles, like one that was open at the return. A helper that reminds
+ * somebody tomorrow is meant to end with its saga.
  */
 import type { Operation } from '../core/history.ts';
 import { SagaError } from '../definition/errors.ts';
@@ -15,6 +18,7 @@ const MAX_ROUNDS = 10;
 export class LateRequests {
   #open: { readonly step: string; readonly reject: (error: Error) => void }[] = [];
   #rounds = 0;
+  readonly #errors = new Set<unknown>();
 
   /** Whether `rejectAll` has something to do. */
   get areOpen(): boolean {
@@ -22,9 +26,17 @@ export class LateRequests {
   }
 
   add({ step, kind }: Operation): Promise<never> {
-    return new Promise((_, reject) => {
+    const promise = new Promise<never>((_, reject) => {
       if (kind !== 'sleep' && kind !== 'receive') this.#open.push({ step, reject });
     });
+    // A helper that begins two steps leaves at the first one's rejection, and never awaits the second.
+    promise.catch(() => {});
+    return promise;
+  }
+
+  /** The first step whose rejection is among `reasons`. */
+  stepAmong(reasons: readonly unknown[]): string | undefined {
+    return (reasons.find((each) => this.#errors.has(each)) as SagaError | undefined)?.step;
   }
 
   /** @param onError is told of each error first */
@@ -33,6 +45,7 @@ export class LateRequests {
     for (const { step, reject } of this.#open.splice(0)) {
       const message = `'${step}' was not run, because the saga's function had already returned`;
       const error = new SagaError('SAGA_NOT_POSSIBLE', message, { step });
+      this.#errors.add(error);
       onError(error);
       reject(error);
     }

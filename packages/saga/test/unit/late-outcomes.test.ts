@@ -38,7 +38,7 @@ async function begin(body: Body) {
 
 it.each<[string, Body, string]>([
   ['a dropped step fails', (ctx) => void bad(ctx), "'bad' has failed"],
-  ['a dropped child fails', (ctx) => void ctx.child('kid', child, null), "'kid' has failed"],
+  ['a dropped child fails', (ctx) => void ctx.child('kid', child, undefined), "'kid' has failed"],
   ['a dropped pivot is refused', (ctx) => void ctx.pivot('pay', { run: refuse }), "'pay' has"],
   ['a dropped helper fails', (ctx) => void failing(ctx), 'sold out'],
   ['a dropped helper has another step', (ctx, log) => void twoSteps(ctx, log), "'ship' was not"],
@@ -67,6 +67,14 @@ it.each<[string, Body]>([
   ['an optional helper', (ctx) => void failing(ctx).catch(() => {})],
   ['a step that lost a race', (ctx) => Promise.race([bad(ctx), quick(ctx)])],
   ['a helper that lost a race', (ctx, log) => Promise.race([twoSteps(ctx, log), quick(ctx)])],
+  [
+    'an optional helper that begins two steps at once',
+    (ctx, log) =>
+      void (async () => {
+        await slow(ctx);
+        for (const step of [quick(ctx), ship(ctx, log)]) await step;
+      })().catch(() => {}),
+  ],
   ['a helper that goes on to sleep', (ctx) => void slow(ctx).then(() => ctx.sleep(1e6))],
   ['a helper that reads the time', (ctx) => void slow(ctx).then(() => ctx.now())],
   [
@@ -125,7 +133,7 @@ it('an operator can compensate it', async () => {
     void twoSteps(ctx, log);
   });
   const { run, sagas, log } = started;
-  await expect(run.result()).rejects.toThrow('compensate the saga');
+  await expect(run.result()).rejects.toThrow('or compensate it');
   await sagas.compensate('o');
   await expect(sagas.result('o')).rejects.toMatchObject({ code: 'SAGA_COMPENSATED' });
   expect(log).toEqual(['released']);
