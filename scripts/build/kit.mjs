@@ -46,10 +46,14 @@ export async function buildKit() {
   // A file can be the source of only one entry, and `server` is also a command.
   const programs = new Map([...commands(), ...siblingPrograms()].map((pair) => pair.toReversed()));
   programs.set(join(ROOT, 'scripts/build/ds-command.mjs'), 'ds');
-  const executables = Object.fromEntries([...programs].map((pair) => pair.toReversed()));
+  const { demo, ...executables } = Object.fromEntries(
+    [...programs].map((pair) => pair.toReversed()),
+  );
 
   const libraries = new Set();
   const chunks = await bundle({ ...api, ...forNode, ...executables }, 'esm', libraries);
+  // Alone, because rolldown 1.2 orders its imports of shared chunks differently from run to run.
+  await bundle({ demo }, 'esm', libraries);
   await bundle({ ...api, ...forNode }, 'cjs', libraries);
   await writeDeclarations(api);
   await vite({
