@@ -173,7 +173,8 @@ const replays = /* @__PURE__ */ new WeakMap<object, Promise<void>>();
 async function replaySharedLog(options: WithTypedView<ReplicaOptions>): Promise<void> {
   const { fileSystem, self, segmentBytes = 2 ** 20 } = options;
   const [, clusterId, group] = /^(.+)\/([^/]+)$/.exec(options.clusterId) ?? [];
-  const [, directory, name] = PARENT_AND_NAME.exec(fileSystem.resolve(options.directory)) ?? [];
+  const path = fileSystem.resolve?.(options.directory) ?? options.directory;
+  const [, directory, name] = PARENT_AND_NAME.exec(path) ?? [];
   if (clusterId === undefined || directory === undefined || name !== group) return;
   const shared = new SharedLog({ fileSystem, directory, clusterId, self, segmentBytes });
 
@@ -190,7 +191,7 @@ async function replayFor(group: string, shared: SharedLog): Promise<void> {
   } catch (error) {
     if (Object(error).code !== 'STORAGE_LOCKED') throw error;
     if (shared.hasWritesOf(group)) {
-      const text = `the last entries of group '${group}' are in the node's shared log, which is in use; close the group where it is open, or try again once that log has been replayed`;
+      const text = `the last entries of group '${group}' are in the node's shared log, which is in use; try again once that log has been replayed, or open and close the group where the others are open`;
       throw new StorageError('STORAGE_LOCKED', text, { cause: error });
     }
   } finally {
