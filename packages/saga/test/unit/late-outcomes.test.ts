@@ -41,16 +41,10 @@ it.each<[string, Body, string]>([
   ['a dropped child fails', (ctx) => void ctx.child('kid', child, undefined), "'kid' has failed"],
   ['a dropped pivot is refused', (ctx) => void ctx.pivot('pay', { run: refuse }), "'pay' has"],
   ['a dropped helper fails', (ctx) => void failing(ctx), 'sold out'],
-  ['a dropped helper has another step', (ctx, log) => void twoSteps(ctx, log), "'ship' was not"],
   [
-    'a dropped helper has a step in its finally block',
-    (ctx, log) => void (twoSteps(ctx, log) as Promise<void>).finally(() => quick(ctx)),
-    "'quick' was not run",
-  ],
-  [
-    "a dropped helper's step ends together with the function's",
-    (ctx, log) => [quick(ctx), quick(ctx).then(() => ship(ctx, log))][0],
-    "'ship' was not run",
+    "a dropped helper's step fails together with the function's last",
+    (ctx) => [quick(ctx), ctx.step('pay', { run: refuse }).then(() => 1)][0],
+    'sold out',
   ],
 ])('a saga parks if %s', async (_, body, reason) => {
   await using started = await begin(body);
@@ -74,6 +68,10 @@ it.each<[string, Body]>([
         await slow(ctx);
         for (const step of [quick(ctx), ship(ctx, log)]) await step;
       })().catch(() => {}),
+  ],
+  [
+    'a helper whose catch has a step',
+    (ctx, log) => void Promise.resolve(twoSteps(ctx, log)).catch(() => quick(ctx)),
   ],
   ['a helper that goes on to sleep', (ctx) => void slow(ctx).then(() => ctx.sleep(1e6))],
   ['a helper that reads the time', (ctx) => void slow(ctx).then(() => ctx.now())],
@@ -130,10 +128,10 @@ it.each<[string, Body, string]>([
 it('an operator can compensate it', async () => {
   await using started = await begin(async (ctx, log) => {
     await ctx.step('reserve', { run() {}, compensate: () => log.push('released') });
-    void twoSteps(ctx, log);
+    void failing(ctx);
   });
   const { run, sagas, log } = started;
-  await expect(run.result()).rejects.toThrow('or compensate it');
+  await expect(run.result()).rejects.toThrow('compensate the saga');
   await sagas.compensate('o');
   await expect(sagas.result('o')).rejects.toMatchObject({ code: 'SAGA_COMPENSATED' });
   expect(log).toEqual(['released']);
