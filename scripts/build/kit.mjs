@@ -46,14 +46,10 @@ export async function buildKit() {
   // A file can be the source of only one entry, and `server` is also a command.
   const programs = new Map([...commands(), ...siblingPrograms()].map((pair) => pair.toReversed()));
   programs.set(join(ROOT, 'scripts/build/ds-command.mjs'), 'ds');
-  const { demo, ...executables } = Object.fromEntries(
-    [...programs].map((pair) => pair.toReversed()),
-  );
+  const executables = Object.fromEntries([...programs].map((pair) => pair.toReversed()));
 
   const libraries = new Set();
   const chunks = await bundle({ ...api, ...forNode, ...executables }, 'esm', libraries);
-  // Alone, because rolldown 1.2 orders its imports of shared chunks differently from run to run.
-  await bundle({ demo }, 'esm', libraries);
   await bundle({ ...api, ...forNode }, 'cjs', libraries);
   await writeDeclarations(api);
   await vite({
@@ -156,9 +152,15 @@ async function bundle(input, format, libraries) {
     },
   );
   for (const { fileName, code } of chunks) {
-    write(join(LIB, fileName), portable(code, format, LIB));
+    write(join(LIB, fileName), portable(withSortedImports(code), format, LIB));
   }
   return chunks;
+}
+
+/** rolldown 1.2 now and then orders a command's imports of shared chunks differently. */
+function withSortedImports(code) {
+  const imports = /(?<=^#!.*\n)(?:import .*"\.\/.*";\n)+/;
+  return code.replace(imports, (lines) => `${lines.trimEnd().split('\n').sort().join('\n')}\n`);
 }
 
 async function writeDeclarations(input) {
