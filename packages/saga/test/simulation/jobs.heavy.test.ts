@@ -8,7 +8,7 @@ simulation(
   runJobs,
 );
 
-it.each([1024694833, 1024694859, 1024694893])(
+it.each([1024694833, 1024694859, 1024694893, 39849955])(
   "an offer of an id's earlier run does not move its next run ahead (seed %i)",
   async (seed) => {
     expect((await runJobs(seed)).reused).toBeGreaterThan(0);
