@@ -8,8 +8,8 @@ simulation(
   runJobs,
 );
 
-it.each([1024694833, 1024694859, 1024694893, 39849955])(
-  "an offer of an id's earlier run does not move its next run ahead (seed %i)",
+it.each([1024694833, 1024694859, 1024694893, 39849955, 514383400])(
+  "an id's earlier run in a line does not move its next run ahead (seed %i)",
   async (seed) => {
     expect((await runJobs(seed)).reused).toBeGreaterThan(0);
   },
