@@ -73,8 +73,6 @@ export function effectsOf(ledger: Ledger, clock: Clock, stock: Stock): Effects {
 }
 
 export interface SagaForm {
-  /** Whether the unread signals of an ended account wait for its next run. Otherwise they are refused. */
-  readonly keepsUnread: boolean;
   /** `order`: reserves, waits for the signal `card`, and charges. Each version has other steps. */
   order(effects: Effects, version: number): Definition;
   /** `account`: books each signal `entry`, endlessly. */
@@ -83,7 +81,6 @@ export interface SagaForm {
 
 export const SAGA_FORMS: readonly SagaForm[] = [
   {
-    keepsUnread: true,
     order: ({ stock, charge }, version) =>
       saga<string>('order', { version })
         .step('reserve', {
@@ -104,7 +101,6 @@ export const SAGA_FORMS: readonly SagaForm[] = [
         .continueAsNew(() => null),
   },
   {
-    keepsUnread: false,
     order: ({ stock, charge }, version) =>
       saga('order', { version }, async (ctx, order: string) => {
         await ctx.step('reserve', {

@@ -22,13 +22,9 @@ export class Customers {
   /** By saga id. */
   readonly #openOrders = new Map<string, Order>();
   readonly #endedMs = new Map<string, number>();
-  /** The entries that were acknowledged behind a malformed one, by saga id. */
-  readonly #unread = new Map<string, string[]>();
-  readonly #keepsUnread: boolean;
   #serial = 0;
 
-  constructor(world: World, fleet: Fleet, ledger: Ledger, keepsUnread: boolean) {
-    this.#keepsUnread = keepsUnread;
+  constructor(world: World, fleet: Fleet, ledger: Ledger) {
     this.#world = world;
     this.#fleet = fleet;
     this.#ledger = ledger;
@@ -48,10 +44,7 @@ export class Customers {
 
   /** Ends the open orders, and makes each account read what it has left. */
   leave(): Promise<unknown> {
-    return Promise.all([
-      ...[...this.#openOrders.keys()].map((id) => this.#resume(id)),
-      ...[...this.#unread.keys()].map((id) => this.#book(id)),
-    ]);
+    return Promise.all([...[...this.#openOrders.keys()].map((id) => this.#resume(id))]);
   }
 
   /** The ids of two customers. The others stay away, so that their sagas can expire. */
@@ -111,10 +104,6 @@ export class Customers {
     while (!ledger.hasPerformed(entry) && this.#world.now < endMs) await this.#fleet.sleep(50);
     ledger.expect('signal', ledger.hasPerformed(entry), `${entry} of ${id} was not booked`);
     this.counts.entries += 1;
-    // Entries are booked in order, so the earlier ones have had their turn.
-    for (const earlier of this.#unread.get(id) ?? [])
-      ledger.expect('unread signal', ledger.hasPerformed(earlier), `${earlier} of ${id} was lost`);
-    this.#unread.delete(id);
   }
 
   /** Ends the account's run with a malformed entry, and sends a good one behind it. */
@@ -128,8 +117,7 @@ export class Customers {
     await this.#fleet.call(({ sagas }) => sagas.result(id), { final: [COMPENSATED] });
     if (refusal !== undefined) return;
     this.counts.unreadEntries += 1;
-    if (this.#keepsUnread) this.#unread.set(id, [...(this.#unread.get(id) ?? []), entry]);
-    else await this.#awaitRefusal(id, entry);
+    await this.#awaitRefusal(id, entry);
   }
 
   async #awaitRefusal(id: string, entry: string): Promise<void> {

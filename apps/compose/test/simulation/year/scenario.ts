@@ -73,7 +73,7 @@ export async function liveYear(
   const today = (): number => Math.floor(world.now / DAY_MS);
   const ledger = new Ledger(today);
   const fleet = new Fleet(world, ledger, forms);
-  const customers = new Customers(world, fleet, ledger, forms.sagas.keepsUnread);
+  const customers = new Customers(world, fleet, ledger);
   const counts = { rolling: 0, killed: 0, rolledBack: 0, accident: 0, fullDisks: 0, bills: 0 };
   const releaseOf = (number: number): Release => ({
     number,
