@@ -9,6 +9,12 @@ simulation(
   runYear,
 );
 
+it('an operator resolves a charge that a kill has left in doubt', {
+  timeout: 600_000,
+}, async () => {
+  expect((await runYear(943299507)).expired).toBeGreaterThan(0);
+});
+
 function metEverything(runs: readonly Year['counts'][]): void {
   for (const name of Object.keys(runs[0]!))
     expect(Math.max(...runs.map((run) => run[name]!)), name).toBeGreaterThan(0);

@@ -42,9 +42,9 @@ export class Customers {
     ]);
   }
 
-  /** Ends the open orders, and makes each account read what it has left. */
+  /** Ends the open orders. */
   leave(): Promise<unknown> {
-    return Promise.all([...[...this.#openOrders.keys()].map((id) => this.#resume(id))]);
+    return Promise.all([...this.#openOrders.keys()].map((id) => this.#resume(id)));
   }
 
   /** The ids of two customers. The others stay away, so that their sagas can expire. */
@@ -77,10 +77,17 @@ export class Customers {
         sagas.signal(id, 'card', `card of ${name}`, { idempotencyKey: name }),
       );
     }
-    const result = await this.#fleet.call(({ sagas }) => sagas.result(id), {
-      final: [COMPENSATED],
-    });
     const ledger = this.#ledger;
+    const result = await this.#fleet.call(
+      ({ sagas }) =>
+        sagas.result(id).catch(async (error) => {
+          // A kill has interrupted the charge, and its next attempt was refused. An operator decides.
+          const isInDoubt = error.message.includes('ask the service');
+          if (isInDoubt && !ledger.hasPerformed(name)) await sagas.compensate(id);
+          throw error;
+        }),
+      { final: [COMPENSATED] },
+    );
     const facts = [result !== COMPENSATED, ledger.hasPerformed(name), ledger.holds(name)];
     const message = `${name} was ${pays ? '' : 'not '}paid; completed, charged, reserved: ${facts}`;
     ledger.expect('charge', !facts.includes(!pays), message);
