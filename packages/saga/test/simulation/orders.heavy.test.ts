@@ -1,5 +1,5 @@
 import { simulation } from '@ds/sim/vitest';
-import { expect } from 'vitest';
+import { expect, it } from 'vitest';
 import { runOrders } from './orders.ts';
 
 simulation(
@@ -14,3 +14,7 @@ function evidence(runs: readonly Record<string, number>[]): void {
     expect(sum, field).toBeGreaterThan(runs.length / 4);
   }
 }
+
+it('a crash does not let a step be compensated without its lost result', async () => {
+  expect((await runOrders(212546397)).parked).toBeGreaterThan(0);
+});
