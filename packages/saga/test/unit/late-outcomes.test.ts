@@ -73,10 +73,10 @@ it.each<[string, Body]>([
     'a helper whose catch has a step',
     (ctx, log) => void Promise.resolve(twoSteps(ctx, log)).catch(() => quick(ctx)),
   ],
-  ['a helper that goes on to sleep', (ctx) => void slow(ctx).then(() => ctx.sleep(1e6))],
+  ['a helper that then sleeps', (ctx) => void slow(ctx).then(() => ctx.sleep(1e6))],
   ['a helper that reads the time', (ctx) => void slow(ctx).then(() => ctx.now())],
   [
-    'a helper that retries for ever',
+    'a helper that retries forever',
     (ctx) =>
       void (async () => {
         for (;;) await bad(ctx).catch(() => {});
