@@ -19,7 +19,7 @@ import {
   object,
   required,
 } from '@ds/internal';
-import { type FileSystem, type KeyValueStore, StorageError, type WithTypedView } from '@ds/storage';
+import type { FileSystem, KeyValueStore, WithTypedView } from '@ds/storage';
 import { openDirectory } from '@ds/storage/internal';
 import type { NodeId } from '@ds/transport';
 import {
@@ -32,7 +32,7 @@ import { openRaftLog } from '../log/open-log.ts';
 import type { RaftLog } from '../log/raft-log.ts';
 import { type NodeContext, openNodeHandle, type RaftNodeHandle } from '../node/open-node.ts';
 import { checkRestoreFinished } from '../node/restored-directory.ts';
-import { SharedLog } from '../shared-log/shared-log.ts';
+import { replaySharedLog } from '../shared-log/single-replica.ts';
 import { openKvStateMachine } from '../state-machine/kv-state-machine.ts';
 import { fileSystem, nodeId, store as storeKind } from '../validators.ts';
 
@@ -157,45 +157,6 @@ export async function forceNewReplica(
     return await forceNewCluster({ log, self, appliedIndex, ...(random && { random }) });
   } finally {
     await close();
-  }
-}
-
-const PARENT_AND_NAME = /^(.*)[\\/]([^\\/]+)[\\/]*$/;
-
-/** The latest replay on a disk. The host's file systems are separate objects, but share a clock. */
-const replays = /* @__PURE__ */ new WeakMap<object, Promise<void>>();
-
-/**
- * If the replica is a group of `createRaftGroups` whose process crashed, its last entries are only in
- * the node's shared log. So the replica opens only once that log holds no writes of it. The replays
- * of one process take turns.
- */
-async function replaySharedLog(options: WithTypedView<ReplicaOptions>): Promise<void> {
-  const { fileSystem, self, segmentBytes = 2 ** 20 } = options;
-  const [, clusterId, group] = /^(.+)\/([^/]+)$/.exec(options.clusterId) ?? [];
-  const path = fileSystem.resolve?.(options.directory) ?? options.directory;
-  const [, directory, name] = PARENT_AND_NAME.exec(path) ?? [];
-  if (clusterId === undefined || directory === undefined || name !== group) return;
-  const shared = new SharedLog({ fileSystem, directory, clusterId, self, segmentBytes });
-
-  const disk = fileSystem.clock ?? fileSystem;
-  const replay = Promise.allSettled([replays.get(disk)]).then(() => replayFor(group!, shared));
-  replays.set(disk, replay);
-  await replay;
-}
-
-async function replayFor(group: string, shared: SharedLog): Promise<void> {
-  try {
-    await shared.recover();
-    if (shared.isStranded(group)) await shared.detach(group);
-  } catch (error) {
-    if (Object(error).code !== 'STORAGE_LOCKED') throw error;
-    if (shared.hasWritesOf(group)) {
-      const text = `the last entries of group '${group}' are in the node's shared log, which is in use; try again once that log has been replayed, or open and close the group where the others are open`;
-      throw new StorageError('STORAGE_LOCKED', text, { cause: error });
-    }
-  } finally {
-    await shared.close();
   }
 }
 

@@ -1,3 +1,6 @@
+import { mkdtempSync, rmSync, symlinkSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { ManualClock } from '@ds/clock/memory';
 import { textKv } from '@ds/kv';
@@ -5,6 +8,7 @@ import { SimDisk } from '@ds/sim';
 import { type FileSystem, StorageError } from '@ds/storage';
 import { readWholeFile } from '@ds/storage/internal';
 import { MemoryFileSystem, MemoryStore } from '@ds/storage/memory';
+import { nodeFileSystem } from '@ds/storage/node';
 import type { Transport } from '@ds/transport';
 import { MemoryNetwork } from '@ds/transport/memory';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
@@ -91,13 +95,17 @@ function withoutNodeHeartbeats(transport: Transport): Transport {
 }
 
 /** The logs below `directory`, as a killed process leaves them. */
-function copyOf(source: FileSystem, directory: string): FileSystem {
-  const copy = new MemoryFileSystem();
+function copyOf(
+  source: FileSystem,
+  directory: string,
+  copy: FileSystem = new MemoryFileSystem(),
+  root = '',
+): FileSystem {
   for (const name of source.list(directory)) {
     const log = name.includes('.') ? `${directory}/${name}` : `${directory}/${name}/log`;
-    copy.mkdir(log);
+    copy.mkdir(root + log);
     for (const segment of source.list(log).filter(isSegmentName)) {
-      const file = copy.open(`${log}/${segment}`, { mode: 'create' });
+      const file = copy.open(`${root}${log}/${segment}`, { mode: 'create' });
       file.write(0, readWholeFile(source, `${log}/${segment}`));
       file.close();
     }
@@ -304,6 +312,33 @@ describe('createRaftGroups', () => {
       'configuration',
     ]);
   });
+
+  it.skipIf(process.platform === 'win32')(
+    'refuses a link to a group whose last entries are in the shared log',
+    async () => {
+      const { disks, pass, putAll } = await start([...'wxyz']);
+      for (const value of '123') await putAll(value);
+      await pass(100);
+      const folder = mkdtempSync(join(tmpdir(), 'linked-group-'));
+      onTestFinished(() => rmSync(folder, { recursive: true }));
+      const fileSystem = copyOf(disks[0]!.fileSystem(), '/groups', nodeFileSystem(), folder);
+      const force = (path: string) =>
+        forceNewReplica({
+          fileSystem,
+          self: 'a',
+          clusterId: 'test/x',
+          directory: `${folder}/${path}`,
+          openStore: async () => new MemoryStore(),
+        });
+
+      for (const link of ['current', 'x']) {
+        symlinkSync(`${folder}/groups/x`, `${folder}/${link}`);
+        await expect(force(link)).rejects.toThrow('pass <directory>/x');
+      }
+      await force('groups/x');
+      await force('current');
+    },
+  );
 
   it('keeps the heartbeats of each group with a peer that ignores those of the node', async () => {
     const { transports, hosts, pass } = await start(['x', 'y'], undefined, withoutNodeHeartbeats);

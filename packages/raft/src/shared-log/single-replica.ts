@@ -1,0 +1,69 @@
+/**
+ * Prepares one group of `createRaftGroups` for being opened without the others. If its process crashed,
+ * its last entries are only in the node's shared log, which is beside the group's directory. So the
+ * replica opens only once that log holds no writes of it.
+ */
+import { type FileSystem, StorageError } from '@ds/storage';
+import { SharedLog } from './shared-log.ts';
+
+interface ReplicaLocation {
+  readonly fileSystem: FileSystem;
+  readonly directory: string;
+  /** That of a group is `<cluster>/<group>`. */
+  readonly clusterId: string;
+  readonly self: string;
+  readonly segmentBytes?: number | undefined;
+}
+
+const PARENT_AND_NAME = /^(.*)[\\/]([^\\/]+)[\\/]*$/;
+
+/** The latest replay on a disk. The host's file systems are separate objects, but share a clock. */
+const replays = /* @__PURE__ */ new WeakMap<object, Promise<void>>();
+
+/** The replays of one process take turns. */
+export async function replaySharedLog(replica: ReplicaLocation): Promise<void> {
+  const { fileSystem, self, segmentBytes = 2 ** 20 } = replica;
+  const [, clusterId, group] = /^(.+)\/([^/]+)$/.exec(replica.clusterId) ?? [];
+  if (clusterId === undefined || group === undefined) return;
+  const sharedLogIn = (directory: string): SharedLog =>
+    new SharedLog({ fileSystem, directory, clusterId, self, segmentBytes });
+
+  const path = fileSystem.resolve?.(replica.directory) ?? replica.directory;
+  const [, parent, name] = PARENT_AND_NAME.exec(path) ?? [];
+  const shared = name === group ? sharedLogIn(parent!) : undefined;
+  // POSIX follows a symbolic link before it applies `..`.
+  if (!shared?.exists()) return checkNotLinked(sharedLogIn(`${path}/..`), path, group);
+
+  const disk = fileSystem.clock ?? fileSystem;
+  const replay = Promise.allSettled([replays.get(disk)]).then(() => replayFor(group, shared));
+  replays.set(disk, replay);
+  await replay;
+}
+
+/** @param shared the log beside the directory that `path` leads to */
+function checkNotLinked(shared: SharedLog, path: string, group: string): void {
+  try {
+    if (!shared.exists()) return;
+  } catch {
+    // A replica that is no group need not have access to the parent of its directory.
+    return;
+  }
+  if (!shared.hasWritesOf(group)) return;
+  const text = `the last entries of group '${group}' are in the node's shared log, which cannot be replayed through ${path}; pass <directory>/${group}, with the directory of createRaftGroups`;
+  throw new StorageError('STORAGE_INVALID_ARGUMENT', text, { path });
+}
+
+async function replayFor(group: string, shared: SharedLog): Promise<void> {
+  try {
+    await shared.recover();
+    if (shared.isStranded(group)) await shared.detach(group);
+  } catch (error) {
+    if (Object(error).code !== 'STORAGE_LOCKED') throw error;
+    if (shared.hasWritesOf(group)) {
+      const text = `the last entries of group '${group}' are in the node's shared log, which is in use; close the group if it is open, and otherwise open and close it where the others are open, or wait for that log's replay`;
+      throw new StorageError('STORAGE_LOCKED', text, { cause: error });
+    }
+  } finally {
+    await shared.close();
+  }
+}
