@@ -1,7 +1,8 @@
 import { createRaftGroups } from '@ds/raft/kv';
 import { type NodeEnvironment, World } from '@ds/sim';
 import { openLsmStore } from '@ds/storage-lsm';
-import { expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { ShardWork } from '../../src/alter/shard-work.ts';
 import { type OpenRaftStoreOptions, openRaftStore } from '../../src/index.ts';
 
 const members = ['a', 'b', 'c'];
@@ -28,9 +29,7 @@ function opener(changed: Partial<OpenRaftStoreOptions<'json'>> = {}, alerts: str
   };
 }
 
-it('a store without a cluster survives the loss of each member, and refuses another definition', async () => {
-  const world = new World({ seed: 1 });
-  for (const id of members) world.addNode(id, opener());
+function helpersOf(world: World) {
   const opened = async (id: string) => {
     const node = world.node<Awaited<ReturnType<ReturnType<typeof opener>>>>(id);
     await world.runUntil(() => node.state === 'running', { withinMs: 60_000 });
@@ -42,6 +41,13 @@ it('a store without a cluster survives the loss of each member, and refuses anot
     await world.runUntil(() => isSettled, { withinMs: 60_000 });
     return work;
   };
+  return { opened, run };
+}
+
+it('a store without a cluster survives the loss of each member, and refuses another definition', async () => {
+  const world = new World({ seed: 1 });
+  for (const id of members) world.addNode(id, opener());
+  const { opened, run } = helpersOf(world);
   for (const id of members) await opened(id);
 
   for (const [at, id] of members.entries()) {
@@ -73,6 +79,63 @@ it('a store without a cluster survives the loss of each member, and refuses anot
   expect((await opened('a')).error).toMatchObject({ code: 'RAFT_STORE_CONFLICT' });
   for (const id of members) world.crash(id);
   await world.close();
+});
+
+describe.each(['local', 'global'] as const)('a %s index over an array', (scope) => {
+  const indexes = { open: { fields: ['customer', 'items.shippedOn'], scope } };
+  const order = { customer: 'ada', items: [{ shippedOn: 'monday' }, {}] };
+
+  /** Writes an order through each member, before and after a restart of all. */
+  async function openOrdersIn(world: World): Promise<string[]> {
+    const { opened, run } = helpersOf(world);
+    for (const life of [1, 2]) {
+      for (const id of members) await run((await opened(id)).store.put(`${life}${id}`, order));
+      for (const id of members) world.crash(id);
+      for (const id of members) world.restart(id);
+    }
+    const { store } = await opened('a');
+    const { entries } = await run(store.query('open', { eq: ['ada', null] }));
+    return entries.map(({ key }) => key);
+  }
+
+  it('finds an element without a value by null', async () => {
+    const world = new World({ seed: 1 });
+    for (const id of members) world.addNode(id, opener({ indexes }));
+    expect(await openOrdersIn(world)).toEqual(['1a', '1b', '1c', '2a', '2b', '2c']);
+  });
+
+  /** Lets the previous release's configuration reach `shard` first. */
+  function configureAsBefore(shard: number): void {
+    const configure = ShardWork.prototype.configure;
+    const spy = vi.spyOn(ShardWork.prototype, 'configure');
+    onTestFinished(() => spy.mockRestore());
+    spy.mockImplementation(function (this: ShardWork, target, config) {
+      const indexes = config.indexes.map(({ hasNullElements: _, ...index }) => index);
+      const former = { ...config, indexes, release: 6 };
+      return configure.call(this, target, target === shard ? former : config);
+    });
+  }
+
+  it('keeps one rule for all shards if the previous release has configured only the first', async () => {
+    const world = new World({ seed: 1 });
+    configureAsBefore(0);
+    for (const id of members) world.addNode(id, opener({ indexes }));
+    expect(await openOrdersIn(world)).toEqual([]);
+  });
+
+  it('is refused at every start if the previous release has configured only the second', async () => {
+    const world = new World({ seed: 1 });
+    configureAsBefore(1);
+    for (const id of members) world.addNode(id, opener({ indexes }));
+    const refusal = { message: expect.stringContaining('members of different releases') };
+    await world.runFor(10_000);
+    const refused = world.nodes.filter(({ state }) => state === 'running');
+    expect(refused.length).toBeGreaterThan(0);
+    for (const { handle } of refused) expect(handle).toMatchObject({ error: refusal });
+
+    for (const id of members) world.restart(id);
+    expect(await helpersOf(world).opened(refused[0]!.id)).toMatchObject({ error: refusal });
+  });
 });
 
 it('no alert advises to remove a member that has lost its disk, because the members are fixed', async () => {
