@@ -15,6 +15,10 @@ it.each([1024694833, 1024694859, 1024694893, 39849955, 514383400])(
   },
 );
 
+it('a worker that was taken over still serves the offers of its former sagas in turn', async () => {
+  expect((await runJobs(119497078)).faults).toBeGreaterThan(0);
+});
+
 function evidence(runs: readonly JobsRun[]): void {
   for (const field of ['overtakes', 'resumed', 'watched', 'faults', 'reused'] as const) {
     const sum = runs.reduce((total, run) => total + run[field], 0);

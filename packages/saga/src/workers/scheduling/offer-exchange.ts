@@ -68,6 +68,17 @@ export class OfferExchange<Tx> {
     this.#onOffers();
   }
 
+  /**
+   * Call it when an own entry has left the line. That entry may be outdated, as after a takeover of this
+   * worker, and has then kept the new owner's offer out of the line.
+   */
+  restoreOfferOf(id: string): void {
+    for (const sagas of this.#received.values()) {
+      const offer = sagas.find((each) => each.id === id);
+      if (offer) this.#line.join(offer);
+    }
+  }
+
   /** Step 3. */
   onTaken(saga: Waiting): void {
     this.#taken.push(saga);
