@@ -1,7 +1,7 @@
 // A function that returns while its steps or children are still running.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { MemoryStore } from '@ds/storage/memory';
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import {
   NonRetryableError,
   openMemorySagas,
@@ -46,6 +46,63 @@ it.each<[string, Body, string]>([
     (ctx) => [quick(ctx), ctx.step('pay', { run: refuse }).then(() => 1)][0],
     'sold out',
   ],
+  [
+    "a dropped helper's failure leads to a step in its finally block",
+    (ctx, log) => void failing(ctx).finally(() => ship(ctx, log)),
+    'sold out',
+  ],
+  [
+    "a dropped step's failure leads to a step in its place",
+    (ctx, log) => void bad(ctx).catch(() => ship(ctx, log)),
+    'sold out',
+  ],
+  [
+    'that step is dropped too',
+    (ctx, log) => void bad(ctx).catch(() => void ship(ctx, log)),
+    'sold out',
+  ],
+  [
+    'a dropped helper would sleep after a failure',
+    (ctx) => void bad(ctx).catch(() => ctx.sleep(10)),
+    'sold out',
+  ],
+  [
+    'a dropped helper would clean up after a failure and a success',
+    (ctx) => {
+      const later = ctx.step('later', { run: () => sleep(60) });
+      void Promise.allSettled([bad(ctx), later]).then(() => quick(ctx));
+    },
+    'sold out',
+  ],
+  ['a dropped helper has another step', (ctx, log) => void twoSteps(ctx, log), "'ship' was"],
+  [
+    "a dropped helper's step ends together with the function's",
+    (ctx, log) => [quick(ctx), quick(ctx).then(() => ship(ctx, log))][0],
+    "'ship' was",
+  ],
+  [
+    'a dropped helper has a patch',
+    (ctx, log) => void slow(ctx).then(async () => ctx.patched('ship') && (await ship(ctx, log))),
+    "'ship' was",
+  ],
+  [
+    'a microtask asks for a step',
+    (ctx, log) => void slow(ctx).then(() => queueMicrotask(() => ship(ctx, log))),
+    "'ship' was",
+  ],
+  [
+    'a helper ignores every rejection',
+    (ctx) =>
+      void (async () => {
+        for (;;) await slow(ctx).catch(() => {});
+      })(),
+    'more than 10000 operations',
+  ],
+  [
+    'one helper fails while another has work left',
+    (ctx, log) => void [twoSteps(ctx, log), failing(ctx)],
+    "such as an async helper's: sold out",
+  ],
 ])('a saga parks if %s', async (_, body, reason) => {
   await using started = await begin(body);
   await expect(started.run.result()).rejects.toMatchObject({
@@ -64,23 +121,23 @@ it.each<[string, Body]>([
   [
     'an optional helper that begins two steps at once',
     (ctx, log) =>
-      void (async () => {
-        await slow(ctx);
-        for (const step of [quick(ctx), ship(ctx, log)]) await step;
-      })().catch(() => {}),
+      void slow(ctx)
+        .then(() => Promise.all([quick(ctx), ship(ctx, log)]))
+        .catch(() => {}),
   ],
   [
-    'a helper whose catch has a step',
-    (ctx, log) => void Promise.resolve(twoSteps(ctx, log)).catch(() => quick(ctx)),
+    'an optional failure and another optional helper',
+    (ctx, log) => void Promise.allSettled([bad(ctx), twoSteps(ctx, log)]),
   ],
-  ['a helper that then sleeps', (ctx) => void slow(ctx).then(() => ctx.sleep(1e6))],
+  ['a helper that is asleep', (ctx, log) => void ctx.sleep(1e6).then(() => ship(ctx, log))],
   ['a helper that reads the time', (ctx) => void slow(ctx).then(() => ctx.now())],
+  ['a sleep that nothing awaits', (ctx) => void slow(ctx).then(() => void ctx.sleep(1e6))],
   [
-    'a helper that retries forever',
-    (ctx) =>
-      void (async () => {
-        for (;;) await bad(ctx).catch(() => {});
-      })(),
+    'an optional helper that continues after a failure',
+    (ctx, log) =>
+      void bad(ctx)
+        .catch(() => ship(ctx, log))
+        .catch(() => {}),
   ],
 ])('a saga completes beside %s', async (_, body) => {
   await using started = await begin(body);
@@ -94,8 +151,11 @@ it.each<[string, Body]>([
   expect(await replayFunction(order, history)).toMatchObject({ ending: 'completed' });
 });
 
-it('a retry parks it again, and a skip of the failed step lets it end', async () => {
-  await using started = await begin((ctx) => void failing(ctx));
+it.each<[string, Body]>([
+  ['without', (ctx) => void failing(ctx)],
+  ['with', (ctx) => void failing(ctx).catch(() => quick(ctx))],
+])('%s a fallback step, a retry parks it again, and a skip lets it end', async (_, body) => {
+  await using started = await begin(body);
   const { run, sagas } = started;
   await expect(run.result()).rejects.toThrow('it must not end');
   await sagas.retry('o');
@@ -108,14 +168,15 @@ it.each<[string, Body, string]>([
   ['the same code', (ctx) => void failing(ctx), 'SAGA_PARKED'],
   ['code that awaits the failure too late', failing, 'SAGA_PARKED'],
   ['code that catches it', (ctx) => void failing(ctx).catch(() => {}), 'done'],
+  ['code that awaits and ignores it', (ctx) => failing(ctx).catch(() => {}), 'done'],
+  ['code that reacts with a step', (ctx) => failing(ctx).catch(() => quick(ctx)), 'SAGA_PARKED'],
+  ['code that then sleeps', (ctx) => failing(ctx).catch(() => ctx.sleep(1)), 'SAGA_PARKED'],
+  ['code that has another result', (ctx) => failing(ctx).catch(() => 'unpaid'), 'SAGA_PARKED'],
 ])('a restart with %s decides again', async (_, deployed, expected) => {
   const store = new MemoryStore();
   const outcomes = [];
   for (const body of [(ctx: SagaContext) => void failing(ctx), deployed]) {
-    const order = saga('order', async (ctx) => {
-      await body(ctx, []);
-      return 'done';
-    });
+    const order = saga('order', async (ctx) => (await body(ctx, [])) ?? 'done');
     await using sagas = await openSagas({ store, sagas: [order] });
     if (outcomes.length === 0) await sagas.start(order, 'o');
     // The worker may have retried it already.
@@ -123,6 +184,45 @@ it.each<[string, Body, string]>([
     outcomes.push(await sagas.result('o').catch(({ code }) => code));
   }
   expect(outcomes).toEqual(['SAGA_PARKED', expected]);
+});
+
+it.each<[string, Body, string]>([
+  ['a catch', (ctx, log) => void Promise.allSettled([twoSteps(ctx, log)]), 'done'],
+  ['an await', twoSteps, 'SAGA_PARKED'],
+])(
+  'after a dropped helper has parked it, a deploy of %s runs no step',
+  async (_, fixed, expected) => {
+    const [store, log] = [new MemoryStore(), []];
+    const define = (body: Body) => saga('order', async (ctx) => (await body(ctx, log)) ?? 'done');
+    const before = define((ctx) => void twoSteps(ctx, log));
+    const first = await openSagas({ store, sagas: [before] });
+    await expect((await first.start(before, 'o')).result()).rejects.toThrow(
+      'catches that rejection',
+    );
+    await first.close();
+
+    await using second = await openSagas({ store, sagas: [define(fixed)] });
+    await second.retry('o').catch(({ code }) => expect(code).toBe('SAGA_NOT_POSSIBLE'));
+    expect([await second.result('o').catch(({ code }) => code), log]).toEqual([expected, []]);
+  },
+);
+
+it('a saga that has returned passes a new patch by', async () => {
+  const store = new MemoryStore();
+  const waiting = saga('waiting', (ctx) => ctx.receive('go'));
+  const before = saga('order', async (ctx) => void ctx.child('kid', waiting, undefined));
+  const after = saga('order', async (ctx) => {
+    await ctx.child('kid', waiting, undefined);
+    if (ctx.patched('survey')) await quick(ctx);
+  });
+  const first = await openSagas({ store, sagas: [before, waiting] });
+  await first.start(before, 'o');
+  await vi.waitFor(() => first.describe('o/kid'));
+  await first.close();
+
+  await using second = await openSagas({ store, sagas: [after, waiting] });
+  await second.signal('o/kid', 'go');
+  await expect(second.result('o')).resolves.toBeUndefined();
 });
 
 it('an operator can compensate it', async () => {

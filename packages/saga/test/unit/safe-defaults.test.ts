@@ -68,6 +68,29 @@ it.each<[string, (ctx: SagaContext, book: object) => Promise<unknown>]>([
   expect(undone).toEqual([]);
 });
 
+it.each<[string, () => unknown, string, unknown[]]>([
+  ['fails', fail(new Error('no reply')), 'SAGA_PARKED', []],
+  ['is refused', fail(new NonRetryableError('closed')), 'SAGA_PARKED', []],
+  ['stores a result', () => '12A', 'SAGA_COMPENSATED', ['12A']],
+])(
+  'a step whose result is lost is undone only with a result, if its rerun %s',
+  async (_, rerun, code, expected) => {
+    const undone: unknown[] = [];
+    let run: () => unknown = date;
+    const order = saga('order', async (ctx) => {
+      await ctx.step('a', {
+        run: () => run(),
+        compensate: ({ result }) => void undone.push(result),
+      });
+      throw new Error('not paid');
+    });
+    const { sagas, outcome } = await opened(order);
+    expect(await outcome(sagas.start(order, 's'))).toBe('SAGA_PARKED');
+    run = rerun;
+    expect([await outcome(sagas.retry('s')), undone]).toEqual([code, expected]);
+  },
+);
+
 describe.each<[string, (run: (context: { attempt: number }) => never) => Definition]>([
   ['a function', (run) => saga('order', (ctx) => ctx.pivot('charge', { run }))],
   ['a builder', (run) => saga('order').pivot('charge', { run })],
