@@ -1,6 +1,6 @@
-import { mkdtempSync, rmSync, symlinkSync } from 'node:fs';
+import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { ManualClock } from '@ds/clock/memory';
 import { textKv } from '@ds/kv';
@@ -337,6 +337,42 @@ describe('createRaftGroups', () => {
       }
       await force('groups/x');
       await force('current');
+    },
+  );
+
+  it.skipIf(process.platform === 'win32')(
+    'keeps every acknowledged entry of a linked group in the target of the link',
+    async () => {
+      const folder = mkdtempSync(join(tmpdir(), 'linked-group-'));
+      onTestFinished(() => rmSync(folder, { recursive: true }));
+      for (const path of ['groups', 'disk/x']) mkdirSync(`${folder}/${path}`, { recursive: true });
+      symlinkSync(`${folder}/disk/x`, `${folder}/groups/x`);
+      const fileSystem = nodeFileSystem();
+      const host = createRaftGroups({
+        clusterId: 'test',
+        bootstrap: true,
+        transport: new MemoryNetwork().join('a'),
+        fileSystem,
+        directory: `${folder}/groups`,
+        openStore: async () => new MemoryStore(),
+      });
+      onTestFinished(() => host.close());
+      const groups = await Promise.all(
+        [...'xyz'].map((name) => host.open(name, { members: ['a'] })),
+      );
+      for (const value of '123456789') {
+        await Promise.all(groups.map(({ kv }) => kv.put('k', value)));
+      }
+
+      // What a kill would leave in the target.
+      const directory = `${folder}/copy`;
+      const filter = (from: string) => from.endsWith('/log') || isSegmentName(basename(from));
+      cpSync(`${folder}/disk/x/log`, directory, { recursive: true, filter });
+      const { commitIndex } = groups[0]!.node.status();
+      const log = await openRaftLog({ fileSystem, directory, self: 'a', clusterId: 'test/x' });
+      onTestFinished(() => log.close());
+      expect(log.recovered().lastIndex).toBe(commitIndex);
+      expect(readdirSync(`${folder}/groups`)).toContainEqual(expect.stringMatching(/^shared\./));
     },
   );
 
