@@ -55,7 +55,11 @@ export function usePostgres({ hasManualClock }: { hasManualClock?: boolean } = {
     setTime: (ms) => sql(`UPDATE manual.time SET ms = ${ms}`),
     pool(more) {
       const pool = new pg.Pool(config(more));
-      onTestFinished(async () => void (pool.ending || (await pool.end())));
+      onTestFinished(async () => {
+        // `end` resolves before the sockets have closed, so the server's shutdown can still reach them.
+        pool.on('error', () => {});
+        if (!pool.ending) await pool.end();
+      });
       return pool;
     },
   };
