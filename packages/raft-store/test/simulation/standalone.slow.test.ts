@@ -123,6 +123,21 @@ describe.each(['local', 'global'] as const)('a %s index over an array', (scope) 
     expect(await openOrdersIn(world)).toEqual([]);
   });
 
+  it("does not propose this release's indexes to a store of the previous one", async () => {
+    const world = new World({ seed: 1 });
+    configureAsBefore(0);
+    for (const id of members) world.addNode(id, opener({ indexes }));
+    for (const id of members) await helpersOf(world).opened(id);
+    const configure = vi.mocked(ShardWork.prototype.configure).mockClear();
+
+    world.crash('c', { disk: 'lost' });
+    world.restart('c');
+    await world.runFor(30_000);
+    const proposed = configure.mock.calls.flatMap(([, config]) => config.indexes);
+    expect(proposed).not.toEqual([]);
+    expect(proposed.filter((index) => index.hasNullElements)).toEqual([]);
+  });
+
   it('is refused at every start if the previous release has configured only the second', async () => {
     const world = new World({ seed: 1 });
     configureAsBefore(1);
