@@ -31,8 +31,10 @@ export async function replaySharedLog(replica: ReplicaLocation): Promise<void> {
   const path = fileSystem.resolve?.(replica.directory) ?? replica.directory;
   const [, parent, name] = PARENT_AND_NAME.exec(path) ?? [];
   const shared = name === group ? sharedLogIn(parent!) : undefined;
-  // POSIX follows a symbolic link before it applies `..`.
-  if (!shared?.exists()) return checkNotLinked(sharedLogIn(`${path}/..`), path, group);
+  if (!shared?.exists()) {
+    const besideTarget = (): SharedLog => sharedLogIn(`${fileSystem.realPath?.(path) ?? path}/..`);
+    return checkNotLinked(besideTarget, path, group);
+  }
 
   const disk = fileSystem.clock ?? fileSystem;
   const replay = Promise.allSettled([replays.get(disk)]).then(() => replayFor(group, shared));
@@ -40,12 +42,14 @@ export async function replaySharedLog(replica: ReplicaLocation): Promise<void> {
   await replay;
 }
 
-/** @param shared the log beside the directory that `path` leads to */
-function checkNotLinked(shared: SharedLog, path: string, group: string): void {
+/** @param find returns the log beside the directory that `path` leads to */
+function checkNotLinked(find: () => SharedLog, path: string, group: string): void {
+  let shared: SharedLog;
   try {
+    shared = find();
     if (!shared.exists()) return;
   } catch {
-    // A replica that is no group need not have access to the parent of its directory.
+    // A new replica has no directory yet, and one that is no group may lack access to the parent.
     return;
   }
   if (!shared.hasWritesOf(group)) return;

@@ -6,7 +6,7 @@ import { ManualClock } from '@ds/clock/memory';
 import { textKv } from '@ds/kv';
 import { SimDisk } from '@ds/sim';
 import { type FileSystem, StorageError } from '@ds/storage';
-import { readWholeFile } from '@ds/storage/internal';
+import { crc32, readWholeFile } from '@ds/storage/internal';
 import { MemoryFileSystem, MemoryStore } from '@ds/storage/memory';
 import { nodeFileSystem } from '@ds/storage/node';
 import type { Transport } from '@ds/transport';
@@ -347,6 +347,9 @@ describe('createRaftGroups', () => {
       onTestFinished(() => rmSync(folder, { recursive: true }));
       for (const path of ['groups', 'disk/x']) mkdirSync(`${folder}/${path}`, { recursive: true });
       symlinkSync(`${folder}/disk/x`, `${folder}/groups/x`);
+      // As after a copy of the whole directory, the target has a shared log's namesake beside it.
+      const name = `shared.${crc32(new TextEncoder().encode('test\0a')).toString(36)}`;
+      mkdirSync(`${folder}/disk/${name}`);
       const fileSystem = nodeFileSystem();
       const host = createRaftGroups({
         clusterId: 'test',
@@ -372,7 +375,7 @@ describe('createRaftGroups', () => {
       const log = await openRaftLog({ fileSystem, directory, self: 'a', clusterId: 'test/x' });
       onTestFinished(() => log.close());
       expect(log.recovered().lastIndex).toBe(commitIndex);
-      expect(readdirSync(`${folder}/groups`)).toContainEqual(expect.stringMatching(/^shared\./));
+      expect(readdirSync(`${folder}/groups`)).toContain(name);
     },
   );
 
