@@ -23,6 +23,10 @@ export class LateRequests {
     readonly mustBeAwaited: boolean;
   }[] = [];
 
+  get isEmpty(): boolean {
+    return this.#rejected.length === 0;
+  }
+
   get isFull(): boolean {
     return this.#rejected.length === MAX_REQUESTS;
   }

@@ -23,6 +23,10 @@ const twoSteps: Body = async (ctx, log) => {
   await slow(ctx);
   await ship(ctx, log);
 };
+const later: Body = async (ctx, log) => {
+  await ctx.sleep(1e6);
+  await ship(ctx, log);
+};
 const child = saga('child', (ctx) => bad(ctx));
 
 async function begin(body: Body) {
@@ -75,6 +79,17 @@ it.each<[string, Body, string]>([
     'sold out',
   ],
   ['a dropped helper has another step', (ctx, log) => void twoSteps(ctx, log), "'ship' was"],
+  ['a dropped helper is asleep', (ctx, log) => void later(ctx, log), "'ship' was"],
+  [
+    "a dropped helper is asleep at the function's last step",
+    (ctx, log) => [later(ctx, log), slow(ctx)][1],
+    "'ship' was",
+  ],
+  [
+    'a dropped helper waits for a signal',
+    (ctx, log) => void ctx.receive('go').then(() => ship(ctx, log)),
+    "'go' was",
+  ],
   [
     "a dropped helper's step ends together with the function's",
     (ctx, log) => [quick(ctx), quick(ctx).then(() => ship(ctx, log))][0],
@@ -129,7 +144,30 @@ it.each<[string, Body]>([
     'an optional failure and another optional helper',
     (ctx, log) => void Promise.allSettled([bad(ctx), twoSteps(ctx, log)]),
   ],
-  ['a helper that is asleep', (ctx, log) => void ctx.sleep(1e6).then(() => ship(ctx, log))],
+  ['an optional helper that is asleep', (ctx, log) => void Promise.allSettled([later(ctx, log)])],
+  [
+    'a helper that lost a race in its sleep',
+    (ctx, log) => Promise.race([later(ctx, log), slow(ctx)]),
+  ],
+  ['a timeout that lost a race', (ctx) => Promise.race([ctx.sleep(1e6).then(refuse), slow(ctx)])],
+  [
+    'a reminder that is no longer due',
+    async (ctx, log) => {
+      let isDone = false;
+      void ctx.sleep(1e6).then(() => isDone || ship(ctx, log));
+      await slow(ctx);
+      isDone = true;
+    },
+  ],
+  [
+    'a helper whose shorter sleep wins',
+    (ctx, log) =>
+      void Promise.race([ctx.sleep(2e6).then(() => true), ctx.sleep(1e6)]).then(
+        (isDue) => isDue && ship(ctx, log),
+      ),
+  ],
+  ['a receive that nothing awaits', (ctx) => void ctx.receive('go')],
+  ['an optional helper that waits for a signal', (ctx) => void ctx.receive('go').catch(() => {})],
   ['a helper that reads the time', (ctx) => void slow(ctx).then(() => ctx.now())],
   ['a sleep that nothing awaits', (ctx) => void slow(ctx).then(() => void ctx.sleep(1e6))],
   [
@@ -189,6 +227,11 @@ it.each<[string, Body, string]>([
 it.each<[string, Body, string]>([
   ['a catch', (ctx, log) => void Promise.allSettled([twoSteps(ctx, log)]), 'done'],
   ['an await', twoSteps, 'SAGA_PARKED'],
+  [
+    'an await that ignores errors',
+    async (ctx, log) => void (await Promise.allSettled([twoSteps(ctx, log)])),
+    'SAGA_PARKED',
+  ],
 ])(
   'after a dropped helper has parked it, a deploy of %s runs no step',
   async (_, fixed, expected) => {
