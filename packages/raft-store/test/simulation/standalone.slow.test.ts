@@ -178,3 +178,13 @@ it('only bootstrap: true creates a store, also if it was left out at first', asy
   await world.runFor(10_000);
   expect(states()).toEqual([true, true, true]);
 });
+
+it('a signal ends the wait for the other members at once', async () => {
+  const world = new World({ seed: 1 });
+  const stopping = new AbortController();
+  const node = world.addNode('a', opener({ signal: stopping.signal }));
+  await world.runFor(1_000);
+  stopping.abort(new Error('shutting down'));
+  await world.runFor(1_000);
+  expect(node.handle).toMatchObject({ error: stopping.signal.reason });
+});
