@@ -4,6 +4,7 @@ import { hostAccessOf } from '@ds/storage/internal/node';
 import { MemoryFileSystem } from '@ds/storage/memory';
 import { nodeFileSystem } from '@ds/storage/node';
 import { expect, it, vi } from 'vitest';
+import { withDeferredWrites } from '../../src/member/files/deferred-writes.ts';
 import { Headroom } from '../../src/member/files/headroom.ts';
 import { OwnDisk } from '../../src/member/health/own-disk.ts';
 import { runHeadroom } from './headroom-scenario.ts';
@@ -199,4 +200,17 @@ it('free space is measured at the directory, because an open file may have been 
   const freeBytes = vi.spyOn(base, 'freeBytes');
   create(data, 'log', 1);
   expect(new Set(freeBytes.mock.calls.flat())).toEqual(new Set(['d']));
+});
+
+it("a member's file systems show Raft where a shard's link leads", () => {
+  const { base, clock, data } = volume();
+  base.realPath = (directory) => `/disk/${directory}`;
+  const { signal } = new AbortController();
+  const deferring = withDeferredWrites(base, {
+    clock,
+    signal,
+    mayDefer: () => true,
+    onProblem() {},
+  });
+  expect([data, deferring].map((each) => each.realPath?.('d'))).toEqual(['/disk/d', '/disk/d']);
 });

@@ -41,6 +41,7 @@ export function withDeferredWrites(base: FileSystem, options: DeferredWritesOpti
     memoryBytes: base.memoryBytes,
     open: (path, opening) => new DeferringFile(base.open(path, opening), options),
     resolve: (path) => base.resolve(path),
+    realPath: (directory) => base.realPath?.(directory) ?? directory,
     rename: (from, to) => base.rename(from, to),
     link: (existing, added) => base.link(existing, added),
     remove: (path) => base.remove(path),

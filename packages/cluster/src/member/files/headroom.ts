@@ -49,6 +49,7 @@ export class Headroom {
       open: (path, options) => this.#watch(path, base.open(path, options), options.mode),
       remove: (path) => this.#remove(path),
       resolve: (path) => base.resolve(path),
+      realPath: (directory) => base.realPath?.(directory) ?? directory,
       rename: (from, to) => {
         base.rename(from, to);
         this.#open.delete(from);
