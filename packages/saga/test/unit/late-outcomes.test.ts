@@ -86,6 +86,14 @@ it.each<[string, Body, string]>([
     "'ship' was",
   ],
   [
+    'a dropped helper checks the time after its sleep',
+    (ctx, log) => {
+      const dueMs = ctx.now() + 1e6;
+      void ctx.sleepUntil(dueMs).then(async () => ctx.now() >= dueMs && (await ship(ctx, log)));
+    },
+    "'ship' was",
+  ],
+  [
     'a dropped helper waits for a signal',
     (ctx, log) => void ctx.receive('go').then(() => ship(ctx, log)),
     "'go' was",
@@ -154,7 +162,7 @@ it.each<[string, Body]>([
     'a reminder that is no longer due',
     async (ctx, log) => {
       let isDone = false;
-      void ctx.sleep(1e6).then(() => isDone || ship(ctx, log));
+      void ctx.sleep(1e6).then(async () => isDone || (await ship(ctx, log)));
       await slow(ctx);
       isDone = true;
     },
@@ -163,9 +171,10 @@ it.each<[string, Body]>([
     'a helper whose shorter sleep wins',
     (ctx, log) =>
       void Promise.race([ctx.sleep(2e6).then(() => true), ctx.sleep(1e6)]).then(
-        (isDue) => isDue && ship(ctx, log),
+        async (isDue) => isDue && (await ship(ctx, log)),
       ),
   ],
+  ['a deadline that nothing raced against', (ctx) => void ctx.sleep(1e6).then(refuse)],
   ['a receive that nothing awaits', (ctx) => void ctx.receive('go')],
   ['an optional helper that waits for a signal', (ctx) => void ctx.receive('go').catch(() => {})],
   ['a helper that reads the time', (ctx) => void slow(ctx).then(() => ctx.now())],
