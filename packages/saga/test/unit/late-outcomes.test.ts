@@ -89,9 +89,15 @@ it.each<[string, Body, string]>([
     'a dropped helper checks the time after its sleep',
     (ctx, log) => {
       const dueMs = ctx.now() + 1e6;
-      void ctx.sleepUntil(dueMs).then(async () => ctx.now() >= dueMs && (await ship(ctx, log)));
+      void ctx.sleepUntil(dueMs).then(async () => ctx.now() > dueMs && (await ship(ctx, log)));
     },
     "'ship' was",
+  ],
+  ['a dropped deadline throws', (ctx) => void ctx.sleep(1e6).then(refuse), 'waits were cut short'],
+  [
+    "a dropped helper's failure waits for a sleep in its finally block",
+    (ctx) => [ctx.step('pay', { run: refuse }).finally(() => ctx.sleep(1e6)), slow(ctx)][1],
+    'sold out',
   ],
   [
     'a dropped helper waits for a signal',
@@ -174,7 +180,13 @@ it.each<[string, Body]>([
         async (isDue) => isDue && (await ship(ctx, log)),
       ),
   ],
-  ['a deadline that nothing raced against', (ctx) => void ctx.sleep(1e6).then(refuse)],
+  [
+    'an optional helper that awaits its failed step after a sleep',
+    (ctx) => {
+      const failure = bad(ctx);
+      void Promise.allSettled([ctx.sleep(1e6).then(() => failure)]);
+    },
+  ],
   ['a receive that nothing awaits', (ctx) => void ctx.receive('go')],
   ['an optional helper that waits for a signal', (ctx) => void ctx.receive('go').catch(() => {})],
   ['a helper that reads the time', (ctx) => void slow(ctx).then(() => ctx.now())],
