@@ -100,6 +100,14 @@ it.each<[string, Body, string]>([
     'sold out',
   ],
   [
+    "only a race's sleeping loser would notice a failure",
+    (ctx) => {
+      const failure = bad(ctx);
+      return Promise.race([ctx.sleep(1e6).then(() => failure), quick(ctx)]);
+    },
+    "it must not end, because 'bad' has failed",
+  ],
+  [
     'a dropped helper waits for a signal',
     (ctx, log) => void ctx.receive('go').then(() => ship(ctx, log)),
     "'go' was",
@@ -179,13 +187,6 @@ it.each<[string, Body]>([
       void Promise.race([ctx.sleep(2e6).then(() => true), ctx.sleep(1e6)]).then(
         async (isDue) => isDue && (await ship(ctx, log)),
       ),
-  ],
-  [
-    'an optional helper that awaits its failed step after a sleep',
-    (ctx) => {
-      const failure = bad(ctx);
-      void Promise.allSettled([ctx.sleep(1e6).then(() => failure)]);
-    },
   ],
   ['a receive that nothing awaits', (ctx) => void ctx.receive('go')],
   ['an optional helper that waits for a signal', (ctx) => void ctx.receive('go').catch(() => {})],
