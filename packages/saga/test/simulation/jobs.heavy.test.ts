@@ -8,7 +8,7 @@ simulation(
   runJobs,
 );
 
-it.each([1024694833, 1024694859, 1024694893, 39849955, 514383400])(
+it.each([1024694833, 1024694859, 1024694893, 39849955, 514383400, 961808782])(
   "an id's earlier run in a line does not move its next run ahead (seed %i)",
   async (seed) => {
     expect((await runJobs(seed)).reused).toBeGreaterThan(0);
