@@ -23,7 +23,7 @@ const HEADLINES: Readonly<Record<string, Headline>> = {
     weakest: 'store: puts, 1 caller, cold',
     unrelated: /in flight/,
   },
-  crdt: { main: 'text, local edit', weakest: 'text, open' },
+  crdt: { main: 'text, local edit', weakest: 'story, first open' },
   hashring: { main: 'the owner among 3 nodes', weakest: 'a ring of 3 nodes is made (row 2)' },
   clock: { main: 'issue a timestamp as text', weakest: 'hybrid timestamp, real clock' },
   saga: { main: 'orders per second', weakest: "a lone order's median latency (row 2)" },
