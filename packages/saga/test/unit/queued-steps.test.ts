@@ -1,3 +1,4 @@
+import { sleep } from '@ds/clock';
 import { type Journal, openJournal } from '@ds/journal';
 import { describe, expect, it } from 'vitest';
 import { cancellation, RunCore } from '../../src/core/run-core.ts';
@@ -76,6 +77,47 @@ describe('a step that waits for a slot', () => {
     await place.until(sagas.cancel('b', 'changed my mind'));
     expect(await place.until(sagas.describe('b'))).toMatchObject({ ending: 'compensated' });
     expect(effects).toEqual(['charge a 1']);
+  });
+});
+
+describe('a step whose long saga has given up its slot', () => {
+  const STEPS = 400;
+
+  /** Returns once an order, whose payment hangs, has taken the only slot from the payroll. */
+  async function displaced() {
+    const { gate, order } = shop();
+    const [paid, undone] = [[] as number[], [] as number[]];
+    const payroll = saga('payroll', async (ctx) => {
+      for (let n = 0; n < STEPS; n += 1) {
+        await ctx.step(`pay ${n}`, {
+          retry: { attempts: 1 },
+          run: () => sleep(place.clock, 1).then(() => void paid.push(n)),
+          compensate: () => void undone.push(n),
+        });
+      }
+    });
+    const place = new Fixture({ sagas: [payroll, order], maxRunning: 1 });
+    const sagas = await place.open();
+    await place.until(sagas.start(payroll, 'p'));
+    await place.until(sagas.start(order, 'a'));
+    await place.clock.run(10 * STEPS);
+    expect(paid.length).toBeGreaterThan(0);
+    expect(paid.length).toBeLessThan(STEPS);
+    gate.open = true;
+    return { place, sagas, paid, undone };
+  }
+
+  it('loses no attempt in a crash', async () => {
+    const { place, paid, undone } = await displaced();
+    await place.until((await place.open()).result('p'));
+    expect([paid.length, undone]).toEqual([STEPS, []]);
+  });
+
+  it('is not compensated when its saga is cancelled', async () => {
+    const { place, sagas, paid, undone } = await displaced();
+    await place.until(sagas.cancel('p'));
+    await place.until(errorOf((await place.open()).result('p')));
+    expect(undone).toEqual(paid.toReversed());
   });
 });
 
