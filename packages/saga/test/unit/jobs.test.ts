@@ -64,6 +64,26 @@ describe('a priority', () => {
     expect(running.begun.slice(0, 5).filter((id) => id.startsWith('paid'))).not.toEqual([]);
   });
 
+  it('overtakes later rounds while a job of another name waits too', async () => {
+    const begun: string[] = [];
+    const video = saga('video', (ctx) => ctx.step('encode', { run: never }));
+    const sync = saga('sync', async (ctx, pages: number): Promise<unknown> => {
+      await ctx.step('page', {
+        run: () => sleep(place.clock, 100).finally(() => begun.push(ctx.sagaId)),
+      });
+      return pages > 1 ? ctx.continueAsNew(pages - 1) : undefined;
+    });
+    const place = new Fixture({ sagas: [video, sync], maxRunning: 2 });
+    const sagas = await place.open();
+    await place.until(sagas.start(video, 'running'));
+    await place.until(sagas.start(sync, 'free', 50));
+    await place.until(sagas.start(video, 'waiting'));
+    await place.until(sagas.start(sync, 'paid', 1, PAID));
+
+    await place.clock.run(350);
+    expect(begun).toEqual(['free', 'paid', 'free']);
+  });
+
   it('is rejected under a single queue that keeps the order of starts', async () => {
     const ledger = saga('ledger', { concurrency: { limit: 1 } }, async () => {});
     const { join, until } = await sharedJournal();
