@@ -83,9 +83,9 @@ describe('a step that waits for a slot', () => {
 describe('a step whose long saga has given up its slot', () => {
   const STEPS = 400;
 
-  /** Returns once an order, whose payment hangs, has taken the only slot from the payroll. */
+  /** Returns as soon as an order, whose payment hangs, has taken the only slot from the payroll. */
   async function displaced() {
-    const { gate, order } = shop();
+    const { effects, gate, order } = shop();
     const [paid, undone] = [[] as number[], [] as number[]];
     const payroll = saga('payroll', async (ctx) => {
       for (let n = 0; n < STEPS; n += 1) {
@@ -100,7 +100,7 @@ describe('a step whose long saga has given up its slot', () => {
     const sagas = await place.open();
     await place.until(sagas.start(payroll, 'p'));
     await place.until(sagas.start(order, 'a'));
-    await place.clock.run(10 * STEPS);
+    while (effects.length === 0) await place.clock.run(0.5);
     expect(paid.length).toBeGreaterThan(0);
     expect(paid.length).toBeLessThan(STEPS);
     gate.open = true;

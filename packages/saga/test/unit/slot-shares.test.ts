@@ -1,5 +1,6 @@
+import { sleep } from '@ds/clock';
 import { expect, it } from 'vitest';
-import { saga } from '../../src/index.ts';
+import { type SagaContext, saga } from '../../src/index.ts';
 import { Fixture } from './fixture.ts';
 
 const STEP_MS = 100;
@@ -59,4 +60,44 @@ it('sagas that continue as new for ever give up a slot', async () => {
   await place.clock.run(10 * STEP_MS);
   expect((await sagas.describe('u')).ending).toBe('completed');
   for (const id of ['a', 'b']) expect((await sagas.describe(id)).round).toBeGreaterThan(5);
+});
+
+it('a slot that is given up for another name goes to that name', async () => {
+  const begun: string[] = [];
+  const hang = (ctx: SagaContext) =>
+    ctx.step('work', { run: () => new Promise(() => begun.push(ctx.sagaId)) });
+  const video = saga('video', hang);
+  const sync = saga('sync', async (ctx, isEndless: boolean): Promise<unknown> => {
+    if (!isEndless) return hang(ctx);
+    await ctx.step('page', { run: () => sleep(place.clock, STEP_MS) });
+    return ctx.continueAsNew(true);
+  });
+  const place = new Fixture({ sagas: [video, sync], maxRunning: 3 });
+  const sagas = await place.open();
+  await place.until(sagas.start(sync, 'paid', true, { priorityMs: 600_000 }));
+  for (const n of [1, 2]) {
+    await place.until(sagas.start(sync, `free-${n}`, false));
+    await place.until(sagas.start(video, `video-${n}`));
+  }
+  await place.clock.run(3 * STEP_MS);
+  expect(begun).toEqual(['free-1', 'video-1', 'video-2']);
+});
+
+it('a long saga keeps its slot while one of its parallel steps runs', async () => {
+  const ended: string[] = [];
+  const work = (id: string, ms: number) => ({
+    run: () => sleep(place.clock, ms).then(() => void ended.push(id)),
+  });
+  const video = saga('video', async (ctx) => {
+    const encoding = ctx.step('encode', work('encode', 5_000));
+    for (let n = 0; n < 400; n += 1) await ctx.step(`thumbnail ${n}`, work('thumbnail', 1));
+    await encoding;
+  });
+  const mail = saga('mail', (ctx) => ctx.step('send', work('mail', 1)));
+  const place = new Fixture({ sagas: [video, mail], maxRunning: 1 });
+  const sagas = await place.open();
+  await place.until(sagas.start(video, 'v'));
+  await place.until(sagas.start(mail, 'm'));
+  await place.until(Promise.all([sagas.result('v'), sagas.result('m')]));
+  expect(ended.slice(-2)).toEqual(['encode', 'mail']);
 });
