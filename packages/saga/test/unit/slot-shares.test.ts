@@ -83,21 +83,22 @@ it('a slot that is given up for another name goes to that name', async () => {
   expect(begun).toEqual(['free-1', 'video-1', 'video-2']);
 });
 
-it('a long saga keeps its slot while one of its parallel steps runs', async () => {
-  const ended: string[] = [];
-  const work = (id: string, ms: number) => ({
-    run: () => sleep(place.clock, ms).then(() => void ended.push(id)),
+it('a saga whose parallel loops always have a running step gives up its slot', async () => {
+  const PAGES = 2_000;
+  let pages = 0;
+  const importing = saga('import', async (ctx) => {
+    const loop = async (lane: number) => {
+      for (let n = 0; n < PAGES / 2; n += 1) {
+        const run = () => sleep(place.clock, n === 0 ? 5 * lane : 10).then(() => ++pages);
+        await ctx.step(`page ${lane} ${n}`, { run });
+      }
+    };
+    await Promise.all([loop(1), loop(2)]);
   });
-  const video = saga('video', async (ctx) => {
-    const encoding = ctx.step('encode', work('encode', 5_000));
-    for (let n = 0; n < 400; n += 1) await ctx.step(`thumbnail ${n}`, work('thumbnail', 1));
-    await encoding;
-  });
-  const mail = saga('mail', (ctx) => ctx.step('send', work('mail', 1)));
-  const place = new Fixture({ sagas: [video, mail], maxRunning: 1 });
+  const mail = saga('mail', (ctx) => ctx.step('send', { run: () => pages }));
+  const place = new Fixture({ sagas: [importing, mail], maxRunning: 1 });
   const sagas = await place.open();
-  await place.until(sagas.start(video, 'v'));
+  await place.until(sagas.start(importing, 'i'));
   await place.until(sagas.start(mail, 'm'));
-  await place.until(Promise.all([sagas.result('v'), sagas.result('m')]));
-  expect(ended.slice(-2)).toEqual(['encode', 'mail']);
+  expect(await place.until(sagas.result('m'))).toBeLessThan(PAGES / 4);
 });
