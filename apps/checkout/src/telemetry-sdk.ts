@@ -1,12 +1,14 @@
 /** Sets up the OpenTelemetry SDK and `@ds/otel`. Loaded only if a collector is configured. */
 import { randomUUID } from 'node:crypto';
 import { instrument } from '@ds/otel';
-import { setGlobalErrorHandler } from '@opentelemetry/core';
+import { context, propagation, trace } from '@opentelemetry/api';
+import { AsyncLocalStorageContextManager } from '@opentelemetry/context-async-hooks';
+import { setGlobalErrorHandler, W3CTraceContextPropagator } from '@opentelemetry/core';
 import { OTLPMetricExporter } from '@opentelemetry/exporter-metrics-otlp-http';
 import { OTLPTraceExporter } from '@opentelemetry/exporter-trace-otlp-http';
 import { resourceFromAttributes } from '@opentelemetry/resources';
 import { MeterProvider, PeriodicExportingMetricReader } from '@opentelemetry/sdk-metrics';
-import { BatchSpanProcessor, NodeTracerProvider } from '@opentelemetry/sdk-trace-node';
+import { BatchSpanProcessor, TracerProvider } from '@opentelemetry/sdk-trace';
 import type { StopTelemetry } from './tracing.ts';
 
 /** Short, because a killed process loses the spans that it has not exported. */
@@ -25,11 +27,14 @@ export function startSdk(service: string, collector: string): StopTelemetry {
     'service.namespace': 'checkout',
     'service.instance.id': randomUUID(),
   });
-  const spans = new BatchSpanProcessor(new OTLPTraceExporter(endpoint('traces')), {
+  const spans = new BatchSpanProcessor({
+    exporter: new OTLPTraceExporter(endpoint('traces')),
     scheduledDelayMillis: SPAN_DELAY_MS,
   });
-  const tracerProvider = new NodeTracerProvider({ resource, spanProcessors: [spans] });
-  tracerProvider.register();
+  const tracerProvider = new TracerProvider({ resource, spanProcessors: [spans] });
+  trace.setGlobalTracerProvider(tracerProvider);
+  context.setGlobalContextManager(new AsyncLocalStorageContextManager());
+  propagation.setGlobalPropagator(new W3CTraceContextPropagator());
   const reader = new PeriodicExportingMetricReader({
     exporter: new OTLPMetricExporter(endpoint('metrics')),
     exportIntervalMillis: METRIC_INTERVAL_MS,

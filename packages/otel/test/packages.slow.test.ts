@@ -7,7 +7,7 @@ import { Requests } from '@ds/transport';
 import { MemoryNetwork } from '@ds/transport/memory';
 import { SpanKind } from '@opentelemetry/api';
 import { DataPointType } from '@opentelemetry/sdk-metrics';
-import type { ReadableSpan } from '@opentelemetry/sdk-trace-base';
+import type { ReadableSpan } from '@opentelemetry/sdk-trace';
 import { expect, it, onTestFinished } from 'vitest';
 // @boundaries-ignore a driver cannot depend on the higher layers that it observes
 import { openBroker } from '../../broker/src/index.ts';

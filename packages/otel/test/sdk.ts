@@ -8,6 +8,8 @@ import {
   type Tracer,
   trace,
 } from '@opentelemetry/api';
+import { AsyncLocalStorageContextManager } from '@opentelemetry/context-async-hooks';
+import { CompositePropagator, W3CBaggagePropagator, W3CTraceContextPropagator } from '@opentelemetry/core';
 import {
   AggregationTemporality,
   InMemoryMetricExporter,
@@ -19,15 +21,15 @@ import {
   InMemorySpanExporter,
   type ReadableSpan,
   SimpleSpanProcessor,
-  type TracerConfig,
-} from '@opentelemetry/sdk-trace-base';
-import { NodeTracerProvider } from '@opentelemetry/sdk-trace-node';
+  TracerProvider,
+  type TracerProviderOptions,
+} from '@opentelemetry/sdk-trace';
 import { onTestFinished } from 'vitest';
 import { type InstrumentOptions, instrument, type Telemetry } from '../src/index.ts';
 
 export interface Sdk {
   readonly tracer: Tracer;
-  readonly tracerProvider: NodeTracerProvider;
+  readonly tracerProvider: TracerProvider;
   readonly meterProvider: MeterProvider;
   spans(name?: string): ReadableSpan[];
   /** Runs `work` in a span named `test`. */
@@ -39,15 +41,18 @@ export interface Sdk {
   values(name: string, attributes?: Attributes): Promise<number[]>;
 }
 
-export function startSdk(config: TracerConfig = {}, isGlobal = true): Sdk {
+export function startSdk(config: TracerProviderOptions = {}, isGlobal = true): Sdk {
   const spans = new InMemorySpanExporter();
-  const spanProcessors = [new SimpleSpanProcessor(spans), ...(config.spanProcessors ?? [])];
-  const tracerProvider = new NodeTracerProvider({ ...config, spanProcessors });
+  const spanProcessors = [new SimpleSpanProcessor({ exporter: spans }), ...(config.spanProcessors ?? [])];
+  const tracerProvider = new TracerProvider({ ...config, spanProcessors });
   const exporter = new InMemoryMetricExporter(AggregationTemporality.CUMULATIVE);
   const reader = new PeriodicExportingMetricReader({ exporter, exportIntervalMillis: 3_600_000 });
   const meterProvider = new MeterProvider({ readers: [reader] });
   if (isGlobal) {
-    tracerProvider.register();
+  trace.setGlobalTracerProvider(tracerProvider);
+  context.setGlobalContextManager(new AsyncLocalStorageContextManager());
+  const propagators = [new W3CTraceContextPropagator(), new W3CBaggagePropagator()];
+  propagation.setGlobalPropagator(new CompositePropagator({ propagators }));
     metrics.setGlobalMeterProvider(meterProvider);
   }
   onTestFinished(async () => {

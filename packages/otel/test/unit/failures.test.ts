@@ -12,7 +12,7 @@ import {
   NoopSpanProcessor,
   SimpleSpanProcessor,
   type SpanExporter,
-} from '@opentelemetry/sdk-trace-base';
+} from '@opentelemetry/sdk-trace';
 import { describe, expect, it } from 'vitest';
 import { EVENTS } from '../../src/event-table.ts';
 import { OPERATIONS } from '../../src/operation-table.ts';
