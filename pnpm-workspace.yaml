@@ -1,15 +1,12 @@
 packages:
   - packages/*
   - apps/*
-# Any pnpm may install the workspace. Version 10 reads the first setting, and later ones the second.
-managePackageManagerVersions: false
+# Any pnpm may install the workspace.
 pmOnFail: ignore
-# Neither needs its build script: both ship prebuilt binaries, and msgpackr runs without its own.
+# None needs its build script: two ship prebuilt binaries, and only tests that we do not run load sqlite3.
 allowBuilds:
   esbuild: false
   msgpackr-extract: false
+  sqlite3: false
 saveExact: true
 linkWorkspacePackages: true
-# OpenTelemetry's SDK 2.x rejects 1.10. A second version would also duplicate vitest, its peer.
-overrides:
-  "@opentelemetry/api": 1.9.1

@@ -54,7 +54,7 @@ const anywhere = (patterns: string[]): string[] =>
 // Packages are tested from their sources, so no build has to come first.
 const conditions = ['@ds/source', 'node'];
 
-/** These mock or reload modules, which only Vite's module runner can do on Node 20. */
+/** These mock or reload modules, which only Vite's module runner can do. */
 const MOCKING = anywhere(['**/*.mocked.test.ts']);
 
 const SETUP = 'scripts/testing/setup.ts';
@@ -68,34 +68,24 @@ const LARGE_NURSERY = '--max-semi-space-size=32';
  */
 const LESS_COLLECTING = [
   LARGE_NURSERY,
-  ...(process.version.startsWith('v20.')
-    ? [
-        '--single-threaded-gc',
-        '--min-semi-space-size=32',
-        '--initial-old-space-size=256',
-        '--no-flush-bytecode',
-      ]
-    : []),
+  '--single-threaded-gc',
+  '--min-semi-space-size=32',
+  '--initial-old-space-size=256',
+  '--no-flush-bytecode',
 ];
-
-const LESS_INLINING = '--max-inlined-bytecode-size-cumulative=200';
 
 /**
  * Most code in a test ends before optimizing it has paid off, and no core is idle for the compiler.
- * With its defaults, V8 spends a quarter of a quick worker's time there. The budget is a flag of Node 20.
- * A large one is a loss for a simulation that runs for more than about ten seconds.
+ * A high count is a loss for a simulation that runs for more than about ten seconds.
  */
-const lateOptimization = (budget: number) => [
-  LESS_INLINING,
-  ...(process.version.startsWith('v20.') ? [`--interrupt-budget=${budget}`] : []),
+const lateOptimization = (invocations: number) => [
+  '--max-inlined-bytecode-size-cumulative=200',
+  `--invocation-count-for-turbofan=${invocations}`,
 ];
-const LATE_OPTIMIZATION = lateOptimization(500_000);
+const LATE_OPTIMIZATION = lateOptimization(20_000);
 
 /** For the heavy files and simulations of the release tier: between that and V8's default. */
-const LONG_RUN_OPTIMIZATION = lateOptimization(160_000);
-
-/** Lets scripts/testing/in-thread-hooks.mjs halve the time that a test file takes to load. */
-const FAST_IMPORTS = process.version.startsWith('v20.') ? ['--expose-internals'] : [];
+const LONG_RUN_OPTIMIZATION = lateOptimization(7_000);
 
 /** Node imports the modules itself, which loads and runs them faster than Vite's module runner. */
 const nativeImports = {
@@ -146,7 +136,7 @@ function projectsOf(tier: Tier | undefined): TestProjectInlineConfiguration[] {
         ...background,
         name: 'shared',
         isolate: false,
-        execArgv: [...FAST_IMPORTS, ...LESS_COLLECTING, ...(tier ? sharedOptimization : [])],
+        execArgv: [...LESS_COLLECTING, ...(tier ? sharedOptimization : [])],
         include: shared,
         exclude: [...exclude, ...isolated, ...MOCKING],
       },
@@ -156,7 +146,6 @@ function projectsOf(tier: Tier | undefined): TestProjectInlineConfiguration[] {
       test: {
         ...nativeImports,
         name: 'isolated',
-        execArgv: FAST_IMPORTS,
         // The programs that release tests start would inherit `execArgv`. The setup file sets these.
         env: { DS_V8_FLAGS: tier ? LATE_OPTIMIZATION.join(' ') : '' },
         include: isolated,
@@ -169,7 +158,7 @@ function projectsOf(tier: Tier | undefined): TestProjectInlineConfiguration[] {
         ...nativeImports,
         ...background,
         name: 'computing',
-        execArgv: [...FAST_IMPORTS, ...LESS_COLLECTING, ...LONG_RUN_OPTIMIZATION],
+        execArgv: [...LESS_COLLECTING, ...LONG_RUN_OPTIMIZATION],
         include: computing,
         exclude,
       },

@@ -5,7 +5,7 @@
 // command. Failures print a message with a remedy. Progress goes to stderr, so that the last line
 // of stdout is the JSON document of `--json`.
 
-const OLDEST_NODE = [20, 19];
+const OLDEST_NODE = 26;
 const COMMANDS = [
   'build',
   'demo',
@@ -23,9 +23,8 @@ const COMMANDS = [
   'faults',
 ];
 
-const [major, minor] = process.versions.node.split('.').map(Number);
-if (major < OLDEST_NODE[0] || (major === OLDEST_NODE[0] && minor < OLDEST_NODE[1])) {
-  stop(`This needs Node ${OLDEST_NODE.join('.')} or newer; this is Node ${process.versions.node}.`);
+if (Number.parseInt(process.versions.node, 10) < OLDEST_NODE) {
+  stop(`This needs Node ${OLDEST_NODE} or newer; this is Node ${process.versions.node}.`);
 }
 const [command, ...args] = process.argv.slice(2);
 if (!COMMANDS.includes(command)) stop(`usage: npm run ${COMMANDS.join('|')} [-- ARGUMENTS]`);

@@ -40,7 +40,7 @@ function manifest() {
     license: 'MIT',
     type: 'module',
     sideEffects: false,
-    engines: { node: '>=20.19' },
+    engines: { node: '>=26' },
     files: ['dist', 'docs', 'src'],
     main: './dist/index.cjs',
     module: './dist/index.js',

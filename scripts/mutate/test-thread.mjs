@@ -22,10 +22,7 @@ export class TestThread {
   isAlive = true;
   isUsed = false;
   #worker = new Worker(new URL('./worker.mjs', import.meta.url), {
-    execArgv: [
-      '--conditions=@ds/source',
-      ...(/^v20\./.test(process.version) ? ['--expose-internals'] : []),
-    ],
+    execArgv: ['--conditions=@ds/source'],
     env: { ...process.env, DS_SEEDS: '0.1', DS_FIRST_SEED: '0' },
     resourceLimits: { maxYoungGenerationSizeMb: 96, maxOldGenerationSizeMb: 1024 },
   });

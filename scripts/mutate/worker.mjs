@@ -41,7 +41,7 @@ globalThis.__vitest_worker__ = state;
 /** The instrumented sources read the active mutant here, and record their coverage. */
 const stryker = (globalThis.__stryker__ = {});
 const { TestRunner } = await import('vitest');
-const { default: fc } = await import('fast-check');
+const fc = await import('fast-check');
 
 const pathOf = (file) => relative(config.root, file).replaceAll(sep, '/');
 const idOf = (test) => `${pathOf(test.file.filepath)}#${test.id}`;

@@ -2,23 +2,11 @@
 // them the terminal.
 import { spawn } from 'node:child_process';
 import { constants } from 'node:os';
-import { fileURLToPath } from 'node:url';
 import { spawnable } from './npm.mjs';
 
 const FORCE_AFTER_MS = 1_000;
 const PARENT_CHECK_MS = 250;
 const IS_WINDOWS = process.platform === 'win32';
-
-const LATE_OPTIMIZATION = fileURLToPath(new URL('late-optimization.cjs', import.meta.url));
-
-/**
- * Extends a value of NODE_OPTIONS, so that tools which run for seconds take less CPU time.
- * @param {string} [nodeOptions]
- * @returns {string}
- */
-export function withLateOptimization(nodeOptions = '') {
-  return `${nodeOptions} --require ${JSON.stringify(LATE_OPTIMIZATION)}`.trim();
-}
 
 /** The environment for tools, without the variables that the surrounding `npm run` has added. */
 export function toolEnvironment(extra = {}) {
@@ -26,24 +14,6 @@ export function toolEnvironment(extra = {}) {
     /^(npm_(lifecycle|package|command|execpath|node_execpath|config_(local_prefix|loglevel))|INIT_CWD)/;
   const entries = Object.entries(process.env).filter(([name]) => !own.test(name));
   return { ...Object.fromEntries(entries), ...extra };
-}
-
-/**
- * With NODE_EXTRA_CA_CERTS, Node 20 parses all root certificates when it starts, which takes twice as
- * long as the rest of its start. After this call only {@link capture} passes the variable on, and
- * only to programs other than Node, such as npm.
- */
-export function keepCertificatesForDownloads() {
-  const { NODE_EXTRA_CA_CERTS: file } = process.env;
-  if (file === undefined) return;
-  process.env.DOWNLOAD_CA_CERTS = file;
-  delete process.env.NODE_EXTRA_CA_CERTS;
-}
-
-/** @param {string} command */
-function certificatesFor(command) {
-  const { DOWNLOAD_CA_CERTS: file } = process.env;
-  return file === undefined || command === process.execPath ? {} : { NODE_EXTRA_CA_CERTS: file };
 }
 
 /**
@@ -62,7 +32,6 @@ export function capture(command, args, { cwd, env, timeoutMs, onText, mayPrompt 
       env: toolEnvironment({
         NO_COLOR: '1',
         FORCE_COLOR: '0',
-        ...certificatesFor(command),
         ...env,
       }),
       stdio: mayPrompt ? ['inherit', 'inherit', 'pipe'] : ['ignore', 'pipe', 'pipe'],

@@ -2,7 +2,7 @@
 // fails on signatures it no longer knows. Once npm has it, it is not looked up again.
 import { existsSync, readdirSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
-import { capture, withLateOptimization } from './child.mjs';
+import { capture } from './child.mjs';
 import { ROOT, readJson } from './workspace.mjs';
 
 /**
@@ -13,7 +13,6 @@ export function pnpm(args, options) {
   return capture(...pnpmCommand(args), {
     ...options,
     env: {
-      NODE_OPTIONS: withLateOptimization(process.env.NODE_OPTIONS),
       // By default pnpm reports a dead network only after more than a minute.
       npm_config_fetch_retry_mintimeout: '1000',
       npm_config_fetch_retry_maxtimeout: '5000',
@@ -31,10 +30,9 @@ export function offlinePnpm(args, options) {
   const modules = modulesWithPnpm();
   if (modules === undefined) return pnpm(args, options);
   const env = {
-    NODE_OPTIONS: withLateOptimization(process.env.NODE_OPTIONS),
     PATH: join(modules, '.bin') + delimiter + process.env.PATH,
   };
-  return capture(process.execPath, [join(modules, '.bin/pnpm'), ...args], { ...options, env });
+  return capture(join(modules, '.bin/pnpm'), args, { ...options, env });
 }
 
 /** @returns {string | undefined} the `node_modules` in the cache of npx that has the pinned pnpm */

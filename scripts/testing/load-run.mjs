@@ -1,10 +1,10 @@
 // Loads a TypeScript module that exports `run`, such as a package's test/soak.ts.
 import { rm } from 'node:fs/promises';
-import { register } from 'node:module';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { Stop } from '../setup/stop.mjs';
 import { ROOT } from '../setup/workspace.mjs';
+import { registerTypeScriptHooks } from './typescript-hooks.mjs';
 
 /**
  * Sagas and queues store the stack of an error, so its length decides when a simulated disk fills.
@@ -67,8 +67,7 @@ export async function bundle(file, dist, plugins = []) {
 
 /** Imports a TypeScript module through the hooks of the tests, which can patch what it imports. */
 export async function loadWithHooks(file) {
-  const data = { conditions: ['@ds/source'] };
-  register('./typescript-hooks.mjs', import.meta.url, { data });
+  registerTypeScriptHooks({ conditions: ['@ds/source'] });
   return { ...(await importRun(file, file)), close: async () => {} };
 }
 

@@ -1,8 +1,7 @@
 // The first setup file of a test process. vitest evaluates it again for each test file.
-import { register } from 'node:module';
 import { getPriority, setPriority } from 'node:os';
 import { setFlagsFromString } from 'node:v8';
-import { shortenImports } from './in-thread-hooks.mjs';
+import { registerTypeScriptHooks } from './typescript-hooks.mjs';
 
 const REGISTERED = Symbol.for('@ds/typescript-hooks');
 /** On Linux, such a process gets a third of the share of a normal one. */
@@ -13,7 +12,5 @@ if (!(REGISTERED in globalThis)) {
   if (process.env.DS_V8_FLAGS) setFlagsFromString(process.env.DS_V8_FLAGS);
   // Raising the priority would need privileges.
   if (process.env.DS_BACKGROUND) setPriority(Math.max(getPriority(), BACKGROUND_NICENESS));
-  const isWatching = process.env.VITEST_MODE === 'WATCH';
-  register('./typescript-hooks.mjs', import.meta.url, { data: { isWatching } });
-  if (!isWatching) shortenImports();
+  registerTypeScriptHooks({ isWatching: process.env.VITEST_MODE === 'WATCH' });
 }

@@ -1,10 +1,10 @@
 // Runs before every test file, and seeds its randomness, so that a commit always gets the same cases.
 import { createHash } from 'node:crypto';
+import { flushCompileCache } from 'node:module';
 import { relative } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeEach, expect } from 'vitest';
 import { ROOT } from '../setup/workspace.mjs';
-import { disableAsyncContexts } from './async-contexts.ts';
 import { takeCpuMs } from './cpu-time.ts';
 
 const { DS_SEED, DS_FIRST_SEED } = process.env;
@@ -33,6 +33,7 @@ function reseed(scope: string): void {
 
 reseed(relative(ROOT, expect.getState().testPath ?? ''));
 beforeEach(({ task }) => reseed(task.id));
-afterAll(disableAsyncContexts);
+// vitest kills its workers, which would otherwise write the cache only when they exit.
+afterAll(() => flushCompileCache());
 // biome-ignore lint/correctness/noEmptyPattern: vitest requires a pattern for the fixtures
 afterAll(({}, file) => void Object.assign(file.meta, { cpuMs: takeCpuMs() }));

@@ -8,15 +8,13 @@ import { sumOf } from './timed-soak.mjs';
 
 const WORKER = new URL('./soak-worker.mjs', import.meta.url);
 
-/** V8's default heap sizes make a long soak slower. These flags were measured on Node 24 only. */
-const HEAP_FLAGS = process.versions.node.startsWith('24.')
-  ? [
-      '--min-semi-space-size=64',
-      '--max-semi-space-size=64',
-      '--initial-old-space-size=512',
-      '--external-memory-accounted-in-global-limit',
-    ]
-  : [];
+/** V8's default heap sizes make a long soak slower. */
+const HEAP_FLAGS = [
+  '--min-semi-space-size=64',
+  '--max-semi-space-size=64',
+  '--initial-old-space-size=512',
+  '--external-memory-accounted-in-global-limit',
+];
 
 /** The workers whose result is awaited. */
 const busy = new WeakSet();

@@ -7,7 +7,6 @@ import { availableParallelism } from 'node:os';
 import { join, relative, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { startVitest } from 'vitest/node';
-import { keepCertificatesForDownloads } from '../setup/child.mjs';
 import { ROOT } from '../setup/workspace.mjs';
 import { MemberReporter, MemberResults } from './member-reporter.mjs';
 
@@ -36,7 +35,6 @@ const dirs = folders.map((folder) => resolve(folder));
 // Tests resolve paths such as DS_DATA against the repository root.
 process.chdir(ROOT);
 // The tests start thousands of Node processes.
-keepCertificatesForDownloads();
 const results = new MemberResults(dirs, tier, LANES[tier].length);
 // Without the trailing separator, packages/storage would also match packages/storage-lsm.
 const filters = dirs.map((dir) => join(relative(ROOT, dir), '/'));

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { CATALOG, SCENARIO_IDS } from '../src/catalog.ts';
 import { randomFaults } from '../src/faults.ts';

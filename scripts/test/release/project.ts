@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, expect, type TestContext } from 'vitest';
-import { capture, withLateOptimization } from '../../setup/child.mjs';
+import { capture } from '../../setup/child.mjs';
 import { ROOT, readJson } from '../../setup/workspace.mjs';
 
 /** Bounds a hung command. Generous, because the machine may be busy. */
@@ -42,9 +42,7 @@ export function attempt(
   command: string,
   ...args: string[]
 ): Promise<{ code: number; output: string; stdout: string }> {
-  const tuning = ['npm', 'npx'].includes(command) && { NODE_OPTIONS: withLateOptimization() };
-  const env = { ...USER_ENVIRONMENT, ...tuning };
-  return capture(command, args, { cwd, env, timeoutMs: TIMEOUT_MS });
+  return capture(command, args, { cwd, env: USER_ENVIRONMENT, timeoutMs: TIMEOUT_MS });
 }
 
 /** Runs a command that must exit with 0, and returns its standard output. */

@@ -1,5 +1,5 @@
 /** Binary protocol messages round-trip, and malformed ones are rejected. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import {
   type BinaryRequest,

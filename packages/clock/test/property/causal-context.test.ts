@@ -1,5 +1,5 @@
 /** Checks causal contexts against a model: an arbitrary set of dots. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { CausalContext, encodeCausalContext, VersionVector } from '../../src/index.ts';
 

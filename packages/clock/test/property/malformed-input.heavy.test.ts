@@ -1,5 +1,5 @@
 /** Untrusted bytes either throw a ClockError or are the canonical encoding of a value. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   CausalContext,

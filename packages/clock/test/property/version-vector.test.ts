@@ -1,5 +1,5 @@
 /** A version vector is a set of updates, and its operations are those of sets. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   type Causality,

@@ -1,6 +1,6 @@
 import { ManualClock } from '@ds/clock/memory';
 import { MemoryFileSystem } from '@ds/storage/memory';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { AuditLog } from '../../src/member/access/audit-log.ts';
 import { covers, parseGrant } from '../../src/member/access/grants.ts';

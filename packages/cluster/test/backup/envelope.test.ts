@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { seal, unseal } from '../../src/operator/backup/envelope.ts';
 import { verifyBackup } from '../../src/operator/backup/verify-backup.ts';

@@ -2,7 +2,7 @@ import { deepStrictEqual } from 'node:assert';
 import { ManualClock } from '@ds/clock/memory';
 import { measurePlain } from '@ds/transport/internal';
 import { MemoryNetwork } from '@ds/transport/memory';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { decodeTunnelMessage, Tunnel } from '../../src/member/clients/client-tunnel.ts';
 

@@ -1,6 +1,5 @@
 import { afterEach, describe, expect, it } from 'vitest';
 // @boundaries-ignore how test processes are set up is decided once, at the root
-import { disableAsyncContexts } from '../../../../scripts/testing/async-contexts.ts';
 import { huntBug, PLANTS } from '../planted.ts';
 
 const OPTIONS = {
@@ -39,9 +38,6 @@ const CATCHING_SEEDS: Record<string, number> = {
   'a path through two relays is ignored': 41,
   'a member reports its wrong clock, but stamps with it': 19,
 };
-
-// The promise hooks of a scenario with locks would slow down all later ones.
-afterEach(disableAsyncContexts);
 
 describe('the simulation notices when', () => {
   for (const [name, plant] of Object.entries(PLANTS)) {

@@ -1,5 +1,5 @@
 /** A causal context is a set of dots, regardless of insertion order. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { ByteReader, ByteWriter } from '../../src/encoding/bytes.ts';
 import { CausalContext } from '../../src/state-based/causal-context.ts';

@@ -1,5 +1,5 @@
 /** Untrusted bytes either decode to a joinable state or are rejected with a code. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { CrdtError, decode, encode } from '../../src/index.ts';
 import { decodeSyncMessage } from '../../src/sync/sync-message.ts';

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { ManualClock } from '@ds/clock/memory';
 import { MemoryNetwork } from '@ds/transport/memory';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import * as json1 from 'ot-json1';
 import { describe, expect, it } from 'vitest';
 import { START } from '../../src/ot/history.ts';

@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { isDataRequired } from '@ds/internal/outside-data';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { type as reference } from 'ot-text-unicode';
 import { describe, expect, it } from 'vitest';
 import { type TextComponent, type TextOperation, textType } from '../../src/ot.ts';

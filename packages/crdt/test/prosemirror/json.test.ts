@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Mark, type Node } from 'prosemirror-model';
 import { expect, it } from 'vitest';
 import { Document } from '../../src/document.ts';

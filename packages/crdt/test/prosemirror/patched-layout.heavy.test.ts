@@ -1,5 +1,5 @@
 /** A layout that was patched edit by edit equals the one that a freshly loaded copy parses. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { Document, pruning } from '../../src/document.ts';
 import { content, exportContent } from '../../src/prosemirror.ts';

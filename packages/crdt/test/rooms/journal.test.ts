@@ -2,7 +2,7 @@
 import { ManualClock } from '@ds/clock/memory';
 import { MemoryStore } from '@ds/storage/memory';
 import { MemoryNetwork } from '@ds/transport/memory';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { Document } from '../../src/document.ts';
 import { decodeErasure } from '../../src/rooms/journal/eraser.ts';

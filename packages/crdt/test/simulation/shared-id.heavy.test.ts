@@ -1,5 +1,5 @@
 /** Several writers with one replica id, under random orders of edits and partitions. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { ByteReader, ByteWriter } from '../../src/encoding/bytes.ts';
 import type { Text } from '../../src/index.ts';

@@ -2,7 +2,7 @@
  * Compares `Text` with the reference model: random edits on random branches, merged in random
  * order.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { anchorAt, positionOf, Text, Undo } from '../../src/index.ts';
 import { NaiveText } from '../naive/naive-text.ts';

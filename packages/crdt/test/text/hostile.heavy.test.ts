@@ -1,7 +1,7 @@
 /** An untrusted update or saved text is either applied or rejected with a code. */
 
 import { simulation } from '@ds/sim/vitest';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type CharacterRun, CrdtError, pruning, Text } from '../../src/index.ts';
 import { BaseSnapshot, readBase, type SnapshotContent } from '../../src/text/base-snapshot.ts';

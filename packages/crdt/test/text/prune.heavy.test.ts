@@ -1,5 +1,5 @@
 /** A pruned text must behave like an unpruned one. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   type Anchor,

@@ -1,5 +1,5 @@
 /** Every version of any replica can be read again. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Text, type VersionVector } from '../../src/index.ts';
 

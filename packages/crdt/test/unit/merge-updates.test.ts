@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import * as documents from '../../src/document.ts';
 import { mergeUpdates, pruning, Text, Undo } from '../../src/index.ts';

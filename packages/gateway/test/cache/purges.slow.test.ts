@@ -1,6 +1,6 @@
 /** Purges, preloads and pushes reach every gateway. */
 import { PassThrough } from 'node:stream';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { PurgeTarget } from '../../src/cache/purge.ts';
 import { decodeBatch } from '../../src/cache/purge-log.ts';

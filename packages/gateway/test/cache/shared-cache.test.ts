@@ -2,7 +2,7 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import { PassThrough } from 'node:stream';
 import { systemClock } from '@ds/clock';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { discard } from '../../src/http/exchange.ts';
 import { checkCacheSettings } from '../../src/settings/cache-settings.ts';

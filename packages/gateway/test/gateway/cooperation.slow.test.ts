@@ -3,7 +3,7 @@ import { createServer } from 'node:http';
 import { freePorts } from '@ds/demo';
 import { openGossip } from '@ds/gossip';
 import { MemoryNetwork } from '@ds/transport/memory';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import type { Election, Gateway, HeldLock } from '../../src/index.ts';
 import { decodeReport } from '../../src/peers/shared-health.ts';

@@ -1,5 +1,5 @@
 /** Where requests go, over random histories of requests that begin, end and fail. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { BoundedLoad, type Request, RoundRobin } from '../../src/index.ts';
 import { balancers } from '../balancers.ts';

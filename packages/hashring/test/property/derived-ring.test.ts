@@ -1,5 +1,5 @@
 /** A ring that `nextView` derives is the ring that its options describe. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { derivedFrom } from '../../src/derived-points.ts';
 import { Directory, HashRing, MultiProbe, nextView, type View } from '../../src/index.ts';

@@ -1,5 +1,5 @@
 /** The shortcuts of a ring's lookups give the results of the general code. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { HashRing, preferenceList } from '../../src/index.ts';
 import { murmur3 } from '../../src/internal.ts';

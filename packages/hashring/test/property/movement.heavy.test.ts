@@ -1,5 +1,5 @@
 /** Key movement over random histories of membership changes. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { HashRing, Jump, Maglev, nextView, Rendezvous, Slots, type View } from '../../src/index.ts';
 import { consistent, keys, type Make, names, placements } from '../placements.ts';

@@ -1,5 +1,5 @@
 /** Executing a migration plan places the data as the new view specifies. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   type Move,

@@ -1,5 +1,5 @@
 /** Lists of the nodes that hold copies of a key. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { holderOf, Ketama, nextView, preferenceList, Slots } from '../../src/index.ts';
 import { consistent, keys, names, placements } from '../placements.ts';

@@ -1,5 +1,5 @@
 import { MemoryFileSystem, MemoryStore } from '@ds/storage/memory';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { type Filter, openBitmapIndex } from '../../src/bitmap.ts';
 import {

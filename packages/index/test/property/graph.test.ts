@@ -1,5 +1,5 @@
 import { MemoryStore } from '@ds/storage/memory';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { type Edge, openGraphIndex } from '../../src/graph.ts';
 import { codeOf } from '../failure.ts';

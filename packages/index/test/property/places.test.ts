@@ -1,5 +1,5 @@
 import { MemoryStore } from '@ds/storage/memory';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { around, distance } from 'geokdbush';
 import KDBush from 'kdbush';
 import { expect, it } from 'vitest';

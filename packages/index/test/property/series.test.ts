@@ -1,5 +1,5 @@
 import { MemoryStore } from '@ds/storage/memory';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it, vi } from 'vitest';
 import { decodeChunk, encodeChunk, MAX_MAGNITUDE } from '../../src/series/chunk-compression.ts';
 import { openSeriesIndex } from '../../src/series.ts';

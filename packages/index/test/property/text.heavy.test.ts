@@ -1,6 +1,6 @@
 import { drawInteger, drawOne, seededRandom } from '@ds/sim';
 import { MemoryStore } from '@ds/storage/memory';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { IndexError } from '../../src/index.ts';
 import { openTextIndex } from '../../src/text.ts';

@@ -1,5 +1,5 @@
 import { MemoryStore } from '@ds/storage/memory';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { stemmer } from 'stemmer';
 import { expect, it, vi } from 'vitest';
 import { encodeJson, Keys, SPACE } from '../../src/encoding.ts';

@@ -1,6 +1,6 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import {
   diagnosticsChannel,

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { callDecoder, positive, Sessions, text, tuple } from '../../src/calls/index.ts';
 import { backoffMs, fromBase64, toBase64, toBase64Url, Waiters, xxh32 } from '../../src/index.ts';

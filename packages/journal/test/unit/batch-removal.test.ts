@@ -1,6 +1,6 @@
 import { openJournal } from '@ds/journal';
 import { MemoryStore } from '@ds/storage/memory';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it, vi } from 'vitest';
 import { Batch } from '../../src/embedded/batch.ts';
 import { encodeBatch } from '../../src/embedded/batch-builder.ts';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { decodeLargeEntry, encodeLargeEntry } from '../../src/remote/large-entries.ts';
 import { encodeEntry } from '../../src/remote/protocol.ts';

@@ -1,6 +1,6 @@
 import { compareBytes } from '@ds/storage/internal';
 import { MemoryStore } from '@ds/storage/memory';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { Bookmark, openKv } from '../../src/index.ts';
 import { decodeHeader, encodeHeader } from '../../src/single-node/format.ts';

@@ -1,6 +1,6 @@
 /** Every decoder either returns what was encoded or rejects its input, and listings match a model. */
 import { MemoryFileSystem } from '@ds/storage/memory';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { listed, pattern } from '../../src/conformance/context.ts';
 import { readBlocks, readFooter, writeBlocks } from '../../src/files/block-file.ts';

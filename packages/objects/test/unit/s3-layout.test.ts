@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { annotationOf, layoutOf, partRanges, runsOf } from '../../src/s3/server/layout.ts';
 import { Nodes, openInMemory } from '../subjects.ts';

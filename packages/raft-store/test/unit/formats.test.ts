@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { type Decoder, decode, encode, utf8 } from '../../src/format/codec.ts';
 import { decodeItem, encodeItem, readChange } from '../../src/format/items.ts';

@@ -1,6 +1,6 @@
 /** What an index holds, and the rules that must not change for stored indexes and logs. */
 import { MemoryStore } from '@ds/storage/memory';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import {
   asBackfilled,

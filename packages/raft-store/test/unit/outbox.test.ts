@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import type { StreamWrite } from '@ds/journal';
 import { WriteSet } from '@ds/storage';
 import { MemoryStore } from '@ds/storage/memory';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { decode } from '../../src/format/codec.ts';
 import {

@@ -2,7 +2,7 @@
  * Every member must be able to decode a leader's entries, from the wire and from disk. So any input
  * that passes argument validation must round-trip through the decoders.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { MemberChange } from '../../src/configuration/configuration.ts';
 import { decodeMessage, encodeMessage } from '../../src/core/message.ts';

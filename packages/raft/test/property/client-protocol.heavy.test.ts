@@ -1,5 +1,5 @@
 import { measurePlain } from '@ds/transport/internal';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import {
   type ClientResponse,

@@ -1,5 +1,5 @@
 /** Encoding of coordination commands and results. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   type Condition,

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { decodeMessage, encodeMessage, type RaftMessage } from '../../src/core/message.ts';
 import { Group } from '../unit/group.ts';

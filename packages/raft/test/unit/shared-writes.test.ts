@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { ByteWriter } from '@ds/internal';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { decodeWrites, encodeWrites } from '../../src/shared-log/shared-writes.ts';
 

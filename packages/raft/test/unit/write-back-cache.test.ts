@@ -1,7 +1,7 @@
 import { ManualClock } from '@ds/clock/memory';
 import { type Bounds, type Entry, type Reader, StorageError } from '@ds/storage';
 import { MemoryStore } from '@ds/storage/memory';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it, vi } from 'vitest';
 import { openKvStateMachine, type RaftNode } from '../../src/index.ts';
 

@@ -1,6 +1,6 @@
 /** Properties of every algorithm: wait times are exact, and a refund undoes its request. */
 import { ManualClock } from '@ds/clock/memory';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type AlgorithmName, RateLimiter } from '../../src/index.ts';
 

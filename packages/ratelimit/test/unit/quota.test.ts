@@ -1,7 +1,7 @@
 import { ManualClock } from '@ds/clock/memory';
 import type { KeyValueStore } from '@ds/storage';
 import { MemoryStore } from '@ds/storage/memory';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
 import { Quota } from '../../src/index.ts';
 

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { decodeHeartbeat } from '../../src/chain/heartbeats.ts';
 import { decodeNodeReport } from '../../src/chain/recovery.ts';

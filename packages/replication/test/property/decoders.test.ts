@@ -1,7 +1,7 @@
 import { decode, encode, gCounter } from '@ds/crdt';
 import { ReplayWindow } from '@ds/internal/calls';
 import { KvError } from '@ds/kv';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   contextOf,

@@ -1,7 +1,7 @@
 /** The multi-leader decoders on arbitrary input, and the laws of its snapshot join. */
 import { crc32, prefixedKey } from '@ds/internal';
 import { KvError } from '@ds/kv';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import {
   applyChange,

@@ -7,7 +7,7 @@ import type { FileSystem, KeyValueStore } from '@ds/storage';
 import { MemoryStore } from '@ds/storage/memory';
 import { openBtreeStore } from '@ds/storage-btree';
 import { openLsmStore } from '@ds/storage-lsm';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { decodeEntries, Encoder, encodeEntries } from '../../src/log/format.ts';
 import { commonPrefix, openReplicaLog, type ReplicaLog } from '../../src/log/replica-log.ts';

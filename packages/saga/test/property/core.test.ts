@@ -1,5 +1,5 @@
 import { seededRandom } from '@ds/sim';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { SagaEvent } from '../../src/core/history.ts';
 import { advance } from '../../src/core/internal-transitions.ts';

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { toHex } from '@ds/internal';
 import { type Kv, openKv } from '@ds/kv';
 import { MemoryStore } from '@ds/storage/memory';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { decodeEnvelope, encodeEnvelope } from '../../src/format/envelope.ts';
 import { compare, fromHex, startsWith, toText } from '../../src/format/keys.ts';

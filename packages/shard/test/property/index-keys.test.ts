@@ -1,5 +1,5 @@
 /** The index key encoding and the query planner, against a direct comparison of the typed values. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import {
   decodeIndexKey,

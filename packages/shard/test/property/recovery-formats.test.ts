@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { toHex } from '@ds/internal';
 import { openKv } from '@ds/kv';
 import { MemoryStore } from '@ds/storage/memory';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { contains, fromHex, type Span, subtract, toBytes } from '../../src/format/keys.ts';
 import { decodeCounter, encodeCounter } from '../../src/loss-detection/evidence.ts';

@@ -1,7 +1,7 @@
 import { orAborted } from '@ds/internal';
 import { type Kv, openKv, scan } from '@ds/kv';
 import { MemoryStore } from '@ds/storage/memory';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { toText } from '../../src/format/keys.ts';
 import { openSharded, type ShardedOptions, SpreadCounter } from '../../src/index.ts';

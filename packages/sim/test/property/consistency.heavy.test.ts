@@ -8,7 +8,7 @@ import {
   type SessionInput,
   type SessionOutput,
 } from '@ds/sim';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { brokenGuarantees, isSequential } from './definitions.ts';
 

@@ -1,7 +1,7 @@
 import { SimDisk, seededRandom } from '@ds/sim';
 import { alteredFiles } from '@ds/sim/engines';
 import type { File, FileSystem } from '@ds/storage';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 
 const SLOTS = 8;

@@ -18,7 +18,7 @@ import {
   type VersionedOutput,
   versionedModel,
 } from '@ds/sim';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { isLinearizable } from './definitions.ts';
 

@@ -10,7 +10,7 @@ import {
   seededRandom,
   World,
 } from '@ds/sim';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 
 const nodesOf = (count: number): string[] => Array.from({ length: count }, (_, i) => `n${i}`);

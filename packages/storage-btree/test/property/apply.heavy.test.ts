@@ -2,7 +2,7 @@
 import type { Batch, Operation } from '@ds/storage';
 import { bounded, Memtable, Yielder } from '@ds/storage/internal';
 import { MemoryFileSystem } from '@ds/storage/memory';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { resolveOptions } from '../../src/options.ts';
 import type { TreeReference } from '../../src/pages/tree-reference.ts';

@@ -2,7 +2,7 @@
 import type { Bounds } from '@ds/storage';
 import { compareBytes, withinBounds } from '@ds/storage/internal';
 import { MemoryFileSystem } from '@ds/storage/memory';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type BtreeStore, openBtreeStore } from '../../src/index.ts';
 import { seedsFrom } from '../seeds.ts';

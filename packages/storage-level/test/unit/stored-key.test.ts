@@ -1,5 +1,5 @@
 import { compareBytes } from '@ds/storage/internal';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { fromStoredKey, toStoredKey } from '../../src/stored-key.ts';
 

@@ -1,7 +1,7 @@
 import { crc32 as zlibCrc32 } from 'node:zlib';
 import { DEFAULT_LIMITS } from '@ds/storage';
 import { checkBatch, compareBytes, crc32, prefixBounds, withinBounds } from '@ds/storage/internal';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { useHostCrc32 } from '../../src/checksum.ts';
 

@@ -1,6 +1,6 @@
 import { deepStrictEqual } from 'node:assert';
 import { runInNewContext } from 'node:vm';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   type Operation,

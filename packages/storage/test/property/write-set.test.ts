@@ -1,6 +1,6 @@
 import { WriteSet } from '@ds/storage';
 import { MemoryStore } from '@ds/storage/memory';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it, vi } from 'vitest';
 
 const of = (...values: number[]): Uint8Array => Uint8Array.from(values);

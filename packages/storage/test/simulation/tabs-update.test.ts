@@ -1,5 +1,5 @@
 /** Updates, and the writes of a page that was left: rules 6 and 7 of src/tabs/protocol.ts. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
 import { StorageError, typedStore } from '../../src/index.ts';
 import { sequencedStore, settle, World } from './tabs-world.ts';

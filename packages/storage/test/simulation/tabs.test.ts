@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
 import { isDeletion } from '../../src/engine/deletion.ts';
 import { type Operation, StorageError, typedStore } from '../../src/index.ts';

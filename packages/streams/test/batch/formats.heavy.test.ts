@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { MemoryStore } from '@ds/storage/memory';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { parquetWriteBuffer } from 'hyparquet-writer';
 import { describe, expect, it } from 'vitest';
 import {

@@ -1,5 +1,5 @@
 import { MemoryStore } from '@ds/storage/memory';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { compareKeys, hashKey, sortableText } from '../../src/batch/keys.ts';
 import { decodeRequest, decodeResponse } from '../../src/batch/protocol.ts';

@@ -1,5 +1,5 @@
 /** Arbitrary input is dropped and counted: it never throws, and never reaches a channel. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { natsPermissions } from '../../src/index.ts';
 import { CLOSE, DATA, HELLO, SessionCipher, WELCOME } from '../../src/packet-encryption.ts';

@@ -1,5 +1,5 @@
 /** No client can impersonate another. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { mayUseName } from '../../src/authentication/client-handshake.ts';
 

@@ -1,5 +1,5 @@
 /** The byte stream of the HTTP carriers. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { ProtocolError } from '../../src/connection/close-reason.ts';
 import { MAX_BODY_BYTES, RecordQueue, RecordReader } from '../../src/connection/http-records.ts';

@@ -4,7 +4,7 @@
  */
 import { ManualClock } from '@ds/clock/memory';
 import type { PeerEvent } from '@ds/transport';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Authenticated } from '../../src/authentication/handshake.ts';
 import type { RefusalReason } from '../../src/connection/close-reason.ts';

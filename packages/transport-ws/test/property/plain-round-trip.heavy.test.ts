@@ -9,7 +9,7 @@ import {
 } from '@ds/internal/frames';
 import { sameMessage } from '@ds/transport/conformance';
 import { measurePlain } from '@ds/transport/internal';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { codecs } from '../support/codecs.ts';
 

@@ -1,7 +1,7 @@
 /** A connection never delivers past a lost, repeated or reordered frame. */
 import { ManualClock } from '@ds/clock/memory';
 import { nodeCodec } from '@ds/internal/node-codec';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { WebSocket, WebSocketServer } from 'ws';
 import { ProtocolError } from '../../src/connection/close-reason.ts';

@@ -1,5 +1,5 @@
 /** The handshake admits only holders of the key, and resists replay and reflection. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   type Authenticated,

@@ -1,5 +1,5 @@
 import { Claims, LockNames } from '@ds/kv/internal';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { summarize } from '../../src/distributed/claims.ts';
 import { LockRequest, Locks } from '../../src/distributed/locks.ts';

@@ -1,6 +1,6 @@
 import { crc32 } from '@ds/internal';
 import { encodeStored as encode, type Stored } from '@ds/kv/internal';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { decode, newId } from '../../src/distributed/format.ts';
 

@@ -1,5 +1,5 @@
 /** Random schedules: the conflict graph against its definition, and mixed levels against a search. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { ConflictGraph, ReadSet } from '../../src/ssi-conflict-graph.ts';
 import { execute, LEVELS, parse, SERIALIZABLE, serialOrder } from '../known/schedule.ts';

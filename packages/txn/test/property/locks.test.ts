@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { IntervalTree } from '../../src/locks/interval-tree.ts';
 import { LockWaits } from '../../src/locks/lock-waits.ts';
