@@ -12,7 +12,7 @@ import { createHash } from 'node:crypto';
 import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join, posix, relative, resolve } from 'node:path';
 import Eleventy from '@11ty/eleventy';
-import type MarkdownIt from 'markdown-it';
+import type { MarkdownIt } from 'markdown-it';
 import * as pagefind from 'pagefind';
 import { escapeHtml } from '../src/html.ts';
 import { layout, type Page } from '../src/layout.ts';
@@ -99,10 +99,11 @@ export async function build(
     to: links.resolve('README.md', to),
   }));
   // Parsing a page resolves its links.
-  for (const page of manual) markdown.parse(page.text, page);
+  const parse = ({ text, file, url }: Template) => markdown.parse(text, { file, url });
+  for (const page of manual) parse(page);
   for (const folder of links.folders) {
     const page = folderPage(folder);
-    markdown.parse(page.text, page);
+    parse(page);
     templates.push(page);
   }
   templates.push(...Array.from(links.sources, sourcePage));

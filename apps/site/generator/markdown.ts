@@ -2,8 +2,7 @@
 import { renderMermaidSVG } from 'beautiful-mermaid';
 import Slugger from 'github-slugger';
 import hljs from 'highlight.js/lib/common';
-import MarkdownIt from 'markdown-it';
-import type Token from 'markdown-it/lib/token.mjs';
+import Parser, { type MarkdownIt, type Token } from 'markdown-it';
 import { escapeHtml, hrefTo } from '../src/html.ts';
 import { isExternal, type Links } from '../src/links.ts';
 
@@ -15,9 +14,10 @@ const MIN_DIAGRAM_SCALE = 0.8;
 
 /** The environment of each call must have the `file` that holds the text and the page's `url`. */
 export function createMarkdown(links: Links): MarkdownIt {
-  const markdown = new MarkdownIt({ html: true }).disable('html_block');
+  const markdown = new Parser({ html: true }).disable('html_block');
 
   markdown.core.ruler.push('site', ({ tokens, env }) => {
+    const { file, url } = env as { file: string; url: string };
     const slugger = new Slugger();
     for (const [index, token] of tokens.entries()) {
       if (token.type === 'heading_open') {
@@ -26,8 +26,8 @@ export function createMarkdown(links: Links): MarkdownIt {
       for (const child of token.children ?? []) {
         const attribute = child.type === 'image' ? 'src' : 'href';
         const href = child.attrGet(attribute);
-        if (href === null || isExternal(href)) continue;
-        child.attrSet(attribute, hrefTo(env.url, links.resolve(env.file, href)));
+        if (typeof href !== 'string' || isExternal(href)) continue;
+        child.attrSet(attribute, hrefTo(url, links.resolve(file, href)));
       }
     }
   });

@@ -6,12 +6,12 @@ import { attempt, run, write } from './project.ts';
 
 const PINNED_PNPM: string = readJson(join(ROOT, 'package.json')).packageManager;
 
-/** What each needs from the registry. npm 12 does not run on Node 20. */
+/** What each needs from the registry. Node 26 comes with npm 11. */
 const PACKAGES = {
-  'npm 11': ['npm@11.19.1'],
-  'npm 12': ['npm@12.2.3', 'node@24.24.0'],
-  'pnpm 10': [PINNED_PNPM],
-  'pnpm 12': ['pnpm@12.31.0'],
+  'npm 11': ['npm@11.21.3'],
+  'npm 12': ['npm@12.2.3'],
+  'pnpm 10': ['pnpm@10.34.11'],
+  'pnpm 12': [PINNED_PNPM],
 } as const;
 
 export type Manager = keyof typeof PACKAGES;
@@ -32,8 +32,8 @@ export async function attemptWith(
 async function install(manager: Manager): Promise<string> {
   const home = join(SCRATCH, 'package-managers', PACKAGES[manager].join('+'));
   if (!existsSync(join(home, 'installed'))) {
-    // Both fetch their platform's program in an install script.
-    const allowScripts = { node: true, pnpm: true };
+    // pnpm 12 fetches its platform's program in an install script.
+    const allowScripts = { pnpm: true };
     write(home, 'package.json', JSON.stringify({ allowScripts }));
     await run(home, 'npm', 'install', ...PACKAGES[manager]);
     write(home, 'installed', '');

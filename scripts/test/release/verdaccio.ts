@@ -8,8 +8,8 @@ import { SCRATCH } from '../../setup/workspace.mjs';
 import { freePort } from '../../testing/free-port.ts';
 import { run, TIMEOUT_MS, write } from './project.ts';
 
-/** Later versions need Node 22. It is installed on demand, so that `npm test` does not pay for it. */
-const VERSION = '6.8.0';
+/** It is installed on demand, so that `npm test` does not pay for it. */
+const VERSION = '6.10.4';
 const HOME = join(SCRATCH, `verdaccio-${VERSION}`);
 
 export interface Registry {
